@@ -1,4 +1,5 @@
-//! Lists the example scenarios and the pages of the manual, which the program contains (`src/cli/embedded.rs`).
+//! Lists the example scenarios and the pages of the manual, which the program contains
+//! (`src/cli/embedded.rs`).
 
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
@@ -23,11 +24,13 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     if env::var_os("CARGO_FEATURE_CLI").is_none() {
         return Ok(());
     }
+
     for (directory, extension) in [("scenarios", "json"), ("docs", "md")] {
         println!("cargo::rerun-if-changed={directory}");
         let mut files = Vec::new();
         collect(Path::new(directory), extension, &mut files)?;
         files.sort();
+
         let mut list = String::new();
         for file in files {
             let path = format!("/{}", file.to_string_lossy().replace('\\', "/"));
@@ -38,5 +41,6 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         }
         fs::write(Path::new(&env::var("OUT_DIR")?).join(format!("{directory}.rs")), format!("&[{list}]"))?;
     }
+
     Ok(())
 }

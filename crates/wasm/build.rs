@@ -1,4 +1,5 @@
-//! Lists the files of the Go module, which the program contains, and the sources that decide its machine code.
+//! Lists the files of the Go module, which the program contains, and the sources that decide its machine
+//! code.
 
 use std::fmt::Write;
 use std::hash::{Hash, Hasher};
@@ -28,6 +29,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     for input in [module, engine, Path::new("Cargo.lock")] {
         println!("cargo::rerun-if-changed={}", input.display());
     }
+
     let mut list = String::new();
     for file in files(module)? {
         let name = file.strip_prefix(module)?.to_string_lossy().replace('\\', "/");
@@ -36,10 +38,12 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
             writeln!(list, "({name:?}, include_str!(concat!(env!(\"CARGO_MANIFEST_DIR\"), {path:?}))),")?;
         }
     }
+
     let mut digest = std::hash::DefaultHasher::new();
     for file in files(engine)?.into_iter().chain(["Cargo.lock".into()]) {
         fs::read(file)?.hash(&mut digest);
     }
+
     let directory = PathBuf::from(env::var("OUT_DIR")?);
     fs::write(directory.join("module.rs"), format!("&[{list}]"))?;
     Ok(fs::write(directory.join("engine.digest"), format!("{:016x}", digest.finish()))?)

@@ -217,21 +217,25 @@ fn merged_shards_give_the_report_of_the_whole_campaign() {
         let own = ["--shard-index", shard.as_str(), "--shard-count", "4", "--results", name.as_str()];
         document(&[&campaign[..], &own].concat());
     }
+
     let merge = |names: &[&str]| {
         let output = program().arg("merge").args(names).args(["--format", "json"]).output();
         let output = output.expect("the program starts");
         let document: Value = serde_json::from_slice(&output.stdout).expect("one JSON document");
         (output.status.code(), document)
     };
+
     let [a, b, c, d] = [&names[0], &names[1], &names[2], &names[3]].map(String::as_str);
     let whole = document(&campaign);
     assert_eq!(merge(&[a, b, c, d]), (Some(0), whole.clone()));
     assert_eq!(merge(&[d, b, a, c, b]), (Some(0), whole.clone()), "the order and duplicates do not matter");
+
     let both = new_file("both.ndjson");
     let both = both.to_str().expect("the path is UTF-8");
     let (code, part) = merge(&[a, c, "--output", both]);
     assert_eq!((code, &part["holes"][0]), (Some(6), &serde_json::json!([256, 511])));
     assert_eq!(merge(&[both, d, b]), (Some(0), whole));
+
     let other = new_file("other_shard.ndjson");
     let other = other.to_str().expect("the path is UTF-8");
     document(&["--runs", "5", "--seed", "10", "--results", other]);
@@ -352,6 +356,7 @@ fn results_of_another_campaign_are_refused_with_the_difference() {
         assert_eq!(output.status.code(), Some(3), "{error}");
         assert!(error.contains(because), "{error}");
     };
+
     refused(&["--runs", "5", "--seed", "10"], "another campaign: seed 0x9 there, 0xa here");
     refused(&["--seeds", "0..5"], "seed 0x9 there, 0x0..0x5 here");
     if cfg!(feature = "mutations") {
@@ -361,6 +366,7 @@ fn results_of_another_campaign_are_refused_with_the_difference() {
     refused(&["--runs", "5", "--strategy", "race"], "strategy portfolio there, race here");
     std::fs::write(path, "half a line").expect("the file can be written");
     refused(&["--runs", "5", "--seed", "9"], "this is not a results file");
+
     // The scenario has changed since the first runs.
     let file = new_file("changed.json");
     let results = new_file("changed.ndjson");

@@ -68,6 +68,7 @@ fn capsules_of_a_campaign_can_be_replayed_explained_and_shrunk() {
     let (path, out) = saved_capsule("whole", "truncate_on_any_append");
     assert!(out.contains(&format!("capsule: {}", as_text(&path))), "{out}");
     assert!(out.contains("minimal reproduction: ") && !out.contains("a shorter one may exist"), "{out}");
+
     let capsule = as_text(&path);
     expect(&["replay", capsule], 1, "reproduced: the digest is the same as in the capsule");
     expect(&["replay", capsule, "--approximate"], 1, "still fails in the same way, by nearest match");
@@ -80,6 +81,7 @@ fn capsules_of_a_campaign_can_be_replayed_explained_and_shrunk() {
     ] {
         assert!(explained.contains(part), "{part} is not in {explained}");
     }
+
     // If the seed no longer gives the same run, only the minimal reproduction is explained.
     let mut other: Value =
         serde_json::from_str(&std::fs::read_to_string(&path).expect("the file exists")).expect("JSON");
@@ -88,6 +90,7 @@ fn capsules_of_a_campaign_can_be_replayed_explained_and_shrunk() {
     let changed = path.parent().expect("the file has a parent").with_file_name("whole_other.json");
     std::fs::write(&changed, other.to_string()).expect("the directory is writable");
     expect(&["explain", as_text(&changed)], 0, "The minimal reproduction");
+
     let before = std::fs::read_to_string(&path).expect("the file exists");
     let saved = path.with_file_name("minimal.json");
     expect(&["shrink", capsule, "--output", as_text(&saved)], 0, ", shrunk from ");
@@ -103,6 +106,7 @@ fn capsules_of_a_campaign_can_be_replayed_explained_and_shrunk() {
         "the saved text is the printed one"
     );
     std::fs::remove_file(&saved).expect("the file exists");
+
     let suite = as_text(path.parent().expect("the file has a parent"));
     // Whether the search has found harm depends on the run.
     let _ = std::fs::remove_dir_all(path.with_file_name("harm"));
@@ -126,6 +130,7 @@ fn regress_reports_fixed_changed_and_invalid_capsules() {
     let write = |name: &str, capsule: &Value| {
         std::fs::write(suite.join(name), capsule.to_string()).expect("the directory is writable");
     };
+
     // As if it were a real bug, which this build has fixed.
     capsule["scenario"].as_object_mut().expect("an object").remove("mutation");
     write("fixed.json", &capsule);
@@ -139,12 +144,14 @@ fn regress_reports_fixed_changed_and_invalid_capsules() {
         0,
         "fixed: every recorded event could be repeated",
     );
+
     // An injected bug that is no longer reproduced.
     capsule = serde_json::from_str(&whole).expect("JSON");
     capsule["digest"] = Value::from(whole.split("\"digest\": \"").nth(1).expect("a digest")[..1].repeat(16));
     write("other.json", &capsule);
     expect(&["replay", as_text(&suite.join("other.json"))], 5, "not reproduced");
     expect(&["regress", as_text(suite)], 5, "1 of 3 capsules failed");
+
     write("nonsense.json", &Value::from("x"));
     let out = expect(&["regress", as_text(suite)], 3, "2 of 4 capsules failed\n  1 could not be read or run");
     assert_eq!(out.matches("FAIL ").count(), 2, "{out}");
@@ -281,6 +288,7 @@ fn capsules_with_edited_fields_are_not_reproduced() {
     type Edit = (&'static str, fn(&mut Value));
     let (path, _) = find_capsule("touched", "vote_not_persisted", &["--no-harm"]);
     let whole = std::fs::read_to_string(&path).expect("the file exists");
+
     let edits: [Edit; 5] = [
         ("violation", |capsule| capsule["violation"]["record"] = 7.into()),
         ("size", |capsule| capsule["size"]["deliveries"] = 7.into()),
@@ -303,6 +311,7 @@ fn capsules_with_edited_fields_are_not_reproduced() {
             expect(&["shrink", as_text(&path)], 5, &format!("`{field}` in the capsule does not match it"));
         }
     }
+
     let unknown_fields: [Edit; 2] = [
         ("violation", |capsule| capsule["violation"]["strange"] = 7.into()),
         ("story.violation", |capsule| capsule["story"]["violation"]["strange"] = 7.into()),
@@ -313,12 +322,14 @@ fn capsules_with_edited_fields_are_not_reproduced() {
         std::fs::write(&path, capsule.to_string()).expect("the file can be written");
         expect(&["replay", as_text(&path)], 3, &format!("invalid capsule: {field}: unknown field `strange`"));
     }
+
     // Some editors write a byte order mark.
     std::fs::write(&path, format!("\u{feff}{whole}")).expect("the file can be written");
     expect(&["replay", as_text(&path)], 1, "reproduced");
     expect(&["run", as_text(&path)], 1, "FAIL durable_vote");
     expect(&["check", as_text(&path)], 3, "this is a capsule");
     expect(&["replay", as_text(&path), "--strategy", "swarm"], 2, "--strategy");
+
     let existing = path.with_extension("json.tmp");
     std::fs::write(&path, &whole).expect("the file can be written");
     std::fs::write(&existing, "another file").expect("the file can be written");
@@ -350,6 +361,7 @@ fn reproductions_that_cannot_be_saved_are_printed() {
     let whole = std::fs::read_to_string(&path).expect("the file exists");
     expect(&["shrink", as_text(&path), "--save", as_text(&path)], 2, "--save must not name an input");
     assert_eq!(std::fs::read_to_string(&path).expect("the file exists"), whole, "the capsule is unchanged");
+
     if cfg!(target_os = "linux") {
         let printed = expect(&["shrink", as_text(&path), "--save", "/dev/full"], 3, "No space left");
         assert!(printed.contains("\"name\": \"shrunk_durable_vote\""), "not printed: {printed}");
@@ -358,11 +370,13 @@ fn reproductions_that_cannot_be_saved_are_printed() {
     }
     let kept = std::fs::read_to_string(&path).expect("the file exists");
     assert!(kept.contains("\"story\""), "the capsule has it too");
+
     // A name of the maximum length: the temporary file next to it needs a shorter one.
     let long = path.with_file_name(format!("{}.json", "a".repeat(250)));
     std::fs::write(&long, &whole).expect("the file can be written");
     expect(&["shrink", as_text(&long)], 0, ", shrunk from a run of ");
     assert_eq!(std::fs::read_to_string(&long).expect("the file exists"), kept);
+
     let stuck = path.with_file_name("stuck.json");
     std::fs::write(&stuck, &whole).expect("the file can be written");
     let mut permissions = std::fs::metadata(&stuck).expect("the file exists").permissions();
@@ -371,6 +385,7 @@ fn reproductions_that_cannot_be_saved_are_printed() {
     let printed = expect(&["shrink", as_text(&stuck)], 3, "stuck.json: the file is read-only");
     assert!(printed.contains("\"name\": \"shrunk_durable_vote\""), "not printed: {printed}");
     assert_eq!(std::fs::read_to_string(&stuck).expect("the file exists"), whole);
+
     // The temporary files of a hundred interrupted writes.
     let crowded = path.with_file_name("crowded.json");
     std::fs::write(&crowded, &whole).expect("the file can be written");
@@ -381,6 +396,7 @@ fn reproductions_that_cannot_be_saved_are_printed() {
     }
     let printed = expect(&["shrink", as_text(&crowded)], 3, "crowded.json.100.tmp: File exists");
     assert!(printed.contains("\"name\": \"shrunk_durable_vote\""), "not printed: {printed}");
+
     // The relative path to the schema would be wrong in another directory.
     let example = "scenarios/mutations/vote_not_persisted.json";
     assert!(
@@ -479,6 +495,7 @@ fn capsules_with_deeply_nested_steps_can_be_read() {
     let directory = new_directory("deep");
     std::fs::create_dir_all(&directory).expect("the directory can be created");
     let file = directory.join("deep.json");
+
     let mut step = r#"{ "tick": { "nodes": 0, "timer": "election" } }"#.to_string();
     for _ in 0..20 {
         step = format!(r#"{{ "repeat": {{ "times": 1, "steps": [{step}] }} }}"#);
@@ -487,6 +504,7 @@ fn capsules_with_deeply_nested_steps_can_be_read() {
         r#"{{ "name": "deep", "nodes": 3, "mutation": "vote_not_persisted", "steps": [{step}, {{ "sleep": "1s" }}] }}"#
     );
     std::fs::write(&file, text).expect("the file can be written");
+
     let capsules = directory.join("found");
     expect(
         &[

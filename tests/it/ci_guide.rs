@@ -1,5 +1,6 @@
-//! Sets up CI and a nightly campaign with the commands of `docs/ci.md`, and runs the shards of `docs/clusters.md`. Only the
-//! lengths of campaigns are changed. `cargo xtask install slurm` runs the commands that need Cargo or Slurm.
+//! Sets up CI and a nightly campaign with the commands of `docs/ci.md`, and runs the shards of
+//! `docs/clusters.md`. Only the lengths of campaigns are changed. `cargo xtask install slurm` runs the
+//! commands that need Cargo or Slurm.
 
 use crate::support::{lacks, program, rest_after, root, text};
 use std::fs;
@@ -70,7 +71,8 @@ fn the_workflow_passes_in_a_new_project_and_tests_something_new_every_night() {
         return;
     }
 
-    let (project, [_, scenarios, regressions, campaign]) = (Project::new("green"), steps());
+    let project = Project::new("green");
+    let [_, scenarios, regressions, campaign] = steps();
     let night = |build: u64| {
         project.run(&scenarios, 0);
         project.run(&regressions, 0);
@@ -120,7 +122,8 @@ fn a_red_night_leaves_an_annotation_a_capsule_and_a_replay_line_that_works() {
         return;
     }
 
-    let (project, [_, scenarios, _, campaign]) = (Project::new("red"), steps());
+    let project = Project::new("red");
+    let [_, scenarios, _, campaign] = steps();
     project.run(&scenarios, 0);
     let campaign = changed(&campaign, "60min", "1min --mutation vote_not_persisted");
     assert!(project.run(&format!("GITHUB_RUN_ID=1{campaign}"), 1).contains("::error title="));
@@ -136,7 +139,8 @@ fn the_rehearsal_shows_the_real_output_and_fills_the_regression_folder() {
         return;
     }
 
-    let (project, [_, scenarios, regressions, _]) = (Project::new("rehearsal"), steps());
+    let project = Project::new("rehearsal");
+    let [_, scenarios, regressions, _] = steps();
     for example in block("ci.md", "A new campaign every night", "console").split("$ ").skip(1) {
         let (command, lines) = example.split_once('\n').expect("a line ends");
         let code = command.split_once("# exit ").map_or(0, |(_, code)| code.parse().expect("an exit code"));

@@ -79,6 +79,7 @@ fn errors_have_the_documented_exit_codes() {
     expect(&["run", SCENARIO, "--seed", "1", "--seeds", "0..5"], 2, "cannot be used");
     expect(&["run", SCENARIO, "--seeds", "0..5", "--trace", "x"], 2, "--trace");
     expect(&["run", SCENARIO, "--trace", "/no/such/folder/x"], 3, "/no/such/folder/x");
+
     // The result is printed even if the trace cannot be written.
     let full = seaworthy(&["run", SCENARIO, "--trace", "/dev/full", "--view", "none"]);
     if cfg!(target_os = "linux") {
@@ -86,12 +87,15 @@ fn errors_have_the_documented_exit_codes() {
         assert!(text(&full.stdout).starts_with("PASS "), "{}", text(&full.stdout));
         assert!(text(&full.stderr).contains("/dev/full"), "{}", text(&full.stderr));
     }
+
     for arguments in [&["run", SCENARIO][..], &["fuzz", "--runs", "1"], &["replay", "1"]] {
         expect(&[arguments, &["--mutation", "no_such_bug"]].concat(), 2, "injected bug `no_such_bug`");
     }
     expect(&["fuzz", "--runs", "0"], 2, "0");
     expect(&["show", "Cargo.toml"], 3, "line 1");
-    let (large, endless) = (temporary("large.ndjson"), temporary("large.json"));
+
+    let large = temporary("large.ndjson");
+    let endless = temporary("large.json");
     for (file, bytes) in [(&large, (1 << 30) + 1), (&endless, (1 << 20) + 1)] {
         std::fs::File::create(file)
             .and_then(|file| file.set_len(bytes))
@@ -104,6 +108,7 @@ fn errors_have_the_documented_exit_codes() {
     );
     let zeros = endless.to_str().expect("the path is UTF-8");
     expect(&["fuzz", "--runs", "1", "--results", zeros], 3, "this is not a results file");
+
     expect(&["frobnicate"], 2, "frobnicate");
     expect(&["check", SCENARIO], 0, "");
     expect(&["--help"], 0, "");
@@ -221,11 +226,13 @@ fn traces_do_not_change_the_run_and_show_the_same_table() {
     let traced = seaworthy(&["run", SCENARIO, "--trace", path]);
     let plain = seaworthy(&["run", SCENARIO]);
     assert_eq!(traced.stdout, plain.stdout);
+
     let shown = text(&seaworthy(&["show", path]).stdout);
     assert!(
         text(&plain.stdout).starts_with(shown.split_once('\n').expect("it has a heading").1),
         "the table of the trace is the same"
     );
+
     let formats = ["mermaid", "shiviz", "chrome", "json"].map(|format| {
         let output = seaworthy(&["show", path, "--format", format]);
         assert_eq!(output.status.code(), Some(0), "{format}: {}", text(&output.stderr));
@@ -243,6 +250,7 @@ fn traces_do_not_change_the_run_and_show_the_same_table() {
     assert!(chrome["traceEvents"].as_array().is_some_and(|events| !events.is_empty()));
     let trace = std::fs::read_to_string(path).expect("the file exists");
     assert_eq!(json["records"].as_array().map(Vec::len), Some(trace.lines().count() - 2));
+
     let few = text(&seaworthy(&["show", path, "--format", "json", "--from", "5", "--to", "7"]).stdout);
     let few: Value = serde_json::from_str(&few).expect("one JSON document");
     assert_eq!(few["records"].as_array().map(Vec::len), Some(3));
@@ -301,7 +309,8 @@ fn small_commands_print_their_results() {
     assert!(out(&["-q", "run", SCENARIO]).is_empty(), "--quiet hides passing runs");
 }
 
-/// Like `<(command)` in a shell. A program that opened the pipe twice would sometimes lose data or hang, hence the repetitions.
+/// Like `<(command)` in a shell. A program that opened the pipe twice would sometimes lose data or hang,
+/// hence the repetitions.
 #[cfg(target_os = "linux")]
 #[test]
 fn scenarios_can_be_read_from_a_pipe() {

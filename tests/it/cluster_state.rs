@@ -7,13 +7,15 @@ use seaworthy::scenario::{End, Scenario};
 use seaworthy::violation::Property;
 use sim_core::ProcessId;
 
-/// Compares each running node with the checker's state of it. Returns how many of them have restarted and have a compacted log.
+/// Compares each running node with the checker's state of it. Returns how many of them have restarted and
+/// have a compacted log.
 fn compare(sim: &Cluster<'_>, nodes: u16, seed: u64) -> usize {
     let running = ProcessId::all(nodes).filter_map(|id| Some((id, sim.process(id)?.node()?.node().view())));
     let mut compacted = 0;
     for (id, view) in running {
         let state = &sim.observer().judge.cluster().nodes[id.index()];
-        // After a disk has lost data, the checker leaves out the entries that the snapshot of its node covers.
+        // After a disk has lost data, the checker leaves out the entries that the snapshot of its node
+        // covers.
         let has_lost_data = sim.observer().judge.is_waived(Property::Durability);
         let base = if has_lost_data { state.log.base().min(view.base.0.0) } else { state.log.base() };
         assert_eq!(

@@ -26,8 +26,8 @@ fn the_reference_is_current() {
     let differs = committed.lines().zip(written.lines()).find(|(old, new)| old != new);
     assert!(
         committed == written,
-        "docs/scenario-reference.md is out of date ({differs:?}). Regenerate it:\n    SEAWORTHY_BLESS=1 cargo test \
-         --all-features --test it the_reference"
+        "docs/scenario-reference.md is out of date ({differs:?}). Regenerate it:\n    SEAWORTHY_BLESS=1 \
+         cargo test --all-features --test it the_reference"
     );
     let without: Vec<&str> =
         written.split("\n#### ").skip(1).filter(|entry| !entry.contains("\n- `")).collect();

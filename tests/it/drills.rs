@@ -85,6 +85,7 @@ fn each_bug_passes_without_its_drill_and_where_it_does_no_harm() {
     let snapshots = r#""snapshot_after": 1, "snapshot_keep": 0,"#;
     let slow_snapshots = &format!(r#"{snapshots} "snapshot_chunk": 2,"#);
     let limit = r#""unapplied_entries": 5,"#;
+
     // The bug, its property, the drill and options that show it, and those that just do not.
     for (bug, property, shows, hides) in [
         (

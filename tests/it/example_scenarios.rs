@@ -1,4 +1,5 @@
-//! The example scenarios: each gives the expected result and digests, and the table in their README is current.
+//! The example scenarios: each gives the expected result and digests, and the table in their README is
+//! current.
 
 use crate::support::{assert_current, bulk, can_run, example_scenarios, root};
 use seaworthy::execute::{Limits, run};
@@ -8,8 +9,9 @@ use seaworthy::scenario::Expect;
 /// The number of seeds whose digests are committed.
 const COMMITTED_SEEDS: usize = 3;
 
-/// Another process wrote `example_digests.txt`, so this also shows that runs are reproducible. `tests/wasm/check.mjs` reads the
-/// file too. A digest of an unchanged scenario may change only together with `SIM_VERSION`.
+/// Another process wrote `example_digests.txt`, so this also shows that runs are reproducible.
+/// `tests/wasm/check.mjs` reads the file too. A digest of an unchanged scenario may change only together with
+/// `SIM_VERSION`.
 #[test]
 fn every_scenario_gives_the_expected_result_and_the_committed_digests() {
     let mut lines = String::new();

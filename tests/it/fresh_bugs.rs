@@ -1,11 +1,13 @@
-//! The fresh and the held-out bugs: each has a witness, a scenario that fails with the bug and passes without it.
+//! The fresh and the held-out bugs: each has a witness, a scenario that fails with the bug and passes without
+//! it.
 
 use crate::support::{bulk, root};
 use seaworthy::adapter::Mutation;
 use seaworthy::execute::{Limits, Outcome, Verdict, run};
 use seaworthy::scenario::{Expect, Scenario};
 
-/// The bugs whose harm shows only after a fault that waives properties. Their witnesses fail by an expectation.
+/// The bugs whose harm shows only after a fault that waives properties. Their witnesses fail by an
+/// expectation.
 const NEED_A_WAIVER: [&str; 1] = ["idle_leader_never_refills"];
 
 fn outcome(scenario: &Scenario, seed: u64) -> Outcome {
@@ -18,7 +20,8 @@ fn check_witness(directory: &str, bug: Mutation) {
     let faulty = Scenario::read(&path).unwrap_or_else(|error| panic!("{}", error.render(false, 120)));
     assert_eq!(faulty.mutation.as_deref(), Some(name));
     let mut correct = faulty.clone();
-    (correct.mutation, correct.expect) = (None, Expect::Pass);
+    correct.mutation = None;
+    correct.expect = Expect::Pass;
     for seed in 0..bulk(1, 3) {
         let failed = outcome(&faulty, seed);
         let is_expected =

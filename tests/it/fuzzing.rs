@@ -31,6 +31,7 @@ fn every_injected_bug_has_an_example_that_passes_without_it() {
     use crate::support::example_scenarios;
     use seaworthy::execute::Limits;
     use seaworthy::scenario::Expect;
+
     let examples = example_scenarios();
     for mutation in seaworthy::adapter::Mutation::ALL {
         let name = mutation.name();
@@ -44,6 +45,7 @@ fn every_injected_bug_has_an_example_that_passes_without_it() {
             Expect::Pass => "nothing",
         };
         assert_eq!(breaks, mutation.breaks(), "{}", path.display());
+
         for seed in 0..bulk(3, 50) {
             let with = run(example, seed, Limits::default(), ()).expect("the build has the bug").0;
             assert!(with.verdict.as_expected(), "{} seed {seed}: {:?}", path.display(), with.violations);
@@ -83,12 +85,15 @@ fn builds_without_injected_bugs_name_the_missing_feature() {
 fn an_invalid_snapshot_is_a_violation_even_if_the_node_restarts() {
     use seaworthy::scenario::{End, Expect, Scenario, document};
     use seaworthy::violation::Property;
+
     let path = crate::support::root().join("scenarios/mutations/parts_in_any_order.json");
     let mut scenario = Scenario::read(path).expect("it is valid");
-    (scenario.expect, scenario.end) = (Expect::Pass, End::Stop("only safety matters".to_string()));
+    scenario.expect = Expect::Pass;
+    scenario.end = End::Stop("only safety matters".to_string());
     for step in [r#"{ "sleep": "500ms" }"#, r#"{ "reboot": 2 }"#] {
         scenario.steps.push(document(step).expect("it is a step"));
     }
+
     let play = |scenario: &Scenario| run(scenario, 0, LIMITS, ()).expect("the build has the bug").0;
     let outcome = play(&scenario);
     let violation = outcome.violation().expect("the run fails");
@@ -97,6 +102,7 @@ fn an_invalid_snapshot_is_a_violation_even_if_the_node_restarts() {
     assert!(violation.at < outcome.at, "the violation has the time of the snapshot");
     assert_eq!(play(&scenario), outcome);
     assert_eq!(play(&Scenario { mutation: None, ..scenario.clone() }).violation(), None);
+
     // A lost disk excuses only what happens after it.
     let wiped_at = |index: usize| {
         let wipe = [r#"{ "crash": 1 }"#, r#"{ "wipe": 1 }"#, r#"{ "restart": 1 }"#]
@@ -112,6 +118,7 @@ fn an_invalid_snapshot_is_a_violation_even_if_the_node_restarts() {
         early.violation().is_none() && early.tolerated.iter().any(|found| found.facts == violation.facts),
         "{early:?}"
     );
+
     let late = wiped_at(scenario.steps.len());
     assert_eq!(late.violation(), Some(violation));
     let report = seaworthy::report::text(&scenario, &late, "");

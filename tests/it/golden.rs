@@ -1,6 +1,7 @@
 //! Golden digests: they notice when the meaning of seeds changes by accident.
 //!
-//! After an intended change, raise `SIM_VERSION`, put the new values into `golden.txt`, and give the reason in the commit.
+//! After an intended change, raise `SIM_VERSION`, put the new values into `golden.txt`, and give the reason
+//! in the commit.
 
 use crate::support::root;
 use seaworthy::execute::{Limits, run};

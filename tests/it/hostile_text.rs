@@ -1,5 +1,5 @@
-//! Text from files stays text: whatever a file says, no command prints escape sequences, marks that turn text around, or forged
-//! lines.
+//! Text from files stays text: whatever a file says, no command prints escape sequences, marks that turn text
+//! around, or forged lines.
 
 use crate::support::{program, text};
 use std::path::{Path, PathBuf};

@@ -155,6 +155,7 @@ fn capsules_have_a_report_with_the_point_of_no_return() {
     let fuzz = ["fuzz", "--seed", "7", "--mutation", bug, "--capsules", as_text(&directory)];
     let output = seaworthy(&fuzz);
     assert_eq!(output.status.code(), Some(1), "{}", text(&output.stderr));
+
     let out = text(&output.stdout);
     let named = |label: &str| -> PathBuf {
         out.lines().find_map(|line| line.strip_prefix(label)).map(PathBuf::from).expect("the file is named")
@@ -162,6 +163,7 @@ fn capsules_have_a_report_with_the_point_of_no_return() {
     let capsule = named("capsule: ");
     let page = named("HTML report: ");
     assert_eq!(page, capsule.with_extension("html"));
+
     let first = read(&page);
     let data = data(&first);
     assert_eq!(data["violations"][0]["property"], "commit_legality");
@@ -178,10 +180,12 @@ fn capsules_have_a_report_with_the_point_of_no_return() {
     );
     let curve = data["likelihood"].as_array().expect("a list");
     assert!(curve.contains(&serde_json::json!([record, 100, 100])), "{curve:?}");
+
     // `shrink` writes the same report.
     std::fs::remove_file(&page).expect("the file exists");
     assert_eq!(seaworthy(&["shrink", as_text(&capsule)]).status.code(), Some(0));
     assert_eq!(read(&page), first);
+
     // Other files are not overwritten, and `regress` ignores HTML files.
     std::fs::write(&page, "my own notes").expect("the file can be written");
     let output = seaworthy(&["shrink", as_text(&capsule)]);
@@ -222,7 +226,8 @@ fn diff_finds_the_first_difference_between_two_traces() {
     assert!(text(&nowhere.stderr).contains("nowhere.ndjson: No such file"), "{}", text(&nowhere.stderr));
 }
 
-/// The page about the debugger uses the shrunk example scenario for this bug. To regenerate it: SEAWORTHY_BLESS=1.
+/// The page about the debugger uses the shrunk example scenario for this bug. To regenerate it:
+/// SEAWORTHY_BLESS=1.
 #[cfg(feature = "mutations")]
 #[test]
 fn the_minimal_reproduction_of_figure_8_is_current() {

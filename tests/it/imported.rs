@@ -32,11 +32,13 @@ const ELECTION: &str = "=== RUN   TestVotes
 10:00:00.000200 [1] listening at 127.0.0.1:4101
 10:00:00.000300 [2] listening at 127.0.0.1:4102
 10:00:00.000400 [1] becomes Candidate (currentTerm=1); log=[]
-10:00:00.000500 [0] RequestVote: {Term:1 CandidateId:1 LastLogIndex:0 LastLogTerm:0} [currentTerm=0, votedFor=-1]
+10:00:00.000500 [0] RequestVote: {Term:1 CandidateId:1 LastLogIndex:0 LastLogTerm:0} \
+    [currentTerm=0, votedFor=-1]
 10:00:00.000600 [0] becomes Follower with term=1; log=[]
 10:00:00.000700 [0] ... RequestVote reply: &{Term:1 VoteGranted:true}
 10:00:00.000800 [1] becomes Leader; term=1, log=[]
-10:00:00.000900 [1] sending AppendEntries to 2: args={Term:1 LeaderId:1 PrevLogIndex:0 PrevLogTerm:0 Entries:[] LeaderCommit:0}
+10:00:00.000900 [1] sending AppendEntries to 2: args={Term:1 LeaderId:1 PrevLogIndex:0 \
+    PrevLogTerm:0 Entries:[] LeaderCommit:0}
 ";
 
 #[test]
@@ -51,9 +53,11 @@ fn replies_marked_as_details_are_imported() {
 #[test]
 fn threads_of_the_previous_test_are_not_nodes() {
     let late = "10:00:00.000350 [4] in election timer state=Dead, bailing out\n\
-                10:00:00.000360 [4] sending AppendEntries to 0: ni=0, args={Term:7 LeaderId:4 PrevLogIndex:0 PrevLogTerm:0 \
+                10:00:00.000360 [4] sending AppendEntries to 0: ni=0, args={Term:7 LeaderId:4 \
+                PrevLogIndex:0 PrevLogTerm:0 \
                 Entries:[{x 7}] LeaderCommit:0}\n\
-                10:00:00.000370 [2] sending AppendEntries to 0: ni=0, args={Term:7 LeaderId:2 PrevLogIndex:0 PrevLogTerm:0 \
+                10:00:00.000370 [2] sending AppendEntries to 0: ni=0, args={Term:7 LeaderId:2 \
+                PrevLogIndex:0 PrevLogTerm:0 \
                 Entries:[{x 7}] LeaderCommit:0}\n";
     let offset = ELECTION.find("10:00:00.000400").expect("the line is there");
     let (out, _) = verdict(&format!("{}{late}{}", &ELECTION[..offset], &ELECTION[offset..]));
@@ -98,7 +102,8 @@ fn unknown_lines_are_counted_and_shown() {
 
 #[test]
 fn logs_of_other_programs_are_refused() {
-    let log = "2023/04/10 09:15:01.1 [0] started as Follower at term 0\n2023/04/10 09:15:01.2 [0] becomes leader of term 1\n";
+    let log = "2023/04/10 09:15:01.1 [0] started as Follower at term 0\n\
+               2023/04/10 09:15:01.2 [0] becomes leader of term 1\n";
     let output = piped(&["import", "-"], log);
     assert_eq!((output.status.code(), text(&output.stdout).as_str()), (Some(3), ""));
     let error = text(&output.stderr);

@@ -1,4 +1,5 @@
-//! The program needs no checkout: it contains the examples and the manual, and `init` writes a first scenario.
+//! The program needs no checkout: it contains the examples and the manual, and `init` writes a first
+//! scenario.
 
 use crate::support::{directory_with, example_scenarios, printed, root};
 use crate::tidy::texts;
@@ -92,6 +93,7 @@ fn messages_name_pages_that_the_program_has_and_no_file_of_the_repository() {
         "{page}"
     );
     assert!(printed(&empty, "manual cheks", 2).contains("checks"));
+
     let index = printed(&empty, "manual", 0);
     let is_product =
         |path: &str| (path.starts_with("src/") || path.starts_with("crates/")) && !path.contains("test");
@@ -105,6 +107,7 @@ fn messages_name_pages_that_the_program_has_and_no_file_of_the_repository() {
             );
             count += 1;
         }
+
         let code = source
             .split("#[cfg(test)]")
             .next()
@@ -115,5 +118,6 @@ fn messages_name_pages_that_the_program_has_and_no_file_of_the_repository() {
             .filter(|line| line.contains("docs/") && line.contains(".md") && !line.contains("include_str"));
         assert_eq!(named.filter(|_| path != "src/cli/embedded.rs").collect::<Vec<_>>(), [""; 0], "{path}");
     }
+
     assert!(count >= 5, "only {count} references are found");
 }

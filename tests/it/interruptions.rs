@@ -1,5 +1,6 @@
-//! Campaigns that are killed, run out of space or lose their files end with the same report as undisturbed ones, or say at once
-//! what is wrong. `SEAWORTHY_KILLS` is the number of kills (default 4), `SEAWORTHY_KILL_SEED` decides their moments.
+//! Campaigns that are killed, run out of space or lose their files end with the same report as undisturbed
+//! ones, or say at once what is wrong. `SEAWORTHY_KILLS` is the number of kills (default 4),
+//! `SEAWORTHY_KILL_SEED` decides their moments.
 
 use crate::support::{bulk, interruptible_program, kill, program, skipped, text};
 use core::time::Duration;
@@ -122,7 +123,8 @@ fn killed_campaigns_can_be_resumed_to_the_same_report() {
         }
     }
 
-    // A longer campaign that is killed after a new chunk. Each chunk has a line, so some runs are left on any machine.
+    // A longer campaign that is killed after a new chunk. Each chunk has a line, so some runs are left on any
+    // machine.
     let before = lines(&directory).max(HEAD);
     let child = start(resumable(&directory, ENDLESS));
     wait_for_more_than(before, &directory);
@@ -222,11 +224,13 @@ fn a_full_disk_is_reported_and_the_campaign_can_be_resumed() {
         assert_eq!(report(resumable(&directory, SHORT)), whole);
         fs::remove_file(directory.join("results.ndjson")).expect("it can be removed");
     };
+
     // 16 blocks have 8 or 16 KiB.
     check(
         through(r#"ulimit -f 16; exec "$@""#, &resumable(&directory, SHORT)),
         "results.ndjson: File too large",
     );
+
     let line = r#"mkdir disk && mount -t tmpfs -o size=8k tmpfs disk || exit 99
         "$@" --results disk/results.ndjson; code=$?; cp disk/results.ndjson . ; exit $code"#;
     let mount = format!("exec unshare --mount sh -c '{line}' sh \"$@\"");
@@ -236,6 +240,7 @@ fn a_full_disk_is_reported_and_the_campaign_can_be_resumed() {
     } else {
         check(output, "disk/results.ndjson: No space left on device");
     }
+
     #[cfg(target_os = "linux")]
     {
         let output = campaign(&directory, SHORT).args(["--results", "/dev/full"]).output();

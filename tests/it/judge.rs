@@ -26,12 +26,14 @@ fn log() -> Vec<String> {
     log.lines().map(ToString::to_string).collect()
 }
 
-/// Imports a log and checks its events. Returns the exit code and output of `judge`, and the messages of `import`.
+/// Imports a log and checks its events. Returns the exit code and output of `judge`, and the messages of
+/// `import`.
 #[track_caller]
 fn import_and_judge(name: &str, log: &str) -> (Option<i32>, String, String) {
     let path = temporary(&format!("{name}.txt"), log.as_bytes());
     let out = path.with_extension("ndjson");
-    let (path, out) = (path.to_str().expect("the path is UTF-8"), out.to_str().expect("the path is UTF-8"));
+    let path = path.to_str().expect("the path is UTF-8");
+    let out = out.to_str().expect("the path is UTF-8");
     let imported = seaworthy(&["import", path, "--out", out]);
     let messages = text(&imported.stderr);
     assert_eq!(imported.status.code(), Some(0), "{messages}");
@@ -94,7 +96,9 @@ fn a_log_drawn_as_a_table_gives_the_same_events() {
             text(bytes).lines().map(|line| serde_json::from_str(line).expect("JSON")).collect();
         events[0]["name"] = Value::Null;
         events[0]["log"] = Value::Null;
-        events.iter_mut().for_each(|event| event["line"] = Value::Null);
+        for event in events.iter_mut() {
+            event["line"] = Value::Null;
+        }
         events
     };
     let drawn = temporary("drawn.txt", table(&log()).as_bytes());
@@ -227,6 +231,7 @@ fn invalid_logs_are_refused_with_a_position() {
         ("two", both.as_bytes(), "two nodes in one row of the table"),
         ("cut", cut.as_bytes(), "line 3, column 1: a row of the table that does not end in"),
     ];
+
     for (name, bytes, expected) in cases {
         let path = temporary(&format!("log-{name}.txt"), bytes);
         let output = seaworthy(&["import", path.to_str().expect("the path is UTF-8")]);
@@ -234,6 +239,7 @@ fn invalid_logs_are_refused_with_a_position() {
         assert_eq!((output.status.code(), output.stdout.len()), (Some(3), 0), "{name}: {error}");
         assert!(error.contains(expected), "{name}: {error}");
     }
+
     let two = b"=== RUN   TestA\n00:00:00.1 [0] x\n=== RUN   TestB\n00:00:00.1 [0] becomes Dead\n";
     let path = temporary("two-tests.txt", two);
     let path = path.to_str().expect("the path is UTF-8");

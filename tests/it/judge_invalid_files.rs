@@ -78,6 +78,7 @@ fn invalid_headers_are_refused() {
         "30: `version`: found \"1\", expected a whole number",
     );
     refused_header(r#""version":1,"#, "", "1: `version`: missing");
+
     refused_header(r#"["a","b"]"#, "[]", "42: `nodes`: 0 nodes, expected 1 to 1024");
     refused_header(r#"["a","b"]"#, r#"["a","a"]"#, "42: `nodes`: two nodes are called \"a\"");
     refused_header(r#"["a","b"]"#, r#"["a",""]"#, "42: `nodes`: the name \"\" of a node, expected 1 to 64");
@@ -91,6 +92,7 @@ fn invalid_headers_are_refused() {
     );
     let long = format!("[\"{}\"]", "x".repeat(60_000));
     refused_header(r#"["a","b"]"#, &long, "42: `nodes`: the name \"xxx");
+
     refused_header(
         r#""boot""#,
         r#""reboot""#,
@@ -122,6 +124,7 @@ fn invalid_times_and_numbers_are_refused() {
     let role = |at: &str, term: &str| {
         format!(r#"{{"at":{at},"node":"a","event":"role","role":"leader","term":{term}}}"#)
     };
+
     refused_event(&role("-1", "1"), "2: `at`: found -1, expected a whole number of ns from 0 to ");
     refused_event(&role("1.5", "1"), "2: `at`: found 1.5, expected a whole number of ns");
     refused_event(
@@ -132,6 +135,7 @@ fn invalid_times_and_numbers_are_refused() {
     refused_event(&role("18446744073709551615", "1"), "2: `at`: found 18446744073709551615, expected");
     refused_event(&role("99999999999999999999999", "1"), "2: `at`: found ");
     refused_event(&role("4", "1"), "2: `at`: time goes back from 0.000000005s on line 2 to 0.000000004s");
+
     refused_event(
         &role("6", "-1"),
         "51: `term`: found -1, expected a whole number from 0 to 9007199254740991",
@@ -141,6 +145,7 @@ fn invalid_times_and_numbers_are_refused() {
         "51: `term`: found 9007199254740992, expected a whole number",
     );
     refused_event(&role("6", "null"), "51: `term`: missing, expected a whole number");
+
     let late = HEADER.replace(r#""version""#, r#""unit":"s","version""#);
     let event = role("9223372037", "1");
     refused(
@@ -159,6 +164,7 @@ fn invalid_events_are_refused() {
         r#"{"at":6,"node":"a","event":"crash"}"#,
         "20: `event`: found \"crash\", which the header does not list",
     );
+
     refused_event(r#"{"at":6,"node":"c","event":"boot"}"#, "9: `node`: there is no node \"c\" in the header");
     refused_event(r#"{"at":6,"event":"boot"}"#, "1: `node`: missing, expected the name of a node");
     refused_event(
@@ -178,6 +184,7 @@ fn invalid_events_are_refused() {
         r#"{"at":6,"node":"a","event":"config","index":0,"voters":["a","b","a"]}"#,
         "47: `voters`: \"a\" appears twice",
     );
+
     // Another field has the value `role`.
     refused_event(
         r#"{"at":6,"node":"a","event":"role","role":"boss","term":1}"#,
@@ -196,12 +203,14 @@ fn impossible_events_are_refused() {
         r#"{"at":6,"node":"b","event":"term","term":1}"#,
         "20: `event`: \"b\" does not run here, expected a `boot`",
     );
+
     let message = |event: &str, rest: &str| {
         format!(r#"{{"at":6,"node":"a","event":"{event}",{rest},"message":"TimeoutNow","term":1}}"#)
     };
     let received = message("receive", r#""from":"b","id":7"#);
     refused_event(&received, "49: `id`: message 7 is received before it is sent");
     refused_event(&message("send", r#""to":"a""#), "9: `node`: a node sends nothing to itself");
+
     // A cycle: each message is sent after the other one is received.
     let to_b = message("send", r#""to":"b","id":8"#);
     let answer = r#"{"at":6,"node":"b","event":"send","to":"a","id":7,"message":"TimeoutNow","term":1}"#;
@@ -214,11 +223,14 @@ fn impossible_events_are_refused() {
         format!("{HEADER}\n{BOOT}\n{to_b}\n{to_b}").as_bytes(),
         "line 4, column 44: `id`: message 8 was sent before",
     );
+
     let append = r#"{"at":6,"node":"a","event":"append","index":57,"term":1,"command":"x"}"#;
     refused_event(
         append,
-        "37: `index`: found 57, where 1 is next: if the node begins with entries, set `snapshot_index` in `boot`",
+        "37: `index`: found 57, where 1 is next: if the node begins with entries, set `snapshot_index` in \
+         `boot`",
     );
+
     let apply = r#"{"at":6,"node":"a","event":"apply","index":1,"term":1,"command":"x","state":"s"}"#;
     let other = apply.replace(r#","state":"s""#, "");
     let both = format!("{HEADER}\n{BOOT}\n{apply}\n{other}");

@@ -56,8 +56,8 @@ fn event(note: &Note) -> Option<What> {
 /// The number of kinds of messages in event files.
 const KINDS: u8 = 9;
 
-/// Returns the events of a run, or `None` if a disk has initial contents or lost something, which a file without `persist` cannot
-/// say.
+/// Returns the events of a run, or `None` if a disk has initial contents or lost something, which a file
+/// without `persist` cannot say.
 pub(crate) fn events_of(scenario: &Scenario, records: &[(Stamp, Record)]) -> Option<Events> {
     let nodes = (0..scenario.nodes).map(|node| node.to_string().into()).collect();
     let kinds = EventKind::ALL.iter().copied();
@@ -65,6 +65,7 @@ pub(crate) fn events_of(scenario: &Scenario, records: &[(Stamp, Record)]) -> Opt
     let mut header = Header::new(nodes, tells).expect("there are nodes");
     // The simulator holds the built-in node to all rules.
     header.strict = true;
+
     let mut numbers: BTreeMap<MessageId, u64> = BTreeMap::new();
     let is_node = |process: ProcessId| process.0 < scenario.nodes;
     let mut list = Vec::new();
@@ -83,6 +84,7 @@ pub(crate) fn events_of(scenario: &Scenario, records: &[(Stamp, Record)]) -> Opt
                 _ => {}
             }
         }
+
         let (node, what) = match record {
             Record::Crashed { process, writes_lost: 0, synced_lost: 0, .. } => (*process, What::Crash),
             Record::Crashed { .. } | Record::Panicked { .. } | Record::WriteFailed { .. } => return None,
@@ -118,10 +120,12 @@ pub(crate) fn events_of(scenario: &Scenario, records: &[(Stamp, Record)]) -> Opt
             }
             _ => continue,
         };
+
         if is_node(node) {
             list.push((stamp.number, Event { at: stamp.at, node, line: None, what }));
         }
     }
+
     Some(Events { header, list })
 }
 
@@ -146,6 +150,7 @@ fn judge_finds_the_same_violations_as_the_simulator() {
         let Some(events) = events_of(&scenario, &records).filter(|_| outcome.voided.is_empty()) else {
             continue;
         };
+
         // Write the file and read it again.
         let mut file = events.header.to_json().to_string();
         for (_, event) in &events.list {
@@ -157,6 +162,7 @@ fn judge_finds_the_same_violations_as_the_simulator() {
         let plain =
             |events: &Events| -> Vec<Event> { events.list.iter().map(|(_, event)| event.clone()).collect() };
         assert_eq!(plain(&read), plain(&events), "{}", path.display());
+
         let judged = judge(&read, ()).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
         let found: Vec<Property> = judged.violations.iter().map(|violation| violation.property).collect();
         // An event file does not say what was durable.
@@ -181,6 +187,7 @@ fn judge_finds_the_same_violations_as_the_simulator() {
             }
         }
     }
+
     assert!(passed > 50, "{passed} runs pass");
     assert!(!cfg!(feature = "mutations") || failed > 10, "{failed} runs fail");
 }

@@ -64,12 +64,14 @@ fn status(report: &str, name: &str) -> &'static str {
 #[test]
 fn a_property_passes_only_if_it_was_checked_and_not_waived() {
     let directory = directory("statuses");
+
     for command in ["run X.json", "run X.json --seeds 0..2", "fuzz X.json --runs 2 --seed 1 --no-capsule"] {
         for (name, code, expected) in [
             (
                 "calm",
                 0,
-                "election_safety=passed convergence=passed no_panic=passed read_safety=skipped expectation=skipped",
+                "election_safety=passed convergence=passed no_panic=passed read_safety=skipped \
+                 expectation=skipped",
             ),
             ("wiped", 0, "election_safety=skipped convergence=skipped no_panic=passed"),
             ("found", 0, "expectation=passed convergence=skipped"),

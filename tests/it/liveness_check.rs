@@ -96,7 +96,8 @@ fn in_a_chain_or_bridge_nodes_receive_only_from_their_neighbours() {
             let (_, records) = play(5, &format!("{GUARDED}, {WORK}, {end}"), seed);
             let (core, after) = liveness_check(&records);
             let (_, begin) = &after[0];
-            let is_recorded = matches!(begin, Record::Captioned { text, .. } if text.contains(&format!(" over a {shape}, then")));
+            let phrase = format!(" over a {shape}, then");
+            let is_recorded = matches!(begin, Record::Captioned { text, .. } if text.contains(&phrase));
             assert!(is_recorded, "{shape} seed {seed}: {begin:?}");
             let mut degrees: Vec<usize> = core.iter().map(|node| open_links(after, &core, *node)).collect();
             degrees.sort_unstable();
@@ -115,6 +116,7 @@ fn in_a_chain_or_bridge_nodes_receive_only_from_their_neighbours() {
             assert!(last_mark(&records).starts_with("live: "));
             sizes.push(core.len());
         }
+
         assert!(sizes.contains(&3) && sizes.contains(&4), "{sizes:?}");
     }
 }
@@ -124,7 +126,8 @@ fn without_pre_vote_every_link_is_open_and_the_reason_is_recorded() {
     let end = r#""end": { "live": { "core": { "quorum": { "connectivity": "chain" } } } }"#;
     let (_, records) = play(5, &format!("{WORK}, {end}"), 1);
     let is_recorded = records.iter().any(|(_, record)| {
-        matches!(record, Record::Captioned { text, .. } if text.contains("every link (not all nodes have pre_vote"))
+        let phrase = "every link (not all nodes have pre_vote";
+        matches!(record, Record::Captioned { text, .. } if text.contains(phrase))
     });
     assert!(is_recorded, "the reason is recorded");
 }
@@ -169,7 +172,8 @@ fn a_pending_change_on_a_paused_leader_counts_towards_the_quorum() {
 
 #[test]
 fn nodes_with_unnoticed_disk_errors_stop_before_the_core_is_chosen() {
-    // The sync has failed when the liveness check begins, but the nodes learn it 40 ms later, or their disks stall until then.
+    // The sync has failed when the liveness check begins, but the nodes learn it 40 ms later, or their disks
+    // stall until then.
     for (storage, stall) in
         [(r#""storage": { "notice": { "constant": "40ms" } }, "#, ""), ("", r#"{ "hold_writes": [1, 2] },"#)]
     {
@@ -179,6 +183,7 @@ fn nodes_with_unnoticed_disk_errors_stop_before_the_core_is_chosen() {
             {{ "propose": {{ "to": 0, "command": "a" }} }}, {{ "sleep": "10ms" }}, {{ "assert": {{ "up": 3 }} }} ],
             "end": {{ "live": {{ "core": "quorum" }} }}"#
         );
+
         for seed in 0..10 {
             let (_, records) = play(3, &steps, seed);
             let (core, after) = liveness_check(&records);

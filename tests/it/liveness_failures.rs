@@ -1,5 +1,5 @@
-//! The liveness check fails if a healed cluster makes no progress, and says what is missing. Each test also has a variant that
-//! passes. The check is skipped if the disks no longer hold what the cluster needs.
+//! The liveness check fails if a healed cluster makes no progress, and says what is missing. Each test also
+//! has a variant that passes. The check is skipped if the disks no longer hold what the cluster needs.
 
 use crate::support::{fails, passes};
 use seaworthy::violation::Property;
@@ -31,7 +31,8 @@ fn every_node_must_follow_the_leader() {
     passes(&end(r#"{ "sleep": "1s" }"#).replace("1ms", "100ms"));
 }
 
-/// Returns a scenario in which node 0 leads, these steps follow, and the liveness check must succeed `within` a time.
+/// Returns a scenario in which node 0 leads, these steps follow, and the liveness check must succeed `within`
+/// a time.
 fn led_by_0(fields: &str, steps: &str, within: &str) -> String {
     format!(
         r#"{fields}, "steps": [{{ "campaign": 0 }}, 

@@ -1,4 +1,5 @@
-//! `--node-command`, with nodes that are shell scripts. `examples/python` and `examples/etcd` check real ones.
+//! `--node-command`, with nodes that are shell scripts. `examples/python` and `examples/etcd` check real
+//! ones.
 
 use crate::support::{interruptible_program, kill, root, text};
 use core::time::Duration;
@@ -154,6 +155,7 @@ fn a_broken_answer_is_a_finding_for_its_seed_and_the_campaign_goes_on() {
         let report: Value = serde_json::from_str(&mock.run(&fuzz, 1).0).unwrap();
         assert_eq!(report["runs_done"], 6, "{report}");
         failed_seeds.push(report["failures"][0]["seeds"].as_array().unwrap().clone());
+
         let line = report["runs"][0]["replay"].as_str().unwrap();
         assert!(line.contains("--node mock@1 --node-command 'sh node.sh' --node-timeout "), "{line}");
         let (out, _) = streams(Command::new("sh").current_dir(&mock.0).args(["-c", line]).output(), 1);
@@ -164,6 +166,7 @@ fn a_broken_answer_is_a_finding_for_its_seed_and_the_campaign_goes_on() {
         assert!(out.contains("\n  reproduced"), "{out}");
         mock.assert_no_process_is_left();
     }
+
     failed_seeds.dedup();
     assert!(matches!(&failed_seeds[..], [seeds] if (1..6).contains(&seeds.len())), "{failed_seeds:?}");
 }
@@ -355,7 +358,8 @@ fn a_second_answer_to_one_event_is_named() {
 #[test]
 #[cfg(target_os = "linux")]
 fn pipelining_mixes_runs_and_changes_no_result_even_if_the_process_fails() {
-    // The script runs only after the shortest sleep. The first seeds, which `fuzz` tries alone, do not draw that.
+    // The script runs only after the shortest sleep. The first seeds, which `fuzz` tries alone, do not draw
+    // that.
     let sleeps = [3, 4, 1, 2].map(|time| format!(r#"{{ "steps": [{{ "sleep": "{time}ms" }}] }}"#)).join(",");
     let steps = &format!(r#"{{ "choose": [{sleeps}] }}, {{ "campaign": 1 }}"#);
     for (script, code, gives_up) in [
@@ -366,7 +370,8 @@ fn pipelining_mixes_runs_and_changes_no_result_even_if_the_process_fails() {
         (r"printf '{}\n{}\n'; continue", 1, true),
     ] {
         let mock = Mock::new("pipelining", &format!(r#"case $line in *:1000000,*) {script};; esac"#), steps);
-        let fuzz = "fuzz scenario.json --seeds 7..47 --max-fail 3 --no-capsule --jobs 1 --format json --node-timeout 60s";
+        let fuzz = "fuzz scenario.json --seeds 7..47 --max-fail 3 --no-capsule --jobs 1 --format \
+                    json --node-timeout 60s";
         let report = |out: &str| {
             let report: Value = serde_json::from_str(out).unwrap();
             let failures = report["failures"].as_array().unwrap().iter();
@@ -374,8 +379,10 @@ fn pipelining_mixes_runs_and_changes_no_result_even_if_the_process_fails() {
                 failures.map(|kind| [kind["signature"].clone(), kind["seeds"].clone()]).collect();
             (report["runs_done"].as_u64().unwrap(), failures)
         };
+
         let alone = report(&mock.run(fuzz, code).0);
         assert!(!mock.read("events").contains(r#""slot":2"#));
+
         // The delay lets all runs begin.
         let again = format!("do case $line in *hello*) {HELLO}; continue;; esac; sleep 0.002; echo");
         let node = mock.read("node.sh").replace("do echo", &again);

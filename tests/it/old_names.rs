@@ -47,6 +47,7 @@ fn uses(files: &[(String, String)]) -> Vec<String> {
             names_after(code, &items).into_iter().map(str::to_string).chain(variants)
         })
         .collect();
+
     let mut found = Vec::new();
     for (compat_path, compat_code) in compat {
         let own_crate = compat_path.trim_end_matches("compat.rs");
@@ -70,6 +71,7 @@ fn uses(files: &[(String, String)]) -> Vec<String> {
             found.extend(users.map(|(path, _)| format!("{path}: `{old}`")));
         }
     }
+
     found
 }
 

@@ -1,4 +1,5 @@
-//! Files for ShiViz and Perfetto keep the rules that those programs have for their input. No package has their parsers.
+//! Files for ShiViz and Perfetto keep the rules that those programs have for their input. No package has
+//! their parsers.
 
 use crate::support::{program, text};
 use serde_json::Value;
@@ -30,11 +31,14 @@ fn every_arrow_for_perfetto_has_its_own_start_and_end_in_slices_before_it() {
         let (whole, rest) = text.split_once('.').unwrap_or((&text, ""));
         format!("{whole}{rest:0<3}").parse::<u64>().unwrap()
     };
+
     for file in shown("chrome") {
         let document: Value = serde_json::from_str(&file).unwrap();
         let mut events: Vec<&Value> = document["traceEvents"].as_array().unwrap().iter().collect();
         events.sort_by_key(|event| nanos(&event["ts"]));
-        let (mut slice_ends, mut arrows) = (BTreeMap::new(), BTreeMap::<u64, String>::new());
+
+        let mut slice_ends = BTreeMap::new();
+        let mut arrows = BTreeMap::<u64, String>::new();
         for event in events {
             let at = nanos(&event["ts"]);
             let track = event["tid"].as_u64();
@@ -50,6 +54,7 @@ fn every_arrow_for_perfetto_has_its_own_start_and_end_in_slices_before_it() {
                 _ => {}
             }
         }
+
         assert!(arrows.len() > 10 && file.contains("← client"), "{file}");
         assert_eq!(arrows.iter().find(|(_, ends)| *ends != "sf"), None);
     }
@@ -67,7 +72,8 @@ fn a_log_for_shiviz_begins_with_two_empty_lines_and_has_valid_clocks() {
             let host = event.name("host").unwrap().as_str();
             let clock: Clock = serde_json::from_str(&event["clock"]).unwrap();
             let mut expected = clocks.get(host).and_then(|own| own.last()).cloned().unwrap_or_default();
-            // A clock is the maximum of the host's last one and those of the events that it names, and then a tick.
+            // A clock is the maximum of the host's last one and those of the events that it names, and then a
+            // tick.
             let named = clock.iter().filter(|(other, _)| *other != host);
             for (other, count) in named.flat_map(|(other, count)| &clocks[other.as_str()][count - 1]) {
                 let known = expected.entry(other.clone()).or_default();

@@ -108,11 +108,13 @@ fn an_output_never_replaces_an_input() {
         {
             let links = ["hard", "soft"].map(|kind| format!("{kind}_{input}"));
             let [hard, soft] = [&links[0], &links[1]].map(|name| directory.join(name));
-            let _ = (fs::remove_file(&hard), fs::remove_file(&soft));
+            let _ = fs::remove_file(&hard);
+            let _ = fs::remove_file(&soft);
             fs::hard_link(directory.join(input), hard).expect("links can be made");
             std::os::unix::fs::symlink(input, soft).expect("links can be made");
             names.extend(links);
         }
+
         for name in names {
             let arguments = command.split(' ').chain([name.as_str()]);
             let output =
@@ -123,6 +125,7 @@ fn an_output_never_replaces_an_input() {
             assert_eq!(before(input), bytes, "{command} {name}");
         }
     }
+
     let two = ["run", "scenario.json", "--trace", "new", "--html", "folder/../new"];
     let output = program().current_dir(&directory).args(two).output().expect("the program starts");
     assert!(text(&output.stderr).contains("--trace and --html must not name the same file"));
@@ -134,10 +137,12 @@ fn an_output_never_replaces_an_input() {
 fn a_read_only_directory_is_reported_before_the_run() {
     use crate::support::skipped;
     use std::os::unix::fs::PermissionsExt;
+
     let directory = directory("read_only");
     let folder = directory.join("folder");
     let protect = |mode| fs::set_permissions(&folder, fs::Permissions::from_mode(mode)).expect("it is ours");
     protect(0o555);
+
     let drop = "--bounding-set=-dac_override";
     let mut prefix = vec!["setpriv", drop];
     if !std::process::Command::new("setpriv")
@@ -156,6 +161,7 @@ fn a_read_only_directory_is_reported_before_the_run() {
         command.args(&prefix[1..]).arg(program().get_program()).args(arguments).current_dir(&folder);
         command.output().expect("the program starts")
     };
+
     let fuzz = ["fuzz", "../scenario.json", "--runs", "3"];
     for option in ["--results", "--junit", "--capsules"] {
         let output = run(&[&fuzz[..], &[option, "x"]].concat());
@@ -164,6 +170,7 @@ fn a_read_only_directory_is_reported_before_the_run() {
         assert!(error.contains("Permission denied"), "{option}: {error}");
         assert_eq!(text(&output.stdout), "", "{option}");
     }
+
     // Without an output, a campaign needs no directory.
     let output = run(&fuzz);
     assert_eq!(output.status.code(), Some(0), "{}", text(&output.stderr));

@@ -10,10 +10,13 @@ fn read(directory: &Path, name: &str) -> String {
 #[track_caller]
 fn assert_has(page: &str, parts: &[&str]) {
     let body = page.split_once("<body>").expect("the page has a body").1;
-    parts.iter().for_each(|part| assert!(body.contains(part), "{part}\n{body}"));
+    for part in parts {
+        assert!(body.contains(part), "{part}\n{body}");
+    }
 }
 
-const JEPSEN: &str = "{:process 0, :type :invoke, :f :write, :value 1}\n{:process 0, :type :ok, :f :write, :value 1}\n\
+const JEPSEN: &str = "{:process 0, :type :invoke, :f :write, :value 1}\n\
+                      {:process 0, :type :ok, :f :write, :value 1}\n\
     {:process :nemesis, :type :info, :f :start-partition, :value nil}\n\
     {:process :nemesis, :type :info, :f :start-partition, :value [:isolated {\"n1\" #{\"n2\"}}]}\n\
     {:process 0, :type :invoke, :f :write, :value 2}\n{:process 0, :type :ok, :f :write, :value 2}\n\

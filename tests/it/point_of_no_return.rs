@@ -79,6 +79,7 @@ fn branches_share_the_past_and_are_reproducible() {
                 .run()
                 .expect("no bug is named")
         };
+
         let half = whole.records / 2;
         let one = branch(half, 1);
         let again = branch(half, 1);
@@ -96,6 +97,7 @@ fn branches_share_the_past_and_are_reproducible() {
                 "seed {seed:#x}"
             );
         }
+
         // A branch point after the end changes nothing.
         assert_eq!(branch(u64::MAX, 3), whole);
     }
@@ -137,8 +139,8 @@ fn runs_that_are_too_long_to_branch_are_skipped() {
     assert_eq!(point_of_no_return(&parse(long), 1, Limits::default()).expect("no bug is named"), None);
 }
 
-/// Figure 8 of the Raft paper with two nodes, delivery by delivery: node 1 leads term 1 and replicates an entry to node 0. Node 0
-/// leads term 2 and commits the entry by counting replicas.
+/// Figure 8 of the Raft paper with two nodes, delivery by delivery: node 1 leads term 1 and replicates an
+/// entry to node 0. Node 0 leads term 2 and commits the entry by counting replicas.
 #[cfg(feature = "mutations")]
 const FIGURE_8: &str = r#"{ "name": "story", "nodes": 2, "mutation": "prior_term_commit_by_counting",
     "storage": { "write": { "constant": "1ms" } }, "expect": { "violation": "commit_legality" },

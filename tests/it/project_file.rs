@@ -145,7 +145,8 @@ fn an_accepted_violation_does_not_hide_a_second_one_in_its_run() {
 
 #[test]
 fn an_injected_bug_is_found_although_its_signature_is_accepted() {
-    let keys = "scenario = 'lottery'\nrule = ['assert_failed', 'until_timed_out', 'term_not_durable', 'vote_not_durable']";
+    let keys = "scenario = 'lottery'\nrule = ['assert_failed', 'until_timed_out', \
+                'term_not_durable', 'vote_not_durable']";
     let directory = project("mutation", &entry(keys));
     for command in ["fuzz lottery.json --seeds 0..20 --no-capsule", "run lottery.json --seeds 0..20"] {
         let output = printed(&directory, &format!("{command} --mutation vote_answered_before_durable"), 1);

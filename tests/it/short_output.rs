@@ -2,7 +2,8 @@
 
 use crate::support::{bulk, can_run, directory_with, example_scenarios, printed, root};
 
-/// Returns the rows that a text takes on a screen. There, one bar replaces the lines of progress that a log gets every 20 s.
+/// Returns the rows that a text takes on a screen. There, one bar replaces the lines of progress that a log
+/// gets every 20 s.
 fn rows(text: &str, width: usize) -> usize {
     let is_progress = |line: &str| line.starts_with(char::is_numeric) && line.ends_with(" runs, none failed");
     let lines = text.lines().filter(|line| !line.starts_with("this is a debug build") && !is_progress(line));

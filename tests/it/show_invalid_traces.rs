@@ -1,4 +1,5 @@
-//! Invalid, truncated and impossible traces: every format of `show` refuses them with a clear error, or shows what is there.
+//! Invalid, truncated and impossible traces: every format of `show` refuses them with a clear error, or shows
+//! what is there.
 
 use crate::support::{program, text};
 use std::path::{Path, PathBuf};
@@ -16,7 +17,8 @@ fn file(name: &str) -> PathBuf {
     directory.join(name)
 }
 
-/// Returns the first lines of a real trace with clients. It is written only once, because tests run in parallel.
+/// Returns the first lines of a real trace with clients. It is written only once, because tests run in
+/// parallel.
 fn lines() -> &'static [String] {
     static LINES: OnceLock<Vec<String>> = OnceLock::new();
     LINES.get_or_init(|| {
@@ -132,6 +134,7 @@ fn invalid_records_are_refused() {
     for (name, line, expected) in cases {
         refused(&format!("{name}.ndjson"), after_one(line).as_bytes(), &format!("line 3, {expected}"));
     }
+
     let back = format!(
         "{}{}\n",
         with(20, &[r#"{"marked":{"text":"x"}}"#]),
@@ -219,6 +222,7 @@ fn impossible_records_are_shown() {
         r#"{"resumed":{"process":1}}"#,
         r#"{"write_durable":{"process":2,"write":18446744073709551615}}"#,
     ];
+
     let real = lines();
     let sent = real.iter().find_map(|line| line.split_once(r#""facts":"#)).expect("a message is sent").1;
     let mut ends = sent.match_indices('}').map(|(at, _)| &sent[..=at]);

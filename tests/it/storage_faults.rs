@@ -12,7 +12,7 @@ use sim_core::{
     VirtualTime,
 };
 
-type Cluster = Simulation<Member, (Judge, Seen)>;
+type Cluster = Simulation<Member, (Judge, StorageEvents)>;
 
 /// Three voters, and a fourth node that joins later.
 const NODES: u16 = 4;
@@ -25,7 +25,7 @@ const KEY: Key = Key(0);
 
 /// What happened in a run.
 #[derive(Clone, Debug, Default)]
-struct Seen {
+struct StorageEvents {
     /// The crashed nodes, each with its storage operation.
     crashes: Vec<(ProcessId, Option<u64>)>,
     /// The nodes that installed a snapshot.
@@ -38,7 +38,7 @@ struct Seen {
     read: Option<String>,
 }
 
-impl Observer<MessageFacts, Note> for Seen {
+impl Observer<MessageFacts, Note> for StorageEvents {
     fn interest(&self) -> Interest {
         Interest::of(&[RecordKind::Crashed, RecordKind::Noted])
     }
@@ -79,7 +79,7 @@ fn cluster(seed: u64) -> Cluster {
     let client = MemberConfig::Client(Box::new(client));
     let configs = ProcessId::all(NODES).map(config).chain([client]).collect();
     let settings = Settings { bystanders: 1, ..Settings::default() };
-    Simulation::new(&settings, configs, seed, (Judge::new(NODES), Seen::default()))
+    Simulation::new(&settings, configs, seed, (Judge::new(NODES), StorageEvents::default()))
 }
 
 fn call(sim: &mut Cluster, asked: Asked) {
@@ -114,8 +114,8 @@ fn run_and_restart(sim: &mut Cluster, span: Span) {
     }
 }
 
-/// Runs the cluster: a client appends values, nodes take snapshots, and a fourth voter joins. Then all nodes catch up, and the
-/// client reads the value.
+/// Runs the cluster: a client appends values, nodes take snapshots, and a fourth voter joins. Then all nodes
+/// catch up, and the client reads the value.
 fn run_workload(sim: &mut Cluster) {
     sim.boot_all();
     for number in 0..COMMANDS {
@@ -141,8 +141,8 @@ fn run_workload(sim: &mut Cluster) {
     sim.observer_mut().0.conclude(stamp);
 }
 
-/// Asserts that no property is violated, every voter has applied all committed entries, and the client reads every acknowledged
-/// value once.
+/// Asserts that no property is violated, every voter has applied all committed entries, and the client reads
+/// every acknowledged value once.
 #[track_caller]
 fn assert_correct(sim: &Cluster, what: &str) {
     let (judge, seen) = sim.observer();
@@ -236,13 +236,15 @@ fn bit_flips_in_any_byte_are_detected_or_repaired() {
         (detected, repaired)
     });
     let [log, tail, snapshot] = counts;
-    // Old durable entries are only in the log. The latest frames are in the tail too. A snapshot has one copy.
+    // Old durable entries are only in the log. The latest frames are in the tail too. A snapshot has one
+    // copy.
     assert!(log.0 > 100 && log.1 > 100, "{counts:?}");
     assert!(tail.0 == 0 && tail.1 > 1_000, "{counts:?}");
     assert!(snapshot.0 > 100 && snapshot.1 == 0, "{counts:?}");
 }
 
-/// Flips bits in a byte, restarts the node, and runs the cluster for a while. Returns `None` if the node refuses to start.
+/// Flips bits in a byte, restarts the node, and runs the cluster for a while. Returns `None` if the node
+/// refuses to start.
 fn restart_with_bit_flip(mut sim: Cluster, process: ProcessId, file: FileId, offset: u64) -> Option<Cluster> {
     inject(&mut sim, &Fault::FlipBits { process, file: Some(file), offset: Some(offset), bits: None });
     sim.observer_mut().0.damaged(process);

@@ -62,8 +62,11 @@ proptest! {
                 Step::Sleep(Sleep::For(span)) => Some(*span),
                 _ => None,
             });
-            // There is a sleep before the fault (unless it comes first), one while it lasts, and one after it.
-            let lasting = sleeps.nth(usize::from(disturbance.at > Span::ZERO)).expect("there is a sleep while the fault lasts");
+            // There is a sleep before the fault (unless it comes first), one while it lasts, and one after
+            // it.
+            let lasting = sleeps
+                .nth(usize::from(disturbance.at > Span::ZERO))
+                .expect("there is a sleep while the fault lasts");
             prop_assert!(lasting >= LASTING_MIN, "{disturbance:?} lasts {lasting}");
         }
     }

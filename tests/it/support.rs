@@ -46,8 +46,8 @@ pub(crate) fn can_run(scenario: &Scenario) -> bool {
     scenario.mutation.is_none() || cfg!(feature = "mutations")
 }
 
-/// Parses a scenario with these fields, and three nodes unless they say otherwise. `LED` stands for steps that wait until there
-/// is a leader, and bind it to `l` and two followers to `f` and `g`.
+/// Parses a scenario with these fields, and three nodes unless they say otherwise. `LED` stands for steps
+/// that wait until there is a leader, and bind it to `l` and two followers to `f` and `g`.
 pub(crate) fn scenario(fields: &str) -> Scenario {
     let led = r#"{ "until": { "that": { "all": ["single_leader", { "terms_agree": { "among": "members" } }] }, "bind": "l" } },
         { "sleep": "60ms" }, { "bind": { "name": "f", "to": "follower 0" } }, { "bind": { "name": "g", "to": "follower 1" } }"#;
@@ -88,12 +88,14 @@ pub(crate) fn fails(fields: &str, because: &str) -> Outcome {
     outcome
 }
 
-/// Returns the program, to be started in the root of the repository. Environment variables that change its output are removed.
+/// Returns the program, to be started in the root of the repository. Environment variables that change its
+/// output are removed.
 pub(crate) fn program() -> Command {
     cleaned(Command::new(env!("CARGO_BIN_EXE_seaworthy")))
 }
 
-/// Returns the program, to be ended by signals. Tests that run in the background of a script ignore some, which programs inherit.
+/// Returns the program, to be ended by signals. Tests that run in the background of a script ignore some,
+/// which programs inherit.
 #[cfg(unix)]
 pub(crate) fn interruptible_program() -> Command {
     const RESET: &str = "--default-signal=INT,HUP,TERM";
@@ -117,8 +119,8 @@ pub(crate) fn shell(script: &str) -> Command {
     cleaned(command)
 }
 
-/// Runs the program in a directory, with arguments that contain no spaces. It must end with `code`. Returns its standard output,
-/// and then its standard error.
+/// Runs the program in a directory, with arguments that contain no spaces. It must end with `code`. Returns
+/// its standard output, and then its standard error.
 #[track_caller]
 pub(crate) fn printed(directory: &Path, arguments: &str, code: i32) -> String {
     let output =
@@ -153,7 +155,8 @@ pub(crate) fn text(bytes: &[u8]) -> String {
     String::from_utf8(bytes.to_vec()).expect("the output is UTF-8")
 }
 
-/// Finds a line of the documentation in `rest` and returns the text after it. `…` in the line stands for any text.
+/// Finds a line of the documentation in `rest` and returns the text after it. `…` in the line stands for any
+/// text.
 #[cfg(feature = "mutations")]
 pub(crate) fn rest_after<'a>(mut rest: &'a str, line: &str) -> Option<&'a str> {
     for part in line.split('…').filter(|part| !part.is_empty()) {
@@ -162,13 +165,15 @@ pub(crate) fn rest_after<'a>(mut rest: &'a str, line: &str) -> Option<&'a str> {
     Some(rest)
 }
 
-/// Sends a signal to a process or a group, and returns whether it exists. Small systems have `kill` only in the shell.
+/// Sends a signal to a process or a group, and returns whether it exists. Small systems have `kill` only in
+/// the shell.
 #[cfg(unix)]
 pub(crate) fn kill(signal: &str, target: impl std::fmt::Display) -> bool {
     succeeds(Command::new("sh").args(["-c", &format!("kill -s {signal} -- {target}")]))
 }
 
-/// Returns the size of a bulk test: `full` if `SEAWORTHY_FULL_TESTS` is set, as it is every night, and `short` otherwise.
+/// Returns the size of a bulk test: `full` if `SEAWORTHY_FULL_TESTS` is set, as it is every night, and
+/// `short` otherwise.
 pub(crate) fn bulk<T>(short: T, full: T) -> T {
     if std::env::var_os("SEAWORTHY_FULL_TESTS").is_some() { full } else { short }
 }

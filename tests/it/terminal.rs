@@ -1,4 +1,5 @@
-//! What people see in a terminal: summaries, widths, colours, explanations, and the kinds of argument that commands take.
+//! What people see in a terminal: summaries, widths, colours, explanations, and the kinds of argument that
+//! commands take.
 #![cfg(feature = "mutations")]
 
 use crate::support::{program, root, text};
@@ -66,6 +67,7 @@ fn every_command_respects_the_width_and_leaves_json_alone() {
         "mutations".to_string(),
         "nodes".to_string(),
     ];
+
     for command in with_json.iter().chain(&others) {
         let (code, out, err) = call(&format!("{command} --width 50"));
         assert!(code != 2 && !out.is_empty(), "{command}: {err}");
@@ -77,6 +79,7 @@ fn every_command_respects_the_width_and_leaves_json_alone() {
             assert!(line.chars().count() <= 50 || !line.trim().contains(' '), "{command}: {line}");
         }
     }
+
     for command in with_json {
         let json = format!("{command} --format json");
         assert_eq!(call(&format!("{json} --width 50")).1, call(&json).1, "{command}");

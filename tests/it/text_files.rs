@@ -1,4 +1,5 @@
-//! Files as Windows, editors, terminals and build servers save them: each command reads them, or says what is wrong.
+//! Files as Windows, editors, terminals and build servers save them: each command reads them, or says what is
+//! wrong.
 
 use crate::support::{program, text};
 use std::io::Write;
@@ -15,7 +16,8 @@ const LOG: &str = "=== RUN   TestÉlection
 17:06:31.408077 [1] listening at 127.0.0.1:40215
 17:06:31.408170 [2] listening at 127.0.0.1:42203
 17:06:31.609541 [1] becomes Candidate (currentTerm=1); log=[]
-17:06:31.612633 [2] RequestVote: {Term:1 CandidateId:1 LastLogIndex:0 LastLogTerm:0} [currentTerm=0, votedFor=-1]
+17:06:31.612633 [2] RequestVote: {Term:1 CandidateId:1 LastLogIndex:0 LastLogTerm:0} \
+    [currentTerm=0, votedFor=-1]
 17:06:31.612715 [2] becomes Follower with term=1; log=[]
 17:06:31.612740 [2] RequestVote reply: &{Term:1 VoteGranted:true}
 17:06:31.613115 [1] becomes Leader; term=1, log=[]
@@ -189,6 +191,7 @@ fn other_encodings_are_reported_with_a_position() {
         ),
         ("half", b"\xff\xfe{\0\0\xdc}\0", "line 1, column 2: byte 0x00 is not UTF-16LE"),
     ];
+
     for (form, bytes, expected) in cases {
         let directory = save(form, "file.json", bytes);
         for command in

@@ -12,7 +12,8 @@ pub(crate) fn skipped(reason: &str) {
 
 /// Returns whether this machine lacks a program, and then says that the test is skipped.
 ///
-/// Tests take only `sh` and the basic utilities of the system for granted. Add any other program to the task `tests`.
+/// Tests take only `sh` and the basic utilities of the system for granted. Add any other program to the task
+/// `tests`.
 #[track_caller]
 pub(crate) fn lacks(program: &str) -> bool {
     // macOS and pyenv have a `python3` that only says that there is none.

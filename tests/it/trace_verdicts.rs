@@ -16,7 +16,9 @@ const EVENTS_MAX: u64 = 1_500;
 fn through_a_file(nodes: u16, records: &[(Stamp, Record)]) -> Vec<(Stamp, Record)> {
     let about = serde_json::Value::Null;
     let mut writer = TraceWriter::new(Vec::new(), &Header::of::<AnyProcess>(nodes, about.clone()));
-    records.iter().for_each(|(stamp, record)| writer.observe(*stamp, record));
+    for (stamp, record) in records {
+        writer.observe(*stamp, record);
+    }
     let file = writer
         .finish(End { records: records.len() as u64, digest: String::new(), about })
         .expect("a vector takes any text");
@@ -25,7 +27,9 @@ fn through_a_file(nodes: u16, records: &[(Stamp, Record)]) -> Vec<(Stamp, Record
 
 fn judged<'a>(nodes: u16, records: impl IntoIterator<Item = &'a (Stamp, Record)>) -> Judge {
     let mut judge = Judge::new(nodes);
-    records.into_iter().for_each(|(stamp, record)| judge.observe(*stamp, record));
+    for (stamp, record) in records {
+        judge.observe(*stamp, record);
+    }
     judge
 }
 

@@ -1,4 +1,5 @@
-//! Runs the commands on pages of the documentation in a shell, and compares their output with the lines below them.
+//! Runs the commands on pages of the documentation in a shell, and compares their output with the lines below
+//! them.
 
 use crate::support::{assert_current, directory_with, rest_after, root, shell, skips_until_night, text};
 use std::io::Write;
@@ -8,8 +9,8 @@ use std::process::Stdio;
 /// The columns and the rows of a screen.
 const SCREEN: (usize, usize) = (80, 60);
 
-/// A command with its exit code and output, in which `…` stands for any text. Lines that start with the prompt of the debugger
-/// are also its input.
+/// A command with its exit code and output, in which `…` stands for any text. Lines that start with the
+/// prompt of the debugger are also its input.
 struct Example<'a> {
     /// The line of the command, without its prompt.
     line: &'a str,
@@ -70,7 +71,8 @@ fn offers<'a>(lines: impl Iterator<Item = &'a str>) -> impl Iterator<Item = &'a 
     lines.filter_map(|line| line.strip_prefix("replay: ").or_else(|| line.strip_prefix("next: ")))
 }
 
-/// The page has the whole output of each command. To regenerate it, and the commands that it copies: SEAWORTHY_BLESS=1.
+/// The page has the whole output of each command. To regenerate it, and the commands that it copies:
+/// SEAWORTHY_BLESS=1.
 #[test]
 fn the_tutorial_is_a_transcript_from_an_empty_directory_in_which_each_step_fits_a_screen() {
     let mut page = std::fs::read_to_string(root().join("docs/tutorial.md")).unwrap();
@@ -78,11 +80,13 @@ fn the_tutorial_is_a_transcript_from_an_empty_directory_in_which_each_step_fits_
     let width = format!("seaworthy() {{ command seaworthy \"$@\" --width {}; }}", SCREEN.0);
     let count = examples(&page).len();
     assert!(count >= 10, "the commands are not found");
+
     for index in 0..count {
         let old = page.clone();
         let example = examples(&old).swap_remove(index);
         if example.line.contains("cargo test") {
-            // This compiles the library again, which takes minutes. Its seeds are random, so the page has only parts.
+            // This compiles the library again, which takes minutes. Its seeds are random, so the page has
+            // only parts.
             if !skips_until_night("the `cargo test` of the tutorial") {
                 let target = format!(
                     "export CARGO_TARGET_DIR='{}/tutorial-target' RUST_BACKTRACE=0",
@@ -94,8 +98,10 @@ fn the_tutorial_is_a_transcript_from_an_empty_directory_in_which_each_step_fits_
             }
             continue;
         }
+
         let printed = example.run(&width, &directory);
         assert_fits_a_screen(&printed);
+
         let start = example.line.as_ptr().addr() - old.as_ptr().addr() + example.line.len() + 1;
         let end = start + example.lines.iter().map(|line| line.len() + 1).sum::<usize>();
         let mut rest = old[end..].to_string();
@@ -104,6 +110,7 @@ fn the_tutorial_is_a_transcript_from_an_empty_directory_in_which_each_step_fits_
         }
         page = format!("{}{printed}{rest}", &old[..start]);
     }
+
     assert_current("docs/tutorial.md", &page);
 }
 
@@ -162,5 +169,7 @@ fn the_page_about_figure_8_shows_the_real_output_and_picture() {
 }
 
 fn run_examples(page: &str, directory: &Path) {
-    examples(page).iter().for_each(|example| example.assert_shown(&example.run("", directory)));
+    for example in examples(page) {
+        example.assert_shown(&example.run("", directory));
+    }
 }

@@ -36,11 +36,13 @@ fn lease_reads_without_check_quorum_are_refused() {
         &["`check_quorum` with `lease_reads`"],
     );
     field_refused(
-        "\"raft\": { \"lease_reads\": true, \"check_quorum\": true }, \"node_options\": { \"2\": { \"check_quorum\": §false } }",
+        "\"raft\": { \"lease_reads\": true, \"check_quorum\": true }, \"node_options\": { \"2\": { \
+         \"check_quorum\": §false } }",
         &["`check_quorum` with `lease_reads`"],
     );
     field_refused("\"node_options\": { \"2\": { \"batch_delay\": §\"1s\" } }", &["the batch delay (1s)"]);
-    // The effect of a command must not depend on the node that applies it, so this option cannot differ between nodes.
+    // The effect of a command must not depend on the node that applies it, so this option cannot differ
+    // between nodes.
     field_refused("\"node_options\": { \"2\": { §\"sessions_max\": 3 } }", &["unknown field `sessions_max`"]);
 }
 
@@ -88,6 +90,7 @@ fn invalid_initial_disks_are_refused() {
         "\"initial\": { \"0\": { \"snapshot\": { \"index\": 1, \"term\": §0 } } }",
         &["0 is out of range"],
     );
+
     let far = "{ \"snapshot\": { \"index\": 18446744073709551615, \"term\": 1 }, \"log\": [1] }";
     let marked = far.replace("18", "§18");
     field_refused(
@@ -102,6 +105,7 @@ fn invalid_initial_disks_are_refused() {
         "\"initial\": { \"0\": { \"log\": [1, §9007199254740993] } }",
         &["9007199254740993 is out of range", "1 to 9007199254740992"],
     );
+
     field_refused("\"initial\": { \"0\": { \"term\": 1, \"vote\": §5 } }", &["there is no node 5"]);
     field_refused("\"initial\": { \"0\": { \"vote\": §1 } }", &["there is no vote in term 0"]);
     field_refused(
@@ -109,7 +113,8 @@ fn invalid_initial_disks_are_refused() {
         &["agrees with that of node 0", "not at index 2", "Raft §5.3"],
     );
     field_refused(
-        "\"initial\": { \"0\": { \"log\": [1] }, \"1\": §{ \"log\": [{ \"term\": 1, \"command\": \"x\" }] } }",
+        "\"initial\": { \"0\": { \"log\": [1] }, \"1\": §{ \"log\": [{ \"term\": 1, \"command\": \"x\" }] } \
+         }",
         &["agrees with that of node 0", "not at index 1"],
     );
     field_refused(
@@ -135,7 +140,8 @@ fn initial_snapshots_that_disagree_are_refused() {
     ];
     for fits in fits {
         let text = format!(
-            "{{ \"name\": \"x\", \"nodes\": 3, \"initial\": {{ \"0\": {snapshot}, \"1\": {fits}, \"2\": {snapshot} }} }}"
+            "{{ \"name\": \"x\", \"nodes\": 3, \"initial\": {{ \"0\": {snapshot}, \"1\": {fits}, \"2\": \
+             {snapshot} }} }}"
         );
         assert!(Scenario::parse("fits.json", &text).is_ok(), "{text}");
     }
@@ -149,8 +155,8 @@ fn an_initial_snapshot_needs_a_majority_that_has_its_last_entry() {
     let own = "{ \"snapshot\": { \"index\": 3, \"term\": 2 } }";
     let marked = own.replace("{ \"index", "§{ \"index");
     let few = ["0 of 3 voters", "1 of 3 voters"].map(|count| format!("{count} begin with the last entry"));
-    let (none, one): (&[&str], &[&str]) =
-        (&[&few[0], "expected at least 2"], &[&few[1], "index 3 in term 2"]);
+    let none: &[&str] = &[&few[0], "expected at least 2"];
+    let one: &[&str] = &[&few[1], "index 3 in term 2"];
     refused(&format!("\"1\": {marked}"), one);
     // None of these counts: a log that is too short, a log that ends differently, a learner.
     refused(&format!("\"0\": {{ \"log\": [1, 1] }}, \"1\": {marked}"), one);
@@ -164,7 +170,8 @@ fn an_initial_snapshot_needs_a_majority_that_has_its_last_entry() {
     field_refused(&format!("{members} \"initial\": {{ \"3\": {marked} }}"), none);
     let log = "{ \"log\": [1, 1, 2] }";
     let text = format!(
-        "{{ \"name\": \"x\", \"nodes\": 4, {members} \"initial\": {{ \"0\": {log}, \"1\": {log}, \"3\": {own} }} }}"
+        "{{ \"name\": \"x\", \"nodes\": 4, {members} \"initial\": {{ \"0\": {log}, \"1\": {log}, \"3\": \
+         {own} }} }}"
     );
     assert!(Scenario::parse("fits.json", &text).is_ok(), "{text}");
 }
@@ -174,7 +181,8 @@ fn a_node_that_could_win_without_the_entries_of_a_snapshot_is_refused() {
     let five = "{ \"snapshot\": { \"index\": 5, \"term\": 2 } }";
     field_refused(
         &format!(
-            "\"initial\": {{ \"0\": {five}, \"1\": {five}, \"3\": {five}, \"2\": §{{ \"log\": [1, 1, 1, 1, 3] }} }}"
+            "\"initial\": {{ \"0\": {five}, \"1\": {five}, \"3\": {five}, \"2\": §{{ \"log\": [1, 1, 1, 1, \
+             3] }} }}"
         ),
         &["5 of 5 voters would elect node 2", "index 5 and term 2", "snapshot of node 0"],
     );
@@ -182,15 +190,16 @@ fn a_node_that_could_win_without_the_entries_of_a_snapshot_is_refused() {
     let later = "{ \"snapshot\": { \"index\": 5, \"term\": 1 } }";
     field_refused(
         &format!(
-            "\"initial\": {{ \"0\": §{{ \"snapshot\": {{ \"index\": 3, \"term\": 2 }} }}, \"1\": {later}, \"2\": {later}, \
-             \"3\": {later} }}"
+            "\"initial\": {{ \"0\": §{{ \"snapshot\": {{ \"index\": 3, \"term\": 2 }} }}, \"1\": {later}, \
+             \"2\": {later}, \"3\": {later} }}"
         ),
         &["5 of 5 voters would elect node 0"],
     );
     // A majority that has a later entry does not elect that node.
     let ahead = "{ \"snapshot\": { \"index\": 5, \"term\": 2 }, \"log\": [4] }";
     let text = format!(
-        "{{ \"name\": \"x\", \"nodes\": 3, \"initial\": {{ \"0\": {ahead}, \"1\": {ahead}, \"2\": {{ \"log\": [1, 1, 1, 1, 3] }} }} }}"
+        "{{ \"name\": \"x\", \"nodes\": 3, \"initial\": {{ \"0\": {ahead}, \"1\": {ahead}, \"2\": {{ \
+         \"log\": [1, 1, 1, 1, 3] }} }} }}"
     );
     Scenario::parse("ahead.json", &text).unwrap();
 }
@@ -214,6 +223,7 @@ fn invalid_disk_and_clock_settings_are_refused() {
     field_refused("\"storage\": { \"notice\": { \"uniform\": §[\"2ms\", \"1ms\"] } }", &["reversed"]);
     field_refused("\"storage\": { \"nodes\": { \"3\": §{} } }", &["this disk has no options", "`capacity`"]);
     field_refused("\"storage\": { \"nodes\": { \"3\": { \"capacity\": §0 } } }", &["a capacity of 0 bytes"]);
+
     field_refused("\"clocks\": { §\"9\": { \"drift\": \"1%\" } }", &["no node 9"]);
     field_refused("\"clocks\": { \"3\": §{} }", &["this clock has no deviation", "`drift`"]);
     field_refused(
@@ -223,7 +233,8 @@ fn invalid_disk_and_clock_settings_are_refused() {
     field_refused("\"clocks\": { \"3\": { \"drift\": §-20000 } }", &["a signed percentage"]);
     field_refused("\"clocks\": { \"3\": { \"drift\": §\"2\" } }", &["percentage"]);
     field_refused(
-        "\"clocks\": { \"3\": §{ \"drift\": \"1%\", \"periodic\": { \"amplitude\": \"1%\", \"period\": \"1s\" } } }",
+        "\"clocks\": { \"3\": §{ \"drift\": \"1%\", \"periodic\": { \"amplitude\": \"1%\", \"period\": \
+         \"1s\" } } }",
         &["a clock has one rate"],
     );
     field_refused(

@@ -28,6 +28,7 @@ fn unknown_clients_are_refused() {
     steps_refused("§\"await_clients\"", &["there are no clients"]);
     steps_refused("{ \"assert\": §\"clients_done\" }", &["there are no clients"]);
     steps_refused("{ \"assert\": { \"calls\": §{ \"at_least\": 1 } } }", &["there are no clients"]);
+
     with_clients_refused(
         "{ \"hold\": { \"from\": 0, \"to\": §\"client 2\" } }",
         &["the workload has 2 clients"],
@@ -37,7 +38,8 @@ fn unknown_clients_are_refused() {
         &["a client that a `call` names"],
     );
     with_clients_refused(
-        "{ \"call\": { \"client\": \"alice\", \"op\": { \"get\": \"x\" } } }, { \"hold\": §\"client alicf\" }",
+        "{ \"call\": { \"client\": \"alice\", \"op\": { \"get\": \"x\" } } }, { \"hold\": §\"client alicf\" \
+         }",
         &["`client alice`"],
     );
     with_clients_refused("{ \"crash\": §\"client 0\" }", &["`client 0` is not a node"]);
@@ -45,6 +47,7 @@ fn unknown_clients_are_refused() {
     with_clients_refused("{ \"crash\": §\"all but client 0\" }", &["`client 0` is not a node"]);
     with_clients_refused("{ \"stop_clients\": §\"leader\" }", &["`leader` is no client", "`client 0`"]);
     with_clients_refused("{ \"stop_clients\": [§3] }", &["`3` is no client"]);
+
     let call = "{ \"call\": { \"client\": \"alice\", \"op\": { \"get\": \"x\" } } }";
     for stop in
         ["\"stop_clients\": §\"client alice\"", "\"start_clients\": [\"client 0\", §\"client alice\"]"]
@@ -58,10 +61,12 @@ fn unknown_clients_are_refused() {
         &format!("{call}, {{ \"stop_clients\": §\"clients\" }}"),
         &["also those that make calls", "without a target all of the workload are meant"],
     );
+
     with_clients_refused("{ \"await_clients\": { \"clients\": §[] } }", &["names no client"]);
     with_clients_refused("{ \"await_clients\": { \"within\": §\"0s\" } }", &["more than 0"]);
     with_clients_refused(
-        "{ \"pin\": { \"message\": { \"from\": §\"client 5\", \"to\": 1, \"kind\": \"AppendEntries\", \"drop\": true } } }",
+        "{ \"pin\": { \"message\": { \"from\": §\"client 5\", \"to\": 1, \"kind\": \"AppendEntries\", \
+         \"drop\": true } } }",
         &["the workload has 2 clients"],
     );
     with_clients_refused("{ \"bind\": { \"name\": §\"clients\", \"to\": 0 } }", &["a reserved word"]);
@@ -98,6 +103,7 @@ fn too_many_clients_are_refused() {
 fn invalid_calls_are_refused() {
     let call =
         |fields: &str, words: &[&str]| steps_refused(&format!("{{ \"call\": {{ {fields} }} }}"), words);
+
     call("\"op\": §{}", &["an empty object", "one key"]);
     call("\"op\": { §\"set\": 1 }", &["unknown word `set`", "`get`"]);
     call("\"op\": { \"get\": §true }", &["a key"]);
@@ -117,6 +123,7 @@ fn invalid_calls_are_refused() {
     call("\"op\": { \"get\": \"x\" }, \"expect\": \"timeout\", \"bind\": §\"who\"", &["binds no node"]);
     call("\"op\": { \"get\": \"x\" }, \"wait\": false, \"bind\": §\"who\"", &["no answer yet"]);
     call("\"client\": §\"leader\", \"op\": { \"get\": \"x\" }", &["`leader` is a reserved word"]);
+
     let asked = |predicate: &str, words: &[&str]| {
         steps_refused(&format!("{{ \"assert\": {{ {predicate} }} }}"), words);
     };

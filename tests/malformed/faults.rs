@@ -60,6 +60,7 @@ fn invalid_disk_faults_are_refused() {
     steps_refused("{ \"rot\": { \"nodes\": 0, \"file\": \"log\", \"bits\": §9 } }", &["1 to 8"]);
     steps_refused("{ \"misdirect_write\": §{ \"nodes\": 0 } }", &["`file` is missing"]);
     steps_refused("{ \"lie_about_fsync\": { \"nodes\": 0, \"on\": §1 } }", &["true or false"]);
+
     steps_refused("{ \"crash_at\": { \"node\": §[0, 1], \"operation\": 1 } }", &["expected one node"]);
     steps_refused("{ \"crash_at\": { \"node\": 0, \"operation\": §0 } }", &["0 is out of range"]);
     steps_refused("{ \"crash_at\": { \"node\": 0, \"operation\": §\"+0\" } }", &["0 is out of range"]);
@@ -71,8 +72,10 @@ fn invalid_disk_faults_are_refused() {
         "{ \"crash_at\": { \"node\": 0, \"operation\": \"next\", \"when\": §\"durign\" } }",
         &["unknown word", "`torn`"],
     );
+
     steps_refused("{ \"fill_disk\": { \"nodes\": 0, \"free\": §-1 } }", &["found the number -1"]);
     steps_refused("{ \"wipe\": §6 }", &["there is no node 6"]);
+
     steps_refused("{ \"set_clock\": §{ \"nodes\": 0 } }", &["changes nothing", "`step`"]);
     steps_refused("{ \"set_clock\": { \"nodes\": 0, \"step\": §\"-101d\" } }", &["101d is too long"]);
     steps_refused("{ \"set_clock\": { \"nodes\": 0, \"step\": §5 } }", &["a signed duration"]);
@@ -96,7 +99,8 @@ fn invalid_message_steps_are_refused() {
     steps_refused("{ \"stop\": §\"a\\nb\" }", &["a single line"]);
     field_refused("\"network\": { \"corrupt\": §1 }", &["\"10%\""]);
     field_refused(
-        "\"pins\": [{ \"message\": { \"from\": §\"leader\", \"to\": 1, \"kind\": \"AppendEntries\", \"drop\": true } }]",
+        "\"pins\": [{ \"message\": { \"from\": §\"leader\", \"to\": 1, \"kind\": \"AppendEntries\", \
+         \"drop\": true } }]",
         &["`leader` is not known before the run"],
     );
 }
@@ -106,6 +110,7 @@ fn invalid_predicates_are_refused() {
     let asked = |predicate: &str, words: &[&str]| {
         steps_refused(&format!("{{ \"assert\": {{ {predicate} }} }}"), words);
     };
+
     asked("\"index\": §{ \"of\": 0, \"which\": \"commit\" }", &["nothing to check"]);
     asked(
         "\"index\": { \"of\": 0, \"which\": §\"first\", \"equals\": 1 }",
@@ -121,6 +126,7 @@ fn invalid_predicates_are_refused() {
     asked("\"log_length\": §{ \"of\": 0 }", &["nothing to check"]);
     asked("\"disk_bytes\": §{ \"of\": 0, \"file\": \"log\" }", &["nothing to check"]);
     asked("\"storage_operations\": §{ \"of\": 0, \"equals\": 1, \"at_most\": 2 }", &["exact number"]);
+
     asked("\"members\": §{ \"of\": 0 }", &["nothing to check", "`absent`"]);
     asked("\"members\": §{ \"of\": 0, \"absent\": true }", &["`at` with `absent`"]);
     asked("\"members\": §{ \"of\": 0, \"at\": 1, \"absent\": true, \"voters\": [0] }", &["`absent` alone"]);
@@ -130,6 +136,7 @@ fn invalid_predicates_are_refused() {
     asked("\"in_config\": { \"nodes\": §9 }", &["there is no node 9"]);
     asked("\"not_in_config\": { \"nodes\": 3, \"as\": §\"boss\" }", &["unknown word `boss`", "`voter`"]);
     asked("\"joint\": §{}", &["`of` is missing"]);
+
     asked("\"halted\": { \"of\": §9 }", &["there is no node 9"]);
     asked("\"reads\": §{ \"kind\": \"lease\" }", &["nothing to check"]);
     asked("\"machine_equal\": { \"among\": §\"clients\" }", &["`clients` is not a node"]);

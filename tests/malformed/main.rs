@@ -94,6 +94,7 @@ fn wrong_types_are_refused() {
     refused("{ \"name\": \"x\", \"nodes\": §1e3 }", &["a cluster of 1000 nodes"]);
     refused("{ \"name\": \"x\", \"nodes\": §-1 }", &["found the number -1"]);
     refused("§{ \"name\": \"x\" }", &["`nodes` is missing"]);
+
     field_refused("\"raft\": §[]", &["found a list", "an object"]);
     field_refused("\"raft\": { \"heartbeat\": §50 }", &["found the number 50", "\"150ms\""]);
     field_refused("\"raft\": { \"noop_on_election\": §\"yes\" }", &["true or false"]);
@@ -110,6 +111,7 @@ fn wrong_types_are_refused() {
         &["found the number 300", "duration"],
     );
     field_refused("\"raft\": { \"entries_per_append\": §99999999999 }", &["0 to 4294967295"]);
+
     field_refused("\"network\": { \"loss\": §0.1 }", &["found the number 0.1", "\"10%\""]);
     field_refused("\"network\": { \"latency\": §\"5ms\" }", &["unknown word `5ms`", "`constant`"]);
     field_refused(
@@ -128,6 +130,7 @@ fn wrong_types_are_refused() {
     );
     field_refused("\"network\": { \"latency\": §{} }", &["an empty object"]);
     field_refused("\"network\": { \"links\": §{} }", &["found an object", "a list"]);
+
     field_refused("\"steps\": §{}", &["found an object", "a list"]);
     field_refused("\"pins\": [{ \"message\": §{ \"from\": 0, \"to\": 1 } }]", &["`kind` is missing"]);
     field_refused("\"end\": §true", &["found true", "\"live\""]);
@@ -140,6 +143,7 @@ fn wrong_types_are_refused() {
     field_refused("\"seed\": §\"0xzz\"", &["`0xzz` is not a seed", "40-digit git hash"]);
     field_refused("\"seed\": §99999999999999999999999999", &["a seed"]);
     field_refused("\"seed\": §\"18446744073709551616\"", &["64 bits"]);
+
     steps_refused("§7", &["found the number 7", "one step with one verb"]);
     steps_refused("{ \"sleep\": §300 }", &["found the number 300", "\"150ms\""]);
     steps_refused("{ \"isolate\": §true }", &["found true", "a target"]);
@@ -175,6 +179,7 @@ fn unknown_names_are_refused() {
     field_refused("\"raft\": { §\"hartbeat\": \"5ms\" }", &["`heartbeat`"]);
     field_refused("\"node_options\": { §\"two\": {} }", &["`two` is not the number of a node", "\"2\""]);
     field_refused("\"node_options\": { §\"02\": {} }", &["`02` is not the number of a node"]);
+
     steps_refused("§\"hela\"", &["unknown step `hela`", "`heal`"]);
     steps_refused("{ §\"expolde\": 1 }", &["unknown step `expolde`", "`sleep`", "seaworthy schema"]);
     steps_refused("§{}", &["an empty object", "one step with one verb"]);
@@ -196,6 +201,7 @@ fn unknown_names_are_refused() {
         "{ \"assert\": { \"role\": { \"of\": 0, \"is\": §\"boss\" } } }",
         &["unknown word `boss`", "`leader`"],
     );
+
     steps_refused("{ \"crash\": §\"Leeder!\" }", &["unknown target `Leeder!`", "leader"]);
     steps_refused("{ \"crash\": [0, §\"no such!\"] }", &["`such!`", "after `no`"]);
     steps_refused("{ \"isolate\": { \"nodes\": 0, \"in_flight\": §\"keeep\" } }", &["`keep`"]);
@@ -263,6 +269,7 @@ fn impossible_values_are_refused() {
         &["81 characters", "at most 80"],
     );
     field_refused(&format!("\"shows\": §\"{}\"", "é".repeat(201)), &["201 characters", "at most 200"]);
+
     field_refused("\"raft\": { \"heartbeat\": §\"150ms\" }", &["not below the shortest election timeout"]);
     field_refused("\"raft\": { \"election_timeout\": §[\"300ms\", \"150ms\"] }", &["reversed"]);
     field_refused("\"raft\": { \"entries_per_append\": §0 }", &["1 to 10000"]);
@@ -274,7 +281,8 @@ fn impossible_values_are_refused() {
     );
     field_refused("\"network\": { \"latency\": { \"uniform\": §[\"5ms\", \"1ms\"] } }", &["reversed"]);
     field_refused(
-        "\"network\": { \"latency\": { \"heavy_tail\": §{ \"min\": \"9ms\", \"typical\": \"2ms\", \"max\": \"1s\" } } }",
+        "\"network\": { \"latency\": { \"heavy_tail\": §{ \"min\": \"9ms\", \"typical\": \"2ms\", \"max\": \
+         \"1s\" } } }",
         &["out of order", "min <= typical <= max"],
     );
     field_refused(
@@ -292,6 +300,7 @@ fn impossible_values_are_refused() {
     field_refused("\"end\": { \"live\": { \"within\": §\"0s\" } }", &["more than 0"]);
     field_refused("\"end\": { \"stop\": §\" \" }", &["no reason"]);
     field_refused("\"mutation\": §\"Vote!\"", &["injected bug"]);
+
     steps_refused("{ \"isolate\": §5 }", &["there is no node 5", "nodes 0 to 4"]);
     steps_refused("{ \"isolate\": §70000 }", &["there is no node 70000"]);
     steps_refused("{ \"isolate\": §\"all but 9\" }", &["there is no node 9"]);
@@ -305,6 +314,7 @@ fn impossible_values_are_refused() {
     steps_refused("{ \"partition\": §[] }", &["no groups"]);
     steps_refused("{ \"cut\": §{ \"between\": 1, \"and\": [1] } }", &["no link to itself"]);
     steps_refused("{ \"cut\": §{ \"from\": 2, \"to\": 2 } }", &["no link to itself"]);
+
     steps_refused("{ \"repeat\": { \"times\": §0, \"steps\": [\"heal\"] } }", &["1 to 1000"]);
     steps_refused("{ \"repeat\": { \"times\": 2, \"steps\": §[] } }", &["nothing to repeat"]);
     steps_refused("{ \"choose\": §[] }", &["nothing to choose from"]);
@@ -325,7 +335,8 @@ fn impossible_values_are_refused() {
         "{ \"assert\": { \"single_leader\": { \"term_above\": §\"m\" } } }",
         &["remembers no term"],
     );
-    let nested = "{ \"repeat\": { \"times\": 1000, \"steps\": [{ \"repeat\": { \"times\": 1000, \"steps\": [\"heal\"] } }] } }";
+    let nested = "{ \"repeat\": { \"times\": 1000, \"steps\": [{ \"repeat\": { \"times\": \
+                  1000, \"steps\": [\"heal\"] } }] } }";
     field_refused(&format!("\"steps\": §[{nested}]"), &["steps with every repetition", "at most 100000"]);
 }
 
@@ -345,15 +356,16 @@ fn names_must_be_bound_on_every_path() {
     steps_refused(&format!("{{ \"crash\": §\"a\" }}, {bind}"), &["`a` is not bound here"]);
     steps_refused(&format!("{bind}, {{ \"crash\": §\"b\" }}"), &["`b` is not bound here"]);
     let both = format!(
-        "{{ \"name\": \"x\", \"nodes\": 3, \"steps\": [{{ \"choose\": [{{ \"steps\": [{bind}] }}, {{ \"steps\": [{bind}] }}] }}, \
-         {{ \"crash\": \"a\" }}] }}"
+        "{{ \"name\": \"x\", \"nodes\": 3, \"steps\": [{{ \"choose\": [{{ \"steps\": [{bind}] }}, {{ \
+         \"steps\": [{bind}] }}] }}, {{ \"crash\": \"a\" }}] }}"
     );
     assert!(Scenario::parse("good.json", &both).is_ok());
 }
 
 #[test]
 fn all_problems_are_reported_at_once() {
-    let text = "{ \"name\": \"X\", \"nodes\": 3,\n  \"raft\": { \"heartbeat\": \"1s\" },\n  \"steps\": [{ \"crash\": 3 },\n    \
+    let text = "{ \"name\": \"X\", \"nodes\": 3,\n  \"raft\": { \"heartbeat\": \"1s\" \
+                },\n  \"steps\": [{ \"crash\": 3 },\n    \
                 { \"sleep\": \"0s\" }, { \"partition\": [[0], [0], []] }] }";
     let error = Scenario::parse("bad.json", text).unwrap_err();
     let places: Vec<_> = error.problems().iter().map(|problem| (problem.line(), problem.column())).collect();
@@ -490,7 +502,9 @@ fn truncated_and_changed_files_never_panic() {
             assert!(!error.is_empty());
         }
     };
-    good.char_indices().for_each(|(end, _)| read(&good[..end]));
+    for (end, _) in good.char_indices() {
+        read(&good[..end]);
+    }
     for at in (0..good.len()).filter(|&at| good.is_char_boundary(at) && good.is_char_boundary(at + 1)) {
         for put in ["\"", "{", "]", "9", "\u{0}", "é", ""] {
             read(&format!("{}{put}{}", &good[..at], &good[at + 1..]));

@@ -1,4 +1,5 @@
-//! Assertions for malformed scenarios: one error, at the marked position, with a caret and the expected words.
+//! Assertions for malformed scenarios: one error, at the marked position, with a caret and the expected
+//! words.
 
 use seaworthy::scenario::{Scenario, ScenarioError};
 
@@ -10,7 +11,8 @@ fn place_of_mark(marked: &str) -> (usize, usize, String) {
     (line, column, format!("{before}{after}"))
 }
 
-/// Asserts that the error is at this position, and that its text has a caret, what was expected, and these words.
+/// Asserts that the error is at this position, and that its text has a caret, what was expected, and these
+/// words.
 pub(crate) fn assert_reported(error: &ScenarioError, file: &str, line: usize, column: usize, words: &[&str]) {
     let shown = error.render(false, 120);
     let place = format!("▸ {file}:{line}:{column}\n");

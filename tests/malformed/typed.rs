@@ -1,6 +1,8 @@
-//! Scenario files as people type them, from habit or with the words of other tools, and the messages that they get.
+//! Scenario files as people type them, from habit or with the words of other tools, and the messages that
+//! they get.
 //!
-//! `typed/messages.txt` has all messages, to be read as users read them: alone. `SEAWORTHY_BLESS=1` writes it again.
+//! `typed/messages.txt` has all messages, to be read as users read them: alone. `SEAWORTHY_BLESS=1` writes it
+//! again.
 
 use seaworthy::scenario::Scenario;
 use std::fs;
@@ -79,6 +81,7 @@ fn a_proposed_line_never_changes_a_value() {
             Scenario::parse("typed.json", &format!("{{ \"name\": \"x\", {fields} }}")).expect_err(fields);
         error.problems()[0].advice().unwrap_or_default().lines().next().unwrap_or_default().to_owned()
     };
+
     assert_eq!(advice(r#""nodes": 5.5"#), r#"for example "nodes": 5"#);
     for (step, expected) in [
         (r#"{ "sleep": { "ms": 5 } }"#, r#"write { "sleep": "5ms" }"#),
@@ -171,7 +174,8 @@ fn common_spellings_are_read() {
 
 #[test]
 fn errors_after_a_common_spelling_are_reported_at_their_position() {
-    let text = "{\n  \"name\": \"x\", \"nodes\": \"3\",\n  \"steps\": [{ \"sleep\": \"10 ms\" }, { \"crash\": 7 }]\n}";
+    let text = "{\n  \"name\": \"x\", \"nodes\": \"3\",\n  \"steps\": [{ \"sleep\": \"10 ms\" }, \
+                { \"crash\": 7 }]\n}";
     let error = Scenario::parse("spelt.json", text).expect_err("there is no node 7");
     assert_eq!((error.problems()[0].line(), error.problems()[0].column()), (3, 46), "{error}");
 }

@@ -29,7 +29,8 @@ pub(crate) fn target() -> PathBuf {
     root().join(std::env::var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into()))
 }
 
-/// Returns a Cargo command with a target directory of its own. It neither waits for the main build nor invalidates it.
+/// Returns a Cargo command with a target directory of its own. It neither waits for the main build nor
+/// invalidates it.
 pub(crate) fn cargo_in(job: &Job, directory: &str, arguments: &str) -> Command {
     let mut command = job.command("cargo", arguments);
     command.env("CARGO_TARGET_DIR", side_target(directory));
@@ -148,6 +149,7 @@ pub(crate) fn example(job: &Job, name: &str) -> Result<PathBuf> {
 /// Returns the wasm module of the playground. The gate's is not optimised.
 pub(crate) fn wasm_module(job: &Job) -> Result<&'static PathBuf> {
     static BUILD: Shared<PathBuf> = Shared::new();
+
     let toolchain = tools::wasm_toolchain(job)?;
     BUILD.get(|| {
         let (profile, directory) =
@@ -163,6 +165,7 @@ pub(crate) fn wasm_module(job: &Job) -> Result<&'static PathBuf> {
             // No other build of the gate has the library without its default features.
             command.env("RUSTFLAGS", "-Dwarnings");
         }
+
         job.run(command.env("CARGO_TARGET_DIR", side_target("wasm")))?;
         Ok(side_target("wasm").join(tools::WASM).join(directory).join("seaworthy_module.wasm"))
     })

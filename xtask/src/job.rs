@@ -82,8 +82,8 @@ impl<'a> Job<'a> {
         self.log.into_inner().expect("logging does not panic")
     }
 
-    /// Returns a command that starts in the root of the repository. Spaces separate the arguments, and `$TMP/` at the start of
-    /// one stands for the temporary directory.
+    /// Returns a command that starts in the root of the repository. Spaces separate the arguments, and
+    /// `$TMP/` at the start of one stands for the temporary directory.
     pub(crate) fn command(&self, program: impl AsRef<OsStr>, arguments: &str) -> Command {
         let is_nice = self.is_nice && cfg!(unix);
         let mut command = Command::new(if is_nice { OsStr::new("nice") } else { program.as_ref() });

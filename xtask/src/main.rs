@@ -18,6 +18,7 @@ use std::process::ExitCode;
 fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
+
     let result = match arguments[..] {
         [] | ["help" | "--help" | "-h"] => {
             print!("{}{}", options::USAGE, plan::list());
@@ -32,6 +33,7 @@ fn main() -> ExitCode {
             }
         },
     };
+
     match result {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,

@@ -8,7 +8,8 @@ Usage: cargo xtask TASK... [OPTIONS]
 
 Options:
   --size SIZE      gate, night or full: how many runs the checks make [default: the smallest of the tasks]
-  --runs N         the number of runs of `campaign` [default: 100,000; full: 10,000,000], or of `figures` for each node
+  --runs N         the number of runs of `campaign` [default: 100,000; full: 10,000,000],
+                   or of `figures` for each node
   --output PATH    the file of `playground`, or the directory of `dist`
   --only NODE      a node that `figures` measures; repeatable [default: all]
   --built DIR      take the programs of the examples, and `seaworthy` for them, from this directory
@@ -75,6 +76,7 @@ impl Options {
                 _ => options.tasks.push(argument.to_string()),
             }
         }
+
         ensure!(!options.tasks.is_empty(), "name a task");
         Ok(options)
     }

@@ -45,7 +45,8 @@ impl Task {
     }
 }
 
-/// The tasks in the order in which they start. Those that need no build of the program come early, and run while it is built.
+/// The tasks in the order in which they start. Those that need no build of the program come early, and run
+/// while it is built.
 static TASKS: &[Task] = &[
     task("tests", When::Both, tests::run, "the README's test command").with(Priority::High),
     task("format", When::Gate, lints::format, "rustfmt"),

@@ -16,7 +16,7 @@ pub(crate) struct Program<'a> {
 }
 
 /// The result of a command.
-pub(crate) struct Ran {
+pub(crate) struct CommandOutput {
     command: String,
     pub(crate) code: Option<i32>,
     pub(crate) stdout: String,
@@ -45,8 +45,9 @@ impl<'a> Program<'a> {
         }
     }
 
-    /// Runs a command with this standard input, and accepts any exit code. See [`Job::command`] for the arguments.
-    pub(crate) fn attempt(&self, arguments: &str, input: &str) -> Result<Ran> {
+    /// Runs a command with this standard input, and accepts any exit code. See [`Job::command`] for the
+    /// arguments.
+    pub(crate) fn attempt(&self, arguments: &str, input: &str) -> Result<CommandOutput> {
         let mut command = self.job.command(&self.path, arguments);
         command.args(&self.node).args(&self.project);
         if !input.is_empty() {
@@ -56,32 +57,32 @@ impl<'a> Program<'a> {
         let output = command.output().with_context(|| format!("cannot start {}", self.path.display()))?;
         let [stdout, stderr] =
             [output.stdout, output.stderr].map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
-        Ok(Ran { command: describe(&command), code: output.status.code(), stdout, stderr })
+        Ok(CommandOutput { command: describe(&command), code: output.status.code(), stdout, stderr })
     }
 
     /// Runs a command that must reach a verdict: exit code 0 or 1.
-    pub(crate) fn run(&self, arguments: &str) -> Result<Ran> {
+    pub(crate) fn run(&self, arguments: &str) -> Result<CommandOutput> {
         let ran = self.attempt(arguments, "")?;
         ran.check(matches!(ran.code, Some(0 | 1)), &format!("exit code {:?}", ran.code))?;
         Ok(ran)
     }
 
     /// Runs a command that must pass.
-    pub(crate) fn passes(&self, arguments: &str) -> Result<Ran> {
+    pub(crate) fn passes(&self, arguments: &str) -> Result<CommandOutput> {
         let ran = self.run(arguments)?;
         ran.check(ran.code == Some(0), "expected a pass")?;
         Ok(ran)
     }
 
     /// Runs a command that must report a failure.
-    pub(crate) fn fails(&self, arguments: &str) -> Result<Ran> {
+    pub(crate) fn fails(&self, arguments: &str) -> Result<CommandOutput> {
         let ran = self.run(arguments)?;
         ran.check(ran.code == Some(1), "expected a failure")?;
         Ok(ran)
     }
 
     /// Checks that the output is the same in a new process with another number of threads.
-    pub(crate) fn repeats(&self, arguments: &str) -> Result<Ran> {
+    pub(crate) fn repeats(&self, arguments: &str) -> Result<CommandOutput> {
         let first = self.run(&format!("{arguments} -v --jobs 1"))?;
         let second = self.run(&format!("{arguments} -v --jobs 3"))?;
         first.prints("digest")?;
@@ -99,7 +100,7 @@ impl<'a> Program<'a> {
     }
 }
 
-impl Ran {
+impl CommandOutput {
     /// Fails with the command, its failures and the end of its output, unless `holds`.
     pub(crate) fn check(&self, holds: bool, problem: &str) -> Result<()> {
         let end = |text: &str| {
@@ -175,7 +176,7 @@ mod tests {
     #[test]
     fn the_replay_line_loses_its_program() {
         let stdout = "FAIL x\nreplay: /my files/seaworthy replay 0x1 --digest ab\n".to_string();
-        let ran = Ran { command: String::new(), code: Some(1), stdout, stderr: String::new() };
+        let ran = CommandOutput { command: String::new(), code: Some(1), stdout, stderr: String::new() };
         assert_eq!(ran.replay_arguments().unwrap(), "replay 0x1 --digest ab");
         assert!(ran.after("reproduced").is_err() && ran.prints("PASS").is_err());
     }

@@ -9,7 +9,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Mutex;
 use std::time::Instant;
 
-/// Each task uses several processors, but not all the time: it links, or waits for a build that another task has started.
+/// Each task uses several processors, but not all the time: it links, or waits for a build that another task
+/// has started.
 const WORKERS: usize = 3;
 
 struct Outcome {
@@ -46,6 +47,7 @@ fn run_one(task: &Task, plan: &Plan, options: &Options) -> Outcome {
     if !is_live {
         println!("-- {} starts", task.name);
     }
+
     let (result, log) =
         match Job::new(options, plan.size, task.priority == Priority::Low && !is_live, is_live) {
             Ok(job) => {
@@ -55,6 +57,7 @@ fn run_one(task: &Task, plan: &Plan, options: &Options) -> Outcome {
             Err(error) => (Err(error), Vec::new()),
         };
     let seconds = start.elapsed().as_secs();
+
     let error = result.as_ref().err().map(|error| format!("error: {error:#}\n")).unwrap_or_default();
     if is_live {
         print!("{error}");
@@ -76,6 +79,7 @@ fn summary(outcomes: &[Outcome], allow_missing: bool) -> (String, bool) {
     let mut failed = 0;
     let mut missing = 0;
     let mut parts = 0;
+
     for Outcome { name, seconds, result, skipped } in outcomes {
         let (word, count) = match result {
             Ok(()) => ("ok", &mut passed),
@@ -83,6 +87,7 @@ fn summary(outcomes: &[Outcome], allow_missing: bool) -> (String, bool) {
             Err(_) => ("FAILED", &mut failed),
         };
         *count += 1;
+
         let why = result.as_ref().err().map(ToString::to_string).unwrap_or_default();
         let line = format!("{word:<8}{name:<15}{seconds:>5} s  {}", why.lines().next().unwrap_or_default());
         text += &format!("{}\n", line.trim_end());
@@ -91,6 +96,7 @@ fn summary(outcomes: &[Outcome], allow_missing: bool) -> (String, bool) {
             parts += 1;
         }
     }
+
     if missing > 0 && !allow_missing {
         text += "A missing tool fails this command. Install it, or add --install or --allow-missing.\n";
     }

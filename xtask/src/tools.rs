@@ -135,7 +135,8 @@ pub(crate) fn component(job: &Job, subcommand: &str, component: &str) -> Result<
     })
 }
 
-/// Makes sure that Rust can build for browsers. Without rustup, it returns the directory of a toolchain from conda-forge.
+/// Makes sure that Rust can build for browsers. Without rustup, it returns the directory of a toolchain from
+/// conda-forge.
 pub(crate) fn wasm_toolchain(job: &Job) -> Result<Option<PathBuf>> {
     let sysroot = output(&mut job.command("rustc", "--print sysroot"))?;
     // A standard library fits only its own compiler, and conda-forge may not have that of ours.

@@ -1,5 +1,5 @@
-//! Reads the sentences of an explanation back, and compares what they claim with the records. It uses none of the code that
-//! words them. An event that it cannot read counts as wrong.
+//! Reads the sentences of an explanation back, and compares what they claim with the records. It uses none of
+//! the code that words them. An event that it cannot read counts as wrong.
 
 use seaworthy::record::{BEGINNINGS, Effect, Members, MessageFacts, Note, Record, Reply, Role};
 use sim_core::{ProcessId, Stamp, VirtualTime};
@@ -37,6 +37,7 @@ pub(super) fn event(line: &str) -> Option<(usize, u64, &str)> {
 /// Returns whether the text names this message, and has only its numbers.
 fn is_message(text: &str, facts: &MessageFacts) -> bool {
     use MessageFacts::*;
+
     let term = facts.term();
     let (start, forms): (&str, Vec<Vec<u64>>) = match *facts {
         RequestVote { last_index, last_term, .. } => {
@@ -87,6 +88,7 @@ fn is_message(text: &str, facts: &MessageFacts) -> bool {
             ("the answer to request", vec![[number].into_iter().chain(more).collect()])
         }
     };
+
     text.starts_with(start) && forms.contains(&numbers(text))
 }
 
@@ -148,6 +150,7 @@ fn is_note(phrase: &str, actor: ProcessId, note: &Note) -> bool {
         }
         _ => return false,
     };
+
     phrase.starts_with(start) && numbers(phrase) == expected
 }
 
@@ -180,6 +183,7 @@ impl Truth<'_> {
         let listed: Vec<usize> = text.lines().filter_map(|line| Some(event(line)?.0)).collect();
         let mut since = 0;
         let mut section = "";
+
         let mut is_true = |line: &'t str| {
             if let Some((_, at, sentence)) = event(line) {
                 let there = |(stamp, _): &Line| stamp.at.nanos() / 1_000;
@@ -213,6 +217,7 @@ impl Truth<'_> {
             }
             true
         };
+
         text.lines().filter(|line| !is_true(line)).collect()
     }
 
@@ -238,6 +243,7 @@ impl Truth<'_> {
             let actor = *self.processes(&format!("{kind} {number}"))?.first()?;
             return Some(self.are_effects(&unquoted(phrases), actor, start + 1, at));
         }
+
         let sentence = unquoted(sentence);
         let (head, phrases) = sentence.split_once(": ").unwrap_or((&sentence, ""));
         let actor = record.process()?;
@@ -293,10 +299,12 @@ impl Truth<'_> {
             }
             _ => return Some(self.is(head, actor) && self.are_effects(phrases, actor, start, at)),
         };
+
         Some(is_head && self.are_effects(phrases, actor, start + 1, at))
     }
 
-    /// Returns whether the phrases are true of what `actor` does from this index on, and name exactly the messages that it sends.
+    /// Returns whether the phrases are true of what `actor` does from this index on, and name exactly the
+    /// messages that it sends.
     fn are_effects(&self, phrases: &str, actor: ProcessId, start: usize, at: VirtualTime) -> bool {
         let mut notes = Vec::new();
         let mut sent = Vec::new();
@@ -314,6 +322,7 @@ impl Truth<'_> {
                 _ => {}
             }
         }
+
         let mut is_true = |phrase: &str| {
             if let Some(rest) = phrase.strip_prefix("sends ") {
                 let rest = [" because ", " although "]
@@ -338,6 +347,7 @@ impl Truth<'_> {
                 None => is_noted(phrase) || are_entries(phrase, &notes),
             }
         };
+
         phrases.split("; ").filter(|phrase| !phrase.is_empty()).all(&mut is_true) && sent.is_empty()
     }
 
@@ -346,6 +356,7 @@ impl Truth<'_> {
         let (subject, messages) = line.split_once(", ")?.1.strip_suffix('.')?.split_once(" had received ")?;
         let node = *self.processes(subject)?.first()?;
         let role = if line.starts_with("As leader") { Role::Leader } else { Role::Candidate };
+
         let begins = |record: &Record| match record {
             Record::Noted { process, note: Note::Role { role: new, .. } } => (*process, *new) == (node, role),
             _ => false,
@@ -357,6 +368,7 @@ impl Truth<'_> {
                 _ => None,
             })
             .collect();
+
         if messages.starts_with("no ") {
             return Some(!received.iter().any(|(_, facts)| match (*facts, &numbers(messages)[..]) {
                 (MessageFacts::RequestVoteResponse { granted, .. }, []) => granted,
@@ -364,6 +376,7 @@ impl Truth<'_> {
                 _ => false,
             }));
         }
+
         let is_true = |claim: &str| {
             let (message, senders) = claim.split_once(" from ")?;
             let has =
@@ -382,6 +395,7 @@ impl Truth<'_> {
     /// Checks "nodes 0 and 1: follower in term 2, last index 3, commit index 3".
     fn is_state(&self, line: &str) -> bool {
         let Some((nodes, state)) = line.split_once(": ") else { return line.ends_with(" more lines") };
+
         let is_true = |node: ProcessId| {
             let mut is_up = false;
             let mut role = Role::Follower;
@@ -393,8 +407,9 @@ impl Truth<'_> {
                     Record::Crashed { .. } | Record::Panicked { .. } => is_up = false,
                     Record::Noted { note, .. } => match note {
                         Note::Recovered { term: found, last_index, snapshot, .. } => {
-                            (*term, *last, *commit) =
-                                (*found, *last_index, snapshot.as_ref().map_or(0, |it| it.index));
+                            *term = *found;
+                            *last = *last_index;
+                            *commit = snapshot.as_ref().map_or(0, |it| it.index);
                         }
                         Note::Role { role: new, .. } => role = *new,
                         Note::Term { term: new } => *term = *new,
@@ -404,8 +419,8 @@ impl Truth<'_> {
                         // Whether later entries stay depends on their terms, which this does not follow.
                         Note::Installed(facts) => {
                             let stays = numbers(state).get(1) == Some(last) && *last > facts.index;
-                            (*last, *commit) =
-                                (if stays { *last } else { facts.index }, facts.index.max(*commit));
+                            *last = if stays { *last } else { facts.index };
+                            *commit = facts.index.max(*commit);
                         }
                         _ => {}
                     },
@@ -419,12 +434,14 @@ impl Truth<'_> {
                 state.starts_with("leader") == (role == Role::Leader) || state.starts_with("paused");
             is_up && has_role && numbers(state).starts_with(&numbers_now)
         };
+
         self.processes(nodes).is_some_and(|nodes| nodes.into_iter().all(is_true))
     }
 
     /// Checks the counts in a line about what keeps failing since a time.
     fn is_obstacle(&self, line: &str, since: u64) -> bool {
         use MessageFacts::*;
+
         // The time does not say which of its records is the first.
         let is_count = |claimed: u64, counts: &dyn Fn(&Record) -> bool| {
             let from = |at: u64| {
@@ -442,6 +459,7 @@ impl Truth<'_> {
         };
         let has = |words: &str| line.contains(words);
         let acknowledges = |it: &MessageFacts| matches!(it, AppendEntriesAccepted { .. });
+
         match numbers(line)[..] {
             _ if has(" has stopped: ") || has(" more lines") => true,
             [] => has("no node leads") || has("too few nodes"),

@@ -62,7 +62,8 @@ fn examples() -> impl Iterator<Item = Failure> {
     with_bugs.filter_map(|(_, example)| Failure::of(example))
 }
 
-/// Returns failures of random scenarios, with bugs in elections, logs, snapshots, reads, clients and recovery.
+/// Returns failures of random scenarios, with bugs in elections, logs, snapshots, reads, clients and
+/// recovery.
 fn drawn() -> impl Iterator<Item = Failure> {
     let bugs = [
         "stale_term_votes_counted",
@@ -130,6 +131,7 @@ fn a_long_run_keeps_the_events_that_its_violation_is_about() {
     for failure in examples().chain(drawn()) {
         let text = failure.explained(false);
         cut += usize::from(text.contains("the numbers skip"));
+
         let facts = serde_json::to_value(&failure.violation.facts).unwrap();
         let mut has_entry = false;
         for (stamp, record) in failure.truth().lines {
@@ -158,6 +160,7 @@ fn a_long_run_keeps_the_events_that_its_violation_is_about() {
                 stamp.at
             );
         }
+
         let plain = unquoted(&text);
         assert!(
             !["as expected", "1-minimal", "more events", "probe", "drill"]
@@ -166,6 +169,7 @@ fn a_long_run_keeps_the_events_that_its_violation_is_about() {
             "{text}"
         );
     }
+
     assert!(cut > 10, "only {cut} explanations leave events out");
 }
 

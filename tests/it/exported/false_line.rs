@@ -43,6 +43,7 @@ pub(super) fn in_events(list: &mut [Event], seed: u64) -> Option<(usize, &'stati
         list.iter().enumerate().filter_map(is_place).collect()
     };
     let (kind, place) = draw(places, seed)?;
+
     let first = list.iter().find_map(|event| match event.what {
         What::Role { role: Role::Leader, term } => Some(term),
         _ => None,
@@ -53,6 +54,7 @@ pub(super) fn in_events(list: &mut [Event], seed: u64) -> Option<(usize, &'stati
         What::Role { term, .. } => *term = first?,
         _ => unreachable!("no other event was chosen"),
     }
+
     Some((place, KINDS[kind]))
 }
 
@@ -95,6 +97,7 @@ pub(super) fn in_log(lines: &mut [String], seed: u64) -> Option<(usize, &'static
         found
     };
     let (kind, place) = draw(places, seed)?;
+
     let line = &lines[place];
     let changed = match kind {
         0 => line.replacen("entries=[{", "entries=[{false", 1),
@@ -109,6 +112,7 @@ pub(super) fn in_log(lines: &mut [String], seed: u64) -> Option<(usize, &'static
             format!("{before}term={first},{}", rest.split_once(',')?.1)
         }
     };
+
     lines[place] = changed;
     Some((place, KINDS[kind]))
 }

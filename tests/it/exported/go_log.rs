@@ -15,7 +15,8 @@ struct Log {
     lines: Vec<String>,
 }
 
-/// Returns the lines of the log. Returns nothing if a disk lost something, because such logs do not say what a node finds.
+/// Returns the lines of the log. Returns nothing if a disk lost something, because such logs do not say what
+/// a node finds.
 pub(super) fn lines(scenario: &Scenario, records: &[(Stamp, Record)]) -> Option<Vec<String>> {
     let nodes = vec![Node::default(); usize::from(scenario.nodes)];
     let mut log = Log { nodes, lines: vec!["=== RUN   TestExported".to_string()] };
@@ -96,6 +97,7 @@ impl Log {
             }
             _ => return,
         };
+
         self.say(at, node, &text);
     }
 }

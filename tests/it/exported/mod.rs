@@ -1,4 +1,5 @@
-//! Simulated runs, written as event files and as Go logs, and read back: a correct run passes, and one false line is found.
+//! Simulated runs, written as event files and as Go logs, and read back: a correct run passes, and one false
+//! line is found.
 //!
 //! `SEAWORTHY_EXPORTED_RUNS` sets the number of runs. `cargo xtask tests --size full` checks 10,000.
 
@@ -21,6 +22,7 @@ fn runs() -> u64 {
 fn scenario(seed: u64) -> Scenario {
     let mut draw = Stream::new(seed, "exported", 0);
     let nodes = if draw.below(2) == 0 { 3 } else { 5 };
+
     let mut steps = vec![r#"{ "until": { "that": "single_leader", "within": "20s" } }"#.to_string()];
     for step in 0..draw.between(4, 12) {
         let node = draw.below(nodes);
@@ -40,6 +42,7 @@ fn scenario(seed: u64) -> Scenario {
         });
         steps.push(format!(r#"{{ "sleep": "{}ms" }}"#, draw.between(20, 700)));
     }
+
     let pre_vote = draw.below(2) == 0;
     let text = format!(
         r#"{{ "name": "exported", "nodes": {nodes}, "raft": {{ "pre_vote": {pre_vote} }}, "steps": [{}],

@@ -1,4 +1,5 @@
-//! Checks linearizability by its definition: tries every order. Shares no code with the checks that it verifies.
+//! Checks linearizability by its definition: tries every order. Shares no code with the checks that it
+//! verifies.
 
 use seaworthy::linear::{Action, History, Operation, Outcome, Value};
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,10 +17,12 @@ fn one_key(operations: &[&Operation], initial: Option<&Value>) -> bool {
     let happened: Vec<&Operation> =
         operations.iter().copied().filter(|operation| operation.outcome != Outcome::Failed).collect();
     assert!(happened.len() <= 16, "too many orders to try");
+
     // For each operation, those that must come before it.
     let required: Vec<u16> =
         happened.iter().map(|later| set(&happened, |earlier| returned(earlier, later))).collect();
     let all = set(&happened, |operation| operation.end.is_some());
+
     let mut states: Vec<Option<Vec<u8>>> = vec![initial.map(|value| value.bytes().to_vec())];
     let mut numbers: BTreeMap<Option<Vec<u8>>, usize> = BTreeMap::from([(states[0].clone(), 0)]);
     let mut seen: BTreeSet<(u16, usize)> = BTreeSet::new();
@@ -43,6 +46,7 @@ fn one_key(operations: &[&Operation], initial: Option<&Value>) -> bool {
             }
         }
     }
+
     false
 }
 

@@ -159,9 +159,12 @@ fn invalid_files_end_with_3_and_a_position() {
 
 #[test]
 fn jepsen_histories_are_checked_unchanged() {
-    let stale = "{:process 0 :type :invoke :f :write :value [\"k\" 1]}\n{:process 0 :type :ok :f :write :value [\"k\" 1]}\n\
-                 {:process 0 :type :invoke :f :write :value [\"k\" 2]}\n{:process 0 :type :ok :f :write :value [\"k\" 2]}\n\
-                 {:process 1 :type :invoke :f :read :value [\"k\" nil]}\n{:process 1 :type :ok :f :read :value [\"k\" 1]}\n";
+    let stale = "{:process 0 :type :invoke :f :write :value [\"k\" 1]}\n\
+                 {:process 0 :type :ok :f :write :value [\"k\" 1]}\n\
+                 {:process 0 :type :invoke :f :write :value [\"k\" 2]}\n\
+                 {:process 0 :type :ok :f :write :value [\"k\" 2]}\n\
+                 {:process 1 :type :invoke :f :read :value [\"k\" nil]}\n\
+                 {:process 1 :type :ok :f :read :value [\"k\" 1]}\n";
     for model in ["kv", "register"] {
         let (out, _) = run(&["-", "--model", model], stale.as_bytes(), 1);
         assert!(
@@ -252,6 +255,7 @@ fn times_that_contradict_the_order_of_lines_are_named() {
     };
     let old = call(1, "put", "10", [1, 2]);
     let new = call(2, "put", "20", [30, 40]);
+
     // The log of each client follows that of the one before.
     for (read, is_last, code, by_time, effect) in [
         (
@@ -281,6 +285,7 @@ fn times_that_contradict_the_order_of_lines_are_named() {
         assert!(out.contains("the times contradict the order") && out.contains(effect), "{out}");
         assert_eq!(document["time_goes_back"]["linearizable_by_time"], by_time);
     }
+
     let (out, document) = reports(&[], format!("{old}{new}{}", call(3, "get", "20", [40, 41])).as_bytes(), 0);
     assert!(out.is_empty() && document["time_goes_back"].is_null(), "{out}");
 }

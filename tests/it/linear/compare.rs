@@ -2,7 +2,7 @@
 
 use super::brute_force;
 use super::history_file::read_back;
-use super::random::{Drawn, Shape, draw};
+use super::random::{DrawnHistory, Shape, draw};
 use seaworthy::linear::{
     Action, History, OperationId, Outcome, Verdict, certify, check, check_by_search, check_by_zones,
 };
@@ -24,7 +24,7 @@ pub(crate) struct Tally {
 }
 
 /// Draws a small history of a random shape.
-pub(super) fn draw_small(stream: &mut Stream) -> Drawn {
+pub(super) fn draw_small(stream: &mut Stream) -> DrawnHistory {
     let weights = match stream.below(5) {
         0 => [4, 4, 0, 0, 0],
         1 => [3, 2, 4, 0, 0],
@@ -59,11 +59,12 @@ pub(crate) enum Source {
 /// Draws history number `index` and compares the verdict of each method with the definition.
 pub(crate) fn compare(index: u64, source: Source, tally: &mut Tally) {
     let mut stream = Stream::new(7, "linear", index);
-    let Drawn { history, positions, model, initial, honest } = draw_small(&mut stream);
+    let DrawnHistory { history, positions, model, initial, honest } = draw_small(&mut stream);
     let history = match source {
         Source::Memory => history,
         Source::File => read_back(&history, &model),
     };
+
     let truth = brute_force::is_linearizable(&history, initial.as_ref());
     let verify = |verdict: &Verdict, method: &str| match verdict {
         Verdict::Linearizable => assert!(truth, "history {index}, {method}: missed\n{history:#?}"),
@@ -79,6 +80,7 @@ pub(crate) fn compare(index: u64, source: Source, tally: &mut Tally) {
         }
         Verdict::Undecided { .. } => panic!("history {index}, {method}: undecided"),
     };
+
     if let Some(verdict) = check_by_zones(&history, &model) {
         verify(&verdict, "zones");
         tally.by_zones[usize::from(truth)] += 1;
@@ -92,6 +94,7 @@ pub(crate) fn compare(index: u64, source: Source, tally: &mut Tally) {
         }
         Err(wrong) => assert!(!honest, "history {index}: {}", wrong.render(&history, &positions)),
     }
+
     let count = |wanted: fn(&Action, &Outcome) -> bool| {
         u64::from(history.operations().iter().any(|operation| wanted(&operation.action, &operation.outcome)))
     };
@@ -127,8 +130,9 @@ pub(crate) fn only(history: &History, wanted: &[OperationId]) -> History {
     few
 }
 
-/// Draws history number `index`, too long for the definition, and compares the methods with each other. Returns
-/// whether the zones applied and whether the history is linearizable, or `None` if the search would take long.
+/// Draws history number `index`, too long for the definition, and compares the methods with each other.
+/// Returns whether the zones applied and whether the history is linearizable, or `None` if the search would
+/// take long.
 pub(crate) fn compare_long(index: u64) -> Option<(bool, bool)> {
     let mut stream = Stream::new(7, "long", index);
     let unique = stream.below(4) > 0;
@@ -144,7 +148,8 @@ pub(crate) fn compare_long(index: u64) -> Option<(bool, bool)> {
         lies: *stream.pick(&[0, 10, 30]),
         initial: None,
     };
-    let Drawn { history, positions, model, honest, .. } = draw(&shape, &mut stream);
+    let DrawnHistory { history, positions, model, honest, .. } = draw(&shape, &mut stream);
+
     let is_linearizable = |history: &History| match check_by_search(history, &model, 100_000).verdict {
         Verdict::Linearizable => Some((true, None)),
         Verdict::Violation(explanation) => Some((false, Some(explanation))),
@@ -155,6 +160,7 @@ pub(crate) fn compare_long(index: u64) -> Option<(bool, bool)> {
         let few = is_linearizable(&only(&history, &explanation.operations));
         assert!(few.is_some_and(|(truth, _)| !truth), "long history {index}: explains nothing");
     }
+
     let by_zones = check_by_zones(&history, &model).map(|verdict| verdict == Verdict::Linearizable);
     assert!(by_zones.is_none_or(|verdict| verdict == truth), "long history {index}: zones say {by_zones:?}");
     let certified = certify(&history, &model, &positions).is_ok();

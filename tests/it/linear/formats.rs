@@ -1,6 +1,6 @@
 //! Writes random histories in every supported format, and reads them back.
 
-use super::random::{Drawn, Shape, draw};
+use super::random::{DrawnHistory, Shape, draw};
 use seaworthy::linear::{Action, History, Model, Operation, Outcome, Value};
 use serde_json::{Value as Json, json};
 use sim_core::Stream;
@@ -22,7 +22,7 @@ pub(super) enum Format {
 
 const FORMATS: [Format; 5] = [Format::Array, Format::Pretty, Format::Edn, Format::Keyed, Format::Columns];
 
-fn history(stream: &mut Stream, format: Format) -> Drawn {
+fn history(stream: &mut Stream, format: Format) -> DrawnHistory {
     let shape = Shape {
         clients: stream.index(4) + 1,
         operations: stream.index(12) + 1,
@@ -82,7 +82,9 @@ pub(super) fn written(history: &History, format: Format) -> String {
         let saw = |name: &str| seen.as_ref().map(|seen| format!(" {name} {}", edn(seen))).unwrap_or_default();
         rows.push(match format {
             Format::Array | Format::Pretty => {
-                let mut event = json!({ "process": process, "type": kind, "f": f, "key": key, "value": value, "ms": 1.5 });
+                let mut event = json!({
+                    "process": process, "type": kind, "f": f, "key": key, "value": value, "ms": 1.5
+                });
                 if let Some(seen) = seen {
                     event["seen"] = seen;
                 }
@@ -101,6 +103,7 @@ pub(super) fn written(history: &History, format: Format) -> String {
             Format::Columns => format!("{process}\t:{kind}\t:{f}\t{}", edn(&inside)),
         });
     }
+
     match format {
         Format::Array => format!("[{}]", rows.join(", ")),
         Format::Pretty => {

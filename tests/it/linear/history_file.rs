@@ -12,7 +12,8 @@ pub(crate) fn read_back(history: &History, model: &Model) -> History {
     read
 }
 
-/// Writes each event on the line of its number. Ends with an unknown outcome are not written; a comment takes their line.
+/// Writes each event on the line of its number. Ends with an unknown outcome are not written; a comment takes
+/// their line.
 fn lines(history: &History) -> String {
     let events = history.operations().iter().flat_map(|operation| {
         let end = operation.end.map(|end| (end.number, returned(operation)));
@@ -23,7 +24,9 @@ fn lines(history: &History) -> String {
     let mut file = String::new();
     let mut line = 0;
     for (number, event) in events {
-        (line + 1..number).for_each(|_| file.push_str("// unknown outcome\n"));
+        for _ in line + 1..number {
+            file.push_str("// unknown outcome\n");
+        }
         file.push_str(&format!("{event}\n"));
         line = number;
     }

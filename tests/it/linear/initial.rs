@@ -1,4 +1,5 @@
-//! What a verdict says about initial values, against brute force with every value that a random history could begin with.
+//! What a verdict says about initial values, against brute force with every value that a random history could
+//! begin with.
 
 use super::brute_force::is_linearizable;
 use super::formats::{Format, written};
@@ -48,6 +49,7 @@ fn a_verdict_names_the_initial_value_if_and_only_if_it_depends_on_it() {
         let text = written(&draw(&shape, stream).history, Format::Edn);
         let model = Model::kv();
         let mut history = History::parse("history", text.as_bytes(), &model).unwrap();
+
         let passes = |initial: Option<&Value>| is_linearizable(&history, initial);
         let if_absent = passes(None);
         let if_any = every_initial(&history).iter().any(|value| passes(Some(value)));
@@ -56,7 +58,10 @@ fn a_verdict_names_the_initial_value_if_and_only_if_it_depends_on_it() {
         let other = other_initial(&history, &model, &checked, BUDGET_DEFAULT);
         assert_eq!(checked.verdict == Verdict::Linearizable, passes(guess), "{index}:\n{text}");
         if let Some(guess) = guess {
-            let writes = |action: &Action| matches!(action, Action::Put(new) | Action::Cas { new, .. } if new == guess);
+            let writes = |action: &Action| match action {
+                Action::Put(new) | Action::Cas { new, .. } => new == guess,
+                _ => false,
+            };
             assert!(
                 !history.operations().iter().any(|operation| writes(&operation.action)),
                 "{index}:\n{text}"
@@ -69,10 +74,12 @@ fn a_verdict_names_the_initial_value_if_and_only_if_it_depends_on_it() {
             assert!(other.is_none_or(|other| other.passes == passes(Some(&other.value))), "{index}:\n{text}");
             *(if if_any { &mut proposed } else { &mut independent }) += 1;
         }
+
         history.take_keys_as_absent_at_first();
         let checked = check(&history, &model, BUDGET_DEFAULT);
         assert_eq!(checked.verdict == Verdict::Linearizable, if_absent, "{index}:\n{text}");
         assert_eq!(other_initial(&history, &model, &checked, BUDGET_DEFAULT), None);
     }
+
     assert!(guessed.min(proposed).min(independent) > count / 50, "{guessed} {proposed} {independent}");
 }

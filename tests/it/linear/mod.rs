@@ -16,7 +16,9 @@ use compare::{Source, Tally, compare, compare_long};
 fn compare_all(indices: core::ops::Range<u64>, source: Source) {
     let count = indices.end - indices.start;
     let mut tally = Tally::default();
-    indices.for_each(|index| compare(index, source, &mut tally));
+    for index in indices {
+        compare(index, source, &mut tally);
+    }
     assert!(tally.linearizable > count / 10 && tally.not > count / 10, "{tally:?}");
     assert!(tally.by_zones[0] > count / 10 && tally.by_zones[1] > count / 2, "{tally:?}");
     assert!(tally.certified > count / 2, "{tally:?}");

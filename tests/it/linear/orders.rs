@@ -2,7 +2,7 @@
 
 use super::brute_force::is_linearizable;
 use super::compare::draw_small;
-use super::random::Drawn;
+use super::random::DrawnHistory;
 use crate::support::bulk;
 use seaworthy::linear::{History, Operation, Order, OrderEnd, Outcome, check, orders};
 use sim_core::Stream;
@@ -38,10 +38,11 @@ fn an_order_is_valid_and_ends_at_the_first_return_that_no_order_gets_past() {
     let mut complete = 0;
     let mut blocked = 0;
     for index in 0..bulk(4_000, 100_000) {
-        let Drawn { history, model, initial, .. } = draw_small(&mut Stream::new(8, "orders", index));
+        let DrawnHistory { history, model, initial, .. } = draw_small(&mut Stream::new(8, "orders", index));
         let checked = check(&history, &model, 1_000_000);
         let all = orders(&history, &model, &checked, 9, 1_000_000);
         assert_eq!(all, orders(&history, &model, &checked, 9, 1_000_000));
+
         for order in all {
             // This panics if a result does not fit.
             order.execute(&history, |_, _| ());
@@ -78,5 +79,6 @@ fn an_order_is_valid_and_ends_at_the_first_return_that_no_order_gets_past() {
             );
         }
     }
+
     assert!(complete > 1_000 && blocked > 400, "{complete} {blocked}");
 }

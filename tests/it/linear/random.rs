@@ -1,4 +1,5 @@
-//! Random histories: clients of an object that executes each operation at one instant, and sometimes gives wrong answers.
+//! Random histories: clients of an object that executes each operation at one instant, and sometimes gives
+//! wrong answers.
 
 use seaworthy::linear::{Action, History, Model, Outcome, Value};
 use sim_core::{Stream, VirtualTime};
@@ -24,7 +25,7 @@ pub(crate) struct Shape {
 }
 
 /// A history, and the order in which the operations took effect.
-pub(crate) struct Drawn {
+pub(crate) struct DrawnHistory {
     pub(crate) history: History,
     pub(crate) positions: Vec<Option<u64>>,
     pub(crate) model: Model,
@@ -47,14 +48,15 @@ struct Object {
     past: Vec<Option<Value>>,
 }
 
-pub(crate) fn draw(shape: &Shape, stream: &mut Stream) -> Drawn {
+pub(crate) fn draw(shape: &Shape, stream: &mut Stream) -> DrawnHistory {
     let model = match &shape.initial {
         Some(initial) => Model::kv().starting_with(initial.clone()),
         None => Model::kv(),
     };
     let initial = shape.initial.clone();
     let mut drawn =
-        Drawn { history: History::default(), positions: Vec::new(), model, initial, honest: true };
+        DrawnHistory { history: History::default(), positions: Vec::new(), model, initial, honest: true };
+
     let start = || Object { value: shape.initial.clone(), past: vec![shape.initial.clone()] };
     let mut objects: Vec<Object> = (0..shape.keys).map(|_| start()).collect();
     let mut clients = vec![Client::Idle; shape.clients];
@@ -64,6 +66,7 @@ pub(crate) fn draw(shape: &Shape, stream: &mut Stream) -> Drawn {
     let mut index = 0;
     let mut written = 0;
     let happens = |stream: &mut Stream, thousandths: u64| stream.below(1_000) < thousandths;
+
     loop {
         let open = clients.iter().filter(|client| !matches!(client, Client::Idle)).count();
         // Some calls stay open at the end.
@@ -71,6 +74,7 @@ pub(crate) fn draw(shape: &Shape, stream: &mut Stream) -> Drawn {
         if over && (open == 0 || happens(stream, shape.lost / 2)) {
             return drawn;
         }
+
         now += stream.below(2_000_000);
         let at = VirtualTime::from_nanos(now);
         let client = stream.index(shape.clients);
@@ -139,7 +143,8 @@ fn action(shape: &Shape, stream: &mut Stream, object: &Object, written: &mut u64
     }
 }
 
-/// Executes an action. A wrong answer is one from another time, or says something about the effect that is not true.
+/// Executes an action. A wrong answer is one from another time, or says something about the effect that is
+/// not true.
 fn serve(object: &mut Object, action: &Action, lie: bool, stream: &mut Stream) -> Outcome {
     let old = stream.pick(&object.past).clone();
     let after = match action {

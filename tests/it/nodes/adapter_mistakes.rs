@@ -1,4 +1,5 @@
-//! `check-node` passes correct nodes, and names the typical mistakes in an adapter. The nodes are what `init` writes for Python.
+//! `check-node` passes correct nodes, and names the typical mistakes in an adapter. The nodes are what `init`
+//! writes for Python.
 
 use crate::support::{directory_with, lacks, printed, program, text};
 use serde_json::Value;
@@ -51,7 +52,8 @@ const TIMERS: Edits = &[
         "    def leader(self)",
         "        if self.raft.ticks == 0:\n            self.wait()  # again\n\n    def wait(self):\n        \
          self.raft.ticks, leads = 1, self.raft.role == 'leader'\n        \
-         span = [self.options['heartbeat_ns']] * 2 if leads else self.options['election_timeout_ns']\n        \
+         span = [self.options['heartbeat_ns']] * 2 if leads else \
+         self.options['election_timeout_ns']\n        \
          self.host.act('cancel_timer', timer='election' if leads else 'heartbeat')\n        \
          self.host.set_timer('heartbeat' if leads else 'election', *span)\n\n    def leader(self)",
     ),
@@ -60,7 +62,8 @@ const TIMERS: Edits = &[
 /// Makes a new leader append an empty entry.
 const EMPTY_ENTRY: (&str, &str) = (
     "self.matched = dict.fromkeys(self.peers, 0)",
-    "self.matched = dict.fromkeys(self.peers, 0)\n            self._replace_after(len(self.log), [Entry(self.term, None)])",
+    "self.matched = dict.fromkeys(self.peers, 0)\n            self._replace_after(len(self.log), \
+     [Entry(self.term, None)])",
 );
 
 /// Checks the id of each mistake, and a part of its advice.

@@ -1,4 +1,5 @@
-//! `--node` in a program that has only the built-in node. `cargo xtask small-raft` covers a program with more.
+//! `--node` in a program that has only the built-in node. `cargo xtask small-raft` covers a program with
+//! more.
 
 use crate::support::{program, text};
 use std::path::Path;

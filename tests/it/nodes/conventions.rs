@@ -15,9 +15,9 @@ type Raft = <Builtin as Node>::Message;
 #[derive(Clone, Debug)]
 struct Numbered(u64, Raft);
 
-/// The built-in node in a server that takes each write for durable, never accepts a proposal in words, refuses one only at its
-/// next event, and panics if a connection loses, repeats or reorders a message.
-struct Trusting {
+/// The built-in node in a server that takes each write for durable, never accepts a proposal in words,
+/// refuses one only at its next event, and panics if a connection loses, repeats or reorders a message.
+struct SynchronousServer {
     node: Builtin,
     actions: Actions<Raft>,
     writes: PersistId,
@@ -26,7 +26,7 @@ struct Trusting {
     refused: Vec<(Payload, Refusal)>,
 }
 
-impl Trusting {
+impl SynchronousServer {
     fn perform(&mut self, proposal: Option<&Payload>, host: &mut impl Host<Numbered>) {
         while !self.actions.list.is_empty() {
             for action in core::mem::take(&mut self.actions.list) {
@@ -58,7 +58,7 @@ impl Trusting {
     }
 }
 
-impl Node for Trusting {
+impl Node for SynchronousServer {
     type Message = Numbered;
     type Settings = ();
 
@@ -72,7 +72,9 @@ impl Node for Trusting {
     }
 
     fn handle(&mut self, event: Event<Numbered>, host: &mut impl Host<Numbered>) {
-        self.refused.drain(..).for_each(|(command, reason)| host.refuse_proposal(&command, reason));
+        for (command, reason) in self.refused.drain(..) {
+            host.refuse_proposal(&command, reason);
+        }
         let proposal = if let Event::Propose(command) = &event { Some(command.clone()) } else { None };
         match &event {
             Event::Durable(_) => return,
@@ -106,7 +108,7 @@ fn without(lacking: Option<Convention>) -> String {
     let conventions = NEEDED.into_iter().filter(|convention| Some(*convention) != lacking);
     let node =
         Declaration::new(&name, "1").with_features([Feature::OptionalNoop]).with_conventions(conventions);
-    register(Implementation::new::<Trusting>(node, ()));
+    register(Implementation::new::<SynchronousServer>(node, ()));
     name
 }
 
@@ -162,7 +164,9 @@ impl Node for Slow {
         let waits = matches!(event, Event::Propose(_));
         self.1.push(event);
         if !waits {
-            self.1.drain(..).for_each(|event| self.0.handle(event, host));
+            for event in self.1.drain(..) {
+                self.0.handle(event, host);
+            }
         }
     }
 
@@ -188,10 +192,11 @@ fn a_step_that_expects_or_binds_an_acceptance_waits_for_a_late_one() {
     }
 }
 
-/// Node 0 sends one message to node 1 at its start, and another one whenever it learns that their connection broke.
-struct Patient(Start);
+/// Node 0 sends one message to node 1 at its start, and another one whenever it learns that their connection
+/// broke.
+struct ResendingNode(Start);
 
-impl Node for Patient {
+impl Node for ResendingNode {
     type Message = ();
     type Settings = ();
 
@@ -222,7 +227,7 @@ impl Node for Patient {
 #[test]
 fn a_sender_learns_of_a_loss_once_the_link_works_although_nothing_comes_back() {
     let node = Declaration::new("patient", "1").with_conventions([Convention::OrderedTransport]);
-    register(Implementation::new::<Patient>(node, ()));
+    register(Implementation::new::<ResendingNode>(node, ()));
     for (faults, sent) in [
         (r#"{ "note": "none" }"#, 1),
         (r#"{ "drop_pending": {} }"#, 2),

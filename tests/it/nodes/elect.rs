@@ -8,9 +8,9 @@ use seaworthy::node::{
 };
 
 /// The built-in node with CheckQuorum, whatever the scenario says.
-struct Sticky(Builtin);
+struct CheckQuorumNode(Builtin);
 
-impl Node for Sticky {
+impl Node for CheckQuorumNode {
     type Message = <Builtin as Node>::Message;
     type Settings = ();
 
@@ -38,7 +38,10 @@ fn a_declared_lease_costs_no_election_and_an_undeclared_one_costs_one() {
     for (name, difference, term) in
         [("sticky", Some(Difference::StickyLeader), 2), ("sticky-undeclared", None, 3)]
     {
-        register(Implementation::new::<Sticky>(Declaration::new(name, "1").with_differences(difference), ()));
+        register(Implementation::new::<CheckQuorumNode>(
+            Declaration::new(name, "1").with_differences(difference),
+            (),
+        ));
         let run = |verb: &str| {
             let fields = format!(
                 r#""raft": {{ "election_timeout": ["10s", "20s"] }}, "end": {{ "stop": "elected" }}, "steps": [

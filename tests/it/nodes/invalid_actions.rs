@@ -10,13 +10,13 @@ use std::sync::Arc;
 
 /// A node that refuses every proposal.
 #[derive(Clone, Debug)]
-struct Careless {
+struct RefusingNode {
     /// The data of a snapshot that it installs when it starts.
     installs: Option<&'static [u8]>,
     leader: Option<NodeId>,
 }
 
-impl Node for Careless {
+impl Node for RefusingNode {
     type Message = ();
     type Settings = Self;
 
@@ -49,8 +49,8 @@ impl Node for Careless {
 }
 
 /// Returns the violation in a run of three such nodes with clients that read.
-fn violation(name: &str, node: Careless) -> Option<String> {
-    register(Implementation::new::<Careless>(
+fn violation(name: &str, node: RefusingNode) -> Option<String> {
+    register(Implementation::new::<RefusingNode>(
         Declaration::new(name, "1").with_features([Feature::Reads]),
         node,
     ));
@@ -62,7 +62,7 @@ fn violation(name: &str, node: Careless) -> Option<String> {
 #[test]
 fn installing_a_garbled_snapshot_is_an_invalid_action() {
     for data in [&b""[..], b"longer than the hash of the log"] {
-        let what = violation("garbling", Careless { installs: Some(data), leader: None }).unwrap();
+        let what = violation("garbling", RefusingNode { installs: Some(data), leader: None }).unwrap();
         assert!(
             what.contains("invalid action: the node installs a snapshot that no state machine wrote"),
             "{what}"
@@ -72,7 +72,8 @@ fn installing_a_garbled_snapshot_is_an_invalid_action() {
 
 #[test]
 fn naming_a_leader_that_does_not_exist_is_an_invalid_action() {
-    let names = |leader| violation("misleading", Careless { installs: None, leader: Some(NodeId(leader)) });
+    let names =
+        |leader| violation("misleading", RefusingNode { installs: None, leader: Some(NodeId(leader)) });
     assert_eq!(names(2), None);
     let what = names(3).unwrap();
     assert!(what.contains("invalid action: the node names the leader 3, but the last node is 2"), "{what}");

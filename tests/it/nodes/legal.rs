@@ -1,4 +1,5 @@
-//! No legal Raft is accused: harmless breaches of a rule are notes, and a node gets only the features that it declares.
+//! No legal Raft is accused: harmless breaches of a rule are notes, and a node gets only the features that it
+//! declares.
 
 use super::on;
 use crate::support::{assert_current, directory_with, play, printed, root, scenario};
@@ -79,23 +80,29 @@ impl Node for Unusual {
             Event::Message { .. } | Event::Timer(_) | Durable(_) | Propose(_) | Campaign | Applied(_)
         );
         expect_plain(self.habit, is_basic);
+
         let mut actions = Actions::default();
         actions.now = host.now();
         match (self.habit, &event) {
             (Habit::Stuck, Propose(_)) => return host.refuse(Refusal::TooMuchUncommitted),
             (Habit::Batches, Propose(_) | Event::Change(_)) => return self.proposals.push(event),
             (Habit::Batches, Event::Timer(Timer::Heartbeat)) => {
-                self.proposals.drain(..).for_each(|proposal| self.inner.handle(proposal, &mut actions));
+                for proposal in self.proposals.drain(..) {
+                    self.inner.handle(proposal, &mut actions);
+                }
                 actions.list.retain(|action| !matches!(action, Action::Accept(..) | Action::Refuse(_)));
             }
             (Habit::LowersCommit, Event::Timer(Timer::Heartbeat)) => {
                 host.report(&Report::Committed(LogIndex(0)))
             }
             (Habit::Repeats, Event::Timer(Timer::Heartbeat)) => {
-                self.last_entries.iter().for_each(|(to, message)| host.send(*to, message.clone()));
+                if let Some((to, message)) = &self.last_entries {
+                    host.send(*to, message.clone());
+                }
             }
             _ => {}
         }
+
         self.inner.handle(event, &mut actions);
         for action in actions.list {
             if let Action::Send(to, message) = &action
@@ -216,7 +223,8 @@ fn the_injected_bugs_of_the_node_fail_another_raft_too_except_two_harmless_ones(
         let outcome = Run::new(&Scenario { implementation: Some("buggy".into()), ..example }).run().unwrap();
         match outcome.violation() {
             Some(_) => failed += 1,
-            // Without a note, a strict run would be the same: the scenario reaches the bug only on the built-in node.
+            // Without a note, a strict run would be the same: the scenario reaches the bug only on the
+            // built-in node.
             None if outcome.notes.is_empty() => {}
             None => noted.push((bug.name(), rules(&outcome.notes))),
         }

@@ -1,4 +1,5 @@
-//! Other Raft implementations behind the trait: the small Raft of `docs/your-raft.md`, and the built-in node as a guest.
+//! Other Raft implementations behind the trait: the small Raft of `docs/your-raft.md`, and the built-in node
+//! as a guest.
 
 #[cfg(unix)]
 mod adapter_mistakes;

@@ -23,7 +23,11 @@ fn my_raft() -> seaworthy::node::Implementation {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 50, rng_seed: proptest::test_runner::RngSeed::Fixed(1), ..Default::default() })]
+    #![proptest_config(ProptestConfig {
+        cases: 50,
+        rng_seed: proptest::test_runner::RngSeed::Fixed(1),
+        ..Default::default()
+    })]
 
     #[test]
     fn my_raft_survives_random_faults(scenario in Cluster::builder().raft(my_raft()).search()) {

@@ -9,9 +9,9 @@ use seaworthy::node::{
 use seaworthy::violation::Property;
 
 /// The built-in node, which exceeds `snapshot_keep` and `in_flight_messages` by a given number.
-struct Generous(Builtin);
+struct OverLimitNode(Builtin);
 
-impl Node for Generous {
+impl Node for OverLimitNode {
     type Message = <Builtin as Node>::Message;
     type Settings = u32;
 
@@ -47,7 +47,7 @@ fn written_drills_always_run_and_the_other_checks_only_for_a_node_that_declares_
     ] {
         let features = [&[Feature::Snapshots, Feature::InFlightMessages], declared].concat();
         let node = Declaration::new(name, "1").with_features(features);
-        register(Implementation::new::<Generous>(node.clone(), excess));
+        register(Implementation::new::<OverLimitNode>(node.clone(), excess));
         let mut scenario = scenario(
             r#""nodes": 3, "raft": { "snapshot_keep": 2, "in_flight_messages": 2 }, "end": { "live": { "drills": ["idle"] } },
             "steps": [{ "sleep": "2s" }, { "propose": { "command": "x", "count": 5, "expect": "accepted" } }]"#,
@@ -61,7 +61,7 @@ fn written_drills_always_run_and_the_other_checks_only_for_a_node_that_declares_
 #[test]
 fn a_skipped_drill_names_the_feature_that_the_node_lacks() {
     let node = Declaration::new("generous-plain", "1");
-    register(Implementation::new::<Generous>(node.clone(), 0));
+    register(Implementation::new::<OverLimitNode>(node.clone(), 0));
     let mut scenario = scenario(r#""end": { "live": { "drills": ["growth"] } }"#);
     adapt_written(&mut scenario, &node);
     let skipped = "the drill `growth` was skipped: it needs a node with the feature `operations`";

@@ -9,12 +9,12 @@ use seaworthy::node::{
 };
 
 /// The built-in node, which refuses its first proposals.
-struct Reluctant {
+struct SlowStartNode {
     node: Builtin,
     refusals: u32,
 }
 
-impl Node for Reluctant {
+impl Node for SlowStartNode {
     type Message = <Builtin as Node>::Message;
     type Settings = u32;
 
@@ -48,7 +48,7 @@ fn a_proposal_that_must_be_accepted_waits_for_a_slow_start() {
         ("slow-undeclared", None, 1, "accepted", false),
         ("slow-refusing", slow, 1, "not_leader", true),
     ] {
-        register(Implementation::new::<Reluctant>(
+        register(Implementation::new::<SlowStartNode>(
             Declaration::new(name, "1").with_differences(difference),
             refusals,
         ));

@@ -43,7 +43,8 @@ impl Site {
     }
 }
 
-/// Returns one site for each kind of value that a field has in the examples. Its scenario has only the steps that it needs.
+/// Returns one site for each kind of value that a field has in the examples. Its scenario has only the steps
+/// that it needs.
 fn sites() -> Vec<Site> {
     fn walk(value: &Value, pointer: &str, seen: &mut BTreeSet<String>, found: &mut Vec<String>) {
         let keys: Vec<&str> =
@@ -58,22 +59,27 @@ fn sites() -> Vec<Site> {
             .flatten()
             .enumerate()
             .map(|(index, inner)| (index.to_string(), inner));
-        fields.chain(items).for_each(|(key, inner)| walk(inner, &format!("{pointer}/{key}"), seen, found));
+        for (key, inner) in fields.chain(items) {
+            walk(inner, &format!("{pointer}/{key}"), seen, found);
+        }
     }
+
     let everything = Scenario::parse("everything.json", include_str!("../../malformed/everything.json"));
     let mut scenarios: Vec<Scenario> =
         example_scenarios().into_iter().map(|(_, scenario)| scenario).collect();
     scenarios.push(everything.expect("it is valid"));
     let mut texts: Vec<String> = scenarios.iter().map(Scenario::to_text).collect();
     texts.sort_by_key(String::len);
+
     let mut seen = BTreeSet::new();
     let mut sites = Vec::new();
     for text in texts {
-        let (scenario, mut pointers): (Value, _) =
-            (serde_json::from_str(&text).expect("it is JSON"), Vec::new());
+        let scenario: Value = serde_json::from_str(&text).expect("it is JSON");
+        let mut pointers = Vec::new();
         walk(&scenario, "", &mut seen, &mut pointers);
         sites.extend(pointers.into_iter().map(|pointer| alone(Site { scenario: scenario.clone(), pointer })));
     }
+
     assert!(sites.len() > 400, "{} sites", sites.len());
     sites
 }

@@ -8,11 +8,13 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::sync::Mutex;
 
-/// Returns whether `value` matches `schema`. Panics on keywords that our schema does not use yet, so that none is ignored.
+/// Returns whether `value` matches `schema`. Panics on keywords that our schema does not use yet, so that
+/// none is ignored.
 fn matches_schema(schema: &Value, value: &Value, root: &Value) -> bool {
     let Some(keywords) = schema.as_object() else {
         return schema.as_bool().expect("a schema is an object or a bool");
     };
+
     keywords.iter().all(|(keyword, rule)| match keyword.as_str() {
         "$schema" | "$defs" | "title" | "description" | "default" | "examples" | "format" => true,
         "pattern" => {
@@ -163,31 +165,56 @@ fn the_schema_and_the_reader_accept_the_same_scenarios() {
         Scenario::parse("everything.json", include_str!("../../malformed/everything.json")).unwrap();
     let written: Value = serde_json::from_str(&everything.to_json()).unwrap();
     let with_steps = |steps: Value| json!({ "name": "x", "nodes": 5, "steps": steps });
+
     for good in [
         written,
         json!({ "name": "x", "nodes": 1 }),
-        json!({ "$schema": "s", "name": "x", "nodes": 255, "seed": 7, "end": { "live": { "within": "20s" } } }),
+        json!({
+            "$schema": "s",
+            "name": "x",
+            "nodes": 255,
+            "seed": 7,
+            "end": { "live": { "within": "20s" } }
+        }),
         with_steps(json!(["heal", { "heal": {} }, "drop_pending", { "crash": { "nodes": "leader" } }])),
-        with_steps(
-            json!([{ "assert": "synced" }, { "assert": { "up": 3 } }, { "assert": { "up": { "exactly": 3 } } }]),
-        ),
-        with_steps(
-            json!([{ "hold": { "nodes": "all" } }, { "release": "all" }, { "cut": { "from": 0, "to": [1, 2] } }]),
-        ),
-        json!({ "name": "x", "nodes": 4, "members": { "voters": [0], "learners": [1] }, "down": [3], "workload": {},
+        with_steps(json!([
+            { "assert": "synced" },
+            { "assert": { "up": 3 } },
+            { "assert": { "up": { "exactly": 3 } } }
+        ])),
+        with_steps(json!([
+            { "hold": { "nodes": "all" } },
+            { "release": "all" },
+            { "cut": { "from": 0, "to": [1, 2] } }
+        ])),
+        json!({ "name": "x", "nodes": 4, "members": { "voters": [0], "learners": [1] }, "down": [3],
+            "workload": {},
             "initial": { "0": { "term": 3, "vote": 1, "log": [1, { "term": 2, "command": "x" }] } },
             "storage": { "crash": "any", "torn": true, "capacity": 9, "nodes": { "1": { "crash": "lose" } } },
             "clocks": { "2": { "drift": "-2%", "offset": "5s" } }, "end": { "live": { "core": "quorum" } } }),
-        json!({ "name": "x", "nodes": 1, "end": { "live": { "core": { "quorum": { "connectivity": "ring" } } } } }),
-        with_steps(
-            json!(["deliver", "shuffle", "unpin", "leave_joint", "stop", { "stop": "enough" }, { "note": "n" }]),
-        ),
-        with_steps(
-            json!([{ "change": "+4" }, { "change": ["learner +3", "-1"] }, { "change": { "changes": "-leader" } }]),
-        ),
-        with_steps(
-            json!([{ "crash_at": { "node": 0, "operation": "+3" } }, { "crash": { "nodes": 0, "keep": "prefix" } }]),
-        ),
+        json!({
+            "name": "x",
+            "nodes": 1,
+            "end": { "live": { "core": { "quorum": { "connectivity": "ring" } } } }
+        }),
+        with_steps(json!([
+            "deliver",
+            "shuffle",
+            "unpin",
+            "leave_joint",
+            "stop",
+            { "stop": "enough" },
+            { "note": "n" }
+        ])),
+        with_steps(json!([
+            { "change": "+4" },
+            { "change": ["learner +3", "-1"] },
+            { "change": { "changes": "-leader" } }
+        ])),
+        with_steps(json!([
+            { "crash_at": { "node": 0, "operation": "+3" } },
+            { "crash": { "nodes": 0, "keep": "prefix" } }
+        ])),
         with_steps(
             json!([{ "deliver": { "count": "until_quiet" } }, { "deliver": { "to": 1, "count": 3 } }]),
         ),
@@ -195,7 +222,8 @@ fn the_schema_and_the_reader_accept_the_same_scenarios() {
             { "call": { "op": { "cas": { "key": "x", "value": "1" } }, "expect": "mismatch" } },
             { "assert": "clients_done" }, { "hold": { "from": 0, "to": "client caller" } }])),
         with_steps(json!([{ "assert": { "members": { "of": 0, "voters": [0], "outgoing": [] } } },
-            { "mark": "m" }, { "assert": { "index": { "of": 0, "which": "base", "at_least": "m", "at_most": 9 } } }])),
+            { "mark": "m" },
+            { "assert": { "index": { "of": 0, "which": "base", "at_least": "m", "at_most": 9 } } }])),
         with_steps(
             json!([{ "sleep": ["1ms", "2ms"] }, { "mark": "m" }, { "assert": { "term": { "above": "m" } } }]),
         ),
@@ -203,6 +231,7 @@ fn the_schema_and_the_reader_accept_the_same_scenarios() {
         assert!(matches_schema(&schema, &good, &schema), "the schema refuses {good}");
         assert!(is_valid(&good), "the reader refuses {good}");
     }
+
     for bad in [
         json!([]),
         json!({ "name": "x" }),

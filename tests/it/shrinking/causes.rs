@@ -144,7 +144,8 @@ fn a_saved_reproduction_has_the_verdict_of_what_was_shrunk() {
         let (code, printed, _) = call(&format!("run {file}"));
         assert!(code == 1 && printed.contains("FAIL") && !printed.contains("PASS"), "{file}: {printed}");
     }
-    // The old flag makes a scenario that expects the violation, and so does the reproduction of that scenario.
+    // The old flag makes a scenario that expects the violation, and so does the reproduction of that
+    // scenario.
     call(&format!("shrink {capsule} --save old.json"));
     call("shrink old.json --output again.json");
     assert_eq!([call("run old.json").0, call("run again.json").0], [0, 0]);

@@ -23,6 +23,7 @@ fn livelocks_shrink_to_a_small_cluster() {
         steps.join(", ")
     );
     let scenario = Scenario::parse("later", &text).unwrap_or_else(|error| panic!("{error:?}"));
+
     let seeds = (0..200).filter(|seed| {
         let outcome = run(&scenario, *seed, LIMITS, ()).expect("the build has the bug").0;
         outcome.violation().is_some_and(|found| found.property == Property::Convergence)
@@ -40,7 +41,8 @@ fn livelocks_shrink_to_a_small_cluster() {
     }
 }
 
-/// The original run needed many events to get into the livelock. With the right initial disks, the lowest limit is enough.
+/// The original run needed many events to get into the livelock. With the right initial disks, the lowest
+/// limit is enough.
 #[test]
 fn livelocks_caused_by_disks_get_the_lowest_event_limit() {
     let (mut scenario, outcome) = first_failure_in("snapshot_never_done", 2, 5..=5);
@@ -60,6 +62,7 @@ fn livelocks_caused_by_disks_have_no_steps() {
         assert!(fails_like(&result.scenario, &result) && result.is_minimal, "{bug}");
         result
     };
+
     let Shrunk { scenario, size, .. } =
         shrink_failure("pre_vote_not_refused", saved_failure("pre_vote_not_refused"));
     assert_eq!((scenario.steps.len(), scenario.nodes), (0, 2));
@@ -67,6 +70,7 @@ fn livelocks_caused_by_disks_have_no_steps() {
     assert_eq!((size.deliveries, size.externals), (0, entries as u64));
     let terms: Vec<u64> = scenario.initial.values().map(|state| state.current_term()).collect();
     assert!(terms.iter().max() <= Some(&3) && entries <= 2, "{:?}", scenario.initial);
+
     let again = shrunk(&scenario, scenario.seed.0);
     assert_eq!(
         (&again.scenario.initial, again.scenario.steps.len(), again.size),
@@ -78,6 +82,7 @@ fn livelocks_caused_by_disks_have_no_steps() {
         let (outcome, ()) = run(&shorter, shorter.seed.0, LIMITS, ()).expect("the build has the bug");
         assert_eq!(outcome.violation(), None, "the disk of node {key} is not needed");
     }
+
     // The example has initial disks and steps. The steps are replaced by the disks that they leave.
     let is_example = |path: &std::path::Path| path.ends_with("mutations/pre_vote_not_refused.json");
     let (_, example) =
@@ -85,10 +90,12 @@ fn livelocks_caused_by_disks_have_no_steps() {
     assert!(!example.initial.is_empty());
     let result = shrunk(&example, example.seed.0).scenario;
     assert!(result.steps.is_empty() && !result.initial.is_empty(), "{result:?}");
+
     // Snapshots and logs are shortened too.
     let Shrunk { scenario, size, .. } =
         shrink_failure("snapshot_not_sent", first_failure_in("snapshot_not_sent", 7, 3..));
     assert!(scenario.steps.is_empty() && size.events() <= 4, "{:?}", scenario.initial);
+
     // With little time for the liveness check, some seeds fail even without the bug.
     let log: Vec<&str> = vec![r#"{ "term": 1, "command": "a" }"#; 4];
     let initial = format!(r#""initial": {{ "0": {{ "log": [{}] }} }}"#, log.join(", "));
@@ -159,7 +166,8 @@ fn shrink_livelock(text: &str, events_max: u64) -> Shrunk {
     result
 }
 
-/// The heartbeats are ten times too frequent. The event limit saves users from waiting for the end of the run.
+/// The heartbeats are ten times too frequent. The event limit saves users from waiting for the end of the
+/// run.
 #[test]
 fn livelock_reproductions_keep_their_cause_and_get_an_event_limit() {
     let text = r#"{ "name": "storm", "nodes": 3, "raft": { "heartbeat": "5ms", "pre_vote": true },
@@ -184,8 +192,8 @@ fn late_livelocks_keep_the_whole_event_limit() {
     assert!(result.workload.is_some(), "{}", result.to_text());
 }
 
-/// A candidate is no livelock if it is busy only during the liveness check, or ends in twice the time. If no candidate with a low
-/// limit is left, the whole limit is tried, with its own budget.
+/// A candidate is no livelock if it is busy only during the liveness check, or ends in twice the time. If no
+/// candidate with a low limit is left, the whole limit is tried, with its own budget.
 #[test]
 fn livelocks_that_fit_no_lower_limit_keep_the_whole_one() {
     for (text, limit) in [

@@ -13,7 +13,8 @@ use seaworthy::violation::Property;
 use sim_core::Span;
 use std::ops::RangeBounds;
 
-/// Injected bugs that are found quickly and violate different properties, from votes and logs to sessions and liveness.
+/// Injected bugs that are found quickly and violate different properties, from votes and logs to sessions and
+/// liveness.
 const BUGS: [&str; 12] = [
     "vote_not_persisted",
     "term_not_persisted_on_step_down",
@@ -261,8 +262,9 @@ fn a_failure_that_needs_several_elections_among_five_nodes_shrinks_to_few_events
     assert!(fails_like(&result.scenario, &result));
 }
 
-/// Initial disks cannot express which configuration a node believes in, so events or another cluster must lead there. Setting up
-/// a small cluster counts towards the budget, and a second candidate is dropped if it costs too much.
+/// Initial disks cannot express which configuration a node believes in, so events or another cluster must
+/// lead there. Setting up a small cluster counts towards the budget, and a second candidate is dropped if it
+/// costs too much.
 #[test]
 fn shrinking_costs_a_bounded_number_of_replays() {
     let shrink_first = |bug: &str, campaign: u64| {

@@ -68,6 +68,7 @@ fn refused_requests_get_the_expected_answers() {
     ] {
         passes(&format!("{cluster}, \"steps\": [LED, {step}, \"heal\", {{ \"stop\": \"enough\" }}]"));
     }
+
     let eager = r#""nodes": 4, "members": { "voters": [0, 1, 2] }"#;
     passes(&format!(
         r#"{eager}, "steps": [LED, {{ "propose": "a" }}, {{ "sleep": "99ms" }}, {{ "isolate": "l" }},
@@ -75,6 +76,7 @@ fn refused_requests_get_the_expected_answers() {
             {{ "propose": {{ "to": "new", "command": "b" }} }},
         {{ "change": {{ "to": "new", "changes": "+3", "expect": "no_commit_in_term" }} }}, {{ "stop": "enough" }}]"#
     ));
+
     passes(
         r#""raft": { "forward_proposals": true }, "steps": [LED,
             { "propose": { "to": "f", "command": "x", "expect": "forwarded" } },

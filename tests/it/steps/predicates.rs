@@ -118,6 +118,7 @@ fn entries_are_the_same_with_empty_entries_and_after_a_compaction() {
                 {{ "assert": {{ "entries": {{ "of": "f", {fields} }} }} }}]"#
             )
         };
+
         for fields in [
             r#""are": ["a", "b", "c"]"#,
             r#""end_with": ["b", "c"]"#,
@@ -126,6 +127,7 @@ fn entries_are_the_same_with_empty_entries_and_after_a_compaction() {
         ] {
             passes(&check(fields));
         }
+
         for (fields, because) in [
             (r#""are": ["b", "c"]"#, "is 3, expected exactly 2"),
             (r#""are": ["b", "a", "c"]"#, "another entry than \"a\""),

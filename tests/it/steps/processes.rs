@@ -113,8 +113,10 @@ fn the_keep_option_of_a_crash_applies_only_to_that_crash() {
             })
             .count()
     };
+
     assert_eq!(kept(""), 0);
     assert!(kept(r#", "keep": "prefix""#) > 3);
+
     let twice = crash_with(r#", "keep": "prefix""#).replace(
         r#"{ "restart": "f" },"#,
         r#"{ "restart": "f" }, { "hold_writes": "f" }, { "crash": "f" }, { "restart": "f" },"#,

@@ -52,7 +52,8 @@ fn unexpected_outcomes_of_reads_are_reported() {
     fails(&read(r#""at": "crashed", "kind": "local", "expect": "served""#), "no node matches");
 }
 
-/// The follower lacks the entry that its read waits for. It gets a snapshot that covers the entry, and nothing after that.
+/// The follower lacks the entry that its read waits for. It gets a snapshot that covers the entry, and
+/// nothing after that.
 #[test]
 fn follower_reads_are_served_when_a_snapshot_reaches_their_index() {
     passes(

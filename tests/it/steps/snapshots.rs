@@ -87,7 +87,8 @@ fn initial_logs_and_snapshots_may_overlap() {
         { "until": { "that": { "all": [{ "committed": { "command": "x" } }, "machine_equal"] } } }]"#;
     passes(&format!("{}, {steps}", initial(&["a", "b", "c", "d"])));
     passes(&format!("{}, {steps}", initial(&["a", "b"])));
-    // Logs that have a part of the entries in two equal snapshots, and an entry that another leader has replaced.
+    // Logs that have a part of the entries in two equal snapshots, and an entry that another leader has
+    // replaced.
     let covered = r#""initial": { "0": { "snapshot": { "index": 3, "term": 2 } }, "1": { "snapshot": { "index": 3, "term": 2 } },"#;
     for third in [r#"{ "snapshot": { "index": 1, "term": 1 }, "log": [1, 2] }"#, r#"{ "log": [1, 1, 1] }"#] {
         passes(&format!(r#"{covered} "2": {third} }}, {steps}"#));

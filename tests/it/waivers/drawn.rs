@@ -82,6 +82,7 @@ fn the_correct_node_is_never_accused_and_every_lost_entry_is_reported() {
         let outcome = Run::new(&with_faults(seed)).seed(seed).limits(LIMITS).observer(&mut applied).run();
         Some((outcome.expect("no bug is named"), applied.has_conflict))
     };
+
     let mut warnings = Warnings::default();
     let mut conflicts = 0;
     let mut wrong = Vec::new();
@@ -99,6 +100,7 @@ fn the_correct_node_is_never_accused_and_every_lost_entry_is_reported() {
         warnings.add(&outcome);
         Flow::Continue
     });
+
     println!("{conflicts} runs applied conflicting entries; {warnings:?}");
     assert!(wrong.is_empty(), "{} runs: {:#?}", wrong.len(), &wrong[..wrong.len().min(40)]);
     assert!(
@@ -156,9 +158,12 @@ proptest! {
         ));
         let mut records = Vec::new();
         let outcome = Run::new(&scenario).seed(seed).limits(LIMITS).observer(&mut records).run().unwrap();
-        let has_lost = records.iter().any(|(_, record)| matches!(record, Record::Crashed { synced_lost: 1.., .. }));
+        let has_lost =
+            records.iter().any(|(_, record)| matches!(record, Record::Crashed { synced_lost: 1.., .. }));
         // The chain may have removed the node.
-        let is_replaced = records.iter().any(|(_, record)| matches!(Directive::of(record), Some(Directive::Replaced { .. })));
+        let is_replaced = records
+            .iter()
+            .any(|(_, record)| matches!(Directive::of(record), Some(Directive::Replaced { .. })));
         let result = (outcome.verdict, is_replaced || !outcome.voided.is_empty());
         prop_assert_eq!(result, (Verdict::Passed, has_lost), "{:?}", outcome.violations);
     }

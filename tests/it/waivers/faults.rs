@@ -48,7 +48,8 @@ fn wiping_every_copy_of_an_entry_loses_it_even_if_no_node_restarts() {
     assert_eq!(strict.violation().map(|found| found.property), Some(Property::Durability));
 }
 
-/// The old leader replaces its uncommitted entries, but its disk only pretends to, so they are back after the crash.
+/// The old leader replaces its uncommitted entries, but its disk only pretends to, so they are back after the
+/// crash.
 #[test]
 fn the_checks_follow_a_node_that_restarts_with_entries_that_it_had_replaced() {
     let outcome = passes(
@@ -113,7 +114,8 @@ fn faults_within_the_model_waive_nothing() {
     );
 }
 
-/// The leader relies on its lease for 1 s. The others elect a new leader after 300 ms, so the old one serves stale reads.
+/// The leader relies on its lease for 1 s. The others elect a new leader after 300 ms, so the old one serves
+/// stale reads.
 #[test]
 fn leases_that_outlast_other_election_timeouts_waive_read_safety() {
     let run = |lease_reads: bool| {
@@ -136,7 +138,8 @@ fn leases_that_outlast_other_election_timeouts_waive_read_safety() {
 /// The log of `f` is complete.
 const COMPLETE: &str = r#"{ "index": { "of": "f", "which": "last", "equals": 21 } }"#;
 
-/// A follower misses 20 entries, catches up while `damage` affects its disk, and restarts. Then the predicate `then` must hold.
+/// A follower misses 20 entries, catches up while `damage` affects its disk, and restarts. Then the predicate
+/// `then` must hold.
 fn catch_up_on_a_bad_disk(damage: &str, then: &str) -> Outcome {
     play(&scenario(&format!(
         r#""steps": [LED, {{ "propose": "x" }}, {{ "sleep": "50ms" }}, {{ "isolate": "f" }},
@@ -145,7 +148,8 @@ fn catch_up_on_a_bad_disk(damage: &str, then: &str) -> Outcome {
     )))
 }
 
-/// Wherever the writes land in the older part of the files (190 bytes of the log), the node repairs its log or refuses to start.
+/// Wherever the writes land in the older part of the files (190 bytes of the log), the node repairs its log
+/// or refuses to start.
 #[test]
 fn misdirected_writes_that_can_be_found_waive_nothing() {
     for (log, tail) in (0..190).step_by(7).flat_map(|at| [(at, at), (at, 0), (at, 60), (30, at)]) {

@@ -53,7 +53,8 @@ fn a_node_that_the_cluster_may_still_count_on_waives() {
     assert_waives(true, "", &[hold, WAIT, CRASH, REMOVE, LEARN, release, WAIT, WIPE, RESTART]);
 }
 
-/// Node 4 forgets the later term, and so completes the quorum of a node that has missed both that term and the removal.
+/// Node 4 forgets the later term, and so completes the quorum of a node that has missed both that term and
+/// the removal.
 #[test]
 fn a_leader_or_candidate_that_has_missed_the_removal_waives() {
     let hold = |from, to| format!(r#"{{ "hold": {{ "from": {from}, "to": {to} }} }}"#);

@@ -5,7 +5,8 @@ use serde_json::Value;
 use std::fs;
 use std::path::PathBuf;
 
-/// A write reaches the leader and one follower. That follower loses its disk, and elects a leader with the third node.
+/// A write reaches the leader and one follower. That follower loses its disk, and elects a leader with the
+/// third node.
 const LOST: &str = r#"{ "name": "lost", "nodes": 3, "raft": { "noop_on_election": true }, "steps": [
     { "until": { "that": "single_leader", "bind": "old" } }, { "sleep": "100ms" },
     { "bind": { "name": "holder", "to": "follower 0" } }, { "isolate": "follower 1" },
@@ -48,6 +49,7 @@ fn every_form_of_report_has_the_warnings() {
         "wiped",
         "broken after that",
     ];
+
     for (file, phrases) in [("lost.json", &lost[..]), ("down.json", &["never started again"])] {
         for form in forms {
             let mut report = printed(&directory, &form.replace("FILE", file), 0);
@@ -59,6 +61,7 @@ fn every_form_of_report_has_the_warnings() {
             });
         }
     }
+
     let list = printed(&directory, "run .", 0);
     assert!(
         list.starts_with(
@@ -66,6 +69,7 @@ fn every_form_of_report_has_the_warnings() {
         ),
         "{list}"
     );
+
     for quiet in
         ["run lost.json -q", "run . -q", "run lost.json --seeds 0..2 -q", "fuzz lost.json --runs 2 -q"]
     {

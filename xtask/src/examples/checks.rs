@@ -7,8 +7,8 @@ use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
 
 impl Program<'_> {
-    /// Checks the adapter, and runs example scenarios. At least `passes_min` pass, and only those fail that the project file
-    /// accepts. None is skipped for the empty entry of a new leader, or for an injected bug.
+    /// Checks the adapter, and runs example scenarios. At least `passes_min` pass, and only those fail that
+    /// the project file accepts. None is skipped for the empty entry of a new leader, or for an injected bug.
     /// Returns how many pass, are known to fail, and are skipped.
     pub(super) fn scenarios(&self, paths: &str, seeds: u64, passes_min: usize) -> Result<[usize; 3]> {
         self.job.say(format!("check-node: {} steps pass", self.passes("check-node")?.lines("PASS ").count()));
@@ -36,7 +36,8 @@ impl Program<'_> {
         Ok(report)
     }
 
-    /// Checks that the search finds each `tamper_` bug that fits the node, of which there are `count`. The gate tries only one.
+    /// Checks that the search finds each `tamper_` bug that fits the node, of which there are `count`. The
+    /// gate tries only one.
     pub(super) fn finds_tamperings(&self, runs: u64, count: usize) -> Result<()> {
         let listed = self.passes("mutations")?;
         let mut bugs: Vec<&str> =

@@ -84,6 +84,7 @@ fn campaign(report: &Value) -> Result<String> {
         format!("{} runs fail, all in a known way", grouped(failed))
     };
     let mut text = format!("- `fuzz --seed 1 --runs {runs}`: {result}.\n");
+
     let accepted = array(report, "accepted")?;
     if !accepted.is_empty() {
         text += "\n| runs | signature | finding |\n|---|---|---|\n";
@@ -96,6 +97,7 @@ fn campaign(report: &Value) -> Result<String> {
         let name = if name.contains('`') { format!("`` {name} ``") } else { format!("`{name}`") };
         text += &format!("| {} | {name} | {} |\n", grouped(number(kind, "count")?), cell(reason));
     }
+
     Ok(text)
 }
 

@@ -22,11 +22,13 @@ pub(crate) fn check(job: &Job) -> Result<()> {
     let program = program(job)?;
     program.shows_findings("noraft")?;
     program.passes("run examples/noraft/scenarios")?.prints("4 scenarios passed")?;
+
     for (scenario, rule) in NOTES {
         let run = format!("run examples/noraft/scenarios/{scenario}.json --view none");
         program.passes(&run)?.prints(&format!("note {rule} "))?;
         program.fails(&format!("{run} --strict --format json"))?.prints(rule)?;
     }
+
     program
         .repeats(&format!("run {REFERENCE} --seeds 0..{}", job.size.pick([1, 5, 1_000])))?
         .prints("PASS")?;

@@ -16,6 +16,7 @@ pub(super) fn program<'a>(job: &'a Job) -> Result<Program<'a>> {
 pub(crate) fn check(job: &Job) -> Result<()> {
     let program = program(job)?;
     program.shows_findings("openraft")?;
+
     // Any step can violate `expectation`. These findings must get as far as their last one.
     for (finding, text) in [
         ("transfer_never_ends", "it is transferring"),
@@ -24,6 +25,7 @@ pub(crate) fn check(job: &Job) -> Result<()> {
     ] {
         program.run(&format!("run {FINDINGS}/{finding}.json --format json"))?.prints(text)?;
     }
+
     for name in ["openraft-ticks", "openraft"] {
         let arguments = format!(
             "run {REFERENCE} examples/openraft/scenarios --seeds 0..{}",
@@ -32,6 +34,7 @@ pub(crate) fn check(job: &Job) -> Result<()> {
         let ran = program.with_node(name).repeats(&arguments)?;
         ran.check(ran.lines("PASS").count() == 4, &format!("{name} does not pass all four scenarios"))?;
     }
+
     let node = program.with_node("openraft");
     node.finds_tamperings(5_000, 9)?;
     if job.size >= Size::Night {

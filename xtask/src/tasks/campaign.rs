@@ -20,8 +20,8 @@ pub(crate) fn correct_node(job: &Job) -> Result<()> {
     Ok(())
 }
 
-/// Returns what a campaign has not covered. It proves nothing about a fault that never happened or a property that was never
-/// checked.
+/// Returns what a campaign has not covered. It proves nothing about a fault that never happened or a property
+/// that was never checked.
 fn gaps(tally: &Value, runs: u64) -> Result<Vec<String>> {
     let mut gaps = Vec::new();
     let done = number(tally, "runs")?;
@@ -34,6 +34,7 @@ fn gaps(tally: &Value, runs: u64) -> Result<Vec<String>> {
     if number(tally, "excused")? * 100 > done {
         gaps.push("more than one run in a hundred skipped the liveness check".into());
     }
+
     for (key, count_min, problem) in
         [("judged", 28, "was never checked"), ("disk_faults", 11, "never happened")]
     {
@@ -45,6 +46,7 @@ fn gaps(tally: &Value, runs: u64) -> Result<Vec<String>> {
             counts.iter().filter(|(_, count)| **count == 0).map(|(name, _)| format!("{name} {problem}")),
         );
     }
+
     Ok(gaps)
 }
 
@@ -76,7 +78,9 @@ mod tests {
 
     fn complete() -> Value {
         let counts = |count| (0..count).map(|index| (format!("n{index}"), 20)).collect::<Value>();
-        json!({ "runs": 1000, "committed": 900, "excused": 10, "judged": counts(28), "disk_faults": counts(11) })
+        json!({
+            "runs": 1000, "committed": 900, "excused": 10, "judged": counts(28), "disk_faults": counts(11)
+        })
     }
 
     #[test]

@@ -1,4 +1,5 @@
-//! Checks `seaworthy-go`, and the Go code that runs in it. Its tests run `examples/hashicorp` and `examples/threaded`.
+//! Checks `seaworthy-go`, and the Go code that runs in it. Its tests run `examples/hashicorp` and
+//! `examples/threaded`.
 
 use crate::builds;
 use crate::job::{Job, output, root};

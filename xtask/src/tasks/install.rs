@@ -35,7 +35,8 @@ pub(crate) fn without_optimisation(command: &mut Command) -> &mut Command {
 pub(crate) fn run(job: &Job) -> Result<()> {
     let man = tools::program(job, "man", "man-db")?;
     builds::sized(job)?;
-    let (home, (url, commit)) = (job.temporary(""), repository(job)?);
+    let home = job.temporary("");
+    let (url, commit) = repository(job)?;
     let installed = home.join(".cargo/bin/seaworthy");
     let path = tools::path_with(&home.join(".cargo/bin"))?;
     let shell = |line: &str| {

@@ -63,7 +63,8 @@ pub(crate) fn peers(job: &Job) -> Result<()> {
 /// Scripts that are not linted. Add none: the list only shrinks.
 const UNLINTED: &str = include_str!("../../unlinted.txt");
 
-/// Returns the files with one of these endings that are not exempt. Released files are exempt, because they never change.
+/// Returns the files with one of these endings that are not exempt. Released files are exempt, because they
+/// never change.
 fn linted<'a>(files: &'a str, endings: &[&str]) -> Vec<&'a str> {
     let is_exempt =
         |file: &str| file.starts_with("tests/released/") || UNLINTED.lines().any(|line| line == file);
@@ -78,13 +79,16 @@ pub(crate) fn scripts(job: &Job) -> Result<()> {
     let python = linted(&files, &[".py"]);
     let mut javascript = linted(&files, &[".js", ".mjs"]);
     job.say(format!("{} files of Python and {} of JavaScript to check", python.len(), javascript.len()));
+
     if !python.is_empty() {
         job.run(job.command(tools::conda(job, "ruff")?, "check --no-cache").args(&python))?;
         job.run(job.command(tools::conda(job, "mypy")?, "--cache-dir $TMP/mypy").args(&python))?;
     }
+
     if !javascript.is_empty() {
         let npx = tools::program(job, "npx", "npm")?;
         job.run(job.command(&npx, "--yes eslint@9 --config xtask/eslint.config.mjs").args(&javascript))?;
+
         // Tests need no types.
         javascript.retain(|file| !file.starts_with("tests/"));
         // TypeScript reads all scripts of a report for their names, and checks those that ask for it.
@@ -92,6 +96,7 @@ pub(crate) fn scripts(job: &Job) -> Result<()> {
             let is_checked = std::fs::read_to_string(root().join(file))?.starts_with("// @ts-check");
             ensure!(is_checked, "{file} must begin with `// @ts-check`");
         }
+
         let report = files.lines().filter(|file| {
             file.starts_with("crates/view/src/page/") && file.rsplit('.').next() == Some("js")
         });

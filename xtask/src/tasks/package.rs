@@ -1,5 +1,5 @@
-//! The package that `init --adapter rust` writes builds from the output of `cargo package` and from a git URL, and works.
-//! Failed tests in the package of `init --proptest` replay.
+//! The package that `init --adapter rust` writes builds from the output of `cargo package` and from a git
+//! URL, and works. Failed tests in the package of `init --proptest` replay.
 
 use crate::builds;
 use crate::job::{Job, files, output, read, root, write};
@@ -16,6 +16,7 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     for archive in files(job.temporary("target/package"), ".crate")? {
         output(job.command("tar", "-C $TMP/ -xzf").arg(archive))?;
     }
+
     // The unpacked crates take the place of the registry's.
     let mut patches = String::from("\n[patch.crates-io]\n");
     for member in builds::members(job)? {
@@ -23,13 +24,15 @@ pub(crate) fn run(job: &Job) -> Result<()> {
         patches += &format!("{name}.path = \"../{name}-{version}\"\n");
     }
     build_and_run(job, "from-package", &format!("version = \"={version}\""), &patches)?;
+
     let (url, commit) = repository(job)?;
     let source = format!("git = {}, rev = \"{commit}\"", json!(url));
     build_and_run(job, "from-git", &source, "")?;
     replay_failed_tests(job, &source)
 }
 
-/// Lets each kind of test fail in one package, and pastes its replay line into a shell in a copy of that package.
+/// Lets each kind of test fail in one package, and pastes its replay line into a shell in a copy of that
+/// package.
 fn replay_failed_tests(job: &Job, source: &str) -> Result<()> {
     write_failing_tests(job, "first", source)?;
     write_failing_tests(job, "second", source)?;
@@ -70,7 +73,8 @@ fn write_failing_tests(job: &Job, name: &str, source: &str) -> Result<()> {
     )
 }
 
-/// Runs a command that must fail in a package. Returns our message up to the replay line, without the package's path.
+/// Runs a command that must fail in a package. Returns our message up to the replay line, without the
+/// package's path.
 fn failure_of(job: &Job, package: &str, command: &str) -> Result<String> {
     let directory = job.temporary(package);
     let mut shell = job.command("sh", "-c");

@@ -1,4 +1,5 @@
-//! Writes the playground: a single HTML page with the simulator, the example scenarios and everything else it needs.
+//! Writes the playground: a single HTML page with the simulator, the example scenarios and everything else it
+//! needs.
 //!
 //! Owns the assembly of the page. Its parts and the simulator that runs in it are in `crates/playground`.
 
@@ -34,6 +35,7 @@ pub(crate) fn page(job: &Job) -> Result<String> {
     let style = [report::STYLE, &part("playground.css")?].concat();
     let worker = part("worker.js")?;
     let script: String = SCRIPT.into_iter().map(part).collect::<Result<_>>()?;
+
     let page = filled(&part("playground.html")?, |name| match name {
         "style" => style.clone(),
         "worker" => worker.clone(),
@@ -43,6 +45,7 @@ pub(crate) fn page(job: &Job) -> Result<String> {
         // The hashes are filled in once everything else is in place.
         later => format!("{{{{{later}}}}}"),
     });
+
     // The policy also applies to the HTML reports that the page shows.
     let report = filled(report::TEMPLATE, |name| match name {
         "style" => report::STYLE.to_string(),
@@ -50,7 +53,8 @@ pub(crate) fn page(job: &Job) -> Result<String> {
         _ => String::new(),
     });
     let hashes = |tag| format!("{} {}", hash(&page, tag), hash(&report, tag));
-    // Only the first occurrence is replaced: the policy comes first, and embedded text may contain the same letters.
+    // Only the first occurrence is replaced: the policy comes first, and embedded text may contain the same
+    // letters.
     Ok(page.replacen("{{scripts}}", &hashes("script"), 1).replacen("{{styles}}", &hashes("style"), 1))
 }
 

@@ -1,4 +1,5 @@
-//! The search finds each injected bug from several seeds, and two builds replay the failures and the capsules.
+//! The search finds each injected bug from several seeds, and two builds replay the failures and the
+//! capsules.
 
 use crate::builds;
 use crate::job::Job;
@@ -32,7 +33,8 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     Ok(())
 }
 
-/// Searches for a bug from the seeds 1 to 5, and shrinks and replays the first failure. The tests search from seed 0.
+/// Searches for a bug from the seeds 1 to 5, and shrinks and replays the first failure. The tests search from
+/// seed 0.
 fn find(programs: &[Program; 2], bug: &str) -> Result<()> {
     let search = |seed: u32, options: &str| {
         programs[0]

@@ -1,8 +1,8 @@
-//! Runs the Slurm commands of docs/clusters.md on a private cluster of two nodes, disturbs two tasks, and compares the merged
-//! reports with those of one undisturbed process.
+//! Runs the Slurm commands of docs/clusters.md on a private cluster of two nodes, disturbs two tasks, and
+//! compares the merged reports with those of one undisturbed process.
 //!
-//! This program starts again inside new namespaces. Their only network is a loopback device of their own, and the kernel ends
-//! every daemon in them when their first process ends.
+//! This program starts again inside new namespaces. Their only network is a loopback device of their own, and
+//! the kernel ends every daemon in them when their first process ends.
 
 use crate::builds;
 use crate::job::{Job, files, output, read, root, write};
@@ -105,7 +105,8 @@ fn start_cluster() -> Result<()> {
     })
 }
 
-/// Submits the jobs of the page with three shards. Returns the ids of the three tasks and of the job that merges.
+/// Submits the jobs of the page with three shards. Returns the ids of the three tasks and of the job that
+/// merges.
 fn submit(runs: &str) -> Result<([String; 3], String)> {
     let page = read("docs/clusters.md")?;
     let (_, rest) = page.split_once("\narray=").context("docs/clusters.md submits no array")?;
@@ -152,7 +153,9 @@ pub(crate) fn inside(runs: &str) -> Result<()> {
         shell(&format!("scontrol requeue {job}"))?;
         wait_for_all_jobs()?;
     }
-    tasks.iter().chain([&merge]).try_for_each(|job| expect(job, "JobState=COMPLETED"))?;
+    for job in tasks.iter().chain([&merge]) {
+        expect(job, "JobState=COMPLETED")?;
+    }
     for task in &tasks[..2] {
         ensure!(log(task).contains("resuming after"), "task {task} did not resume");
     }

@@ -1,4 +1,5 @@
-//! The README's test command. It includes the digests of the example scenarios, and the programs and files of released versions.
+//! The README's test command. It includes the digests of the example scenarios, and the programs and files of
+//! released versions.
 
 use crate::builds;
 use crate::job::Job;

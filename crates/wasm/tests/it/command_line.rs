@@ -1,6 +1,6 @@
 //! How the command line chooses, names and describes a Go package.
 
-use crate::support::{Package, Ran, go, program, skips_until_night};
+use crate::support::{CommandOutput, Package, go, program, skips_until_night};
 use std::process::Stdio;
 
 /// A Raft that does nothing, unless its bug is switched on.
@@ -41,11 +41,11 @@ fn idle() -> Package {
 
 /// Runs the line of an output that begins with `label` in a shell, as a user would.
 #[cfg(unix)]
-fn follow(package: &Package, ran: &Ran, label: &str) -> Ran {
+fn follow(package: &Package, ran: &CommandOutput, label: &str) -> CommandOutput {
     let line = ran.stdout.lines().find_map(|line| line.strip_prefix(label)).expect("the line is printed");
     let mut shell = std::process::Command::new("sh");
     shell.envs(program("", "").get_envs().filter_map(|(name, value)| Some((name, value?))));
-    Ran::of(shell.args(["-c", line]).current_dir(package.path()))
+    CommandOutput::of(shell.args(["-c", line]).current_dir(package.path()))
 }
 
 #[test]
@@ -79,8 +79,8 @@ fn the_built_in_node_is_never_the_default_without_notice() {
     go(&module, "run ../short.json --mutation dies").ends(1, &["on idle@3", " --go . "]);
     go(&module, "score --seeds 0..1 --jobs 1").ends(1, &["skipped: idle lacks snapshots"]);
     go(module.join("docs"), "fuzz").ends(3, &["--go .: there are no Go files"]);
-    let ran =
-        Ran::of(program(&module, "run ../short.json --node builtin").env("PATH", "")).ends(0, &["PASS"]);
+    let ran = CommandOutput::of(program(&module, "run ../short.json --node builtin").env("PATH", ""))
+        .ends(0, &["PASS"]);
     assert_eq!(ran.stderr, "");
     go(&module, "run ../short.json --go . --node other").ends(2, &["--go starts the node idle"]);
     go(&module, "run ../short.json --go . --node-command true").ends(2, &["cannot be used with"]);
@@ -91,11 +91,11 @@ fn the_built_in_node_is_never_the_default_without_notice() {
 fn printed_commands_build_the_package_again_and_a_file_never_does() {
     let package = idle();
     let mut fuzz = program(package.path(), "fuzz --mutation dies --seed 1 --runs 5 --jobs 1 --go");
-    let found = Ran::of(fuzz.arg("my raft")).ends(1, &["as requested", " --go './my raft'"]);
+    let found = CommandOutput::of(fuzz.arg("my raft")).ends(1, &["as requested", " --go './my raft'"]);
     follow(&package, &found, "replay: ").ends(1, &["as requested"]);
     follow(&package, &found, "next: ").ends(0, &["as requested"]);
 
-    let without_go = |arguments| Ran::of(program(package.path(), arguments).env("PATH", ""));
+    let without_go = |arguments| CommandOutput::of(program(package.path(), arguments).env("PATH", ""));
     without_go("explain").ends(3, &["has no node `idle@3`", "--go"]);
     package.write("conf/seaworthy.toml", "[node.idle]\ngo = \"../my raft\"\n");
     without_go("nodes --project conf/seaworthy.toml")
@@ -122,7 +122,7 @@ fn concurrent_first_starts_compile_once_and_a_damaged_cache_is_repaired() {
     let outputs = children.map(|child| child.wait_with_output().unwrap());
     // One of them may build the package, and another compile the result.
     assert!(outputs.iter().any(|output| output.stderr.is_empty()), "{outputs:?}");
-    let again = Ran::of(&mut start()).ends(1, &["--digest"]);
+    let again = CommandOutput::of(&mut start()).ends(1, &["--digest"]);
     assert_eq!(again.stderr, "");
     assert!(outputs.iter().all(|output| output.stdout == again.stdout.as_bytes()), "{outputs:?}");
 
@@ -135,7 +135,7 @@ fn concurrent_first_starts_compile_once_and_a_damaged_cache_is_repaired() {
     }
     let code = files.iter().find(|path| path.extension().unwrap() == "code").unwrap();
     std::fs::File::options().write(true).open(code).unwrap().set_len(5000).unwrap();
-    let repaired = Ran::of(&mut start());
+    let repaired = CommandOutput::of(&mut start());
     assert!(
         repaired.stderr.starts_with("compiling ") && repaired.stderr.lines().count() == 1,
         "{repaired:?}"
@@ -162,7 +162,7 @@ fn an_edit_is_noticed_and_a_campaign_then_starts_again() {
 #[test]
 fn a_go_in_the_module_cache_and_flags_that_would_change_go_mod_do_no_harm() {
     let package = idle();
-    let installed = Ran::of(std::process::Command::new("go").args(["env", "GOROOT"])).stdout;
+    let installed = CommandOutput::of(std::process::Command::new("go").args(["env", "GOROOT"])).stdout;
     let modules = Package::new(&[]);
     let downloaded = modules.path().join("toolchain@v0.0.1");
     std::os::unix::fs::symlink(installed.trim_end(), &downloaded).unwrap();
@@ -171,7 +171,7 @@ fn a_go_in_the_module_cache_and_flags_that_would_change_go_mod_do_no_harm() {
     let before = package.files();
     let mut command = program(package.path().join("my raft"), "nodes");
     command.env("GOROOT", downloaded).env("GOMODCACHE", modules.path()).env("GOFLAGS", "-mod=mod -tags=mine");
-    Ran::of(&mut command).ends(0, &["idle@3"]);
+    CommandOutput::of(&mut command).ends(0, &["idle@3"]);
     assert!(package.files() == before);
 }
 
@@ -183,7 +183,8 @@ fn a_module_that_uses_hashicorp_raft_needs_no_adapter_and_says_so() {
 
 #[test]
 fn init_writes_an_adapter_that_builds_and_says_what_to_fill_in() {
-    let source = "package kv\n\ntype Core struct{}\ntype Args struct{ Term, PrevLogIndex int }\ntype Reply struct{ Term int }\n\n\
+    let source = "package kv\n\ntype Core struct{}\ntype Args struct{ Term, PrevLogIndex int }\n\
+                  type Reply struct{ Term int }\n\n\
         func (c *Core) AppendEntries(args Args, reply *Reply) error { return nil }\n";
     let package = Package::new(&[
         ("go.mod", "module example.com/kv\n\ngo 1.18\n"),
@@ -206,7 +207,7 @@ fn init_writes_the_module_for_an_editor() {
     }
     assert!(!package.files().keys().any(|path| path.to_string_lossy().ends_with("_test.go")));
     for arguments in ["work init . .seaworthy-go", "vet -tags=seaworthy ."] {
-        Ran::of(std::process::Command::new("go").args(arguments.split(' ')).current_dir(&module))
+        CommandOutput::of(std::process::Command::new("go").args(arguments.split(' ')).current_dir(&module))
             .ends(0, &[]);
     }
 }

@@ -1,18 +1,18 @@
 //! The package `os` on the simulated disk, the faults of that disk, and the user's stores for hashicorp/raft.
 
-use crate::support::{Package, Ran, bulk, go, program, root, skips_until_night};
+use crate::support::{CommandOutput, Package, bulk, go, program, root, skips_until_night};
 use serde_json::Value;
 
 const FILES: &str = "crates/wasm/tests/files";
 const STORES: &str = "examples/hashicorp/filestore";
 
 /// Runs a command on a scenario with these steps for one node.
-fn on_one_node(command: &str, steps: &str) -> Ran {
+fn on_one_node(command: &str, steps: &str) -> CommandOutput {
     let text = format!(
         r#"{{ "name": "s", "nodes": 1, "steps": [{steps}, {{ "sleep": "9ms" }}], "end": {{ "stop": "done" }} }}"#
     );
     let package = Package::new(&[("s.json", &text)]);
-    Ran::of(program(package.path(), &format!("{command} --go")).arg(root().join(FILES)))
+    CommandOutput::of(program(package.path(), &format!("{command} --go")).arg(root().join(FILES)))
 }
 
 fn command(text: &str) -> String {
@@ -35,8 +35,9 @@ fn printed(steps: &str) -> Vec<String> {
 fn random_calls_give_the_same_results_as_on_linux() {
     let directory = tempfile::tempdir().unwrap();
     let mut native = std::process::Command::new("go");
-    let native =
-        Ran::of(native.args(["run", "./native"]).arg(directory.path()).current_dir(root().join(FILES)));
+    let native = CommandOutput::of(
+        native.args(["run", "./native"]).arg(directory.path()).current_dir(root().join(FILES)),
+    );
     let expected = native.ends(0, &["ENOTEMPTY", "EISDIR", "EOF"]).stdout;
     let found = printed(&command("calls"));
     assert_eq!(found[0], "found [] after stat /: No such device");
@@ -161,7 +162,7 @@ fn a_failed_sync_excuses_no_runtime_error_whatever_its_text() {
         let scenario =
             format!(r#"{{ "name": "s", "nodes": 1, "steps": [{steps}], "end": {{ "stop": "done" }} }}"#);
         std::fs::write(package.path().join("s.json"), scenario).unwrap();
-        Ran::of(&mut program(package.path(), "run s.json --width 300 --go .")).ends(code, &[text]);
+        CommandOutput::of(&mut program(package.path(), "run s.json --width 300 --go .")).ends(code, &[text]);
     }
 }
 
@@ -195,10 +196,11 @@ fn an_upgrade_finds_a_store_that_cannot_read_its_old_files() {
     let previous = if skips_until_night("an upgrade from hashicorp/raft 1.7.2") {
         root().join(STORES)
     } else {
-        Ran::of(&mut get).ends(0, &[]);
+        CommandOutput::of(&mut get).ends(0, &[]);
         older.path().join("filestore")
     };
-    let upgrade = |directory, command| Ran::of(program(directory, command).arg("--previous").arg(&previous));
+    let upgrade =
+        |directory, command| CommandOutput::of(program(directory, command).arg("--previous").arg(&previous));
     let search = "fuzz --seed 1 --runs 4 --no-harm";
     upgrade(root().join(STORES), "fuzz --seed 1 --runs 4 --no-capsule").ends(0, &[]);
     let renamed = stores_with("Key, Value  []byte ", "Key []byte `json:\"Name,omitempty\"`\nValue []byte ");

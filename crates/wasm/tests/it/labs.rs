@@ -2,7 +2,8 @@
 
 use crate::support::{Package, bulk, go, root};
 
-const MESSAGE: &str = "type ApplyMsg struct { CommandValid, SnapshotValid bool; Command interface{}; Snapshot []byte\n\
+const MESSAGE: &str = "type ApplyMsg struct { CommandValid, SnapshotValid bool; Command \
+                       interface{}; Snapshot []byte\n\
     CommandIndex, SnapshotIndex, SnapshotTerm int }";
 
 /// Returns the folder of a year. `edit` changes the solution.
@@ -11,6 +12,7 @@ fn lab(year: u16, edit: impl Fn(&str) -> String) -> Package {
     let manifest = std::fs::read_to_string(threaded.join("go.mod")).expect("the example is there");
     let path = manifest.split_whitespace().nth(1).expect("it begins with its module");
     let (module, save) = if year < 2023 { ("6.824", "SaveStateAndSnapshot") } else { ("6.5840", "Save") };
+
     let package = Package::new(&[("src/labrpc/labrpc.go", include_str!("../lab/labrpc.txt"))]);
     for file in threaded.read_dir().expect("it is there").flatten().map(|entry| entry.file_name()) {
         let name = file.to_string_lossy();
@@ -21,6 +23,7 @@ fn lab(year: u16, edit: impl Fn(&str) -> String) -> Package {
     }
     let requirement = format!("require {path} v0.0.0\nreplace {path} => ../threaded\n");
     package.write("src/go.mod", &format!("module {module}\ngo 1.24\n{requirement}"));
+
     let persister = include_str!("../lab/persister.txt").replace("SAVE", save);
     let (file, imports, types, result) = if year < 2025 {
         // As an editor on Windows saves it.
@@ -39,6 +42,7 @@ fn lab(year: u16, edit: impl Fn(&str) -> String) -> Package {
         let types = "type Persister = tester.Persister\ntype ApplyMsg = raftapi.ApplyMsg";
         ("src/raft1/raft.go", "\"6.5840/raftapi\"; tester \"6.5840/tester1\"", types, "raftapi.Raft")
     };
+
     let values =
         [("MODULE", module), ("IMPORTS", imports), ("TYPES", types), ("RESULT", result), ("SAVE", save)];
     let solution = edit(include_str!("../lab/raft.txt")).replace("THREADED", path).replace("BUG", "");

@@ -1,6 +1,6 @@
 //! A package that cannot be built or started gets a message that says what to do.
 
-use crate::support::{Package, Ran, go, program};
+use crate::support::{CommandOutput, Package, go, program};
 
 const MANIFEST: (&str, &str) = ("go.mod", "module example.com/app\n\ngo 1.21\n");
 
@@ -9,9 +9,9 @@ const ADAPTER: (&str, &str) =
 
 /// Checks that `nodes` fails in a package, which needs no download, with these texts.
 #[track_caller]
-fn refused(package: &Package, texts: &[&str]) -> Ran {
+fn refused(package: &Package, texts: &[&str]) -> CommandOutput {
     let before = package.files();
-    let ran = Ran::of(program(package.path(), "nodes").env("GOPROXY", "off")).ends(3, texts);
+    let ran = CommandOutput::of(program(package.path(), "nodes").env("GOPROXY", "off")).ends(3, texts);
     assert!(ran.stdout.is_empty() && package.files() == before, "{ran:?}");
     ran
 }
@@ -35,7 +35,7 @@ fn a_package_without_an_adapter_is_told_what_to_write() {
 #[test]
 fn go_must_be_installed() {
     let package = Package::new(&[MANIFEST, ADAPTER]);
-    let ran = Ran::of(program(package.path(), "fuzz").env("PATH", package.path()));
+    let ran = CommandOutput::of(program(package.path(), "fuzz").env("PATH", package.path()));
     ran.ends(3, &["there is no program `go` in PATH", "install Go"]);
 }
 
@@ -51,11 +51,12 @@ fn an_old_or_unknown_go_is_named() {
     ] {
         let answer =
             serde_json::json!({ "GOVERSION": version, "GOROOT": root, "GOMOD": root.join("go.mod") });
-        // With a link to the shell as `go`, the subcommand names the script. No test then starts a file that is being written.
+        // With a link to the shell as `go`, the subcommand names the script. No test then starts a file that
+        // is being written.
         package.write("env", &format!("read -r line <<'END'\n{answer}\nEND\necho \"$line\"\n"));
         package.write("list", "");
         let _ = std::os::unix::fs::symlink("/bin/sh", package.path().join("go"));
-        Ran::of(program(package.path(), "fuzz").env("PATH", package.path()))
+        CommandOutput::of(program(package.path(), "fuzz").env("PATH", package.path()))
             .ends(3, &[message, "GOTOOLCHAIN=go1.26"]);
     }
 }
@@ -156,6 +157,6 @@ fn a_package_that_registers_nothing_or_dies_in_init_is_refused() {
 #[test]
 fn a_cache_that_cannot_be_used_is_named() {
     let package = Package::new(&[MANIFEST, ADAPTER]);
-    let ran = Ran::of(program(package.path(), "fuzz").env("SEAWORTHY_CACHE", "go.mod"));
+    let ran = CommandOutput::of(program(package.path(), "fuzz").env("SEAWORTHY_CACHE", "go.mod"));
     ran.ends(3, &["cannot use the cache go.mod/go", "set SEAWORTHY_CACHE"]);
 }

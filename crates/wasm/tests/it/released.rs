@@ -1,6 +1,7 @@
-//! The Go programs of released versions. If a test fails, the programs of users break: fix the product, not the test.
+//! The Go programs of released versions. If a test fails, the programs of users break: fix the product, not
+//! the test.
 
-use crate::support::{Package, Ran, go, root};
+use crate::support::{CommandOutput, Package, go, root};
 use std::process::Command;
 
 const MODULE: &str = "tests/released/third/go";
@@ -25,8 +26,9 @@ fn the_go_packages_keep_their_names_and_types() {
 
     // The example chooses the version of hashicorp/raft.
     let modules = [MODULE, "go", "examples/hashicorp"].map(|module| root().join(module));
-    Ran::of(tool("work init").args(modules)).ends(0, &[]);
+    CommandOutput::of(tool("work init").args(modules)).ends(0, &[]);
 
-    Ran::of(tool("build -tags seaworthy ./api").env("GOOS", "wasip1").env("GOARCH", "wasm")).ends(0, &[]);
-    Ran::of(&mut tool("test ./node")).ends(0, &[]);
+    CommandOutput::of(tool("build -tags seaworthy ./api").env("GOOS", "wasip1").env("GOARCH", "wasm"))
+        .ends(0, &[]);
+    CommandOutput::of(&mut tool("test ./node")).ends(0, &[]);
 }

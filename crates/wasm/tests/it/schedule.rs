@@ -1,6 +1,6 @@
 //! Stalls as steps, in the schedules of capsules, and in minimal reproductions.
 
-use crate::support::{Ran, go, skips_until_night};
+use crate::support::{CommandOutput, go, skips_until_night};
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 
@@ -13,7 +13,7 @@ fn directory(name: &str) -> PathBuf {
 }
 
 /// Runs a command in `directory` on an example program.
-fn on(example: &str, directory: &Path, command: &str) -> Ran {
+fn on(example: &str, directory: &Path, command: &str) -> CommandOutput {
     go(
         directory,
         &format!("{command} --go {}", crate::support::root().join("examples").join(example).display()),

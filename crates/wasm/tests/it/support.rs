@@ -47,19 +47,19 @@ pub(crate) fn program(directory: impl AsRef<Path>, arguments: &str) -> Command {
 }
 
 /// Runs the program in a directory. A relative one starts at the root of the repository.
-pub(crate) fn go(directory: impl AsRef<Path>, arguments: &str) -> Ran {
-    Ran::of(&mut program(directory, arguments))
+pub(crate) fn go(directory: impl AsRef<Path>, arguments: &str) -> CommandOutput {
+    CommandOutput::of(&mut program(directory, arguments))
 }
 
 /// The result of a command.
 #[derive(Debug)]
-pub(crate) struct Ran {
+pub(crate) struct CommandOutput {
     pub(crate) code: i32,
     pub(crate) stdout: String,
     pub(crate) stderr: String,
 }
 
-impl Ran {
+impl CommandOutput {
     pub(crate) fn of(command: &mut Command) -> Self {
         let output = command.output().expect("the program starts");
         let [stdout, stderr] =

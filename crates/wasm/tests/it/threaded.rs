@@ -1,6 +1,7 @@
-//! The Raft in `examples/threaded` and its injected bugs, and that runs of both example programs can be reproduced.
+//! The Raft in `examples/threaded` and its injected bugs, and that runs of both example programs can be
+//! reproduced.
 
-use crate::support::{Package, Ran, bulk, go, program, root, skips_until_night};
+use crate::support::{CommandOutput, Package, bulk, go, program, root, skips_until_night};
 use serde_json::Value;
 use std::path::Path;
 
@@ -43,11 +44,12 @@ fn the_default_search_finds_and_shrinks_each_bug() {
     for (bug, ..) in &BUGS[..count] {
         let package = Package::new(&[]);
         let mut fuzz = program(THREADED, &format!("fuzz --seed 1 --runs 5000 --mutation {bug} --capsules"));
-        Ran::of(fuzz.arg(package.path())).ends(1, &["minimal reproduction"]);
+        CommandOutput::of(fuzz.arg(package.path())).ends(1, &["minimal reproduction"]);
     }
 }
 
-/// Returns a copy of the example in which all lines have moved, all timeouts differ, and a candidate prints a line.
+/// Returns a copy of the example in which all lines have moved, all timeouts differ, and a candidate prints a
+/// line.
 fn edited(fix: impl Fn(String) -> String) -> Package {
     let package = Package::new(&[]);
     for path in root().join(THREADED).read_dir().expect("it is there").flatten().map(|entry| entry.path()) {
@@ -73,9 +75,9 @@ fn regress_finds_a_bug_again_after_an_edit_and_not_after_its_fix() {
         let found = other.path().join(bug);
         let search = bulk("scenarios/racing_appliers.json --runs 1 --no-shrink", "--runs 5000");
         let mut fuzz = program(THREADED, &format!("fuzz {search} --seed 1 --mutation {bug} --capsules"));
-        Ran::of(fuzz.arg(&found)).ends(1, &[]);
+        CommandOutput::of(fuzz.arg(&found)).ends(1, &[]);
         let regress = |directory: &Path, options: &str| {
-            Ran::of(program(directory, &format!("regress {options}")).arg(&found))
+            CommandOutput::of(program(directory, &format!("regress {options}")).arg(&found))
         };
         regress(&root().join(THREADED), "").ends(0, &["still there"]);
 

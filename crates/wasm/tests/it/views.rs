@@ -1,6 +1,6 @@
 //! The reports, views and debugger with real programs.
 
-use crate::support::{Ran, go, program, root};
+use crate::support::{CommandOutput, go, program, root};
 use serde_json::Value;
 use std::fs::{self, File};
 use tempfile::TempDir;
@@ -14,12 +14,12 @@ const STALLED: &str = r#"{ "name": "stalled", "nodes": 3, "steps": [
 const STALL: &str = ": stalled for 420 ms before `StoreLogs` at raft.go:";
 
 /// A directory with some files, and the option for one of the example programs.
-struct Desk {
+struct Project {
     directory: TempDir,
     option: String,
 }
 
-impl Desk {
+impl Project {
     fn new(example: &str, files: &[(&str, &str)]) -> Self {
         let directory = TempDir::new().expect("there is a temporary directory");
         for (name, text) in files {
@@ -34,8 +34,8 @@ impl Desk {
         command
     }
 
-    fn go(&self, arguments: &str) -> Ran {
-        Ran::of(&mut self.command(arguments))
+    fn go(&self, arguments: &str) -> CommandOutput {
+        CommandOutput::of(&mut self.command(arguments))
     }
 
     fn read(&self, name: &str) -> String {
@@ -45,30 +45,31 @@ impl Desk {
 
 #[test]
 fn a_stall_and_the_log_of_a_program_are_in_its_reports() {
-    let desk = Desk::new("hashicorp", &[("s.json", STALLED)]);
-    let ran = desk.go("run s.json --trace t.ndjson --html t.html").ends(1, &["after its stall"]);
+    let project = Project::new("hashicorp", &[("s.json", STALLED)]);
+    let ran = project.go("run s.json --trace t.ndjson --html t.html").ends(1, &["after its stall"]);
     assert_eq!(ran.stdout.matches(STALL).count(), 2, "in the overview and below the verdict: {}", ran.stdout);
     assert!(
         [STALL, "entering leader state", "not checked, because"]
             .iter()
-            .all(|it| desk.read("t.html").contains(it))
+            .all(|it| project.read("t.html").contains(it))
     );
     let explain = || {
-        desk.go("explain s.json")
+        project
+            .go("explain s.json")
             .ends(0, &[STALL, "(*Raft).dispatchLogs", "The goroutine went on at", "printed:"])
     };
     assert_eq!(explain().stdout, explain().stdout);
     // A trace needs no program.
-    let table = go(desk.directory.path(), "show t.ndjson --view table");
+    let table = go(project.directory.path(), "show t.ndjson --view table");
     assert!(!table.ends(0, &["prints \"entering leader state", "; 1 stall; "]).stdout.contains("timer"));
 }
 
 #[test]
 fn the_debugger_shows_goroutines_goes_back_and_adds_a_stall() {
     let commands = "next fault\nlist\ngoroutines 0\ngoroutines 1\ngoroutines 2\nback\nstall leader 77ms\n";
-    let desk = Desk::new("hashicorp", &[("s.json", STALLED), ("commands", commands)]);
-    let input = File::open(desk.directory.path().join("commands")).unwrap();
-    let ran = Ran::of(desk.command("debug s.json").stdin(input));
+    let project = Project::new("hashicorp", &[("s.json", STALLED), ("commands", commands)]);
+    let input = File::open(project.directory.path().join("commands")).unwrap();
+    let ran = CommandOutput::of(project.command("debug s.json").stdin(input));
     let ran = ran.ends(0, &["before `StoreLogs`", "(*Raft).runFollower", "run 1: what if {\"stall\""]);
     assert_eq!(ran.stdout.matches("  1 is stalled:").count(), 1, "{}", ran.stdout);
     assert!(!ran.stdout.contains("no visible change"), "{}", ran.stdout);
@@ -76,12 +77,14 @@ fn the_debugger_shows_goroutines_goes_back_and_adds_a_stall() {
 
 #[test]
 fn a_deadlock_and_an_endless_loop_are_plain_in_the_short_report() {
-    let desk = Desk::new("threaded", &[]);
+    let project = Project::new("threaded", &[]);
     let fuzz = |bug: &str| {
-        desk.go(&format!("fuzz --mutation {bug} --seed 1 --runs 500 --jobs 1 --no-shrink --capsules {bug}"))
+        project
+            .go(&format!("fuzz --mutation {bug} --seed 1 --runs 500 --jobs 1 --no-shrink --capsules {bug}"))
     };
     fuzz("blocking_wake_up").ends(1, &["wait for a lock", "waits to send on a channel at leader.go:"]);
-    desk.go("explain blocking_wake_up --quick")
+    project
+        .go("explain blocking_wake_up --quick")
         .ends(0, &["goroutines:\n", "for a lock", "(*Node).wakeLeader\n"]);
     let ran =
         fuzz("endless_search").ends(1, &["hung in an endless or busy loop", "  (*Node).startOfConflict\n"]);
@@ -91,15 +94,16 @@ fn a_deadlock_and_an_endless_loop_are_plain_in_the_short_report() {
 #[test]
 fn what_is_not_checked_is_said_once_and_is_no_warning() {
     let [one, two] = ["one", "two"].map(|name| format!(r#"{{ "name": "{name}", "nodes": 3, "steps": [] }}"#));
-    let desk = Desk::new("threaded", &[("1.json", &one), ("2.json", &two)]);
+    let project = Project::new("threaded", &[("1.json", &one), ("2.json", &two)]);
+
     let texts = [
         "run 1.json",
         "run 1.json 2.json --junit j.xml",
         "run 1.json --seeds 0..2",
         "fuzz 1.json --runs 2 --results r",
     ];
-    let texts = texts.map(|arguments| desk.go(arguments));
-    for ran in texts.into_iter().chain([go(desk.directory.path(), "merge r")]) {
+    let texts = texts.map(|arguments| project.go(arguments));
+    for ran in texts.into_iter().chain([go(project.directory.path(), "merge r")]) {
         let text = ran
             .ends(0, &["terms and votes in RequestVote", "not checked, because the program does not say"])
             .stdout;
@@ -111,11 +115,12 @@ fn what_is_not_checked_is_said_once_and_is_no_warning() {
         assert!(!text.contains("waive") && !text.contains("warning"), "{text}");
     }
     assert!(
-        desk.read("j.xml").contains("<skipped message=\"not checked: ")
-            && !desk.read("j.xml").contains("waived")
+        project.read("j.xml").contains("<skipped message=\"not checked: ")
+            && !project.read("j.xml").contains("waived")
     );
+
     for arguments in ["run 1.json 2.json --format json", "fuzz 1.json --runs 2 --format json"] {
-        let text = desk.go(arguments).ends(0, &[]).stdout;
+        let text = project.go(arguments).ends(0, &[]).stdout;
         let document: Value = serde_json::from_str(&text).unwrap();
         assert_eq!(document["recognition"]["not_checked"][0]["property"], "commit_legality", "{text}");
         assert!(text.matches("\"recognised\"").count() == 1 && !text.contains("missing_reports"), "{text}");
