@@ -79,11 +79,11 @@ impl Inspector<'_> {
         self.facts(&facts)
     }
 
-    /// Lists the goroutines of a node that is a program.
+    /// Lists the goroutines of a node.
     pub(super) fn goroutines(self, node: ProcessId, world: &World) -> Result<String, String> {
-        match world.process(node) {
-            Some(AnyProcess::Program(program)) => {
-                let lines = self.recording.kept().goroutines(world.records(), node, &program.threads());
+        match world.process(node).map(AnyProcess::threads) {
+            Some(Some(threads)) => {
+                let lines = self.recording.kept().goroutines(world.records(), node, &threads);
                 Ok(lines.iter().map(|line| format!("{line}\n")).collect())
             }
             None if self.recording.abilities.can_stall => Ok(format!("  node {node} is down\n")),
