@@ -27,6 +27,7 @@ pub fn disturbance(nodes: u16, horizon: Span) -> impl Strategy<Value = Disturban
     let millis = |span: Span| span.nanos() / 1_000_000;
     let times = (0..=millis(horizon), millis(LASTING_MIN)..=1_000);
     let in_flight = prop_oneof![Just(InFlight::Drop), Just(InFlight::Keep)];
+
     (times, 0u8..7, any::<prop::sample::Index>(), any::<prop::sample::Index>(), 1u32.., in_flight).prop_map(
         move |((at, lasting), sort, one, other, bits, in_flight)| {
             let node = |index: prop::sample::Index| {
@@ -38,6 +39,7 @@ pub fn disturbance(nodes: u16, horizon: Span) -> impl Strategy<Value = Disturban
             let step = 1 + u16::try_from(other.index(usize::from(nodes.max(2)) - 1)).unwrap_or(0);
             let to = ProcessId((from.0 + step) % nodes);
             let lasting = Span::from_millis(lasting);
+
             let (fault, undo) = match sort {
                 0 => (Fault::Crash { process }, Some(Fault::Restart { process })),
                 1 => (Fault::Pause { process }, Some(Fault::Resume { process })),
@@ -102,6 +104,7 @@ pub fn play<P: Process, O: Observer<P::Facts, P::Note>>(
         due.push((*at, fault));
         due.extend(undo.iter().map(|undo| ((*lasting).min(left).plus(*at), undo.clone())));
     }
+
     // The sort is stable: faults with equal times stay in the order in which they were drawn.
     due.sort_by_key(|(at, _)| *at);
     for (at, fault) in due {

@@ -166,6 +166,7 @@ impl<'t> Scanner<'t> {
         if self.skip(b'}') {
             return Ok(fields);
         }
+
         loop {
             self.begin_name()?;
             let (name, name_range) = self.text()?;
@@ -177,6 +178,7 @@ impl<'t> Scanner<'t> {
                 break;
             }
         }
+
         self.expect(b'}', "a comma or the closing brace of the event")?;
         Ok(fields)
     }
@@ -237,8 +239,11 @@ impl<'t> Scanner<'t> {
                     }
                 }
                 Some(b'"') => self.skip_text()?,
-                _ => drop(self.word("text in quotes, a number, true, false, null, a list or an object")?),
+                _ => {
+                    self.word("text in quotes, a number, true, false, null, a list or an object")?;
+                }
             }
+
             loop {
                 let Some(ends) = open.last().copied() else {
                     return Ok(Json::Other(&self.text[start..self.at]));
@@ -316,6 +321,7 @@ impl<'t> Scanner<'t> {
         {
             self.at += 1;
         }
+
         let word = &self.text[start..self.at];
         // Spreadsheets and data frames write whole numbers so.
         let word = word.strip_suffix(".0").unwrap_or(word);
@@ -324,6 +330,7 @@ impl<'t> Scanner<'t> {
             && digits.bytes().all(|byte| byte.is_ascii_digit())
             && (digits == "0" || !digits.starts_with('0'))
             && word != "-0";
+
         match word {
             "null" => Ok(Json::Null),
             "true" => Ok(Json::Truth(true)),
@@ -377,6 +384,7 @@ pub(crate) fn quoted(
             }
         }
     }
+
     *at += 1;
     Ok((start..*at, escapes))
 }

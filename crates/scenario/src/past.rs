@@ -75,15 +75,19 @@ impl Past {
         c.under("sessions", |c| c.between(self.sessions.into(), 0, scenario.raft.sessions_max.into()));
         c.under("bytes", |c| c.between(self.bytes.into(), 0, 1 << 24));
         c.under("behind", |c| {
-            self.behind.keys().for_each(|key| c.under(&key.to_string(), |c| c.node_key(*key)))
+            for key in self.behind.keys() {
+                c.under(&key.to_string(), |c| c.node_key(*key));
+            }
         });
         if c.found() > before {
             return;
         }
+
         let least = self.commands() + u64::from(self.entries);
         c.wrong_if(self.index < least, || {
             format!("too few entries for the sessions, the value and the log: expected an `index` of at least {least}")
         });
+
         let voters =
             scenario.members.as_ref().map_or_else(|| (0..scenario.nodes).collect(), |it| it.voters.clone());
         let is_far =

@@ -41,16 +41,19 @@ impl Path {
                 (Segment::Key(name), Value::Object(object)) => {
                     let property = object.properties.iter().find(|property| property.name.as_str() == name);
                     let Some(property) = property else { continue };
-                    (value, key) = (&property.value, Some(property));
+                    value = &property.value;
+                    key = Some(property);
                 }
                 (Segment::Index(index), Value::Array(array)) => {
                     let Some(element) = array.elements.get(*index) else { continue };
-                    (value, key) = (element, None);
+                    value = element;
+                    key = None;
                 }
                 _ => continue,
             }
             written.0.push(segment.clone());
         }
+
         match key {
             Some(ObjectProp { name, .. }) if at_key => (name.range(), written),
             _ => (value.range(), written),

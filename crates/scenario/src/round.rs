@@ -33,7 +33,9 @@ pub trait InRounds: Clone + Ord {
         {
             let mut seen = BTreeSet::new();
             let within = found.split_off(first).into_iter().filter(|one| seen.insert(one.clone()));
-            within.for_each(|one| found.extend(one.in_rounds(repeat.times)));
+            for one in within {
+                found.extend(one.in_rounds(repeat.times));
+            }
         }
     }
 }

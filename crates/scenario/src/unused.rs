@@ -9,7 +9,12 @@ impl Scenario {
     #[must_use]
     pub fn unused(&self) -> Vec<String> {
         let mut unused = Vec::new();
-        let mut add = |is_unused: bool, what: &str| unused.extend(is_unused.then(|| what.to_owned()));
+        let mut add = |is_unused: bool, what: &str| {
+            if is_unused {
+                unused.push(what.to_owned());
+            }
+        };
+
         let raft = &self.raft;
         let usual = RaftOptions::default();
         let of_nodes: Vec<RaftOptions> = (0..self.nodes).map(|node| self.options_of(node)).collect();
@@ -28,6 +33,7 @@ impl Scenario {
                 && !self.has(&|step| matches!(step, Step::HoldApplies(_))),
             "`raft.apply_window` has no effect without `apply_delay` or `hold_applies`",
         );
+
         let NetworkOptions { reorder, reorder_by, links, .. } = &self.network;
         let reorders = |share: Option<Ratio>| share.is_some_and(|share| share > Ratio::ZERO);
         add(
@@ -37,11 +43,13 @@ impl Scenario {
                 && !self.has(&|step| matches!(step, Step::SetLink(rule) if reorders(rule.reorder))),
             "`network.reorder_by` has no effect without `reorder`",
         );
+
         let reads = self
             .workload
             .as_ref()
             .is_some_and(|workload| workload.mix.get == 0 && workload.reads != Workload::default().reads);
         add(reads, "`workload.reads` has no effect without `get` in `mix`");
+
         if let Some(after) = after_stop(&self.steps).filter(|after| *after > 0) {
             let steps = if after == 1 { "the step" } else { &format!("the {after} steps") };
             add(true, &format!("`stop` ends the run: {steps} after it never run"));

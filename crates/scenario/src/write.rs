@@ -51,6 +51,7 @@ impl Scenario {
         keep_unusual(&mut fields, "raft", &RaftOptions::default());
         keep_unusual(&mut fields, "network", &NetworkOptions::default());
         keep_unusual(&mut fields, "storage", &StorageOptions::default());
+
         let rest: Vec<String> = fields.keys().filter(|key| !ORDER.contains(&key.as_str())).cloned().collect();
         let mut lines = Vec::new();
         for key in rest.iter().map(String::as_str).chain(ORDER) {
@@ -65,6 +66,7 @@ impl Scenario {
             };
             lines.push(format!("  \"{key}\": {written}"));
         }
+
         format!("{{\n{}\n}}\n", lines.join(",\n"))
     }
 }

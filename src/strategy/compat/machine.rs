@@ -111,7 +111,9 @@ fn proposed(steps: &[Step], texts: &mut Vec<String>) {
         if let Step::Propose(propose) = step {
             texts.extend(propose.commands());
         }
-        step.blocks().into_iter().for_each(|steps| proposed(steps, texts));
+        for steps in step.blocks() {
+            proposed(steps, texts);
+        }
     }
 }
 
@@ -162,6 +164,7 @@ impl<M: StateMachine> Replicas<M> {
             .copies
             .entry(process)
             .or_insert_with(|| Replica { machine: M::default(), kept: BTreeMap::new() });
+
         match note {
             Note::Proposed { command, text } if is_of_steps(&self.texts, text) => {
                 self.commands.insert(*command, text.to_string());
@@ -187,6 +190,7 @@ impl<M: StateMachine> Replicas<M> {
                     machine: copy.machine.clone(),
                     answer: said.clone(),
                 });
+
                 let First { node, machine, answer, .. } = &*first;
                 if first.command != *command {
                     // The cluster is wrong, not the machine: the oracles report it, or the scenario expects it.
@@ -220,6 +224,7 @@ impl<M: StateMachine> Replicas<M> {
                         facts.index, copy.machine
                     ));
                 }
+
                 self.snapshots.insert(facts.index, bytes.clone());
                 copy.kept.insert(facts.index, bytes);
             }

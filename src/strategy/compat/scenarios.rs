@@ -153,7 +153,8 @@ fn whole<P: Strategy<Value = Vec<Proposal>>>(
         let cluster = (raft_options(), prop::option::of(workload()), any::<u64>().no_shrink());
         (events, cluster).prop_map(move |((faults, proposals), (raft, workload, seed))| {
             let mut scenario = scenario_of(nodes, &faults, &proposals, HORIZON).seeded(Seed(seed));
-            (scenario.raft, scenario.workload) = (raft, workload);
+            scenario.raft = raft;
+            scenario.workload = workload;
             scenario
         })
     })

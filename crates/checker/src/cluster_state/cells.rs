@@ -139,7 +139,8 @@ impl Cells {
         let count = usize::try_from(last - below).unwrap_or(usize::MAX);
         let tail = self.iter_from(below + 1).take(count).copied().collect();
         self.chunks.truncate(usize::try_from(number - self.base / CHUNK).unwrap_or(usize::MAX));
-        (self.full, self.tail) = (below, tail);
+        self.full = below;
+        self.tail = tail;
     }
 
     /// Drops all entries up to `base`, which must exist.
@@ -155,7 +156,8 @@ impl Cells {
 
     /// Becomes equal to `other`, reusing its own memory.
     pub(super) fn copy_from(&mut self, other: &Self) {
-        (self.base, self.full) = (other.base, other.full);
+        self.base = other.base;
+        self.full = other.full;
         self.chunks.clone_from(&other.chunks);
         self.tail.clone_from(&other.tail);
     }
@@ -204,7 +206,9 @@ mod tests {
 
     fn filled(base: u64, last: u64) -> Cells {
         let mut cells = Cells::after(base);
-        (base + 1..=last).for_each(|index| cells.push(cell(1, index)));
+        for index in base + 1..=last {
+            cells.push(cell(1, index));
+        }
         cells
     }
 
@@ -216,6 +220,7 @@ mod tests {
             let mut base = stream.below(600);
             let mut cells = Cells::after(base);
             let mut list = Vec::new();
+
             for step in 0..60 {
                 let last = base + list.len() as u64;
                 match stream.below(8) {
@@ -238,6 +243,7 @@ mod tests {
                         }
                     }
                 }
+
                 let last = base + list.len() as u64;
                 assert_eq!((cells.base(), cells.last_index()), (base, last), "seed {seed}");
                 assert_eq!(cells.last(), list.last(), "seed {seed}");
@@ -245,6 +251,7 @@ mod tests {
                 for index in [0, base, last + 1] {
                     assert_eq!(cells.get(index), None, "seed {seed} at {index}");
                 }
+
                 let mut copy = filled(3, 700);
                 copy.copy_from(&cells);
                 assert_eq!(copy, cells, "seed {seed}");
@@ -274,7 +281,9 @@ mod tests {
         let whole = filled(0, 600);
         let mut other = filled(0, 500);
         other.push(cell(2, 7));
-        (502..=512).for_each(|index| other.push(cell(2, index + 1)));
+        for index in 502..=512 {
+            other.push(cell(2, index + 1));
+        }
         let before = other.clone();
         assert!(!other.share(&whole), "the last one differs");
         assert!(!other.share(&filled(0, 300)), "there is none to share");

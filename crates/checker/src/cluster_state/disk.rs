@@ -133,6 +133,7 @@ impl PendingWrites {
             pending.before = memory.prefix_at(first - 1);
             pending.count = self.cells.len() - before;
         }
+
         self.writes.push_back(pending);
     }
 
@@ -170,17 +171,19 @@ impl PendingWrites {
             self.finish_repair(found, durable);
             return true;
         }
+
         // Disks mostly finish writes in order, so this is usually the first.
         let mut start = 0;
-        let Some(position) = self.writes.iter().position(|pending| {
+        let position = self.writes.iter().position(|pending| {
             let here = pending.write == write && !pending.done;
             start += if here { 0 } else { pending.count };
             here
-        }) else {
-            return false;
-        };
+        });
+        let Some(position) = position else { return false };
+
         self.writes[position].done = true;
         self.store(position, start, durable);
+
         if self.writes.len() == 1 {
             // Usually there is no other write.
             self.writes.pop_front();
@@ -225,6 +228,7 @@ impl PendingWrites {
             }
             durable.snapshot = Some(facts.clone());
         }
+
         // Entries after a gap add nothing, because no recovery could read them. Entries below the base are covered by the
         // snapshot.
         let has_no_gap = |first: &u64| *first <= durable.log.last_index().saturating_add(1);
@@ -237,6 +241,7 @@ impl PendingWrites {
             let before = pending.before.filter(|_| covered == 0);
             durable.log.extend(before, self.cells.range(start + skip..start + pending.count).copied());
         }
+
         if let Some(base) = pending.rest.as_ref().and_then(|rest| rest.base) {
             durable.log.compact(base);
         }
@@ -258,6 +263,7 @@ impl PendingWrites {
         let mut kept = 0;
         let mut cells = 0;
         let is_exact = |disk: &DiskState| found.is(disk) && disk.log.base() >= found.base;
+
         // The shortest prefix that explains everything but the base.
         let mut nearest = None;
         while !is_exact(&disk) {
@@ -272,13 +278,15 @@ impl PendingWrites {
             cells += pending.count;
             kept += 1;
         }
+
         let mut finding = Finding::Expected;
         if !is_exact(&disk) {
-            (disk, kept, cells) = nearest.unwrap_or_else(|| {
+            if nearest.is_none() {
                 finding = found.compare(others.iter().chain([&disk]));
-                (durable.clone(), 0, 0)
-            });
+            }
+            (disk, kept, cells) = nearest.unwrap_or_else(|| (durable.clone(), 0, 0));
         }
+
         self.repair = repair.filter(|_| finding == Finding::Expected).map(|write| (write, kept));
         let (kept, cells) = if self.repair.is_some() { (kept, cells) } else { (0, 0) };
         self.writes.truncate(kept);

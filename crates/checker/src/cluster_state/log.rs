@@ -118,7 +118,8 @@ impl LogState {
         // There is nothing to drop after the end.
         let Some(cell) = self.get(base).copied() else { return };
         self.cells.compact(base);
-        (self.base_term, self.base_prefix) = (cell.term, cell.prefix);
+        self.base_term = cell.term;
+        self.base_prefix = cell.prefix;
     }
 
     /// Begins the log after a snapshot. Entries after the snapshot are kept if the log holds the snapshot's last entry.
@@ -127,14 +128,16 @@ impl LogState {
             self.compact(facts.index);
         } else {
             self.cells = Cells::after(facts.index);
-            (self.base_term, self.base_prefix) = (facts.term, facts.log);
+            self.base_term = facts.term;
+            self.base_prefix = facts.log;
         }
     }
 
     /// Makes the log end at `index` with this hash, without any entries.
     pub(super) fn end_at(&mut self, index: u64, prefix: Hash64) {
         self.cells = Cells::after(index);
-        (self.base_term, self.base_prefix) = (0, prefix);
+        self.base_term = 0;
+        self.base_prefix = prefix;
     }
 
     /// Removes everything.
@@ -144,7 +147,8 @@ impl LogState {
 
     /// Becomes equal to `other`, reusing its own memory.
     pub fn copy_from(&mut self, other: &Self) {
-        (self.base_term, self.base_prefix) = (other.base_term, other.base_prefix);
+        self.base_term = other.base_term;
+        self.base_prefix = other.base_prefix;
         self.cells.copy_from(&other.cells);
     }
 
@@ -169,7 +173,9 @@ mod tests {
 
     fn log(terms: &[u64]) -> LogState {
         let mut log = LogState::default();
-        terms.iter().for_each(|term| log.push(*term, Hash64(*term * 10)));
+        for term in terms {
+            log.push(*term, Hash64(*term * 10));
+        }
         log
     }
 

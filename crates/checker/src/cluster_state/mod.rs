@@ -89,7 +89,8 @@ impl ClusterState {
         let members = Arc::new(Members { voters: vec![voter], ..Members::default() });
         for node in &mut self.nodes {
             let before = core::mem::replace(node, NodeState::new(Arc::clone(&members)));
-            (node.life, node.differences) = (before.life, before.differences);
+            node.life = before.life;
+            node.differences = before.differences;
         }
         self.winners.clear();
         self.version += 1;
@@ -183,6 +184,7 @@ impl ClusterState {
             | Record::Marked { .. }
             | Record::Captioned { .. } => false,
         };
+
         self.version += u64::from(changed);
     }
 

@@ -136,6 +136,7 @@ impl NodeState {
                 self.state = state;
                 true
             }
+
             Note::Role { role, term } => {
                 self.raise_term(term);
                 self.set_role(role, term);
@@ -157,6 +158,7 @@ impl NodeState {
                 self.log.truncate_from(from);
                 true
             }
+
             Note::Recovered { term, vote, last_index, last_hash, ref snapshot } => {
                 let snapshot = snapshot.as_deref();
                 let base = core::mem::take(&mut self.recovered_base);
@@ -171,6 +173,7 @@ impl NodeState {
                 self.repairing_write = Some(write);
                 false
             }
+
             Note::Members { index, ref members } => {
                 if *self.members != **members {
                     self.members = Arc::new((**members).clone());
@@ -203,6 +206,7 @@ impl NodeState {
                 self.pending.add_compaction(write, base);
                 false
             }
+
             Note::Program(ref note) => self.note_of_program(note),
             Note::Proposed { .. }
             | Note::Accepted { .. }
@@ -228,11 +232,15 @@ impl NodeState {
     fn note_of_program(&mut self, note: &ProgramNote) -> bool {
         match *note {
             ProgramNote::Kept => {
-                (self.durable.term, self.durable.vote) = (self.term, self.vote);
+                self.durable.term = self.term;
+                self.durable.vote = self.vote;
                 self.durable.log.copy_from(&self.log);
                 self.durable.snapshot.clone_from(&self.snapshot);
             }
-            ProgramNote::Rewound { index, state } => (self.applied, self.state) = (index, state),
+            ProgramNote::Rewound { index, state } => {
+                self.applied = index;
+                self.state = state;
+            }
             _ => return false,
         }
         true
@@ -266,12 +274,14 @@ impl NodeState {
         self.found = finding;
         self.has_recovered = true;
         self.term = found.term;
+
         self.vote = found.vote;
         self.log.copy_from(&disk.log);
         if repairing_write.is_none() {
             self.durable = disk;
         }
         // The node uses the log that it reports, even if its disk must have held more.
+
         if let Some(beyond) = found.last_index.checked_add(1) {
             self.log.truncate_from(beyond);
         }

@@ -23,7 +23,10 @@ impl<I: Iterator<Item = Result<(u64, Event), EventError>>> Ahead<I> {
         while self.events.len() < count && !self.ended {
             match self.source.next() {
                 Some(Ok(event)) => self.events.push_back(event),
-                Some(Err(error)) => (self.error, self.ended) = (Some(error), true),
+                Some(Err(error)) => {
+                    self.error = Some(error);
+                    self.ended = true;
+                }
                 None => self.ended = true,
             }
         }

@@ -127,6 +127,7 @@ impl Event {
             let message = format!("found \"{}\", which the header does not list in `tells`", kind.name());
             return Err(fields.wrong("event", message));
         }
+
         let at = time(&mut fields, header)?;
         let node = match node(&mut fields, "node", header)? {
             Some(node) => node,
@@ -134,12 +135,14 @@ impl Event {
             None => return Err(fields.wrong("node", "missing, expected the name of a node")),
         };
         let line = fields.number_if_any("line", 1)?;
+
         let what = what(&mut fields, kind, header)?;
         if let What::Send { to: other, .. } | What::Receive { from: other, .. } = what
             && other == node
         {
             return Err(fields.wrong("node", "a node sends nothing to itself"));
         }
+
         fields.finish()?;
         Ok(Self { at, node, line, what })
     }
@@ -225,8 +228,10 @@ fn found_on_disk(fields: &mut Fields<'_>, header: &Header) -> Result<FoundOnDisk
     if vote.is_some() && term.is_none() {
         return Err(fields.wrong("vote", "a vote without its `term`"));
     }
+
     let last_index = fields.number_if_any("last_index", 0)?;
     let last_term = fields.number_if_any("last_term", 0)?;
+
     let index = fields.number_if_any("snapshot_index", 1)?;
     let term_there = fields.number_if_any("snapshot_term", 0)?;
     let state = fields.text_if_any("snapshot_state")?;
@@ -239,6 +244,7 @@ fn found_on_disk(fields: &mut Fields<'_>, header: &Header) -> Result<FoundOnDisk
             );
         }
     };
+
     let applied = fields.number_if_any("applied", 0)?;
     Ok(FoundOnDisk { hard: term.map(|term| (term, vote)), last_index, last_term, snapshot, applied })
 }
@@ -248,6 +254,7 @@ fn what(fields: &mut Fields<'_>, kind: EventKind, header: &Header) -> Result<Wha
         EventKind::Boot => What::Boot(found_on_disk(fields, header)?),
         EventKind::Crash => What::Crash,
         EventKind::Panic => What::Panic { text: fields.text_if_any("text")?.unwrap_or_default() },
+
         EventKind::Role => {
             let list = || ROLES.map(Role::name).join(", ");
             let find = |name: &str| ROLES.into_iter().find(|role| role.name() == name);
@@ -257,6 +264,7 @@ fn what(fields: &mut Fields<'_>, kind: EventKind, header: &Header) -> Result<Wha
         EventKind::Vote => {
             What::Vote { term: fields.number("term", 1)?, candidate: need_node(fields, "for", header)? }
         }
+
         EventKind::Append => What::Append {
             index: fields.number("index", 1)?,
             term: fields.number("term", 0)?,
@@ -297,9 +305,11 @@ fn what(fields: &mut Fields<'_>, kind: EventKind, header: &Header) -> Result<Wha
                     .ok_or_else(|| fields.wrong("voters", "missing, expected a list of texts"))?,
             }
         }
+
         EventKind::Snapshot => What::Snapshot(covered(fields, header)?),
         EventKind::Install => What::Install(covered(fields, header)?),
         EventKind::Compact => What::Compact { index: fields.number("index", 1)? },
+
         EventKind::Send => What::Send {
             to: need_node(fields, "to", header)?,
             id: fields.number_if_any("id", 0)?,
@@ -310,6 +320,7 @@ fn what(fields: &mut Fields<'_>, kind: EventKind, header: &Header) -> Result<Wha
             id: fields.number_if_any("id", 0)?,
             facts: message::read(fields)?,
         },
+
         EventKind::ReadAsked => {
             let list = || READS.map(ReadKind::name).join(", ");
             let find = |name: &str| READS.into_iter().find(|kind| kind.name() == name);
@@ -319,6 +330,7 @@ fn what(fields: &mut Fields<'_>, kind: EventKind, header: &Header) -> Result<Wha
             What::ReadReady { read: fields.number("read", 0)?, index: fields.number("index", 0)? }
         }
         EventKind::ReadRefused => What::ReadRefused { read: fields.number("read", 0)? },
+
         EventKind::Isolate => What::Isolate,
         EventKind::Reconnect => What::Reconnect,
         EventKind::Mark => What::Mark { text: fields.text("text")? },
@@ -341,9 +353,11 @@ fn own_fields(what: &What, header: &Header) -> Value {
     let covered = |Covered { index, term, state, members }: &Covered| {
         let mut fields =
             members.as_ref().map_or_else(|| json!({ "index": index }), |members| config(*index, members));
-        (fields["term"], fields["state"]) = (json!(term), json!(state));
+        fields["term"] = json!(term);
+        fields["state"] = json!(state);
         fields
     };
+
     match what {
         What::Boot(FoundOnDisk { hard, last_index, last_term, snapshot, applied }) => json!({
             "term": hard.map(|(term, _)| term),

@@ -142,6 +142,7 @@ impl Header {
                 fields.wrong("version", format_args!("found {version}: this program reads {VERSION}"))
             );
         }
+
         let nodes = fields.texts("nodes")?.into_iter().map(Into::into).collect();
         let mut kinds = BTreeSet::new();
         for word in fields.texts("tells")? {
@@ -155,6 +156,7 @@ impl Header {
             kinds.insert(kind);
         }
         let mut header = Self::new(nodes, kinds).map_err(|what| fields.wrong("nodes", what))?;
+
         if let Some(word) = fields.text_if_any("unit")? {
             let unit = Unit::ALL.into_iter().find(|unit| unit.name() == &*word);
             header.unit = unit.ok_or_else(|| {
@@ -162,16 +164,17 @@ impl Header {
                     .wrong("unit", format_args!("found {}, expected one of ns, us, ms, s", inert_name(&word)))
             })?;
         }
-        for name in ["name", "log"] {
+        for (name, field) in [("name", &mut header.name), ("log", &mut header.log)] {
             let text = fields.text_if_any(name)?;
             if text.as_ref().is_some_and(|text| text.chars().count() > NAME_MAX) {
                 return Err(fields.wrong(name, format_args!("longer than {NAME_MAX} characters")));
             }
-            *(if name == "name" { &mut header.name } else { &mut header.log }) = text;
+            *field = text;
         }
         if let Some(names) = fields.texts_if_any("voters")? {
             header.voters = Some(header.list(&names).map_err(|what| fields.wrong("voters", what))?);
         }
+
         header.sends_are_late = fields.flag("sends_are_late")?;
         header.strict = fields.flag("strict")?;
         fields.finish()?;
@@ -201,6 +204,7 @@ impl Header {
         put("version", VERSION.into());
         put("nodes", json!(self.nodes));
         put("tells", json!(kinds));
+
         if self.unit != Unit::default() {
             put("unit", self.unit.name().into());
         }
@@ -219,6 +223,7 @@ impl Header {
         if self.strict {
             put("strict", true.into());
         }
+
         Value::Object(line)
     }
 }

@@ -82,14 +82,17 @@ impl InitialDisks {
                 first_boots.entry(*node).or_insert(found);
             }
         }
+
         let end =
             |found: &FoundOnDisk| found.snapshot.as_ref().map_or((0, 0), |facts| (facts.index, facts.term));
         let ends: BTreeSet<(u64, u64)> = first_boots.values().map(|found| end(found)).collect();
         let mut order: Vec<_> = first_boots.into_iter().collect();
         order.sort_by_key(|(_, found)| end(found));
+
         let appended = appends(events);
         let appended = |node: &ProcessId| appended.get(node).map(Vec::as_slice).unwrap_or_default();
         let members = initial(header);
+
         let mut all = Self::default();
         for end in &ends {
             all.prefixes.extend(known.get(end).map(|hash| (*end, *hash)));
@@ -97,6 +100,7 @@ impl InitialDisks {
         for (node, log) in logs {
             all.follow(log.clone(), appended(node), &ends);
         }
+
         all.is_complete = logs.len() + order.len() == header.nodes.len();
         let mut is_shortest = logs.is_empty();
         for (node, found) in order {
@@ -104,10 +108,14 @@ impl InitialDisks {
             let snapshot = found.snapshot.as_ref().map(|covered| Arc::new(facts_of(covered, log, &members)));
             let mut disk = DiskState { snapshot, ..disk_without_log(found) };
             if let Some(facts) = &disk.snapshot {
-                all.is_complete &= log.is_some() || core::mem::take(&mut is_shortest);
+                if log.is_none() {
+                    all.is_complete &= is_shortest;
+                    is_shortest = false;
+                }
                 disk.log.install(facts);
                 all.prefixes.insert((facts.index, facts.term), facts.log);
             }
+
             let mut rest = appended(&node);
             let last = found.last_index.unwrap_or(0);
             while let [(index, term, command), others @ ..] = rest
@@ -119,10 +127,12 @@ impl InitialDisks {
                 all.prefixes.entry((*index, *term)).or_insert(prefix);
                 rest = others;
             }
+
             all.is_complete &= disk.log.last_index() >= last;
             all.follow(disk.log.clone(), rest, &ends);
             all.disks.push((node, disk));
         }
+
         all
     }
 

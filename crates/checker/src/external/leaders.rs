@@ -48,6 +48,7 @@ impl Leaders {
         if self.list.is_empty() {
             return "no leader".to_string();
         }
+
         let left_out = SHOWN..self.list.len().saturating_sub(SHOWN);
         let mut parts = Vec::new();
         for (index, leadership) in self.list.iter().enumerate() {
@@ -58,6 +59,7 @@ impl Leaders {
             if left_out.contains(&index) {
                 continue;
             }
+
             let name = match header.counts_nodes() {
                 true => leader.to_string(),
                 false => inert_name(header.name_of(leader)),
@@ -65,6 +67,7 @@ impl Leaders {
             let until = until.map_or_else(|| "on".to_string(), |until| format!("to {}", time(until.nanos())));
             parts.push(format!("node {name} leads term {term} from {} {until}", time(from.nanos())));
         }
+
         parts.join("; ")
     }
 }
@@ -80,6 +83,7 @@ impl Observer<MessageFacts, Note> for Leaders {
                 if *role == Role::Leader && still {
                     return;
                 }
+
                 self.end(*process, stamp.at);
                 if *role == Role::Leader {
                     self.open.push(self.list.len());

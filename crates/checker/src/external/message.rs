@@ -14,6 +14,7 @@ pub(super) fn read(fields: &mut Fields<'_>) -> Result<MessageFacts, EventError> 
     let find = |name: &str| names.iter().copied().find(|known| *known == name);
     let kind = fields.word("message", || names.join(", "), find)?;
     let term = fields.number("term", 0)?;
+
     Ok(match kind {
         "RequestVote" => MessageFacts::RequestVote {
             term,
@@ -110,6 +111,7 @@ pub(super) fn write(facts: &MessageFacts, line: &mut Map<String, Value>) {
         | MessageFacts::ClientRequest { .. }
         | MessageFacts::ClientReply { .. } => json!({}),
     };
+
     line.insert("message".to_string(), MESSAGE_KINDS[usize::from(facts.kind())].into());
     line.insert("term".to_string(), facts.term().into());
     if let Value::Object(fields) = fields {

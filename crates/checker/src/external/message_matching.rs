@@ -74,6 +74,7 @@ impl MessageMatcher {
         {
             return Err(format!("`id`: message {number} was sent before, expected a number of its own"));
         }
+
         let id = self.name(from, to, facts);
         match number {
             Some(number) => {
@@ -113,6 +114,7 @@ impl MessageMatcher {
             let id = known.map_or_else(|| self.name(from, to, facts), |(id, _)| id);
             return Ok(Received { id, is_copy: false });
         };
+
         let Some(letter) = self.numbered.get_mut(&number) else {
             if self.has_forgotten {
                 return Ok(Received { id: self.name(from, to, facts), is_copy: false });
@@ -122,6 +124,7 @@ impl MessageMatcher {
         if (letter.id.from, letter.id.to) != (from, to) || letter.facts != *facts {
             return Err(format!("`id`: message {number} was sent over another link, or with other words"));
         }
+
         let copy = letter.received;
         letter.received = copy.saturating_add(1);
         Ok(Received { id: MessageId { copy, ..letter.id }, is_copy: copy > 0 })

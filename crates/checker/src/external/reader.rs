@@ -40,6 +40,7 @@ impl<R: BufRead> Lines<R> {
         self.number += 1;
         let line = self.number;
         let wrong = |message: String| EventError { line, column: 1, message };
+
         // Two more bytes than allowed, for the line break.
         let most = u64::try_from(LINE_MAX + 2).unwrap_or(u64::MAX);
         let read = Read::take(&mut self.source, most).read_until(b'\n', &mut self.bytes);
@@ -55,6 +56,7 @@ impl<R: BufRead> Lines<R> {
             }
             Err(error) => return Err(wrong(format!("cannot be read: {error}"))),
         }
+
         self.is_open = !self.bytes.ends_with(b"\n");
         for end in [b'\n', b'\r'] {
             self.bytes.pop_if(|last| *last == end);
@@ -62,6 +64,7 @@ impl<R: BufRead> Lines<R> {
         if self.bytes.len() > LINE_MAX {
             return Err(wrong(format!("longer than {LINE_MAX} bytes")));
         }
+
         match core::str::from_utf8(&self.bytes) {
             Ok(text) => Ok(Some((line, text))),
             Err(error) => {
@@ -142,6 +145,7 @@ impl<R: BufRead> EventReader<R> {
                     return Ok(None);
                 }
             };
+
             let wrong = |field: &str, message: String| {
                 let column = column_of(text, field).unwrap_or(1);
                 Err(EventError { line, column, message: format!("`{field}`: {message}") })
@@ -152,6 +156,7 @@ impl<R: BufRead> EventReader<R> {
                 return wrong("at", format!("time goes back from {last} on line {before} to {}", event.at));
             }
             self.last = Some((line, event.at));
+
             if let Some(has) = has_state(&event.what) {
                 // States can be compared only if all events have them, or none.
                 let (first, had) = *self.has_state.get_or_insert((line, has));
@@ -161,6 +166,7 @@ impl<R: BufRead> EventReader<R> {
                     return wrong("state", message);
                 }
             }
+
             return Ok(Some((line, event)));
         }
         Ok(None)

@@ -290,9 +290,11 @@ fn long(entries: u64, configurations: bool) -> String {
     let mut line = |node: &str, event: &str, rest: &str| {
         file += &format!("\n{{\"at\":1,\"node\":\"{node}\",\"event\":\"{event}\",{rest}}}");
     };
+
     line("a", "role", r#""role":"candidate","term":1"#);
     line("b", "vote", r#""term":1,"for":"a""#);
     line("a", "role", r#""role":"leader","term":1"#);
+
     for index in 1..=entries {
         let entry = format!(r#""index":{index},"term":1,"command":"{}""#, index % 7);
         for node in ["a", "b", "c"] {

@@ -122,11 +122,13 @@ fn check_named(
     if !header.strict {
         judge.be_lenient();
     }
+
     let mut leaders = Leaders::default();
     let mut converter = Converter::new(header, judge, (&mut leaders, watcher));
     let mut ahead = Ahead::new(events);
     ahead.fill(1);
     converter.begin(ahead.waiting().next().map_or(VirtualTime::ZERO, |event| event.at));
+
     let mut causes = vec![Cause::default(); converter.judge().violations().len()];
     let mut notes = Vec::new();
     let mut count = 0;
@@ -142,6 +144,7 @@ fn check_named(
         }
         notes.extend(converter.judge().notes()[notes.len()..].iter().map(|note| (note.clone(), cause)));
     }
+
     let silent_boots = converter.silent_boots();
     let how = |(property, times)| {
         let how = match (coverage::why_unchecked(property, header), times) {
@@ -151,6 +154,7 @@ fn check_named(
         };
         Checked { property, how }
     };
+
     let judge = converter.judge();
     let last = converter.last();
     let violations = judge.violations().to_vec();
@@ -160,6 +164,7 @@ fn check_named(
     let ended = last.at;
     drop(converter);
     let firsts = Vec::new();
+
     Ok(Judged {
         violations,
         causes,
@@ -191,6 +196,7 @@ fn find_disks<O: Observer<MessageFacts, Note>>(
     if !has_log(found) {
         return converter.begin_with(event.node, disk_without_log(found));
     }
+
     let logs = converter.logs();
     for count in AHEAD {
         let has_more = ahead.fill(count);

@@ -52,6 +52,7 @@ impl History {
             writes |= operation.action != Action::Get
                 && !matches!(operation.outcome, Outcome::Failed | Outcome::Mismatch(_));
         }
+
         match (known, reads, writes) {
             (false, _, _) => Some("no call returned a result that is known"),
             (true, false, _) => Some("no call read anything"),

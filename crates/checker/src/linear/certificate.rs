@@ -58,6 +58,7 @@ impl fmt::Display for Rendered<'_> {
         let name =
             |id: &OperationId| format!("{} #{}", operation(id).action.name(), operation(id).call.number);
         let index = |id: &OperationId| self.positions[id.0].unwrap_or_default();
+
         match self.inconsistency {
             Inconsistency::NoPosition(id) => write!(f, "{} returned but never took effect", name(id)),
             Inconsistency::FailedTookEffect(id) => {
@@ -102,6 +103,7 @@ const fn logged(operation: &Operation) -> bool {
 pub fn certify(history: &History, model: &Model, positions: &Positions) -> Result<(), Inconsistency> {
     let operations = history.operations();
     assert_eq!(operations.len(), positions.len(), "one position for each operation");
+
     // By index, writes before reads, then in the order of the calls.
     let mut is_sorted = true;
     let mut last = None;
@@ -120,10 +122,12 @@ pub fn certify(history: &History, model: &Model, positions: &Positions) -> Resul
             }
         }
     }
+
     if is_sorted {
         let placed = (0..positions.len()).filter(|number| positions[*number].is_some());
         return carry_out(history, model, placed);
     }
+
     let claims = (0..).zip(operations.iter().zip(positions));
     let mut order: Vec<(u64, bool, usize)> = claims
         .filter_map(|(number, (operation, index))| index.map(|index| (index, !logged(operation), number)))
@@ -143,9 +147,11 @@ fn carry_out(
     let mut cells: Vec<Option<Value>> = Vec::new();
     // The operation with the latest call so far.
     let mut latest: Option<(u64, usize)> = None;
+
     for number in order {
         let operation = &operations[number];
-        if let (Some((call, early)), Some(end)) = (latest, operation.end)
+        if let Some((call, early)) = latest
+            && let Some(end) = operation.end
             && end.number < call
         {
             return Err(Inconsistency::RealTime { early: OperationId(early), late: OperationId(number) });
@@ -153,6 +159,7 @@ fn carry_out(
         if latest.is_none_or(|(call, _)| operation.call.number > call) {
             latest = Some((operation.call.number, number));
         }
+
         let cell = match model.kind {
             Kind::Register if !history.is_by_key() => 0,
             Kind::Register | Kind::Kv => *cell_of.entry(&operation.key).or_insert(cells.len()),
@@ -165,6 +172,7 @@ fn carry_out(
             return Err(Inconsistency::Answer { operation: OperationId(number), held: cell.take() });
         }
     }
+
     Ok(())
 }
 

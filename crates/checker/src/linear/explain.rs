@@ -31,12 +31,14 @@ impl Explanation {
         for id in self.operations.iter().take(SHOWN_MAX) {
             rows.push(row(&history.operations()[id.0], self.key.is_none(), timed));
         }
+
         let mut widths = [0; 4];
         for row in &rows {
             for (width, cell) in widths.iter_mut().zip(row) {
                 *width = (*width).max(cell.chars().count());
             }
         }
+
         let mut lines = Vec::new();
         for row in &rows {
             let mut line = String::new();
@@ -45,6 +47,7 @@ impl Explanation {
             }
             lines.push(format!("{}  {}", line, row[4]).trim_end().to_string());
         }
+
         if let Some(more) = self.operations.len().checked_sub(SHOWN_MAX).filter(|more| *more > 0) {
             lines.push(format!("  and {more} more"));
         }

@@ -315,6 +315,7 @@ impl History {
                 }
             }
         }
+
         self.last += 1;
         let call = Moment { number: self.last, at };
         self.operations.push(Operation { process, key, action, call, end: None, outcome: Outcome::Unknown });
@@ -338,6 +339,7 @@ impl History {
             Standing::Returned => return Err(Misfit::NotCalled { process }),
             Standing::GivenUp => return Err(Misfit::Lost { process, since }),
         }
+
         let fits = match (&operation.action, &outcome) {
             (_, Outcome::Unknown | Outcome::Failed)
             | (Action::Get, Outcome::Read(_))
@@ -348,6 +350,7 @@ impl History {
         if !fits {
             return Err(Misfit::WrongAnswer { since, asked: operation.action.name() });
         }
+
         self.last += 1;
         if outcome == Outcome::Unknown {
             called.standing = Standing::GivenUp;

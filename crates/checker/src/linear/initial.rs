@@ -30,6 +30,7 @@ pub fn other_initial(
     if model.initial.is_some() || checked.assumed.initial.is_some() || history.begins_absent() {
         return None;
     }
+
     let passes = |value: &Value| {
         let model = model.clone().starting_with(value.clone());
         !matches!(check_as(history, &model, checked.assumed.null(), budget).verdict, Verdict::Violation(_))
@@ -113,11 +114,13 @@ fn candidates(operations: &[&Operation]) -> BTreeSet<Value> {
         _ => !matches!(operation.action, Action::Append(_)),
     };
     let settled = operations.iter().filter(settles).map(|operation| end(operation)).min().unwrap_or(NEVER);
+
     let appends = operations.iter().filter_map(|operation| match &operation.action {
         Action::Append(more) if may_write(operation) => Some((*operation, more.bytes())),
         _ => None,
     });
     let appends: Vec<(&Operation, &[u8])> = appends.collect();
+
     let mut candidates = BTreeSet::new();
     for read in operations.iter().take_while(|read| read.call.number < settled) {
         let Some(Some(value)) = found(read) else { continue };

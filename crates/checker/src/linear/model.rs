@@ -53,6 +53,7 @@ pub(crate) fn step(cell: &mut Option<Value>, action: &Action, outcome: &Outcome)
     match (action, outcome) {
         (_, Outcome::Failed) | (Action::Get, Outcome::Unknown) => true,
         (Action::Get, Outcome::Read(value)) => cell == value,
+
         (Action::Put(value), Outcome::Done | Outcome::Unknown) => {
             *cell = Some(value.clone());
             true
@@ -73,6 +74,7 @@ pub(crate) fn step(cell: &mut Option<Value>, action: &Action, outcome: &Outcome)
             *outcome == Outcome::Unknown
         }
         (Action::Cas { expected, .. }, Outcome::Mismatch(seen)) => cell == seen && cell != expected,
+
         // Histories contain no such pair.
         (_, Outcome::Read(_) | Outcome::Mismatch(_)) | (Action::Get, Outcome::Done) => false,
     }

@@ -40,6 +40,7 @@ pub fn orders(history: &History, model: &Model, checked: &Checked, keys: usize, 
         Verdict::Violation(explanation) => explanation.key.as_ref() == part.key,
         Verdict::Undecided { keys, .. } => part.key.is_none_or(|key| keys.contains(key)),
     };
+
     let initial = checked.assumed.initial.as_ref().or(model.initial.as_ref());
     let order = |part: &Part<'_>| {
         let items = relevant(&part.items);
@@ -58,6 +59,7 @@ pub fn orders(history: &History, model: &Model, checked: &Checked, keys: usize, 
             end,
         }
     };
+
     parts(history, model, checked.assumed.null()).iter().filter(is_named).take(keys).map(order).collect()
 }
 

@@ -73,6 +73,7 @@ pub(crate) fn parts<'h>(history: &'h History, model: &Model, null: Null) -> Vec<
         if !restricts {
             continue;
         }
+
         let key = match model.kind {
             Kind::Register if !history.is_by_key() => None,
             Kind::Register | Kind::Kv => Some(&operation.key),
@@ -84,10 +85,12 @@ pub(crate) fn parts<'h>(history: &'h History, model: &Model, null: Null) -> Vec<
         if part == parts.len() {
             parts.push(Part { key, items: Vec::new() });
         }
+
         let end = operation.end.map_or(NEVER, |end| end.number);
         let item = Item { index, action, outcome: &operation.outcome, call: operation.call.number, end };
         parts[part].items.push(item);
     }
+
     parts.sort_by_key(|part| part.key);
     parts
 }

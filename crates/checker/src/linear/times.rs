@@ -20,6 +20,7 @@ impl History {
         let mut moments: Vec<(Moment, bool)> =
             self.moments().filter(|(moment, _)| self.is_timed(*moment)).collect();
         moments.sort_unstable_by_key(|(moment, _)| moment.number);
+
         // The latest call and the latest return so far.
         let mut latest: [Option<Moment>; 2] = [None; 2];
         let mut disorder: Option<Disorder> = None;
@@ -28,9 +29,11 @@ impl History {
                 let worst = disorder.get_or_insert(Disorder { events: 0, from, to });
                 worst.events += 1;
                 if from.at.since(to.at) > worst.from.at.since(worst.to.at) {
-                    (worst.from, worst.to) = (from, to);
+                    worst.from = from;
+                    worst.to = to;
                 }
             }
+
             let own = &mut latest[usize::from(is_return)];
             *own = own.filter(|own| own.at >= to.at).or(Some(to));
         }

@@ -148,6 +148,7 @@ impl fmt::Display for Value {
             Some((end, _)) => write!(f, "{quote}{}…{quote} ({} bytes)", &shown[..end], bytes.len()),
             None => write!(f, "{quote}{shown}{quote}"),
         };
+
         // Escape only what is shown, because a value may have megabytes.
         let some = &bytes[..bytes.len().min(8 * SHOWN_MAX)];
         match bytes.utf8_chunks().next().filter(|chunk| chunk.valid().len() >= some.len()) {

@@ -86,6 +86,7 @@ fn random_histories_violate_each_property_often_enough() {
     let mut intact = 0;
     let mut commits = 0;
     let mut leaders = 0;
+
     for _ in 0..COUNT {
         let plan = plans().new_tree(&mut runner).unwrap().current();
         let history = plan.history();
@@ -101,6 +102,7 @@ fn random_histories_violate_each_property_often_enough() {
         commits += usize::from(has(|note| matches!(note, Note::Commit { .. })));
         leaders += usize::from(has(|note| matches!(note, Note::Role { role: Role::Leader, .. })));
     }
+
     let counts: Vec<String> =
         SAFETY.iter().zip(broken).map(|(property, count)| format!("{property} {count}")).collect();
     let all = format!(

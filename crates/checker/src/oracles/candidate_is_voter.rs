@@ -42,17 +42,19 @@ impl Oracle for CandidateIsVoter {
         };
         let Some(node) = seen.cluster().node(*process) else { return };
         violations.count_check(Self::PROPERTY);
+
         let index = node.members_index;
         if node.members.is_voter(*process) {
             return;
         }
+
+        let committed = seen.committed_log();
         if index <= node.commit {
             violations
                 .add(Self::PROPERTY, stamp, *process, || Facts::CandidateNotVoter { term: *term, index });
-        } else if seen.committed_log().agrees(&node.log, node.commit)
-            && seen.committed_log().members_at(node.commit).is_some_and(|members| !members.is_voter(*process))
-            && seen
-                .committed_log()
+        } else if committed.agrees(&node.log, node.commit)
+            && committed.members_at(node.commit).is_some_and(|members| !members.is_voter(*process))
+            && committed
                 .configurations_in(&node.log, node.commit)
                 .all(|(_, members)| !members.is_voter(*process))
         {

@@ -47,6 +47,7 @@ impl Oracle for CommitLegality {
         if *index <= node.commit {
             return;
         }
+
         violations.count_check(Self::PROPERTY);
         if let Err(breach) = check(node, *index, seen) {
             let is_inherited =
@@ -54,6 +55,7 @@ impl Oracle for CommitLegality {
             if is_inherited && node.differences.inherited_commit_index {
                 return;
             }
+
             let facts = breach.facts(*index, node, seen);
             let is_harmless = match breach {
                 Breach::OtherTerm { .. } => {
@@ -111,6 +113,7 @@ enum Breach {
 fn check(node: &NodeState, index: u64, seen: Seen<'_>) -> Result<(), Breach> {
     let cluster = seen.cluster();
     let committed = seen.committed_log();
+
     if index > node.log.last_index() {
         return Err(Breach::BeyondLog);
     }
@@ -118,11 +121,13 @@ fn check(node: &NodeState, index: u64, seen: Seen<'_>) -> Result<(), Breach> {
     if !committed.agrees(&node.log, shared) {
         return Err(Breach::OtherLog);
     }
+
     // The node had applied everything below its base, so this commit is nothing new. Snapshot consistency checks the base.
     let Some(term) = node.log.term_at(index) else { return Ok(()) };
     if node.leads() && term != node.term {
         return Err(Breach::OtherTerm { term });
     }
+
     if index > committed.last_index() {
         if !node.leads() {
             return Err(Breach::NotByLeader);
@@ -150,6 +155,7 @@ impl Breach {
         let prefix = node.log.prefix_at(index);
         let holds = |process| cluster.node(process).is_some_and(|node| holds(node, index, prefix));
         let disks = Quorum::of(&node.members, holds);
+
         match *self {
             Self::BeyondLog => Facts::CommitBeyondLog { index, last: node.log.last_index() },
             Self::OtherLog => {

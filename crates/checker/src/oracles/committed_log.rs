@@ -244,6 +244,7 @@ impl CommittedLog {
             }
             return;
         }
+
         // The configuration of a snapshot is in some entry below the snapshot's end. Which one is unknown, even if the log
         // reaches further back.
         let covered = node.snapshot.as_ref().map_or(0, |snapshot| snapshot.index).max(node.log.base());
@@ -388,9 +389,11 @@ mod tests {
             state: Hash64(10 * index),
             members: voters(ids),
         };
+
         let mut committed = CommittedLog::new(5);
         committed.begin_behind(&facts(4, &[]), ProcessId(4));
         assert_eq!((committed.members_at(4), committed.committed_under().voters.len()), (None, 5));
+
         committed.begin_behind(&facts(7, &[0, 1, 2]), ProcessId(1));
         committed.begin_behind(&facts(5, &[0, 1]), ProcessId(2));
         committed.begin_behind(&facts(7, &[0]), ProcessId(3));

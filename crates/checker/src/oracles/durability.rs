@@ -176,6 +176,7 @@ impl Durability {
             }
             _ => return,
         };
+
         let Some(node) = cluster.node(process) else { return };
         violations.count_check(Self::PROPERTY);
         if let Record::Noted { note, .. } = record
@@ -184,6 +185,7 @@ impl Durability {
             violations.add(Self::PROPERTY, stamp, process, || difference(note, &node.durable));
             return;
         }
+
         let end = committed.last_index();
         let members = committed.committed_under();
         let holds =
@@ -269,13 +271,17 @@ mod tests {
         assert_eq!(violation.what, says);
         let mut judge = Judge::new(3);
         judge.damaged(ProcessId(1));
-        run.history.iter().for_each(|(stamp, record)| judge.observe(*stamp, record));
+        for (stamp, record) in &run.history {
+            judge.observe(*stamp, record);
+        }
         assert_eq!(judge.violations(), []);
         // Damage that was repaired is no excuse.
         let mut judge = Judge::new(3);
         judge.damaged(ProcessId(1));
         judge.undamaged(ProcessId(1));
-        run.history.iter().for_each(|(stamp, record)| judge.observe(*stamp, record));
+        for (stamp, record) in &run.history {
+            judge.observe(*stamp, record);
+        }
         assert_eq!(judge.violations().iter().map(|it| it.what.as_str()).collect::<Vec<_>>(), [says]);
         // A disk error while the node starts is no violation.
         let failed = Note::StorageFailed { what: "a write failed".into() };
@@ -335,7 +341,9 @@ mod tests {
         let holds = |run: Run| {
             let mut judge = Judge::new(3);
             judge.expect_split_writes();
-            run.history.iter().for_each(|(stamp, record)| judge.observe(*stamp, record));
+            for (stamp, record) in &run.history {
+                judge.observe(*stamp, record);
+            }
             judge.violations().is_empty()
         };
         let run = one_committed().truncate(1, 1).persist_log(1, 1).durable(1);

@@ -104,6 +104,7 @@ impl DurableVote {
         let in_this_life = ballot.noted.filter(|_| ballot.noted_life == life);
         ballot.noted = Some(second);
         ballot.noted_life = life;
+
         let earlier = [
             ballot.given.map(|first| (first, Facts::VoteAfterSentVote { term, first, second })),
             ballot.durable.map(|first| (first, Facts::VoteAfterDurableVote { term, first, second })),
@@ -129,6 +130,7 @@ impl DurableVote {
         let node = cluster.node(voter).filter(|_| !self.is_forgotten(voter, term))?;
         let winner = cluster.winner(term);
         let ballot = self.ballot(voter, term);
+
         let first = *ballot.given.get_or_insert(candidate);
         // A node that is still a candidate of this term would count its own vote too.
         let is_candidate = node.role == Role::Candidate && node.term <= term;
@@ -139,6 +141,7 @@ impl DurableVote {
         let is_decided = winner == Some(candidate);
         let twice = (first != candidate)
             .then_some((Facts::SentTwoVotes { term, first, second: candidate }, has_given_up || is_decided));
+
         let is_late = ballot.durable.is_none() && node.durable.term > term;
         let has_moved_on = has_given_up && node.durable.term > term;
         let is_durable = node.durable.term >= term && ballot.durable == Some(candidate);
@@ -152,11 +155,10 @@ impl DurableVote {
             let names_winner = winner.is_some() && ballot.durable == winner;
             let may_ask =
                 candidate == voter && (node.durable.term >= term || asks_with_durable_log(node, facts));
-            (
-                Facts::VoteNotDurable { term, candidate, disk },
-                is_late || has_moved_on || is_decided || names_winner || may_ask,
-            )
+            let is_harmless = is_late || has_moved_on || is_decided || names_winner || may_ask;
+            (Facts::VoteNotDurable { term, candidate, disk }, is_harmless)
         });
+
         worst(twice.into_iter().chain(early), is_lenient)
     }
 }
@@ -218,6 +220,7 @@ impl Oracle for DurableVote {
                 if last.is_some_and(|last| (last.term, last.durable) == (durable.term, durable.vote)) {
                     return;
                 }
+
                 let last = last.map_or(0, |ballot| ballot.term);
                 let is_forgotten = self.is_forgotten(*process, durable.term);
                 if !is_forgotten && (durable.vote.is_some() || durable.term <= last) {
@@ -227,6 +230,7 @@ impl Oracle for DurableVote {
             }
             _ => return,
         };
+
         violations.count_check(Self::PROPERTY);
         if let Some((facts, is_harmless)) = breach {
             violations.add_case(stamp, process, facts, is_harmless);
@@ -275,7 +279,9 @@ mod tests {
         let holds = |run: Run| {
             let mut judge = Judge::new(3);
             judge.allow(Differences { late_sends: true, ..Differences::default() });
-            run.send(1, 0, grant(1)).history.iter().for_each(|(stamp, record)| judge.observe(*stamp, record));
+            for (stamp, record) in &run.send(1, 0, grant(1)).history {
+                judge.observe(*stamp, record);
+            }
             judge.violations().iter().all(|violation| violation.property != DurableVote)
         };
         let start = || run(3).boot_all().term(1, 1).persist_hard(1).durable(1);
@@ -382,7 +388,9 @@ mod tests {
             let forgotten = (1..=term).filter(|term| oracle.is_forgotten(ProcessId(0), *term)).count();
             (oracle.ballots[0].list.len() as u64, forgotten as u64)
         };
-        (1..max).for_each(|term| assert_eq!(ballots(&mut oracle, term), (term, 0)));
+        for term in 1..max {
+            assert_eq!(ballots(&mut oracle, term), (term, 0));
+        }
         assert_eq!(ballots(&mut oracle, max), (max, 0));
         assert_eq!(ballots(&mut oracle, max), (max, 0));
         assert_eq!(ballots(&mut oracle, max + 1), (max / 2 + 1, max / 2));

@@ -76,6 +76,7 @@ impl Oracle for ElectionSafety {
                 if self.leaders.len() > Self::TERMS_MAX {
                     self.leaders.pop_first();
                 }
+
                 let votes = &self.votes;
                 let ignores_votes = self.ignores_votes;
                 if first != *process {
@@ -94,6 +95,7 @@ impl Oracle for ElectionSafety {
                         votes: votes.quorum(term, *process, &node.members),
                         others,
                     };
+
                     let is_undecided = votes.of(term).iter().all(|vote| vote.voter != *process);
                     let elects = |members: &Members| {
                         members.is_quorum(|voter| {
@@ -206,6 +208,7 @@ impl Votes {
                 });
             }
         }
+
         // No node voted twice, so one of the leaders had too few votes.
         let if_too_few = |leader| {
             let node = cluster.node(leader).filter(|node| !self.are_enough(term, leader, node))?;
@@ -331,7 +334,9 @@ mod tests {
         let run = (1..=terms).fold(run(2).boot_all(), |run, term| run.role(0, Leader, term));
         let judge = run.judge();
         let seen = Seen::new(judge.cluster(), judge.committed_log());
-        run.history.iter().for_each(|(stamp, record)| oracle.observe(*stamp, record, seen, &mut found));
+        for (stamp, record) in &run.history {
+            oracle.observe(*stamp, record, seen, &mut found);
+        }
         assert!(oracle.leaders.keys().copied().eq(2..=terms));
     }
 }

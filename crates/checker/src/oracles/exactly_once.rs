@@ -72,10 +72,12 @@ impl Oracle for ExactlyOnce {
         if seen.cluster().node(*process).is_none() {
             return;
         }
+
         let first = seen.committed_log().applied(*index);
         if *effect == Effect::Carried && first.is_none_or(|first| first.effect == Effect::Carried) {
             return;
         }
+
         let verdict = match first {
             Some(first) if first.effect != *effect => Err(Facts::EffectsDiffer {
                 command: *command,

@@ -153,6 +153,7 @@ impl FlowControl {
         violations: &mut Violations,
     ) {
         let (id, facts, _) = sent;
+
         match *facts {
             MessageFacts::AppendEntries { entries: 1.., .. } | MessageFacts::InstallSnapshot { .. }
                 if !self.limits.is_empty() =>
@@ -193,11 +194,13 @@ impl FlowControl {
         violations: &mut Violations,
     ) {
         let MessageId { from, to, .. } = *id;
-        let (Some(leader), Some(limits)) =
-            (cluster.node(from), self.limits.get(from.index()).copied().flatten())
-        else {
+        let Some(leader) = cluster.node(from) else {
             return;
         };
+        let Some(limits) = self.limits.get(from.index()).copied().flatten() else {
+            return;
+        };
+
         if let Some((limit, max)) = limits.message.and_then(|most| most.excess(facts, size)) {
             violations.add(Property::InFlightLimit, stamp, from, || Facts::MessageTooLarge {
                 to,
@@ -205,11 +208,15 @@ impl FlowControl {
                 max,
             });
         }
+
         let Some(stream) = self.stream(to, facts.term()) else { return };
         if stream.configuration != leader.members_index {
-            (stream.configuration, stream.entries_end, stream.chunk_end) = (leader.members_index, 0, (0, 0));
+            stream.configuration = leader.members_index;
+            stream.entries_end = 0;
+            stream.chunk_end = (0, 0);
             stream.forget_in_flight();
         }
+
         let (is_repeat, data) = match *facts {
             MessageFacts::AppendEntries { prev_index, entries, .. } => {
                 let is_repeat = prev_index < stream.entries_end;
@@ -219,6 +226,7 @@ impl FlowControl {
                 let excess = |(limit, max)| Err(Facts::TooMuchInFlight { to, limit, max }.into());
                 let check = stream.excess(limits).map_or(Ok(()), excess);
                 violations.record_check(Property::InFlightLimit, stamp, from, check);
+
                 let bytes = command_bytes(size, entries);
                 stream.entries_end = prev_index.saturating_add(entries.into());
                 stream.in_flight.push_back((stream.entries_end, bytes));
@@ -227,12 +235,14 @@ impl FlowControl {
             }
             MessageFacts::InstallSnapshot { index, offset, bytes, .. } => {
                 let is_repeat = index == stream.chunk_end.0 && offset < stream.chunk_end.1;
-                (stream.chunk_end, stream.entries_end) = ((index, offset.saturating_add(bytes.into())), 0);
+                stream.chunk_end = (index, offset.saturating_add(bytes.into()));
+                stream.entries_end = 0;
                 stream.forget_in_flight();
                 (is_repeat, Data::Chunk)
             }
             _ => return,
         };
+
         stream.repeats += u64::from(is_repeat && stamp.at.since(stream.sent_at) < limits.overdue);
         stream.sent_at = stamp.at;
         violations.count_check(Property::ResendLimit);

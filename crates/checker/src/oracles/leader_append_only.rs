@@ -44,6 +44,7 @@ impl Oracle for LeaderAppendOnly {
             _ => return,
         };
         violations.count_check(Self::PROPERTY);
+
         // Index 0 is before the first entry: truncating from there removes everything.
         let index = index.max(1);
         if index <= last && node.leads() {

@@ -109,6 +109,7 @@ impl Linearizability {
                     self.positions[operation] = Some(*index);
                 }
             }
+
             Note::Call(call) if call.read == ReadKind::Local => {
                 self.local_readers.insert(call.client);
             }
@@ -117,6 +118,7 @@ impl Linearizability {
                 self.order.call(stamp.number, call)
             }
             Note::Return(back) if self.order.end(back) => {}
+
             Note::Call(call) => {
                 let key = linear::Value::from(call.key_text().as_bytes());
                 self.history.number_next(stamp.number);
@@ -163,9 +165,11 @@ impl Linearizability {
         if let Some(facts) = self.order.violation() {
             violations.add(Property::Linearizability, stamp, None, || facts);
         }
+
         if self.history.operations().is_empty() || violations.is_closed(Property::Linearizability) {
             return;
         }
+
         let checked = check_with_certificate(&self.history, &Model::kv(), &self.positions, BUDGET_DEFAULT);
         let applied = checked.refused.map(|refused| refused.render(&self.history, &self.positions));
         let facts = match checked.verdict {

@@ -90,6 +90,7 @@ impl LogMatching {
             }
             return Err(Facts::GapInLog { index, last }.into());
         };
+
         let LogCell { term, prefix, .. } = *cell;
         let known = self.first_seen(index, term, FirstSeen { prefix, node: process });
         let below = node.log.term_at(index - 1).unwrap_or(0);
@@ -103,6 +104,7 @@ impl LogMatching {
                 node_term: node.term,
             });
         }
+
         match known {
             Some(known) if known.prefix != prefix => {
                 let facts = differs(process, (index, term), known, cluster);
@@ -118,12 +120,8 @@ impl LogMatching {
             None if index > self.first.base() && node.leader_of != Some(term) => {
                 if let Some(leader) = cluster.winner(term).and_then(|winner| cluster.node(winner)) {
                     let has_other = leader.term == term && leader.leads() && leader.log.last_index() >= index;
-                    violations.add_case(
-                        stamp,
-                        process,
-                        Facts::EntryWithoutLeader { index, term },
-                        !has_other,
-                    );
+                    let facts = Facts::EntryWithoutLeader { index, term };
+                    violations.add_case(stamp, process, facts, !has_other);
                 }
                 Ok(())
             }
@@ -212,6 +210,7 @@ impl Oracle for LogMatching {
     fn observe(&mut self, stamp: Stamp, record: &Record, seen: Seen<'_>, violations: &mut Violations) {
         let Record::Noted { process, note } = record else { return };
         let Some(node) = seen.cluster().node(*process) else { return };
+
         let verdict = match *note {
             Note::Append { index, .. } => {
                 return self.appended(stamp, *process, index, seen.cluster(), violations);
@@ -232,6 +231,7 @@ impl Oracle for LogMatching {
             Note::Role { role: Role::Leader, .. } => Ok(()),
             _ => return,
         };
+
         violations.record_check(Self::PROPERTY, stamp, *process, verdict);
     }
 }

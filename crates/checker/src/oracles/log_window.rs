@@ -113,6 +113,7 @@ impl<T> LogWindow<T> {
         if index <= self.base {
             return;
         }
+
         let last = self.last_index();
         self.base = index;
         if !self.after_gap.is_empty() {
@@ -127,6 +128,7 @@ impl<T> LogWindow<T> {
             self.items.drain(..self.stale());
             self.begin = index + 1;
         }
+
         if self.items.capacity() > 64 && self.items.capacity() > 4 * self.items.len() {
             self.items.shrink_to(2 * self.items.len());
         }
@@ -145,7 +147,9 @@ mod tests {
 
     fn of(indexes: &[u64]) -> LogWindow<u64> {
         let mut above = LogWindow::default();
-        indexes.iter().for_each(|index| above.insert(*index, *index * 10));
+        for index in indexes {
+            above.insert(*index, *index * 10);
+        }
         above
     }
 
@@ -226,7 +230,9 @@ mod tests {
     #[test]
     fn memory_is_released_if_less_than_a_quarter_is_used() {
         let mut above = LogWindow::default();
-        (1..=1_024).for_each(|index| above.insert(index, index));
+        for index in 1..=1_024 {
+            above.insert(index, index);
+        }
         let room = above.room();
         above.forget(768);
         assert_eq!((above.items().len(), above.room()), (256, room));

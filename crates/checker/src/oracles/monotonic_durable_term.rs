@@ -47,28 +47,28 @@ impl Oracle for MonotonicDurableTerm {
             return;
         };
         let Some(durable) = seen.cluster().node(*process).map(|node| &node.durable) else { return };
+
         let now = (durable.term, durable.vote);
         let before = core::mem::replace(&mut self.before[process.index()], now);
         violations.count_check(Self::PROPERTY);
         if now == before {
             return;
         }
+
         if now.0 < before.0 {
             violations.add(Self::PROPERTY, stamp, *process, || Facts::DurableTermDecreased {
                 before: before.0,
                 after: now.0,
             });
-        } else if let (true, Some(vote)) = (now.0 == before.0, before.1) {
+        } else if now.0 == before.0
+            && let Some(vote) = before.1
+        {
             let (term, after) = now;
             // The log of every candidate of the term is older than one with an entry of that term.
             let is_harmless = may_move(*process, term, (vote, after), seen.cluster())
                 || (after.is_none() && durable.log.last_term() == term);
-            violations.add_case(
-                stamp,
-                *process,
-                Facts::DurableVoteChanged { term, before: vote, after },
-                is_harmless,
-            );
+            let facts = Facts::DurableVoteChanged { term, before: vote, after };
+            violations.add_case(stamp, *process, facts, is_harmless);
         }
     }
 }

@@ -39,6 +39,7 @@ impl Oracle for NoTruncationBelowCommit {
         let Record::Noted { process, note } = record else { return };
         let Some(node) = seen.cluster().node(*process) else { return };
         let commit = node.commit;
+
         match note {
             // Index 0 is before the first entry: truncating from there removes everything.
             Note::Truncate { from: index } | Note::Append { index, .. } => {
@@ -54,12 +55,8 @@ impl Oracle for NoTruncationBelowCommit {
                 violations.count_check(Self::PROPERTY);
                 if facts.index < commit {
                     let keeps_log = node.log.term_at(facts.index) == Some(facts.term);
-                    violations.add_case(
-                        stamp,
-                        *process,
-                        Facts::SnapshotBelowCommit { index: facts.index, commit },
-                        keeps_log,
-                    );
+                    let facts = Facts::SnapshotBelowCommit { index: facts.index, commit };
+                    violations.add_case(stamp, *process, facts, keeps_log);
                 }
             }
             _ => {}

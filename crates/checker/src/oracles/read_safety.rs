@@ -63,6 +63,7 @@ impl Oracle for ReadSafety {
                     asked.clear();
                 }
             }
+
             Record::Noted { process, note: Note::ReadAsked { read, kind } } => {
                 self.take(*process, *read);
                 if let Some(asked) = self.asked.get_mut(process.index()).filter(|_| *kind != ReadKind::Local)

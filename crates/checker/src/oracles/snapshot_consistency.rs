@@ -32,6 +32,7 @@ impl SnapshotConsistency {
 fn check(source: SnapshotSource, facts: &SnapshotFacts, seen: Seen<'_>) -> Check {
     let committed = seen.committed_log();
     let SnapshotFacts { index, term, log, state, ref members } = *facts;
+
     if index > committed.last_index() {
         return Err(Facts::SnapshotUncommitted { source, index, committed: committed.last_index() }.into());
     }
@@ -50,6 +51,7 @@ fn check(source: SnapshotSource, facts: &SnapshotFacts, seen: Seen<'_>) -> Check
         let mismatch = Some(Mismatch::of_configurations(members, other));
         return Err(Facts::SnapshotConfig { source, index, mismatch }.into());
     }
+
     Ok(())
 }
 

@@ -43,10 +43,12 @@ impl Oracle for StateMachineSafety {
         let index = *index;
         let due = node.applied.saturating_add(1);
         violations.count_check(Self::PROPERTY);
+
         if index == due && index > node.commit {
             let facts = Facts::AppliedUncommitted { index, commit: node.commit };
             violations.add_case(stamp, *process, facts, index <= seen.committed_log().last_index());
         }
+
         let facts = if index != due {
             Facts::AppliedOutOfOrder { index, next: due }
         } else if let Some(entry) =

@@ -58,8 +58,9 @@ impl Oracle for StateOrder {
 
     #[inline]
     fn observe(&mut self, stamp: Stamp, record: &Record, seen: Seen<'_>, violations: &mut Violations) {
-        let Some(node) = record.process().and_then(|process| seen.cluster().node(process)) else { return };
         let Some(process) = record.process() else { return };
+        let Some(node) = seen.cluster().node(process) else { return };
+
         match record {
             Record::Noted {
                 note:
@@ -71,15 +72,13 @@ impl Oracle for StateOrder {
             } => {
                 violations.count_check(Self::PROPERTY);
                 for pair in marks(node).windows(2).filter(|pair| pair[0].1 > pair[1].1) {
-                    let ((lower, low), (upper, up)) = (pair[0].clone(), pair[1].clone());
+                    let (lower, low) = pair[0].clone();
+                    let (upper, up) = pair[1].clone();
                     let is_harmless = lower == Mark::Applied && low <= seen.committed_log().last_index();
-                    violations.add_case(
-                        stamp,
-                        process,
-                        Facts::IndexesOutOfOrder { lower, low, upper, up },
-                        is_harmless,
-                    );
+                    let facts = Facts::IndexesOutOfOrder { lower, low, upper, up };
+                    violations.add_case(stamp, process, facts, is_harmless);
                 }
+
                 if let Note::Compacted { base } = note
                     && *base > node.log.base()
                 {
@@ -92,6 +91,7 @@ impl Oracle for StateOrder {
             Record::WriteDurable { .. } => {}
             _ => return,
         }
+
         let durable = &node.durable;
         if durable.log.base() > 0 {
             violations.count_check(Self::PROPERTY);

@@ -177,6 +177,7 @@ impl Encode for Call {
     fn encode(&self, digest: &mut Digest) {
         digest.pair(self.client, self.number);
         digest.pair(self.key, self.read as u64);
+
         match &self.action {
             Action::Get => digest.word(0),
             Action::Put(new) => {
@@ -209,6 +210,7 @@ impl Encode for Return {
     fn encode(&self, digest: &mut Digest) {
         digest.pair(self.client, self.number);
         digest.pair(u64::from(self.index.is_some()), self.index.unwrap_or(0));
+
         match &self.outcome {
             Outcome::Read(read) => {
                 digest.word(0);

@@ -272,6 +272,7 @@ impl MessageFacts {
             Self::AppendEntries { .. }
             | Self::AppendEntriesAccepted { .. }
             | Self::AppendEntriesRefused { .. } => {}
+
             Self::PreVote { term, last_index, last_term } => {
                 digest.pair(5, term);
                 digest.pair(last_index, last_term);
@@ -295,6 +296,7 @@ impl MessageFacts {
                 digest.pair(read, index.unwrap_or(0));
             }
             Self::Forward { term, bytes } => digest.pair(12 | u64::from(bytes) << 8, term),
+
             Self::ClientRequest { number, read } => digest.pair(13 | u64::from(read) << 8, number),
             Self::Other { kind, term } => {
                 digest.pair(15, term);

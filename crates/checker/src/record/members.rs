@@ -59,7 +59,9 @@ impl Encode for Members {
     fn encode(&self, digest: &mut Digest) {
         for list in [&self.voters, &self.outgoing, &self.learners, &self.learners_next] {
             digest.word(list.len() as u64);
-            list.iter().for_each(|process| digest.word(u64::from(process.0)));
+            for process in list {
+                digest.word(u64::from(process.0));
+            }
         }
     }
 }

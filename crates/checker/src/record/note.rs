@@ -298,6 +298,7 @@ impl Encode for Note {
     #[inline(always)]
     fn encode(&self, digest: &mut Digest) {
         let some = |process: Option<ProcessId>| process.map_or(0, |p| u64::from(p.0) + 1);
+
         match self {
             Self::Role { role, term } => digest.pair(1 | (*role as u64) << 8, *term),
             Self::Term { term } => digest.pair(2, *term),
@@ -328,6 +329,7 @@ impl Encode for Note {
             }
             Self::Accepted { index, term } => digest.pair(10 | index << 8, *term),
             Self::Refused { leader, why } => digest.pair(11 | (*why as u64) << 8, some(*leader)),
+
             Self::Recovered { .. }
             | Self::Forwarded { .. }
             | Self::Members { .. }
@@ -411,12 +413,14 @@ impl Note {
                 digest.pair(18, write.0);
                 digest.word(*base);
             }
+
             Self::ReadAsked { read, kind } => digest.pair(19 | (*kind as u64) << 8, *read),
             Self::ReadReady { read, index } => {
                 digest.pair(20, *read);
                 digest.word(*index);
             }
             Self::ReadRefused { read } => digest.pair(21, *read),
+
             Self::StorageFailed { what } => {
                 digest.word(22);
                 digest.text(what);
@@ -459,6 +463,7 @@ impl Note {
                 digest.pair(26, write.0);
                 digest.pair(*cut_bytes, *repaired_frames);
             }
+
             Self::Role { .. }
             | Self::Term { .. }
             | Self::Vote { .. }

@@ -120,10 +120,12 @@ impl Encode for ProgramNote {
                 digest.word(2);
                 digest.text(text);
             }
+
             Self::Stalled(stall) => digest.pair(3, stall.span.nanos()),
             Self::Continued(_) => digest.word(4),
             Self::Stack(_) => digest.word(5),
             Self::Threads(_) => digest.word(6),
+
             Self::File(operation) => {
                 digest.pair(7, operation.number);
                 digest.text(&operation.path);

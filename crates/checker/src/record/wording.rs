@@ -147,6 +147,7 @@ impl MessageFacts {
             Self::Other { kind, .. } => kind.as_str().to_string(),
             _ => named_kind(self.kind()),
         };
+
         format!("{what} ({})", self.fields(fields))
     }
 
@@ -176,6 +177,7 @@ impl MessageFacts {
             }
             _ => return self.describe(fields),
         };
+
         format!("{what} ({})", self.fields(fields))
     }
 
@@ -186,7 +188,12 @@ impl MessageFacts {
     /// Lists the fields, by their names in the Raft paper.
     fn fields(&self, fields: Fields) -> String {
         let mut parts = vec![format!("term {}", self.term())];
-        let mut add = |from: Fields, text: String| parts.extend((fields >= from).then_some(text));
+        let mut add = |from: Fields, text: String| {
+            if fields >= from {
+                parts.push(text);
+            }
+        };
+
         match *self {
             Self::RequestVote { last_index, last_term, .. } | Self::PreVote { last_index, last_term, .. } => {
                 let from = if last_index == 0 { Fields::All } else { Fields::Most };
@@ -225,6 +232,7 @@ impl MessageFacts {
             Self::Forward { bytes, .. } => add(Fields::All, format!("{bytes} bytes")),
             _ => {}
         }
+
         parts.join(", ")
     }
 }

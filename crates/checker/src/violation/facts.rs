@@ -399,7 +399,8 @@ impl Facts {
             | Self::SnapshotConfig { mismatch, .. }
             | Self::RecoveredOtherSnapshot { mismatch, .. } => *mismatch = None,
             Self::NotLinearizable { operations, applied, .. } => {
-                (*operations, *applied) = (String::new(), None)
+                *operations = String::new();
+                *applied = None;
             }
             Self::Panicked { death, .. } => *death = None,
             Self::Undecided { applied, .. } => *applied = None,
@@ -408,7 +409,8 @@ impl Facts {
             Self::AssertFailed { reason, detail, .. }
             | Self::UntilTimedOut { reason, detail, .. }
             | Self::AlwaysFailed { reason, detail, .. } => {
-                (*reason, *detail) = (without_numbers(reason), None)
+                *reason = without_numbers(reason);
+                *detail = None;
             }
             _ => {}
         }

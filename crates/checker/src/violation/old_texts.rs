@@ -222,6 +222,7 @@ fn matches<'a>(pattern: &str, text: &'a str) -> Option<(Vec<&'a str>, Vec<&'a st
     const WILDCARDS: [char; 3] = ['*', '$', '%'];
     let mut literals = pattern.split(WILDCARDS).peekable();
     let mut rest = text.strip_prefix(literals.next()?)?;
+
     let mut words = Vec::new();
     let mut quoted = Vec::new();
     for wildcard in pattern.matches(WILDCARDS) {
@@ -237,6 +238,7 @@ fn matches<'a>(pattern: &str, text: &'a str) -> Option<(Vec<&'a str>, Vec<&'a st
             _ => {}
         }
     }
+
     rest.is_empty().then_some((words, quoted))
 }
 

@@ -109,8 +109,12 @@ impl Kind {
             return Signature::new(property.to_string());
         }
         let mut text = format!("{property}: {rule}");
-        self.words.iter().for_each(|word| text.extend([" ", word]));
-        self.step.iter().for_each(|step| text.extend([" in ", step]));
+        for word in &self.words {
+            text.extend([" ", word]);
+        }
+        if let Some(step) = &self.step {
+            text.extend([" in ", step]);
+        }
         if !self.quoted.is_empty() {
             text.extend([": ", &self.quoted]);
         }
@@ -216,6 +220,7 @@ pub(super) fn without_numbers(text: &str) -> String {
             plain.push_str(rest);
         }
     }
+
     for list in ["#, #", "# and #", "#,#", "##"] {
         while plain.contains(list) {
             plain = plain.replace(list, "#");

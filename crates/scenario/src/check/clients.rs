@@ -32,6 +32,7 @@ impl Checker {
         if nodes > NODES_MAX || clients > Workload::CLIENTS_MAX {
             return;
         }
+
         let most = i32::from(ProcessId::COUNT_MAX) - i32::from(nodes) - i32::from(clients);
         let Ok(most) = usize::try_from(most) else {
             let most = ProcessId::COUNT_MAX - nodes;
@@ -63,6 +64,7 @@ impl Checker {
                 if self.is_caller(name) {
                     return;
                 }
+
                 let hint = self.nearest(name.as_str(), self.callers.iter().map(crate::Name::as_str));
                 let hint = hint.map_or_else(String::new, |word| format!("\ndid you mean `client {word}`?"));
                 self.wrong(format!("there is no {client}: expected a client that a `call` names{hint}"));
@@ -134,6 +136,7 @@ impl Checker {
         self.some_target("to", call.to.as_ref());
         self.under("op", |c| c.operation(&call.op));
         self.under("within", |c| c.time(call.within));
+
         let kind = call.op.kind();
         self.under("kind", |c| {
             c.wrong_if(
@@ -144,6 +147,7 @@ impl Checker {
         if let Some(answer) = &call.expect {
             self.under("expect", |c| c.call_answer(answer, call, kind));
         }
+
         if let Some(name) = &call.bind {
             self.under("bind", |c| {
                 c.wrong_if(call.expect == Some(CallAnswer::Timeout), || {
@@ -212,6 +216,7 @@ impl Checker {
             CallAnswer::Mismatch => kind == OperationKind::Cas,
             CallAnswer::NotFound => matches!(kind, OperationKind::Get | OperationKind::Delete),
         };
+
         self.wrong_if(!fits, || {
             "this operation never has that answer: expected `ok` or `timeout`\n`value` is of `get` and `cas`, `mismatch` \
              of `cas`, `not_found` of `get` and `delete`"

@@ -24,6 +24,7 @@ impl Checker {
                 c.line(reason, 200);
             }),
         });
+
         let unasked = scenario.expect == Expect::Violation(Property::Convergence)
             && matches!(scenario.end, End::Stop(_));
         self.under("expect", |c| {
@@ -33,7 +34,8 @@ impl Checker {
             if let Expect::Violation(property) = scenario.expect {
                 let has_drills = matches!(&scenario.end, End::Live(live) if !live.drills.is_empty());
                 let is_forced = property == Property::PlannedChange && forces_a_cluster(&scenario.steps);
-                c.wrong_if(property.needs_live_end() && property != Property::Convergence && !has_drills && !is_forced, || {
+                let needs_drills = property.needs_live_end() && property != Property::Convergence;
+                c.wrong_if(needs_drills && !has_drills && !is_forced, || {
                     format!("only drills check `{property}`: expected `\"end\": {{\"live\": {{\"drills\": [\"all\"]}}}}`")
                 });
             }

@@ -64,19 +64,22 @@ impl Checker {
             c.wrong_if(repeat.steps.is_empty(), || {
                 "nothing to repeat: expected at least one step".to_owned()
             });
+
             // `{round}` in a name that was bound outside stood for another number.
             let outer: Vec<Known> =
                 c.known.iter().filter(|known| known.name().has_round()).cloned().collect();
-            outer.iter().for_each(|known| _ = c.known.remove(known));
+            for known in &outer {
+                c.known.remove(known);
+            }
             let times = c.times.replace(repeat.times.max(1));
             let given = c.undone(|c| c.steps(&repeat.steps));
             c.times = times;
             c.known.extend(outer);
+
             // The steps run at least once, so their names are bound afterwards.
-            given
-                .iter()
-                .flat_map(|known| known.in_rounds(repeat.times.max(1)))
-                .for_each(|known| c.give(known));
+            for known in given.iter().flat_map(|known| known.in_rounds(repeat.times.max(1))) {
+                c.give(known);
+            }
         });
     }
 
@@ -93,7 +96,9 @@ impl Checker {
                 Some(earlier) => &earlier & &given,
             });
         });
-        after.unwrap_or_default().into_iter().for_each(|known| self.give(known));
+        for known in after.unwrap_or_default() {
+            self.give(known);
+        }
     }
 
     pub(crate) fn condition(&mut self, condition: &If) {
@@ -102,7 +107,9 @@ impl Checker {
         self.wrong_if(nothing, || "nothing to do either way: expected at least one step".to_owned());
         let then = self.undone(|c| c.under("then", |c| c.steps(&condition.then)));
         let otherwise = self.undone(|c| c.under("else", |c| c.steps(&condition.otherwise)));
-        (&then & &otherwise).into_iter().for_each(|known| self.give(known));
+        for known in &then & &otherwise {
+            self.give(known);
+        }
     }
 
     /// Checks a branch, forgets the names it bound, and returns them.
@@ -110,9 +117,9 @@ impl Checker {
         let before = self.given.len();
         branch(self);
         let given: BTreeSet<Known> = self.given.drain(before..).collect();
-        given.iter().for_each(|known| {
+        for known in &given {
             self.known.remove(known);
-        });
+        }
         given
     }
 }

@@ -24,6 +24,7 @@ impl Checker {
             self.under("members", |c| c.initial_members(members));
         }
         self.under("down", |c| c.distinct(&scenario.down, &mut BTreeMap::new(), "down"));
+
         self.under("initial", |c| {
             let before = c.found();
             for (key, state) in &scenario.initial {
@@ -44,6 +45,7 @@ impl Checker {
                 c.who_can_win_holds_what_is_covered(scenario);
             }
         });
+
         if let Some(past) = &scenario.past {
             self.under("past", |c| past.check(c, scenario));
         }
@@ -93,12 +95,14 @@ impl Checker {
                 c.wrong_if(term == 0, || "there is no vote in term 0: expected `term` with it".to_owned());
             });
         }
+
         if let Some(snapshot) = state.snapshot {
             self.under("snapshot", |c| {
                 c.under("index", |c| c.between(snapshot.index, 1, NUMBER_MAX));
                 c.under("term", |c| c.between(snapshot.term, 1, NUMBER_MAX));
             });
         }
+
         let snapshot = state.snapshot.map_or(0, |snapshot| snapshot.term);
         let mut before = snapshot;
         self.under("log", |c| {
@@ -154,11 +158,13 @@ impl Checker {
         else {
             return;
         };
+
         let begins = |voter: &&u16| {
             scenario.initial.get(&NodeKey(**voter)).is_some_and(|state| holds_last_of(state, last))
         };
         let count = voters.iter().filter(begins).count();
         let majority = voters.len() / 2 + 1;
+
         self.under(&key.to_string(), |c| {
             c.under("snapshot", |c| {
                 c.wrong_if(count < majority, || {
@@ -184,6 +190,7 @@ impl Checker {
         if snapshots(&scenario.initial).next().is_none() {
             return;
         }
+
         let mut lasts: Vec<_> = voters.iter().map(|voter| last_of(state(voter))).collect();
         lasts.sort_unstable();
         // Nodes with an empty disk come last: they are all alike.
@@ -201,6 +208,7 @@ impl Checker {
             else {
                 continue;
             };
+
             let what = format!(
                 "{votes} of {of} voters would elect node {candidate}, which begins without the entry of index {index} and term \
                  {term} that the snapshot of node {key} covers: expected that it has that, or that fewer have a last entry no \
@@ -258,6 +266,7 @@ impl Checker {
         self.wrong_if(drift.is_some() && periodic.is_some(), || {
             "a clock has one rate: expected `drift` or `periodic`".to_owned()
         });
+
         if let Some(drift) = drift {
             self.under("drift", |c| {
                 c.wrong_if(drift.ppm().unsigned_abs() > DRIFT_MAX.ppm(), || {
@@ -265,6 +274,7 @@ impl Checker {
                 });
             });
         }
+
         if let Some(Periodic { amplitude, period }) = periodic {
             self.under("periodic", |c| {
                 c.under("amplitude", |c| {

@@ -15,6 +15,7 @@ impl Checker {
                 self.under(key, |c| c.target_or_empty(list));
             }
         }
+
         let asked = lists.iter().any(|(_, list)| list.is_some());
         self.wrong_if(!asked && !members.absent, || {
             "nothing to check: expected `voters`, `outgoing`, `learners` or `absent`".to_owned()
@@ -25,6 +26,7 @@ impl Checker {
         self.wrong_if(members.absent && members.at.is_none(), || {
             "a node always has a configuration in effect: expected `at` with `absent`".to_owned()
         });
+
         self.under("at", |c| c.log_index(members.at));
         let no_voters = matches!(&members.voters, Some(Target::List(items)) if items.is_empty());
         self.under("voters", |c| {

@@ -228,6 +228,7 @@ impl Checker {
             let nodes = scenario.nodes;
             c.wrong_if(nodes == 0 || nodes > NODES_MAX, || nodes_message(u64::from(nodes)));
         });
+
         self.beginning(scenario);
         self.options(scenario);
         self.under("retry_after", |c| c.some_time(scenario.retry_after));
@@ -236,12 +237,14 @@ impl Checker {
             c.all_steps(&scenario.steps);
         });
         self.ending(scenario);
+
         if let Some(events) = scenario.events_max {
             let is_bound = (1..=EVENTS_MAX).contains(&events);
             self.under("events_max", |c| {
                 c.wrong_if(!is_bound, || format!("a limit of {events} events: expected 1 to {EVENTS_MAX}"));
             });
         }
+
         if let Some(label) = &scenario.implementation {
             let is_word = |word: &str| {
                 (1..=64).contains(&word.len())
@@ -253,6 +256,7 @@ impl Checker {
                 });
             });
         }
+
         if let Some(mutation) = &scenario.mutation {
             self.under("mutation", |c| {
                 let is_name = !mutation.is_empty()

@@ -28,20 +28,26 @@ impl Checker {
         if self.findings.len() == found {
             self.options = (0..scenario.nodes).map(|node| scenario.options_of(node)).collect();
         }
+
         self.under("program", |c| {
             c.under("call_timeout", |c| c.some_time(scenario.program.call_timeout));
             c.under("settings", |c| {
                 for (name, value) in &scenario.program.settings {
-                    c.under(name, |c| [name, value].into_iter().for_each(|text| c.line(text, 200)));
+                    c.under(name, |c| {
+                        c.line(name, 200);
+                        c.line(value, 200);
+                    });
                 }
             });
         });
+
         self.under("network", |c| {
             let network = &scenario.network;
             c.under("latency", |c| c.latency(&network.latency));
             c.under("reorder_by", |c| c.longest(network.reorder_by));
             c.under("links", |c| c.each(&network.links, Self::initial_link));
         });
+
         if let Some(workload) = &scenario.workload {
             self.under("workload", |c| c.workload(workload));
         }
@@ -169,6 +175,7 @@ impl Checker {
                     c.each(&pin.delays, |c, delay| c.time(*delay));
                 });
             }),
+
             Pin::Message(pin) => self.under("message", |c| {
                 c.two_ends(&pin.from, "from", &pin.to, "to");
                 c.under("with_entries", |c| {

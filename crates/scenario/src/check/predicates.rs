@@ -41,6 +41,7 @@ impl Checker {
                 self.target_at("of", &vote.of);
                 self.some_target("is", vote.is.as_ref());
             }
+
             Predicate::Committed(committed) => {
                 self.under("command", |c| c.command(&committed.command));
                 self.some_target("among", committed.among.as_ref());
@@ -63,6 +64,7 @@ impl Checker {
             Predicate::Durable(of) | Predicate::Halted(of) | Predicate::Joint(of) => {
                 self.target_at("of", &of.of)
             }
+
             Predicate::Up(count) => self.node_count(count),
             Predicate::Count(count) => {
                 self.target_at("of", &count.of);
@@ -102,6 +104,7 @@ impl Checker {
                 self.since(elected.since.as_ref());
                 self.bounds(elected.at_least, elected.at_most, None);
             }
+
             Predicate::Index(index) => self.one_index(index),
             Predicate::LastEntry(entry) => self.last_entry(entry),
             Predicate::LogLength(amount) | Predicate::StorageOperations(amount) => {
@@ -114,6 +117,7 @@ impl Checker {
                 self.target_at("of", of);
                 self.bounds(*at_least, *at_most, None);
             }
+
             Predicate::Members(members) => self.members_are(members),
             Predicate::InConfig(config) | Predicate::NotInConfig(config) => self.in_config(config),
             Predicate::Value(value) => self.value_is(value),
@@ -125,6 +129,7 @@ impl Checker {
                 self.since(since.as_ref());
                 self.bounds(*at_least, *at_most, None);
             }
+
             Predicate::All(predicates) | Predicate::Any(predicates) => {
                 self.wrong_if(predicates.is_empty(), || {
                     "an empty list: expected at least one predicate".to_owned()

@@ -15,6 +15,7 @@ impl Checker {
                 c.longest(longest);
             }
         });
+
         let heartbeat_is_own =
             options.heartbeat != base.heartbeat || options.election_timeout == base.election_timeout;
         self.under(if heartbeat_is_own { "heartbeat" } else { "election_timeout" }, |c| {
@@ -26,6 +27,7 @@ impl Checker {
                 )
             });
         });
+
         let delay_is_own =
             options.batch_delay != base.batch_delay || options.election_timeout == base.election_timeout;
         self.under(if delay_is_own { "batch_delay" } else { "election_timeout" }, |c| {
@@ -36,6 +38,7 @@ impl Checker {
                 )
             });
         });
+
         self.sizes(options);
         self.leases(options, base);
         self.some_latency("apply_delay", options.apply_delay.as_ref());
@@ -58,6 +61,7 @@ impl Checker {
             ("unapplied_entries", options.unapplied_entries, 1, 1_000_000_000),
             ("sessions_max", Some(u64::from(options.sessions_max)), 1, 65_536),
         ];
+
         for (key, number, least, most) in numbers {
             if let Some(number) = number {
                 self.under(key, |c| c.between(number, least, most));

@@ -76,6 +76,7 @@ impl Checker {
             }
             Target::AllBut(other) => self.target(other),
             Target::Named(name) => self.bound(name),
+
             Target::Leader
             | Target::Followers
             | Target::Candidates

@@ -52,6 +52,7 @@ impl Fault {
         let text = expected.to_string();
         let mut words = text.split(' ');
         let first = (words.next().unwrap_or(""), words.next().unwrap_or(""));
+
         match first {
             ("u8", "") => format!("a whole number from 0 to {}", u8::MAX),
             ("u16", "") => format!("a whole number from 0 to {}", u16::MAX),

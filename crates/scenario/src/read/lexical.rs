@@ -40,6 +40,7 @@ pub(crate) fn check(text: &str, depth_max: usize) -> Result<(), Flaw> {
             _ => {}
         }
     }
+
     Ok(())
 }
 
@@ -63,5 +64,6 @@ fn string(start: usize, rest: &mut core::iter::Peekable<core::str::CharIndices<'
             _ => {}
         }
     }
+
     Err(Flaw::new(start..start + 1, open.to_owned()).label("begins here"))
 }

@@ -5,7 +5,7 @@ use jsonc_parser::ast::Value;
 use jsonc_parser::common::{Range, Ranged};
 use jsonc_parser::errors::{ParseError, ParseErrorKind};
 use jsonc_parser::{CollectOptions, ParseOptions, parse_to_ast};
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 /// Comments and trailing commas are allowed. Other extensions of JSON5 are not.
 const OPTIONS: ParseOptions = ParseOptions {
@@ -36,20 +36,25 @@ pub(crate) fn parse(text: &str, depth: usize) -> Result<Value<'_>, Flaw> {
 pub(crate) fn repeated_keys(value: &Value<'_>, flaws: &mut Vec<Flaw>) {
     match value {
         Value::Object(object) => {
-            let mut seen = BTreeMap::new();
+            let mut seen = BTreeSet::new();
             for property in &object.properties {
                 let key = property.name.as_str();
-                if seen.insert(key, ()).is_some() {
+                if !seen.insert(key) {
                     let range = property.name.range();
                     flaws.push(Flaw::new(
                         range.start..range.end,
                         format!("`{key}` appears twice in this object: expected each key once"),
                     ));
                 }
+
                 repeated_keys(&property.value, flaws);
             }
         }
-        Value::Array(array) => array.elements.iter().for_each(|element| repeated_keys(element, flaws)),
+        Value::Array(array) => {
+            for element in &array.elements {
+                repeated_keys(element, flaws);
+            }
+        }
         Value::StringLit(_) | Value::NumberLit(_) | Value::BooleanLit(_) | Value::NullKeyword(_) => {}
     }
 }
@@ -60,15 +65,18 @@ fn flaw(error: &ParseError, text: &str) -> Flaw {
     let at_end = |opened: &str, closing: &str| {
         (format!("the file ends inside {opened}: expected `{closing}`"), text.trim_end().len())
     };
+
     let message = match error.kind() {
         ParseErrorKind::UnterminatedObject => {
             let (message, end_of_text) = at_end("an object", "}");
-            (start, end) = (end_of_text, end_of_text);
+            start = end_of_text;
+            end = end_of_text;
             message
         }
         ParseErrorKind::UnterminatedArray => {
             let (message, end_of_text) = at_end("a list", "]");
-            (start, end) = (end_of_text, end_of_text);
+            start = end_of_text;
+            end = end_of_text;
             message
         }
         ParseErrorKind::UnterminatedCommentBlock => "a comment without an end: expected `*/`".to_owned(),
@@ -130,5 +138,6 @@ fn flaw(error: &ParseError, text: &str) -> Flaw {
             format!("{}: expected plain JSON, with comments", error.kind().to_string().to_lowercase())
         }
     };
+
     Flaw::new(start..end, message)
 }

@@ -137,7 +137,9 @@ impl<'a> Examples<'a> {
 
     fn predicate(&mut self, file: &'a str, predicate: &Predicate) {
         self.add(predicate.name(), file, predicate);
-        predicate.parts().iter().for_each(|part| self.predicate(file, part));
+        for part in predicate.parts() {
+            self.predicate(file, part);
+        }
     }
 
     /// Returns a value without the fields that have their defaults.
@@ -158,6 +160,7 @@ impl<'a> Examples<'a> {
             Some(inner) => return self.settings(inner, &self.definitions[inner], value),
             None => {}
         }
+
         if let (Some(fields), Value::Object(given)) = (properties(schema), value) {
             for (name, field) in fields {
                 let Some(given) = given.get(name) else { continue };
@@ -168,13 +171,20 @@ impl<'a> Examples<'a> {
                 self.settings(definition, field, given);
             }
         }
+
         let by_number = schema.get("patternProperties").and_then(Value::as_object);
         if let (Some(each), Value::Object(given)) = (by_number.and_then(|all| all.values().next()), value) {
-            given.values().for_each(|given| self.settings(definition, each, given));
+            for given in given.values() {
+                self.settings(definition, each, given);
+            }
         }
         if let (Some(each), Value::Array(given)) = (schema.get("items"), value) {
-            given.iter().for_each(|given| self.settings(definition, each, given));
+            for given in given {
+                self.settings(definition, each, given);
+            }
         }
-        alternatives(schema).iter().for_each(|part| self.settings(definition, part, value));
+        for part in alternatives(schema) {
+            self.settings(definition, part, value);
+        }
     }
 }

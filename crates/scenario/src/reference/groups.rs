@@ -150,6 +150,7 @@ pub(super) fn title(definition: &str) -> String {
     if !own.is_empty() {
         return own.to_owned();
     }
+
     let mut words = String::new();
     for letter in definition.chars() {
         if letter.is_uppercase() && !words.is_empty() {

@@ -217,6 +217,7 @@ impl<'a> Page<'a> {
         };
         let alone = if entry.is_word && entry.takes.is_some() { " The verb may stand alone." } else { "" };
         self.paragraph(&format!("{text}{alone}"));
+
         let examples = self.examples.best(name).into_iter().map(|example| {
             let name = example.file.rsplit_once("scenarios/").map_or(example.file, |(_, name)| name);
             format!("- `{}` in [{name}]({})\n", example.text, example.file)
@@ -230,6 +231,7 @@ impl<'a> Page<'a> {
         if !examples.is_empty() {
             self.text.push_str(&format!("\n{examples}"));
         }
+
         if let Some(takes) = definition.filter(|takes| is_only_about_whom(takes).is_none()) {
             self.text.push_str(&tables(takes));
         }
@@ -251,6 +253,7 @@ impl<'a> Page<'a> {
         let definition = &self.definitions[name];
         self.text.push_str(&format!("\n### {}\n\n", title(name)));
         self.paragraph(&description(definition));
+
         let names = |definition: &'a Value| properties(definition).into_iter().flat_map(Map::keys);
         let own: BTreeSet<_> = names(definition).collect();
         let same = earlier.iter().copied().find(|other| {
@@ -258,6 +261,7 @@ impl<'a> Page<'a> {
             own.len() >= MANY && own.is_subset(&others)
         });
         earlier.push(name);
+
         if let Some(same) = same {
             let others = names(&self.definitions[same]).filter(|name| !own.contains(name));
             let others: Vec<_> = others.map(|name| format!("`{name}`")).collect();

@@ -85,6 +85,7 @@ pub(super) fn kind(schema: &Value) -> String {
     if let Some(words) = schema.get("enum").and_then(Value::as_array) {
         return either(words.iter().map(|word| format!("`{word}`")).collect());
     }
+
     let of_type = schema.get("type").and_then(|of| of.as_str().or_else(|| of.get(0)?.as_str()));
     match of_type.unwrap_or_default() {
         "integer" => "number".to_owned(),
@@ -180,6 +181,7 @@ fn choices_table(choices: &[Value], bare: &[&str]) -> String {
         };
         format!("| {form} | {} |\n", cell(&meaning))
     };
+
     format!("\n| value | what it means |\n|---|---|\n{}", choices.iter().map(row).collect::<String>())
 }
 

@@ -79,6 +79,7 @@ impl StepValue for Propose {
         if let Some(count) = self.count {
             c.under("count", |c| c.between(u64::from(count), 1, 10_000));
         }
+
         let together = u64::from(self.bytes.unwrap_or(0)) * u64::from(self.count.unwrap_or(1));
         c.under("bytes", |c| {
             c.wrong_if(together > BYTES_MAX, || {
@@ -96,6 +97,7 @@ impl StepValue for Propose {
                 });
             });
         }
+
         if let Some(name) = &self.bind {
             c.under("bind", |c| {
                 c.wrong_if(self.expect.is_refusal(), || {

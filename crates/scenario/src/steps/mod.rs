@@ -63,7 +63,8 @@ macro_rules! on_nodes {
             fn check(&self, checker: &mut crate::check::Checker) {
                 checker.target_at(stringify!($field), &self.$field);
                 $(
-                    let ($value, $checker) = (self, checker);
+                    let $value = self;
+                    let $checker = checker;
                     $check;
                 )?
             }
@@ -393,7 +394,11 @@ impl Step {
     pub fn for_each_block<'a>(&'a self, mut visit: impl FnMut(&'a [Self])) {
         match self {
             Self::Repeat(repeat) => visit(&repeat.steps),
-            Self::Choose(branches) => branches.iter().for_each(|branch| visit(&branch.steps)),
+            Self::Choose(branches) => {
+                for branch in branches {
+                    visit(&branch.steps);
+                }
+            }
             Self::If(condition) => {
                 visit(&condition.then);
                 visit(&condition.otherwise);

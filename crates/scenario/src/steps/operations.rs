@@ -45,7 +45,8 @@ on_nodes!(RestartWith, nodes, |restart, c| {
     let found = c.found();
     let is_meant = |node: &u16| named.as_ref().is_none_or(|named| named.contains(node));
     for node in (0..c.nodes).filter(is_meant) {
-        if let (Some(change), Some(base)) = (&restart.raft, c.options.get(usize::from(node)).cloned())
+        if let Some(change) = &restart.raft
+            && let Some(base) = c.options.get(usize::from(node)).cloned()
             && c.found() == found
         {
             c.under("raft", |c| c.raft(&base.with(change), &base));

@@ -103,6 +103,7 @@ impl StepValue for Read {
     fn check(&self, c: &mut Checker) {
         c.target_at("at", &self.at);
         c.under("within", |c| c.longest(self.within));
+
         let unserved = match self.expect {
             ReadAnswer::Refused | ReadAnswer::Unanswered => true,
             ReadAnswer::Served | ReadAnswer::Any => false,
@@ -113,6 +114,7 @@ impl StepValue for Read {
                     .to_owned()
             });
         });
+
         if let Some(name) = &self.bind {
             c.under("bind", |c| {
                 c.wrong_if(unserved, || {

@@ -112,6 +112,7 @@ fn check(stall: &StallThread, c: &mut Checker) {
             });
         });
     }
+
     c.under("at", |c| {
         let count = stall.at.0.len();
         c.wrong_if(count > FRAMES_MAX, || {
@@ -122,6 +123,7 @@ fn check(stall: &StallThread, c: &mut Checker) {
             several => c.each(several, |c, name| check_frame(name, c)),
         }
     });
+
     c.under("nth", |c| c.between(stall.nth.into(), 1, u32::MAX.into()));
     c.under("for", |c| c.time(stall.span));
 }

@@ -176,6 +176,7 @@ impl fmt::Display for Target {
                 }
                 f.write_str("]")
             }
+
             Self::Leader => f.write_str("leader"),
             Self::LeaderOfTerm(term) => write!(f, "leader of term {term}"),
             Self::Follower(position) => write!(f, "follower {position}"),
@@ -256,10 +257,11 @@ fn forms(schema: &mut schemars::Schema) {
     let variants =
         schema.remove("oneOf").and_then(|variants| variants.as_array().cloned()).unwrap_or_default();
     let form = |variant: &Value| {
-        let description = variant["description"].as_str().unwrap_or_default();
+        let description = variant["description"].as_str().unwrap_or_default().replace('\n', " ");
         let (written, meaning) = description.split_once("`: ").unwrap_or_default();
         let written: Vec<&str> = written.trim_start_matches('`').split("` or `").collect();
         let inner = variant["properties"].as_object().and_then(|fields| fields.values().next());
+
         let mut form = match inner {
             // Numbers and lists are not written as text.
             Some(inner) if serde_json::from_str::<Value>(written[0]).is_ok() => inner.clone(),
@@ -271,5 +273,6 @@ fn forms(schema: &mut schemars::Schema) {
         form["description"] = meaning.into();
         form
     };
+
     schema.insert("anyOf".to_owned(), variants.iter().map(form).collect());
 }

@@ -45,6 +45,7 @@ fn parse(rest: &mut &[&str], depth: u32) -> Result<Target, String> {
         return Err(format!("the target ends too early: expected {}", Target::USUAL));
     };
     *rest = after;
+
     Ok(match word {
         "leader" if take(rest, &["of", "term"]) => {
             Target::LeaderOfTerm(number(rest, "the number of a term")?)

@@ -199,6 +199,7 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
             let name = inert_name(self.header.name_of(node));
             return Err(format!("`event`: {name} does not run here, expected a `boot` of it first"));
         }
+
         let hard = (self.node(node).term, self.node(node).vote);
         match what {
             What::Boot(found) => return self.boot(at, node, found),
@@ -252,6 +253,7 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
             What::Reconnect => self.emit(at, &Record::Injected { fault: Fault::Reconnect { process: node } }),
             What::Mark { text } => self.emit(at, &Record::Marked { text: text.to_string() }),
         }
+
         self.write_hard(at, node, hard);
         Ok(())
     }
@@ -294,13 +296,15 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
             return Ok(());
         }
         *rest = 0..0;
-        if !core::mem::replace(&mut self.sides[node.index()].has_log, true)
-            && index > self.node(node).log.last_index() + 1
-        {
+
+        let had_log = core::mem::replace(&mut self.sides[node.index()].has_log, true);
+        if !had_log && index > self.node(node).log.last_index() + 1 {
             return Err(begins_in_the_middle(index));
         }
+
         self.infer(at, node, Evidence::Term(term), None)?;
         self.note(at, node, Note::Append { index, term, command: hash(command) });
+
         let log = &self.node(node).log;
         if log.last_index() == index
             && let Some(cell) = log.get(index)
@@ -445,12 +449,14 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
         side.writes += 1;
         let write = WriteId(side.writes);
         side.pending.push_back((write, log.map_or(0, |(first, _)| first)));
+
         let first = Note::Persist { write, hard, log };
         let last = last(write);
         if first != last {
             self.note(at, node, first);
         }
         self.note(at, node, last);
+
         if !self.header.records(EventKind::Persist) {
             self.persist(at, node, None);
         }

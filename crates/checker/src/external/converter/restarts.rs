@@ -32,6 +32,7 @@ impl<O: Observer<MessageFacts, Note>> Converter<'_, O> {
         if self.node(node).up {
             self.crash(at, node);
         }
+
         let life = self.node(node).life + 1;
         if let Some(applied) = found.applied {
             if life == 1 {
@@ -41,9 +42,11 @@ impl<O: Observer<MessageFacts, Note>> Converter<'_, O> {
             }
             self.keep_state(node, applied);
         }
+
         let durable = self.node(node).durable.clone();
         let held = self.sides[node.index()].snapshot.take();
         self.emit(at, &Record::Booted { process: node, life });
+
         let (term, vote) = found.hard.unwrap_or((durable.term, durable.vote));
         let members = self.node(node).members.clone();
         let snapshot = found.snapshot.as_ref().map(|covered| {
@@ -57,6 +60,7 @@ impl<O: Observer<MessageFacts, Note>> Converter<'_, O> {
             }
         });
         let snapshot = snapshot.or_else(|| durable.snapshot.as_deref().cloned()).map(Box::new);
+
         // A node reports the log that it found at its first boot by appending it.
         let last_index = found.last_index.filter(|_| life > 1).unwrap_or_else(|| durable.log.last_index());
         let last_hash = match found.last_term {
@@ -67,10 +71,12 @@ impl<O: Observer<MessageFacts, Note>> Converter<'_, O> {
                 .unwrap_or_else(|| unknown_log(last_index, term)),
             _ => durable.log.prefix_at(last_index).unwrap_or_else(|| unknown_log(last_index, 0)),
         };
+
         if life > 1 && (found.hard.is_none() || found.last_index.is_none()) {
             self.sides[node.index()].silent_boots += 1;
         }
         self.note(at, node, Note::Recovered { term, vote, last_index, last_hash, snapshot });
+
         // If the file records configurations, a node that joins later may begin with another one.
         let begins_so =
             |voters: &Vec<ProcessId>| !self.header.records(EventKind::Config) || voters.contains(&node);
@@ -86,7 +92,10 @@ impl<O: Observer<MessageFacts, Note>> Converter<'_, O> {
         let committed = self.judge.committed_log();
         let known = self.node(node);
         let covered = known.durable.snapshot.as_ref().map_or(0, |facts| facts.index);
-        let (Some(term), Some(log)) = (committed.term_at(applied), committed.prefix_at(applied)) else {
+        let Some(term) = committed.term_at(applied) else {
+            return;
+        };
+        let Some(log) = committed.prefix_at(applied) else {
             return;
         };
         if applied <= covered || known.durable.log.prefix_at(applied) != Some(log) {

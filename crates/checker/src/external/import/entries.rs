@@ -23,6 +23,7 @@ pub(super) fn count_after(text: &str, name: &str) -> Option<u64> {
 /// Returns the entries in the brackets after the last `name`.
 pub(super) fn entries_after(text: &str, name: &str) -> Option<Vec<Entry>> {
     let rest = text[text.rfind(name)? + name.len()..].strip_prefix('[')?;
+
     let mut entries = Vec::new();
     let mut depth = 0_usize;
     let mut begin = 0;
@@ -46,6 +47,7 @@ pub(super) fn entries_after(text: &str, name: &str) -> Option<Vec<Entry>> {
             _ => {}
         }
     }
+
     None
 }
 

@@ -94,13 +94,16 @@ impl Log {
     fn say(&mut self, mut said: Said) -> Result<(), EventError> {
         // Some tests say what they do in the name of the node.
         if let Some(deed) = said.text.strip_prefix("[TEST]") {
-            (said.text, said.is_deed) = (deed.trim_start().to_string(), true);
+            said.text = deed.trim_start().to_string();
+            said.is_deed = true;
         }
+
         let Said { line, at: time, node, .. } = said;
         let wrong = |message: String| Err(EventError { line, column: 1, message });
         if node >= ProcessId::COUNT_MAX {
             return wrong(format!("node {node}, expected less than {}", ProcessId::COUNT_MAX));
         }
+
         self.test(line);
         let last = self.last;
         let days = last / DAY * DAY;
@@ -113,6 +116,7 @@ impl Log {
             ));
         }
         self.last = last.max(at);
+
         let test = self.test(line);
         if test.said.len() == SAID_MAX {
             return wrong(format!("more than {SAID_MAX} lines of nodes"));
@@ -160,6 +164,7 @@ fn choose(log: Log, wanted: Option<&str>) -> Result<Test, EventError> {
     if let Some(wanted) = wanted {
         tests.retain(|test| test.name == wanted);
     }
+
     match (tests.len(), wanted) {
         (1, _) => Ok(tests.remove(0)),
         (0, Some(wanted)) => {
@@ -186,9 +191,11 @@ fn convert(mut test: Test, name: &str) -> Result<Imported, EventError> {
             format!("no line of a node was understood, here {found}: expected {EXPECTED}; {others}");
         return Err(EventError { line, column: 1, message });
     }
+
     // Sentences with the same time stay in the order of the lines.
     test.said.sort_by_key(|said| said.at);
     let nodes = members::of(&mut test);
+
     let has = |word: &str| test.said.iter().any(|said| said.text.contains(word));
     use EventKind::{
         Append, Apply, Boot, Commit, Crash, Isolate, Receive, Reconnect, Role, Send, Term, Truncate, Vote,
@@ -203,6 +210,7 @@ fn convert(mut test: Test, name: &str) -> Result<Imported, EventError> {
     if has("commitChanSender entries=") {
         kinds.insert(Apply);
     }
+
     let first = test.said.first().map_or(0, |said| said.at);
     let header = Header::new(nodes, kinds);
     let mut header = header.map_err(|message| EventError { line: test.line, column: 1, message })?;
@@ -213,6 +221,7 @@ fn convert(mut test: Test, name: &str) -> Result<Imported, EventError> {
     header.log = Some(short(name));
     // These programs log a message after they have released the lock.
     header.sends_are_late = true;
+
     // Some of these programs count entries from 0, with -1 for none.
     let counts_from_0 = has("LogIndex:-1") || has("ommitIndex := -1") || has("ommitIndex=-1");
     let mut listener = Listener::new(&header, counts_from_0, has("listening"));
@@ -220,6 +229,7 @@ fn convert(mut test: Test, name: &str) -> Result<Imported, EventError> {
         listener.hear(said, first);
     }
     let list = listener.finish();
+
     // The header will be the first line of the file.
     let events = Events { header, list: (2..).zip(list).collect() };
     Ok(Imported { events, understood, unknown, examples })

@@ -34,11 +34,13 @@ fn sentence(line_number: u64, line: &str, log: &mut Log) -> Result<(), EventErro
         }
         return Ok(());
     }
+
     let Some((time, rest)) = stamped(line) else { return Ok(()) };
     let Some((who, text)) = rest.strip_prefix('[').and_then(|rest| rest.split_once(']')) else {
         return Ok(());
     };
     let text = text.trim_start();
+
     if who == "TEST" {
         // The test's own lines end with the number of the node that they are about.
         let Some(node) = text.rsplit(' ').next().and_then(|word| word.parse().ok()) else { return Ok(()) };

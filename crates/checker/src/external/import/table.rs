@@ -41,6 +41,7 @@ impl Table {
                 return Ok(false);
             }
         }
+
         Ok(true)
     }
 
@@ -53,6 +54,7 @@ impl Table {
         // Each cell has a space on either side. Everything between is text.
         let cells = inner.split('│').map(|cell| cell.strip_prefix(' ').unwrap_or(cell));
         let cells: Vec<&str> = cells.map(|cell| cell.strip_suffix(' ').unwrap_or(cell)).collect();
+
         let Some(columns) = self.columns else {
             // The columns are named by the numbers of the nodes.
             if cells[0].trim() != "TIME" || cells.len() < 2 {
@@ -66,6 +68,7 @@ impl Table {
             self.columns = Some(cells.len());
             return Ok(());
         };
+
         if cells.len() != columns {
             return wrong(format!("{} columns, expected {columns}", cells.len()));
         }

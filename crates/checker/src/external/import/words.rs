@@ -104,14 +104,17 @@ impl<'a> Listener<'a> {
             self.deed(here, &lower);
             return;
         }
+
         let listens = lower.starts_with("listening");
         let known = self.known(here.node);
         if listens || (!known.has_run && is_live(&lower)) {
-            (known.dead, known.has_run) = (false, true);
+            known.dead = false;
+            known.has_run = true;
         }
         if known.dead || !known.has_run || is_of_another_test(known, text, &lower) {
             return;
         }
+
         if !known.up {
             // The log does not say what a node found when it restarted.
             *known = Known {
@@ -124,6 +127,7 @@ impl<'a> Listener<'a> {
             };
             self.emit(here, What::Boot(FoundOnDisk::default()));
         }
+
         // A new leader has its log already. A node that enters a term receives its entries in that term.
         if lower.starts_with("becomes leader") {
             self.state(here, text, &lower);
@@ -148,7 +152,8 @@ impl<'a> Listener<'a> {
     fn term(&mut self, here: Here, term: u64) {
         let known = self.known(here.node);
         if known.term != term {
-            (known.term, known.vote) = (term, None);
+            known.term = term;
+            known.vote = None;
             self.emit(here, What::Term { term });
         }
     }
@@ -170,6 +175,7 @@ impl<'a> Listener<'a> {
                 self.vote(here, candidate);
             }
         }
+
         // Sentences about sent messages contain other logs.
         if !lower.contains("args=")
             && let Some(log) = entries_after(text, "log=").or_else(|| entries_after(text, "log is now: "))
@@ -181,6 +187,7 @@ impl<'a> Listener<'a> {
                 self.emit(here, What::Truncate { from: length + 1 });
             }
         }
+
         let commit = ["ommitIndex := ", "ommitIndex="].iter().find_map(|name| self.index_after(text, name));
         if let Some(index) = commit
             && self.known(here.node).commit != index
@@ -198,6 +205,7 @@ impl<'a> Listener<'a> {
             if log.get(offset) == Some(entry) {
                 continue;
             }
+
             if offset < log.len() {
                 log.truncate(offset);
                 self.emit(here, What::Truncate { from: index });
@@ -223,11 +231,14 @@ impl<'a> Listener<'a> {
         } else {
             if lower.starts_with("becomes dead") {
                 let known = self.known(here.node);
-                (known.up, known.dead, known.commit) = (false, true, 0);
+                known.up = false;
+                known.dead = true;
+                known.commit = 0;
                 self.emit(here, What::Crash);
             }
             None
         };
+
         let Some((role, term)) = role else { return };
         // A leader should have entered its term before. If it has not, the judge reports that.
         if role != Role::Leader {
@@ -252,6 +263,7 @@ impl<'a> Listener<'a> {
             let granted = text.contains("VoteGranted:true");
             Some(MessageFacts::RequestVoteResponse { term: count_after(text, "Term:")?, granted })
         };
+
         if lower.starts_with("sending requestvote to ") {
             if let (Some(to), Some(facts)) = (self.node_after(lower, "to "), request(self)) {
                 self.send(here, to, facts);
@@ -271,7 +283,8 @@ impl<'a> Listener<'a> {
                 self.send(here, to, facts);
             }
         } else if lower.starts_with("received requestvotereply ")
-            && let (Some(from), Some(facts)) = (self.node_after(lower, "from "), response())
+            && let Some(from) = self.node_after(lower, "from ")
+            && let Some(facts) = response()
         {
             self.receive(here, from, facts);
         }
@@ -292,6 +305,7 @@ impl<'a> Listener<'a> {
         } else if lower.starts_with("appendentries reply: ") {
             let Some((to, first, entries)) = self.known(here.node).sent.take() else { return };
             let Some(term) = count_after(text, "Term:") else { return };
+
             let facts = if text.contains("Success:true") {
                 self.holds(here, first, &entries);
                 MessageFacts::AppendEntriesAccepted { term, match_index: first - 1 + entries.len() as u64 }
@@ -303,6 +317,7 @@ impl<'a> Listener<'a> {
                     conflict_term: count_after(text, "ConflictTerm:").filter(|term| *term > 0),
                 }
             };
+
             let answers = self.answers.entry((here.node, to)).or_default();
             if answers.len() == ANSWERS_MAX {
                 answers.pop_front();
@@ -347,9 +362,10 @@ impl<'a> Listener<'a> {
     }
 
     fn applied(&mut self, here: Here, text: &str) {
-        let (Some(entries), Some(last)) =
-            (entries_after(text, "entries="), self.index_after(text, "savedLastApplied="))
-        else {
+        let Some(entries) = entries_after(text, "entries=") else {
+            return;
+        };
+        let Some(last) = self.index_after(text, "savedLastApplied=") else {
             return;
         };
         for (index, Entry { command, term }) in (last + 1..).zip(entries) {

@@ -52,11 +52,13 @@ pub(super) fn event(text: &str, mut rest: Range<usize>) -> Result<Vec<Field<'_>>
         if word.is_empty() {
             return Err(Flaw::new(range, format!("found the end of the line: expected the column `{name}`")));
         }
+
         let is_number = name == "process" && word.bytes().all(|byte| byte.is_ascii_digit());
         let value = if is_number { Json::Number(word) } else { Json::Text(Cow::Borrowed(word)) };
         let name_range = range.clone();
         fields.push(Field { name: Cow::Borrowed(name), name_range, value: Placed { value, range } });
     }
+
     // Nothing depends on the value of a call that failed, and it may be an error.
     let counts = |field: &Field<'_>| match &field.value.value {
         Json::Text(word) => !["fail", "info", "nemesis"].contains(&word.trim_start_matches(':')),

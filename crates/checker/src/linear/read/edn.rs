@@ -76,6 +76,7 @@ impl<'t> Scanner<'t> {
         if !self.skip(b'{')? {
             return Err(self.unexpected("an event, {:process …, :type …}"));
         }
+
         let mut fields = Vec::new();
         while !self.skip(b'}')? {
             let name = self.value(DEPTH_MAX)?;
@@ -87,6 +88,7 @@ impl<'t> Scanner<'t> {
                 _ => Cow::Borrowed(&self.text[name_range.clone()]),
             };
             only_once(&fields, &name, &name_range)?;
+
             if self.skip(b'}')? {
                 self.at -= 1;
                 return Err(self.unexpected(&format!("the value of `{}`", short(&name))));
@@ -116,6 +118,7 @@ impl<'t> Scanner<'t> {
                 }
                 _ => return Ok(()),
             }
+
             self.gap()?;
         }
     }
@@ -123,6 +126,7 @@ impl<'t> Scanner<'t> {
     pub(super) fn value(&mut self, depth: usize) -> Result<Placed<'t>, Flaw> {
         self.gap()?;
         self.skip_tags()?;
+
         let start = self.at;
         let value = match self.peek() {
             Some(b'"') => Json::Text(self.string()?),
@@ -236,6 +240,7 @@ impl<'t> Scanner<'t> {
                     self.word();
                 }
             }
+
             needed -= usize::from(open.is_empty());
         }
         Ok(())
@@ -265,6 +270,7 @@ fn unescaped(text: &str) -> Option<Vec<u16>> {
             units.extend(c.encode_utf16(&mut [0; 2]).iter());
             continue;
         }
+
         units.push(match rest.next()? {
             'n' => 0x0a,
             't' => 0x09,
@@ -290,6 +296,7 @@ fn unescaped(text: &str) -> Option<Vec<u16>> {
 /// Returns what a word stands for.
 fn plain(word: &str) -> Json<'_> {
     let unsigned = word.strip_prefix(['+', '-']).unwrap_or(word);
+
     match word {
         "nil" => Json::Null,
         "true" => Json::Truth(true),

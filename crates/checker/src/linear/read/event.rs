@@ -105,13 +105,16 @@ pub(super) fn read(raw: Raw<'_>, number: u64, numbered: Numbered) -> Result<Opti
             unknown = unknown.or_else(|| Some((name.to_string(), name_range)));
         }
     }
+
     // Jepsen's tests add any fields. Elsewhere, one that is almost known is misspelled.
     if let Some((name, name_range)) = unknown.filter(|_| !is_jepsen) {
-        let (name, hint) = (short(&name), did_you_mean(&name, FIELDS));
+        let hint = did_you_mean(&name, FIELDS);
+        let name = short(&name);
         let message =
             format!("found the unknown field `{name}`: expected one of {}{hint}", FIELDS.join(", "));
         return Err(Flaw::new(name_range, message));
     }
+
     let missing = |name: &str| {
         let end = range.end.max(range.start + 1);
         Flaw::new(end - 1..end, format!("found no `{name}`: expected the field `{name}` in this event"))
@@ -122,6 +125,7 @@ pub(super) fn read(raw: Raw<'_>, number: u64, numbered: Numbered) -> Result<Opti
         return Ok(None);
     }
     let kind = kind.ok_or_else(|| missing("type"))?;
+
     Ok(Some(Event {
         process: whole(&process, "the id of a process, a whole number")?,
         process_range: process.range,
@@ -210,6 +214,7 @@ fn value(found: &Placed<'_>) -> Result<Option<Value>, Flaw> {
             }
             Value::from(bytes.as_str())
         }
+
         Json::Other(_) => return expected(found, "text, a whole number, a list or null"),
     }))
 }
@@ -250,6 +255,7 @@ impl Event<'_> {
                 "a list of two, [key, value], as in the events before",
             );
         };
+
         let (key, value) = match items.len() {
             2 => (items.remove(0), items.remove(0)),
             // A cas as [key, expected, new].
@@ -261,6 +267,7 @@ impl Event<'_> {
                 return expected(&found, "a list of two, [key, value], as in the events before");
             }
         };
+
         self.key = Some(key);
         self.value = Some(value);
         Ok(())
@@ -330,6 +337,7 @@ impl Event<'_> {
     pub(super) fn action(&self) -> Result<Action, Flaw> {
         self.no_seen()?;
         let Some((name, _)) = &self.op else { return self.missing("op", "because this is a call") };
+
         let written = || match &self.value {
             Some(value) => present(value),
             None => self.missing("value", &format!("what to {name}")),
@@ -361,12 +369,14 @@ impl Event<'_> {
             let message = format!("found the end of a {name}: expected that of the call {location}, {asked}");
             return Err(Flaw::new(range.clone(), message));
         }
+
         // Where keys are inside the values, a read may name its key only when it returns.
         let is_named = call.action != Action::Get || !call.key.bytes().is_empty();
         if let Some(key) = self.key()?.filter(|key| is_named && *key != call.key) {
             let message = format!("found the key {key}: expected {} as in the call {location}", call.key);
             return Err(Flaw::new(self.key_range(), message));
         }
+
         let is_cas = matches!(call.action, Action::Cas { .. });
         match self.kind {
             Kind::Invoke | Kind::Info => self.no_seen().map(|()| Outcome::Unknown),

@@ -31,6 +31,7 @@ impl Layout {
         let mut keys = None;
         // Whether there are versions: if there are no keys inside, and if there are.
         let mut versions: Option<[bool; 2]> = None;
+
         // An error is reported when the file is read.
         while let Ok(Some(raw)) = events.next() {
             let Ok(event) = event::read(raw, 0, Numbered::Lines) else { break };
@@ -46,6 +47,7 @@ impl Layout {
                 break;
             }
         }
+
         let keys = keys.unwrap_or(perhaps);
         Self { keys, versions: versions.is_some_and(|versions| versions[usize::from(keys)]) }
     }
@@ -79,12 +81,14 @@ fn shown(event: &Event<'_>) -> Shows {
     let Some(value) = event.value.as_ref().filter(|_| matches!(event.kind, Kind::Invoke | Kind::Ok)) else {
         return Shows::Nothing;
     };
+
     let list = |placed: &Placed<'_>| matches!(placed.value, Json::List(_));
     let items = match &value.value {
         Json::Null => return Shows::Nothing,
         Json::List(items) => items.as_slice(),
         _ => return Shows::Apart,
     };
+
     let name = event.op.as_ref().map(|(name, _)| *name);
     match (name, items) {
         // No key is null or a list.

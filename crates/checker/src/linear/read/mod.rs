@@ -93,6 +93,7 @@ impl History {
             let message = format!("too large, {} bytes: expected at most {SIZE_MAX} (256 MiB)", bytes.len());
             return Err(HistoryError::whole(name, message));
         }
+
         let text = core::str::from_utf8(bytes).map_err(|error| {
             let at = error.valid_up_to();
             let message =
@@ -105,6 +106,7 @@ impl History {
         let unix = (text.contains('\r') && !text.contains('\n')).then(|| text.replace('\r', "\n"));
         let text = unix.as_deref().unwrap_or(text);
         let begin = if text.starts_with('\u{feff}') { '\u{feff}'.len_utf8() } else { 0 };
+
         let layout = Layout::find(Events::new(text, begin));
         let mut known = Known { numbered: Numbered::Lines, lists: BTreeSet::new() };
         let history = loop {
@@ -115,6 +117,7 @@ impl History {
                 Err(Stop::Flaw(flaw)) => return Err(HistoryError::new(name, text, &flaw)),
             }
         };
+
         if history.operations().is_empty() {
             let message = "found no event: expected one on each line, {\"process\": …, \"type\": …}, or a history of Jepsen";
             return Err(HistoryError::whole(name, message));
@@ -181,10 +184,12 @@ impl Reader {
                 return Err(Stop::Again(Known { numbered: Numbered::Events, lists: BTreeSet::new() }));
             }
             last = raw.line;
+
             let number = if self.known.numbered == Numbered::Lines { raw.line } else { count };
             if let Some(name) = event::fault(&raw) {
                 self.history.add_fault(number, name);
             }
+
             let Some(mut event) = event::read(raw, number, self.known.numbered)? else { continue };
             if self.layout.keys {
                 event.split()?;
@@ -195,6 +200,7 @@ impl Reader {
             self.history.number_next(number);
             self.take(&event)?;
         }
+
         if self.lists.is_empty() {
             return Ok(());
         }
@@ -237,6 +243,7 @@ impl Reader {
             };
             Flaw::new(event.process_range.clone(), format!("{misfit}{help}"))
         };
+
         let is_list = event.value.as_ref().is_some_and(|value| matches!(value.value, Json::List(_)));
         if event.kind == EventKind::Invoke {
             self.is_jepsen |= event.is_jepsen;
@@ -254,6 +261,7 @@ impl Reader {
             self.history.call(event.process, key, action, time).map_err(misfit)?;
             return Ok(());
         }
+
         let outcome = match self.history.open_call(event.process) {
             Some((_, open)) => event.outcome(open)?,
             // `History::end` reports why there is no open call.
@@ -267,6 +275,7 @@ impl Reader {
             self.history.time_or_zero(event.time)
         };
         let OperationId(index) = self.history.end(event.process, outcome, time).map_err(misfit)?;
+
         if reads {
             if self.layout.keys
                 && let Some(key) = event.key()?
@@ -293,6 +302,7 @@ impl Reader {
             }
             return Ok(key.unwrap_or_default());
         }
+
         let has_key = key.is_some();
         let has_keys = *self.has_keys.get_or_insert(has_key);
         match self.kind {

@@ -84,6 +84,7 @@ fn is_edn_map(text: &str, at: usize) -> bool {
 fn format(text: &str, at: usize) -> Format {
     let rest = &text[at..];
     let line = line_at(text, at);
+
     match rest.as_bytes().first() {
         Some(b'{') if is_edn_map(text, at) => Format::Edn,
         Some(b'{') if text[line.clone()].trim() == "{" => Format::Json,
@@ -119,6 +120,7 @@ impl<'t> Events<'t> {
             begun: false,
             may_be_other: false,
         };
+
         if matches!(format, Format::Json | Format::Edn) {
             events.at = first;
             events.closing = match text.as_bytes()[first] {
@@ -162,11 +164,13 @@ impl<'t> Events<'t> {
             if content.is_empty() || content.starts_with("//") {
                 continue;
             }
+
             if self.format == Format::Log {
                 // Jepsen's checker may print events again, without a logger.
                 let Some(event) = columns::logged(self.text, range) else { continue };
                 return self.raw(columns::event(self.text, event.clone())?, event);
             }
+
             if range.len() > LINE_MAX {
                 let message =
                     format!("found a line of {} bytes: expected at most {LINE_MAX} (1 MiB)", range.len());
@@ -176,6 +180,7 @@ impl<'t> Events<'t> {
                 let fields = json::object(self.text, range.clone(), EVENT)?;
                 return self.raw(fields, range);
             }
+
             if !columns::is_event(self.text, range.clone()) {
                 if self.may_be_other {
                     continue;
@@ -197,6 +202,7 @@ impl<'t> Events<'t> {
         let end = self.text.len();
         self.at = content(self.text, self.at);
         let mut scanner = json::Scanner::new(self.text, self.at..end, Within::File);
+
         if let Some(closing) = self.closing {
             let is_over = scanner.skip(closing);
             if !is_over && self.begun {
@@ -211,6 +217,7 @@ impl<'t> Events<'t> {
         } else if self.at == end {
             return Ok(None);
         }
+
         let start = scanner.at;
         let fields = scanner.event(EVENT)?;
         self.at = scanner.at;
@@ -221,6 +228,7 @@ impl<'t> Events<'t> {
         let end = self.text.len();
         let mut scanner = edn::Scanner::new(self.text, self.at..end, Within::File);
         scanner.gap()?;
+
         if let Some(closing) = self.closing {
             if scanner.skip(closing)? {
                 self.closing = None;
@@ -234,6 +242,7 @@ impl<'t> Events<'t> {
         } else if scanner.at == end {
             return Ok(None);
         }
+
         let start = scanner.at;
         let fields = scanner.event()?;
         self.at = scanner.at;

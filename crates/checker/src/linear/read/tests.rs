@@ -38,6 +38,7 @@ fn every_action_and_outcome_can_be_written() {
         r#"{"process": 2, "type": "invoke", "op": "delete", "key": "x"}"#,
         r#"{"process": 1, "type": "info"}"#,
     ]);
+
     let shown: Vec<(&str, &Outcome)> =
         history.operations().iter().map(|operation| (operation.action.name(), &operation.outcome)).collect();
     let list = Outcome::Read(Some(r#"1,"a\"",null,"#.into()));
@@ -53,6 +54,7 @@ fn every_action_and_outcome_can_be_written() {
             ("delete", &Outcome::Unknown),
         ]
     );
+
     let get = &history.operations()[4];
     assert_eq!((get.key.clone(), get.call.number, get.call.at.nanos()), ("7".into(), 11, 5));
     assert_eq!(get.end.map(|end| (end.number, end.at.nanos())), Some((12, 6)));

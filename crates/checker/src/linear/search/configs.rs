@@ -76,6 +76,7 @@ impl Configs {
         if self.begins.len() * 2 >= self.slots.len() {
             self.grow();
         }
+
         let low = u32::try_from(done.low).expect("fewer than 2^38 operations");
         let head = u64::from(state) << 32 | u64::from(low);
         let hash = mix(done.hash ^ mix(u64::from(state)));
@@ -88,6 +89,7 @@ impl Configs {
             }
             slot = (slot + 1) % self.slots.len();
         }
+
         self.slots[slot] = u32::try_from(self.begins.len() + 1).expect("fewer than 2^32 configurations");
         self.begins.push(self.words.len());
         self.hashes.push(hash);
@@ -155,7 +157,9 @@ mod tests {
     fn a_configuration_deep_in_a_history_takes_a_few_words() {
         let mut configs = Configs::new();
         let mut done = Done::new(100_000);
-        (0..99_000).for_each(|member| done.insert(member));
+        for member in 0..99_000 {
+            done.insert(member);
+        }
         done.insert(99_100);
         configs.insert(&done, 7);
         assert!(configs.words.len() <= 4, "{}", configs.words.len());

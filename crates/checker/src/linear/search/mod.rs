@@ -37,6 +37,7 @@ pub(crate) fn search(parts: &[&Part<'_>], initial: Option<&Value>, budget: u64) 
     let items = parts.iter().map(|part| relevant(&part.items));
     let mut open: Vec<(usize, Search<'_>)> =
         items.map(|items| Search::new(&items, initial)).enumerate().collect();
+
     let mut steps = 0;
     let mut share = FIRST;
     while !open.is_empty() {
@@ -52,11 +53,13 @@ pub(crate) fn search(parts: &[&Part<'_>], initial: Option<&Value>, budget: u64) 
             }
         }
         open = still;
+
         if steps >= budget {
             break;
         }
         share = share.saturating_mul(GROWTH);
     }
+
     let undecided: Vec<usize> = open.into_iter().map(|(index, _)| index).collect();
     (if undecided.is_empty() { Decision::Linearizable } else { Decision::Undecided(undecided) }, steps)
 }

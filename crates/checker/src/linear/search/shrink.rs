@@ -36,6 +36,7 @@ impl Shrinker<'_> {
         let forces = |item: &Item<'_>| item.end != NEVER && item.reads() == reads;
         let mut shrunk = false;
         let mut end = left.len();
+
         while !self.is_spent() {
             let first = (0..end).rev().filter(|index| forces(&left[*index])).take(size).last();
             let Some(start) = first else { break };
@@ -44,6 +45,7 @@ impl Shrinker<'_> {
             };
             let attempt: Vec<Item<'h>> = left.iter().enumerate().filter_map(keep).collect();
             let attempt = relevant(&attempt);
+
             if self.impossible(&attempt) {
                 *left = attempt;
                 shrunk = true;
@@ -80,6 +82,7 @@ fn until<'h>(items: &[Item<'h>], last: u64) -> Vec<Item<'h>> {
 pub(crate) fn shrink<'h>(items: &[Item<'h>], initial: Option<&Value>, budget: u64) -> Shrunk<'h> {
     let mut shrinker = Shrinker { initial, steps: 0, budget, thorough: true };
     let mut left = beginning(items, &mut shrinker);
+
     // Reads first: writes that may or may not happen make a search hard as long as many may have been observed.
     for reads in [true, false] {
         let mut size = left.len().div_ceil(2);
@@ -88,6 +91,7 @@ pub(crate) fn shrink<'h>(items: &[Item<'h>], initial: Option<&Value>, budget: u6
             size /= 2;
         }
     }
+
     // One at a time, until nothing more can be removed.
     loop {
         shrinker.thorough = true;
@@ -100,6 +104,7 @@ pub(crate) fn shrink<'h>(items: &[Item<'h>], initial: Option<&Value>, budget: u6
             break;
         }
     }
+
     Shrunk { items: left, reduced: shrinker.thorough }
 }
 

@@ -71,6 +71,7 @@ impl<'h> Search<'h> {
         let mut states = States::new();
         let state = states.number(initial);
         let effects: Vec<Effect> = items.iter().map(|item| states.effect(item)).collect();
+
         let mut order: Vec<(u64, Event)> = Vec::with_capacity(2 * items.len());
         for (index, item) in items.iter().enumerate() {
             order.push((item.call, Event::Call(index)));
@@ -81,6 +82,7 @@ impl<'h> Search<'h> {
         order.sort_unstable_by_key(|(number, _)| *number);
         let events: Vec<Event> =
             core::iter::once(Event::Border).chain(order.into_iter().map(|(_, event)| event)).collect();
+
         let count = events.len();
         let mut positions = vec![(BORDER, BORDER); items.len()];
         for (at, event) in events.iter().enumerate() {
@@ -90,6 +92,7 @@ impl<'h> Search<'h> {
                 Event::Border => {}
             }
         }
+
         Self {
             effects,
             states,
@@ -136,17 +139,22 @@ impl<'h> Search<'h> {
         let mut shared = 0;
         let mut reach = (0, 0);
         let mut blocked = None;
+
         while self.progress == Progress::Open && self.steps() < budget {
-            if let (false, Event::Return(operation)) = (self.fresh, self.events[self.cursor])
+            if !self.fresh
+                && let Event::Return(operation) = self.events[self.cursor]
                 && (self.cursor, self.taken.len()) > reach
             {
                 best.truncate(shared);
                 best.extend(self.taken[shared..].iter().map(|taken| taken.operation));
-                (shared, reach, blocked) = (best.len(), (self.cursor, best.len()), Some(operation));
+                shared = best.len();
+                reach = (self.cursor, best.len());
+                blocked = Some(operation);
             }
             self.run(1);
             shared = shared.min(self.taken.len());
         }
+
         match self.progress {
             Progress::Decided(true) => (self.taken.iter().map(|taken| taken.operation).collect(), None),
             Progress::Decided(false) | Progress::Open => (best, blocked),
@@ -168,6 +176,7 @@ impl<'h> Search<'h> {
             }
         }
         self.looks += 1;
+
         if self.missing == 0 {
             return;
         }

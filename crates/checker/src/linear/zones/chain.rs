@@ -35,6 +35,7 @@ fn clusters(items: &[Item<'_>], origins: &Origins) -> Result<Vec<Zone>, Stop> {
     };
     let beginning = Zone { first_return: (0, items.len()), last_call: (0, items.len()) };
     let mut zones: Vec<Zone> = items.iter().enumerate().map(zone).chain([beginning]).collect();
+
     for (index, item) in items.iter().enumerate() {
         let Some(state) = origins.seen[index] else { continue };
         if let Some(writer) = items.get(state)
@@ -56,6 +57,7 @@ fn clusters(items: &[Item<'_>], origins: &Origins) -> Result<Vec<Zone>, Stop> {
 pub(super) fn order(items: &[Item<'_>], origins: &Origins) -> Result<(), Stop> {
     let clusters = clusters(items, origins)?;
     let judge = Judge { items, origins };
+
     let mut after: Vec<Option<State>> = vec![None; items.len() + 1];
     for (state, before) in origins.before.iter().enumerate() {
         let Some(before) = *before else { continue };
@@ -63,6 +65,7 @@ pub(super) fn order(items: &[Item<'_>], origins: &Origins) -> Result<(), Stop> {
             return Err(judge.fork(before, other, state));
         }
     }
+
     let is_write =
         |state: State| origins.seen.get(state).is_none_or(Option::is_none) && origins.occurs[state];
     let mut reached: usize = 0;
@@ -82,6 +85,7 @@ pub(super) fn order(items: &[Item<'_>], origins: &Origins) -> Result<(), Stop> {
         }
         blocks.push(block);
     }
+
     if reached < (0..=items.len()).filter(|state| is_write(*state)).count() {
         return Err(judge.circle());
     }
@@ -94,11 +98,13 @@ fn disjoint(blocks: &mut [Zone]) -> Result<(), (Zone, Zone)> {
     // Forward zones first, in the order of their beginnings.
     blocks.sort_unstable_by_key(|zone| (!is_forward(zone), zone.first_return));
     let (forward, backward) = blocks.split_at(blocks.partition_point(is_forward));
+
     for pair in forward.windows(2) {
         if pair[1].before(&pair[0]) {
             return Err((pair[0], pair[1]));
         }
     }
+
     for inner in backward {
         let begun = forward.partition_point(|outer| outer.before(inner));
         if let Some(outer) = begun.checked_sub(1).map(|last| &forward[last])
@@ -157,6 +163,7 @@ impl Judge<'_, '_> {
                     None => break,
                 }
             }
+
             if on_way[state] == start + 1 && self.origins.before[state].is_some() {
                 let mut circle = vec![state];
                 while let Some(before) =

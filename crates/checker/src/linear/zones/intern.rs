@@ -65,6 +65,7 @@ impl<'h> Table<'h> {
             tokens: Vec::new(),
             appends: items.iter().any(|item| matches!(item.action, Action::Append(_))),
         };
+
         let mut met: Vec<(u64, &'h [u8], Slot)> = Vec::with_capacity(items.len() + 1);
         let mut meet = |value: Option<&'h Value>, slot: Slot, table: &mut Self| match value {
             Some(value) => met.push((prefix(value.bytes()), value.bytes(), slot)),
@@ -79,6 +80,7 @@ impl<'h> Table<'h> {
                 meet(value, Slot::Observed(index), &mut table);
             }
         }
+
         met.sort_unstable();
         for (_, bytes, slot) in met {
             if table.values.last().is_none_or(|last| *last != Some(bytes)) {
@@ -88,6 +90,7 @@ impl<'h> Table<'h> {
             let id = ValueId::try_from(table.values.len() - 1).expect("fewer than 2^32 values");
             table.note(id, slot);
         }
+
         if table.appends {
             let was_written = |id: &ValueId| table.writers[at(*id)] != Writer::Absent;
             table.tokens = (1..).take(table.values.len() - 1).filter(was_written).collect();

@@ -40,6 +40,7 @@ impl Origins {
         if table.appends && !table.can_be_taken_apart() {
             return Err(Stop::Ambiguous);
         }
+
         let origins = Self {
             seen: vec![None; items.len()],
             before: vec![None; items.len() + 1],
@@ -49,6 +50,7 @@ impl Origins {
         };
         let known = vec![None; table.len()];
         let mut tracer = Tracer { items, table, origins, known, found: Vec::new() };
+
         // An ambiguity does not excuse an impossible observation, so the search continues to the first one.
         let mut ambiguous = false;
         let mut go_on = |result: Result<(), Stop>| match result {
@@ -66,6 +68,7 @@ impl Origins {
         while let Some(index) = tracer.found.pop() {
             go_on(tracer.settle(index))?;
         }
+
         if ambiguous { Err(Stop::Ambiguous) } else { Ok(tracer.origins) }
     }
 }
@@ -84,9 +87,11 @@ impl Origins {
                 found.push(index);
             }
         };
+
         for index in found.clone() {
             add(self.seen[index], &mut found);
         }
+
         let few = found.clone();
         let mut next = 0;
         while let Some(index) = found.get(next).copied() {
@@ -108,7 +113,8 @@ impl Tracer<'_, '_> {
     fn settle(&mut self, index: usize) -> Result<(), Stop> {
         let Some(id) = self.table.observed[index] else { return Ok(()) };
         let item = &self.items[index];
-        if let (Action::Cas { expected, .. }, Outcome::Mismatch(seen)) = (item.action, item.outcome)
+        if let Action::Cas { expected, .. } = item.action
+            && let Outcome::Mismatch(seen) = item.outcome
             && expected == seen
         {
             let why = format!("#{} failed, though it saw what it expected", item.call);

@@ -90,12 +90,14 @@ impl ConfigSafety {
         if node.differences.configuration_on_apply {
             return on_apply::check_report(node, (index, members), start.covered, committed, report);
         }
+
         if index == 0 && start.snapshot.is_none() && start.initial.is_none() {
             start.initial = Some(members.clone());
         }
         if index > node.log.last_index() {
             return Err(Facts::ConfigBeyondLog { index, last: node.log.last_index() }.into());
         }
+
         let prefix = node.log.prefix_at(index).filter(|_| index > start.covered);
         let known = prefix.and_then(|prefix| committed.configuration(index, prefix));
         let Some((last, before)) = start.expected(node, committed) else { return Ok(()) };
@@ -125,6 +127,7 @@ impl ConfigSafety {
         if node.differences.configuration_on_apply {
             return on_apply::check_action(node, action, seen.committed_log(), report);
         }
+
         let expected = self
             .starting_points
             .get(process.index())
@@ -152,17 +155,20 @@ fn check_change(
 ) {
     let commit = node.commit;
     let is_cautious = keeps_quorums(before, members);
+
     if last > commit {
         let is_settled = committed.covers(&node.log, last)
             || (!before.is_joint()
                 && committed.members_at(commit).is_some_and(|settled| has_same_voters(settled, before)));
         report(Facts::ChangeDuringChange { index, pending: last }, is_cautious || is_settled);
     }
+
     let leaves_joint = before.is_joint() && !members.is_joint();
     if !leaves_joint && node.log.term_at(commit) != Some(node.term) {
         let has_committed = committed.term_at(committed.last_index()) == Some(node.term);
         report(Facts::ChangeBeforeCommit { index, term: node.term }, is_cautious || has_committed);
     }
+
     if !overlap(before, members) {
         let mismatch = Some(Mismatch::of_configurations(members, before));
         report(Facts::ChangeWithoutOverlap { index, mismatch }, overlap_anyway(before, members));
@@ -186,11 +192,13 @@ impl Oracle for ConfigSafety {
     #[inline]
     fn observe(&mut self, stamp: Stamp, record: &Record, seen: Seen<'_>, violations: &mut Violations) {
         let Record::Noted { process, note } = record else { return };
-        let (Some(node), Some(start)) =
-            (seen.cluster().node(*process), self.starting_points.get_mut(process.index()))
-        else {
+        let Some(node) = seen.cluster().node(*process) else {
             return;
         };
+        let Some(start) = self.starting_points.get_mut(process.index()) else {
+            return;
+        };
+
         let report = &mut |facts, is_harmless| violations.add_case(stamp, *process, facts, is_harmless);
         let verdict = match note {
             Note::Members { index, members } => {
@@ -218,6 +226,7 @@ impl Oracle for ConfigSafety {
             }
             _ => return,
         };
+
         violations.record_check(Self::PROPERTY, stamp, *process, verdict);
     }
 }

@@ -23,6 +23,7 @@ pub(super) fn check_report(
     if index > node.commit {
         report(Facts::ConfigUncommitted { index, commit: node.commit }, committed.covers(&node.log, index));
     }
+
     // Snapshot consistency checks the configuration of a snapshot.
     let Some(prefix) = node.log.prefix_at(index).filter(|_| index > covered) else { return Ok(()) };
     let from = |other| Some(Mismatch::of_configurations(members, other));
@@ -86,7 +87,9 @@ mod tests {
     fn violation(run: &Run) -> Option<String> {
         let mut judge = Judge::new(run.nodes());
         judge.allow(Differences { configuration_on_apply: true, ..Differences::default() });
-        run.history.iter().for_each(|(stamp, record)| judge.observe(*stamp, record));
+        for (stamp, record) in &run.history {
+            judge.observe(*stamp, record);
+        }
         let first = judge.violations().first()?;
         assert_eq!(first.property, Property::ConfigSafety, "{first:?}");
         Some(first.what.clone())

@@ -132,6 +132,7 @@ impl Judge {
         let contents = self.losses.contents.remove(&node);
         self.losses.refusals.remove(&node);
         self.oracles.durability.set_incomplete(node, false);
+
         let mut is_expected = self.losses.lost_disks.remove(&node).is_some();
         if let Some(damage) = self.losses.damaged_disks.get(&node).cloned() {
             if found == Finding::Older && !is_expected {
@@ -147,11 +148,14 @@ impl Judge {
         if !is_expected || found == Finding::Expected {
             return;
         }
+
         self.oracles.monotonic_durable_term.forget(node);
         if !self.cluster.nodes[node.index()].accept_found(last, contents) {
             let because = format!("the checks do not know the entries that node {node} restarted with");
             self.waive(&NEEDS_ENTRIES, Cause::MissingReports, &because);
-            NEEDS_ENTRIES.into_iter().for_each(|property| self.disable(property));
+            for property in NEEDS_ENTRIES {
+                self.disable(property);
+            }
         }
     }
 
@@ -175,6 +179,7 @@ impl Judge {
         if !has_left_the_model && lost_disks.is_empty() {
             return None;
         }
+
         let end = self.committed.last_index();
         let length = |log: &LogState| match self.committed.agrees(log, end) {
             true => end,
@@ -189,6 +194,7 @@ impl Judge {
                 self.cluster.those(|_| true).filter(counts).map(|node| &self.cluster.nodes[node.index()]);
             nodes.flat_map(|node| [&node.log, &node.durable.log]).map(length).max().unwrap_or(0)
         };
+
         let left = kept(false);
         (left < end && (*has_left_the_model || left < kept(true))).then_some(left + 1)
     }
@@ -218,7 +224,8 @@ impl Judge {
         let Losses { has_left_the_model, compares_commits, lost_entry, .. } = self.losses;
         self.losses = Losses { has_left_the_model, compares_commits, lost_entry, ..Losses::default() };
         self.flow_control = FlowControl::default();
-        (self.committed, self.oracles) = (CommittedLog::new(nodes), Oracles::new(nodes));
+        self.committed = CommittedLog::new(nodes);
+        self.oracles = Oracles::new(nodes);
         self.begin_with(node, disk.into());
     }
 

@@ -26,13 +26,14 @@ impl Judge {
     /// Follows a directive as if it were the record at `stamp`. One about a node that does not exist is ignored.
     pub fn follow(&mut self, stamp: Stamp, directive: &Directive) {
         let exists = |node: &ProcessId| self.cluster.node(*node).is_some();
+
         match directive {
             Directive::Rules(nodes) => self.set_rules(nodes),
             Directive::InitialDisk { node, disk } if exists(node) => self.begin_with(*node, disk.into()),
             Directive::Damage { node, damage } if exists(node) => self.set_damage(*node, damage),
             Directive::DataLoss { node, is_wiped } if exists(node) => self.lose_data(*node, *is_wiped),
             Directive::Contents { node, disk } => {
-                drop(self.losses.contents.insert(*node, DiskState::from(disk).log))
+                self.losses.contents.insert(*node, DiskState::from(disk).log);
             }
             Directive::Replaced { node } if exists(node) => self.oracles.durable_vote.forget(*node),
             Directive::NewCluster { node, disk, lost } if exists(node) => {
@@ -68,22 +69,23 @@ impl Judge {
         for (node, rules) in self.cluster.nodes.iter_mut().zip(nodes) {
             node.differences = rules.differences;
         }
+
         for program in nodes.iter().filter_map(|rules| rules.program.as_ref()) {
             self.has_inferred_records = true;
             self.violations.take_no_notes();
             for (properties, because) in &program.unchecked {
                 self.waive(properties, Cause::MissingReports, because);
-                properties.iter().for_each(|property| self.disable(*property));
+                for property in properties {
+                    self.disable(*property);
+                }
             }
         }
+
         for (node, rules) in nodes.iter().enumerate().filter(|(_, rules)| !rules.unreported.is_empty()) {
             for property in Self::SAFETY {
                 if let Some(lack) = property.lacks(Reports::ALL.without(&rules.unreported)) {
-                    self.waive(
-                        &[property],
-                        Cause::MissingReports,
-                        &format!("node {node} does not report {lack}"),
-                    );
+                    let because = format!("node {node} does not report {lack}");
+                    self.waive(&[property], Cause::MissingReports, &because);
                     self.disable(property);
                 }
             }
@@ -103,6 +105,7 @@ impl Judge {
                 | Cause::OldBackup
         );
         self.losses.compares_commits |= self.losses.has_left_the_model || cause == Cause::CheckOnly;
+
         let before = self.findings.waivers.len();
         for property in properties {
             if !self.is_waived(*property) {

@@ -15,7 +15,9 @@ fn successor() -> Run {
 fn violated(run: &Run) -> Option<Property> {
     let mut judge = Judge::new(run.nodes());
     judge.allow(Differences { inherited_commit_index: true, ..Differences::default() });
-    run.history.iter().for_each(|(stamp, record)| judge.observe(*stamp, record));
+    for (stamp, record) in &run.history {
+        judge.observe(*stamp, record);
+    }
     judge.violations().first().map(|violation| violation.property)
 }
 

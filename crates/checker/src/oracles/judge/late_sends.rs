@@ -18,7 +18,9 @@ fn is_only_late(run: Run, from: u16, facts: MessageFacts) -> bool {
     let run = run.send(from, 2, facts);
     let mut judge = Judge::new(run.nodes());
     judge.allow(Differences { late_sends: true, ..Differences::default() });
-    run.history.iter().for_each(|(stamp, record)| judge.observe(*stamp, record));
+    for (stamp, record) in &run.history {
+        judge.observe(*stamp, record);
+    }
     run.breaks(MessageSanity);
     judge.violations().iter().all(|violation| violation.property != MessageSanity)
 }

@@ -145,7 +145,9 @@ impl Judge {
 
     /// Checks all nodes by the rules for these differences.
     pub fn allow(&mut self, differences: Differences) {
-        self.cluster.nodes.iter_mut().for_each(|node| node.differences = differences);
+        for node in &mut self.cluster.nodes {
+            node.differences = differences;
+        }
     }
 
     /// Stops checking `property`, for good.
@@ -163,6 +165,7 @@ impl Judge {
             } else {
                 show!(self, stamp, record, BeforeOverwrite);
             }
+
             self.cluster.noted(process, note);
             let log_matching = &mut self.oracles.log_matching;
             log_matching.appended(stamp, process, *index, &self.cluster, &mut self.violations);
@@ -170,6 +173,7 @@ impl Judge {
             self.imply_commit(process, *index);
             show!(self, stamp, record, BeforeApply);
             self.linearizability.observe(stamp, record);
+
             self.cluster.noted(process, note);
             if self.cluster.node(process).is_some() {
                 self.committed.apply(*index, Applied { state: *state, effect: *effect, by: process });
@@ -195,6 +199,7 @@ impl Judge {
             | Note::RecoveredBase { .. }
             | Note::PersistSnapshot { .. }
             | Note::PersistCompacted { .. } => self.cluster.apply(stamp, record),
+
             Note::Role { .. } => {
                 show!(self, stamp, record, BeforeRole);
                 self.cluster.apply(stamp, record);
@@ -215,6 +220,7 @@ impl Judge {
                 show!(self, stamp, record, AfterRecovery);
                 self.forget();
             }
+
             Note::Members { members, .. } => {
                 // A change of the voters needs a commit in the leader's term, and of the configuration before it.
                 if let Some(node) = self.cluster.node(process)
@@ -233,6 +239,7 @@ impl Judge {
             Note::ReadAsked { .. } | Note::ReadReady { .. } | Note::ReadRefused { .. } => {
                 show!(self, stamp, record, Read);
             }
+
             Note::StorageFailed { .. } | Note::InvalidSnapshot { .. } => {
                 let property = Property::SnapshotConsistency;
                 if note.invalid_snapshot().is_some() && self.violations.is_waived(property) {
@@ -248,6 +255,7 @@ impl Judge {
             Note::DiffersFromModel { index, is_of_sessions, how } => {
                 self.differs_from_model(stamp, process, *index, *is_of_sessions, how);
             }
+
             Note::Proposed { .. } | Note::Accepted { .. } | Note::Refused { .. } | Note::Forwarded { .. } => {
             }
             Note::Append { .. } | Note::Apply { .. } | Note::Persist { .. } | Note::Commit { .. } => {

@@ -13,7 +13,9 @@ fn lenient(run: &Run, configuration_on_apply: bool) -> (Vec<RuleId>, Vec<RuleId>
     let mut judge = Judge::new(run.nodes());
     judge.allow(Differences { configuration_on_apply, ..Differences::default() });
     judge.be_lenient();
-    run.history.iter().for_each(|(stamp, record)| judge.observe(*stamp, record));
+    for (stamp, record) in &run.history {
+        judge.observe(*stamp, record);
+    }
     let rules = |found: &[Violation]| found.iter().filter_map(Violation::rule_id).collect();
     (rules(judge.notes()), rules(judge.violations()))
 }
@@ -245,7 +247,9 @@ fn changes(cases: &mut Cases) {
 #[test]
 fn every_exception_is_a_note_and_the_case_next_to_it_a_violation() {
     let mut cases = Cases::default();
-    [votes, logs, commits, messages, changes].into_iter().for_each(|test| test(&mut cases));
+    for test in [votes, logs, commits, messages, changes] {
+        test(&mut cases);
+    }
     let has_exception =
         |rule: &RuleId| matches!(rule.necessity(), Necessity::Partly { .. } | Necessity::Custom { .. });
     let untested: Vec<_> = RuleId::ALL

@@ -19,6 +19,7 @@ impl Observer<MessageFacts, Note> for Judge {
             {
                 self.imply_commit(id.from, index);
             }
+
             show!(self, stamp, record, Sent);
             if matches!(facts, MessageFacts::RequestVote { .. } | MessageFacts::RequestVoteResponse { .. }) {
                 show!(self, stamp, record, VoteSent);
@@ -53,6 +54,7 @@ impl Judge {
             Record::Paused { .. } | Record::Resumed { .. } | Record::WriteFailed { .. } => {
                 self.cluster.apply(stamp, record);
             }
+
             Record::Declared { note: Note::Directive(directive) } => self.follow(stamp, directive),
             Record::Declared { .. }
             | Record::OperationFailed { .. }

@@ -27,10 +27,12 @@ impl Judge {
             !members.contains(node) && committed.members_at((*index).max(committed.base())) == Some(*members)
         });
         let Some((removal, _)) = removals.next_back() else { return false };
+
         let stopped = self.losses.configuration_at_stop.get(&node).copied().unwrap_or(0);
         if all().any(|(index, members)| removal < index && index <= stopped && members.contains(node)) {
             return false;
         }
+
         // An entry of an older term can still be overwritten (Raft Figure 8), unless one of the term that committed it follows.
         let term = committed.committed_in(removal);
         let is_final = |index: &u64| committed.term_at(*index) >= term;
@@ -42,6 +44,7 @@ impl Judge {
                 is_lost || state.members_index < removal || !committed.agrees(&state.durable.log, settled)
             })
         };
+
         // A node that is down may resume its role when it starts.
         let may_count = |other: &ProcessId| {
             let state = &self.cluster.nodes[other.index()];
@@ -52,6 +55,7 @@ impl Judge {
         if self.cluster.those(|_| true).filter(may_count).any(|other| other != node && lacks_removal(other)) {
             return false;
         }
+
         !all().any(|(index, members)| {
             index <= removal.max(stopped) && members.is_voter(node) && members.is_quorum(lacks_removal)
         })

@@ -60,6 +60,7 @@ fn long_run(rounds: u64) -> (Judge, Vec<usize>) {
     let mut sizes = Vec::new();
     let mut seen = 0;
     let mut cluster = run(3).boot_all().begin(&[0, 1, 2]).elect(0, 1, &[1]);
+
     for round in 0..rounds {
         let leader = u16::try_from(round % 2).unwrap();
         if round > 0 {
@@ -68,6 +69,7 @@ fn long_run(rounds: u64) -> (Judge, Vec<usize>) {
         for number in 0..20 {
             cluster = cluster.lead(leader, &format!("{round}/{number}"));
         }
+
         let last = cluster.node(leader).log.last_index();
         cluster = cluster.note(leader, Note::ReadAsked { read: round, kind: ReadKind::ReadIndex });
         cluster = cluster.replicate(leader, 1 - leader, last).commit(leader, last).commit(1 - leader, last);
@@ -78,9 +80,11 @@ fn long_run(rounds: u64) -> (Judge, Vec<usize>) {
             }
             cluster.snapshot(node).save_snapshot(node).settle(node).compact(node, last - 3)
         });
+
         // 2 falls behind and gets the snapshot.
         let facts = cluster.facts(leader);
         cluster = cluster.follows(2, round + 1).persist_hard(2).install(2, facts).settle(2).restart(2);
+
         for (stamp, record) in cluster.history.drain(..) {
             seen += 1;
             judge.observe(Stamp { number: seen, ..stamp }, &record);
@@ -129,7 +133,9 @@ fn doubting(run: &Run, is_over: bool) -> Judge {
     if is_over {
         judge.forbid_data_loss(ProcessId(0));
     }
-    run.history.iter().for_each(|(stamp, record)| judge.observe(*stamp, record));
+    for (stamp, record) in &run.history {
+        judge.observe(*stamp, record);
+    }
     judge
 }
 
@@ -161,7 +167,9 @@ fn damage_is_excused_until_the_node_has_reported_what_it_found() {
         judge.forbid_data_loss(ProcessId(0));
         let whole = older(begun.clone());
         let rest = &whole.history[begun.history.len()..];
-        rest.iter().for_each(|(stamp, record)| judge.observe(*stamp, record));
+        for (stamp, record) in rest {
+            judge.observe(*stamp, record);
+        }
         assert_eq!(judge.violations().iter().any(|it| it.property == Property::Durability), is_broken);
     }
 }
@@ -177,7 +185,9 @@ fn initial_disks_are_found_and_their_snapshots_are_committed() {
     let mut judge = Judge::new(3);
     judge.begin_with(ProcessId(0), disk.clone());
     judge.begin_with(ProcessId(1), disk);
-    cluster.history.iter().for_each(|(stamp, record)| judge.observe(*stamp, record));
+    for (stamp, record) in &cluster.history {
+        judge.observe(*stamp, record);
+    }
     assert_eq!(judge.violations(), []);
     assert_eq!((judge.committed_log().last_index(), judge.committed_log().term_at(4)), (4, Some(2)));
 }

@@ -152,6 +152,7 @@ impl MessageSanity {
                 !promises(node, facts),
             );
         }
+
         let leads = node.leader_of == Some(term) && node.leads();
         let has_won = seen.cluster().winner(term) == Some(from);
         let not_leader = || Facts::SenderNotLeader {
@@ -159,6 +160,7 @@ impl MessageSanity {
             message: MESSAGE_KINDS[usize::from(facts.kind())].to_string(),
             term,
         };
+
         match *facts {
             MessageFacts::AppendEntries { commit: index, .. }
             | MessageFacts::InstallSnapshot { index, .. }
@@ -252,6 +254,7 @@ impl Oracle for MessageSanity {
             Record::Sent { id, facts, .. } => {
                 let Some(node) = seen.cluster().node(id.from) else { return };
                 violations.count_check(Self::PROPERTY);
+
                 let is_sane = self.is_sane(id.from, node, facts)
                     || (node.differences.late_sends && self.is_only_late(id.from, node, facts))
                     || (node.differences.inherited_commit_index
@@ -262,6 +265,7 @@ impl Oracle for MessageSanity {
                     });
                 }
             }
+
             Record::Noted { process, note: Note::Role { role: Role::Candidate, term } } => {
                 let Some(node) = seen.cluster().node(*process) else { return };
                 self.add_candidacy(*process, node, *term);

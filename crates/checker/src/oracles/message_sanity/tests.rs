@@ -135,6 +135,7 @@ fn only_a_leader_sends_snapshots_timeout_now_and_read_indexes() {
             MessageFacts::TimeoutNow { term: 2 },
         ]
     };
+
     of(1).into_iter().fold(leader_of_term_2(), |run, facts| run.send(0, 1, facts)).holds();
     for (facts, kind) in of(1).into_iter().zip(["InstallSnapshot", "ReadIndexResponse", "TimeoutNow"]) {
         let violation = leader_of_term_2().send(1, 0, facts).breaks_only(MessageSanity);
@@ -143,6 +144,7 @@ fn only_a_leader_sends_snapshots_timeout_now_and_read_indexes() {
             format!("node 1 sent {kind} of term 2 to node 0, but does not lead that term")
         );
     }
+
     // The same holds for a leader of another term, and for one that has noted a higher term.
     let deposed = leader_of_term_2().term(0, 3).persist_hard(0).durable(0);
     for facts in [of(1)[0], of(1)[2]] {
@@ -155,6 +157,7 @@ fn only_a_leader_sends_snapshots_timeout_now_and_read_indexes() {
     }
     let orders = MessageFacts::TimeoutNow { term: 1 };
     leader_of_term_2().send(0, 1, orders).breaks_only(MessageSanity);
+
     for facts in &of(2)[..2] {
         let violation = leader_of_term_2().send(0, 1, *facts).breaks_only(MessageSanity);
         assert_eq!(

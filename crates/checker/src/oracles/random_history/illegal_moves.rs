@@ -142,6 +142,7 @@ pub(super) fn go(run: Run, kind: IllegalMove, a: u16, b: u16, x: u64, y: u64) ->
     let last = node.log.last_index();
     let term = node.term;
     let off = |base: u64| (base + x).saturating_sub(1);
+
     match kind {
         IllegalMove::Lead => run.role(a, Role::Leader, term + x / 2),
         IllegalMove::LeadOfOld => run.role(a, Role::Leader, term.saturating_sub(x)),
@@ -172,6 +173,7 @@ pub(super) fn go(run: Run, kind: IllegalMove, a: u16, b: u16, x: u64, y: u64) ->
                 },
             )
         }
+
         IllegalMove::WriteHard => {
             let vote = [None, Some(ProcessId(b)), node.durable.vote, node.durable.vote];
             let hard = (off(node.durable.term), vote[usize::try_from(y).unwrap()]);
@@ -188,6 +190,7 @@ pub(super) fn go(run: Run, kind: IllegalMove, a: u16, b: u16, x: u64, y: u64) ->
             let hash = durable.prefix_at(last).filter(|_| y > 0).unwrap_or(Hash64(y));
             run.crash(a).boot_with(a, last, hash)
         }
+
         IllegalMove::Beat => run.send(a, b, heartbeat(term.saturating_sub(y / 2), off(node.commit))),
         IllegalMove::Accept => {
             run.send(a, b, accepted(node.durable.term, off(node.durable.log.last_index())))
@@ -200,6 +203,7 @@ pub(super) fn go(run: Run, kind: IllegalMove, a: u16, b: u16, x: u64, y: u64) ->
                 MessageFacts::AppendEntriesRefused { term, prev_index, conflict_index, conflict_term: None };
             run.send(a, b, facts)
         }
+
         IllegalMove::Snapshot => {
             let run = if y == 0 { run } else { run.snapshot(a) };
             let mut facts = run.node(a).snapshot.as_deref().cloned().unwrap_or_default();
@@ -227,6 +231,7 @@ pub(super) fn go(run: Run, kind: IllegalMove, a: u16, b: u16, x: u64, y: u64) ->
             let covered = node.snapshot.as_ref().map_or(0, |facts| facts.index);
             run.compacts(a, off(covered)).save_compaction(a, off(covered))
         }
+
         IllegalMove::Change => {
             let others = Members::voters(1 + u16::try_from(y).unwrap());
             let others =
@@ -238,6 +243,7 @@ pub(super) fn go(run: Run, kind: IllegalMove, a: u16, b: u16, x: u64, y: u64) ->
             let index = off(node.members_index);
             run.note(a, Note::Members { index: if x == 0 { 0 } else { index }, members })
         }
+
         IllegalMove::Serve => {
             let read = y;
             let index = node.commit.saturating_sub(x);

@@ -93,6 +93,7 @@ pub(super) fn plans() -> impl Strategy<Value = Plan> {
         2 => Just(Read),
         2 => Just(Serve),
     ];
+
     let rogue = illegal_moves::rogues();
     let edit = select(vec![Edit::Remove, Edit::Repeat, Edit::Swap]);
     let rogues = prop_oneof![
@@ -103,6 +104,7 @@ pub(super) fn plans() -> impl Strategy<Value = Plan> {
         3 => Just(Vec::new()).boxed(),
         1 => prop::collection::vec((any::<Index>(), edit), 1..3).boxed(),
     ];
+
     let voters = prop_oneof![1 => Just(None), 2 => (2_u16..=4).prop_map(Some)];
     (3_u16..=5, voters, prop::collection::vec(moves(legal), 1..240), rogues, edits)
         .prop_map(|(nodes, voters, moves, rogues, edits)| Plan { nodes, voters, moves, rogues, edits })
@@ -134,6 +136,7 @@ impl Plan {
             }
             walk.legal(step);
         }
+
         let mut history = walk.run.history;
         for (at, edit) in &self.edits {
             let at = at.index(history.len());
@@ -145,6 +148,7 @@ impl Plan {
                 Edit::Swap => history.swap(at, at.saturating_sub(1)),
             }
         }
+
         for (number, (stamp, _)) in (1..).zip(&mut history) {
             stamp.number = number;
         }
@@ -217,6 +221,7 @@ impl Walk {
             // These are a leader's moves: the chosen node makes them, or the next one that leads.
             a = (a..nodes).chain(0..a).find(|node| self.run.node(*node).leads()).unwrap_or(a);
         }
+
         let from = self.run.node(a).clone();
         let to = self.run.node(b).clone();
         if matches!(step.kind, LegalMove::Boot) {
@@ -231,6 +236,7 @@ impl Walk {
         if !from.up {
             return;
         }
+
         match step.kind {
             // While there is a leader, elections are rare. Otherwise little would be committed.
             LegalMove::Elect if from.role != Role::Leader && (step.y == 0 || !self.is_led()) => {
@@ -340,6 +346,7 @@ impl Walk {
         if index <= node.commit || has_it || from.durable.snapshot.as_deref() != Some(&facts) {
             return;
         }
+
         self.go(|run| {
             let piece = MessageFacts::InstallSnapshot { term, index, offset: 0, bytes: 9, done: true };
             let mut run = run.send(leader, to, piece).follows(to, term);
@@ -358,6 +365,7 @@ impl Walk {
         if !may || self.run.members_in(leader, 0).is_none() {
             return;
         }
+
         let before = &*of.members;
         let chosen = ProcessId(choice % self.run.nodes());
         let mut after = before.clone();
@@ -365,7 +373,9 @@ impl Walk {
             after.outgoing.clear();
         } else {
             match before.voters.iter().position(|voter| *voter == chosen) {
-                Some(place) if before.voters.len() > 1 => drop(after.voters.remove(place)),
+                Some(place) if before.voters.len() > 1 => {
+                    after.voters.remove(place);
+                }
                 Some(_) => return,
                 None => {
                     after.voters.push(chosen);
@@ -374,10 +384,14 @@ impl Walk {
             }
             match way {
                 0 => after.outgoing.clone_from(&before.voters),
-                1 => (after.voters, after.learners) = (before.voters.clone(), vec![chosen]),
+                1 => {
+                    after.voters = before.voters.clone();
+                    after.learners = vec![chosen];
+                }
                 _ => {}
             }
         }
+
         self.go(|run| {
             let last = run.node(leader).log.last_index() + 1;
             run.configure_note(leader, after).persist_log(leader, last)
@@ -409,6 +423,7 @@ impl Walk {
         if !has_vote && !may_have_vote {
             return;
         }
+
         let (last_term, last_index) = self.last(node);
         self.go(|run| {
             run.term(node, term).role(node, Role::Candidate, term).vote(node, term, node).persist_hard(node)

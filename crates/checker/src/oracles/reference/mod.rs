@@ -32,6 +32,7 @@ pub fn first_breach(property: Property, history: &[(Stamp, Record)], nodes: u16)
         if moment.breaks(property) {
             return Some(stamp.number);
         }
+
         if property == Property::LogMatching {
             past.keep_log(&after, record);
         }
@@ -89,6 +90,7 @@ impl Past {
         else {
             return;
         };
+
         match record {
             Record::Noted { note: Note::Truncate { from }, .. } => {
                 let index = (*from).max(1);
@@ -191,10 +193,13 @@ impl Moment<'_> {
             return matches!(self.record, Record::Panicked { .. });
         }
         let Some(process) = self.record.process() else { return false };
-        let (Some(before), Some(after)) = (self.before.nodes.get(&process), self.after.nodes.get(&process))
-        else {
+        let Some(before) = self.before.nodes.get(&process) else {
             return false;
         };
+        let Some(after) = self.after.nodes.get(&process) else {
+            return false;
+        };
+
         let has_dropped =
             self.past.removed.get(&process).is_some_and(|index| !self.after.agrees(&after.log, *index));
         match self.record {
@@ -409,6 +414,7 @@ impl Moment<'_> {
         let leads = |term: u64| node.leads() && node.term == term;
         let term = facts.term();
         let is_new_term = term > node.disk.term;
+
         match *facts {
             MessageFacts::RequestVote { last_index, .. } => {
                 let here = (process, node.life, term);

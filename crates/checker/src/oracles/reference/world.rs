@@ -27,7 +27,8 @@ struct Write {
 impl Disk {
     fn store(&mut self, write: &Write) {
         if let Some((term, vote)) = write.hard {
-            (self.term, self.vote) = (term, vote);
+            self.term = term;
+            self.vote = vote;
         }
         if let Some((facts, installed)) = &write.snapshot {
             if *installed {
@@ -35,6 +36,7 @@ impl Disk {
             }
             self.snapshot = Some(facts.clone());
         }
+
         if let Some((first, entries)) = &write.log
             && *first <= self.log.length() + 1
         {
@@ -43,6 +45,7 @@ impl Disk {
             let above: Vec<Entry> = above.map(|(_, entry)| *entry).collect();
             self.log.entries.extend(above);
         }
+
         if let Some(base) = write.base {
             self.log.compact(base);
         }
@@ -104,6 +107,7 @@ impl Node {
         let failed = self.failed;
         let found = self.repair.iter().flat_map(|(_, found)| found);
         let writes = found.chain(&self.writes).cloned().collect();
+
         Self {
             life,
             reported,
@@ -120,12 +124,14 @@ impl Node {
     fn recover(&mut self, note: &Note) {
         let Note::Recovered { term, last_index, last_hash, snapshot, .. } = note else { return };
         self.failed = false;
+
         let mut disks = vec![self.disk.clone()];
         for write in &self.writes {
             let mut disk = disks[disks.len() - 1].clone();
             disk.store(write);
             disks.push(disk);
         }
+
         let mut writes = core::mem::take(&mut self.writes);
         let base = core::mem::take(&mut self.recovered_base);
         let exact = disks.iter().position(|disk| disk.is(note) && disk.log.base.0 >= base);
@@ -140,18 +146,21 @@ impl Node {
                 self.repair = Some((write, writes));
             }
         }
+
         self.term = *term;
         self.log.truncate_after(*last_index);
         if self.log.length() > *last_index {
             self.log = Log { base: (*last_index, 0, *last_hash), entries: Vec::new() };
         }
+
         self.has_reported = false;
         self.snapshot_members = snapshot.as_ref().map(|facts| (facts.index, facts.members.clone()));
         if let Some(facts) = snapshot {
             if self.log.length() < facts.index {
                 self.log.install(facts);
             }
-            (self.commit, self.applied) = (facts.index, facts.index);
+            self.commit = facts.index;
+            self.applied = facts.index;
             self.snapshot = Some((*facts.clone(), false));
         }
     }
@@ -188,6 +197,7 @@ impl Node {
             }
             Note::Commit { index } => self.commit = index,
             Note::Apply { index, .. } => self.applied = index,
+
             Note::Members { index, ref members } => {
                 self.reported = Some((index, (**members).clone()));
                 self.has_reported = true;
@@ -218,6 +228,7 @@ impl Node {
                     write.base = Some(base);
                 }
             }
+
             Note::Mending { write, .. } => self.repairing_write = Some(write),
             Note::RecoveredBase { base } => self.recovered_base = base,
             Note::Proposed { .. }
@@ -246,7 +257,9 @@ impl Node {
             return;
         }
         if let Some((_, found)) = self.repair.take_if(|(repair, _)| *repair == name) {
-            found.iter().for_each(|write| self.disk.store(write));
+            for write in &found {
+                self.disk.store(write);
+            }
         }
         let Some(position) = self.writes.iter().position(|write| write.name == name) else { return };
         let write = self.writes.remove(position);
@@ -290,6 +303,7 @@ impl World {
         let Some(node) = record.process().and_then(|process| after.nodes.get_mut(&process)) else {
             return after;
         };
+
         match record {
             Record::Booted { life, .. } => *node = node.after_crash(*life),
             Record::Crashed { .. } | Record::Panicked { .. } => *node = node.after_crash(node.life),

@@ -385,6 +385,7 @@ impl Run {
         if run.node(follower).durable.term < term {
             run = run.persist_hard(follower);
         }
+
         let same = {
             let log = &run.node(follower).log;
             let both = |i: u64| leaders.prefix_at(i).is_some() && leaders.prefix_at(i) == log.prefix_at(i);
@@ -394,6 +395,7 @@ impl Run {
         if same == upto {
             return run;
         }
+
         if run.node(follower).log.last_index() > same {
             let held = run.node(follower).members_index;
             run = run.truncate(follower, same + 1);

@@ -259,7 +259,11 @@ mod tests {
         for name in Predicate::NAMES {
             steps(&format!("{{ \"assert\": {} }}", of(name, Some("that")).expect(name)));
         }
-        PINS.iter().for_each(|(kind, _)| steps(&of(kind, Some("pin")).unwrap()));
-        FIELDS.iter().for_each(|(field, _)| read(&of(field, None).unwrap()));
+        for (kind, _) in PINS {
+            steps(&of(kind, Some("pin")).unwrap());
+        }
+        for (field, _) in FIELDS {
+            read(&of(field, None).unwrap());
+        }
     }
 }

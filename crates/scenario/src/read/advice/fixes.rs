@@ -32,11 +32,13 @@ pub(super) fn of(source: &str, flaw: &Flaw) -> Vec<Edit> {
         // The text is close to JSON: written as JSON, it is right.
         return vec![Edit::of(&tree, written(&tree))];
     }
+
     let site = Site::find(&tree, &flaw.range);
     let mut fixes = match (site.as_key(), site.parent()) {
         (Some(property), Some(parent)) => of_key(&site, property, parent, flaw.clue.words()),
         _ => of_value(&site, flaw).into_iter().map(|text| Edit::of(site.last().value, text)).collect(),
     };
+
     if flaw.stage == Stage::Types {
         // A list around the value comes last: the reader accepts its shape whatever is in it.
         let (lists, others): (Vec<_>, Vec<_>) =
@@ -60,6 +62,7 @@ fn of_key(
         let node = text::node(&key).map(|(number, _)| rename(&number));
         return node.into_iter().chain(one_key_too_many(site, parent)).collect();
     }
+
     let value = written(&property.value);
     let mut fixes = Vec::from_iter(of_tagged(parent, expected).map(|text| Edit::of(parent, text)));
     fixes.extend(
@@ -67,6 +70,7 @@ fn of_key(
             .filter(|_| expected.contains(&"change"))
             .map(|text| Edit::of(property, text)),
     );
+
     // `timeout_ms` has the unit of its value.
     let with_unit =
         key.rsplit_once('_').and_then(|(name, unit)| Some((name, text::with_unit(&value, unit)?)));
@@ -79,6 +83,7 @@ fn of_key(
         None if key == "never" => {}
         None => fixes.extend(words::best(&key, expected).map(rename)),
     }
+
     fixes.extend(ranges(parent).into_iter().map(|range| Edit::of(parent, range)));
     for path in
         OUTER.iter().filter(|path| path.split(' ').next().is_some_and(|outer| expected.contains(&outer)))
@@ -131,6 +136,7 @@ fn one_key_too_many(site: &Site<'_, '_>, parent: &Object<'_>) -> Vec<Edit> {
         Value::Object(object) => [Some(object.properties.iter().map(entry).collect()), Some(under("that"))],
         _ => [examples::first_field(verb, site.outer_key()).map(under), Some(under("nodes"))],
     };
+
     let inside = |mut entries: Vec<String>| {
         entries.extend(others.iter().map(entry));
         format!("{{ {}: {} }}", quoted(verb), object(&entries))
@@ -151,6 +157,7 @@ fn of_tagged(parent: &Object<'_>, expected: &[&str]) -> Option<String> {
         parent.properties.iter().filter(|tag| TAGS.contains(&text::snake(tag.name.as_str()).as_str()));
     let (tag, word) =
         tags.find_map(|tag| Some((tag, words::best(&tag.value.as_string_lit()?.value, expected)?)))?;
+
     // Jepsen's operations have a `type` besides their verb.
     let is_type = |property: &ObjectProp<'_>| {
         ["\"type\": \"info\"", "\"type\": \"invoke\""].contains(&&*entry(property))
@@ -158,6 +165,7 @@ fn of_tagged(parent: &Object<'_>, expected: &[&str]) -> Option<String> {
     let rest = parent.properties.iter().filter(|other| other.range != tag.range && !is_type(other));
     let verb = quoted(word);
     let rest = rest.collect::<Vec<_>>();
+
     Some(match rest.as_slice() {
         [] => verb,
         [only] if is_plain(only, word) => {
@@ -174,6 +182,7 @@ fn of_value(site: &Site<'_, '_>, flaw: &Flaw) -> Vec<String> {
     if let Clue::Missing(field) = flaw.clue {
         return completed(site, field).into_iter().collect();
     }
+
     let plain = written(value);
     let mut fixes = match value {
         Value::StringLit(text) => of_text(&text.value, flaw),
@@ -203,6 +212,7 @@ fn of_value(site: &Site<'_, '_>, flaw: &Flaw) -> Vec<String> {
             _ => ranges(object),
         },
     };
+
     // The value may lack the key that it belongs under.
     let outer = match flaw.clue {
         Clue::Object => examples::first_field(key, site.outer_key()),
@@ -267,6 +277,7 @@ fn of_text(source: &str, flaw: &Flaw) -> Vec<String> {
             let rest = if rest.parse::<u64>().is_ok() { rest.to_owned() } else { quoted(rest) };
             fixes.push(format!("{{ {}: {rest} }}", quoted(verb)));
         }
+
         // The first of several words would leave out the others.
         let is_first = |word: &&str| {
             source.trim().strip_prefix(*word).is_some_and(|rest| rest.starts_with([' ', ':', '_', '-']))
@@ -274,12 +285,14 @@ fn of_text(source: &str, flaw: &Flaw) -> Vec<String> {
         fixes.extend(words::best(source, flaw.clue.words()).filter(|word| !is_first(word)).map(quoted));
         fixes.extend(["yes", "on"].contains(&&*lower).then(|| "true".to_owned()));
         fixes.extend(["no", "off"].contains(&&*lower).then(|| "false".to_owned()));
+
         let span = text::duration(source).map(|(span, _)| quoted(&span));
         fixes.extend(span.clone());
         fixes.extend(text::percentage(source).map(|(share, _)| quoted(&share)));
         // A single duration is both the shortest and the longest.
         let single = span.filter(|_| flaw.clue == Clue::None).map(|span| format!("[{span}, {span}]"));
         fixes.extend(text::range(source).map(range_forms).into_iter().flatten().chain(single));
+
         let has_number = source.contains(|c: char| c.is_ascii_digit());
         fixes.extend(
             words::best(source, crate::name::RESERVED)
@@ -287,6 +300,7 @@ fn of_text(source: &str, flaw: &Flaw) -> Vec<String> {
                 .map(quoted),
         );
     }
+
     let rank = lower.strip_prefix("follower").map(|rest| rest.trim_matches([' ', '_', '#', '[', ']']));
     let changes = [("add ", "+"), ("join ", "+"), ("remove ", "-"), ("delete ", "-")];
     let nodes = [
@@ -296,6 +310,7 @@ fn of_text(source: &str, flaw: &Flaw) -> Vec<String> {
         changes.iter().find_map(|(verb, sign)| Some(change(sign, lower.strip_prefix(verb)?))),
     ];
     fixes.splice(0..0, nodes.into_iter().flatten());
+
     // Only case and word breaks may change: other characters would be lost.
     let is_words = source.starts_with(|c: char| c.is_ascii_alphabetic())
         && source.chars().all(|c| c.is_ascii_alphanumeric() || " _-".contains(c));

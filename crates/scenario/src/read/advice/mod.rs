@@ -146,10 +146,12 @@ impl<'r> Advisor<'r> {
                 return Some(Help::Syntax(help));
             }
         }
+
         let lacks_top_field = matches!(flaw.clue, Clue::Missing(_)) && flaw.label.is_empty();
         if !lacks_top_field && let Some(line) = self.fixed_line(text, flaw, flaws.len()) {
             return Some(line);
         }
+
         let tree = site::parse(text).filter(|_| flaw.stage == Stage::Types)?;
         Site::find(&tree, &flaw.range).example(flaw.clue).map(Help::Example)
     }
@@ -161,6 +163,7 @@ impl<'r> Advisor<'r> {
         let mut flaw = flaw.clone();
         // A list of steps lacks the other fields of a scenario.
         let mut adds_values = text.trim_start().starts_with('[');
+
         for _ in 0..FIXES_MAX {
             adds_values |= matches!(flaw.clue, Clue::Missing(_));
             let helps = |edited: &Edited| {
@@ -168,6 +171,7 @@ impl<'r> Advisor<'r> {
             };
             let fixes = fixes::of(&text, &flaw);
             let fixed = fixes.into_iter().find_map(|edit| self.reread(&text, edit).filter(helps))?;
+
             let old = &fixed.edit.range;
             let new = fixed.edit.new_range();
             unit = unit.start.min(old.start)..unit.end.max(old.end) + new.len() - old.len();
@@ -175,7 +179,9 @@ impl<'r> Advisor<'r> {
                 let help = if adds_values { Help::Example } else { Help::Write };
                 return site::one_line(&fixed.text[unit]).map(help);
             };
-            (flaw, count, text) = (next.clone(), fixed.flaws.len(), fixed.text);
+            flaw = next.clone();
+            count = fixed.flaws.len();
+            text = fixed.text;
         }
         None
     }

@@ -55,6 +55,7 @@ impl<'t, 'a> Site<'t, 'a> {
             if value.range().start == position.start && value.range().end == position.end {
                 break;
             }
+
             let next = match value {
                 Value::Object(object) => {
                     let property =
@@ -68,6 +69,7 @@ impl<'t, 'a> Site<'t, 'a> {
                 _ => None,
             };
             let Some(link) = next else { break };
+
             links.push(link);
             if let Some(property) = link.property
                 && covers(property.name.range(), position)
@@ -116,25 +118,31 @@ impl<'t, 'a> Site<'t, 'a> {
     pub(super) fn example(&self, clue: Clue) -> Option<String> {
         let keys: Vec<&str> =
             self.links.iter().filter_map(|link| link.property).map(|one| one.name.as_str()).collect();
-        if let (Clue::Missing(field), 1) = (clue, self.links.len()) {
+        if let Clue::Missing(field) = clue
+            && self.links.len() == 1
+        {
             return examples::of(field, None);
         }
+
         // The fields of a pin have the names of other fields, but not their forms.
         if let Some(pin) = keys.iter().position(|key| ["pin", "pins"].contains(key))
             && let Some(example) = keys.get(pin + 1).and_then(|kind| examples::of(kind, Some(keys[pin])))
         {
             return Some(example);
         }
+
         // An unknown word may stand for one of ours.
         let (unknown, around) = match self.last().value {
             Value::StringLit(text) if !self.is_key => (Some(&*text.value), keys.last().copied()),
             _ => (keys.last().copied(), keys.len().checked_sub(2).map(|outer| keys[outer])),
         };
-        if let (Clue::Words(expected), Some(unknown)) = (clue, unknown)
+        if let Clue::Words(expected) = clue
+            && let Some(unknown) = unknown
             && let Some(example) = words::best(unknown, expected).and_then(|best| examples::of(best, around))
         {
             return Some(example);
         }
+
         // A bare word may be a step or a predicate.
         let word = match self.last().value {
             Value::StringLit(text) if !self.is_key => examples::of(&text.value, keys.last().copied()),
@@ -157,6 +165,7 @@ pub(super) fn unit(text: &str, position: &Range<usize>) -> Option<Range<usize>> 
         return Some(line_around(text, position));
     };
     let site = Site::find(&tree, position);
+
     let mut innermost = None;
     let mut in_list = false;
     for link in &site.links[1..] {
@@ -177,6 +186,7 @@ pub(super) fn unit(text: &str, position: &Range<usize>) -> Option<Range<usize>> 
             break;
         }
     }
+
     // Only the document itself is around the position.
     innermost.or_else(|| (text.len() <= SHOWN_MAX).then_some(tree.range().start..tree.range().end))
 }

@@ -48,6 +48,7 @@ impl Respelt {
             });
             ranges.push(new);
         }
+
         ranges.sort_by_key(|range| range.start);
         ranges.into_iter().map(|range| (self.original(&range), &self.text[range])).collect()
     }
@@ -88,12 +89,14 @@ pub(super) fn of(site: &Site<'_, '_>, flaw: &Flaw) -> Vec<Edit> {
     let certain =
         |spelt: Option<(String, bool)>| spelt.filter(|(_, is_certain)| *is_certain).map(|(text, _)| text);
     let expected = flaw.clue.words();
+
     if let Some(key) = site.as_key() {
         let name = key.name.as_str();
         let word = words::same(name, expected).map(str::to_owned);
         let node = certain(text::node(name)).filter(|_| expected.is_empty());
         return word.or(node).map(|name| Edit::of(&key.name, quoted(&name))).into_iter().collect();
     }
+
     let value = site.last().value;
     let mut spellings = match value {
         Value::StringLit(literal) => {
@@ -111,6 +114,7 @@ pub(super) fn of(site: &Site<'_, '_>, flaw: &Flaw) -> Vec<Edit> {
         Value::NumberLit(number) => vec![Some(quoted(number.value)), text::whole(number.value)],
         _ => Vec::new(),
     };
+
     let wants_list = flaw.message.contains("a list") || flaw.message.contains("groups");
     if wants_list && !matches!(value, Value::Array(_) | Value::NullKeyword(_)) {
         spellings.push(Some(format!("[{}]", written(value))));

@@ -10,6 +10,7 @@ pub(super) fn line(text: &str, flaw: &Flaw) -> Option<String> {
     let range = line_around(text, &flaw.range);
     let line = text[range.clone()].trim_end_matches(',');
     let after = text[range.end..].trim_start();
+
     // What the line leaves open is closed for reading, and opened again.
     let closed = ["", "]", "}", "}]", "]}", "]}]"].iter().find_map(|closing| {
         let whole = format!("{line}{closing}");
@@ -24,6 +25,7 @@ pub(super) fn line(text: &str, flaw: &Flaw) -> Option<String> {
                 .to_owned(),
         )
     })?;
+
     let is_open = closed.ends_with(['[', '{']);
     let is_last = after.is_empty() || after.starts_with(['}', ']', ',']);
     let comma = if is_open || is_last { "" } else { "," };
@@ -40,6 +42,7 @@ pub(super) fn fixes(text: &str, flaw: &Flaw) -> Vec<Edit> {
     // The number before a unit is a token of its own: `5ms` ends after the 5.
     let before =
         text[..start].len() - text[..start].trim_end_matches(|c: char| c.is_ascii_digit() || c == '.').len();
+
     match rest.chars().next() {
         Some('=') => {
             edits.push(Edit::new(start..start + rest.len() - rest.trim_start_matches(['=', '>']).len(), ":"))
@@ -53,6 +56,7 @@ pub(super) fn fixes(text: &str, flaw: &Flaw) -> Vec<Edit> {
         Some('}') => edits.push(Edit::new(start..start + 1, "]")),
         _ => {}
     }
+
     if !word.is_empty() {
         let range = start - before..start + word.len();
         let written = &text[range.clone()];
@@ -65,6 +69,7 @@ pub(super) fn fixes(text: &str, flaw: &Flaw) -> Vec<Edit> {
         edits.extend(literal.map(|literal| Edit::new(range.clone(), literal)));
         edits.push(Edit::new(range, quoted(written)));
     }
+
     if rest.starts_with(['"', '\'']) {
         // A string without an end: it ends before the punctuation at the end of its line.
         let line = line_around(text, &(start..start));
@@ -73,6 +78,7 @@ pub(super) fn fixes(text: &str, flaw: &Flaw) -> Vec<Edit> {
             edits.push(Edit::new(end..end, &rest[..1]));
         }
     }
+
     if rest.trim().is_empty() {
         for closing in ["}", "]", "]}", "}]}"] {
             edits.push(Edit::new(start..start, closing));
@@ -103,6 +109,7 @@ pub(super) fn other_format(text: &str, flaw: &Flaw) -> Option<String> {
     if flaw.stage != Stage::Syntax || text.trim_start().starts_with(['{', '[', '"']) {
         return None;
     }
+
     let content = |line: &&str| !line.is_empty() && !line.starts_with(['#', '-']) && !line.starts_with("//");
     let lines = text.lines().map(str::trim_end).filter(content);
     let split = |line: &str, by: char| {
@@ -111,6 +118,7 @@ pub(super) fn other_format(text: &str, flaw: &Flaw) -> Option<String> {
             !key.is_empty() && key.trim().chars().all(|c| c.is_alphanumeric() || "_-$\"".contains(c));
         is_key.then(|| (key.trim().trim_matches('"').to_owned(), value.trim().to_owned()))
     };
+
     let first = lines.clone().next()?;
     let (name, by) = if split(first, ':').is_some() {
         ("YAML", ':')
@@ -119,6 +127,7 @@ pub(super) fn other_format(text: &str, flaw: &Flaw) -> Option<String> {
     } else {
         return None;
     };
+
     let entry = |(key, value): (String, String)| {
         let value = value.split(" #").next().unwrap_or_default().trim();
         let value = match value {

@@ -20,6 +20,7 @@ pub(super) fn duration(text: &str) -> Option<(String, bool)> {
         text if text.starts_with(['-', '+']) => (&text[..1], text[1..].trim_start()),
         text => ("", text),
     };
+
     let mut parts = Vec::new();
     let mut is_certain = true;
     while !rest.is_empty() {
@@ -28,6 +29,7 @@ pub(super) fn duration(text: &str) -> Option<(String, bool)> {
         if number.is_empty() {
             return None;
         }
+
         let after = after.trim_start();
         let end = after.find(|c: char| !c.is_alphabetic()).unwrap_or(after.len());
         let (unit, after) = after.split_at(end);
@@ -46,6 +48,7 @@ pub(super) fn duration(text: &str) -> Option<(String, bool)> {
             }
             _ => return None,
         };
+
         // The comma in `1,000` may separate thousands or decimals.
         if number.split_once(',').is_some_and(|(_, digits)| digits.len() == 3) {
             return None;
@@ -56,6 +59,7 @@ pub(super) fn duration(text: &str) -> Option<(String, bool)> {
         parts.push(format!("{number}{unit}"));
         rest = after.trim_start();
     }
+
     let spans: Vec<Span> = parts.iter().map(|part| part.parse()).collect::<Result<_, _>>().ok()?;
     match parts.as_slice() {
         [] => None,
@@ -91,6 +95,7 @@ pub(super) fn percentage(text: &str) -> Option<(String, bool)> {
     let end = text.find(|c: char| !(c.is_ascii_digit() || c == '.')).unwrap_or(text.len());
     let (number, unit) = text.split_at(end);
     let number = if number.starts_with('.') { format!("0{number}") } else { number.to_owned() };
+
     let (written, is_certain) = match unit.trim().to_lowercase().as_str() {
         "%" | "percent" | "pct" => (format!("{number}%"), true),
         "" if number.contains('.') => {
@@ -127,6 +132,7 @@ pub(super) fn nodes(text: &str) -> Option<String> {
         let digits = node(part).map(|(number, _)| number).unwrap_or_else(|| part.trim().to_owned());
         digits.parse::<u16>().ok()
     };
+
     for (by, is_included) in [("..=", true), ("..", false), ("-", true), (":", false)] {
         if let Some((from, to)) = text.split_once(by)
             && let Some((from, to)) = number(from).zip(number(to))
@@ -136,6 +142,7 @@ pub(super) fn nodes(text: &str) -> Option<String> {
             return (from < to && nodes.len() <= 16).then(|| format!("[{}]", nodes.join(", ")));
         }
     }
+
     let parts = text
         .split([',', ';', '&', '+', '|', ' '])
         .map(str::trim)
