@@ -56,7 +56,7 @@ struct Identity {
 }
 
 /// A failure that was shrunk and written.
-struct Reported {
+struct ReportedFailure {
     identity: Identity,
     digest: u64,
     capsule: PathBuf,
@@ -65,7 +65,7 @@ struct Reported {
 
 thread_local! {
     /// The failures of the running test. proptest calls a failing test many times, and each failure is shrunk only once.
-    static REPORTED: Cell<Vec<Reported>> = const { Cell::new(Vec::new()) };
+    static REPORTED: Cell<Vec<ReportedFailure>> = const { Cell::new(Vec::new()) };
 }
 
 impl Failure<'_> {
@@ -91,7 +91,7 @@ impl Failure<'_> {
                 ),
                 None => match self.shrink_and_write(outcome, violation) {
                     Ok((capsule, message)) => {
-                        reported.push(Reported {
+                        reported.push(ReportedFailure {
                             identity,
                             digest: outcome.digest,
                             capsule,

@@ -7,7 +7,7 @@ use core::panic::Location;
 use std::sync::{Arc, Weak};
 
 /// A cluster that the test has started.
-struct Started {
+struct StartedCluster {
     at: &'static Location<'static>,
     seed: u64,
     alive: Weak<()>,
@@ -18,7 +18,7 @@ thread_local! {
     static DRAWN: Cell<Option<u64>> = const { Cell::new(None) };
 
     /// The clusters that are alive, and the last one of each line that starts some.
-    static STARTED: Cell<Vec<Started>> = const { Cell::new(Vec::new()) };
+    static STARTED: Cell<Vec<StartedCluster>> = const { Cell::new(Vec::new()) };
 }
 
 /// Notes the seed of a case of proptest. The seeds of its clusters follow from that one.
@@ -44,7 +44,7 @@ impl Registration {
         let alive = Arc::new(());
         let mut started = STARTED.take();
         started.retain(|other| other.at != at || other.alive.strong_count() > 0);
-        started.push(Started { at, seed, alive: Arc::downgrade(&alive) });
+        started.push(StartedCluster { at, seed, alive: Arc::downgrade(&alive) });
         STARTED.set(started);
         Self { seed, _alive: alive }
     }

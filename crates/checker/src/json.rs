@@ -16,14 +16,14 @@ pub(crate) enum Json<'t> {
     /// A whole number, as written.
     Number(&'t str),
     Text(Cow<'t, str>),
-    List(Vec<Placed<'t>>),
+    List(Vec<Spanned<'t>>),
     /// An object, a nested list, or a number that is not whole: valid JSON, but not part of any event.
     Other(&'t str),
 }
 
 /// A value with its position in the text, in bytes.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Placed<'t> {
+pub(crate) struct Spanned<'t> {
     pub(crate) value: Json<'t>,
     pub(crate) range: Range<usize>,
 }
@@ -33,7 +33,7 @@ pub(crate) struct Placed<'t> {
 pub(crate) struct Field<'t> {
     pub(crate) name: Cow<'t, str>,
     pub(crate) name_range: Range<usize>,
-    pub(crate) value: Placed<'t>,
+    pub(crate) value: Spanned<'t>,
 }
 
 /// An error at a position in the text.
@@ -209,7 +209,7 @@ impl<'t> Scanner<'t> {
         unexpected(self.text, self.at..self.end, self.within, expected)
     }
 
-    fn value(&mut self, depth: usize) -> Result<Placed<'t>, Flaw> {
+    fn value(&mut self, depth: usize) -> Result<Spanned<'t>, Flaw> {
         self.space();
         let start = self.at;
         let value = match self.peek() {
@@ -218,7 +218,7 @@ impl<'t> Scanner<'t> {
             Some(b'[' | b'{') => self.other()?,
             _ => self.word("text in quotes, a whole number, a list or null")?,
         };
-        Ok(Placed { value, range: start..self.at })
+        Ok(Spanned { value, range: start..self.at })
     }
 
     /// Skips any JSON value. Open lists and objects are kept in a vector instead of the stack, because a line may be nested as

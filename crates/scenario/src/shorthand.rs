@@ -269,18 +269,18 @@ pub(crate) fn or_word(schema: &mut schemars::Schema, words: &[&str]) {
 }
 
 /// Reads a value whose key has already been read as the variant with that name.
-pub(crate) struct Known<'a, D> {
+pub(crate) struct KnownVariant<'a, D> {
     key: &'a str,
     value: D,
 }
 
-impl<'a, D> Known<'a, D> {
+impl<'a, D> KnownVariant<'a, D> {
     pub(crate) const fn new(key: &'a str, value: D) -> Self {
         Self { key, value }
     }
 }
 
-impl<'de, D: Deserializer<'de>> Deserializer<'de> for Known<'_, D> {
+impl<'de, D: Deserializer<'de>> Deserializer<'de> for KnownVariant<'_, D> {
     type Error = D::Error;
 
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, D::Error> {
@@ -293,7 +293,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Known<'_, D> {
     }
 }
 
-impl<'de, D: Deserializer<'de>> EnumAccess<'de> for Known<'_, D> {
+impl<'de, D: Deserializer<'de>> EnumAccess<'de> for KnownVariant<'_, D> {
     type Error = D::Error;
     type Variant = KnownValue<D>;
 
@@ -302,7 +302,7 @@ impl<'de, D: Deserializer<'de>> EnumAccess<'de> for Known<'_, D> {
     }
 }
 
-/// The value of a [`Known`] key.
+/// The value of a [`KnownVariant`] key.
 pub(crate) struct KnownValue<D>(D);
 
 impl<'de, D: Deserializer<'de>> VariantAccess<'de> for KnownValue<D> {

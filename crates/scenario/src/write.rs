@@ -92,14 +92,14 @@ fn keep_unusual(fields: &mut Map<String, Value>, key: &str, usual: &impl Seriali
 /// Returns a value on one line, with a space after each comma and colon.
 pub(super) fn one_line(value: &impl Serialize) -> String {
     let mut bytes = Vec::new();
-    let mut serializer = Serializer::with_formatter(&mut bytes, Spaced);
+    let mut serializer = Serializer::with_formatter(&mut bytes, SpacedFormatter);
     value.serialize(&mut serializer).expect("a value can be written");
     String::from_utf8(bytes).expect("JSON is UTF-8")
 }
 
-struct Spaced;
+struct SpacedFormatter;
 
-impl Formatter for Spaced {
+impl Formatter for SpacedFormatter {
     fn begin_array_value<W: ?Sized + io::Write>(&mut self, writer: &mut W, first: bool) -> io::Result<()> {
         if first { Ok(()) } else { writer.write_all(b", ") }
     }

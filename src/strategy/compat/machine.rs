@@ -76,7 +76,7 @@ struct Replicas<M> {
     /// The texts of proposed commands.
     commands: BTreeMap<Hash64, String>,
     /// The first node that applied each index.
-    first: BTreeMap<u64, First<M>>,
+    first: BTreeMap<u64, FirstApply<M>>,
     /// The snapshots by index. All snapshots of an index are equal, so it does not matter which node took one.
     snapshots: BTreeMap<u64, Vec<u8>>,
     wrong: Option<Violation>,
@@ -119,7 +119,7 @@ fn proposed(steps: &[Step], texts: &mut Vec<String>) {
 
 /// What the first node did when it applied an index.
 #[derive(Debug)]
-struct First<M> {
+struct FirstApply<M> {
     node: ProcessId,
     command: Hash64,
     /// The state of its machine afterwards.
@@ -184,14 +184,14 @@ impl<M: StateMachine> Replicas<M> {
             Note::Apply { index, command, .. } => {
                 let Some(text) = self.commands.get(command) else { return Ok(()) };
                 let said = copy.machine.apply(text);
-                let first = self.first.entry(*index).or_insert_with(|| First {
+                let first = self.first.entry(*index).or_insert_with(|| FirstApply {
                     node: process,
                     command: *command,
                     machine: copy.machine.clone(),
                     answer: said.clone(),
                 });
 
-                let First { node, machine, answer, .. } = &*first;
+                let FirstApply { node, machine, answer, .. } = &*first;
                 if first.command != *command {
                     // The cluster is wrong, not the machine: the oracles report it, or the scenario expects it.
                     return Ok(());

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 
 /// Reads events, and can look ahead.
 #[derive(Debug)]
-pub(super) struct Ahead<I> {
+pub(super) struct Lookahead<I> {
     source: I,
     events: VecDeque<(u64, Event)>,
     /// The error after `events`.
@@ -13,7 +13,7 @@ pub(super) struct Ahead<I> {
     ended: bool,
 }
 
-impl<I: Iterator<Item = Result<(u64, Event), EventError>>> Ahead<I> {
+impl<I: Iterator<Item = Result<(u64, Event), EventError>>> Lookahead<I> {
     pub(super) const fn new(source: I) -> Self {
         Self { source, events: VecDeque::new(), error: None, ended: false }
     }

@@ -1,7 +1,7 @@
 //! One line of an events file: a JSON object whose fields are read by name, with errors that name the position.
 
 use crate::external::EventError;
-use crate::json::{self, Field, Json, Placed};
+use crate::json::{self, Field, Json, Spanned};
 use core::fmt;
 use core::ops::RangeInclusive;
 use seaworthy_text::{escaped, short};
@@ -38,11 +38,11 @@ impl<'a> Fields<'a> {
     }
 
     /// Creates an error at the field `name`, which holds `value`.
-    fn expected(&self, name: &str, value: &Placed<'_>, what: impl fmt::Display) -> EventError {
+    fn expected(&self, name: &str, value: &Spanned<'_>, what: impl fmt::Display) -> EventError {
         self.wrong(name, format_args!("found {}, expected {what}", self.found(value)))
     }
 
-    fn found(&self, value: &Placed<'_>) -> String {
+    fn found(&self, value: &Spanned<'_>) -> String {
         match &self.text[value.range.clone()] {
             text if text.starts_with('[') => "a list".to_string(),
             text if text.starts_with('{') => "an object".to_string(),
@@ -51,7 +51,7 @@ impl<'a> Fields<'a> {
     }
 
     /// Takes a field, unless it is missing or null.
-    fn take(&mut self, name: &'static str) -> Option<Placed<'a>> {
+    fn take(&mut self, name: &'static str) -> Option<Spanned<'a>> {
         self.asked.push(name);
         let index = self.list.iter().position(|field| field.name == name)?;
         Some(self.list.swap_remove(index).value).filter(|field| field.value != Json::Null)
@@ -122,7 +122,7 @@ impl<'a> Fields<'a> {
         let Some(field) = self.take(name) else { return Ok(None) };
         let what = "a list of texts";
         let Json::List(list) = &field.value else { return Err(self.expected(name, &field, what)) };
-        let item = |item: &Placed<'_>| {
+        let item = |item: &Spanned<'_>| {
             let wrong =
                 || self.wrong(name, format_args!("found {} in the list, expected {what}", self.found(item)));
             text(&item.value).map(String::from).ok_or_else(wrong)

@@ -115,18 +115,18 @@ impl MessageMatcher {
             return Ok(Received { id, is_copy: false });
         };
 
-        let Some(letter) = self.numbered.get_mut(&number) else {
+        let Some(sent) = self.numbered.get_mut(&number) else {
             if self.has_forgotten {
                 return Ok(Received { id: self.name(from, to, facts), is_copy: false });
             }
             return Err(format!("`id`: message {number} is received before it is sent"));
         };
-        if (letter.id.from, letter.id.to) != (from, to) || letter.facts != *facts {
+        if (sent.id.from, sent.id.to) != (from, to) || sent.facts != *facts {
             return Err(format!("`id`: message {number} was sent over another link, or with other words"));
         }
 
-        let copy = letter.received;
-        letter.received = copy.saturating_add(1);
-        Ok(Received { id: MessageId { copy, ..letter.id }, is_copy: copy > 0 })
+        let copy = sent.received;
+        sent.received = copy.saturating_add(1);
+        Ok(Received { id: MessageId { copy, ..sent.id }, is_copy: copy > 0 })
     }
 }

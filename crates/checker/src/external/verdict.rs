@@ -1,6 +1,6 @@
 //! Checks an events file.
 
-use crate::external::ahead::Ahead;
+use crate::external::ahead::Lookahead;
 use crate::external::converter::Converter;
 use crate::external::initial_state::{InitialDisks, disk_without_log, has_log};
 use crate::external::reader::{EventReader, Events};
@@ -125,7 +125,7 @@ fn check_named(
 
     let mut leaders = Leaders::default();
     let mut converter = Converter::new(header, judge, (&mut leaders, watcher));
-    let mut ahead = Ahead::new(events);
+    let mut ahead = Lookahead::new(events);
     ahead.fill(1);
     converter.begin(ahead.waiting().next().map_or(VirtualTime::ZERO, |event| event.at));
 
@@ -186,7 +186,7 @@ const AHEAD: [usize; 3] = [1_000, 20_000, 250_000];
 fn find_disks<O: Observer<MessageFacts, Note>>(
     header: &Header,
     event: &Event,
-    ahead: &mut Ahead<impl Iterator<Item = Result<(u64, Event), EventError>>>,
+    ahead: &mut Lookahead<impl Iterator<Item = Result<(u64, Event), EventError>>>,
     converter: &mut Converter<'_, O>,
 ) {
     let What::Boot(found) = &event.what else { return };

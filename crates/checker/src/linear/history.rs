@@ -92,7 +92,7 @@ pub struct OperationId(pub usize);
 pub struct History {
     operations: Vec<Operation>,
     /// By process: its last call. Entries are never removed, because most processes call again.
-    processes: BTreeMap<u64, Called>,
+    processes: BTreeMap<u64, LastCall>,
     last: u64,
     is_by_key: bool,
     leaves_open: LeavesOpen,
@@ -117,13 +117,13 @@ pub(crate) struct LeavesOpen {
 
 /// The last call of a process.
 #[derive(Clone, Copy, Debug)]
-struct Called {
+struct LastCall {
     index: usize,
-    standing: Standing,
+    state: CallState,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Standing {
+enum CallState {
     Open,
     Returned,
     /// The result will never be known.
@@ -245,8 +245,8 @@ impl History {
         }
         history.operations.sort_unstable_by_key(|operation| operation.call.number);
         for (index, operation) in history.operations.iter().enumerate() {
-            let standing = if operation.end.is_some() { Standing::Returned } else { Standing::GivenUp };
-            history.processes.insert(operation.process, Called { index, standing });
+            let state = if operation.end.is_some() { CallState::Returned } else { CallState::GivenUp };
+            history.processes.insert(operation.process, LastCall { index, state });
         }
         history
     }
@@ -284,7 +284,7 @@ impl History {
     /// Returns the open call of `process`, unless the process gave it up.
     #[must_use]
     pub fn open_call(&self, process: u64) -> Option<(OperationId, &Operation)> {
-        let called = self.processes.get(&process).filter(|called| called.standing == Standing::Open)?;
+        let called = self.processes.get(&process).filter(|called| called.state == CallState::Open)?;
         Some((OperationId(called.index), &self.operations[called.index]))
     }
 
@@ -301,17 +301,17 @@ impl History {
         at: VirtualTime,
     ) -> Result<OperationId, Misfit> {
         let index = self.operations.len();
-        let called = Called { index, standing: Standing::Open };
+        let called = LastCall { index, state: CallState::Open };
         match self.processes.entry(process) {
             Entry::Vacant(vacant) => {
                 vacant.insert(called);
             }
             Entry::Occupied(mut last) => {
                 let since = self.operations[last.get().index].call.number;
-                match last.get().standing {
-                    Standing::Returned => *last.get_mut() = called,
-                    Standing::Open => return Err(Misfit::Busy { process, since }),
-                    Standing::GivenUp => return Err(Misfit::Lost { process, since }),
+                match last.get().state {
+                    CallState::Returned => *last.get_mut() = called,
+                    CallState::Open => return Err(Misfit::Busy { process, since }),
+                    CallState::GivenUp => return Err(Misfit::Lost { process, since }),
                 }
             }
         }
@@ -334,10 +334,10 @@ impl History {
         let index = called.index;
         let operation = &mut self.operations[index];
         let since = operation.call.number;
-        match called.standing {
-            Standing::Open => {}
-            Standing::Returned => return Err(Misfit::NotCalled { process }),
-            Standing::GivenUp => return Err(Misfit::Lost { process, since }),
+        match called.state {
+            CallState::Open => {}
+            CallState::Returned => return Err(Misfit::NotCalled { process }),
+            CallState::GivenUp => return Err(Misfit::Lost { process, since }),
         }
 
         let fits = match (&operation.action, &outcome) {
@@ -353,9 +353,9 @@ impl History {
 
         self.last += 1;
         if outcome == Outcome::Unknown {
-            called.standing = Standing::GivenUp;
+            called.state = CallState::GivenUp;
         } else {
-            called.standing = Standing::Returned;
+            called.state = CallState::Returned;
             operation.end = Some(Moment { number: self.last, at });
             operation.outcome = outcome;
         }

@@ -9,14 +9,14 @@ use core::hash::{Hash, Hasher};
 /// Numbers are stored as decimal digits, so that numbers and texts are treated alike. Short values need no allocation, because
 /// a history holds at least two values for each call.
 #[derive(Clone)]
-pub struct Value(Lying);
+pub struct Value(Storage);
 
 /// Where the bytes are.
 #[derive(Clone)]
-enum Lying {
-    Here {
+enum Storage {
+    Inline {
         len: u8,
-        bytes: [u8; Value::HERE_MAX],
+        bytes: [u8; Value::INLINE_MAX],
     },
     #[expect(
         clippy::box_collection,
@@ -30,46 +30,46 @@ const SHOWN_MAX: usize = 48;
 
 impl Value {
     /// The maximum number of bytes stored in place.
-    const HERE_MAX: usize = 22;
+    const INLINE_MAX: usize = 22;
 
     /// Returns the bytes.
     #[inline]
     #[must_use]
     pub fn bytes(&self) -> &[u8] {
         match &self.0 {
-            Lying::Here { len, bytes } => &bytes[..usize::from(*len)],
-            Lying::There(bytes) => bytes,
+            Storage::Inline { len, bytes } => &bytes[..usize::from(*len)],
+            Storage::There(bytes) => bytes,
         }
     }
 
     /// Appends `more`.
     pub fn append(&mut self, more: &Self) {
         match &mut self.0 {
-            Lying::There(bytes) => bytes.extend_from_slice(more.bytes()),
-            Lying::Here { .. } => *self = Self::from([self.bytes(), more.bytes()].concat()),
+            Storage::There(bytes) => bytes.extend_from_slice(more.bytes()),
+            Storage::Inline { .. } => *self = Self::from([self.bytes(), more.bytes()].concat()),
         }
     }
 
     /// Stores the bytes in place, if they are few enough.
     #[inline]
     fn here(bytes: &[u8]) -> Option<Self> {
-        let len = u8::try_from(bytes.len()).ok().filter(|len| usize::from(*len) <= Self::HERE_MAX)?;
-        let mut here = [0; Self::HERE_MAX];
+        let len = u8::try_from(bytes.len()).ok().filter(|len| usize::from(*len) <= Self::INLINE_MAX)?;
+        let mut here = [0; Self::INLINE_MAX];
         here[..bytes.len()].copy_from_slice(bytes);
-        Some(Self(Lying::Here { len, bytes: here }))
+        Some(Self(Storage::Inline { len, bytes: here }))
     }
 }
 
 impl From<Vec<u8>> for Value {
     fn from(bytes: Vec<u8>) -> Self {
-        Self::here(&bytes).unwrap_or_else(|| Self(Lying::There(Box::new(bytes))))
+        Self::here(&bytes).unwrap_or_else(|| Self(Storage::There(Box::new(bytes))))
     }
 }
 
 impl From<&[u8]> for Value {
     #[inline]
     fn from(bytes: &[u8]) -> Self {
-        Self::here(bytes).unwrap_or_else(|| Self(Lying::There(Box::new(bytes.to_vec()))))
+        Self::here(bytes).unwrap_or_else(|| Self(Storage::There(Box::new(bytes.to_vec()))))
     }
 }
 

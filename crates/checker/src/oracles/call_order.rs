@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// A call that was made.
 #[derive(Clone, Debug, Hash)]
-struct Made {
+struct RecordedCall {
     record: u64,
     /// The call in words.
     text: String,
@@ -31,12 +31,12 @@ type Position = (u64, bool);
 #[derive(Clone, Debug, Default, Hash)]
 pub(super) struct CallOrder {
     /// By client: its open call.
-    open: BTreeMap<u64, Made>,
+    open: BTreeMap<u64, RecordedCall>,
     /// The first call that has returned with each position.
-    returned: BTreeMap<Position, Made>,
+    returned: BTreeMap<Position, RecordedCall>,
     /// The commands that were sent and have not taken effect.
     unapplied: BTreeSet<Hash64>,
-    refused: Vec<Made>,
+    refused: Vec<RecordedCall>,
     answers: u64,
     /// The first contradiction: its text, and the records of its calls.
     conflict: Option<(String, Vec<u64>)>,
@@ -49,7 +49,7 @@ impl CallOrder {
     }
 
     pub(super) fn call(&mut self, record: u64, call: &Call) {
-        let made = Made {
+        let made = RecordedCall {
             record,
             text: call.describe(false),
             is_command: matches!(call.action, Action::Execute(_)),
@@ -92,7 +92,7 @@ impl CallOrder {
         self.unapplied.remove(&entry);
     }
 
-    fn conflict_of(&self, made: &Made, position: Position) -> Option<(String, Vec<u64>)> {
+    fn conflict_of(&self, made: &RecordedCall, position: Position) -> Option<(String, Vec<u64>)> {
         if let Some(after) = made.after.filter(|after| position < *after) {
             let earlier = &self.returned[&after];
             let text = format!(
@@ -110,7 +110,8 @@ impl CallOrder {
 
     /// Returns the first calls that contradict the order.
     pub(super) fn violation(&self) -> Option<Facts> {
-        let took_effect = |made: &&Made| made.entry.is_some_and(|entry| !self.unapplied.contains(&entry));
+        let took_effect =
+            |made: &&RecordedCall| made.entry.is_some_and(|entry| !self.unapplied.contains(&entry));
         let refused = self.refused.iter().find(took_effect);
         let refused =
             refused.map(|made| (format!("{} was refused, but took effect", made.text), vec![made.record]));

@@ -1,6 +1,6 @@
 //! Checks of nested steps: which names are bound after them, and the total number of steps.
 
-use super::{Checker, Known};
+use super::{Binding, Checker};
 use crate::Target;
 use crate::name::Name;
 use crate::predicate::Predicate;
@@ -66,7 +66,7 @@ impl Checker {
             });
 
             // `{round}` in a name that was bound outside stood for another number.
-            let outer: Vec<Known> =
+            let outer: Vec<Binding> =
                 c.known.iter().filter(|known| known.name().has_round()).cloned().collect();
             for known in &outer {
                 c.known.remove(known);
@@ -87,7 +87,7 @@ impl Checker {
         self.wrong_if(branches.is_empty(), || {
             "nothing to choose from: expected at least one branch".to_owned()
         });
-        let mut after: Option<BTreeSet<Known>> = None;
+        let mut after: Option<BTreeSet<Binding>> = None;
         self.each(branches, |c, branch| {
             c.under("weight", |c| c.between(u64::from(branch.weight), 1, 1_000_000));
             let given = c.undone(|c| c.under("steps", |c| c.steps(&branch.steps)));
@@ -113,10 +113,10 @@ impl Checker {
     }
 
     /// Checks a branch, forgets the names it bound, and returns them.
-    fn undone(&mut self, branch: impl FnOnce(&mut Self)) -> BTreeSet<Known> {
+    fn undone(&mut self, branch: impl FnOnce(&mut Self)) -> BTreeSet<Binding> {
         let before = self.given.len();
         branch(self);
-        let given: BTreeSet<Known> = self.given.drain(before..).collect();
+        let given: BTreeSet<Binding> = self.given.drain(before..).collect();
         for known in &given {
             self.known.remove(known);
         }

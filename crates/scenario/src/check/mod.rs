@@ -55,12 +55,12 @@ pub(crate) const SHOWN_MAX: usize = 100;
 
 /// What a name stands for.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Known {
+pub(crate) enum Binding {
     Nodes(Name),
     Moment(Name),
 }
 
-impl Known {
+impl Binding {
     const fn name(&self) -> &Name {
         let (Self::Nodes(name) | Self::Moment(name)) = self;
         name
@@ -94,9 +94,9 @@ pub(crate) struct Checker {
     /// The number of rounds of the innermost `repeat` around here.
     times: Option<u32>,
     /// The names that are bound on every path to here.
-    known: BTreeSet<Known>,
+    known: BTreeSet<Binding>,
     /// The same names in the order of their first binding, so that a branch can be undone.
-    given: Vec<Known>,
+    given: Vec<Binding>,
     /// The number of steps so far, with every repetition.
     step_count: u64,
     findings: Vec<Finding>,
@@ -177,18 +177,18 @@ impl Checker {
         if self.findings.len() < SHOWN_MAX { nearest(word, candidates) } else { None }
     }
 
-    pub(crate) fn give(&mut self, known: Known) {
+    pub(crate) fn give(&mut self, known: Binding) {
         if self.known.insert(known.clone()) {
             self.given.push(known);
         }
     }
 
     pub(crate) fn give_nodes(&mut self, name: &Name) {
-        self.give(Known::Nodes(name.clone()));
+        self.give(Binding::Nodes(name.clone()));
     }
 
     pub(crate) fn give_moment(&mut self, name: &Name) {
-        self.give(Known::Moment(name.clone()));
+        self.give(Binding::Moment(name.clone()));
     }
 
     /// Returns whether the value being checked stands directly under `key`.
@@ -197,15 +197,15 @@ impl Checker {
     }
 
     pub(crate) fn names_nodes(&self, name: &Name) -> bool {
-        self.knows(&Known::Nodes(name.clone()))
+        self.knows(&Binding::Nodes(name.clone()))
     }
 
     pub(crate) fn names_moment(&self, name: &Name) -> bool {
-        self.knows(&Known::Moment(name.clone()))
+        self.knows(&Binding::Moment(name.clone()))
     }
 
     /// Returns whether a name is bound here in every round.
-    fn knows(&self, known: &Known) -> bool {
+    fn knows(&self, known: &Binding) -> bool {
         self.known.contains(known)
             || self.times.is_some_and(|times| known.in_rounds(times).all(|one| self.known.contains(&one)))
     }

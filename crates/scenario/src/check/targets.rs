@@ -1,6 +1,6 @@
 //! Checks of targets: that their nodes and names exist.
 
-use super::{Checker, Known};
+use super::{Binding, Checker};
 use crate::name::{Name, RESERVED};
 use crate::target::Target;
 use std::collections::BTreeSet;
@@ -121,8 +121,8 @@ impl Checker {
             return;
         }
         let bound = self.known.iter().filter_map(|known| match known {
-            Known::Nodes(name) => Some(name.as_str()),
-            Known::Moment(_) => None,
+            Binding::Nodes(name) => Some(name.as_str()),
+            Binding::Moment(_) => None,
         });
         let hint = match self.nearest(name.as_str(), bound.chain(RESERVED.iter().copied())) {
             Some(word) => format!("did you mean `{word}`?"),
@@ -154,8 +154,8 @@ impl Checker {
             return;
         }
         let marks = self.known.iter().filter_map(|known| match known {
-            Known::Moment(name) => Some(name.as_str()),
-            Known::Nodes(_) => None,
+            Binding::Moment(name) => Some(name.as_str()),
+            Binding::Nodes(_) => None,
         });
         let hint = match self.nearest(name.as_str(), marks) {
             Some(word) => format!("did you mean `{word}`?"),

@@ -282,7 +282,7 @@ impl<'a> Page<'a> {
     /// Writes the table of an object, with examples of its fields if there are any.
     fn settings(&mut self, name: &str, schema: &Value) {
         let given = |field: &str, schema: &Value| self.examples.setting(name, field, schema);
-        let given: words::Given<'_> = &given;
+        let given: words::ExampleFinder<'_> = &given;
         let table = fields_table(schema, Some(given).filter(|_| self.examples.has_settings_of(name, schema)));
         self.text.push_str(&table);
     }

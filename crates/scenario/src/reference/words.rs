@@ -146,10 +146,10 @@ pub(super) fn words(schema: &Value) -> impl Iterator<Item = &str> {
 }
 
 /// Finds an example value of a field.
-pub(super) type Given<'a> = &'a dyn Fn(&str, &Value) -> Option<String>;
+pub(super) type ExampleFinder<'a> = &'a dyn Fn(&str, &Value) -> Option<String>;
 
 /// Returns a row for each field, with an example of each if `given` finds them.
-pub(super) fn fields_table(schema: &Value, given: Option<Given<'_>>) -> String {
+pub(super) fn fields_table(schema: &Value, given: Option<ExampleFinder<'_>>) -> String {
     let row = |(name, field): (&str, &Value)| {
         let must = if is_required(schema, name) { ", required" } else { "" };
         let example = given.map(|given| format!(" `{}` |", cell(&given(name, field).unwrap_or_default())));

@@ -99,7 +99,7 @@ impl<'de> DeserializeSeed<'de> for Tagged<'_> {
     type Value = Predicate;
 
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Predicate, D::Error> {
-        Predicate::deserialize(crate::shorthand::Known::new(self.0, deserializer))
+        Predicate::deserialize(crate::shorthand::KnownVariant::new(self.0, deserializer))
     }
 }
 

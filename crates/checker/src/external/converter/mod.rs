@@ -37,7 +37,7 @@ pub(super) struct Converter<'a, O> {
     ends: BTreeSet<(u64, u64)>,
     /// The number of hashes above which those that no log can need are forgotten.
     prefixes_max: usize,
-    sides: Vec<Side>,
+    trackers: Vec<NodeTracker>,
     digest: Digest,
     last: Stamp,
 }
@@ -49,7 +49,7 @@ const ENDS_MAX: usize = 10_000;
 
 /// What the converter knows about a node besides its state.
 #[derive(Clone, Debug, Default)]
-struct Side {
+struct NodeTracker {
     writes: u64,
     /// The pending writes, with the last index that each one holds.
     pending: VecDeque<(WriteId, u64)>,
@@ -95,7 +95,7 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
             prefixes: Prefixes::new(),
             ends: BTreeSet::new(),
             prefixes_max: PREFIXES_MAX,
-            sides: vec![Side::default(); header.nodes.len()],
+            trackers: vec![NodeTracker::default(); header.nodes.len()],
             digest: Digest::new(),
             last: Stamp { number: 0, at: VirtualTime::ZERO },
         }
@@ -105,7 +105,7 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
     pub(super) fn begin(&mut self, at: VirtualTime) {
         if !self.header.records(EventKind::Boot) {
             for node in ProcessId::all(self.header.count()) {
-                self.sides[node.index()].knows_disk = true;
+                self.trackers[node.index()].knows_disk = true;
                 self.boot(at, node, &FoundOnDisk::default()).expect("nothing is claimed to be found");
             }
         }
@@ -113,14 +113,14 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
 
     /// Returns whether it is known what a node began with.
     pub(super) fn knows_disk(&self, node: ProcessId) -> bool {
-        self.sides[node.index()].knows_disk
+        self.trackers[node.index()].knows_disk
     }
 
     /// Sets the disk that a node has before its first event.
     pub(super) fn begin_with(&mut self, node: ProcessId, disk: DiskState) {
-        let side = &mut self.sides[node.index()];
-        side.knows_disk = true;
-        side.begins_with = disk.log.base() + 1..disk.log.last_index() + 1;
+        let tracker = &mut self.trackers[node.index()];
+        tracker.knows_disk = true;
+        tracker.begins_with = disk.log.base() + 1..disk.log.last_index() + 1;
         self.judge.begin_with(node, disk);
     }
 
@@ -170,7 +170,7 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
 
     /// Returns how often nodes restarted without reporting what they found.
     pub(super) fn silent_boots(&self) -> u64 {
-        self.sides.iter().map(|side| side.silent_boots).sum()
+        self.trackers.iter().map(|tracker| tracker.silent_boots).sum()
     }
 
     fn node(&self, node: ProcessId) -> &NodeState {
@@ -290,14 +290,14 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
         term: u64,
         command: &str,
     ) -> Result<(), String> {
-        let rest = &mut self.sides[node.index()].begins_with;
+        let rest = &mut self.trackers[node.index()].begins_with;
         if !rest.is_empty() && rest.start == index {
             rest.start += 1;
             return Ok(());
         }
         *rest = 0..0;
 
-        let had_log = core::mem::replace(&mut self.sides[node.index()].has_log, true);
+        let had_log = core::mem::replace(&mut self.trackers[node.index()].has_log, true);
         if !had_log && index > self.node(node).log.last_index() + 1 {
             return Err(begins_in_the_middle(index));
         }
@@ -327,7 +327,7 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
 
     fn apply(&mut self, at: VirtualTime, node: ProcessId, what: &What) -> Result<(), String> {
         let What::Apply { index, term, command, state, effect } = what else { return Ok(()) };
-        if !core::mem::replace(&mut self.sides[node.index()].has_state, true)
+        if !core::mem::replace(&mut self.trackers[node.index()].has_state, true)
             && *index > self.node(node).applied + 1
         {
             return Err(begins_in_the_middle(*index));
@@ -445,10 +445,10 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
         log: Option<(u64, u64)>,
         last: &dyn Fn(WriteId) -> Note,
     ) {
-        let side = &mut self.sides[node.index()];
-        side.writes += 1;
-        let write = WriteId(side.writes);
-        side.pending.push_back((write, log.map_or(0, |(first, _)| first)));
+        let tracker = &mut self.trackers[node.index()];
+        tracker.writes += 1;
+        let write = WriteId(tracker.writes);
+        tracker.pending.push_back((write, log.map_or(0, |(first, _)| first)));
 
         let first = Note::Persist { write, hard, log };
         let last = last(write);
@@ -466,10 +466,10 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
     fn persist(&mut self, at: VirtualTime, node: ProcessId, index: Option<u64>) {
         let most = index.unwrap_or(u64::MAX);
         // A log is read back up to its first gap, so writes after the first missing one do not count.
-        while let Some((write, index)) = self.sides[node.index()].pending.front().copied()
+        while let Some((write, index)) = self.trackers[node.index()].pending.front().copied()
             && index <= most
         {
-            self.sides[node.index()].pending.pop_front();
+            self.trackers[node.index()].pending.pop_front();
             self.emit(at, &Record::WriteDurable { process: node, write });
         }
     }

@@ -11,13 +11,13 @@ use std::sync::Arc;
 impl<O: Observer<MessageFacts, Note>> Converter<'_, O> {
     pub(super) fn forget(&mut self, node: ProcessId) {
         let snapshot = self.node(node).snapshot.clone();
-        let side = &mut self.sides[node.index()];
-        side.snapshot = snapshot;
-        side.pending.clear();
+        let tracker = &mut self.trackers[node.index()];
+        tracker.snapshot = snapshot;
+        tracker.pending.clear();
     }
 
     pub(super) fn crash(&mut self, at: VirtualTime, node: ProcessId) {
-        let lost = self.sides[node.index()].pending.len();
+        let lost = self.trackers[node.index()].pending.len();
         self.forget(node);
         let writes_lost = u32::try_from(lost).unwrap_or(u32::MAX);
         self.emit(at, &Record::Crashed { process: node, writes_lost, synced_lost: 0, operation: None });
@@ -44,7 +44,7 @@ impl<O: Observer<MessageFacts, Note>> Converter<'_, O> {
         }
 
         let durable = self.node(node).durable.clone();
-        let held = self.sides[node.index()].snapshot.take();
+        let held = self.trackers[node.index()].snapshot.take();
         self.emit(at, &Record::Booted { process: node, life });
 
         let (term, vote) = found.hard.unwrap_or((durable.term, durable.vote));
@@ -73,7 +73,7 @@ impl<O: Observer<MessageFacts, Note>> Converter<'_, O> {
         };
 
         if life > 1 && (found.hard.is_none() || found.last_index.is_none()) {
-            self.sides[node.index()].silent_boots += 1;
+            self.trackers[node.index()].silent_boots += 1;
         }
         self.note(at, node, Note::Recovered { term, vote, last_index, last_hash, snapshot });
 

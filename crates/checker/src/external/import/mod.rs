@@ -19,10 +19,10 @@ use crate::external::{EventError, EventKind, Events, Header, NAME_MAX, Unit, ine
 use sim_core::ProcessId;
 use std::collections::BTreeSet;
 use std::io::BufRead;
-use words::Listener;
+use words::Interpreter;
 
 /// The maximum number of lines of nodes in a log. It is in memory until all of them are sorted.
-const SAID_MAX: usize = 10_000_000;
+const SENTENCES_MAX: usize = 10_000_000;
 
 /// An imported log.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,32 +42,32 @@ const EXAMPLES: usize = 3;
 
 /// A sentence of a node, with its position in the log.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Said {
+struct Sentence {
     line: u64,
     /// Nanoseconds since the midnight before the first line.
     at: u64,
     /// The number of the node in the log.
     node: u16,
     /// Whether the test says what it does to the node.
-    is_deed: bool,
+    is_test_action: bool,
     text: String,
 }
 
 /// The part of the log that one test wrote.
 #[derive(Clone, Debug, Default)]
-struct Test {
+struct TestLog {
     name: String,
     /// The line on which the test begins.
     line: u64,
     /// The number of columns, if the log is a table.
     columns: u16,
-    said: Vec<Said>,
+    sentences: Vec<Sentence>,
 }
 
 /// The tests that were read so far.
 #[derive(Debug, Default)]
 struct Log {
-    tests: Vec<Test>,
+    tests: Vec<TestLog>,
     last: u64,
 }
 
@@ -78,12 +78,12 @@ const BACK_MAX: u64 = 1_000_000_000;
 impl Log {
     fn begin(&mut self, name: &str, line: u64) {
         let name = name.chars().take(NAME_MAX).collect();
-        self.tests.push(Test { name, line, ..Test::default() });
+        self.tests.push(TestLog { name, line, ..TestLog::default() });
         self.last = 0;
     }
 
     /// Returns the current test, or begins one without a name.
-    fn test(&mut self, line: u64) -> &mut Test {
+    fn test(&mut self, line: u64) -> &mut TestLog {
         if self.tests.is_empty() {
             self.begin("", line);
         }
@@ -91,14 +91,14 @@ impl Log {
     }
 
     /// Adds a sentence. Its time is the time of day.
-    fn say(&mut self, mut said: Said) -> Result<(), EventError> {
+    fn add_sentence(&mut self, mut sentence: Sentence) -> Result<(), EventError> {
         // Some tests say what they do in the name of the node.
-        if let Some(deed) = said.text.strip_prefix("[TEST]") {
-            said.text = deed.trim_start().to_string();
-            said.is_deed = true;
+        if let Some(test_action) = sentence.text.strip_prefix("[TEST]") {
+            sentence.text = test_action.trim_start().to_string();
+            sentence.is_test_action = true;
         }
 
-        let Said { line, at: time, node, .. } = said;
+        let Sentence { line, at: time, node, .. } = sentence;
         let wrong = |message: String| Err(EventError { line, column: 1, message });
         if node >= ProcessId::COUNT_MAX {
             return wrong(format!("node {node}, expected less than {}", ProcessId::COUNT_MAX));
@@ -118,10 +118,10 @@ impl Log {
         self.last = last.max(at);
 
         let test = self.test(line);
-        if test.said.len() == SAID_MAX {
-            return wrong(format!("more than {SAID_MAX} lines of nodes"));
+        if test.sentences.len() == SENTENCES_MAX {
+            return wrong(format!("more than {SENTENCES_MAX} lines of nodes"));
         }
-        test.said.push(Said { at, ..said });
+        test.sentences.push(Sentence { at, ..sentence });
         Ok(())
     }
 }
@@ -158,9 +158,9 @@ pub fn read(source: impl BufRead, name: &str, test: Option<&str>) -> Result<Impo
 /// The form of the lines that are understood.
 const EXPECTED: &str = "lines such as `19:13:08.952016 [2] becomes Candidate (currentTerm=1); log=[]`";
 
-fn choose(log: Log, wanted: Option<&str>) -> Result<Test, EventError> {
+fn choose(log: Log, wanted: Option<&str>) -> Result<TestLog, EventError> {
     let wrong = |line: u64, message: String| EventError { line, column: 1, message };
-    let mut tests: Vec<Test> = log.tests.into_iter().filter(|test| !test.said.is_empty()).collect();
+    let mut tests: Vec<TestLog> = log.tests.into_iter().filter(|test| !test.sentences.is_empty()).collect();
     if let Some(wanted) = wanted {
         tests.retain(|test| test.name == wanted);
     }
@@ -181,8 +181,8 @@ fn choose(log: Log, wanted: Option<&str>) -> Result<Test, EventError> {
     }
 }
 
-fn convert(mut test: Test, name: &str) -> Result<Imported, EventError> {
-    let (understood, unknown, examples) = understanding(&test.said);
+fn convert(mut test: TestLog, name: &str) -> Result<Imported, EventError> {
+    let (understood, unknown, examples) = understanding(&test.sentences);
     if understood == 0 {
         let (line, text) = examples.into_iter().next().unwrap_or_default();
         let found = inert_name(&text);
@@ -193,10 +193,10 @@ fn convert(mut test: Test, name: &str) -> Result<Imported, EventError> {
     }
 
     // Sentences with the same time stay in the order of the lines.
-    test.said.sort_by_key(|said| said.at);
+    test.sentences.sort_by_key(|sentence| sentence.at);
     let nodes = members::of(&mut test);
 
-    let has = |word: &str| test.said.iter().any(|said| said.text.contains(word));
+    let has = |word: &str| test.sentences.iter().any(|sentence| sentence.text.contains(word));
     use EventKind::{
         Append, Apply, Boot, Commit, Crash, Isolate, Receive, Reconnect, Role, Send, Term, Truncate, Vote,
     };
@@ -211,11 +211,11 @@ fn convert(mut test: Test, name: &str) -> Result<Imported, EventError> {
         kinds.insert(Apply);
     }
 
-    let first = test.said.first().map_or(0, |said| said.at);
+    let first = test.sentences.first().map_or(0, |sentence| sentence.at);
     let header = Header::new(nodes, kinds);
     let mut header = header.map_err(|message| EventError { line: test.line, column: 1, message })?;
     let short = |text: &str| text.chars().take(NAME_MAX).collect::<String>().into_boxed_str();
-    let is_coarse = test.said.iter().all(|said| (said.at - first).is_multiple_of(1_000));
+    let is_coarse = test.sentences.iter().all(|sentence| (sentence.at - first).is_multiple_of(1_000));
     header.unit = if is_coarse { Unit::Microseconds } else { Unit::Nanoseconds };
     header.name = Some(short(&test.name)).filter(|name| !name.is_empty());
     header.log = Some(short(name));
@@ -224,11 +224,11 @@ fn convert(mut test: Test, name: &str) -> Result<Imported, EventError> {
 
     // Some of these programs count entries from 0, with -1 for none.
     let counts_from_0 = has("LogIndex:-1") || has("ommitIndex := -1") || has("ommitIndex=-1");
-    let mut listener = Listener::new(&header, counts_from_0, has("listening"));
-    for said in &test.said {
-        listener.hear(said, first);
+    let mut interpreter = Interpreter::new(&header, counts_from_0, has("listening"));
+    for sentence in &test.sentences {
+        interpreter.interpret(sentence, first);
     }
-    let list = listener.finish();
+    let list = interpreter.finish();
 
     // The header will be the first line of the file.
     let events = Events { header, list: (2..).zip(list).collect() };
@@ -236,13 +236,15 @@ fn convert(mut test: Test, name: &str) -> Result<Imported, EventError> {
 }
 
 /// Returns how many sentences are known, how many are not, and the first of those.
-fn understanding(said: &[Said]) -> (u64, u64, Vec<(u64, String)>) {
+fn understanding(sentence: &[Sentence]) -> (u64, u64, Vec<(u64, String)>) {
     let mut understood = 0;
     let mut unknown = 0;
     let mut examples = Vec::new();
-    for Said { line, is_deed, text, .. } in said {
+    for Sentence { line, is_test_action, text, .. } in sentence {
         let lower = sentences::without_dots(text).to_ascii_lowercase();
-        if *is_deed && sentences::is_known_deed(&lower) || !is_deed && sentences::is_known(&lower) {
+        if *is_test_action && sentences::is_known_deed(&lower)
+            || !is_test_action && sentences::is_known(&lower)
+        {
             understood += 1;
         } else {
             unknown += 1;

@@ -2,7 +2,7 @@
 //! `go test -json`.
 
 use crate::external::EventError;
-use crate::external::import::{Log, Said};
+use crate::external::import::{Log, Sentence};
 use serde::Deserialize;
 
 /// A line of `go test -json`.
@@ -44,12 +44,24 @@ fn sentence(line_number: u64, line: &str, log: &mut Log) -> Result<(), EventErro
     if who == "TEST" {
         // The test's own lines end with the number of the node that they are about.
         let Some(node) = text.rsplit(' ').next().and_then(|word| word.parse().ok()) else { return Ok(()) };
-        return log.say(Said { line: line_number, at: time, node, is_deed: true, text: text.to_string() });
+        return log.add_sentence(Sentence {
+            line: line_number,
+            at: time,
+            node,
+            is_test_action: true,
+            text: text.to_string(),
+        });
     }
     if !who.is_empty() && who.bytes().all(|byte| byte.is_ascii_digit()) {
         // A number that does not fit is larger than any valid node.
         let node = who.parse().unwrap_or(u16::MAX);
-        return log.say(Said { line: line_number, at: time, node, is_deed: false, text: text.to_string() });
+        return log.add_sentence(Sentence {
+            line: line_number,
+            at: time,
+            node,
+            is_test_action: false,
+            text: text.to_string(),
+        });
     }
     Ok(())
 }

@@ -3,7 +3,7 @@
 //! A sentence says what a node does. Some also contain the node's state: its term and vote in brackets, its log, or its commit
 //! index. If that state differs from the known one, the missing events are added at the same line.
 
-use crate::external::import::Said;
+use crate::external::import::Sentence;
 use crate::external::import::entries::{Entry, count_after, entries_after, number_after};
 use crate::external::import::sentences::{is_live, without_dots};
 use crate::external::{Event, FoundOnDisk, Header, What};
@@ -12,9 +12,9 @@ use sim_core::{ProcessId, VirtualTime};
 use std::collections::{BTreeMap, VecDeque};
 
 /// Converts sentences into events.
-pub(super) struct Listener<'a> {
+pub(super) struct Interpreter<'a> {
     header: &'a Header,
-    nodes: Vec<Known>,
+    nodes: Vec<LoggedNode>,
     /// 1 if the log counts entries from 0, otherwise 0.
     shift: u64,
     /// By link: the AppendEntries responses that were sent and not received. The leader's sentence about a response does not
@@ -25,7 +25,7 @@ pub(super) struct Listener<'a> {
 
 /// The known state of a node.
 #[derive(Clone, Debug, Default)]
-struct Known {
+struct LoggedNode {
     up: bool,
     /// Whether the node was stopped. Threads that have not noticed this may still write sentences.
     dead: bool,
@@ -46,23 +46,23 @@ const ANSWERS_MAX: usize = 64;
 
 /// The time, node and line of a sentence.
 #[derive(Clone, Copy)]
-struct Here {
+struct Origin {
     at: VirtualTime,
     node: ProcessId,
     line: u64,
 }
 
 /// Returns whether a thread of the test before sends a message: its term is one that the node has not reached in this test.
-fn is_of_another_test(known: &Known, text: &str, lower: &str) -> bool {
+fn is_of_another_test(known: &LoggedNode, text: &str, lower: &str) -> bool {
     lower.starts_with("sending ") && count_after(text, "Term:").is_some_and(|term| term > known.term)
 }
 
-impl<'a> Listener<'a> {
+impl<'a> Interpreter<'a> {
     /// Creates a listener. `waits` says that each node begins with the sentence that it is listening.
     pub(super) fn new(header: &'a Header, counts_from_0: bool, waits: bool) -> Self {
         Self {
             header,
-            nodes: vec![Known { has_run: !waits, ..Known::default() }; header.nodes.len()],
+            nodes: vec![LoggedNode { has_run: !waits, ..LoggedNode::default() }; header.nodes.len()],
             shift: u64::from(counts_from_0),
             answers: BTreeMap::new(),
             events: Vec::new(),
@@ -73,13 +73,13 @@ impl<'a> Listener<'a> {
         self.events
     }
 
-    fn emit(&mut self, Here { at, node, line }: Here, what: What) {
+    fn emit(&mut self, Origin { at, node, line }: Origin, what: What) {
         if self.header.records(what.kind()) {
             self.events.push(Event { at, node, line: Some(line), what });
         }
     }
 
-    fn known(&mut self, node: ProcessId) -> &mut Known {
+    fn known(&mut self, node: ProcessId) -> &mut LoggedNode {
         &mut self.nodes[node.index()]
     }
 
@@ -95,13 +95,13 @@ impl<'a> Listener<'a> {
     }
 
     /// Converts a sentence. Times are relative to `first`.
-    pub(super) fn hear(&mut self, said: &Said, first: u64) {
-        let Some(node) = self.header.node(&said.node.to_string()) else { return };
-        let here = Here { at: VirtualTime::from_nanos(said.at - first), node, line: said.line };
-        let text = without_dots(&said.text);
+    pub(super) fn interpret(&mut self, sentence: &Sentence, first: u64) {
+        let Some(node) = self.header.node(&sentence.node.to_string()) else { return };
+        let here = Origin { at: VirtualTime::from_nanos(sentence.at - first), node, line: sentence.line };
+        let text = without_dots(&sentence.text);
         let lower = text.to_ascii_lowercase();
-        if said.is_deed {
-            self.deed(here, &lower);
+        if sentence.is_test_action {
+            self.test_action(here, &lower);
             return;
         }
 
@@ -117,13 +117,13 @@ impl<'a> Listener<'a> {
 
         if !known.up {
             // The log does not say what a node found when it restarted.
-            *known = Known {
+            *known = LoggedNode {
                 up: true,
                 has_run: true,
                 term: known.term,
                 vote: known.vote,
                 log: known.log.clone(),
-                ..Known::default()
+                ..LoggedNode::default()
             };
             self.emit(here, What::Boot(FoundOnDisk::default()));
         }
@@ -141,15 +141,15 @@ impl<'a> Listener<'a> {
     }
 
     /// Converts what the test does to a node.
-    fn deed(&mut self, here: Here, deed: &str) {
-        if deed.starts_with("disconnect") {
+    fn test_action(&mut self, here: Origin, test_action: &str) {
+        if test_action.starts_with("disconnect") {
             self.emit(here, What::Isolate);
-        } else if deed.starts_with("reconnect") {
+        } else if test_action.starts_with("reconnect") {
             self.emit(here, What::Reconnect);
         }
     }
 
-    fn term(&mut self, here: Here, term: u64) {
+    fn term(&mut self, here: Origin, term: u64) {
         let known = self.known(here.node);
         if known.term != term {
             known.term = term;
@@ -158,7 +158,7 @@ impl<'a> Listener<'a> {
         }
     }
 
-    fn vote(&mut self, here: Here, candidate: ProcessId) {
+    fn vote(&mut self, here: Origin, candidate: ProcessId) {
         let known = self.known(here.node);
         if known.vote != Some(candidate) {
             known.vote = Some(candidate);
@@ -168,7 +168,7 @@ impl<'a> Listener<'a> {
     }
 
     /// Converts the state that a node reports.
-    fn state(&mut self, here: Here, text: &str, lower: &str) {
+    fn state(&mut self, here: Origin, text: &str, lower: &str) {
         if let Some(term) = count_after(text, "[currentTerm=") {
             self.term(here, term);
             if let Some(candidate) = self.node_after(text, "votedFor=") {
@@ -198,7 +198,7 @@ impl<'a> Listener<'a> {
     }
 
     /// Makes the log of a node hold these entries from `first` on.
-    fn holds(&mut self, here: Here, first: u64, entries: &[Entry]) {
+    fn holds(&mut self, here: Origin, first: u64, entries: &[Entry]) {
         for (index, entry) in (first..).zip(entries) {
             let Ok(offset) = usize::try_from(index - 1) else { return };
             let log = &mut self.known(here.node).log;
@@ -220,7 +220,7 @@ impl<'a> Listener<'a> {
         }
     }
 
-    fn role(&mut self, here: Here, lower: &str) {
+    fn role(&mut self, here: Origin, lower: &str) {
         let new = |role: Role, name: &str| count_after(lower, name).map(|term| (role, term));
         let role = if lower.starts_with("becomes candidate") {
             new(Role::Candidate, "currentterm=")
@@ -250,11 +250,11 @@ impl<'a> Listener<'a> {
         self.emit(here, What::Role { role, term });
     }
 
-    fn votes(&mut self, here: Here, text: &str, lower: &str) {
-        let request = |listener: &Self| -> Option<MessageFacts> {
+    fn votes(&mut self, here: Origin, text: &str, lower: &str) {
+        let request = |interpreter: &Self| -> Option<MessageFacts> {
             Some(MessageFacts::RequestVote {
                 term: count_after(text, "Term:")?,
-                last_index: listener.index_after(text, "LastLogIndex:")?,
+                last_index: interpreter.index_after(text, "LastLogIndex:")?,
                 last_term: count_after(text, "LastLogTerm:").unwrap_or(0),
                 transfer: false,
             })
@@ -290,7 +290,7 @@ impl<'a> Listener<'a> {
         }
     }
 
-    fn entries(&mut self, here: Here, text: &str, lower: &str) {
+    fn entries(&mut self, here: Origin, text: &str, lower: &str) {
         if lower.starts_with("sending appendentries to ") {
             let Some((facts, first, entries)) = self.append_entries(text) else { return };
             self.holds(here, first, &entries);
@@ -346,7 +346,7 @@ impl<'a> Listener<'a> {
     }
 
     /// Converts a leader's sentence about a response: the oldest one of its term with the same result.
-    fn answered(&mut self, here: Here, lower: &str) {
+    fn answered(&mut self, here: Origin, lower: &str) {
         let Some(from) = self.node_after(lower, "from ") else { return };
         let term = self.known(here.node).term;
         let says_yes = !lower.contains("!success");
@@ -361,7 +361,7 @@ impl<'a> Listener<'a> {
         }
     }
 
-    fn applied(&mut self, here: Here, text: &str) {
+    fn applied(&mut self, here: Origin, text: &str) {
         let Some(entries) = entries_after(text, "entries=") else {
             return;
         };
@@ -373,13 +373,13 @@ impl<'a> Listener<'a> {
         }
     }
 
-    fn send(&mut self, here: Here, to: ProcessId, facts: MessageFacts) {
+    fn send(&mut self, here: Origin, to: ProcessId, facts: MessageFacts) {
         if to != here.node {
             self.emit(here, What::Send { to, id: None, facts });
         }
     }
 
-    fn receive(&mut self, here: Here, from: ProcessId, facts: MessageFacts) {
+    fn receive(&mut self, here: Origin, from: ProcessId, facts: MessageFacts) {
         if from != here.node {
             self.emit(here, What::Receive { from, id: None, facts });
         }

@@ -1,7 +1,7 @@
 //! Parses the events of Jepsen's `history.txt` and `jepsen.log`: process, type, operation and value, separated by tabs or spaces,
 //! then the error.
 
-use crate::json::{Field, Flaw, Json, Placed, Within};
+use crate::json::{Field, Flaw, Json, Spanned, Within};
 use crate::linear::read::edn;
 use core::ops::Range;
 use std::borrow::Cow;
@@ -56,7 +56,7 @@ pub(super) fn event(text: &str, mut rest: Range<usize>) -> Result<Vec<Field<'_>>
         let is_number = name == "process" && word.bytes().all(|byte| byte.is_ascii_digit());
         let value = if is_number { Json::Number(word) } else { Json::Text(Cow::Borrowed(word)) };
         let name_range = range.clone();
-        fields.push(Field { name: Cow::Borrowed(name), name_range, value: Placed { value, range } });
+        fields.push(Field { name: Cow::Borrowed(name), name_range, value: Spanned { value, range } });
     }
 
     // Nothing depends on the value of a call that failed, and it may be an error.

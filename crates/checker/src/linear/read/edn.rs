@@ -5,7 +5,7 @@
 //! understood, and recursion is limited to their depth.
 
 use crate::json::{
-    Controls, DEPTH_MAX, Field, Flaw, Json, Placed, Within, half_a_pair, only_once, quoted, unexpected,
+    Controls, DEPTH_MAX, Field, Flaw, Json, Spanned, Within, half_a_pair, only_once, quoted, unexpected,
 };
 use core::ops::Range;
 use seaworthy_text::short;
@@ -123,7 +123,7 @@ impl<'t> Scanner<'t> {
         }
     }
 
-    pub(super) fn value(&mut self, depth: usize) -> Result<Placed<'t>, Flaw> {
+    pub(super) fn value(&mut self, depth: usize) -> Result<Spanned<'t>, Flaw> {
         self.gap()?;
         self.skip_tags()?;
 
@@ -150,7 +150,7 @@ impl<'t> Scanner<'t> {
             None | Some(b')' | b']' | b'}') => return Err(self.unexpected("a value")),
             Some(_) => plain(self.word()),
         };
-        Ok(Placed { value, range: start..self.at })
+        Ok(Spanned { value, range: start..self.at })
     }
 
     /// Reads a number, a symbol or a keyword. It has at least one character.

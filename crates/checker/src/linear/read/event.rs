@@ -1,9 +1,9 @@
 //! The fields of an event, and what they mean.
 
-use crate::json::{Field, Flaw, Json, Placed};
+use crate::json::{Field, Flaw, Json, Spanned};
 use crate::linear::explain::asked;
 use crate::linear::history::{Action, Operation, Outcome};
-use crate::linear::read::source::Raw;
+use crate::linear::read::source::RawEvent;
 use crate::linear::value::Value;
 use core::ops::Range;
 use seaworthy_text::diagnostics::{did_you_mean, nearest};
@@ -21,13 +21,13 @@ pub(super) enum Kind {
 
 /// What the number of an event counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Numbered {
+pub(super) enum Numbering {
     Lines,
     Events,
 }
 
 /// A parsed event.
-pub(super) struct Event<'t> {
+pub(super) struct HistoryEvent<'t> {
     pub(super) process: u64,
     pub(super) process_range: Range<usize>,
     pub(super) kind: Kind,
@@ -36,13 +36,13 @@ pub(super) struct Event<'t> {
     pub(super) range: Range<usize>,
     /// The number of its line, or of the event if events share lines.
     pub(super) number: u64,
-    pub(super) numbered: Numbered,
+    pub(super) numbered: Numbering,
     /// Whether the operation is in the field `f`, as Jepsen writes it.
     pub(super) is_jepsen: bool,
     pub(super) op: Option<(&'static str, Range<usize>)>,
-    pub(super) key: Option<Placed<'t>>,
-    pub(super) value: Option<Placed<'t>>,
-    seen: Option<Placed<'t>>,
+    pub(super) key: Option<Spanned<'t>>,
+    pub(super) value: Option<Spanned<'t>>,
+    seen: Option<Spanned<'t>>,
 }
 
 const FIELDS: [&str; 7] = ["process", "type", "op", "key", "value", "seen", "time"];
@@ -77,7 +77,7 @@ const OTHER_NAMES: [(&str, &str); 8] = [
 ];
 
 /// Returns the name of the operation, if the event is one of the nemesis.
-pub(super) fn fault(raw: &Raw<'_>) -> Option<String> {
+pub(super) fn fault(raw: &RawEvent<'_>) -> Option<String> {
     let text =
         |names: &[&str]| match &raw.fields.iter().find(|field| names.contains(&&*field.name))?.value.value {
             Json::Text(text) => Some(plain(text)),
@@ -87,9 +87,13 @@ pub(super) fn fault(raw: &Raw<'_>) -> Option<String> {
 }
 
 /// Understands an event. Returns `None` for an event of the nemesis, which is no client.
-pub(super) fn read(raw: Raw<'_>, number: u64, numbered: Numbered) -> Result<Option<Event<'_>>, Flaw> {
-    let Raw { fields, range, .. } = raw;
-    let mut found: [Option<Placed<'_>>; 7] = [const { None }; 7];
+pub(super) fn read(
+    raw: RawEvent<'_>,
+    number: u64,
+    numbered: Numbering,
+) -> Result<Option<HistoryEvent<'_>>, Flaw> {
+    let RawEvent { fields, range, .. } = raw;
+    let mut found: [Option<Spanned<'_>>; 7] = [const { None }; 7];
     let mut unknown = None;
     let mut is_jepsen = false;
     for Field { name, name_range, value } in fields {
@@ -126,13 +130,13 @@ pub(super) fn read(raw: Raw<'_>, number: u64, numbered: Numbered) -> Result<Opti
     }
     let kind = kind.ok_or_else(|| missing("type"))?;
 
-    Ok(Some(Event {
+    Ok(Some(HistoryEvent {
         process: whole(&process, "the id of a process, a whole number")?,
         process_range: process.range,
         kind: word(&kind, "type", &KINDS)?,
         time: match time {
             // Jepsen's history library writes -1 for a missing time.
-            None | Some(Placed { value: Json::Null | Json::Number("-1"), .. }) => None,
+            None | Some(Spanned { value: Json::Null | Json::Number("-1"), .. }) => None,
             Some(time) => {
                 Some(VirtualTime::from_nanos(whole(&time, "a time, a whole number of nanoseconds")?))
             }
@@ -156,11 +160,11 @@ fn plain(word: &str) -> &str {
     word.strip_prefix(':').unwrap_or(word)
 }
 
-fn expected<T>(found: &Placed<'_>, expected: &str) -> Result<T, Flaw> {
+fn expected<T>(found: &Spanned<'_>, expected: &str) -> Result<T, Flaw> {
     Err(Flaw::new(found.range.clone(), format!("found {}: expected {expected}", found.value.found())))
 }
 
-fn whole(found: &Placed<'_>, what: &str) -> Result<u64, Flaw> {
+fn whole(found: &Spanned<'_>, what: &str) -> Result<u64, Flaw> {
     let digits = match &found.value {
         Json::Number(digits) => digits,
         // Large numbers may be strings, for JSON readers that round.
@@ -170,7 +174,7 @@ fn whole(found: &Placed<'_>, what: &str) -> Result<u64, Flaw> {
     digits.parse().or_else(|_| expected(found, what))
 }
 
-fn word<T: Copy>(found: &Placed<'_>, what: &str, words: &[(&str, T)]) -> Result<T, Flaw> {
+fn word<T: Copy>(found: &Spanned<'_>, what: &str, words: &[(&str, T)]) -> Result<T, Flaw> {
     let names = || words.iter().map(|(name, _)| *name);
     let list = || names().collect::<Vec<_>>().join(", ");
     let Json::Text(text) = &found.value else { return expected(found, &format!("a {what}: {}", list())) };
@@ -191,7 +195,7 @@ fn word<T: Copy>(found: &Placed<'_>, what: &str, words: &[(&str, T)]) -> Result<
 }
 
 /// Reads a value; `None` if the key is absent.
-fn value(found: &Placed<'_>) -> Result<Option<Value>, Flaw> {
+fn value(found: &Spanned<'_>) -> Result<Option<Value>, Flaw> {
     Ok(Some(match &found.value {
         Json::Null => return Ok(None),
         Json::Truth(truth) => Value::from(truth.to_string().as_str()),
@@ -220,14 +224,14 @@ fn value(found: &Placed<'_>) -> Result<Option<Value>, Flaw> {
 }
 
 /// Reads a value that must not be absent.
-fn present(found: &Placed<'_>) -> Result<Value, Flaw> {
+fn present(found: &Spanned<'_>) -> Result<Value, Flaw> {
     match value(found)? {
         Some(value) => Ok(value),
         None => expected(found, "a value, text or a number or a list (to make a key absent is `delete`)"),
     }
 }
 
-impl Event<'_> {
+impl HistoryEvent<'_> {
     fn missing<T>(&self, name: &str, why: &str) -> Result<T, Flaw> {
         let end = self.range.end.max(self.range.start + 1);
         let message = format!("found no `{name}`: expected the field `{name}`, {why}");
@@ -237,21 +241,21 @@ impl Event<'_> {
     /// Says where the event with this number is.
     pub(super) fn location(&self, number: u64) -> String {
         match self.numbered {
-            Numbered::Lines => format!("on line {number}"),
-            Numbered::Events => format!("in event {number}"),
+            Numbering::Lines => format!("on line {number}"),
+            Numbering::Events => format!("in event {number}"),
         }
     }
 
     /// Takes the key out of the value, `[key, value]`. The call of a read may have neither.
     pub(super) fn split(&mut self) -> Result<(), Flaw> {
         let counts = matches!(self.kind, Kind::Invoke | Kind::Ok);
-        let Some(Placed { value, range }) = self.value.take_if(|value| counts && value.value != Json::Null)
+        let Some(Spanned { value, range }) = self.value.take_if(|value| counts && value.value != Json::Null)
         else {
             return Ok(());
         };
         let Json::List(mut items) = value else {
             return expected(
-                &Placed { value, range },
+                &Spanned { value, range },
                 "a list of two, [key, value], as in the events before",
             );
         };
@@ -260,10 +264,10 @@ impl Event<'_> {
             2 => (items.remove(0), items.remove(0)),
             // A cas as [key, expected, new].
             3 if self.op.as_ref().is_none_or(|(name, _)| *name == "cas") => {
-                (items.remove(0), Placed { value: Json::List(items), range })
+                (items.remove(0), Spanned { value: Json::List(items), range })
             }
             _ => {
-                let found = Placed { value: Json::List(items), range };
+                let found = Spanned { value: Json::List(items), range };
                 return expected(&found, "a list of two, [key, value], as in the events before");
             }
         };
@@ -282,7 +286,7 @@ impl Event<'_> {
         match found.value {
             Json::List(mut items) if items.len() == 2 => self.value = items.pop(),
             value => {
-                let found = Placed { value, range: found.range };
+                let found = Spanned { value, range: found.range };
                 return expected(&found, "a list of two, [version, value], as in the events before");
             }
         }
@@ -317,7 +321,7 @@ impl Event<'_> {
     /// Returns the value as a list with one element.
     pub(super) fn element(&self) -> Result<Value, Flaw> {
         let Some(element) = &self.value else { return self.missing("value", "what to append") };
-        present(&Placed { value: Json::List(vec![element.clone()]), range: element.range.clone() })
+        present(&Spanned { value: Json::List(vec![element.clone()]), range: element.range.clone() })
     }
 
     /// Refuses appends and deletes, which registers do not have.
@@ -418,7 +422,7 @@ impl Event<'_> {
     }
 }
 
-fn cas(found: &Placed<'_>) -> Result<Action, Flaw> {
+fn cas(found: &Spanned<'_>) -> Result<Action, Flaw> {
     let Json::List(items) = &found.value else { return expected(found, "a list of two, [expected, new]") };
     let [old, new] = items.as_slice() else { return expected(found, "a list of two, [expected, new]") };
     Ok(Action::Cas { expected: value(old)?, new: present(new)? })

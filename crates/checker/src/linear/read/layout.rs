@@ -1,13 +1,13 @@
 //! Finds out what else is inside the values of a history: keys, as Jepsen's independent registers write them (`[key value]`), and
 //! versions, as its test of etcd does (`[version value]`).
 
-use crate::json::{Json, Placed};
-use crate::linear::read::event::{self, Event, Kind, Numbered};
+use crate::json::{Json, Spanned};
+use crate::linear::read::event::{self, HistoryEvent, Kind, Numbering};
 use crate::linear::read::source::Events;
 
 /// What an event shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Shows {
+enum KeyEvidence {
     /// Its value contains a key.
     Inside,
     /// Its value contains no key.
@@ -34,13 +34,13 @@ impl Layout {
 
         // An error is reported when the file is read.
         while let Ok(Some(raw)) = events.next() {
-            let Ok(event) = event::read(raw, 0, Numbered::Lines) else { break };
+            let Ok(event) = event::read(raw, 0, Numbering::Lines) else { break };
             let Some(event) = event else { continue };
             match shown(&event) {
-                Shows::Inside => keys = keys.or(Some(true)),
-                Shows::Apart => keys = keys.or(Some(false)),
-                Shows::Perhaps => perhaps = true,
-                Shows::Nothing => {}
+                KeyEvidence::Inside => keys = keys.or(Some(true)),
+                KeyEvidence::Apart => keys = keys.or(Some(false)),
+                KeyEvidence::Perhaps => perhaps = true,
+                KeyEvidence::Nothing => {}
             }
             versions = versions.or_else(|| with_versions(&event));
             if keys.is_some() && versions.is_some() {
@@ -54,11 +54,11 @@ impl Layout {
 }
 
 /// Returns whether the value of a call has a version, which no call knows: `[nil value]`.
-fn with_versions(event: &Event<'_>) -> Option<[bool; 2]> {
+fn with_versions(event: &HistoryEvent<'_>) -> Option<[bool; 2]> {
     let (name, _) = event.op.as_ref().filter(|_| event.kind == Kind::Invoke)?;
     let value = event.value.as_ref().filter(|value| value.value != Json::Null)?;
-    let is_null = |placed: &Placed<'_>| placed.value == Json::Null;
-    let has = |placed: &Placed<'_>| match &placed.value {
+    let is_null = |placed: &Spanned<'_>| placed.value == Json::Null;
+    let has = |placed: &Spanned<'_>| match &placed.value {
         Json::List(items) if event.is_jepsen => match (*name, items.as_slice()) {
             ("put", [version, _]) => is_null(version),
             ("cas", [version, both]) => is_null(version) && matches!(both.value, Json::List(_)),
@@ -74,32 +74,32 @@ fn with_versions(event: &Event<'_>) -> Option<[bool; 2]> {
     Some([has(value), inside.is_some_and(has)])
 }
 
-fn shown(event: &Event<'_>) -> Shows {
+fn shown(event: &HistoryEvent<'_>) -> KeyEvidence {
     if event.key.is_some() {
-        return Shows::Apart;
+        return KeyEvidence::Apart;
     }
     let Some(value) = event.value.as_ref().filter(|_| matches!(event.kind, Kind::Invoke | Kind::Ok)) else {
-        return Shows::Nothing;
+        return KeyEvidence::Nothing;
     };
 
-    let list = |placed: &Placed<'_>| matches!(placed.value, Json::List(_));
+    let list = |placed: &Spanned<'_>| matches!(placed.value, Json::List(_));
     let items = match &value.value {
-        Json::Null => return Shows::Nothing,
+        Json::Null => return KeyEvidence::Nothing,
         Json::List(items) => items.as_slice(),
-        _ => return Shows::Apart,
+        _ => return KeyEvidence::Apart,
     };
 
     let name = event.op.as_ref().map(|(name, _)| *name);
     match (name, items) {
         // No key is null or a list.
-        (_, [key, ..]) if key.value == Json::Null || list(key) => Shows::Apart,
-        (Some("cas"), [_, both]) if list(both) => Shows::Inside,
-        (Some("cas"), [_, _, _]) => Shows::Inside,
-        (Some("cas"), _) => Shows::Apart,
-        (Some("get"), [_, read]) if read.value == Json::Null => Shows::Inside,
-        (Some(_), [_, _]) => Shows::Perhaps,
+        (_, [key, ..]) if key.value == Json::Null || list(key) => KeyEvidence::Apart,
+        (Some("cas"), [_, both]) if list(both) => KeyEvidence::Inside,
+        (Some("cas"), [_, _, _]) => KeyEvidence::Inside,
+        (Some("cas"), _) => KeyEvidence::Apart,
+        (Some("get"), [_, read]) if read.value == Json::Null => KeyEvidence::Inside,
+        (Some(_), [_, _]) => KeyEvidence::Perhaps,
         // The end of a call that does not repeat what was called.
-        (None, [_, _]) => Shows::Nothing,
-        _ => Shows::Apart,
+        (None, [_, _]) => KeyEvidence::Nothing,
+        _ => KeyEvidence::Apart,
     }
 }

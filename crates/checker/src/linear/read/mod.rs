@@ -16,7 +16,7 @@ mod tests;
 use crate::json::{Flaw, Json};
 use crate::linear::history::{Action, History, LeavesOpen, Misfit, OperationId, Outcome};
 use crate::linear::model::{Kind, Model};
-use crate::linear::read::event::{Event, Kind as EventKind, Numbered};
+use crate::linear::read::event::{HistoryEvent, Kind as EventKind, Numbering};
 use crate::linear::read::layout::Layout;
 use crate::linear::read::source::Events;
 use crate::linear::value::Value;
@@ -108,13 +108,13 @@ impl History {
         let begin = if text.starts_with('\u{feff}') { '\u{feff}'.len_utf8() } else { 0 };
 
         let layout = Layout::find(Events::new(text, begin));
-        let mut known = Known { numbered: Numbered::Lines, lists: BTreeSet::new() };
+        let mut known = Discoveries { numbered: Numbering::Lines, lists: BTreeSet::new() };
         let history = loop {
             let mut reader = Reader::new(model.kind, layout, known);
             match reader.read(Events::new(text, begin)) {
                 Ok(()) => break reader.finish(),
-                Err(Stop::Again(more)) => known = more,
-                Err(Stop::Flaw(flaw)) => return Err(HistoryError::new(name, text, &flaw)),
+                Err(Interruption::Again(more)) => known = more,
+                Err(Interruption::Flaw(flaw)) => return Err(HistoryError::new(name, text, &flaw)),
             }
         };
 
@@ -127,18 +127,18 @@ impl History {
 }
 
 /// What is known only once an event shows it. The file is then read again.
-struct Known {
-    numbered: Numbered,
+struct Discoveries {
+    numbered: Numbering,
     /// The keys that hold lists: what is appended to them is an element, even if it is not written as a list.
     lists: BTreeSet<Value>,
 }
 
-enum Stop {
+enum Interruption {
     Flaw(Flaw),
-    Again(Known),
+    Again(Discoveries),
 }
 
-impl From<Flaw> for Stop {
+impl From<Flaw> for Interruption {
     fn from(flaw: Flaw) -> Self {
         Self::Flaw(flaw)
     }
@@ -147,7 +147,7 @@ impl From<Flaw> for Stop {
 struct Reader {
     history: History,
     kind: Kind,
-    known: Known,
+    known: Discoveries,
     layout: Layout,
     /// The key of the register, and the event that named it.
     register: Option<(Value, u64)>,
@@ -161,7 +161,7 @@ struct Reader {
 }
 
 impl Reader {
-    fn new(kind: Kind, layout: Layout, known: Known) -> Self {
+    fn new(kind: Kind, layout: Layout, known: Discoveries) -> Self {
         Self {
             history: History::default(),
             kind,
@@ -175,17 +175,20 @@ impl Reader {
         }
     }
 
-    fn read(&mut self, mut events: Events<'_>) -> Result<(), Stop> {
+    fn read(&mut self, mut events: Events<'_>) -> Result<(), Interruption> {
         let mut count = 0;
         let mut last = 0;
         while let Some(raw) = events.next()? {
             count += 1;
-            if raw.line == last && self.known.numbered == Numbered::Lines {
-                return Err(Stop::Again(Known { numbered: Numbered::Events, lists: BTreeSet::new() }));
+            if raw.line == last && self.known.numbered == Numbering::Lines {
+                return Err(Interruption::Again(Discoveries {
+                    numbered: Numbering::Events,
+                    lists: BTreeSet::new(),
+                }));
             }
             last = raw.line;
 
-            let number = if self.known.numbered == Numbered::Lines { raw.line } else { count };
+            let number = if self.known.numbered == Numbering::Lines { raw.line } else { count };
             if let Some(name) = event::fault(&raw) {
                 self.history.add_fault(number, name);
             }
@@ -204,7 +207,10 @@ impl Reader {
         if self.lists.is_empty() {
             return Ok(());
         }
-        Err(Stop::Again(Known { numbered: self.known.numbered, lists: core::mem::take(&mut self.lists) }))
+        Err(Interruption::Again(Discoveries {
+            numbered: self.known.numbered,
+            lists: core::mem::take(&mut self.lists),
+        }))
     }
 
     fn finish(mut self) -> History {
@@ -225,7 +231,7 @@ impl Reader {
         self.history
     }
 
-    fn take(&mut self, event: &Event<'_>) -> Result<(), Flaw> {
+    fn take(&mut self, event: &HistoryEvent<'_>) -> Result<(), Flaw> {
         let numbered = event.numbered;
         let misfit = |misfit: Misfit| {
             let help = match (misfit, numbered) {
@@ -234,9 +240,9 @@ impl Reader {
                     Misfit::Busy { since, .. }
                     | Misfit::Lost { since, .. }
                     | Misfit::WrongAnswer { since, .. },
-                    Numbered::Lines,
+                    Numbering::Lines,
                 ) => format!("\n#{since} is the event on line {since}"),
-                (_, Numbered::Events) => {
+                (_, Numbering::Events) => {
                     "\nevents are numbered from the beginning of the file, because some share a line"
                         .to_string()
                 }
@@ -291,7 +297,7 @@ impl Reader {
     }
 
     /// Returns the key of a call.
-    fn key(&mut self, event: &Event<'_>) -> Result<Value, Flaw> {
+    fn key(&mut self, event: &HistoryEvent<'_>) -> Result<Value, Flaw> {
         let key = event.key()?;
         if self.layout.keys {
             if self.kind == Kind::Register {

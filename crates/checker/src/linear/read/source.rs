@@ -9,7 +9,7 @@ use seaworthy_text::short;
 const EVENT: &str = "an event, {\"process\": …, \"type\": …}";
 
 /// An event as it is written.
-pub(super) struct Raw<'t> {
+pub(super) struct RawEvent<'t> {
     pub(super) fields: Vec<Field<'t>>,
     pub(super) range: Range<usize>,
     /// The line on which it begins, from 1.
@@ -134,7 +134,7 @@ impl<'t> Events<'t> {
     }
 
     /// Returns the next event.
-    pub(super) fn next(&mut self) -> Result<Option<Raw<'t>>, Flaw> {
+    pub(super) fn next(&mut self) -> Result<Option<RawEvent<'t>>, Flaw> {
         match self.format {
             Format::Lines | Format::Columns | Format::Log => self.next_line(),
             Format::Json => self.next_object(),
@@ -142,7 +142,7 @@ impl<'t> Events<'t> {
         }
     }
 
-    fn raw(&mut self, fields: Vec<Field<'t>>, range: Range<usize>) -> Result<Option<Raw<'t>>, Flaw> {
+    fn raw(&mut self, fields: Vec<Field<'t>>, range: Range<usize>) -> Result<Option<RawEvent<'t>>, Flaw> {
         if range.len() > LINE_MAX {
             let message =
                 format!("found an event of {} bytes: expected at most {LINE_MAX} (1 MiB)", range.len());
@@ -153,10 +153,10 @@ impl<'t> Events<'t> {
         self.line += u64::try_from(newlines).expect("a length fits in 64 bits");
         self.counted = range.start;
         self.begun = true;
-        Ok(Some(Raw { fields, range, line: self.line }))
+        Ok(Some(RawEvent { fields, range, line: self.line }))
     }
 
-    fn next_line(&mut self) -> Result<Option<Raw<'t>>, Flaw> {
+    fn next_line(&mut self) -> Result<Option<RawEvent<'t>>, Flaw> {
         while self.at < self.text.len() {
             let range = line_at(self.text, self.at);
             self.at = range.end + 1;
@@ -198,7 +198,7 @@ impl<'t> Events<'t> {
         Ok(None)
     }
 
-    fn next_object(&mut self) -> Result<Option<Raw<'t>>, Flaw> {
+    fn next_object(&mut self) -> Result<Option<RawEvent<'t>>, Flaw> {
         let end = self.text.len();
         self.at = content(self.text, self.at);
         let mut scanner = json::Scanner::new(self.text, self.at..end, Within::File);
@@ -224,7 +224,7 @@ impl<'t> Events<'t> {
         self.raw(fields, start..self.at)
     }
 
-    fn next_map(&mut self) -> Result<Option<Raw<'t>>, Flaw> {
+    fn next_map(&mut self) -> Result<Option<RawEvent<'t>>, Flaw> {
         let end = self.text.len();
         let mut scanner = edn::Scanner::new(self.text, self.at..end, Within::File);
         scanner.gap()?;
@@ -250,7 +250,7 @@ impl<'t> Events<'t> {
     }
 
     /// Requires the end of the file after an array.
-    fn nothing_more(&mut self) -> Result<Option<Raw<'t>>, Flaw> {
+    fn nothing_more(&mut self) -> Result<Option<RawEvent<'t>>, Flaw> {
         if self.at == self.text.len() {
             return Ok(None);
         }

@@ -14,7 +14,7 @@ pub(super) struct Configs {
 
 /// A set of operations, as bits.
 #[derive(Clone, Debug)]
-pub(super) struct Done {
+pub(super) struct OperationSet {
     bits: Vec<u64>,
     /// All words before it are full.
     low: usize,
@@ -36,7 +36,7 @@ fn scattered(member: usize) -> u64 {
     mix(member.wrapping_add(1).wrapping_mul(0x9e37_79b9_7f4a_7c15))
 }
 
-impl Done {
+impl OperationSet {
     pub(super) fn new(count: usize) -> Self {
         Self { bits: vec![0; count.div_ceil(64)], low: 0, high: 0, hash: 0 }
     }
@@ -72,7 +72,7 @@ impl Configs {
     }
 
     /// Adds a configuration. Returns whether it is new.
-    pub(super) fn insert(&mut self, done: &Done, state: u32) -> bool {
+    pub(super) fn insert(&mut self, done: &OperationSet, state: u32) -> bool {
         if self.begins.len() * 2 >= self.slots.len() {
             self.grow();
         }
@@ -127,7 +127,7 @@ mod tests {
     #[test]
     fn a_configuration_is_recognized_and_no_other_is() {
         let mut configs = Configs::new();
-        let mut done = Done::new(200);
+        let mut done = OperationSet::new(200);
         assert!(configs.insert(&done, 0));
         for member in 0..200 {
             done.insert(member);
@@ -156,7 +156,7 @@ mod tests {
     #[test]
     fn a_configuration_deep_in_a_history_takes_a_few_words() {
         let mut configs = Configs::new();
-        let mut done = Done::new(100_000);
+        let mut done = OperationSet::new(100_000);
         for member in 0..99_000 {
             done.insert(member);
         }

@@ -4,13 +4,13 @@
 //! once and never undone, because it could come first in every order that follows.
 
 use crate::linear::part::{Item, NEVER};
-use crate::linear::search::configs::{Configs, Done};
+use crate::linear::search::configs::{Configs, OperationSet};
 use crate::linear::search::states::{Effect, StateId, States};
 use crate::linear::value::Value;
 
 /// An event in the list of those that are not executed yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Event {
+enum Endpoint {
     Call(usize),
     Return(usize),
     /// The end of the list, which is a ring.
@@ -19,7 +19,7 @@ enum Event {
 
 /// An executed operation, with what is needed to undo it.
 #[derive(Clone, Copy, Debug)]
-struct Taken {
+struct UndoEntry {
     operation: usize,
     before: StateId,
     /// Whether there was no alternative.
@@ -41,15 +41,15 @@ pub(crate) struct Search<'h> {
     effects: Vec<Effect>,
     states: States<'h>,
     /// The ring of events in their order. The border is the first.
-    events: Vec<Event>,
+    events: Vec<Endpoint>,
     next: Vec<usize>,
     previous: Vec<usize>,
     /// By operation: its events. An operation without a return has the border.
     positions: Vec<(usize, usize)>,
-    done: Done,
+    done: OperationSet,
     configs: Configs,
     state: StateId,
-    taken: Vec<Taken>,
+    taken: Vec<UndoEntry>,
     /// The number of operations that have returned and are not executed yet.
     missing: usize,
     /// The next event to look at.
@@ -72,24 +72,24 @@ impl<'h> Search<'h> {
         let state = states.number(initial);
         let effects: Vec<Effect> = items.iter().map(|item| states.effect(item)).collect();
 
-        let mut order: Vec<(u64, Event)> = Vec::with_capacity(2 * items.len());
+        let mut order: Vec<(u64, Endpoint)> = Vec::with_capacity(2 * items.len());
         for (index, item) in items.iter().enumerate() {
-            order.push((item.call, Event::Call(index)));
+            order.push((item.call, Endpoint::Call(index)));
             if item.end != NEVER {
-                order.push((item.end, Event::Return(index)));
+                order.push((item.end, Endpoint::Return(index)));
             }
         }
         order.sort_unstable_by_key(|(number, _)| *number);
-        let events: Vec<Event> =
-            core::iter::once(Event::Border).chain(order.into_iter().map(|(_, event)| event)).collect();
+        let events: Vec<Endpoint> =
+            core::iter::once(Endpoint::Border).chain(order.into_iter().map(|(_, event)| event)).collect();
 
         let count = events.len();
         let mut positions = vec![(BORDER, BORDER); items.len()];
         for (at, event) in events.iter().enumerate() {
             match *event {
-                Event::Call(operation) => positions[operation].0 = at,
-                Event::Return(operation) => positions[operation].1 = at,
-                Event::Border => {}
+                Endpoint::Call(operation) => positions[operation].0 = at,
+                Endpoint::Return(operation) => positions[operation].1 = at,
+                Endpoint::Border => {}
             }
         }
 
@@ -100,7 +100,7 @@ impl<'h> Search<'h> {
             next: (0..count).map(|at| (at + 1) % count).collect(),
             previous: (0..count).map(|at| (at + count - 1) % count).collect(),
             positions,
-            done: Done::new(items.len()),
+            done: OperationSet::new(items.len()),
             configs: Configs::new(),
             state,
             taken: Vec::new(),
@@ -142,7 +142,7 @@ impl<'h> Search<'h> {
 
         while self.progress == Progress::Open && self.steps() < budget {
             if !self.fresh
-                && let Event::Return(operation) = self.events[self.cursor]
+                && let Endpoint::Return(operation) = self.events[self.cursor]
                 && (self.cursor, self.taken.len()) > reach
             {
                 best.truncate(shared);
@@ -165,11 +165,11 @@ impl<'h> Search<'h> {
     fn take_reads(&mut self) {
         let mut at = self.next[BORDER];
         // Removing a return makes the calls after it available, so the walk continues.
-        while let Event::Call(operation) = self.events[at] {
+        while let Endpoint::Call(operation) = self.events[at] {
             self.looks += 1;
             if matches!(self.effects[operation], Effect::Sees(seen) if seen == self.state) {
                 let before = self.state;
-                self.take(Taken { operation, before, forced: true });
+                self.take(UndoEntry { operation, before, forced: true });
                 at = self.next[self.previous[at]];
             } else {
                 at = self.next[at];
@@ -191,18 +191,18 @@ impl<'h> Search<'h> {
     /// Tries the event at the cursor as the next write.
     fn look(&mut self) {
         self.looks += 1;
-        let Event::Call(operation) = self.events[self.cursor] else { return self.back() };
+        let Endpoint::Call(operation) = self.events[self.cursor] else { return self.back() };
         match self.states.write(self.state, self.effects[operation]) {
             None => self.cursor = self.next[self.cursor],
             Some(after) => {
-                self.take(Taken { operation, before: self.state, forced: false });
+                self.take(UndoEntry { operation, before: self.state, forced: false });
                 self.state = after;
                 self.fresh = true;
             }
         }
     }
 
-    fn take(&mut self, taken: Taken) {
+    fn take(&mut self, taken: UndoEntry) {
         let (call, end) = self.positions[taken.operation];
         self.unlink(call);
         if end != BORDER {
@@ -215,7 +215,7 @@ impl<'h> Search<'h> {
 
     /// Undoes the last choice and tries the next one.
     fn back(&mut self) {
-        while let Some(Taken { operation, before, forced }) = self.taken.pop() {
+        while let Some(UndoEntry { operation, before, forced }) = self.taken.pop() {
             let (call, end) = self.positions[operation];
             if end != BORDER {
                 self.link(end);

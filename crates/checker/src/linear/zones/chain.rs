@@ -56,13 +56,13 @@ fn clusters(items: &[Item<'_>], origins: &Origins) -> Result<Vec<Zone>, Stop> {
 
 pub(super) fn order(items: &[Item<'_>], origins: &Origins) -> Result<(), Stop> {
     let clusters = clusters(items, origins)?;
-    let judge = Judge { items, origins };
+    let explainer = Explainer { items, origins };
 
     let mut after: Vec<Option<State>> = vec![None; items.len() + 1];
     for (state, before) in origins.before.iter().enumerate() {
         let Some(before) = *before else { continue };
         if let Some(other) = after[before].replace(state) {
-            return Err(judge.fork(before, other, state));
+            return Err(explainer.fork(before, other, state));
         }
     }
 
@@ -77,7 +77,7 @@ pub(super) fn order(items: &[Item<'_>], origins: &Origins) -> Result<(), Stop> {
         while let Some(state) = after[last] {
             let cluster = clusters[state];
             if cluster.first_return.0 < block.last_call.0 {
-                return Err(judge.chain(block.last_call.1, cluster.first_return.1));
+                return Err(explainer.chain(block.last_call.1, cluster.first_return.1));
             }
             block.take(cluster);
             reached += 1;
@@ -87,9 +87,9 @@ pub(super) fn order(items: &[Item<'_>], origins: &Origins) -> Result<(), Stop> {
     }
 
     if reached < (0..=items.len()).filter(|state| is_write(*state)).count() {
-        return Err(judge.circle());
+        return Err(explainer.circle());
     }
-    disjoint(&mut blocks).map_err(|(one, two)| judge.blocks(&one, &two))
+    disjoint(&mut blocks).map_err(|(one, two)| explainer.blocks(&one, &two))
 }
 
 /// Finds two blocks that must each come before the other.
@@ -117,12 +117,12 @@ fn disjoint(blocks: &mut [Zone]) -> Result<(), (Zone, Zone)> {
 }
 
 /// Describes conflicts.
-struct Judge<'a, 'h> {
+struct Explainer<'a, 'h> {
     items: &'a [Item<'h>],
     origins: &'a Origins,
 }
 
-impl Judge<'_, '_> {
+impl Explainer<'_, '_> {
     fn name(&self, state: State) -> String {
         self.items.get(state).map_or_else(|| "the beginning".to_string(), named)
     }
