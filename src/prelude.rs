@@ -1,4 +1,5 @@
-//! All that the usual test needs: `use seaworthy::prelude::*`. With the feature `strategy`, it has the prelude of proptest too.
+//! All that the usual test needs: `use seaworthy::prelude::*`.
+//! With the feature `strategy`, it has the prelude of proptest too.
 
 pub use crate::record::Role;
 pub use crate::scenario::{RaftOptions, Scenario};

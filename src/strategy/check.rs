@@ -12,13 +12,13 @@ use core::panic::Location;
 use proptest::test_runner::TestCaseError;
 use std::path::Path;
 
-/// Runs `scenario` with its own seed. All safety properties must hold, and the cluster must converge after healing, unless the
-/// scenario expects something else.
+/// Runs `scenario` with its own seed. All safety properties must hold, and the cluster must converge after
+/// healing, unless the scenario expects something else.
 ///
 /// # Errors
 ///
-/// If the scenario is invalid, or a check fails. The failure is shrunk, and its capsule and its report are written to [`FOLDER`].
-/// The last line of the message replays it.
+/// If the scenario is invalid, or a check fails. The failure is shrunk, and its capsule and its report are
+/// written to [`FOLDER`]. The last line of the message replays it.
 #[track_caller]
 pub fn check(scenario: &Scenario) -> Result<(), TestCaseError> {
     check_in(scenario, Path::new(FOLDER))
@@ -61,7 +61,8 @@ pub fn check_in(scenario: &Scenario, folder: &Path) -> Result<(), TestCaseError>
     Err(failed(failure.of_outcome(&outcome)))
 }
 
-/// Searches around the run of a drawn scenario for a failing branch, where `fuzz` does. That search cannot evaluate invariants.
+/// Searches around the run of a drawn scenario for a failing branch, where `fuzz` does.
+/// That search cannot evaluate invariants.
 fn explored(scope: &Scope, seed: u64, mut scenario: Scenario) -> Scenario {
     let invariants = core::mem::take(&mut scenario.test_code.invariants);
     let mut found = scope.explored(seed, scenario);
@@ -84,7 +85,7 @@ fn of_file(path: &Path, test: &Scenario) -> Result<Scenario, TestCaseError> {
     }
 }
 
-/// Returns the valid scenario that a check runs, and what replays it: the given one, or that of `SEAWORTHY_FILE`.
+/// Returns the valid scenario to run, and what replays it: the given one, or that of `SEAWORTHY_FILE`.
 #[track_caller]
 pub(super) fn to_run(given: &Scenario) -> Result<(Scenario, Source), TestCaseError> {
     if let Some(path) = environment::file() {
@@ -99,7 +100,7 @@ pub(super) fn to_run(given: &Scenario) -> Result<(Scenario, Source), TestCaseErr
     Ok((given.clone().with_valid_labels(), seed.map_or(Source::File, Source::Seed)))
 }
 
-/// Returns the error of a case. proptest appends a full stop, which must not become part of the command to paste.
+/// Returns the error of a case. proptest appends a full stop, which must not end up in the command to paste.
 pub(super) fn failed(message: impl Display) -> TestCaseError {
     TestCaseError::fail(format!("{message}\n"))
 }

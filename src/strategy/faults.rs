@@ -82,8 +82,8 @@ pub fn fault_plan(nodes: u16, horizon: Span) -> impl Strategy<Value = Vec<Distur
     vec(disturbance(nodes, horizon), 0..=8)
 }
 
-/// Runs a simulation until `until`, counted from its beginning, and injects the faults of a plan. Faults whose time has passed
-/// come at once. All faults are undone by `until`.
+/// Runs a simulation until `until`, counted from its beginning, and injects the faults of a plan. Faults
+/// whose time has passed come at once. All faults are undone by `until`.
 ///
 /// # Panics
 ///

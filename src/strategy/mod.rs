@@ -1,4 +1,4 @@
-//! Property tests with proptest: the search of `seaworthy fuzz` as a strategy, and the check that runs its scenarios.
+//! Property tests with proptest: the search of `seaworthy fuzz` as a strategy, and the check that runs it.
 //!
 //! ```no_run
 //! use seaworthy::prelude::*;

@@ -15,16 +15,17 @@ use proptest::strategy::NewTree;
 use proptest::test_runner::TestRunner;
 use sim_core::Span;
 
-/// Draws the scenarios of `seaworthy fuzz` for the built-in node. [`Builder::search`] does that for your code.
+/// Draws the scenarios of `seaworthy fuzz` for the built-in node. [`Builder::search`] does so for yours.
 #[track_caller]
 pub fn search() -> Search {
     Cluster::builder().search()
 }
 
-/// A strategy that draws whole scenarios: cluster, options, clients, faults and seed. Run each with [`check`](super::check()).
+/// A strategy that draws whole scenarios: cluster, options, clients, faults and seed.
+/// Run each with [`check`](super::check()).
 ///
-/// Make it the first argument of a test: the printed seed then replays your other arguments too. proptest does not shrink the
-/// scenario, because `check` does.
+/// Make it the first argument of a test: the printed seed then replays your other arguments too. proptest
+/// does not shrink the scenario, because `check` does.
 #[derive(Clone)]
 #[must_use = "strategies do nothing unless used"]
 pub struct Search<M = Store> {
@@ -37,7 +38,7 @@ pub struct Search<M = Store> {
 impl<M> Builder<M> {
     /// Returns a strategy that draws the scenarios of `seaworthy fuzz`, and keeps to what this builder sets.
     ///
-    /// With a state machine or an invariant it leaves out [`FaultKind::DataLoss`], after which Raft promises nothing.
+    /// With a state machine or an invariant it leaves out [`FaultKind::DataLoss`], which waives guarantees.
     #[track_caller]
     pub fn search(self) -> Search<M> {
         let within_model =
@@ -59,7 +60,8 @@ impl<M> Search<M> {
         self
     }
 
-    /// Fixes Raft options, as [`Builder::options`] does. The search draws the others, and fits its times to your timeouts.
+    /// Fixes Raft options, as [`Builder::options`] does.
+    /// The search draws the others, and fits its times to your timeouts.
     pub fn options(mut self, change: impl Fn(&mut RaftOptions) + Send + Sync + 'static) -> Self {
         self.builder = self.builder.options(change);
         self.scope.options.clone_from(&self.builder.settings.options);
@@ -84,8 +86,8 @@ impl<M> Search<M> {
         self
     }
 
-    /// Uses one strategy in place of the portfolio, as `fuzz --strategy` does. The branches that `Explore` and `Crashes` try
-    /// run without invariants.
+    /// Uses one strategy in place of the portfolio, as `fuzz --strategy` does. The branches that `Explore`
+    /// and `Crashes` try run without invariants.
     pub const fn strategy(mut self, strategy: fuzz::Strategy) -> Self {
         self.scope.strategy = strategy;
         self
@@ -99,7 +101,8 @@ impl<M: Machine> Search<M> {
         self
     }
 
-    /// Draws the queries, which are then a third of the calls. They use every linearizable kind of read that the nodes have.
+    /// Draws the queries, which are then a third of the calls.
+    /// They use every linearizable kind of read that the nodes have.
     pub fn queries(mut self, queries: impl Strategy<Value = M::Query> + 'static) -> Self {
         self.calls.queries = Some(queries.prop_map(|query| to_json(&query)).boxed());
         self

@@ -7,8 +7,9 @@ use proptest::test_runner::{RngAlgorithm, TestRng, TestRunner};
 
 /// Draws a seed, or takes `SEAWORTHY_SEED`. It is not shrunk.
 ///
-/// Whatever proptest draws after it in the same case follows from that seed. So make it the first argument of a test, and the
-/// seed replays all arguments. It cannot replay a test with a second `seeds()` or a search: use `any::<u64>()` for more seeds.
+/// Whatever proptest draws after it in the same case follows from that seed. So make it the first argument of
+/// a test, and the seed replays all arguments. It cannot replay a test with a second `seeds()` or a search:
+/// use `any::<u64>()` for more seeds.
 pub fn seeds() -> impl Strategy<Value = u64> + Clone {
     Seeds
 }

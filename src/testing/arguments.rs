@@ -29,7 +29,7 @@ impl fmt::Display for ParseError {
 
 impl core::error::Error for ParseError {}
 
-/// One or more nodes: a number, a list, a range, or a target of scenario files such as `"leader"` or `"all but 2"`.
+/// One or more nodes: a number, a list, a range, or a target such as `"leader"` or `"all but 2"`.
 pub trait IntoNodes {
     /// Returns the nodes as a target.
     ///

@@ -74,7 +74,8 @@ impl Builder {
 }
 
 impl<M: Machine> Builder<M> {
-    /// Checks that the answers of your state machine are linearizable for this model. Without one, replicas need only agree.
+    /// Checks that the answers of your state machine are linearizable for this model.
+    /// Without one, replicas need only agree.
     pub fn model<T: Model<M>>(mut self) -> Self {
         self.settings.code.machine = Some(|| Box::new(ReplicasOf::<M>::new(|| Some(Box::new(T::default())))));
         self.settings.code.has_model = true;
@@ -89,14 +90,15 @@ impl<M> Builder<M> {
         self
     }
 
-    /// Sets the seed of [`start`](Self::start), which is 0 by default. `SEAWORTHY_SEED` replaces it, unless the test draws from
-    /// `seeds()` or a search.
+    /// Sets the seed of [`start`](Self::start), which is 0 by default. `SEAWORTHY_SEED` replaces it, unless
+    /// the test draws from `seeds()` or a search.
     pub const fn seed(mut self, seed: u64) -> Self {
         self.settings.seed = seed;
         self
     }
 
-    /// Changes the Raft options of all nodes. An option that you leave has its default, except in a search, which draws it.
+    /// Changes the Raft options of all nodes.
+    /// An option that you leave has its default, except in a search, which draws it.
     ///
     /// ```
     /// # use seaworthy::prelude::*;
@@ -139,10 +141,11 @@ impl<M> Builder<M> {
         self.bug(&name)
     }
 
-    /// Adds a condition that must hold after every event, also during the liveness check. It may return false or panic.
+    /// Adds a condition that must hold after every event, also during the liveness check.
+    /// It may return false or panic.
     ///
-    /// Shrinking calls it for other runs too, so it must depend only on its argument. For a condition that holds only for a
-    /// while, use [`Cluster::assert_during`].
+    /// Shrinking calls it for other runs too, so it must depend only on its argument. For a condition that
+    /// holds only for a while, use [`Cluster::assert_during`].
     pub fn invariant(
         mut self,
         name: &str,
@@ -166,7 +169,8 @@ impl<M> Builder<M> {
         self.start_with(used_seeds::replacement().unwrap_or(self.settings.seed))
     }
 
-    /// Runs a test on a new cluster for each seed. `SEAWORTHY_SEED` replaces them as it does [`seed`](Self::seed).
+    /// Runs a test on a new cluster for each seed.
+    /// `SEAWORTHY_SEED` replaces them as it does [`seed`](Self::seed).
     ///
     /// # Panics
     ///
@@ -187,8 +191,9 @@ impl<M> Builder<M> {
 
     /// Runs every scenario file and capsule in a folder and below it, or only `SEAWORTHY_FILE`.
     ///
-    /// A scenario must meet its expectation, and gets your Raft, state machine, invariants and injected bug. The failure of a
-    /// capsule must be gone, unless it has an injected bug. The files decide all else, such as the size and the options.
+    /// A scenario must meet its expectation, and gets your Raft, state machine, invariants and injected bug.
+    /// The failure of a capsule must be gone, unless it has an injected bug. The files decide all else, such
+    /// as the size and the options.
     ///
     /// # Panics
     ///

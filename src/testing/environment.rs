@@ -1,4 +1,4 @@
-//! All that a test takes from its environment: the variables that replay a failure, and the command that runs the test.
+//! All that a test takes from its environment: the variables that replay a failure, and its command.
 //!
 //! They choose a seed or a file. No run reads them.
 
@@ -36,7 +36,8 @@ pub(crate) fn file() -> Option<PathBuf> {
     std::env::var_os(FILE).filter(|path| !path.is_empty()).map(PathBuf::from)
 }
 
-/// Returns the path of the running test, such as `elections::a_leader_is_elected`. The harness names its thread after it.
+/// Returns the path of the running test, such as `elections::a_leader_is_elected`.
+/// The harness names its thread after it.
 #[expect(clippy::disallowed_methods, reason = "the name is only for messages and files")]
 fn test_path() -> Option<String> {
     let thread = std::thread::current();
@@ -81,7 +82,8 @@ impl TestCommand {
         format!("{SEED}={} {}", Seed(seed), self.line())
     }
 
-    /// Returns the line that runs the test with one file. A relative path begins at the package, where Cargo starts tests.
+    /// Returns the line that runs the test with one file.
+    /// A relative path begins at the package, where Cargo starts tests.
     pub(crate) fn with_file(&self, path: &Path) -> String {
         let line = format!("{FILE}={} {}", quoted(&argument(path)), self.line());
         match seed() {

@@ -1,4 +1,5 @@
-//! The message of a failed test: the finding, the decisive events, the files that were written, and the line that replays it.
+//! The message of a failed test: the finding, the decisive events, the files that were written, and the line
+//! that replays it.
 
 use super::environment::{self, TestCommand};
 use crate::capsule::{self, Capsule};
@@ -14,21 +15,22 @@ use core::fmt::Display;
 use core::panic::Location;
 use std::path::{Path, PathBuf};
 
-/// The directory for failures, relative to the working directory: for `cargo test` that is the package's directory.
+/// The directory for failures, relative to the working directory: for `cargo test`, that of the package.
 pub const FOLDER: &str = ".seaworthy";
 
 /// The most events in a message. With the longest finding, the message then has less than 40 lines.
 const EVENTS_MAX: usize = 14;
 
-const NOT_DETERMINISTIC: &str = "warning: a second run with this seed differs, so the replay may differ too: look for hash maps, \
-    clocks, random numbers and global state in your code";
+const NOT_DETERMINISTIC: &str = "warning: a second run with this seed differs, so the replay may differ too: \
+    look for hash maps, clocks, random numbers and global state in your code";
 
 /// What replays a failure.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Source {
     /// The test makes the same run from this seed.
     Seed(u64),
-    /// The run has this seed, and other clusters of the test have other ones. The test makes the same run if it runs as a whole.
+    /// The run has this seed, and other clusters of the test have other ones.
+    /// The test makes the same run if it runs as a whole.
     WholeTest(u64),
     /// Only the file that is written holds the run.
     File,
@@ -64,12 +66,13 @@ struct ReportedFailure {
 }
 
 thread_local! {
-    /// The failures of the running test. proptest calls a failing test many times, and each failure is shrunk only once.
+    /// The failures of the running test. proptest calls a failing test many times, and each failure is shrunk
+    /// only once.
     static REPORTED: Cell<Vec<ReportedFailure>> = const { Cell::new(Vec::new()) };
 }
 
 impl Failure<'_> {
-    /// Shrinks a run that has not met its expectation, writes its capsule and its report, and returns the message.
+    /// Shrinks a run that has not met its expectation, writes capsule and report, and returns the message.
     pub(crate) fn of_outcome(&self, outcome: &Outcome) -> String {
         let Some(violation) = outcome.violation() else { return self.of_missing_violation(outcome) };
         let identity = Identity {
@@ -147,9 +150,10 @@ impl Failure<'_> {
         Ok((path, lines.join("\n")))
     }
 
-    /// Writes the scenario and the report of a run after which the test itself has failed, and returns the message.
+    /// Writes the scenario and report of a run after which the test itself failed, and returns the message.
     ///
-    /// Nothing is shrunk: only the test knows whether a shorter run fails too. The next failure of the test replaces the files.
+    /// Nothing is shrunk: only the test knows whether a shorter run fails too.
+    /// The next failure of the test replaces the files.
     pub(crate) fn of_test(&self, message: String) -> String {
         let mut keeper = page::keeper(self.scenario);
         let run = Run::unchecked(self.scenario).limits(self.limits).observer(&mut keeper);
@@ -195,7 +199,8 @@ impl Failure<'_> {
         lines.join("\n")
     }
 
-    /// Returns the line that replays the failure in a file. Without a seed and code of the user, that is the program's `command`.
+    /// Returns the line that replays the failure in a file.
+    /// Without a seed and code of the user, that is the program's `command`.
     fn replay(&self, file: &Path, command: impl FnOnce(PathBuf) -> String) -> String {
         if self.source == Source::File && !needs_test(self.scenario) {
             command(absolute(file))

@@ -23,7 +23,8 @@ enum FileResult {
     Failed(Vec<String>),
 }
 
-/// Runs the files at a path with the code and the injected bug of the scenario `test`. Returns the message if they fail.
+/// Runs the files at a path with the code and the injected bug of the scenario `test`.
+/// Returns the message if they fail.
 pub(super) fn failures(path: &Path, test: &Scenario) -> Option<String> {
     let files = stored::files_in(path);
     let mut passed = 0;
@@ -118,7 +119,7 @@ fn check_capsule(path: &Path, mut capsule: Capsule, test: &Scenario) -> Result<F
     Ok(FileResult::Failed(lines))
 }
 
-/// Returns whether a change of the code has made the events of a capsule impossible, and its failure with them.
+/// Returns whether a code change has made the events of a capsule impossible, and its failure with them.
 fn is_gone(capsule: &Capsule) -> Result<bool, Unavailable> {
     Ok(capsule.scenario.mutation.is_none()
         && matches!(capsule.replay_approximately()?.answer, Answer::NotPossible { .. })

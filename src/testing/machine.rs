@@ -11,11 +11,12 @@ pub enum Store {}
 
 /// A state machine that Raft replicates (Raft §2, Figure 1). It starts as its `Default`.
 ///
-/// Every node runs a replica, loses it in a crash, and restores it from a snapshot. Replicas are compared after every command.
-/// The cluster keeps the sessions of clients, so a command that a client sends again is applied only once.
+/// Every node runs a replica, loses it in a crash, and restores it from a snapshot. Replicas are compared
+/// after every command. The cluster keeps the sessions of clients, so a command that a client sends again is
+/// applied only once.
 ///
-/// Commands and queries are stored in scenarios and capsules as JSON, of at most 65,536 bytes each. They and the
-/// answers must have the same JSON in every run, so use a `BTreeSet` there, and no `HashSet`.
+/// Commands and queries are stored in scenarios and capsules as JSON, of at most 65,536 bytes each. They and
+/// the answers must have the same JSON in every run, so use a `BTreeSet` there, and no `HashSet`.
 pub trait Machine: Clone + Debug + Default + PartialEq + Send + Sync + 'static {
     /// What changes the state.
     type Command: Debug + Serialize + DeserializeOwned;
@@ -43,7 +44,8 @@ pub trait Machine: Clone + Debug + Default + PartialEq + Send + Sync + 'static {
     fn restore(snapshot: &[u8]) -> Result<Self, Box<dyn core::error::Error>>;
 }
 
-/// The simplest program that gives the right answers for the machine `M`, one call at a time. It starts as its `Default`.
+/// The simplest program that gives the right answers for the machine `M`, one call at a time.
+/// It starts as its `Default`.
 pub trait Model<M: Machine>: Clone + Default + Send + Sync + 'static {
     /// Applies a command.
     fn apply(&mut self, command: &M::Command) -> M::Answer;
@@ -62,7 +64,7 @@ pub(super) fn sorted_json(value: &impl Serialize) -> serde_json::Result<String> 
 ///
 /// # Panics
 ///
-/// If it has no JSON form, or the machine would get another value: `Some(None)` is read back as `None`, for example.
+/// If it has no JSON form, or the machine would get another value: `Some(None)` becomes `None`, for example.
 #[track_caller]
 pub(crate) fn to_json<T: Serialize + DeserializeOwned + Debug>(value: &T) -> String {
     let written = format!("{value:?}");

@@ -1,4 +1,4 @@
-//! Tests under `cargo test`: a cluster that a test drives, with your state machine, your Raft and your invariants.
+//! Tests under `cargo test`: a cluster that a test drives, with your state machine, Raft and invariants.
 //!
 //! ```
 //! use seaworthy::prelude::*;
@@ -11,9 +11,9 @@
 //! });
 //! ```
 //!
-//! A [`Builder`] describes what is tested. It then starts a [`Cluster`], runs a test with many seeds, checks a folder of files,
-//! or becomes a strategy for proptest. A failed test prints the finding, the decisive events, the path of a report, and a line
-//! that replays it:
+//! A [`Builder`] describes what is tested. It then starts a [`Cluster`], runs a test with many seeds, checks
+//! a folder of files, or becomes a strategy for proptest. A failed test prints the finding, the decisive
+//! events, the path of a report, and a line that replays it:
 //!
 //! | variable | effect |
 //! |---|---|

@@ -1,6 +1,7 @@
 //! Runs a user's state machine on every node, and compares each replica with the others and with the model.
 //!
-//! Replicas are compared only if they have executed the same commands. So a bug in Raft is never blamed on the machine.
+//! Replicas are compared only if they have executed the same commands.
+//! So a bug in Raft is never blamed on the machine.
 
 use super::machine::{Machine, Model, from_json, sorted_json};
 use crate::adapter::{AppliedAt, Handle, Replicas};
@@ -13,7 +14,8 @@ use sim_core::{Digest, ProcessId};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// The most states that are kept for replicas that lag. One that lags further is compared again once it is within this range.
+/// The most states that are kept for replicas that lag.
+/// One that lags further is compared again once it is within this range.
 const RECENT_MAX: usize = 1_024;
 
 /// The most characters of a state or an answer in a violation.
@@ -87,7 +89,8 @@ pub(super) struct ReplicasOf<M: Machine> {
     /// Creates the model. It runs inside a node, so that a panic is reported.
     model: NewModel<M>,
     recent: BTreeMap<History, Arc<Reference<M>>>,
-    /// The first snapshot after each sequence of commands. Its reference has the model, which cannot be restored from bytes.
+    /// The first snapshot after each sequence of commands.
+    /// Its reference has the model, which cannot be restored from bytes.
     snapshots: BTreeMap<Handle, (Vec<u8>, Arc<Reference<M>>)>,
     answers: BTreeMap<Handle, FirstAnswer<M::Answer>>,
     /// The answer that a client has received last.

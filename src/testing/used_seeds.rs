@@ -1,4 +1,5 @@
-//! Tracks the seeds that the running test uses, to decide what `SEAWORTHY_SEED` replaces and whether it can replay a cluster.
+//! Tracks the seeds that the running test uses, to decide what `SEAWORTHY_SEED` replaces and whether it can
+//! replay a cluster.
 
 use super::environment;
 use super::failure::Source;
@@ -49,7 +50,8 @@ impl Registration {
         Self { seed, _alive: alive }
     }
 
-    /// Returns what replays the cluster. The variable would give its seed to the other clusters of the test too.
+    /// Returns what replays the cluster.
+    /// The variable would give its seed to the other clusters of the test too.
     pub(super) fn source(&self) -> Source {
         let started = STARTED.take();
         let is_only_seed = started.iter().all(|other| other.seed == self.seed);

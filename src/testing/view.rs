@@ -34,7 +34,7 @@ impl<'a, M> View<'a, M> {
         self.cluster.leader().map(|node| node.0)
     }
 
-    /// Returns the leader that can exchange messages with a quorum, if all voters that it can reach are in its term.
+    /// Returns the leader that can exchange messages with a quorum, if all voters it reaches are in its term.
     pub(super) fn established_leader(&self) -> Option<u16> {
         let sim = self.cluster.sim;
         let carries = |from, to| {
@@ -99,7 +99,8 @@ impl<M> fmt::Debug for View<'_, M> {
     }
 }
 
-/// What a node has in its memory. A node that is down has nothing there: it is a follower of term 0 with an empty log.
+/// What a node has in its memory.
+/// A node that is down has nothing there: it is a follower of term 0 with an empty log.
 pub struct NodeView<'a, M = Store> {
     id: ProcessId,
     state: &'a NodeState,
@@ -115,7 +116,8 @@ pub struct LogEntry {
     pub index: u64,
     /// The term in which a leader appended it.
     pub term: u64,
-    /// The text that was proposed, or a client's command with its session. `None` for an empty entry or a configuration.
+    /// The text that was proposed, or a client's command with its session.
+    /// `None` for an empty entry or a configuration.
     pub command: Option<String>,
 }
 

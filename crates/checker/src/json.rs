@@ -1,7 +1,8 @@
-//! Parses the events of histories and event files: JSON objects of plain values and short lists, each with its position.
+//! Parses the events of histories and event files: JSON objects of plain values and short lists, each with
+//! its position.
 //!
-//! Recursion is limited to the depth of an event, so no file can overflow the stack. Deeper values are allowed only in ignored
-//! fields.
+//! Recursion is limited to the depth of an event, so no file can overflow the stack. Deeper values are
+//! allowed only in ignored fields.
 
 use core::ops::Range;
 use seaworthy_text::short;
@@ -98,7 +99,7 @@ pub(crate) fn unexpected(text: &str, rest: Range<usize>, within: Within, expecte
     Flaw::new(rest.start..rest.start + length, format!("found {found}: expected {expected}"))
 }
 
-/// The maximum depth of nested lists: a key and a cas, which has a list of two values, each of which may be a list.
+/// The maximum depth of nested lists: a key and a cas, whose two values may be lists too.
 pub(crate) const DEPTH_MAX: usize = 3;
 
 /// An open list or object, and its closing character.
@@ -131,7 +132,8 @@ pub(crate) struct Scanner<'t> {
     within: Within,
 }
 
-/// Returns the fields of the object on the line `line` of `text`. `expected` describes it, in case something else is there.
+/// Returns the fields of the object on the line `line` of `text`.
+/// `expected` describes it, in case something else is there.
 pub(crate) fn object<'t>(text: &'t str, line: Range<usize>, expected: &str) -> Result<Vec<Field<'t>>, Flaw> {
     let mut scanner = Scanner::new(text, line, Within::Line);
     let fields = scanner.event(expected)?;
@@ -221,8 +223,8 @@ impl<'t> Scanner<'t> {
         Ok(Spanned { value, range: start..self.at })
     }
 
-    /// Skips any JSON value. Open lists and objects are kept in a vector instead of the stack, because a line may be nested as
-    /// deep as it is long.
+    /// Skips any JSON value. Open lists and objects are kept in a vector instead of the stack, because a line
+    /// may be nested as deep as it is long.
     fn other(&mut self) -> Result<Json<'t>, Flaw> {
         let start = self.at;
         let mut open = Vec::new();

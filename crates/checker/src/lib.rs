@@ -1,7 +1,8 @@
-//! Checks what a Raft cluster did: the safety properties of its nodes, and whether its clients saw a linearizable store.
+//! Checks what a Raft cluster did: the safety properties of its nodes, and whether its clients saw a
+//! linearizable store.
 //!
-//! The crate runs no cluster. It reads what happened: a history of client calls from any system, and events from any Raft
-//! implementation. Seaworthy's simulator uses the same checks while a run happens.
+//! The crate runs no cluster. It reads what happened: a history of client calls from any system, and events
+//! from any Raft implementation. Seaworthy's simulator uses the same checks while a run happens.
 //!
 //! ```
 //! use seaworthy_checker::external::{Events, judge};
@@ -17,7 +18,7 @@
 //!     let history = History::parse("history", history.as_bytes(), &Model::kv())?;
 //!     match check(&history, &Model::kv(), BUDGET_DEFAULT).verdict {
 //!         Verdict::Linearizable => println!("linearizable"),
-//!         Verdict::Violation(explanation) => println!("not linearizable:\n{}", explanation.render(&history)),
+//!         Verdict::Violation(why) => println!("not linearizable:\n{}", why.render(&history)),
 //!         Verdict::Undecided { steps, .. } => println!("undecided after {steps} steps"),
 //!     }
 //!
@@ -28,7 +29,8 @@
 //!         {"at":3,"node":"a","event":"role","role":"leader","term":1}
 //!         {"at":4,"node":"c","event":"role","role":"leader","term":1}"#;
 //!     let run = judge(&Events::read(events.as_bytes())?, ())?;
-//!     assert_eq!(run.violations[0].what, "term 1 has two leaders: node \"a\" (since 3.000ms) and node \"c\"");
+//!     let what = &run.violations[0].what;
+//!     assert_eq!(what, "term 1 has two leaders: node \"a\" (since 3.000ms) and node \"c\"");
 //!     Ok(())
 //! }
 //! ```
@@ -41,9 +43,9 @@
 //! | a file of events from any Raft | [`external::Events`] and [`external::judge`] |
 //! | records while a run happens | [`oracles::Judge`], an observer of [`record::Record`]s |
 //!
-//! [`violation::Property`] lists the properties with their sources. [`cluster_state::ClusterState`] is the state of a cluster
-//! after the records so far. [`inference`] derives the reports that a node leaves out. To add a check, see the table in
-//! `oracles/mod.rs`.
+//! [`violation::Property`] lists the properties with their sources. [`cluster_state::ClusterState`] is the
+//! state of a cluster after the records so far. [`inference`] derives the reports that a node leaves out. To
+//! add a check, see the table in `oracles/mod.rs`.
 
 pub mod cluster_state;
 mod compat;

@@ -26,8 +26,8 @@ pub enum Answer {
     ChangePending,
     /// It refuses: it has not committed an entry of its own term.
     NoCommitInTerm,
-    /// It refuses: the change is not possible, because it is already made, changes too much at once, changes a joint
-    /// configuration, or leaves a configuration that is not joint.
+    /// It refuses: the change is not possible, because it is already made, changes too much at once, changes
+    /// a joint configuration, or leaves a configuration that is not joint.
     BadChange,
     /// It refuses: too many committed entries are not applied.
     TooMuchUnapplied,

@@ -6,8 +6,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::{Ratio, Span};
 
-/// An alternating rate: faster than true time by `amplitude` for the first half of each period, slower by as much for the
-/// second.
+/// An alternating rate: faster than true time by `amplitude` for the first half of each period, slower by as
+/// much for the second.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Periodic {

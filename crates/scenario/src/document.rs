@@ -55,7 +55,9 @@ pub struct Scenario {
     pub initial: BTreeMap<NodeKey, InitialState>,
     /// The past of an old cluster, in place of `initial`. Absent: the cluster is new.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("examples" = [{"term": 65_535, "index": 4_294_967_290_u64, "entries": 300, "behind": {"2": 500}}]))]
+    #[schemars(extend("examples" = [
+        {"term": 65_535, "index": 4_294_967_290_u64, "entries": 300, "behind": {"2": 500}}
+    ]))]
     pub past: Option<Past>,
     /// The options of all Raft nodes.
     #[serde(default)]
@@ -95,30 +97,33 @@ pub struct Scenario {
     /// The expected result. Default: pass.
     #[serde(default)]
     pub expect: Expect,
-    /// Properties that fail the run even after a fault that Raft need not survive, such as a wiped disk. Default: such a fault
-    /// waives them.
+    /// Properties that fail the run even after a fault that Raft need not survive, such as a wiped disk.
+    /// Default: such a fault waives them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [["linearizability"]]))]
     pub check_anyway: Vec<Property>,
-    /// The only properties that fail the run, besides `expectation` and those of `check_anyway`. The others are waived from the
-    /// start, so the run goes on after a broken rule and shows its harm. Default: all properties.
+    /// The only properties that fail the run, besides `expectation` and those of `check_anyway`. The others
+    /// are waived from the start, so the run goes on after a broken rule and shows its harm. Default: all
+    /// properties.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [["linearizability"]]))]
     pub check_only: Vec<Property>,
-    /// Whether another Raft must keep every rule, as the built-in node must. Default: a breach that is harmless is only a note.
+    /// Whether another Raft must keep every rule, as the built-in node must.
+    /// Default: a breach that is harmless is only a note.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     #[schemars(extend("examples" = [true]))]
     pub strict: bool,
-    /// The number of events, 1 to 1,000,000,000,000, after which the run counts as a livelock. Default: 50 million. The caller
-    /// of a run may set a lower limit, as capsules do.
+    /// The number of events, 1 to 1,000,000,000,000, after which the run counts as a livelock. Default: 50
+    /// million. The caller of a run may set a lower limit, as capsules do.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 1_000_000_000_000_u64))]
     pub events_max: Option<u64>,
-    /// The name of an injected bug, active in every node. If only the built-in node can have it, and `expect` is a violation,
-    /// other nodes run the scenario without it and must pass.
+    /// The name of an injected bug, active in every node. If only the built-in node can have it, and `expect`
+    /// is a violation, other nodes run the scenario without it and must pass.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mutation: Option<String>,
-    /// The Raft implementation to run, as `name` or `name@version`; `--node` overrides it. Default: that of the program.
+    /// The Raft implementation to run, as `name` or `name@version`; `--node` overrides it.
+    /// Default: that of the program.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["raft-rs"]))]
     pub implementation: Option<String>,
@@ -127,13 +132,14 @@ pub struct Scenario {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [["configuration_on_apply"]]))]
     pub not_for: Vec<String>,
-    /// Features that the scenario needs although no step or option shows it, such as `flow_control`. It is skipped for a node
-    /// that does not declare them.
+    /// Features that the scenario needs although no step or option shows it, such as `flow_control`. It is
+    /// skipped for a node that does not declare them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [["flow_control"]]))]
     pub needs: Vec<String>,
-    /// Why another correct Raft may fail the scenario, in one line of at most 200 characters. It is then skipped for every node
-    /// except the built-in one. The predicate `builtin_only` marks a single expectation.
+    /// Why another correct Raft may fail the scenario, in one line of at most 200 characters. It is then
+    /// skipped for every node except the built-in one. The predicate `builtin_only` marks a single
+    /// expectation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 200), extend("examples" = ["it counts messages"]))]
     pub builtin_only: Option<String>,
@@ -147,7 +153,8 @@ pub struct Scenario {
 }
 
 impl fmt::Debug for Scenario {
-    /// Writes the scenario as a file. proptest prints its failing input with `{:#?}`, which is one line for a drawn scenario.
+    /// Writes the scenario as a file. proptest prints its failing input with `{:#?}`, which is one line for a
+    /// drawn scenario.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if f.alternate() && self.attachments.get::<Summarized>().is_some() {
             return write!(f, "Scenario {{ seed: {}, nodes: {}, .. }}", self.seed, self.nodes);
@@ -273,7 +280,8 @@ fn gather_captions(steps: &[Step], captions: &mut Vec<String>) {
     }
 }
 
-/// Reads a number of nodes. A number too large for its type gets the same message as one too large for a cluster.
+/// Reads a number of nodes.
+/// A number too large for its type gets the same message as one too large for a cluster.
 fn node_count<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<u16, D::Error> {
     struct CountVisitor;
     impl serde::de::Visitor<'_> for CountVisitor {

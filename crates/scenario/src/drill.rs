@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 
 macro_rules! drills {
     ($($(#[$doc:meta])+ $drill:ident $name:literal;)+) => {
-        /// Something that happens to a healthy cluster every day. The leader must stay unless the drill replaces it, and all
-        /// members must catch up afterwards.
+        /// Something that happens to a healthy cluster every day. The leader must stay unless the drill
+        /// replaces it, and all members must catch up afterwards.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
         #[serde(rename_all = "snake_case")]
         pub enum Drill {
@@ -41,45 +41,52 @@ drills! {
     Rejoin "rejoin";
     /// A follower restarts after the leader has compacted its log. It must catch up while writes continue.
     CatchUp "catch_up";
-    /// A follower's state machine hangs. Writes must be served, and its log must stop growing. Needs `unapplied_entries` of
-    /// at most 100.
+    /// A follower's state machine hangs. Writes must be served, and its log must stop growing. Needs
+    /// `unapplied_entries` of at most 100.
     SlowStateMachine "slow_state_machine";
-    /// Every node takes a snapshot. Then its log and its sessions must be within their limits, and no read may wait.
+    /// Every node takes a snapshot.
+    /// Then its log and its sessions must be within their limits, and no read may wait.
     Idle "idle";
-    /// The same work is repeated, with large commands and snapshots. Files and logs may not grow with it, nor the memory of
-    /// the built-in node. Needs the feature `operations`.
+    /// The same work is repeated, with large commands and snapshots. Files and logs may not grow with it, nor
+    /// the memory of the built-in node. Needs the feature `operations`.
     Growth "growth";
-    /// A follower is down while the others write. They must take snapshots and shorten their logs as usual. It then catches up
-    /// over a link that loses every fourth snapshot chunk, and at last its disk hangs. Needs the feature `operations`.
+    /// A follower is down while the others write. They must take snapshots and shorten their logs as usual.
+    /// It then catches up over a link that loses every fourth snapshot chunk, and at last its disk hangs.
+    /// Needs the feature `operations`.
     Outage "outage";
-    /// The followers restart again and again, between large writes. They must take their snapshots all the same. Needs the
-    /// feature `operations`.
+    /// The followers restart again and again, between large writes. They must take their snapshots all the
+    /// same. Needs the feature `operations`.
     Restarts "restarts";
-    /// Writes and reads arrive faster than they are served. The first ones must be served in time. Needs the feature
-    /// `operations`.
+    /// Writes and reads arrive faster than they are served. The first ones must be served in time. Needs the
+    /// feature `operations`.
     SteadyLoad "steady_load";
-    /// The disks of all followers hang while commands arrive, forwarded ones too. The leader must refuse those beyond its limit,
-    /// and take commands again afterwards. Needs `uncommitted_bytes` of at most 1048576, and the feature `operations`.
+    /// The disks of all followers hang while commands arrive, forwarded ones too. The leader must refuse
+    /// those beyond its limit, and take commands again afterwards. Needs `uncommitted_bytes` of at most
+    /// 1048576, and the feature `operations`.
     Overload "overload";
-    /// A follower comes back with a wiped disk, or with a backup. It must get the log again. Needs the feature `refill`.
+    /// A follower comes back with a wiped disk, or with a backup.
+    /// It must get the log again. Needs the feature `refill`.
     Refill "refill";
-    /// A follower becomes a learner and a voter again, through joint configurations. Needs the feature `operations`.
+    /// A follower becomes a learner and a voter again, through joint configurations.
+    /// Needs the feature `operations`.
     ChangeMembers "change_members";
     /// A follower is removed and wiped, and joins again. Needs the feature `operations`.
     ReplaceNode "replace_node";
     /// The leader hands over to another voter, which must serve all requests.
     Transfer "transfer";
-    /// The leader hands over to a node that has just crashed. After an election timeout it must serve all requests again.
+    /// The leader hands over to a node that has just crashed.
+    /// After an election timeout it must serve all requests again.
     FailedTransfer "failed_transfer";
     /// Each node in turn is shut down and restarted, with a write in between. Needs `transfer_on_shutdown`.
     RollingRestart "rolling_restart";
-    /// Each node in turn restarts with other limits and the version of `--previous`, if any; then all return. Needs
-    /// `transfer_on_shutdown` and the feature `operations`.
+    /// Each node in turn restarts with other limits and the version of `--previous`, if any; then all return.
+    /// Needs `transfer_on_shutdown` and the feature `operations`.
     RollingUpgrade "rolling_upgrade";
-    /// The disk or the state machine of a follower hangs, and the leader is shut down. Its successor must serve. Needs
-    /// `transfer_on_shutdown` and the feature `hand_over`.
+    /// The disk or the state machine of a follower hangs, and the leader is shut down. Its successor must
+    /// serve. Needs `transfer_on_shutdown` and the feature `hand_over`.
     StuckFollower "stuck_follower";
-    /// The leader is removed from the configuration and stopped for good. Its successor must serve all requests.
+    /// The leader is removed from the configuration and stopped for good.
+    /// Its successor must serve all requests.
     RemoveLeader "remove_leader";
 }
 

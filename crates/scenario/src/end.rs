@@ -29,8 +29,8 @@ impl Default for End {
     }
 }
 
-/// The liveness check: the core is healed, which restarts crashed nodes and resumes paused ones; then it must elect a leader,
-/// commit a command and converge.
+/// The liveness check: the core is healed, which restarts crashed nodes and resumes paused ones; then it must
+/// elect a leader, commit a command and converge.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Live {
@@ -76,7 +76,8 @@ fn quorum_word(schema: &mut schemars::Schema) {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Quorum {
-    /// Which links within the quorum are healed: `full` (default), `bridge`, `chain`, `ring`, `one_way_extras`, or `any`.
+    /// Which links within the quorum are healed: `full` (default), `bridge`, `chain`, `ring`,
+    /// `one_way_extras`, or `any`.
     pub connectivity: Connectivity,
 }
 
@@ -93,7 +94,8 @@ pub enum Connectivity {
     Chain,
     /// Between neighbours in a random order, and between the last and the first.
     Ring,
-    /// Between all pairs of its nodes, and in one direction between random nodes of it and random nodes outside.
+    /// Between all pairs of its nodes, and in one direction between random nodes of it and random nodes
+    /// outside.
     OneWayExtras,
     /// One of the others, at random.
     Any,

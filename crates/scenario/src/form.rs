@@ -4,8 +4,8 @@ pub(crate) use sim_core::text::{read as read_text, with_expected};
 
 use schemars::{Schema, json_schema};
 
-/// Implements `Deserialize` from one conversion for each form that a type accepts: `null`, `number`, `text`, `list` or
-/// `object`. Any other form is an error that says what was `$expected`.
+/// Implements `Deserialize` from one conversion for each form that a type accepts: `null`, `number`, `text`,
+/// `list` or `object`. Any other form is an error that says what was `$expected`.
 ///
 /// `#[serde(untagged)]` would buffer the value, and so lose the position and the reason of an error.
 macro_rules! read_forms {
@@ -45,7 +45,9 @@ macro_rules! read_forms {
         }
     };
     (@object $value:pat, $convert:expr) => {
-        fn visit_map<A: serde::de::MapAccess<'de>>(self, $value: A) -> Result<Self::Value, A::Error> { $convert }
+        fn visit_map<A: serde::de::MapAccess<'de>>(self, $value: A) -> Result<Self::Value, A::Error> {
+            $convert
+        }
     };
 }
 

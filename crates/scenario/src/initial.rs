@@ -4,8 +4,8 @@ use crate::shorthand::{or, shorthand};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The initial configuration. Nodes that are neither voters nor learners start with an empty configuration, and wait to be
-/// added.
+/// The initial configuration. Nodes that are neither voters nor learners start with an empty configuration,
+/// and wait to be added.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct InitialMembers {
@@ -28,12 +28,14 @@ pub struct InitialState {
     /// The number of the node it voted for in this term.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub vote: Option<u16>,
-    /// Its log, from index 1, or from the index after the snapshot. Terms must not decrease. At most 10000 entries.
+    /// Its log, from index 1, or from the index after the snapshot.
+    /// Terms must not decrease. At most 10000 entries.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 10_000))]
     pub log: Vec<InitialEntry>,
-    /// The snapshot before the log. It covers committed entries, so a majority must start with it or with a log that reaches its
-    /// last entry. Its state machine has applied the covered entries that logs in this file contain; the others had no effect.
+    /// The snapshot before the log. It covers committed entries, so a majority must start with it or with a
+    /// log that reaches its last entry. Its state machine has applied the covered entries that logs in this
+    /// file contain; the others had no effect.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub snapshot: Option<InitialSnapshot>,
 }

@@ -1,7 +1,7 @@
 //! Scenario files for Raft clusters: their format, their reader with diagnostics, and their JSON schema.
 //!
-//! A [`Scenario`] says what a cluster is, what happens to it, and what must hold. This crate reads, checks and writes it;
-//! `seaworthy-runner` runs it.
+//! A [`Scenario`] says what a cluster is, what happens to it, and what must hold. This crate reads, checks
+//! and writes it; `seaworthy-runner` runs it.
 //!
 //! ```
 //! use seaworthy_scenario::{Nodes, Scenario, Step, Target};
@@ -21,8 +21,9 @@
 //! assert!(scenario.to_text().contains(r#"{ "restart": "crashed" }"#));
 //! ```
 //!
-//! Every field of the file is a field of a type here, with the same name and documentation. [`Step`] has all steps, [`Predicate`]
-//! all conditions, [`Target`] all ways to name nodes, and [`schema()`] the JSON schema for editors.
+//! Every field of the file is a field of a type here, with the same name and documentation. [`Step`] has all
+//! steps, [`Predicate`] all conditions, [`Target`] all ways to name nodes, and [`schema()`] the JSON schema
+//! for editors.
 
 mod answer;
 mod bounds;

@@ -88,8 +88,9 @@ schema!(Name, {
     "type": "string",
     "pattern": "^[a-z]([a-z0-9_]|\\{round\\})*$",
     "maxLength": Name::LENGTH_MAX,
-    "description": "A name for nodes or for a moment: a lower-case letter, then lower-case letters, digits and `_`, at \
-                    most 40 characters. Words that have a meaning as a target, such as `leader`, are reserved.",
+    "description": "A name for nodes or for a moment: a lower-case letter, then lower-case letters, digits \
+        and `_`, at most 40 characters. Words that have a meaning as a target, such as `leader`, are \
+        reserved.",
     "not": { "enum": RESERVED },
 });
 

@@ -24,7 +24,8 @@ pub struct NetworkOptions {
     pub corrupt: Ratio,
     /// Whether messages on a link arrive in the order of sending, as on a stream. Default false.
     pub fifo: bool,
-    /// How fast messages enter each link, one after the other, such as `"10MB/s"`. Their latency starts then. Default unlimited.
+    /// How fast messages enter each link, one after the other, such as `"10MB/s"`.
+    /// Their latency starts then. Default unlimited.
     #[serde(skip_serializing_if = "Bandwidth::is_unlimited")]
     pub bandwidth: Bandwidth,
     /// Links that differ. Later rules override earlier ones.
@@ -61,7 +62,8 @@ impl NetworkOptions {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LinkRule {
-    /// The senders. In `network.links`: numbers of nodes or clients, `all`, `clients`, `all but` numbers, or lists of these.
+    /// The senders. In `network.links`: numbers of nodes or clients, `all`, `clients`, `all but` numbers, or
+    /// lists of these.
     pub from: Target,
     /// The receivers. Pairs of a node with itself are skipped.
     pub to: Target,

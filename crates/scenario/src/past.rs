@@ -10,8 +10,8 @@ use std::collections::BTreeMap;
 /// The highest index and term: JSON represents numbers exactly up to here.
 const NUMBER_MAX: u64 = 1 << 53;
 
-/// What a cluster did before the run. Every initial member begins with a snapshot and the entries after it. A run costs the same
-/// however high `term` and `index` are.
+/// What a cluster did before the run. Every initial member begins with a snapshot and the entries after it. A
+/// run costs the same however high `term` and `index` are.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Past {
@@ -21,7 +21,8 @@ pub struct Past {
     /// The last index, 1 to 2^53. Default 1000.
     #[schemars(range(min = 1, max = 9_007_199_254_740_992_u64))]
     pub index: u64,
-    /// How many of the last entries are in the log, at most `index` and 100000. The snapshot covers the others. Default 0.
+    /// How many of the last entries are in the log, at most `index` and 100000.
+    /// The snapshot covers the others. Default 0.
     #[schemars(range(max = 100_000))]
     #[serde(skip_serializing_if = "is_zero")]
     pub entries: u32,
@@ -33,8 +34,8 @@ pub struct Past {
     #[schemars(range(max = 16_777_216))]
     #[serde(skip_serializing_if = "is_zero")]
     pub bytes: u32,
-    /// How many of the last entries single nodes lack, by number: `{"2": 500}`. A node that lacks more than `entries` has an
-    /// older snapshot, or an empty disk. Such nodes must be a minority of the voters.
+    /// How many of the last entries single nodes lack, by number: `{"2": 500}`. A node that lacks more than
+    /// `entries` has an older snapshot, or an empty disk. Such nodes must be a minority of the voters.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub behind: BTreeMap<NodeKey, u64>,
 }
@@ -85,7 +86,10 @@ impl Past {
 
         let least = self.commands() + u64::from(self.entries);
         c.wrong_if(self.index < least, || {
-            format!("too few entries for the sessions, the value and the log: expected an `index` of at least {least}")
+            format!(
+                "too few entries for the sessions, the value and the log: expected an `index` of at least \
+                 {least}"
+            )
         });
 
         let voters =
@@ -96,7 +100,10 @@ impl Past {
         let all = voters.len();
         c.under("behind", |c| {
             c.wrong_if(self.index > self.entries.into() && 2 * far >= all.max(1), || {
-                format!("what the snapshot covers is committed, but {far} of {all} voters lack it: expected a minority")
+                format!(
+                    "what the snapshot covers is committed, but {far} of {all} voters lack it: expected a \
+                     minority"
+                )
             });
         });
     }

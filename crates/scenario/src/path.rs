@@ -31,7 +31,8 @@ impl fmt::Display for Path {
 impl Path {
     /// Returns where the value is in the text (its key, if `at_key`), and its path as written.
     ///
-    /// A shorthand leaves out keys, which are skipped: for `steps[0].isolate.nodes[1]`, `{"isolate": [0, 7]}` has no `nodes`.
+    /// A shorthand leaves out keys, which are skipped: for `steps[0].isolate.nodes[1]`, `{"isolate": [0, 7]}`
+    /// has no `nodes`.
     pub(crate) fn locate(&self, root: &Value<'_>, at_key: bool) -> (Range, Self) {
         let mut value = root;
         let mut key = None;

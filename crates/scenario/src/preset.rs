@@ -1,6 +1,7 @@
 //! Reads `"preset"` among the Raft options.
 //!
-//! A preset is resolved while a file is read, and is never written. So a capsule keeps its meaning when a preset changes.
+//! A preset is resolved while a file is read, and is never written.
+//! So a capsule keeps its meaning when a preset changes.
 
 use crate::form::read_forms;
 use crate::raft::RaftOptions;
@@ -65,7 +66,8 @@ fn read_options<'de, A: MapAccess<'de>>(map: A) -> Result<RaftOptions, A::Error>
     RaftOptions::deserialize(Value::Object(merged)).map_err(A::Error::custom)
 }
 
-/// Passes all entries except the preset to the derived reader. Nothing is buffered, so errors keep their positions.
+/// Passes all entries except the preset to the derived reader.
+/// Nothing is buffered, so errors keep their positions.
 struct Entries<A> {
     map: A,
     known: &'static [&'static str],
@@ -93,8 +95,8 @@ impl<'de, A: MapAccess<'de>> Deserializer<'de> for &mut Entries<A> {
     }
 
     forward_to_deserialize_any! {
-        bool i8 i16 i32 i64 i128 u8 u16 u32 u64 u128 f32 f64 char str string bytes byte_buf option unit unit_struct
-        newtype_struct seq tuple tuple_struct map enum identifier ignored_any
+        bool i8 i16 i32 i64 i128 u8 u16 u32 u64 u128 f32 f64 char str string bytes byte_buf option unit
+        unit_struct newtype_struct seq tuple tuple_struct map enum identifier ignored_any
     }
 }
 

@@ -9,51 +9,57 @@ use sim_core::{Latency, Ratio, Span};
 #[serde(remote = "Self", default, deny_unknown_fields)]
 #[schemars(rename = "RaftOptions", transform = crate::preset::describe)]
 pub struct RaftOptions {
-    /// How often a leader sends AppendEntries to an idle follower. Default 50ms; must be below the shortest election timeout.
+    /// How often a leader sends AppendEntries to an idle follower.
+    /// Default 50ms; must be below the shortest election timeout.
     pub heartbeat: Span,
     /// The range of random election timeouts. Default 150ms to 300ms.
     pub election_timeout: (Span, Span),
-    /// Whether a new leader appends an empty entry at once. Default false: the first command has index 1, and a leader leaves an
-    /// inherited joint configuration only after it has committed an entry. A read that comes before any command adds the
-    /// empty entry.
+    /// Whether a new leader appends an empty entry at once. Default false: the first command has index 1, and
+    /// a leader leaves an inherited joint configuration only after it has committed an entry. A read that
+    /// comes before any command adds the empty entry.
     pub noop_on_election: bool,
     /// The most entries in one AppendEntries, 1 to 10000. Default 64.
     #[schemars(range(min = 1, max = 10_000))]
     pub entries_per_append: u32,
     /// Whether a node asks for pre-votes before it increments its term (PreVote, thesis §9.6). Default false.
     pub pre_vote: bool,
-    /// Whether a leader steps down when it has received no response from a quorum for an election timeout, and nodes with a live
-    /// leader refuse votes (thesis §6.2, §4.2.3). Default false.
+    /// Whether a leader steps down when it has received no response from a quorum for an election timeout,
+    /// and nodes with a live leader refuse votes (thesis §6.2, §4.2.3). Default false.
     pub check_quorum: bool,
-    /// Whether a leader serves reads while its lease lasts (thesis §6.4.1); needs `check_quorum`. Default false: `lease` reads
-    /// are confirmed like `read_index` reads.
+    /// Whether a leader serves reads while its lease lasts (thesis §6.4.1); needs `check_quorum`. Default
+    /// false: `lease` reads are confirmed like `read_index` reads.
     pub lease_reads: bool,
     /// The largest clock drift at which leases are still safe, below 50%. Default 1%.
     pub clock_drift_max: Ratio,
     /// Whether followers forward commands to the leader. Default false: they refuse them.
     pub forward_proposals: bool,
-    /// Whether a leader hands over once a configuration without it is committed (thesis §4.2.2). Default true.
+    /// Whether a leader hands over once a configuration without it is committed (thesis §4.2.2).
+    /// Default true.
     pub step_down_on_removal: bool,
-    /// The node's priority in elections, 0 to 1000000: a node gives no vote to one of lower priority. Default 0.
+    /// The node's priority in elections, 0 to 1000000: a node gives no vote to one of lower priority.
+    /// Default 0.
     #[schemars(range(max = 1_000_000))]
     pub priority: u32,
-    /// The most bytes of commands in one AppendEntries, 1 to 2^30; a single command always fits. Absent: no limit.
+    /// The most bytes of commands in one AppendEntries, 1 to 2^30; a single command always fits.
+    /// Absent: no limit.
     #[schemars(range(min = 1, max = 1_073_741_824))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bytes_per_append: Option<u64>,
     /// The most AppendEntries with entries in flight to one follower, 1 to 65536. Default 256.
     #[schemars(range(min = 1, max = 65_536))]
     pub in_flight_messages: u32,
-    /// The most bytes of commands in flight to one follower, 1 to 2^30; a single message always fits. Absent: no limit.
+    /// The most bytes of commands in flight to one follower, 1 to 2^30; a single message always fits.
+    /// Absent: no limit.
     #[schemars(range(min = 1, max = 1_073_741_824))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub in_flight_bytes: Option<u64>,
-    /// The most bytes of uncommitted commands that a leader accepts, 1 to 2^30; a single command always fits. Absent: no limit.
+    /// The most bytes of uncommitted commands that a leader accepts, 1 to 2^30; a single command always fits.
+    /// Absent: no limit.
     #[schemars(range(min = 1, max = 1_073_741_824))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub uncommitted_bytes: Option<u64>,
-    /// How long a leader collects commands before it sends them. Default 0ns: not at all; must be below the shortest election
-    /// timeout.
+    /// How long a leader collects commands before it sends them. Default 0ns: not at all; must be below the
+    /// shortest election timeout.
     pub batch_delay: Span,
     /// The number of applied entries after which a node takes a snapshot, 1 to 10^9. Absent: only on request.
     #[schemars(range(min = 1, max = 1_000_000_000))]
@@ -65,34 +71,36 @@ pub struct RaftOptions {
     /// The bytes of a snapshot in one InstallSnapshot, 1 to 1048576. Default 65536.
     #[schemars(range(min = 1, max = 1_048_576))]
     pub snapshot_chunk: u32,
-    /// How long it takes to apply committed entries. Entries committed meanwhile are applied together. Absent: entries are
-    /// applied at once.
+    /// How long it takes to apply committed entries. Entries committed meanwhile are applied together.
+    /// Absent: entries are applied at once.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub apply_delay: Option<Latency>,
     /// The most committed entries that may wait to be applied, 1 to 1000000. Absent: no limit.
     #[schemars(range(min = 1, max = 1_000_000))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub apply_window: Option<u32>,
-    /// The number of sessions that the key-value store remembers, 1 to 65536; one more ends the least recently used. Default 64,
-    /// or one for each client if the workload has more. It is the same on all nodes, because it affects the result of commands.
+    /// The number of sessions that the key-value store remembers, 1 to 65536; one more ends the least
+    /// recently used. Default 64, or one for each client if the workload has more. It is the same on all
+    /// nodes, because it affects the result of commands.
     #[schemars(range(min = 1, max = 65_536))]
     pub sessions_max: u32,
-    /// The most entries covered by a snapshot that a leader keeps for a follower that has needed a snapshot and still answers, 0
-    /// to 10^9. Default 10000.
+    /// The most entries covered by a snapshot that a leader keeps for a follower that has needed a snapshot
+    /// and still answers, 0 to 10^9. Default 10000.
     #[schemars(range(max = 1_000_000_000))]
     #[serde(skip_serializing_if = "is_default_catch_up_keep")]
     pub catch_up_keep: u64,
-    /// The number of committed, unapplied entries at which a node takes no more entries (back pressure), 1 to 10^9. Absent: no
-    /// limit.
+    /// The number of committed, unapplied entries at which a node takes no more entries (back pressure), 1 to
+    /// 10^9. Absent: no limit.
     #[schemars(range(min = 1, max = 1_000_000_000))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unapplied_entries: Option<u64>,
-    /// Whether a leader hands over before a `shutdown`, to a voter that it chooses as for `hand_over`. Default false.
+    /// Whether a leader hands over before a `shutdown`, to a voter that it chooses as for `hand_over`.
+    /// Default false.
     #[serde(skip_serializing_if = "core::ops::Not::not")]
     pub transfer_on_shutdown: bool,
 }
 
-// Later options are left out at their defaults, so that a file of an earlier version is written back unchanged.
+// Later options are left out at their defaults, so that an older file is written back unchanged.
 fn is_default_catch_up_keep(count: &u64) -> bool {
     *count == RaftOptions::default().catch_up_keep
 }

@@ -6,8 +6,8 @@ use core::str::FromStr;
 use serde::de::Error;
 use serde::{Serialize, Serializer};
 
-/// The seed of a run. Written `0x2a`; read from decimal (`42`), hexadecimal (`0x2a`) or a 40-digit git hash, of which
-/// the first 16 digits count.
+/// The seed of a run. Written `0x2a`; read from decimal (`42`), hexadecimal (`0x2a`) or a 40-digit git hash,
+/// of which the first 16 digits count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Seed(pub u64);
 

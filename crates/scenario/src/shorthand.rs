@@ -1,8 +1,8 @@
 //! Short forms of values: `"leader"` for `{"nodes": "leader"}`, `"no_leader"` for `{"no_leader": {}}`.
 //!
-//! A type derives its full form with `#[serde(remote = "Self")]`, which makes the derived readers plain functions; [`shorthand`]
-//! or [`tagged`] implement the traits with them. Nothing is buffered, so a reader that tracks positions in the file
-//! (`read::located`) can still report them.
+//! A type derives its full form with `#[serde(remote = "Self")]`, which makes the derived readers plain
+//! functions; [`shorthand`] or [`tagged`] implement the traits with them. Nothing is buffered, so a reader
+//! that tracks positions in the file (`read::located`) can still report them.
 
 use crate::form::read_forms;
 use core::marker::PhantomData;
@@ -78,8 +78,8 @@ impl<'de, E: Error> Deserializer<'de> for Word<'_, E> {
     }
 
     forward_to_deserialize_any! {
-        bool i8 i16 i32 i64 i128 u8 u16 u32 u64 u128 f32 f64 char str string bytes byte_buf option unit unit_struct
-        newtype_struct seq tuple tuple_struct map struct enum identifier ignored_any
+        bool i8 i16 i32 i64 i128 u8 u16 u32 u64 u128 f32 f64 char str string bytes byte_buf option unit
+        unit_struct newtype_struct seq tuple tuple_struct map struct enum identifier ignored_any
     }
 }
 
@@ -140,8 +140,8 @@ impl<'de, A: MapAccess<'de>> Deserializer<'de> for Single<A> {
     }
 
     forward_to_deserialize_any! {
-        bool i8 i16 i32 i64 i128 u8 u16 u32 u64 u128 f32 f64 char str string bytes byte_buf option unit unit_struct
-        newtype_struct seq tuple tuple_struct map struct enum identifier ignored_any
+        bool i8 i16 i32 i64 i128 u8 u16 u32 u64 u128 f32 f64 char str string bytes byte_buf option unit
+        unit_struct newtype_struct seq tuple tuple_struct map struct enum identifier ignored_any
     }
 }
 
@@ -231,8 +231,8 @@ impl<'de> DeserializeSeed<'de> for NoMore {
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<(), D::Error> {
         let key = String::deserialize(deserializer)?;
         Err(D::Error::custom(format!(
-            "`{key}` is one key too many: expected {}\nput `{key}` inside the braces of the key before it, or into an \
-             object of its own",
+            "`{key}` is one key too many: expected {}\nput `{key}` inside the braces of the key before it, \
+             or into an object of its own",
             self.0
         )))
     }
@@ -288,8 +288,8 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for KnownVariant<'_, D> {
     }
 
     forward_to_deserialize_any! {
-        bool i8 i16 i32 i64 i128 u8 u16 u32 u64 u128 f32 f64 char str string bytes byte_buf option unit unit_struct
-        newtype_struct seq tuple tuple_struct map struct enum identifier ignored_any
+        bool i8 i16 i32 i64 i128 u8 u16 u32 u64 u128 f32 f64 char str string bytes byte_buf option unit
+        unit_struct newtype_struct seq tuple tuple_struct map struct enum identifier ignored_any
     }
 }
 

@@ -5,7 +5,8 @@ use core::fmt;
 use core::str::FromStr;
 use sim_core::{Ratio, Span};
 
-/// How much faster a clock runs than true time, in millionths; slower if negative. Written `"2%"` or `"-0.5%"`.
+/// How much faster a clock runs than true time, in millionths; slower if negative.
+/// Written `"2%"` or `"-0.5%"`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Drift {
     ppm: i32,

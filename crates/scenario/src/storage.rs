@@ -25,8 +25,8 @@ pub enum Keep {
 pub struct StorageOptions {
     /// How long a write takes to become durable. Default 100us to 1ms.
     pub write: Latency,
-    /// How much later the node learns about it. With several writes, the notices may arrive in another order. Default 0ns: at
-    /// once.
+    /// How much later the node learns about it. With several writes, the notices may arrive in another order.
+    /// Default 0ns: at once.
     pub notice: Latency,
     /// Which writes that are not durable survive a crash: `lose`, `prefix` or `any`. Default lose.
     pub crash: Keep,

@@ -6,7 +6,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// The code of a Rust test that the scenario needs. Without that code the scenario is refused, because it would pass unchecked.
+/// The code of a Rust test that the scenario needs.
+/// Without that code the scenario is refused, because it would pass unchecked.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct TestCode {
@@ -41,8 +42,9 @@ impl TestCode {
     }
 }
 
-/// Values that a Rust test attaches to a scenario, at most one of each type. Every copy of the scenario has them, so that
-/// shrinking and reports run the same code. They are not in files, and do not count in comparisons.
+/// Values that a Rust test attaches to a scenario, at most one of each type. Every copy of the scenario has
+/// them, so that shrinking and reports run the same code. They are not in files, and do not count in
+/// comparisons.
 #[derive(Clone, Default)]
 pub struct Attachments(Vec<Arc<dyn Any + Send + Sync>>);
 
@@ -72,6 +74,7 @@ impl Eq for Attachments {}
 impl UnwindSafe for Attachments {}
 impl RefUnwindSafe for Attachments {}
 
-/// Marks a scenario that proptest does not shrink, and whose failure leaves a capsule. proptest then prints only a summary of it.
+/// Marks a scenario that proptest does not shrink, and whose failure leaves a capsule. proptest then prints
+/// only a summary of it.
 #[derive(Clone, Copy, Debug)]
 pub struct Summarized;

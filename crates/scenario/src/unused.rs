@@ -5,7 +5,7 @@ use seaworthy_kv::Workload;
 use sim_core::Ratio;
 
 impl Scenario {
-    /// Returns a sentence for each option that has no effect in this scenario, and for steps that are never reached.
+    /// Returns a sentence for each option that has no effect in this scenario, and for unreachable steps.
     #[must_use]
     pub fn unused(&self) -> Vec<String> {
         let mut unused = Vec::new();

@@ -130,9 +130,9 @@ mod tests {
         let text = r#"{ "name": "short", "nodes": 3, "raft": { "pre_vote": true }, "steps": [{ "sleep": "1ms" },
             { "crash": 0 }], "end": { "stop": "that is all" } }"#;
         let scenario = Scenario::parse("short", text).unwrap();
-        let expected = "{\n  \"name\": \"short\",\n  \"nodes\": 3,\n  \"seed\": \"0x0\",\n  \"raft\": { \"pre_vote\": true },\n  \
-                        \"steps\": [\n    { \"sleep\": \"1ms\" },\n    { \"crash\": 0 }\n  ],\n  \
-                        \"end\": { \"stop\": \"that is all\" },\n  \"expect\": \"pass\"\n}\n";
+        let expected = "{\n  \"name\": \"short\",\n  \"nodes\": 3,\n  \"seed\": \"0x0\",\n  \"raft\": { \
+            \"pre_vote\": true },\n  \"steps\": [\n    { \"sleep\": \"1ms\" },\n    { \"crash\": 0 }\n  \
+            ],\n  \"end\": { \"stop\": \"that is all\" },\n  \"expect\": \"pass\"\n}\n";
         assert_eq!(scenario.to_text(), expected);
     }
 }

@@ -1,5 +1,5 @@
-//! Checks a state machine whose commands are texts. It need not be `Send` or `'static`, so it follows the records of a run from
-//! outside, unlike a [`Machine`](crate::testing::Machine).
+//! Checks a state machine whose commands are texts. It need not be `Send` or `'static`, so it follows the
+//! records of a run from outside, unlike a [`Machine`](crate::testing::Machine).
 
 use crate::execute::{Limits, Outcome, Run, Verdict};
 use crate::record::{Hash64, MessageFacts, Note, Record};
@@ -16,7 +16,8 @@ use sim_core::{Interest, Observer, ProcessId, RecordKind, Stamp};
 use std::collections::BTreeMap;
 use std::path::Path;
 
-/// A state machine that Raft can replicate (Raft §2, Figure 1). Its behaviour must depend on the applied commands only.
+/// A state machine that Raft can replicate (Raft §2, Figure 1).
+/// Its behaviour must depend on the applied commands only.
 pub trait StateMachine: Clone + Debug + Default + PartialEq {
     /// Applies a command and returns the answer to the client.
     fn apply(&mut self, command: &str) -> String;
@@ -32,15 +33,16 @@ pub trait StateMachine: Clone + Debug + Default + PartialEq {
     fn restore(snapshot: &[u8]) -> Result<Self, String>;
 }
 
-/// Runs `scenario` with a copy of the state machine at every node. The copy applies what its node applies, loses its state in a
-/// crash, restores the node's last durable snapshot, and installs the snapshots that a leader sends.
+/// Runs `scenario` with a copy of the state machine at every node. The copy applies what its node applies,
+/// loses its state in a crash, restores the node's last durable snapshot, and installs the snapshots that a
+/// leader sends.
 ///
 /// The commands are those of `propose` steps, not those of a client workload.
 ///
 /// # Errors
 ///
-/// If two copies differ after the same commands, or answer differently. If a machine cannot restore its own snapshot, or has
-/// another state afterwards. If the run itself fails.
+/// If two copies differ after the same commands, or answer differently. If a machine cannot restore its own
+/// snapshot, or has another state afterwards. If the run itself fails.
 #[track_caller]
 pub fn check_machine<M: StateMachine>(scenario: &Scenario) -> Result<(), TestCaseError> {
     let (ref scenario, source) = to_run(scenario)?;
@@ -77,7 +79,8 @@ struct Replicas<M> {
     commands: BTreeMap<Hash64, String>,
     /// The first node that applied each index.
     first: BTreeMap<u64, FirstApply<M>>,
-    /// The snapshots by index. All snapshots of an index are equal, so it does not matter which node took one.
+    /// The snapshots by index.
+    /// All snapshots of an index are equal, so it does not matter which node took one.
     snapshots: BTreeMap<u64, Vec<u8>>,
     wrong: Option<Violation>,
 }
@@ -97,7 +100,8 @@ impl<M> Replicas<M> {
     }
 }
 
-/// Returns whether a step of the scenario proposes this command. Clients and the liveness check have commands too.
+/// Returns whether a step of the scenario proposes this command.
+/// Clients and the liveness check have commands too.
 fn is_of_steps(texts: &[String], text: &str) -> bool {
     texts.iter().any(|proposed| match proposed.split_once("{round}") {
         Some((before, after)) => text.strip_prefix(before).is_some_and(|rest| rest.ends_with(after)),
@@ -193,18 +197,19 @@ impl<M: StateMachine> Replicas<M> {
 
                 let FirstApply { node, machine, answer, .. } = &*first;
                 if first.command != *command {
-                    // The cluster is wrong, not the machine: the oracles report it, or the scenario expects it.
+                    // The cluster is wrong, not the machine: oracles report it, or the scenario expects it.
                     return Ok(());
                 }
                 if said != *answer {
                     return Err(format!(
-                        "{process} answers {said:?} to {text:?} (index {index}), and {node} answered {answer:?}"
+                        "{process} answers {said:?} to {text:?} (index {index}), and {node} answered \
+                         {answer:?}"
                     ));
                 }
                 if copy.machine != *machine {
                     return Err(format!(
-                        "after {text:?} (index {index}) {process} and {node} differ:\n  {process}: {:?}\n  {node}: \
-                         {machine:?}",
+                        "after {text:?} (index {index}) {process} and {node} differ:\n  {process}: \
+                         {:?}\n  {node}: {machine:?}",
                         copy.machine
                     ));
                 }
@@ -219,8 +224,8 @@ impl<M: StateMachine> Replicas<M> {
                 })?;
                 if again != copy.machine {
                     return Err(format!(
-                        "the snapshot that {process} took at index {} restores another state:\n  taken: {:?}\n  restored: \
-                         {again:?}",
+                        "the snapshot that {process} took at index {} restores another state:\n  taken: \
+                         {:?}\n  restored: {again:?}",
                         facts.index, copy.machine
                     ));
                 }

@@ -1,4 +1,5 @@
-//! Earlier strategies and checks, kept for the tests that use them. No other code of this package may use them.
+//! Earlier strategies and checks, kept for the tests that use them.
+//! No other code of this package may use them.
 
 mod machine;
 mod scenarios;

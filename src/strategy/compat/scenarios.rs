@@ -22,7 +22,8 @@ pub struct Proposal {
     pub command: String,
 }
 
-/// Draws up to eight proposals within `horizon`, most of them to the leader. The commands are `c1`, `c2`, … and differ.
+/// Draws up to eight proposals within `horizon`, most of them to the leader.
+/// The commands are `c1`, `c2`, … and differ.
 pub fn proposals(nodes: u16, horizon: Span) -> impl Strategy<Value = Vec<Proposal>> {
     proposals_of(Just(String::new()), nodes, horizon).prop_map(|drawn| {
         let numbered = (1..).zip(drawn);
@@ -49,7 +50,8 @@ fn proposals_up_to(
     vec(one.prop_map(|(at, to, command)| Proposal { at: Span::from_millis(at), to, command }), 0..=count)
 }
 
-/// Draws one to four clients with up to twelve operations each on up to three keys. All reads are linearizable.
+/// Draws one to four clients with up to twelve operations each on up to three keys.
+/// All reads are linearizable.
 pub fn workload() -> impl Strategy<Value = Workload> {
     let mix = (0u32..5, 1u32..5, 0u32..5, 0u32..5, 0u32..2);
     let reads = (1u32..4, 0u32..3, 0u32..2, 0u32..2);
@@ -69,8 +71,8 @@ pub fn workload() -> impl Strategy<Value = Workload> {
     )
 }
 
-/// Draws Raft options. Switches the extensions of the basic algorithm on or off: PreVote, CheckQuorum, lease reads, no-op
-/// entries after elections, forwarded proposals and snapshots.
+/// Draws Raft options. Switches the extensions of the basic algorithm on or off: PreVote, CheckQuorum, lease
+/// reads, no-op entries after elections, forwarded proposals and snapshots.
 pub fn raft_options() -> impl Strategy<Value = RaftOptions> {
     let switches = (any::<bool>(), any::<bool>(), any::<bool>(), any::<bool>(), any::<bool>());
     let snapshots = (prop::option::of(2u64..12), 0u64..3);
@@ -90,8 +92,8 @@ pub fn raft_options() -> impl Strategy<Value = RaftOptions> {
     )
 }
 
-/// Returns a scenario with these disturbances and proposals, which ends with a liveness check. Its seed is a digest of
-/// them, so that each case has other timeouts and latencies.
+/// Returns a scenario with these disturbances and proposals, which ends with a liveness check. Its seed is a
+/// digest of them, so that each case has other timeouts and latencies.
 #[must_use]
 pub fn scenario_of(
     nodes: u16,
@@ -122,8 +124,9 @@ pub fn scenario_of(
     scenario.seeded(Seed(digest.value()))
 }
 
-/// Draws whole scenarios for `check`, with their seeds: three to five nodes with random options, two seconds of
-/// disturbances and proposals, perhaps clients, and a liveness check. proptest does not shrink them, because `check` does.
+/// Draws whole scenarios for `check`, with their seeds: three to five nodes with random options, two seconds
+/// of disturbances and proposals, perhaps clients, and a liveness check. proptest does not shrink them,
+/// because `check` does.
 pub fn scenario() -> impl Strategy<Value = Scenario> {
     whole(|nodes| proposals(nodes, HORIZON)).prop_map(summarized).no_shrink()
 }
@@ -133,8 +136,8 @@ fn summarized(mut scenario: Scenario) -> Scenario {
     scenario
 }
 
-/// Draws the same with up to 100 commands of yours, for tests of properties that the simulator does not know. proptest removes
-/// disturbances, proposals and clients as long as your test fails.
+/// Draws the same with up to 100 commands of yours, for tests of properties that the simulator does not know.
+/// proptest removes disturbances, proposals and clients as long as your test fails.
 pub fn shrinking_scenario(
     commands: impl Strategy<Value = String> + Clone,
 ) -> impl Strategy<Value = Scenario> {
@@ -160,8 +163,8 @@ fn whole<P: Strategy<Value = Vec<Proposal>>>(
     })
 }
 
-/// Draws the scenarios of `seaworthy fuzz`, from the portfolio or from one strategy: all faults and options, with 1 to 7 nodes.
-/// proptest does not shrink them, because `check` does.
+/// Draws the scenarios of `seaworthy fuzz`, from the portfolio or from one strategy: all faults and options,
+/// with 1 to 7 nodes. proptest does not shrink them, because `check` does.
 pub fn drawn(by: Drawing) -> impl Strategy<Value = Scenario> {
     any::<u64>().no_shrink().prop_map(move |seed| summarized(draw_by(by, seed).seeded(Seed(seed))))
 }

@@ -33,14 +33,15 @@ impl fmt::Display for CallError {
 impl core::error::Error for CallError {}
 
 impl<M> Cluster<M> {
-    /// Proposes a text to nodes that must accept it, and does not wait. It enters their logs, and no state machine reads it.
+    /// Proposes a text to nodes that must accept it, and does not wait.
+    /// It enters their logs, and no state machine reads it.
     #[track_caller]
     pub fn propose(&mut self, nodes: impl IntoNodes, command: &str) {
         let to = self.target(nodes);
         self.step(Step::Propose(Propose { to, expect: Answer::Accepted, ..Propose::to_leader(command) }));
     }
 
-    /// Waits for a leader, proposes a text to it, and waits until at least `count` nodes have applied that text.
+    /// Waits for a leader, proposes a text to it, and waits until at least `count` nodes have applied it.
     ///
     /// Proposes it only once, so it fails if a new leader drops the entry.
     #[track_caller]
@@ -58,7 +59,8 @@ impl<M> Cluster<M> {
         });
     }
 
-    /// Adds a client, so that a fault can name it as `"client NAME"` before its first call. The default client is `caller`.
+    /// Adds a client, so that a fault can name it as `"client NAME"` before its first call.
+    /// The default client is `caller`.
     #[track_caller]
     pub fn add_client(&mut self, name: &str) {
         let name = self.accept(name.parse());
@@ -81,7 +83,8 @@ impl<M> Cluster<M> {
         }
     }
 
-    /// Returns ReadIndex if the nodes have it and commit an entry in each term, without which it waits for the next command.
+    /// Returns ReadIndex if the nodes have it and commit an entry in each term, without which it waits for
+    /// the next command.
     #[track_caller]
     fn read_kind(&self) -> Option<ReadKind> {
         let scenario = self.recorder().scenario();
@@ -102,7 +105,8 @@ impl Cluster {
         self.ask(Operation::Put(KeyValue { key, value: value.to_string() }), None).map(drop)
     }
 
-    /// Reads from the key-value store: by ReadIndex if the nodes have that and `noop_on_election`, or else through the log.
+    /// Reads from the key-value store: by ReadIndex if the nodes have that and `noop_on_election`, or else
+    /// through the log.
     ///
     /// # Errors
     ///
@@ -130,7 +134,8 @@ impl<M: Machine> Cluster<M> {
         self.ask_machine(Operation::Execute(to_json(&command)), None)
     }
 
-    /// Reads from your state machine: by ReadIndex if the nodes have that and `noop_on_election`, or else through the log.
+    /// Reads from your state machine: by ReadIndex if the nodes have that and `noop_on_election`, or else
+    /// through the log.
     ///
     /// # Errors
     ///
@@ -140,7 +145,8 @@ impl<M: Machine> Cluster<M> {
         self.ask_machine(Operation::Query(to_json(&query)), self.read_kind())
     }
 
-    /// Lets the named client execute a command after its earlier ones, and does not wait. The answer is still checked.
+    /// Lets the named client execute a command after its earlier ones, and does not wait.
+    /// The answer is still checked.
     #[track_caller]
     pub fn send(&mut self, client: &str, command: M::Command) {
         let client = self.accept(client.parse());

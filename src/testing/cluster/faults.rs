@@ -6,7 +6,8 @@ use crate::testing::IntoNodes;
 use sim_core::{InFlight, Latency, Span};
 
 impl<M> Cluster<M> {
-    /// Separates these nodes from the others, in place of an earlier partition. Clients still reach all nodes.
+    /// Separates these nodes from the others, in place of an earlier partition.
+    /// Clients still reach all nodes.
     #[track_caller]
     pub fn partition(&mut self, nodes: impl IntoNodes) {
         let groups = vec![self.target(nodes)];

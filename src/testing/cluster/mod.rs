@@ -1,6 +1,8 @@
-//! A running cluster that a test drives. Each action becomes a step of a scenario, and runs as it would from a file.
+//! A running cluster that a test drives.
+//! Each action becomes a step of a scenario, and runs as it would from a file.
 //!
-//! Owns the start and the end of the run. `faults.rs`, `waits.rs` and `calls.rs` have the short forms of the usual steps.
+//! Owns the start and the end of the run.
+//! `faults.rs`, `waits.rs` and `calls.rs` have the short forms of the usual steps.
 
 mod calls;
 mod faults;
@@ -36,14 +38,15 @@ use std::path::Path;
 /// assert!(cluster.node(new).term() > cluster.node(old).term());
 /// ```
 ///
-/// All safety properties are checked after every event. When the cluster is dropped or [finished](Self::finish), it is healed and
-/// must make progress, and the calls of its clients must be linearizable.
+/// All safety properties are checked after every event. When the cluster is dropped or
+/// [finished](Self::finish), it is healed and must make progress, and the calls of its clients must be
+/// linearizable.
 ///
 /// # Panics
 ///
-/// A method panics at the line of its caller if a check fails, if a wait times out, or if an argument is invalid. If the test
-/// itself panics, the cluster prints the events that led there. Once the run has started, each message ends with a line that
-/// replays it.
+/// A method panics at the line of its caller if a check fails, if a wait times out, or if an argument is
+/// invalid. If the test itself panics, the cluster prints the events that led there. Once the run has
+/// started, each message ends with a line that replays it.
 pub struct Cluster<M = Store> {
     /// `None` once the run is over.
     recorder: Option<Recorder>,
@@ -61,7 +64,8 @@ pub struct Cluster<M = Store> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Finished {
-    /// All that the test did. [`Run`](crate::Run) gives the same events for it, and [`Scenario::to_text`] a file.
+    /// All that the test did. [`Run`](crate::Run) gives the same events for it, and [`Scenario::to_text`] a
+    /// file.
     pub scenario: Scenario,
     /// The statistics, the waived properties and the digest of the run.
     pub outcome: Outcome,
@@ -136,7 +140,8 @@ impl<M> Cluster<M> {
         }
     }
 
-    /// Heals the cluster, checks liveness and linearizability, and returns the recorded run. Dropping it runs the same checks.
+    /// Heals the cluster, checks liveness and linearizability, and returns the recorded run.
+    /// Dropping it runs the same checks.
     #[track_caller]
     pub fn finish(mut self) -> Finished {
         self.conclude();
@@ -164,7 +169,8 @@ impl<M> Cluster<M> {
         self.view().leader()
     }
 
-    /// Returns the nodes that a target means now, such as `"followers"`. The seed decides `"random"` and `"minority"`.
+    /// Returns the nodes that a target means now, such as `"followers"`.
+    /// The seed decides `"random"` and `"minority"`.
     #[track_caller]
     pub fn select(&mut self, nodes: impl IntoNodes) -> Vec<u16> {
         let target = self.target(nodes);

@@ -19,7 +19,8 @@ impl<M> Cluster<M> {
         }
     }
 
-    /// Waits until a leader can reach a quorum, and all voters that it can reach are in its term. Returns that leader.
+    /// Waits until a leader can reach a quorum, and all voters that it can reach are in its term.
+    /// Returns that leader.
     ///
     /// So a leader that is paused, isolated or in a minority does not count.
     #[track_caller]
@@ -30,7 +31,8 @@ impl<M> Cluster<M> {
         self.view().established_leader().expect("the wait has just found it")
     }
 
-    /// Waits until a condition holds. It is evaluated now, and then whenever all events of an instant have run.
+    /// Waits until a condition holds.
+    /// It is evaluated now, and then whenever all events of an instant have run.
     #[track_caller]
     pub fn wait_until(&mut self, mut holds: impl FnMut(&View<'_, M>) -> bool) {
         if !self.advance_until(self.timeout, &mut holds) {
@@ -38,7 +40,7 @@ impl<M> Cluster<M> {
         }
     }
 
-    /// Advances virtual time, and checks that a condition holds now and whenever all events of an instant have run.
+    /// Advances virtual time, and checks that a condition holds now and after the last event of each instant.
     #[track_caller]
     pub fn assert_during(&mut self, span: Span, mut holds: impl FnMut(&View<'_, M>) -> bool) {
         if self.advance_until(span, &mut |view| !holds(view)) {

@@ -1,7 +1,7 @@
 //! The entries of a log, in chunks that logs share.
 //!
-//! Owns the storage of entries. Nearly all logs of a cluster, in memory and on disk, hold the same entries. A full chunk never
-//! changes, so all logs can share one copy. Must not know what a log is used for.
+//! Owns the storage of entries. Nearly all logs of a cluster, in memory and on disk, hold the same entries. A
+//! full chunk never changes, so all logs can share one copy. Must not know what a log is used for.
 
 use super::log::LogCell;
 use core::hash::{Hash, Hasher};
@@ -17,7 +17,8 @@ pub(super) struct Cells {
     base: u64,
     /// The last index in a full chunk, or the base if there is no full chunk.
     full: u64,
-    /// The full chunks, oldest first. The first chunk may begin below the base, or hold only the end of its range.
+    /// The full chunks, oldest first.
+    /// The first chunk may begin below the base, or hold only the end of its range.
     chunks: Vec<Arc<[LogCell]>>,
     /// The entries after the full chunks.
     tail: Vec<LogCell>,
@@ -28,7 +29,8 @@ const fn number(index: u64) -> u64 {
     (index - 1) / CHUNK
 }
 
-/// Returns the position of an index in its chunk. A chunk that lost its beginning still ends at the end of its range.
+/// Returns the position of an index in its chunk.
+/// A chunk that lost its beginning still ends at the end of its range.
 fn offset(index: u64, chunk: &[LogCell]) -> Option<usize> {
     let behind = CHUNK - 1 - (index - 1) % CHUNK;
     chunk.len().checked_sub(1)?.checked_sub(usize::try_from(behind).ok()?)
@@ -162,8 +164,8 @@ impl Cells {
         self.tail.clone_from(&other.tail);
     }
 
-    /// Replaces its own chunks by equal chunks of `other`, from the last one back to the first that is shared already or
-    /// differs. Returns whether the last chunk is shared now.
+    /// Replaces its own chunks by equal chunks of `other`, from the last one back to the first that is shared
+    /// already or differs. Returns whether the last chunk is shared now.
     ///
     /// Each entry carries the hash of all entries before it, so chunks with equal last entries are equal.
     pub(super) fn share(&mut self, other: &Self) -> bool {

@@ -53,8 +53,8 @@ impl FoundState<'_> {
             && self.snapshot == durable.snapshot.as_deref()
     }
 
-    /// Compares a state that equals none of `disks` with them. Its log may be any log, because removed entries are not
-    /// remembered.
+    /// Compares a state that equals none of `disks` with them. Its log may be any log, because removed
+    /// entries are not remembered.
     fn compare<'a>(&self, disks: impl Iterator<Item = &'a DiskState> + Clone) -> Finding {
         let index = |snapshot: Option<&SnapshotFacts>| snapshot.map_or(0, |facts| facts.index);
         let votes: Vec<_> =
@@ -75,7 +75,7 @@ pub(super) struct PendingWrites {
     cells: VecDeque<LogCell>,
     /// Whether a write has failed since the node started.
     failed: bool,
-    /// The write that repairs what the node found, and the number of oldest writes that become durable with it.
+    /// The write that repairs what the node found, and how many of the oldest writes become durable with it.
     repair: Option<(WriteId, usize)>,
 }
 
@@ -156,8 +156,8 @@ impl PendingWrites {
         Some(pending.rest.get_or_insert_default())
     }
 
-    /// A write failed. Later writes do not count until the next recovery, even if they reach the disk: they follow a gap, so no
-    /// node may rely on them.
+    /// A write failed. Later writes do not count until the next recovery, even if they reach the disk: they
+    /// follow a gap, so no node may rely on them.
     pub(super) fn fail(&mut self) {
         self.failed = true;
     }
@@ -229,8 +229,8 @@ impl PendingWrites {
             durable.snapshot = Some(facts.clone());
         }
 
-        // Entries after a gap add nothing, because no recovery could read them. Entries below the base are covered by the
-        // snapshot.
+        // Entries after a gap add nothing, because no recovery could read them. Entries below the base are
+        // covered by the snapshot.
         let has_no_gap = |first: &u64| *first <= durable.log.last_index().saturating_add(1);
         if let Some(first) = pending.first.filter(has_no_gap) {
             let covered = durable.log.base().checked_sub(first).map_or(0, |below| below + 1);
@@ -247,9 +247,10 @@ impl PendingWrites {
         }
     }
 
-    /// The node has started with the state that it `found`. The shortest prefix of the pending writes that explains this state
-    /// has survived. If the node must repair the state first, these writes stay pending until the repair is durable, because
-    /// another crash or a corrupt byte may still take them away. All other writes are lost.
+    /// The node has started with the state that it `found`. The shortest prefix of the pending writes that
+    /// explains this state has survived. If the node must repair the state first, these writes stay pending
+    /// until the repair is durable, because another crash or a corrupt byte may still take them away. All
+    /// other writes are lost.
     ///
     /// A base that no prefix explains is ignored: the node has the same entries after it.
     pub(super) fn survive(

@@ -59,7 +59,7 @@ impl LogState {
         if index == self.base() { Some(self.base_term) } else { self.get(index).map(|cell| cell.term) }
     }
 
-    /// Returns the hash of the log up to `index`: 0 for the empty log, `None` after the end or below the base.
+    /// Returns the hash of the log up to `index`: 0 for the empty log, `None` past the end or below the base.
     #[inline]
     #[must_use]
     pub fn prefix_at(&self, index: u64) -> Option<Hash64> {
@@ -122,7 +122,8 @@ impl LogState {
         self.base_prefix = cell.prefix;
     }
 
-    /// Begins the log after a snapshot. Entries after the snapshot are kept if the log holds the snapshot's last entry.
+    /// Begins the log after a snapshot.
+    /// Entries after the snapshot are kept if the log holds the snapshot's last entry.
     pub fn install(&mut self, facts: &SnapshotFacts) {
         if self.term_at(facts.index) == Some(facts.term) {
             self.compact(facts.index);
@@ -160,8 +161,8 @@ impl LogState {
                 self.cells.push(cell);
             }
         } else {
-            // The entries come from a log with another beginning, because the node did not write what it had changed there. So
-            // their hashes must be computed again.
+            // The entries come from a log with another beginning, because the node did not write what it had
+            // changed there. So their hashes must be computed again.
             cells.for_each(|cell| self.push(cell.term, cell.command));
         }
     }

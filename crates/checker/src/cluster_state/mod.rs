@@ -1,11 +1,11 @@
 //! The state of the cluster, derived from the records so far.
 //!
-//! Oracles, scenario predicates and views read it. It accepts every record: checking is the job of the oracles, so it must stay
-//! meaningful and never panic, even on records that no correct Raft produces. It does not know the simulation, so records from
-//! anywhere will do.
+//! Oracles, scenario predicates and views read it. It accepts every record: checking is the job of the
+//! oracles, so it must stay meaningful and never panic, even on records that no correct Raft produces. It
+//! does not know the simulation, so records from anywhere will do.
 //!
-//! It is on the hot path. Nodes are indexed by id, a record that changes nothing costs one branch, and only growing logs
-//! allocate.
+//! It is on the hot path. Nodes are indexed by id, a record that changes nothing costs one branch, and only
+//! growing logs allocate.
 
 mod cells;
 mod differences;
@@ -108,7 +108,8 @@ impl ClusterState {
         (0..=u16::MAX).zip(&self.nodes).filter(move |(_, node)| holds(node)).map(|(id, _)| ProcessId(id))
     }
 
-    /// Returns the node that first became leader of `term`, whether it still leads or not. Very old terms are forgotten.
+    /// Returns the node that first became leader of `term`, whether it still leads or not.
+    /// Very old terms are forgotten.
     pub(crate) fn winner(&self, term: u64) -> Option<ProcessId> {
         self.winners.get(&term).copied()
     }
@@ -118,8 +119,8 @@ impl ClusterState {
         self.winners.range(term..).map(|(term, node)| (*term, *node)).filter(move |(later, _)| *later > term)
     }
 
-    /// Returns the lowest base of all logs, in memory and on disk, that have or had an entry. No log can return to entries
-    /// below it.
+    /// Returns the lowest base of all logs, in memory and on disk, that have or had an entry. No log can
+    /// return to entries below it.
     #[must_use]
     pub fn floor(&self) -> u64 {
         let logs = self.nodes.iter().flat_map(|node| [&node.log, &node.durable.log]);

@@ -28,7 +28,7 @@ pub struct NodeState {
     pub commit: u64,
     /// The last applied index. A crash resets it.
     pub applied: u64,
-    /// The hash of the state machine after the last applied entry; 0 if nothing was applied since the node started.
+    /// The hash of the state machine after the last applied entry; 0 if there is none since the start.
     pub state: Hash64,
     /// The term that the node became leader of, while it has that role. See [`NodeState::leads`].
     pub leader_of: Option<u64>,
@@ -38,8 +38,8 @@ pub struct NodeState {
     pub members_index: u64,
     /// The last snapshot that the node took, installed or recovered since it started.
     pub snapshot: Option<Arc<SnapshotFacts>>,
-    /// The state on the disk that survives a crash. What a node must repair after a crash is not included until the repair is
-    /// done.
+    /// The state on the disk that survives a crash. What a node must repair after a crash is not included
+    /// until the repair is done.
     pub durable: DiskState,
     /// How the state that the node found at its last start compares with what was durable.
     pub found: Finding,
@@ -86,8 +86,8 @@ impl NodeState {
 
     /// Returns whether the node is leader of its current term.
     ///
-    /// A leader that has noted a higher term no longer leads, even if it has not noted its new role yet: the notes of one step
-    /// have no fixed order.
+    /// A leader that has noted a higher term no longer leads, even if it has not noted its new role yet: the
+    /// notes of one step have no fixed order.
     #[inline]
     #[must_use]
     pub fn leads(&self) -> bool {
@@ -101,8 +101,8 @@ impl NodeState {
         self.has_recovered = false;
     }
 
-    /// Removes everything that a crash takes. Pending writes may still reach the disk, which the next recovery shows. The
-    /// configuration stays until the node reports another.
+    /// Removes everything that a crash takes. Pending writes may still reach the disk, which the next
+    /// recovery shows. The configuration stays until the node reports another.
     pub(super) fn forget(&mut self) {
         self.up = false;
         self.paused = false;
@@ -273,21 +273,22 @@ impl NodeState {
         let Survival { disk, finding } = self.pending.survive(&self.durable, found, repairing_write);
         self.found = finding;
         self.has_recovered = true;
-        self.term = found.term;
 
+        self.term = found.term;
         self.vote = found.vote;
         self.log.copy_from(&disk.log);
         if repairing_write.is_none() {
             self.durable = disk;
         }
-        // The node uses the log that it reports, even if its disk must have held more.
 
+        // The node uses the log that it reports, even if its disk must have held more.
         if let Some(beyond) = found.last_index.checked_add(1) {
             self.log.truncate_from(beyond);
         }
         if self.log.last_index() > found.last_index {
             self.log.end_at(found.last_index, found.last_hash);
         }
+
         if let Some(facts) = found.snapshot {
             if self.log.last_index() < facts.index {
                 self.log.install(facts);
@@ -298,8 +299,9 @@ impl NodeState {
         }
     }
 
-    /// Takes the state that the node has just found for that of its disk, which has lost data. Returns whether the entries of
-    /// its log are known: they are if it is the log in `contents`, or a prefix of the one that was durable.
+    /// Takes the state that the node has just found for that of its disk, which has lost data. Returns
+    /// whether the entries of its log are known: they are if it is the log in `contents`, or a prefix of the
+    /// one that was durable.
     pub(crate) fn accept_found(&mut self, last: (u64, Hash64), contents: Option<LogState>) -> bool {
         let covered = self.snapshot.as_ref().map_or(0, |facts| facts.index);
         let is_found = |log: &LogState| (log.last_index(), log.last_prefix()) == last;
@@ -326,7 +328,8 @@ impl NodeState {
     #[inline]
     fn append(&mut self, index: u64, term: u64, command: Hash64) -> bool {
         let last = self.log.last_index();
-        // An entry after a gap, or one that a snapshot covers, has no place in the log. Log matching reports it.
+        // An entry after a gap, or one that a snapshot covers, has no place in the log.
+        // Log matching reports it.
         if index > last.saturating_add(1) || index <= self.log.base() {
             return false;
         }

@@ -1,4 +1,4 @@
-//! One line of an events file: a JSON object whose fields are read by name, with errors that name the position.
+//! One line of an events file: a JSON object whose fields are read by name. Errors name the position.
 
 use crate::external::EventError;
 use crate::json::{self, Field, Json, Spanned};
@@ -57,7 +57,7 @@ impl<'a> Fields<'a> {
         Some(self.list.swap_remove(index).value).filter(|field| field.value != Json::Null)
     }
 
-    /// Reads an optional field with `convert`, which returns `None` for a value that is not `what` is expected.
+    /// Reads an optional field with `convert`, which returns `None` for a value that is not `what`.
     fn optional<T>(
         &mut self,
         name: &'static str,

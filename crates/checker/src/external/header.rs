@@ -56,7 +56,7 @@ impl Unit {
 /// The first line of an events file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Header {
-    /// The names of the nodes, in the order of their columns: 1 to 1,024 different names of 1 to 64 characters.
+    /// The names of the nodes, in column order: 1 to 1,024 different names of 1 to 64 characters.
     pub nodes: Vec<Box<str>>,
     /// The kinds of event that are recorded whenever they happen. The file has no others.
     pub tells: BTreeSet<EventKind>,
@@ -68,9 +68,11 @@ pub struct Header {
     pub log: Option<Box<str>>,
     /// The initial voters; `None` for all nodes.
     pub voters: Option<Vec<ProcessId>>,
-    /// Whether a `send` may be recorded after the sender's state has changed, so that it cannot be compared with that state.
+    /// Whether a `send` may be recorded after the sender's state has changed, so that it cannot be compared
+    /// with that state.
     pub sends_are_late: bool,
-    /// Whether every rule is checked, also those that a correct Raft may break. Otherwise such breaches are notes.
+    /// Whether every rule is checked, also those that a correct Raft may break.
+    /// Otherwise such breaches are notes.
     pub strict: bool,
     by_name: BTreeMap<Box<str>, ProcessId>,
 }

@@ -62,12 +62,13 @@ pub(super) struct InitialDisks {
 }
 
 impl InitialDisks {
-    /// Derives the disks of the nodes that boot for the first time in these events. `logs` are the logs of the nodes that have
-    /// booted before. A node reports the entries of the log that it began with by appending them first, up to the last index in
-    /// its boot event.
+    /// Derives the disks of the nodes that boot for the first time in these events. `logs` are the logs of
+    /// the nodes that have booted before. A node reports the entries of the log that it began with by
+    /// appending them first, up to the last index in its boot event.
     ///
-    /// No event has the hash of the log that a snapshot covers. The hash for the shortest snapshot is made up. The others follow
-    /// from the logs of nodes that began with shorter snapshots, so one log has the same hash wherever it was compacted.
+    /// No event has the hash of the log that a snapshot covers. The hash for the shortest snapshot is made
+    /// up. The others follow from the logs of nodes that began with shorter snapshots, so one log has the
+    /// same hash wherever it was compacted.
     pub(super) fn of<'a>(
         header: &Header,
         events: impl Iterator<Item = &'a Event> + Clone,

@@ -42,7 +42,8 @@ impl Leaders {
         });
     }
 
-    /// Returns a summary in one line: "node 2 leads term 1 from 172.000ms to 631.000ms; node 3 leads term 2 from 488.000ms on".
+    /// Returns a summary in one line: "node 2 leads term 1 from 172.000ms to 631.000ms; node 3 leads term 2
+    /// from 488.000ms on".
     #[must_use]
     pub fn summary(&self, header: &Header) -> String {
         if self.list.is_empty() {

@@ -71,8 +71,8 @@ fn small(fields: &mut Fields<'_>, name: &'static str) -> Result<u32, EventError>
         .map_err(|_| fields.wrong(name, format_args!("found {number}, expected at most {}", u32::MAX)))
 }
 
-/// Writes the fields of a message. Messages between clients and nodes have only a name and a term, because no file contains
-/// them.
+/// Writes the fields of a message. Messages between clients and nodes have only a name and a term, because no
+/// file contains them.
 pub(super) fn write(facts: &MessageFacts, line: &mut Map<String, Value>) {
     let fields = match *facts {
         MessageFacts::RequestVote { last_index, last_term, transfer: false, .. }

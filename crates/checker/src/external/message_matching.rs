@@ -1,7 +1,7 @@
 //! Matches received messages with sent ones.
 //!
-//! A file may number its messages. Otherwise a received message matches the last unreceived message with the same facts on the
-//! same link. Messages with equal facts are interchangeable.
+//! A file may number its messages. Otherwise a received message matches the last unreceived message with the
+//! same facts on the same link. Messages with equal facts are interchangeable.
 
 use crate::record::MessageFacts;
 use sim_core::{MessageId, ProcessId};

@@ -3,8 +3,8 @@
 use super::*;
 use crate::violation::Property;
 
-/// Checks a file with the nodes `a`, `b` and `c` that records these kinds of event. A line has the node, the event and its
-/// other fields: `a append "index":1`.
+/// Checks a file with the nodes `a`, `b` and `c` that records these kinds of event. A line has the node, the
+/// event and its other fields: `a append "index":1`.
 fn judged(kinds: &str, lines: &[&str]) -> Result<Judged, EventError> {
     let kinds: Vec<String> = kinds.split(' ').map(|kind| format!("\"{kind}\"")).collect();
     let mut file = format!(

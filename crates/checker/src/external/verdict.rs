@@ -54,7 +54,8 @@ impl Judged {
         self.properties.iter().any(|checked| matches!(checked.how, How::Judged { .. }))
     }
 
-    /// Returns the position in [`Events::list`] of the event that caused a record. Records before the first event belong to it.
+    /// Returns the position in [`Events::list`] of the event that caused a record.
+    /// Records before the first event belong to it.
     #[must_use]
     pub fn event_of(&self, record: u64) -> Option<usize> {
         let after = self.firsts.partition_point(|first| *first <= record);
@@ -66,8 +67,8 @@ impl Judged {
 ///
 /// # Errors
 ///
-/// The first event that cannot have happened at its position: an event of a node that does not run, or a message that is
-/// received before it is sent.
+/// The first event that cannot have happened at its position: an event of a node that does not run, or a
+/// message that is received before it is sent.
 pub fn judge(events: &Events, watcher: impl Observer<MessageFacts, Note>) -> Result<Judged, EventError> {
     let mut firsts = Vec::with_capacity(events.list.len());
     let list = events.list.iter().cloned().map(Ok);
@@ -75,8 +76,8 @@ pub fn judge(events: &Events, watcher: impl Observer<MessageFacts, Note>) -> Res
     Ok(Judged { firsts, ..judged })
 }
 
-/// Checks events while they are read, as [`judge`] does. Memory grows only with what the logs of the nodes hold. `found` learns
-/// the number of the record that violated a property.
+/// Checks events while they are read, as [`judge`] does. Memory grows only with what the logs of the nodes
+/// hold. `found` learns the number of the record that violated a property.
 ///
 /// # Errors
 ///

@@ -5,13 +5,14 @@ use crate::linear::model::Model;
 use crate::linear::part::Null;
 use crate::linear::value::Value;
 
-/// What a verdict assumes about a Jepsen test. Empty if the history is linearizable without it, or if it is not one of Jepsen.
+/// What a verdict assumes about a Jepsen test.
+/// Empty if the history is linearizable without it, or if it is not one of Jepsen.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Assumed {
     /// The value that every key held at first. Jepsen's histories do not say it.
     pub initial: Option<Value>,
-    /// The number of reads that returned null. They were not checked: null means "not known", as in the registers
-    /// of Jepsen's checker.
+    /// The number of reads that returned null. They were not checked: null means "not known", as in the
+    /// registers of Jepsen's checker.
     pub nulls: usize,
 }
 
@@ -33,8 +34,8 @@ impl Assumed {
 }
 
 impl History {
-    /// Returns why no order of the operations could be wrong, if that is so: then a check shows nothing. `assumed` is what the
-    /// verdict assumed.
+    /// Returns why no order of the operations could be wrong, if that is so: then a check shows nothing.
+    /// `assumed` is what the verdict assumed.
     #[must_use]
     pub fn nothing_to_check(&self, assumed: &Assumed) -> Option<&'static str> {
         let mut known = false;

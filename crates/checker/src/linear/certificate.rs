@@ -1,8 +1,9 @@
 //! Tier 0: verifies an order of the operations that is already known, for example from a log.
 //!
-//! If the order is valid, that proves linearizability, wherever the order came from: all operations are executed on the
-//! reference model in this order, and each answer and each real-time constraint is compared. If it is invalid, the history may
-//! still be linearizable in another order. Costs O(n log n) for sorting, or O(n) if the operations are in order already.
+//! If the order is valid, that proves linearizability, wherever the order came from: all operations are
+//! executed on the reference model in this order, and each answer and each real-time constraint is compared.
+//! If it is invalid, the history may still be linearizable in another order. Costs O(n log n) for sorting, or
+//! O(n) if the operations are in order already.
 
 use crate::linear::explain::held;
 use crate::linear::history::{Action, History, Operation, OperationId, Outcome};
@@ -11,8 +12,9 @@ use crate::linear::value::Value;
 use core::fmt;
 use std::collections::BTreeMap;
 
-/// By operation: where it took effect. For a put, append, delete or cas, this is the log index at which it was first applied.
-/// For a read, it is the index of the last entry that was applied before it. `None` if it never took effect.
+/// By operation: where it took effect. For a put, append, delete or cas, this is the log index at which it
+/// was first applied. For a read, it is the index of the last entry that was applied before it. `None` if it
+/// never took effect.
 pub type Positions = [Option<u64>];
 
 /// Why an order is no linearization.

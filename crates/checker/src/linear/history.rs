@@ -45,7 +45,8 @@ impl Action {
 /// The known result of a call.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Outcome {
-    /// The call has not returned, or its result was lost. It may take effect at any time after the call, or never.
+    /// The call has not returned, or its result was lost.
+    /// It may take effect at any time after the call, or never.
     Unknown,
     /// A get returned this value; `None` if the key is absent.
     Read(Option<Value>),
@@ -205,13 +206,15 @@ impl History {
         self.leaves_open
     }
 
-    /// Returns whether the file had a version for each value, as Jepsen's test of etcd writes. Versions are not checked.
+    /// Returns whether the file had a version for each value, as Jepsen's test of etcd writes.
+    /// Versions are not checked.
     #[must_use]
     pub const fn had_versions(&self) -> bool {
         self.leaves_open.versions
     }
 
-    /// Sets that a null that was read means that the key had no value. This is the default except for Jepsen's registers.
+    /// Sets that a null that was read means that the key had no value.
+    /// This is the default except for Jepsen's registers.
     pub const fn take_null_as_absent(&mut self) {
         self.leaves_open.null = false;
     }
@@ -236,7 +239,8 @@ impl History {
         !self.lacks_times || moment.at != VirtualTime::ZERO
     }
 
-    /// Returns the history with other numbers for its events. `number` also gets whether the event is a return.
+    /// Returns the history with other numbers for its events.
+    /// `number` also gets whether the event is a return.
     pub(crate) fn renumbered(&self, number: impl Fn(Moment, bool) -> u64) -> Self {
         let mut history = self.clone();
         for Operation { call, end, .. } in &mut history.operations {
@@ -292,7 +296,8 @@ impl History {
     ///
     /// # Errors
     ///
-    /// If the last call of the process has not returned. A client that gave up a call continues under a new process id.
+    /// If the last call of the process has not returned.
+    /// A client that gave up a call continues under a new process id.
     pub fn call(
         &mut self,
         process: u64,

@@ -16,9 +16,10 @@ pub struct OtherInitial {
     pub passes: bool,
 }
 
-/// Returns an initial value that may change a violation, which [`check`](crate::linear::check) found with absent keys.
+/// Returns an initial value that may change a violation that was found with absent keys.
 ///
-/// If any value makes the history linearizable, the result is such a value, unless a read of null shows that keys were absent.
+/// If any value makes the history linearizable, the result is such a value, unless a read of null shows that
+/// keys were absent.
 #[must_use]
 pub fn other_initial(
     history: &History,
@@ -48,8 +49,8 @@ pub fn other_initial(
 }
 
 impl History {
-    /// Returns the value that every key must have held at first, if no call tried to write it to any key. A value that a call
-    /// wrote is more likely the sign of a bug.
+    /// Returns the value that every key must have held at first, if no call tried to write it to any key. A
+    /// value that a call wrote is more likely the sign of a bug.
     #[must_use]
     pub fn unstated_initial(&self) -> Option<Value> {
         let [Some(value)] = shown(self)[..] else { return None };
@@ -85,8 +86,8 @@ fn can_leave(action: &Action, value: Option<&Value>) -> bool {
     }
 }
 
-/// Returns the values that can only be initial ones: a call found them before any write to its key returned, and no write that
-/// had begun can have left them. More than one contradict each other.
+/// Returns the values that can only be initial ones: a call found them before any write to its key returned,
+/// and no write that had begun can have left them. More than one contradict each other.
 fn shown(history: &History) -> Vec<Option<&Value>> {
     let mut keys: BTreeMap<&Value, Vec<&Operation>> = BTreeMap::new();
     for operation in history.operations() {
@@ -107,7 +108,8 @@ fn shown(history: &History) -> Vec<Option<&Value>> {
     shown.into_iter().collect()
 }
 
-/// Returns every initial value that one of these operations on a key can be the first to find, perhaps with something appended.
+/// Returns every initial value that one of these operations on a key can be the first to find, perhaps with
+/// something appended.
 fn candidates(operations: &[&Operation]) -> BTreeSet<Value> {
     let settles = |operation: &&&Operation| match operation.outcome {
         Outcome::Failed | Outcome::Read(None) => false,

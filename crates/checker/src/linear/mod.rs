@@ -2,9 +2,9 @@
 //!
 //! Must not depend on Raft, the simulation or its records: histories may come from any system.
 //!
-//! There are three tiers, each exact where it applies. A *certificate* (tier 0) verifies an order that is already known.
-//! *Zones* (tier 1) decide in O(n log n) if values are unique. A *search* with a budget (tier 2) decides the rest, or reports
-//! that it could not.
+//! There are three tiers, each exact where it applies. A *certificate* (tier 0) verifies an order that is
+//! already known. *Zones* (tier 1) decide in O(n log n) if values are unique. A *search* with a budget
+//! (tier 2) decides the rest, or reports that it could not.
 //!
 //! ```
 //! use seaworthy_checker::linear::{Action, History, Model, Outcome, Verdict, check};
@@ -52,11 +52,12 @@ use part::{Item, Null, Part};
 use search::Decision;
 use zones::Zones;
 
-/// The default budget of a search in a short history, in steps: a few seconds and some hundred megabytes. [`budget`] is for
-/// histories of any length.
+/// The default budget of a search in a short history, in steps: a few seconds and some hundred megabytes.
+/// [`budget`] is for histories of any length.
 pub const BUDGET_DEFAULT: u64 = 5_000_000;
 
-/// The steps that each operation adds to the default budget of a long history. With 20 clients of one register, 256 are enough.
+/// The steps that each operation adds to the default budget of a long history.
+/// With 20 clients of one register, 256 are enough.
 const STEPS_PER_OPERATION: u64 = 500;
 
 /// The largest default budget. A search that needs more may take gigabytes.
@@ -96,18 +97,19 @@ pub struct Checked {
     pub searched: usize,
     /// The steps of the search, without those for shrinking the explanation.
     pub steps: u64,
-    /// Why a certificate was refused, if there was one. The order is wrong even if the history is linearizable.
+    /// Why a certificate was refused, if there was one.
+    /// The order is wrong even if the history is linearizable.
     pub refused: Option<Inconsistency>,
     /// What the verdict assumes, if it is a history of Jepsen.
     pub assumed: Assumed,
 }
 
-/// Checks a history. `budget` limits the steps of the search over all keys, and separately the steps for shrinking the
-/// explanation.
+/// Checks a history. `budget` limits the steps of the search over all keys, and separately the steps for
+/// shrinking the explanation.
 ///
-/// Jepsen's histories do not say what a key held at first, and a null that was read from a register may mean that its value is
-/// not known. If such a history is not linearizable as it stands, it is checked again with the assumptions in
-/// [`Checked::assumed`].
+/// Jepsen's histories do not say what a key held at first, and a null that was read from a register may mean
+/// that its value is not known. If such a history is not linearizable as it stands, it is checked again with
+/// the assumptions in [`Checked::assumed`].
 #[must_use]
 pub fn check(history: &History, model: &Model, budget: u64) -> Checked {
     let checked = check_as(history, model, Null::Absent, budget);
@@ -136,7 +138,8 @@ fn check_as(history: &History, model: &Model, null: Null, budget: u64) -> Checke
     checked
 }
 
-/// Checks a history by zones only. Returns `None` if zones do not apply to some key and find no violation on the others.
+/// Checks a history by zones only.
+/// Returns `None` if zones do not apply to some key and find no violation on the others.
 #[must_use]
 pub fn check_by_zones(history: &History, model: &Model) -> Option<Verdict> {
     zones_of(&part::parts(history, model, Null::Absent), model).0
@@ -191,8 +194,8 @@ fn search_of(parts: &[&Part<'_>], model: &Model, budget: u64, checked: &mut Chec
     };
 }
 
-/// Checks a history whose order is already known. If the order is valid, nothing else is checked. Otherwise the history is
-/// checked without it.
+/// Checks a history whose order is already known. If the order is valid, nothing else is checked. Otherwise
+/// the history is checked without it.
 ///
 /// # Panics
 ///

@@ -26,7 +26,8 @@ impl Model {
         Self { kind: Kind::Register, initial: None }
     }
 
-    /// A key-value store. Keys are independent, so each is checked separately (Herlihy and Wing 1990, locality).
+    /// A key-value store.
+    /// Keys are independent, so each is checked separately (Herlihy and Wing 1990, locality).
     #[must_use]
     pub const fn kv() -> Self {
         Self { kind: Kind::Kv, initial: None }
@@ -46,7 +47,8 @@ impl Model {
     }
 }
 
-/// Executes `action` on a cell. Returns whether the cell can answer with `outcome`; if not, the cell is unchanged.
+/// Executes `action` on a cell.
+/// Returns whether the cell can answer with `outcome`; if not, the cell is unchanged.
 ///
 /// An unknown outcome is always possible: then the action takes effect if the cell allows it.
 pub(crate) fn step(cell: &mut Option<Value>, action: &Action, outcome: &Outcome) -> bool {

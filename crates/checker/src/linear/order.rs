@@ -14,7 +14,8 @@ pub struct Order {
     pub key: Option<Value>,
     /// The value before the first call.
     pub initial: Option<Value>,
-    /// The calls in the order in which they take effect. Those that change nothing and have no result are left out.
+    /// The calls in the order in which they take effect.
+    /// Those that change nothing and have no result are left out.
     pub calls: Vec<OperationId>,
     /// Why it ends.
     pub end: OrderEnd,
@@ -31,8 +32,9 @@ pub enum OrderEnd {
     Undecided,
 }
 
-/// Returns the orders of at most `keys` keys: of those that a verdict names, or else of the first ones. `checked` is the result
-/// for this history and model. The search on each key takes about `budget` steps at most.
+/// Returns the orders of at most `keys` keys: of those that a verdict names, or else of the first ones.
+/// `checked` is the result for this history and model. The search on each key takes about `budget` steps at
+/// most.
 #[must_use]
 pub fn orders(history: &History, model: &Model, checked: &Checked, keys: usize, budget: u64) -> Vec<Order> {
     let is_named = |part: &&Part<'_>| match &checked.verdict {

@@ -108,7 +108,8 @@ impl Script {
         assert_eq!(check(&self.history, &self.model, 1_000_000).verdict, Verdict::Linearizable);
     }
 
-    /// Asserts that zones and search find no linearization. Returns the explanation of the zones, with the calls in it.
+    /// Asserts that zones and search find no linearization.
+    /// Returns the explanation of the zones, with the calls in it.
     #[track_caller]
     pub(crate) fn breaks(&self) -> (Vec<u64>, String) {
         let by_zones = check_by_zones(&self.history, &self.model);

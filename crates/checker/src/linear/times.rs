@@ -5,7 +5,8 @@ use crate::linear::history::{History, Moment};
 /// Calls and returns whose times contradict their order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Disorder {
-    /// The number of returns with an earlier time than a call before them, and of calls with an earlier time than a return.
+    /// The number of returns with an earlier time than a call before them, and of calls with an earlier time
+    /// than a return.
     pub events: usize,
     /// The event from which time goes back furthest.
     pub from: Moment,
@@ -14,7 +15,8 @@ pub struct Disorder {
 }
 
 impl History {
-    /// Returns where the times contradict the order of a call and a return. Events without a time are left out.
+    /// Returns where the times contradict the order of a call and a return.
+    /// Events without a time are left out.
     #[must_use]
     pub fn disorder(&self) -> Option<Disorder> {
         let mut moments: Vec<(Moment, bool)> =
@@ -40,8 +42,8 @@ impl History {
         disorder
     }
 
-    /// Returns the history in the order of its times, with calls before returns of the same time, and with new event numbers.
-    /// Returns `None` if an event has no time, or if a call returns before it begins.
+    /// Returns the history in the order of its times, with calls before returns of the same time, and with
+    /// new event numbers. Returns `None` if an event has no time, or if a call returns before it begins.
     #[must_use]
     pub fn sorted_by_time(&self) -> Option<Self> {
         let goes_back = self.operations().iter().any(|one| one.end.is_some_and(|end| end.at < one.call.at));

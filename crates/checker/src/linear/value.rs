@@ -6,8 +6,8 @@ use core::hash::{Hash, Hasher};
 
 /// A value or a key: a string of bytes.
 ///
-/// Numbers are stored as decimal digits, so that numbers and texts are treated alike. Short values need no allocation, because
-/// a history holds at least two values for each call.
+/// Numbers are stored as decimal digits, so that numbers and texts are treated alike. Short values need no
+/// allocation, because a history holds at least two values for each call.
 #[derive(Clone)]
 pub struct Value(Storage);
 
@@ -22,7 +22,7 @@ enum Storage {
         clippy::box_collection,
         reason = "in place it would make every value longer, and most are short"
     )]
-    There(Box<Vec<u8>>),
+    Heap(Box<Vec<u8>>),
 }
 
 /// The maximum number of characters shown.
@@ -38,14 +38,14 @@ impl Value {
     pub fn bytes(&self) -> &[u8] {
         match &self.0 {
             Storage::Inline { len, bytes } => &bytes[..usize::from(*len)],
-            Storage::There(bytes) => bytes,
+            Storage::Heap(bytes) => bytes,
         }
     }
 
     /// Appends `more`.
     pub fn append(&mut self, more: &Self) {
         match &mut self.0 {
-            Storage::There(bytes) => bytes.extend_from_slice(more.bytes()),
+            Storage::Heap(bytes) => bytes.extend_from_slice(more.bytes()),
             Storage::Inline { .. } => *self = Self::from([self.bytes(), more.bytes()].concat()),
         }
     }
@@ -62,14 +62,14 @@ impl Value {
 
 impl From<Vec<u8>> for Value {
     fn from(bytes: Vec<u8>) -> Self {
-        Self::here(&bytes).unwrap_or_else(|| Self(Storage::There(Box::new(bytes))))
+        Self::here(&bytes).unwrap_or_else(|| Self(Storage::Heap(Box::new(bytes))))
     }
 }
 
 impl From<&[u8]> for Value {
     #[inline]
     fn from(bytes: &[u8]) -> Self {
-        Self::here(bytes).unwrap_or_else(|| Self(Storage::There(Box::new(bytes.to_vec()))))
+        Self::here(bytes).unwrap_or_else(|| Self(Storage::Heap(Box::new(bytes.to_vec()))))
     }
 }
 
@@ -138,7 +138,8 @@ impl Hash for Value {
 }
 
 impl fmt::Display for Value {
-    /// Writes digits as they are, other text in quotes with escapes, and other bytes in hex. Long values are cut.
+    /// Writes digits as they are, other text in quotes with escapes, and other bytes in hex.
+    /// Long values are cut.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let bytes = self.bytes();
         let cut = |f: &mut fmt::Formatter<'_>, shown: &str, quote: &str| match shown

@@ -1,4 +1,5 @@
-//! Compares the oracles with their slow references on random histories, and checks that these histories are varied enough.
+//! Compares the oracles with their slow references on random histories, and checks that these histories are
+//! varied enough.
 
 use super::random_history::plans;
 use super::testing::SAFETY;
@@ -46,7 +47,10 @@ proptest! {
         let history = plan.history();
         for (property, judged) in SAFETY.into_iter().zip(judged(plan.nodes, &history)) {
             let expected = reference::first_breach(property, &history, plan.nodes);
-            prop_assert_eq!(judged, expected, "{}: the judge on the left, the reference on the right", property);
+            prop_assert_eq!(
+                judged, expected,
+                "{}: the judge on the left, the reference on the right", property
+            );
         }
     }
 
@@ -57,8 +61,12 @@ proptest! {
         for (stamp, record) in &plan.history() {
             strict.observe(*stamp, record);
             lenient.observe(*stamp, record);
-            let found: Vec<_> = lenient.violations().iter().chain(lenient.notes()).map(|found| found.property).collect();
-            prop_assert_eq!(found.is_empty(), strict.violations().is_empty(), "{:?}, {:?}", found, strict.violations());
+            let found: Vec<_> =
+            lenient.violations().iter().chain(lenient.notes()).map(|found| found.property).collect();
+            prop_assert_eq!(
+                found.is_empty(), strict.violations().is_empty(),
+                "{:?}, {:?}", found, strict.violations()
+            );
             if let Some(first) = strict.violations().first() {
                 prop_assert!(found.contains(&first.property), "{:?}, {:?}", found, first);
                 break;

@@ -1,9 +1,10 @@
 //! **Linearizability** for the state machine of a Rust test: checks the real-time order of its calls.
 //!
-//! Each answer says how many commands the machine had executed, and the node has compared it with the answer of the test's model
-//! after those commands. So the calls have an order in which the model gives all their answers. This module checks that the order
-//! is one that clients can have seen: no call comes before one that had returned when it began, and no two commands have the same
-//! position. Together, the two checks prove that the history is linearizable.
+//! Each answer says how many commands the machine had executed, and the node has compared it with the answer
+//! of the test's model after those commands. So the calls have an order in which the model gives all their
+//! answers. This module checks that the order is one that clients can have seen: no call comes before one
+//! that had returned when it began, and no two commands have the same position. Together, the two checks
+//! prove that the history is linearizable.
 //!
 //! Cost: O(log n) for each call.
 
@@ -24,7 +25,7 @@ struct RecordedCall {
     after: Option<Position>,
 }
 
-/// The position of a call: the number of executed commands, and whether it is a query, which follows the last of them.
+/// The position of a call: the number of executed commands, and whether it is a query, which follows them.
 type Position = (u64, bool);
 
 /// Checks the order of the calls to the state machine of a test.
@@ -96,7 +97,8 @@ impl CallOrder {
         if let Some(after) = made.after.filter(|after| position < *after) {
             let earlier = &self.returned[&after];
             let text = format!(
-                "{} saw the state after command number {}, but began after {} had returned with that after number {}",
+                "{} saw the state after command number {}, but began after {} had returned with that after \
+                 number {}",
                 made.text, position.0, earlier.text, after.0
             );
             return Some((text, vec![earlier.record, made.record]));
@@ -126,8 +128,9 @@ mod tests {
     use super::*;
     use crate::record::ReadKind;
 
-    /// Checks a history. `ac` and `aq` begin a command and a query of client `a`; `a2` answers it after two commands.
-    /// `as` sends it, `ae` executes it, `ar` refuses it, `a?` gives it up, and `ad` answers it as if it were a put.
+    /// Checks a history. `ac` and `aq` begin a command and a query of client `a`; `a2` answers it after two
+    /// commands. `as` sends it, `ae` executes it, `ar` refuses it, `a?` gives it up, and `ad` answers it as
+    /// if it were a put.
     fn is_accepted(history: &str) -> bool {
         let mut order = CallOrder::default();
         for (record, word) in (1..).zip(history.split(' ').map(str::as_bytes)) {

@@ -1,12 +1,13 @@
 //! **Candidate is voter**: a node that knows it has no vote does not start an election.
 //!
-//! A node knows it if neither the configuration at its commit index nor a later one in its log lists it as a voter. An
-//! elected learner may lack the log and the state that the voters hold, and the voters do not expect it to lead.
+//! A node knows it if neither the configuration at its commit index nor a later one in its log lists it as a
+//! voter. An elected learner may lack the log and the state that the voters hold, and the voters do not
+//! expect it to lead.
 //!
 //! Source: thesis §4.2.1 and §4.2.2; etcd-io/raft `promotable`.
 //!
-//! Not asserted: that a candidate is a voter in its latest configuration. While the entry that removed its vote is not committed,
-//! the others may need the node: its log may be the only one that can win.
+//! Not asserted: that a candidate is a voter in its latest configuration. While the entry that removed its
+//! vote is not committed, the others may need the node: its log may be the only one that can win.
 //!
 //! Cost: one comparison per change of role, and a search in the configuration per election.
 
@@ -82,8 +83,8 @@ mod tests {
         let violation = ready().candidacy(3, 2).breaks_only(CandidateIsVoter);
         assert_eq!(
             violation.what,
-            "node 3 started an election in term 2, but is not a voter in its initial configuration, which it knows \
-             to be committed"
+            "node 3 started an election in term 2, but is not a voter in its initial configuration, which it \
+             knows to be committed"
         );
     }
 

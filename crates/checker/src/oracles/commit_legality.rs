@@ -1,17 +1,19 @@
-//! **Commit legality**: a leader commits only up to an entry of its own term that is durable on a quorum, and all nodes commit
-//! the same log.
+//! **Commit legality**: a leader commits only up to an entry of its own term that is durable on a quorum, and
+//! all nodes commit the same log.
 //!
-//! - When a *leader's* commit index advances, the entry there is of the leader's own term. Counting replicas of entries from
-//!   earlier terms is unsafe (Raft Figure 8); they are committed together with an entry of the current term.
-//! - An entry that no node has committed before must be on the disks of a quorum of the leader's configuration; in a joint
-//!   configuration, of both halves (Raft §6). Learners do not count, nor does a leader that removes itself.
+//! - When a *leader's* commit index advances, the entry there is of the leader's own term. Counting replicas
+//!   of entries from earlier terms is unsafe (Raft Figure 8); they are committed together with an entry of
+//!   the current term.
+//! - An entry that no node has committed before must be on the disks of a quorum of the leader's
+//!   configuration; in a joint configuration, of both halves (Raft §6). Learners do not count, nor does a
+//!   leader that removes itself.
 //! - A node that does not lead commits only what a leader has committed first.
 //! - No node commits beyond the end of its log, or entries that differ from the committed log.
 //!
 //! Source: Raft §5.4.2; etcd's TLA+ `QuorumLogInv`, `CommittedIsDurableInv`.
 //!
-//! Not asserted: that the leader's own disk is in the quorum; that each entry *stays* on the same quorum's disks (see
-//! durability); that a restarted node commits step by step.
+//! Not asserted: that the leader's own disk is in the quorum; that each entry *stays* on the same quorum's
+//! disks (see durability); that a restarted node commits step by step.
 //!
 //! Cost: two hash comparisons per `Commit`, and one per node when the committed log grows.
 
@@ -82,8 +84,8 @@ fn is_on_every_voter(node: &NodeState, index: u64, seen: Seen<'_>) -> bool {
     voters.all(|voter| seen.cluster().node(*voter).is_some_and(|voter| holds(voter, index, prefix)))
 }
 
-/// Returns whether no leader can replace the node's entries up to `index` any more: a quorum stores them, in logs that are more
-/// up to date than every log without them.
+/// Returns whether no leader can replace the node's entries up to `index` any more: a quorum stores them, in
+/// logs that are more up to date than every log without them.
 #[cold]
 fn is_final(node: &NodeState, index: u64, seen: Seen<'_>) -> bool {
     let cluster = seen.cluster();
@@ -122,7 +124,8 @@ fn check(node: &NodeState, index: u64, seen: Seen<'_>) -> Result<(), Breach> {
         return Err(Breach::OtherLog);
     }
 
-    // The node had applied everything below its base, so this commit is nothing new. Snapshot consistency checks the base.
+    // The node had applied everything below its base, so this commit is nothing new.
+    // Snapshot consistency checks the base.
     let Some(term) = node.log.term_at(index) else { return Ok(()) };
     if node.leads() && term != node.term {
         return Err(Breach::OtherTerm { term });
@@ -141,7 +144,8 @@ fn check(node: &NodeState, index: u64, seen: Seen<'_>) -> Result<(), Breach> {
     Ok(())
 }
 
-/// Returns whether the node's disk holds the log up to `index` with the hash `prefix`. Equal hashes mean equal logs.
+/// Returns whether the node's disk holds the log up to `index` with the hash `prefix`.
+/// Equal hashes mean equal logs.
 #[inline]
 fn holds(node: &NodeState, index: u64, prefix: Option<Hash64>) -> bool {
     node.durable.log.prefix_at(index) == prefix
@@ -223,8 +227,8 @@ mod tests {
         let violation = run.commit(0, 1).breaks_only(CommitLegality);
         assert_eq!(
             violation.what,
-            "node 0, leader of term 2, committed index 1, an entry of term 1, by counting replicas: it is durable on \
-             nodes 0 and 1 (2 of 3 voters)"
+            "node 0, leader of term 2, committed index 1, an entry of term 1, by counting replicas: it is \
+             durable on nodes 0 and 1 (2 of 3 voters)"
         );
     }
 
@@ -254,8 +258,8 @@ mod tests {
         let violation = run.commit(2, 1).breaks_only(CommitLegality);
         assert_eq!(
             violation.what,
-            "node 2 committed index 1, but its log differs from the committed log at index 1: index 1 has term 1 on \
-             node 2, but term 2 in the committed log"
+            "node 2 committed index 1, but its log differs from the committed log at index 1: index 1 has \
+             term 1 on node 2, but term 2 in the committed log"
         );
     }
 
@@ -278,7 +282,8 @@ mod tests {
         let run = in_a_joint_configuration().replicate(0, 1, 2).replicate(0, 2, 2);
         run.clone().replicate(0, 3, 2).commit(0, 2).holds();
         let violation = run.commit(0, 2).breaks_only(CommitLegality);
-        let what = "node 0 committed index 2, which is durable only on nodes 0, 1 and 2 (3 of 5 voters of a joint configuration)";
+        let what = "node 0 committed index 2, which is durable only on nodes 0, 1 and 2 (3 of 5 voters of a \
+            joint configuration)";
         assert_eq!(violation.what, what);
         let others = in_a_joint_configuration().replicate(0, 3, 2).replicate(0, 4, 2);
         others.clone().replicate(0, 2, 2).commit(0, 2).holds();
@@ -312,8 +317,8 @@ mod tests {
         let violation = run.append(2, 2, "b").commit(2, 2).breaks(CommitLegality);
         assert_eq!(
             violation.what,
-            "node 2 committed index 2, but its log differs from the committed log at index 2: a compacted entry has \
-             one term or command on node 2, but another in the committed log"
+            "node 2 committed index 2, but its log differs from the committed log at index 2: a compacted \
+             entry has one term or command on node 2, but another in the committed log"
         );
     }
 }

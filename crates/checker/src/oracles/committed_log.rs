@@ -1,10 +1,11 @@
 //! The log that the cluster as a whole has committed. All oracles share it.
 //!
-//! `Commit` notes extend it, after the commit legality check, and so does a legal commit that a lenient leader only acts on. An
-//! entry belongs to it as soon as the first node, in a correct Raft a leader, considers it committed. It never shrinks.
+//! `Commit` notes extend it, after the commit legality check, and so does a legal commit that a lenient
+//! leader only acts on. An entry belongs to it as soon as the first node, in a correct Raft a leader,
+//! considers it committed. It never shrinks.
 //!
-//! Entries below the floor (see [`crate::cluster_state::ClusterState::floor`]) are forgotten, except the one at the floor. No
-//! log reaches further back, so questions about forgotten entries get the lenient answer.
+//! Entries below the floor (see [`crate::cluster_state::ClusterState::floor`]) are forgotten, except the one
+//! at the floor. No log reaches further back, so questions about forgotten entries get the lenient answer.
 
 use super::log_window::LogWindow;
 use crate::cluster_state::{LogCell, LogState, NodeState};
@@ -84,8 +85,8 @@ impl CommittedLog {
         self.entries.last_index()
     }
 
-    /// Returns the last forgotten index, or 0. [`CommittedLog::prefix_at`] and [`CommittedLog::term_at`] still know the entry
-    /// there.
+    /// Returns the last forgotten index, or 0. [`CommittedLog::prefix_at`] and [`CommittedLog::term_at`]
+    /// still know the entry there.
     #[inline]
     #[must_use]
     pub fn base(&self) -> u64 {
@@ -99,7 +100,8 @@ impl CommittedLog {
         self.entries.get(index)
     }
 
-    /// Returns the hash of the committed log up to `index`: 0 for the empty log, `None` after the end or for a forgotten index.
+    /// Returns the hash of the committed log up to `index`: 0 for the empty log, `None` after the end or for
+    /// a forgotten index.
     #[inline]
     #[must_use]
     pub fn prefix_at(&self, index: u64) -> Option<Hash64> {
@@ -112,7 +114,8 @@ impl CommittedLog {
         if index == self.base() { Some(self.base.term) } else { self.get(index).map(|entry| entry.term) }
     }
 
-    /// Returns the term of the leader that committed the entry at `index`; `None` after the end or for a forgotten index.
+    /// Returns the term of the leader that committed the entry at `index`; `None` after the end or for a
+    /// forgotten index.
     #[must_use]
     pub fn committed_in(&self, index: u64) -> Option<u64> {
         if index == self.base() {
@@ -122,15 +125,15 @@ impl CommittedLog {
         }
     }
 
-    /// Returns the result of applying the entry at `index` first; `None` if no node applied it, or if it is forgotten.
+    /// Returns the result of applying the entry at `index` first; `None` if it is unapplied or forgotten.
     #[inline]
     #[must_use]
     pub fn applied(&self, index: u64) -> Option<&Applied> {
         self.applied.get(index)
     }
 
-    /// Returns whether `log` equals the committed log up to `index`. A compacted log is compared at its base. Forgotten entries
-    /// count as equal.
+    /// Returns whether `log` equals the committed log up to `index`. A compacted log is compared at its base.
+    /// Forgotten entries count as equal.
     #[inline]
     #[must_use]
     pub fn agrees(&self, log: &LogState, index: u64) -> bool {
@@ -163,7 +166,7 @@ impl CommittedLog {
     /// Returns the last index that was committed in a term below `term`, or 0 if none is remembered.
     #[must_use]
     pub fn last_index_committed_below(&self, term: u64) -> u64 {
-        // Commits come in the order of terms unless something is broken, so this usually looks at the last entry only.
+        // Commits come in term order unless a rule is broken, so this usually looks at the last entry only.
         let position = self.entries.items().iter().rposition(|entry| entry.committed_in < term);
         match position {
             Some(position) => self.base() + position as u64 + 1,
@@ -178,8 +181,8 @@ impl CommittedLog {
         &self.committed_under
     }
 
-    /// Returns the configuration at `index` of the committed log; `None` after the end, for a forgotten index, or if no node
-    /// reported any configuration.
+    /// Returns the configuration at `index` of the committed log; `None` after the end, for a forgotten
+    /// index, or if no node reported any configuration.
     #[must_use]
     pub fn members_at(&self, index: u64) -> Option<&Members> {
         let is_any_known = self.is_initial_known || !self.configurations.is_empty();
@@ -194,7 +197,8 @@ impl CommittedLog {
         Some(last.map_or(&*self.initial, |configuration| &configuration.members))
     }
 
-    /// Returns the initial configuration, and those that any log has or had, by index. Some are forgotten with their entries.
+    /// Returns the initial configuration, and those that any log has or had, by index.
+    /// Some are forgotten with their entries.
     pub(super) fn configurations(&self) -> impl DoubleEndedIterator<Item = (u64, &Members)> {
         [(0, &*self.initial)].into_iter().chain(self.configurations.iter().map(|c| (c.index, &*c.members)))
     }
@@ -218,7 +222,7 @@ impl CommittedLog {
             .map(|c| (c.index, &*c.members))
     }
 
-    /// Returns the configuration in the entry at `index`, where the log up to the entry has the hash `prefix`.
+    /// Returns the configuration in the entry at `index`, where the log up to it has the hash `prefix`.
     pub(super) fn configuration(&self, index: u64, prefix: Hash64) -> Option<&Members> {
         let mut there = self.up_to(index).iter().rev().take_while(|c| c.index == index);
         there.find(|c| c.prefix == prefix).map(|c| &*c.members)
@@ -245,8 +249,8 @@ impl CommittedLog {
             return;
         }
 
-        // The configuration of a snapshot is in some entry below the snapshot's end. Which one is unknown, even if the log
-        // reaches further back.
+        // The configuration of a snapshot is in some entry below the snapshot's end. Which one is unknown,
+        // even if the log reaches further back.
         let covered = node.snapshot.as_ref().map_or(0, |snapshot| snapshot.index).max(node.log.base());
         let Some(prefix) = node.log.prefix_at(index).filter(|_| index > covered) else { return };
         if self.configuration(index, prefix).is_none() {
@@ -255,7 +259,8 @@ impl CommittedLog {
         }
     }
 
-    /// Counts everything that a snapshot covers as committed before the first record, under the snapshot's configuration.
+    /// Counts everything that a snapshot covers as committed before the first record, under the snapshot's
+    /// configuration.
     pub(super) fn begin_behind(&mut self, facts: &SnapshotFacts, by: ProcessId) {
         let SnapshotFacts { index, term, log, state, ref members } = *facts;
         // A node that will join later has an empty configuration.
@@ -283,8 +288,8 @@ impl CommittedLog {
 
     /// Extends the committed log up to the commit index of `node`.
     ///
-    /// If the node's log differs from what was committed before, or ends before its commit index, nothing is added: commit
-    /// legality has reported it.
+    /// If the node's log differs from what was committed before, or ends before its commit index, nothing is
+    /// added: commit legality has reported it.
     #[inline]
     pub(super) fn extend(&mut self, node: &NodeState) {
         self.extend_to(node, node.commit);
@@ -314,7 +319,9 @@ impl CommittedLog {
         if floor <= self.base() {
             return;
         }
-        // Keep the configuration in force at the floor. Its entry may be the base itself, which only `base` knows.
+
+        // Keep the configuration in force at the floor.
+        // Its entry may be the base itself, which only `base` knows.
         let in_force = self.configurations.iter().rposition(|c| {
             c.index <= floor && (c.index < self.base() || self.prefix_at(c.index) == Some(c.prefix))
         });
@@ -324,6 +331,7 @@ impl CommittedLog {
             position += 1;
             c.index > floor || Some(position - 1) == in_force
         });
+
         self.entries.forget(floor);
         // The state at the floor is that of the snapshots there.
         self.applied.forget(floor - 1);
@@ -341,7 +349,8 @@ mod tests {
     use super::*;
     use crate::oracles::testing::{Run, compacted, run, voters};
 
-    /// 0 leads five nodes. It has committed the voters 0 to 3 at index 2, all five at index 5, and one more entry.
+    /// 0 leads five nodes.
+    /// It has committed the voters 0 to 3 at index 2, all five at index 5, and one more entry.
     fn changed_twice() -> Run {
         let run = run(5).boot_all().begin(&[0, 1, 2]).elect(0, 1, &[1]).lead(0, "a").replicate(0, 1, 1);
         let run = run.commit(0, 1).configure(0, voters(&[0, 1, 2, 3])).replicate(0, 1, 2).replicate(0, 2, 2);

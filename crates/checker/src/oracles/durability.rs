@@ -1,23 +1,27 @@
-//! **Durability**: a disk returns what was durable on it, and committed entries stay on the disks of a quorum.
+//! **Durability**: a disk returns what was durable on it, and committed entries stay on the disks of a
+//! quorum.
 //!
-//! - When a node starts, it finds the durable state (term, vote, log, snapshot), plus a prefix of the pending writes in the
-//!   order in which they were issued.
+//! - When a node starts, it finds the durable state (term, vote, log, snapshot), plus a prefix of the pending
+//!   writes in the order in which they were issued.
 //! - A node can start from every undamaged disk, whatever a crash left incomplete there.
-//! - A node that has restarted does not remove a committed entry from its log. It no longer knows its commit index, so no
-//!   other property covers this. Only a leader of a term before the commit could ask for it.
-//! - At every crash, recovery and durable truncation, the whole committed log is on the disks of a quorum of the configuration
-//!   under which its last entry was committed. A snapshot on disk counts for the entries that it covers.
+//! - A node that has restarted does not remove a committed entry from its log. It no longer knows its commit
+//!   index, so no other property covers this. Only a leader of a term before the commit could ask for it.
+//! - At every crash, recovery and durable truncation, the whole committed log is on the disks of a quorum of
+//!   the configuration under which its last entry was committed. A snapshot on disk counts for the entries
+//!   that it covers.
 //!
-//! Why the last point is true even while the configuration changes: when the last entry was committed, in term t, a quorum of
-//! the leader's configuration held the log up to it on disk, and had persisted term t. None of these nodes removes one of these
-//! entries later, because they follow only leaders of term t or above, whose logs hold them (leader completeness). It does not
-//! matter which nodes were removed from the cluster since. Nothing more is asserted about earlier entries: a quorum of an
-//! *older* configuration may have lost them to a leader of an earlier term.
+//! Why the last point is true even while the configuration changes: when the last entry was committed, in
+//! term t, a quorum of the leader's configuration held the log up to it on disk, and had persisted term t.
+//! None of these nodes removes one of these entries later, because they follow only leaders of term t or
+//! above, whose logs hold them (leader completeness). It does not matter which nodes were removed from the
+//! cluster since. Nothing more is asserted about earlier entries: a quorum of an *older* configuration may
+//! have lost them to a leader of an earlier term.
 //!
 //! Source: Raft §5.4.2, Figure 2 "persistent state"; etcd's TLA+ `QuorumLogInv`.
 //!
-//! Not asserted: that a quorum of the *current* configuration holds the log at each crash, because a node that was just added
-//! may hold nothing yet. Disks that lie or are wiped are outside the model, and waive this property.
+//! Not asserted: that a quorum of the *current* configuration holds the log at each crash, because a node
+//! that was just added may hold nothing yet. Disks that lie or are wiped are outside the model, and waive
+//! this property.
 //!
 //! Cost: one branch per message; one comparison per voter at each crash, recovery and durable truncation.
 
@@ -36,8 +40,8 @@ pub struct Durability {
     damaged: BTreeSet<ProcessId>,
     /// The nodes whose disks have lost durable data since they last started.
     incomplete: BTreeSet<ProcessId>,
-    /// The committed entry that each node has just removed, and whether that is harmless. The node may append the entry again
-    /// before it acts.
+    /// The committed entry that each node has just removed, and whether that is harmless. The node may append
+    /// the entry again before it acts.
     removed: BTreeMap<ProcessId, (u64, bool)>,
     /// Whether a truncation may be only the first part of a write that restores the entries.
     pub(super) has_split_writes: bool,
@@ -64,13 +68,14 @@ impl Durability {
         }
     }
 
-    /// Remembers if a restarted node is about to remove a committed entry that it does not know to be committed.
+    /// Remembers if a restarted node is about to remove a committed entry without knowing of the commit.
     fn note_truncation(&mut self, process: ProcessId, index: u64, seen: Seen<'_>) {
         let Some(node) = seen.cluster().node(process) else { return };
         let is_settled = seen.committed_log().committed_in(index).is_some_and(|term| term <= node.term);
         if node.life > 1 && index > node.commit && is_settled && seen.committed_log().agrees(&node.log, index)
         {
-            // Other nodes have committed what conflicts with this log, so a quorum of them stores all before it too.
+            // Other nodes have committed what conflicts with this log, so a quorum of them stores all before
+            // it too.
             let conflicts = !seen
                 .committed_log()
                 .agrees(&node.log, node.log.last_index().min(seen.committed_log().last_index()));

@@ -3,21 +3,24 @@
 //! A vote is sent by a RequestVoteResponse that grants it, or, for the candidate's own vote, by RequestVote.
 //!
 //! - No node sends votes for two candidates in one term, even across restarts.
-//! - When a vote is sent, it is on the sender's disk. Either the durable term and vote are those of the message, or the durable
-//!   term is higher and the last durable vote in the message's term was for the same candidate. A node that sends late may
-//!   have written the higher term in place of the vote, as etcd does: it can then never vote in the earlier term again.
-//! - A node does not decide (`Vote`) for another candidate before a restart, nor after its first vote was durable or sent.
+//! - When a vote is sent, it is on the sender's disk. Either the durable term and vote are those of the
+//!   message, or the durable term is higher and the last durable vote in the message's term was for the same
+//!   candidate. A node that sends late may have written the higher term in place of the vote, as etcd does:
+//!   it can then never vote in the earlier term again.
+//! - A node does not decide (`Vote`) for another candidate before a restart, nor after its first vote was
+//!   durable or sent.
 //!
 //! Source: Raft §5.2 and Figure 2, "updated on stable storage before responding to RPCs".
 //!
-//! Not asserted: that a node decides only once in a term. If a crash takes a decision before it is durable, the vote was never
-//! sent, and the node may decide differently after the restart. Nor that the voter's log stays no more up to date than the
-//! candidate's (etcd's `VotesGrantedInv` is false).
+//! Not asserted: that a node decides only once in a term. If a crash takes a decision before it is durable,
+//! the vote was never sent, and the node may decide differently after the restart. Nor that the voter's log
+//! stays no more up to date than the candidate's (etcd's `VotesGrantedInv` is false).
 //!
-//! A vote in a message of the node's own kind cannot be seen. The decisions still are, because the node writes them.
+//! A vote in a message of the node's own kind cannot be seen.
+//! The decisions still are, because the node writes them.
 //!
-//! Cost: one branch per message of a stable leader; 48 bytes for each of at least the last 256 terms in which a node voted.
-//! Older terms are ignored.
+//! Cost: one branch per message of a stable leader; 48 bytes for each of at least the last 256 terms in which
+//! a node voted. Older terms are ignored.
 
 use super::{Moment, Needs, Oracle, Seen, Violations};
 use crate::cluster_state::{ClusterState, NodeState};
@@ -166,13 +169,14 @@ impl DurableVote {
 /// A broken rule, and whether that is harmless.
 type Breach = (Facts, bool);
 
-/// Returns one of the rules that a vote breaks: the first, or for a lenient node the first that is harmful, if there is one.
+/// Returns one of the rules that a vote breaks: the first, or for a lenient node the first that is harmful,
+/// if there is one.
 fn worst(breaches: impl Iterator<Item = Breach>, is_lenient: bool) -> Option<Breach> {
     breaches.min_by_key(|(_, is_harmless)| is_lenient && *is_harmless)
 }
 
-/// Returns whether it is harmless that a node replaces its vote for `first`: by one for the winner of the term, or because it was
-/// a candidate and has not won.
+/// Returns whether it is harmless that a node replaces its vote for `first`: by one for the winner of the
+/// term, or because it was a candidate and has not won.
 pub(super) fn may_move(
     voter: ProcessId,
     term: u64,
@@ -183,8 +187,9 @@ pub(super) fn may_move(
     (winner.is_some() && winner == second) || (first == voter && winner != Some(voter))
 }
 
-/// Returns whether a message is a RequestVote whose last entry is on the sender's disk. If a crash takes the term, the node may
-/// campaign in it again and count the old votes. That is safe only if it still has the log that they were granted for.
+/// Returns whether a message is a RequestVote whose last entry is on the sender's disk. If a crash takes the
+/// term, the node may campaign in it again and count the old votes. That is safe only if it still has the log
+/// that they were granted for.
 pub(super) fn asks_with_durable_log(node: &NodeState, facts: &MessageFacts) -> bool {
     let MessageFacts::RequestVote { last_index, last_term, .. } = *facts else { return false };
     last_index < node.durable.log.base() || node.durable.log.term_at(last_index) == Some(last_term)
@@ -270,7 +275,8 @@ mod tests {
     fn a_vote_that_never_became_durable_is_a_violation() {
         let run = run(3).boot_all().decides(1, 1, 0).term(1, 2).persist_hard(1).durable(1);
         let violation = run.send(1, 0, grant(1)).breaks_only(DurableVote);
-        let what = "node 1 granted its vote in term 1 to node 0 before the vote was durable (its disk held no vote in that term)";
+        let what = "node 1 granted its vote in term 1 to node 0 before the vote was durable (its disk held \
+            no vote in that term)";
         assert_eq!(violation.what, what);
     }
 
@@ -303,7 +309,8 @@ mod tests {
     #[test]
     fn a_vote_for_another_node_than_the_durable_one_is_a_violation() {
         let run = run(3).boot_all().decides(1, 1, 2).persist_hard(1).durable(1).send(1, 0, grant(1));
-        let what = "node 1 granted its vote in term 1 to node 0 before the vote was durable (its disk held a vote for node 2)";
+        let what = "node 1 granted its vote in term 1 to node 0 before the vote was durable (its disk held a \
+            vote for node 2)";
         assert_eq!(run.breaks_only(DurableVote).what, what);
     }
 
@@ -314,7 +321,8 @@ mod tests {
             let run = run.persist(1, Some(forgetful), None).durable(1).keeps(DurableVote);
             let holds = if forgetful.0 == 1 { "term 1" } else { "no vote in that term" };
             let what = format!(
-                "node 1 granted its vote in term 2 to node 0 before the vote was durable (its disk held {holds})"
+                "node 1 granted its vote in term 2 to node 0 before the vote was durable (its disk held \
+                 {holds})"
             );
             assert_eq!(run.send(1, 0, grant(2)).breaks(DurableVote).what, what);
         }

@@ -1,17 +1,20 @@
 //! **Election safety**: each term has at most one leader, elected by a quorum.
 //!
 //! - No second node ever becomes leader of the same term.
-//! - The leader has the votes of a quorum of its configuration; in a joint configuration, of both halves (Raft §6). A vote
-//!   counts from the moment when the voter decides, or when the voter finds it on its disk.
+//! - The leader has the votes of a quorum of its configuration; in a joint configuration, of both halves
+//!   (Raft §6). A vote counts from the moment when the voter decides, or when the voter finds it on its disk.
 //!
-//! Source: Raft §5.2 and Figure 3, "Election Safety". etcd's TLA+ `MoreThanOneLeaderInv` compares leaders at one instant only.
-//! This oracle remembers terms, so it also finds two leaders of a term that never existed at the same time.
+//! Source: Raft §5.2 and Figure 3, "Election Safety". etcd's TLA+ `MoreThanOneLeaderInv` compares leaders at
+//! one instant only. This oracle remembers terms, so it also finds two leaders of a term that never existed
+//! at the same time.
 //!
-//! Not asserted: that there is only one leader at a time. An isolated leader may coexist with the leader of a higher term. Nor
-//! that votes are durable: see durable vote. Nor that old votes were enough, once they are forgotten.
+//! Not asserted: that there is only one leader at a time. An isolated leader may coexist with the leader of a
+//! higher term. Nor that votes are durable: see durable vote. Nor that old votes were enough, once they are
+//! forgotten.
 //!
-//! Cost: one lookup and insertion per election and per vote. An election also looks at every voter. Memory: 24 bytes for each
-//! of the last 4,096 terms with a leader, 8 bytes for each vote of the last 256 terms with votes.
+//! Cost: one lookup and insertion per election and per vote. An election also looks at every voter. Memory:
+//! 24 bytes for each of the last 4,096 terms with a leader, 8 bytes for each vote of the last 256 terms with
+//! votes.
 
 use super::{Moment, Needs, Oracle, Seen, Violations, late_truncation};
 use crate::cluster_state::{ClusterState, NodeState};
@@ -179,8 +182,8 @@ impl Votes {
         Quorum::of(members, |voter| self.has_voted(term, voter, candidate))
     }
 
-    /// Returns the votes for a candidate that do not count in `term`, with their terms: those of nodes that are no voters, and
-    /// the last earlier one of each voter that has not voted for it in `term`.
+    /// Returns the votes for a candidate that do not count in `term`, with their terms: those of nodes that
+    /// are no voters, and the last earlier one of each voter that has not voted for it in `term`.
     fn not_counting(&self, term: u64, candidate: ProcessId, members: &Members) -> Vec<(ProcessId, u64)> {
         let mut last = BTreeMap::new();
         for (then, votes) in self.terms.range(..=term) {
@@ -285,8 +288,8 @@ mod tests {
         let without_votes = run.follows(0, 4).role(0, Leader, 4).breaks(ElectionSafety);
         assert_eq!(
             without_votes.what,
-            "node 0 became leader of term 4 with the vote of no node (0 of 5 voters); the vote of node 0 was for \
-             term 3; the vote of node 1 was for term 3"
+            "node 0 became leader of term 4 with the vote of no node (0 of 5 voters); the vote of node 0 was \
+             for term 3; the vote of node 1 was for term 3"
         );
     }
 
@@ -299,8 +302,8 @@ mod tests {
         let violation = new.clone().role(0, Leader, 2).breaks(ElectionSafety);
         assert_eq!(
             violation.what,
-            "node 0 became leader of term 2 with only the votes of nodes 0, 3 and 4 (3 of 5 voters of a joint \
-             configuration); the vote of node 1 was for term 1; node 5 voted for it, but is not a voter"
+            "node 0 became leader of term 2 with only the votes of nodes 0, 3 and 4 (3 of 5 voters of a \
+             joint configuration); the vote of node 1 was for term 1; node 5 voted for it, but is not a voter"
         );
         run.votes(1, 2, 0).votes(2, 2, 0).role(0, Leader, 2).breaks(ElectionSafety);
         new.votes(1, 2, 0).role(0, Leader, 2).keeps(ElectionSafety);

@@ -1,16 +1,17 @@
 //! **Exactly once**: a client's command takes effect once, even if the log holds it several times.
 //!
-//! - A command, identified by its hash (a retry has the same bytes), has the effect `done` at one index at most.
-//! - An entry has the same effect on every node, also after a restart and on a node that started from a snapshot. This catches
-//!   a session table that is missing in the snapshot.
+//! - A command, identified by its hash (a retry has the same bytes), has the effect `done` at one index at
+//!   most.
+//! - An entry has the same effect on every node, also after a restart and on a node that started from a
+//!   snapshot. This catches a session table that is missing in the snapshot.
 //!
-//! Source: Raft §8 and thesis §6.3 (sessions); dragonboat and ra keep the sessions in the snapshot for this reason.
+//! Source: Raft §8 and thesis §6.3 (sessions); dragonboat and ra therefore keep sessions in snapshots.
 //!
-//! Not asserted: anything about commands without sessions, which a retry may execute twice. Nor that a retry gets the same
-//! answer: the histories of the clients show that.
+//! Not asserted: anything about commands without sessions, which a retry may execute twice. Nor that a retry
+//! gets the same answer: the histories of the clients show that.
 //!
-//! Cost: one lookup per applied entry, and one tree lookup for each index where a command was done. All commands above the
-//! floor are remembered, and the last 8,192 below it.
+//! Cost: one lookup per applied entry, and one tree lookup for each index where a command was done. All
+//! commands above the floor are remembered, and the last 8,192 below it.
 
 use super::{Check, Moment, Needs, Oracle, Seen, Violations};
 use crate::external::EventKind;

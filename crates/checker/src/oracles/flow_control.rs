@@ -1,15 +1,15 @@
 //! **Resend limit** and **in-flight limit**: a leader does not flood a follower, whatever faults there are.
 //!
-//! - A leader goes back to entries or snapshot chunks that it has sent only for a reason: the follower has rejected a message or
-//!   answered a chunk, the host has asked for it, or nothing was sent for the longest election timeout. Three repeats per term
-//!   need no reason.
+//! - A leader goes back to entries or snapshot chunks that it has sent only for a reason: the follower has
+//!   rejected a message or answered a chunk, the host has asked for it, or nothing was sent for the longest
+//!   election timeout. Three repeats per term need no reason.
 //! - A leader sends no entries while as many messages or bytes are unacknowledged as its options allow.
 //! - No message is larger than they allow.
 //!
 //! Source: `Progress` and `Inflights` in etcd-io/raft.
 //!
-//! A response counts from the moment it is sent, even if it never arrives, so every doubt favours the leader. Only the leader of
-//! the latest term that a follower has been sent, or has answered in, is checked.
+//! A response counts from the moment it is sent, even if it never arrives, so every doubt favours the leader.
+//! Only the leader of the latest term that a follower has been sent, or has answered in, is checked.
 
 use super::Violations;
 use crate::cluster_state::ClusterState;
@@ -91,7 +91,8 @@ mod limit {
     }
 }
 
-/// The oracle for [`Property::ResendLimit`] and [`Property::InFlightLimit`]. Without limits it checks nothing.
+/// The oracle for [`Property::ResendLimit`] and [`Property::InFlightLimit`].
+/// Without limits it checks nothing.
 #[derive(Clone, Debug, Default, Hash)]
 pub(super) struct FlowControl {
     /// By leader. `None` for one that is not checked.
@@ -309,7 +310,8 @@ mod tests {
         MessageFacts::InstallSnapshot { term: 1, index: 9, offset, bytes: 10, done: false }
     }
 
-    /// Returns what these messages between leader 0 and follower 1 break, if each has `size` bytes and they are `gap` ms apart.
+    /// Returns what these messages between leader 0 and follower 1 break, if each has `size` bytes and they
+    /// are `gap` ms apart.
     fn broken(messages: &[MessageFacts], size: u32, gap: u64) -> Vec<Property> {
         let mut oracle = FlowControl::default();
         let mut violations = Violations::default();

@@ -1,14 +1,14 @@
 //! Decides what a node may have removed from its memory without a report.
 //!
-//! A follower may drop conflicting entries at once, and overwrite its disk only with its next append. If its log is inferred from
-//! its writes, the cluster state still has these entries.
+//! A follower may drop conflicting entries at once, and overwrite its disk only with its next append. If its
+//! log is inferred from its writes, the cluster state still has these entries.
 
 use super::Seen;
 use crate::record::Members;
 use sim_core::ProcessId;
 
-/// Returns whether a leader may have made a node drop its entry at `index`: another node led a term after that of the entry, and
-/// before the entry was committed.
+/// Returns whether a leader may have made a node drop its entry at `index`: another node led a term after
+/// that of the entry, and before the entry was committed.
 pub(super) fn may_be_gone(process: ProcessId, index: u64, seen: Seen<'_>) -> bool {
     let cluster = seen.cluster();
     let committed = seen.committed_log();

@@ -2,11 +2,12 @@
 //!
 //! Source: Raft §5.3 and Figure 3, "Leader Append-Only".
 //!
-//! Appending in the middle of a log overwrites entries, and installing a snapshot replaces them: both are violations.
-//! Compaction removes nothing, because a snapshot covers the entries. Truncating beyond the end removes nothing either.
+//! Appending in the middle of a log overwrites entries, and installing a snapshot replaces them: both are
+//! violations. Compaction removes nothing, because a snapshot covers the entries. Truncating beyond the end
+//! removes nothing either.
 //!
-//! Not asserted: anything about a leader that has noted a higher term. It no longer leads, though the note of its new role may
-//! come after that of the truncation.
+//! Not asserted: anything about a leader that has noted a higher term. It no longer leads, though the note of
+//! its new role may come after that of the truncation.
 //!
 //! Cost: two comparisons per `Truncate` and `Append`.
 
@@ -112,7 +113,8 @@ mod tests {
         let violation = run.installs(0, facts).breaks_only(LeaderAppendOnly);
         assert_eq!(
             violation.what,
-            "node 0, leader of term 1, installed a snapshot over its own log at index 2 (the log ended at index 2)"
+            "node 0, leader of term 1, installed a snapshot over its own log at index 2 (the log ended at \
+             index 2)"
         );
     }
 

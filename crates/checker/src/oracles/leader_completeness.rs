@@ -2,11 +2,12 @@
 //!
 //! Source: Raft §5.4 and Figure 3, "Leader Completeness"; etcd's TLA+ `LeaderCompletenessInv`.
 //!
-//! The log of a new leader is compared with the committed log, up to the last index that was committed in a lower term. The
-//! term of a commit is that of the node that committed first, which may be higher than the entry's own term.
+//! The log of a new leader is compared with the committed log, up to the last index that was committed in a
+//! lower term. The term of a commit is that of the node that committed first, which may be higher than the
+//! entry's own term.
 //!
-//! Not asserted: anything about entries that were committed in the leader's own term or later. A leader of a lower term may
-//! still be elected by old votes after a leader of a higher term has committed.
+//! Not asserted: anything about entries that were committed in the leader's own term or later. A leader of a
+//! lower term may still be elected by old votes after a leader of a higher term has committed.
 //!
 //! Cost: one hash comparison per election.
 

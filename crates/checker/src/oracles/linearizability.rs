@@ -1,16 +1,17 @@
-//! **Linearizability**: to clients, the cluster behaves like one machine that executes one operation at a time.
+//! **Linearizability**: to clients, the cluster acts like one machine that executes one operation at a time.
 //!
-//! The check runs at the end of a run ([`Linearizability::conclude`]), over the calls and returns of the clients. The nodes'
-//! notes show where each call took effect: a command at the index where it was first applied with an effect, a read that
-//! bypasses the log at the index in its answer. This order is a certificate. One pass over a reference model verifies it; if it
-//! holds, the history is linearizable. If not, the history is checked by its calls and returns alone, and the report also says
-//! how the order of application differs from what clients saw.
+//! The check runs at the end of a run ([`Linearizability::conclude`]), over the calls and returns of the
+//! clients. The nodes' notes show where each call took effect: a command at the index where it was first
+//! applied with an effect, a read that bypasses the log at the index in its answer. This order is a
+//! certificate. One pass over a reference model verifies it; if it holds, the history is linearizable. If
+//! not, the history is checked by its calls and returns alone, and the report also says how the order of
+//! application differs from what clients saw.
 //!
-//! Source: Herlihy and Wing 1990; Raft §8, thesis §6.3 and §6.4. If the search runs out of budget, that is reported as a
-//! violation, never as a pass.
+//! Source: Herlihy and Wing 1990; Raft §8, thesis §6.3 and §6.4. If the search runs out of budget, that is
+//! reported as a violation, never as a pass.
 //!
-//! Not asserted: anything about a call with an unknown outcome, except that it takes effect at most once; the length that an
-//! append returns; whether a delete found a value.
+//! Not asserted: anything about a call with an unknown outcome, except that it takes effect at most once; the
+//! length that an append returns; whether a delete found a value.
 //!
 //! Cost: one lookup per applied client command, and O(n log n) in the number of calls at the end.
 

@@ -1,7 +1,8 @@
-//! **Log matching**: if two logs have an entry with the same index and term, they are identical up to that entry.
+//! **Log matching**: if two logs have an entry with the same index and term, they are identical up to it.
 //!
-//! Each entry carries the hash of the log up to it. The first hash for each (index, term) is remembered, even after the entry
-//! is gone, so two logs match if and only if their hashes are equal. The oracle also checks what this property relies on:
+//! Each entry carries the hash of the log up to it. The first hash for each (index, term) is remembered, even
+//! after the entry is gone, so two logs match if and only if their hashes are equal. The oracle also checks
+//! what this property relies on:
 //!
 //! - The leader of a term creates all entries of that term (if the leader is known).
 //! - Terms never decrease along a log, and no entry has a higher term than its node.
@@ -10,11 +11,11 @@
 //!
 //! Source: Raft §5.3 and Figure 3, "Log Matching"; etcd's TLA+ `LogMatchingInv`; CCF `MonoLogInv`.
 //!
-//! Not asserted: that an index is filled only once. A leader's entry may vanish in a crash, and another term may fill the
-//! index.
+//! Not asserted: that an index is filled only once. A leader's entry may vanish in a crash, and another term
+//! may fill the index.
 //!
-//! Cost: one lookup by index per `Append`; 24 bytes per index above the floor, and more only where several terms have left
-//! entries. Entries below the floor are ignored.
+//! Cost: one lookup by index per `Append`; 24 bytes per index above the floor, and more only where several
+//! terms have left entries. Entries below the floor are ignored.
 
 use super::log_window::LogWindow;
 use super::{Check, Moment, Needs, Oracle, Seen, Violations};
@@ -216,7 +217,7 @@ impl Oracle for LogMatching {
                 return self.appended(stamp, *process, index, seen.cluster(), violations);
             }
             Note::Recovered { last_index: 0, .. } => Ok(()),
-            // If a node wrote only part of what it had changed, its disk holds a log that never existed in memory.
+            // If a node wrote only part of its changes, its disk holds a log that never existed in memory.
             Note::Recovered { last_index, .. } => {
                 match (node.log.term_at(last_index), node.log.prefix_at(last_index)) {
                     (Some(term), Some(prefix)) => {
@@ -265,8 +266,8 @@ mod tests {
         let violation = run.append_at(0, 2, 2, "y").breaks(LogMatching);
         assert_eq!(
             violation.what,
-            "node 0 and node 2 both have index 2 of term 2, but different entries up to it: index 1 has term 1 on \
-             node 0, but term 2 on node 2"
+            "node 0 and node 2 both have index 2 of term 2, but different entries up to it: index 1 has term \
+             1 on node 0, but term 2 on node 2"
         );
     }
 
@@ -277,8 +278,8 @@ mod tests {
         let violation = run.append(2, 1, "other").breaks_only(LogMatching);
         assert_eq!(
             violation.what,
-            "node 2 and node 0 both have index 2 of term 1, but different entries up to it: index 2 has one command \
-             on node 2, but another on node 0"
+            "node 2 and node 0 both have index 2 of term 1, but different entries up to it: index 2 has one \
+             command on node 2, but another on node 0"
         );
     }
 
@@ -396,8 +397,8 @@ mod tests {
         let violation = run.breaks(LogMatching);
         assert_eq!(
             violation.what,
-            "node 0 and node 2 both have index 2 of term 2, but different entries up to it: index 1 has term 1 on \
-             node 0, but term 2 on node 2"
+            "node 0 and node 2 both have index 2 of term 2, but different entries up to it: index 1 has term \
+             1 on node 0, but term 2 on node 2"
         );
     }
 
@@ -416,8 +417,8 @@ mod tests {
         let violation = run.append(0, 1, "c").breaks(LogMatching);
         assert_eq!(
             violation.what,
-            "node 0 and node 2 both have index 3 of term 1, but different entries up to it: a compacted entry has \
-             one term or command on node 0, but another on node 2"
+            "node 0 and node 2 both have index 3 of term 1, but different entries up to it: a compacted \
+             entry has one term or command on node 0, but another on node 2"
         );
     }
 
@@ -431,8 +432,8 @@ mod tests {
         let violation = finds(run, 1, 8).breaks(LogMatching);
         assert_eq!(
             violation.what,
-            "node 1 and node 0 both have index 1 of term 0, but different entries up to it: a compacted entry has \
-             one term or command on node 1, but another on node 0"
+            "node 1 and node 0 both have index 1 of term 0, but different entries up to it: a compacted \
+             entry has one term or command on node 1, but another on node 0"
         );
     }
 

@@ -1,5 +1,5 @@
-//! A list by log index that forgets its beginning, so that the memory of oracles does not grow with a cluster that compacts its
-//! logs.
+//! A list by log index that forgets its beginning, so that the memory of oracles does not grow with a cluster
+//! that compacts its logs.
 
 use std::collections::BTreeMap;
 

@@ -1,30 +1,35 @@
 //! The safety oracles: each checks one property of Raft after every record.
 //!
-//! An [`Oracle`] reads records, the [`ClusterState`] and the [`CommittedLog`], and changes only its own memory. Its cost
-//! depends on what the record changed, not on the size of the cluster state. [`Judge`] owns all oracles and shows each record
-//! only to those that it concerns. Tests compare each safety oracle with a slow, obvious version in `reference`.
+//! An [`Oracle`] reads records, the [`ClusterState`] and the [`CommittedLog`], and changes only its own
+//! memory. Its cost depends on what the record changed, not on the size of the cluster state. [`Judge`] owns
+//! all oracles and shows each record only to those that it concerns. Tests compare each safety oracle with a
+//! slow, obvious version in `reference`.
 //!
-//! **Before or after the change.** What a record removes is visible only before the cluster state takes it in; what a node
-//! became is visible only afterwards. Each oracle names its [`Moment`]s. The committed log is extended last.
+//! **Before or after the change.** What a record removes is visible only before the cluster state takes it
+//! in; what a node became is visible only afterwards. Each oracle names its [`Moment`]s. The committed log is
+//! extended last.
 //!
-//! **Bounded memory.** Oracles remember log entries above the *floor*: the lowest base of any log, in memory or on disk, that
-//! has entries. They remember the last few hundred or thousand terms. So a cluster that compacts its logs can be checked for as
-//! long as it runs. Oracles ignore what lies below these limits.
+//! **Bounded memory.** Oracles remember log entries above the *floor*: the lowest base of any log, in memory
+//! or on disk, that has entries. They remember the last few hundred or thousand terms. So a cluster that
+//! compacts its logs can be checked for as long as it runs. Oracles ignore what lies below these limits.
 //!
-//! **Notes.** A correct Raft may break some rules, always or in one case ([`Necessity`](crate::violation::Necessity)). For a
-//! lenient node that is a note. An oracle reports it like a violation, and then goes on with its other rules.
+//! **Notes.** A correct Raft may break some rules, always or in one case
+//! ([`Necessity`](crate::violation::Necessity)). For a lenient node that is a note. An oracle reports it like
+//! a violation, and then goes on with its other rules.
 //!
 //! **What no oracle asserts**, because Raft does not guarantee it:
 //! - Two leaders never exist at the same time. They may, in different terms.
 //! - A candidate's log is still at least as up to date as the logs of its voters.
 //! - Terms and commit indexes in *memory* survive a crash.
-//! - A node votes once a term in memory. A vote that a crash took before it was durable was never sent, so the node may vote for
-//!   another candidate.
+//! - A node votes once a term in memory. A vote that a crash took before it was durable was never sent, so
+//!   the node may vote for another candidate.
 //! - Only durable writes survive a crash. Pending writes may have reached the disk.
-//! - A configuration takes effect only when it is committed (it does as soon as it is in the log), or all nodes use the same one.
-//! - A removed node falls silent, or a leader is a voter. A leader that removes itself leads without being a voter for a while.
-//! - The entries of earlier terms are on a quorum of the *current* configuration, or a quorum of an old configuration still holds
-//!   what it committed after a newer configuration has committed more.
+//! - A configuration takes effect only when it is committed (it does as soon as it is in the log), or all
+//!   nodes use the same one.
+//! - A removed node falls silent, or a leader is a voter. A leader that removes itself leads without being a
+//!   voter for a while.
+//! - The entries of earlier terms are on a quorum of the *current* configuration, or a quorum of an old
+//!   configuration still holds what it committed after a newer configuration has committed more.
 //! - A granted PreVote is followed by a vote, or binds the voter.
 //! - A snapshot on disk never reaches beyond the log on the same disk.
 
@@ -84,10 +89,11 @@ use violations::Check;
 
 /// The table of properties: name in Rust, name in files, the oracle's module if it has one, and the rule.
 ///
-/// To add an oracle, write its file in this directory (start from `commit_monotonic.rs`), declare the module above, and add a row
-/// here. The property, its field in [`Judge`], its calls, its counter and its order in reports follow from the row. If the file
-/// lacks something, the compiler says what. Its rules go into `violation/facts.rs`. Its slow version in `reference` and its
-/// illegal moves in `random_history` are what the tests ask for next.
+/// To add an oracle, write its file in this directory (start from `commit_monotonic.rs`), declare the module
+/// above, and add a row here. The property, its field in [`Judge`], its calls, its counter and its order in
+/// reports follow from the row. If the file lacks something, the compiler says what. Its rules go into
+/// `violation/facts.rs`. Its slow version in `reference` and its illegal moves in `random_history` are what
+/// the tests ask for next.
 ///
 /// The order of the rows is that of the properties in reports and in saved results: add new rows at the end.
 macro_rules! properties {
@@ -96,17 +102,20 @@ macro_rules! properties {
             ElectionSafety, "election_safety", [election_safety],
                 "Each term has at most one leader, elected by a quorum (Raft §5.2).";
             DurableVote, "durable_vote", [durable_vote],
-                "A node votes at most once in a term, and its vote is durable before it is sent (Raft §5.2, Figure 2).";
+                "A node votes at most once in a term, and its vote is durable before it is sent (Raft §5.2, \
+Figure 2).";
             LeaderAppendOnly, "leader_append_only", [leader_append_only],
                 "A leader never overwrites or removes entries of its own log (Raft §5.3).";
             LogMatching, "log_matching", [log_matching],
-                "If two logs have an entry with the same index and term, they are identical up to that entry (Raft §5.3).";
+                "If two logs have an entry with the same index and term, they are identical up to that entry \
+(Raft §5.3).";
             LeaderCompleteness, "leader_completeness", [leader_completeness],
                 "A leader's log holds every entry that was committed in an earlier term (Raft §5.4).";
             StateMachineSafety, "state_machine_safety", [state_machine_safety],
                 "No two nodes apply different commands at the same index (Raft §5.4.3).";
             CommitLegality, "commit_legality", [commit_legality],
-                "A leader commits up to an entry of its own term, once that entry is durable on a quorum (Raft §5.4.2).";
+                "A leader commits up to an entry of its own term, once that entry is durable on a quorum \
+(Raft §5.4.2).";
             MonotonicDurableTerm, "monotonic_durable_term", [monotonic_durable_term],
                 "The term on a node's disk never decreases, and the vote in a term never changes.";
             CommitMonotonic, "commit_monotonic", [commit_monotonic],
@@ -116,19 +125,24 @@ macro_rules! properties {
             MessageSanity, "message_sanity", [message_sanity],
                 "A message claims nothing that its sender's state and disk do not support.";
             ConfigSafety, "config_safety", [config_safety],
-                "Configurations change one at a time, and the quorums of consecutive ones overlap (Raft §6, thesis §4.1).";
+                "Configurations change one at a time, and the quorums of consecutive ones overlap (Raft §6, \
+thesis §4.1).";
             SnapshotConsistency, "snapshot_consistency", [snapshot_consistency],
                 "A snapshot matches the committed log up to its index (Raft §7).";
             StateOrder, "state_order", [state_order],
-                "Compacted ≤ snapshot ≤ applied ≤ committed ≤ last index, and no disk is compacted beyond its snapshot.";
+                "Compacted ≤ snapshot ≤ applied ≤ committed ≤ last index, and no disk is compacted beyond \
+its snapshot.";
             ExactlyOnce, "exactly_once", [exactly_once],
-                "A client's command takes effect once, even if the log holds it several times (Raft §8, thesis §6.3).";
+                "A client's command takes effect once, even if the log holds it several times (Raft §8, \
+thesis §6.3).";
             ReadSafety, "read_safety", [read_safety],
-                "A read that bypasses the log sees everything that was committed when it was requested (thesis §6.4).";
+                "A read that bypasses the log sees everything that was committed when it was requested \
+(thesis §6.4).";
             Durability, "durability", [durability],
                 "A disk returns what was durable on it, and committed entries stay on the disks of a quorum.";
             Linearizability, "linearizability", [],
-                "To clients, the cluster behaves like one machine that executes one operation at a time (Herlihy and Wing 1990).";
+                "To clients, the cluster behaves like one machine that executes one operation at a time \
+(Herlihy and Wing 1990).";
             NoPanic, "no_panic", [no_panic],
                 "No process panics.";
             Convergence, "convergence", [],
@@ -144,7 +158,8 @@ macro_rules! properties {
             CatchUp, "catch_up", [],
                 "A connected follower catches up, even while clients write.";
             PlannedChange, "planned_change", [],
-                "A transfer, or the removal or shutdown of the leader, costs less than an election timeout (thesis §3.10).";
+                "A transfer, or the removal or shutdown of the leader, costs less than an election timeout \
+(thesis §3.10).";
             BoundedState, "bounded_state", [],
                 "Logs, queues and sessions stay within the limits that the options set.";
             ResendLimit, "resend_limit", [],
@@ -164,7 +179,8 @@ macro_rules! export {
 properties!(export);
 
 /// What an oracle reads besides the record.
-// The names of the fields are older than those of their types. A field cannot have an alias for earlier programs.
+// The names of the fields are older than those of their types.
+// A field cannot have an alias for earlier programs.
 #[derive(Clone, Copy, Debug)]
 pub struct Seen<'a> {
     /// See [`Self::cluster`].
@@ -198,14 +214,14 @@ impl<'a> Seen<'a> {
 pub trait Oracle {
     /// The property.
     const PROPERTY: Property;
-    /// What a node must report for the property to be checked, whether it is simulated or wrote an event file.
+    /// What a node must report for this check, whether it is simulated or wrote an event file.
     const NEEDS: Needs = Needs::all(&[]);
     /// The kinds of record that can break the property, or that the oracle must remember.
     const INTEREST: Interest;
     /// When [`Judge`] calls the oracle. Oracles outside this crate, which no judge calls, leave it empty.
     const MOMENTS: &[Moment] = &[];
-    /// Whether the oracle runs after the others at the same moment. If one record breaks several properties, the first violation
-    /// names the failure: oracles that see only the consequences run last.
+    /// Whether the oracle runs after the others at the same moment. If one record breaks several properties,
+    /// the first violation names the failure: oracles that see only the consequences run last.
     const RUNS_LAST: bool = false;
 
     /// Checks one record.
@@ -223,7 +239,8 @@ pub enum Moment {
     BeforeVote,
     /// A node has voted, in memory.
     AfterVote,
-    /// A node is about to append where its log has entries already. An append at the end counts as a check that passed.
+    /// A node is about to append where its log has entries already.
+    /// An append at the end counts as a check that passed.
     BeforeOverwrite,
     /// A node is about to remove the end of its log.
     BeforeTruncate,

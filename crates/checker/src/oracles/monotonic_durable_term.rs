@@ -1,4 +1,5 @@
-//! **Monotonic durable term**: the term on a node's disk never decreases, and the vote in a term never changes.
+//! **Monotonic durable term**: the term on a node's disk never decreases, and the vote in a term never
+//! changes.
 //!
 //! Source: Raft Figure 2, "persistent state"; CCF's TLA+ `MonoTermInv`.
 //!

@@ -100,8 +100,8 @@ macro_rules! needs {
 properties!(needs);
 
 impl Property {
-    /// Returns what the property's oracle needs besides `reported`, or `None` if it can check such nodes. A property that no
-    /// [`Oracle`] checks lacks nothing.
+    /// Returns what the property's oracle needs besides `reported`, or `None` if it can check such nodes. A
+    /// property that no [`Oracle`] checks lacks nothing.
     ///
     /// ```
     /// use seaworthy_checker::{external::EventKind, oracles::Reports, violation::Property};

@@ -1,7 +1,7 @@
 //! **No panic**: no process panics.
 //!
-//! Source: this project. Bad messages and full disks are input that a program must handle. A panic means that the program broke
-//! one of its own promises, so it is always a bug.
+//! Source: this project. Bad messages and full disks are input that a program must handle. A panic means that
+//! the program broke one of its own promises, so it is always a bug.
 //!
 //! Not asserted: that a node never stops. Crashes are part of the fault model.
 //!

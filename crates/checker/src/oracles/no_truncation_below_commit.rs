@@ -1,14 +1,15 @@
 //! **No truncation below commit**: a node never removes an entry that it knows to be committed.
 //!
-//! Source: Raft §5.3 with §5.4.3. A follower removes only entries that conflict with a leader's log, and no leader's log
-//! conflicts with a committed entry. CCF `CommittedLogAppendOnlyProp`.
+//! Source: Raft §5.3 with §5.4.3. A follower removes only entries that conflict with a leader's log, and no
+//! leader's log conflicts with a committed entry. CCF `CommittedLogAppendOnlyProp`.
 //!
-//! Appending in the middle of a log removes the old entries there. Installing a snapshot removes nothing, because the snapshot
-//! covers what it replaces. But if it ends below the commit index, it moves the state machine backwards, which is a violation
-//! (etcd and openraft ignore such a snapshot).
+//! Appending in the middle of a log removes the old entries there. Installing a snapshot removes nothing,
+//! because the snapshot covers what it replaces. But if it ends below the commit index, it moves the state
+//! machine backwards, which is a violation (etcd and openraft ignore such a snapshot).
 //!
-//! Not asserted: that a node keeps entries which only *other* nodes know to be committed. A follower with a stale entry at a
-//! committed index must remove it. Nor anything about what a node knew before a restart, because the commit index is volatile.
+//! Not asserted: that a node keeps entries which only *other* nodes know to be committed. A follower with a
+//! stale entry at a committed index must remove it. Nor anything about what a node knew before a restart,
+//! because the commit index is volatile.
 //!
 //! Cost: one comparison per `Truncate` and `Append`.
 
@@ -45,7 +46,8 @@ impl Oracle for NoTruncationBelowCommit {
             Note::Truncate { from: index } | Note::Append { index, .. } => {
                 violations.count_check(Self::PROPERTY);
                 let index = (*index).max(1);
-                // If the log ends before the commit index, there is nothing to remove. Commit legality reports that.
+                // If the log ends before the commit index, there is nothing to remove.
+                // Commit legality reports that.
                 if index <= commit && index <= node.log.last_index() {
                     violations
                         .add(Self::PROPERTY, stamp, *process, || Facts::RemovedCommitted { index, commit });

@@ -1,15 +1,16 @@
 //! **Read safety**: a read that bypasses the log sees everything that was committed when it was requested.
 //!
-//! The index from which a node serves a read is at least the length of the committed log when the read reached that node.
+//! The index from which a node serves a read is at least the length of the committed log when the read
+//! reached that node.
 //!
-//! Source: thesis §6.4 (ReadIndex, leases); etcd issue 741 (stale reads), etcd-io/raft "ReadOnlySafe". This check finds stale
-//! reads without a write or a second read, which linearizability needs. Raft does guarantee the property: a leader that
-//! confirms its leadership after the request has committed everything that earlier leaders committed, and a lease guarantees
-//! that there is no other leader.
+//! Source: thesis §6.4 (ReadIndex, leases); etcd issue 741 (stale reads), etcd-io/raft "ReadOnlySafe". This
+//! check finds stale reads without a write or a second read, which linearizability needs. Raft does guarantee
+//! the property: a leader that confirms its leadership after the request has committed everything that
+//! earlier leaders committed, and a lease guarantees that there is no other leader.
 //!
-//! Not asserted: that the node has applied that index already, only that it will not serve the read from less. Nor that a read
-//! is ever served. Local reads may be stale. Clocks that drift beyond the bound of a lease are outside the model: disable this
-//! property for them.
+//! Not asserted: that the node has applied that index already, only that it will not serve the read from
+//! less. Nor that a read is ever served. Local reads may be stale. Clocks that drift beyond the bound of a
+//! lease are outside the model: disable this property for them.
 //!
 //! Cost: 16 bytes for each of the last 1,024 pending reads of a node.
 

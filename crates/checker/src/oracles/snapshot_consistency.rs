@@ -1,4 +1,5 @@
-//! **Snapshot consistency**: a snapshot matches the committed log up to its index, whether it is taken or installed.
+//! **Snapshot consistency**: a snapshot matches the committed log up to its index, whether it is taken or
+//! installed.
 //!
 //! - It covers only committed entries.
 //! - Its term and the hash of its log are those of the committed log at its index.
@@ -8,8 +9,8 @@
 //! Source: Raft §7; TigerBeetle's state checker. The configuration is part of
 //! the snapshot (Raft §7).
 //!
-//! Not asserted: that two snapshots at one index have the same bytes; anything about a snapshot below the floor, which cannot
-//! be compared; the configuration, if no node ever reported one.
+//! Not asserted: that two snapshots at one index have the same bytes; anything about a snapshot below the
+//! floor, which cannot be compared; the configuration, if no node ever reported one.
 //!
 //! Cost: a few comparisons per snapshot.
 
@@ -141,8 +142,9 @@ mod tests {
             assert_eq!(
                 violation.what,
                 format!(
-                    "node 2 installed a snapshot up to index 2 with the wrong configuration: the configuration has \
-                     nodes {names} as voters in the snapshot, but nodes 0, 1, 2 and 3 as voters in the committed log"
+                    "node 2 installed a snapshot up to index 2 with the wrong configuration: the \
+                     configuration has nodes {names} as voters in the snapshot, but nodes 0, 1, 2 and 3 as \
+                     voters in the committed log"
                 )
             );
         }
@@ -171,7 +173,7 @@ mod tests {
             run.note(0, reported(0, &[0, 1, 2])).note(1, reported(0, &[0, 1, 2])).note(2, reported(0, &[2]));
         let run = run.elect(0, 1, &[1]).lead(0, "a").replicate(0, 1, 1).commit(0, 1);
         run.apply(0).snapshot(0).holds();
-        // The same holds if a node reports another configuration for the same entry, though that is a violation itself.
+        // The same holds if a node reports another configuration for the same entry (itself a violation).
         let run = covered().receive(0, 1, 2).note(1, reported(2, &[0, 1])).note(2, reported(0, &[0, 1, 2]));
         run.snapshot(0).keeps(SnapshotConsistency);
     }

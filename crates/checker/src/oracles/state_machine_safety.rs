@@ -1,16 +1,18 @@
 //! **State machine safety**: all nodes apply the same commands in the same order, with the same results.
 //!
-//! - A node applies one index after another, starting after its snapshot, or from 1. It applies nothing beyond its commit
-//!   index. Installing a snapshot counts as applying everything up to it.
+//! - A node applies one index after another, starting after its snapshot, or from 1. It applies nothing
+//!   beyond its commit index. Installing a snapshot counts as applying everything up to it.
 //! - The entry that a node applies at an index is the one that was committed there.
-//! - The state after an index is the same on every node. This catches a state machine that is not deterministic.
+//! - The state after an index is the same on every node. This catches a state machine that is not
+//!   deterministic.
 //!
 //! Source: Raft §5.4.3 and Figure 3, "State Machine Safety"; TigerBeetle's state checker.
 //!
-//! Not asserted: that a node applies each index only once. The state machine is in memory, so a restarted node applies entries
-//! again. Snapshot consistency checks the contents of snapshots.
+//! Not asserted: that a node applies each index only once. The state machine is in memory, so a restarted
+//! node applies entries again. Snapshot consistency checks the contents of snapshots.
 //!
-//! Cost: a few loads and comparisons per applied entry. The committed log holds the states, and forgets those below the floor.
+//! Cost: a few loads and comparisons per applied entry.
+//! The committed log holds the states, and forgets those below the floor.
 
 use super::{Moment, Needs, Oracle, Seen, Violations};
 use crate::external::EventKind;
@@ -111,7 +113,8 @@ mod tests {
         let violation = two_committed().apply_with(0, 1, 1, "a", 1).apply_with(1, 1, 1, "a", 2);
         assert_eq!(
             violation.breaks_only(StateMachineSafety).what,
-            "after index 1, the state has hash 0000000000000002 on node 1, but had hash 0000000000000001 on node 0"
+            "after index 1, the state has hash 0000000000000002 on node 1, but had hash 0000000000000001 on \
+             node 0"
         );
     }
 

@@ -1,17 +1,18 @@
 //! **State order**: compacted ≤ snapshot ≤ applied ≤ committed ≤ last index, on every node.
 //!
-//! The check runs when a snapshot or a compaction changes one of these indexes: `Snapshot`, `Installed`, `Compacted`,
-//! `Recovered`. Other oracles check the other changes: no commit beyond the log (commit legality), no application beyond the
-//! commit index (state machine safety), no truncation below it.
+//! The check runs when a snapshot or a compaction changes one of these indexes: `Snapshot`, `Installed`,
+//! `Compacted`, `Recovered`. Other oracles check the other changes: no commit beyond the log (commit
+//! legality), no application beyond the commit index (state machine safety), no truncation below it.
 //!
-//! On disk, the compacted index is never above the snapshot, after every write and recovery. Otherwise the state machine could
-//! not be restored.
+//! On disk, the compacted index is never above the snapshot, after every write and recovery. Otherwise the
+//! state machine could not be restored.
 //!
 //! Source: the checks in `raft_state` of openraft; Raft §7.
 //!
-//! Not asserted: that a snapshot on disk does not reach beyond the log on the same disk. A leader may commit and apply entries
-//! that are on the disks of others but not yet on its own, and disks need not finish writes in order. Nor that a node compacts
-//! its log in memory only after the snapshot is durable: the disk still has the entries.
+//! Not asserted: that a snapshot on disk does not reach beyond the log on the same disk. A leader may commit
+//! and apply entries that are on the disks of others but not yet on its own, and disks need not finish writes
+//! in order. Nor that a node compacts its log in memory only after the snapshot is durable: the disk still
+//! has the entries.
 //!
 //! Cost: four comparisons per snapshot, compaction or recovery; one per durable write.
 
@@ -111,7 +112,8 @@ mod tests {
     use crate::record::SnapshotFacts;
     use crate::violation::Property::StateOrder;
 
-    /// 0 has three entries. Two of them are committed, applied and covered by a snapshot, which is not durable yet.
+    /// 0 has three entries.
+    /// Two of them are committed, applied and covered by a snapshot, which is not durable yet.
     fn covered() -> Run {
         let run = run(3).boot_all().elect(0, 1, &[1]).lead(0, "a").lead(0, "b").lead(0, "c");
         let run = run.replicate(0, 1, 3).commit(0, 2).apply(0).apply(0);

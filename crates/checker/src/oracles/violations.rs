@@ -98,7 +98,8 @@ impl Violations {
         self.checks[property as usize] += 1;
     }
 
-    /// Returns how often `property` was checked before any waiver. A count of 0 means that the run says nothing about it.
+    /// Returns how often `property` was checked before any waiver.
+    /// A count of 0 means that the run says nothing about it.
     #[must_use]
     pub const fn count(&self, property: Property) -> u64 {
         let mut rest = self.final_counts.as_slice();
@@ -117,7 +118,7 @@ impl Violations {
         self.closed |= Self::bit(property);
     }
 
-    /// Tolerates a violation of `property` from now on: it goes to [`Self::tolerated`], and does not fail the run.
+    /// Tolerates a violation of `property` from now on: it goes to [`Self::tolerated`] and fails no run.
     pub(super) fn waive(&mut self, property: Property) {
         if !self.is_waived(property) {
             self.waived |= Self::bit(property);
@@ -151,8 +152,8 @@ impl Violations {
 
     /// Reports that the record at `stamp` violates `property`.
     ///
-    /// Only the first report of each property counts, because later ones are usually consequences. For a lenient node, a rule
-    /// that is only a [custom](Necessity::Custom) gives a note instead.
+    /// Only the first report of each property counts, because later ones are usually consequences. For a
+    /// lenient node, a rule that is only a [custom](Necessity::Custom) gives a note instead.
     ///
     /// # Panics
     ///
@@ -173,8 +174,9 @@ impl Violations {
         }
     }
 
-    /// Reports the breach of a rule that Raft needs only [partly](Necessity::Partly). `is_harmless` says whether this is the
-    /// rule's exception. A note closes no property, so the caller must go on to check the other rules.
+    /// Reports the breach of a rule that Raft needs only [partly](Necessity::Partly). `is_harmless` says
+    /// whether this is the rule's exception. A note closes no property, so the caller must go on to check the
+    /// other rules.
     #[cold]
     #[inline(never)]
     pub(super) fn add_case(&mut self, stamp: Stamp, node: ProcessId, facts: Facts, is_harmless: bool) {

@@ -112,14 +112,15 @@ impl ReadKind {
 /// A client calls.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Call {
-    /// The client's process in the history. A client has one open call at a time, and a new process after a call that it gave
-    /// up.
+    /// The client's process in the history. A client has one open call at a time, and a new process after a
+    /// call that it gave up.
     pub client: u64,
     /// The number of the call among the client's calls, from 1.
     pub number: u64,
     /// The key.
     pub key: u64,
-    /// The name of the key, if a step of the scenario made the call. It is only for readers, and no part of the digest.
+    /// The name of the key, if a step of the scenario made the call.
+    /// It is only for readers, and no part of the digest.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key_name: Option<Box<str>>,
     /// The action.

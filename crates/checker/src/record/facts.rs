@@ -16,8 +16,8 @@ pub enum MessageFacts {
         last_index: u64,
         /// Term of that entry.
         last_term: u64,
-        /// Whether the leader asked the candidate to campaign (leadership transfer). Then nodes answer even if they hear from a
-        /// leader.
+        /// Whether the leader asked the candidate to campaign (leadership transfer). Then nodes answer even
+        /// if they hear from a leader.
         #[serde(default, skip_serializing_if = "core::ops::Not::not")]
         transfer: bool,
     },
@@ -88,8 +88,8 @@ pub enum MessageFacts {
         /// Whether this is the last chunk.
         done: bool,
     },
-    /// A follower reports how much of the snapshot it has. If it is installed, the follower's durable state equals the leader's
-    /// up to `index`.
+    /// A follower reports how much of the snapshot it has. If it is installed, the follower's durable state
+    /// equals the leader's up to `index`.
     InstallSnapshotResponse {
         /// The sender's term.
         term: u64,
@@ -188,7 +188,8 @@ pub const MESSAGE_KINDS: &[&str] = &[
 pub const STANDARD_KINDS: usize = 14;
 
 impl MessageFacts {
-    /// Describes a message of the node's own kind. Views show its name, and no check reads it. `term` is 0 if it has none.
+    /// Describes a message of the node's own kind.
+    /// Views show its name, and no check reads it. `term` is 0 if it has none.
     #[must_use]
     pub fn other(kind: &str, term: u64) -> Self {
         Self::Other { kind: KindName::new(kind), term }

@@ -3,7 +3,8 @@
 use core::fmt;
 use serde::{Deserialize, Serialize};
 
-/// The name of a node's own kind of message: 1 to 24 ASCII letters, digits and `_`, so that every view can show it as it is.
+/// The name of a node's own kind of message: 1 to 24 ASCII letters, digits and `_`, so that every view can
+/// show it as it is.
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "String", into = "String")]
 pub struct KindName([u8; 24]);

@@ -3,7 +3,8 @@
 use serde::{Deserialize, Serialize};
 use sim_core::{Digest, Encode, ProcessId};
 
-/// A configuration (Raft §6; joint configurations and learners: thesis chapter 4). Each list is in ascending order.
+/// A configuration (Raft §6; joint configurations and learners: thesis chapter 4).
+/// Each list is in ascending order.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Hash)]
 pub struct Members {
     /// The nodes whose votes and logs count.
@@ -44,8 +45,8 @@ impl Members {
         self.is_voter(process) || self.learners.contains(&process)
     }
 
-    /// Returns whether the nodes for which `holds` is true are a quorum: a majority of the voters, and in a joint configuration
-    /// also a majority of the old ones. A configuration without voters has no quorum.
+    /// Returns whether the nodes for which `holds` is true are a quorum: a majority of the voters, and in a
+    /// joint configuration also a majority of the old ones. A configuration without voters has no quorum.
     #[inline]
     #[must_use]
     pub fn is_quorum(&self, mut holds: impl FnMut(ProcessId) -> bool) -> bool {

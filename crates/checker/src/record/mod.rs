@@ -1,7 +1,7 @@
 //! What a Raft node reports about itself, in terms that fit any implementation.
 //!
-//! Oracles and views read only these records. So they work for our own node, for another node in the same simulator, and for a
-//! trace from elsewhere.
+//! Oracles and views read only these records. So they work for our own node, for another node in the same
+//! simulator, and for a trace from elsewhere.
 
 mod client;
 mod directive;
@@ -69,7 +69,7 @@ impl Hash64 {
 
     /// Returns the hash of a log that continues a log with the hash `self` by one entry.
     ///
-    /// Two logs have equal hashes at an index if and only if they are identical up to it, except for collisions.
+    /// Two logs have equal hashes at an index exactly if they are identical up to it, except for collisions.
     #[inline]
     #[must_use]
     pub fn then(self, term: u64, command: Self) -> Self {

@@ -9,7 +9,8 @@ use sim_core::{Digest, Encode, ProcessId, WriteId};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Note {
-    /// The node has started with this state from its disk. Follows `Booted` and the optional notes `Mending` and `RecoveredBase`.
+    /// The node has started with this state from its disk.
+    /// Follows `Booted` and the optional notes `Mending` and `RecoveredBase`.
     Recovered {
         /// The term.
         term: u64,
@@ -62,8 +63,8 @@ pub enum Note {
         write: WriteId,
         /// The term and vote written, if any.
         hard: Option<(u64, Option<ProcessId>)>,
-        /// The part of the log written: the first index, and the number of entries of the log in memory. It replaces everything
-        /// that was durable from the first index on.
+        /// The part of the log written: the first index, and the number of entries of the log in memory. It
+        /// replaces everything that was durable from the first index on.
         log: Option<(u64, u64)>,
     },
     /// The node advanced its commit index.
@@ -110,8 +111,8 @@ pub enum Note {
         /// The leader that the node knows of.
         to: ProcessId,
     },
-    /// The node uses this configuration from now on: it began with it, appended it, returned to it when it removed a later one,
-    /// or installed it with a snapshot.
+    /// The node uses this configuration from now on: it began with it, appended it, returned to it when it
+    /// removed a later one, or installed it with a snapshot.
     Members {
         /// The index of the entry that holds the configuration; 0 for the initial one.
         index: u64,
@@ -120,8 +121,8 @@ pub enum Note {
     },
     /// The node took a snapshot of its state machine, in memory.
     Snapshot(Box<SnapshotFacts>),
-    /// The node replaced its state by a snapshot from its leader, in memory. This removes the log up to the snapshot's last
-    /// entry. Later entries stay only if the log held that entry.
+    /// The node replaced its state by a snapshot from its leader, in memory. This removes the log up to the
+    /// snapshot's last entry. Later entries stay only if the log held that entry.
     Installed(Box<SnapshotFacts>),
     /// The write that the node just issued holds the snapshot that it last took or installed.
     PersistSnapshot {
@@ -171,8 +172,9 @@ pub enum Note {
         /// What is wrong, in a sentence.
         what: Box<str>,
     },
-    /// The node found an incomplete write after a crash, or a corrupt byte that has a second copy, and repairs it. What the
-    /// next `Recovered` reports beyond the durable state becomes durable with this write, not earlier.
+    /// The node found an incomplete write after a crash, or a corrupt byte that has a second copy, and
+    /// repairs it. What the next `Recovered` reports beyond the durable state becomes durable with this
+    /// write, not earlier.
     Mending {
         /// The write.
         write: WriteId,
@@ -199,8 +201,8 @@ pub enum Note {
         /// Whether the wait begins.
         waits: bool,
     },
-    /// The log that the next `Recovered` reports begins after this index. Without this note, a compaction that reached the disk
-    /// but was not confirmed before the crash cannot be seen.
+    /// The log that the next `Recovered` reports begins after this index. Without this note, a compaction
+    /// that reached the disk but was not confirmed before the crash cannot be seen.
     RecoveredBase {
         /// The last index that was dropped from the log. Never 0.
         base: u64,
@@ -363,7 +365,8 @@ impl Encode for Note {
     }
 }
 
-/// Compiles only if the notes that [`Note::owns_nothing`] names own no memory. The simulator never drops them, so it would leak.
+/// Compiles only if the notes that [`Note::owns_nothing`] names own no memory.
+/// The simulator never drops them, so it would leak.
 const _: fn(&Note) = |note| {
     const fn is_copy<T: Copy>(_: T) {}
     match *note {

@@ -11,7 +11,8 @@ use sim_core::{Digest, Encode};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ProgramNote {
-    /// The term, vote, log and snapshot that the node has reported so far outlast a crash. A program reports no single writes.
+    /// The term, vote, log and snapshot that the node has reported so far outlast a crash.
+    /// A program reports no single writes.
     Kept,
     /// The node took its state machine back to this index, without a change of its log.
     Rewound {

@@ -1,11 +1,10 @@
 //! The table of rules. Files store the ids and the names of the fields, so neither may change.
 //!
-//! The word after the id says what needs the rule: a [`Necessity`], or one of the exceptions in `necessity.rs`.
+//! The word after the id says what needs the rule: a [`Necessity`], or an exception in `necessity.rs`.
 //!
 //! A field that only explains is an `Option`, because older files lack it, and `without_prose` removes it.
 
 use super::as_value::Fields;
-use super::signature::without_numbers;
 use super::{
     Data, Detail, DiskVote, Goal, Kept, Limit, LogChange, Mark, Mismatch, Necessity, NodeAction, Property,
     Quorum, Response, SecondLeader, SnapshotSource,
@@ -27,7 +26,8 @@ macro_rules! rules {
             $($(#[doc = concat!("See [`Facts::", stringify!($rule), "`].")] #[serde(rename = $id)] $rule,)*)*
         }
 
-        /// A broken rule with its nodes, terms and indexes. "The node" is [`Violation::node`](super::Violation::node).
+        /// A broken rule with its nodes, terms and indexes. "The node" is
+        /// [`Violation::node`](super::Violation::node).
         #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
         #[serde(tag = "rule")]
         #[non_exhaustive]
@@ -91,15 +91,22 @@ macro_rules! rules {
 rules! {
     ElectionSafety {
         /// The node leads `term`, which `first` has led `since` that time.
-        TwoLeaders "two_leaders" Safety { term: u64, first: ProcessId, since: VirtualTime, why: Option<SecondLeader> }
-        /// The node leads `term` with only these `votes`. Those of `others` do not count: each has its voter and its term.
-        TooFewVotes "too_few_votes" OWN_VOTE { term: u64, votes: Quorum, others: Option<Vec<(ProcessId, u64)>> }
+        TwoLeaders "two_leaders" Safety {
+            term: u64, first: ProcessId, since: VirtualTime, why: Option<SecondLeader>
+        }
+        /// The node leads `term` with only these `votes`.
+        /// Those of `others` do not count: each has its voter and its term.
+        TooFewVotes "too_few_votes" OWN_VOTE {
+            term: u64, votes: Quorum, others: Option<Vec<(ProcessId, u64)>>
+        }
     }
     DurableVote {
         /// The node decided for `second` in `term` after it had sent a vote for `first`.
         VoteAfterSentVote "vote_after_sent_vote" MOVED_VOTE { term: u64, first: ProcessId, second: ProcessId }
         /// The node decided for `second` in `term`, but its disk held a vote for `first`.
-        VoteAfterDurableVote "vote_after_durable_vote" MOVED_VOTE { term: u64, first: ProcessId, second: ProcessId }
+        VoteAfterDurableVote "vote_after_durable_vote" MOVED_VOTE {
+            term: u64, first: ProcessId, second: ProcessId
+        }
         /// The node decided for `first` and then for `second` in `term`, without a restart.
         VotedTwice "voted_twice" MOVED_VOTE { term: u64, first: ProcessId, second: ProcessId }
         /// The node sent votes for `first` and for `second` in `term`.
@@ -109,7 +116,9 @@ rules! {
     }
     LeaderAppendOnly {
         /// The node leads `term` and dropped its entries from `index` to `last`.
-        LeaderDroppedEntries "leader_dropped_entries" LATE_TRUNCATION { term: u64, change: LogChange, index: u64, last: u64 }
+        LeaderDroppedEntries "leader_dropped_entries" LATE_TRUNCATION {
+            term: u64, change: LogChange, index: u64, last: u64
+        }
     }
     LogMatching {
         /// The node appended at `index`, but its log starts after `base`.
@@ -125,43 +134,60 @@ rules! {
         /// The node had the entry of `term` at `index` before, but after different entries.
         LogChanged "log_changed" LOST_ENTRY { index: u64, term: u64, mismatch: Option<Mismatch> }
         /// The node and `other` have the entry of `term` at `index`, but after different entries.
-        LogsDiffer "logs_differ" Safety { index: u64, term: u64, other: ProcessId, mismatch: Option<Mismatch> }
+        LogsDiffer "logs_differ" Safety {
+            index: u64, term: u64, other: ProcessId, mismatch: Option<Mismatch>
+        }
     }
     LeaderCompleteness {
-        /// The node leads `term` without the entry at `index`, which was committed in the term `committed_in`.
+        /// The node leads `term` without the entry at `index`, committed in the term `committed_in`.
         LeaderLacksEntry "leader_lacks_entry" Safety { term: u64, index: u64, committed_in: u64 }
     }
     StateMachineSafety {
         /// After `index`, the keys of the node differ from those of an independent model. `how` says in what.
         KeysDifferFromModel "keys_differ_from_model" Safety { index: u64, how: String }
-        /// After the `command` at `index`, the test's state machine is in this `state`, but in `other_state` on the node `other`.
+        /// After the `command` at `index`, the test's state machine is in this `state`, but in `other_state`
+        /// on the node `other`.
         ReplicasDiffer "replicas_differ" Safety {
             index: u64, command: String, state: String, other: ProcessId, other_state: String
         }
-        /// At `index`, the test's state machine gives this `answer` to a `call`, but `other_answer` on the node `other`.
-        AnswersDiffer "answers_differ" Safety { index: u64, call: String, answer: String, other: ProcessId, other_answer: String }
-        /// At `index`, the test's state machine gives this `answer` to a `call` in this `state`. Its model has `expected`.
-        WrongAnswer "wrong_answer" Safety { index: u64, call: String, answer: String, expected: String, state: String }
+        /// At `index`, the test's state machine gives this `answer` to a `call`, but `other_answer` on the
+        /// node `other`.
+        AnswersDiffer "answers_differ" Safety {
+            index: u64, call: String, answer: String, other: ProcessId, other_answer: String
+        }
+        /// At `index`, the test's state machine gives this `answer` to a `call` in this `state`.
+        /// Its model has `expected`.
+        WrongAnswer "wrong_answer" Safety {
+            index: u64, call: String, answer: String, expected: String, state: String
+        }
         /// The node applied `index` in place of `next`.
         AppliedOutOfOrder "applied_out_of_order" Safety { index: u64, next: u64 }
         /// The node applied `index`, above its `commit` index.
         AppliedUncommitted "applied_uncommitted" LATE_COMMIT { index: u64, commit: u64 }
-        /// The node applied `command` of `term` at `index`, where `committed` of `committed_term` is committed.
+        /// The node applied `command` of `term` at `index`, instead of `committed` of `committed_term`.
         AppliedOtherCommand "applied_other_command" Safety {
             index: u64, term: u64, command: Hash64, committed_term: u64, committed: Hash64
         }
         /// After `index` the node has `state`, and `other` had `other_state`.
-        StatesDiffer "states_differ" Safety { index: u64, state: Hash64, other: ProcessId, other_state: Hash64 }
+        StatesDiffer "states_differ" Safety {
+            index: u64, state: Hash64, other: ProcessId, other_state: Hash64
+        }
     }
     CommitLegality {
         /// The node committed `index`, but its log ends at `last`.
         CommitBeyondLog "commit_beyond_log" Safety { index: u64, last: u64 }
         /// The node committed `index`, but its log differs from the committed log at `differs_at`.
-        CommitOfOtherLog "commit_of_other_log" Safety { index: u64, differs_at: u64, mismatch: Option<Mismatch> }
+        CommitOfOtherLog "commit_of_other_log" Safety {
+            index: u64, differs_at: u64, mismatch: Option<Mismatch>
+        }
         /// The node leads `term` and committed `index`, an entry of `entry_term` that these `disks` hold.
-        CommitOfOlderTerm "commit_of_older_term" OLDER_TERM { index: u64, term: u64, entry_term: u64, disks: Option<Quorum> }
+        CommitOfOlderTerm "commit_of_older_term" OLDER_TERM {
+            index: u64, term: u64, entry_term: u64, disks: Option<Quorum>
+        }
         /// The node committed `index`, which only these `disks` of voters hold, and those of `others`.
-        CommitWithoutQuorum "commit_without_quorum" Safety { index: u64, disks: Quorum, others: Option<Vec<ProcessId>> }
+        CommitWithoutQuorum "commit_without_quorum" Safety {
+            index: u64, disks: Quorum, others: Option<Vec<ProcessId>>
+        }
         /// The node does not lead and committed `index`, but leaders have `committed` less.
         CommitWithoutLeader "commit_without_leader" OWN_COMMIT { index: u64, committed: u64 }
     }
@@ -169,7 +195,9 @@ rules! {
         /// The term on the node's disk decreased.
         DurableTermDecreased "durable_term_decreased" Safety { before: u64, after: u64 }
         /// The vote on the node's disk changed in `term`.
-        DurableVoteChanged "durable_vote_changed" STORED_VOTE { term: u64, before: ProcessId, after: Option<ProcessId> }
+        DurableVoteChanged "durable_vote_changed" STORED_VOTE {
+            term: u64, before: ProcessId, after: Option<ProcessId>
+        }
     }
     CommitMonotonic {
         /// The node's commit index decreased.
@@ -192,7 +220,7 @@ rules! {
         AckNotDurable "ack_not_durable" LATE_ACK { to: ProcessId, index: u64, durable: u64 }
         /// The node answered a client as of `index`, but has `applied` less.
         AnswerBeforeApply "answer_before_apply" LATE_COMMIT { to: ProcessId, index: u64, applied: u64 }
-        /// The node asked for a vote with a log up to `index`, but had one up to `last` when it became a candidate.
+        /// The node asked for a vote with a log up to `index`, but had one up to `last` as a new candidate.
         ClaimedLongerLog "claimed_longer_log" LONGER_LOG { to: ProcessId, index: u64, last: u64 }
     }
     ConfigSafety {
@@ -200,34 +228,42 @@ rules! {
         ChangeDuringChange "change_during_change" SAME_QUORUMS { index: u64, pending: u64 }
         /// The node created a configuration at `index` before it committed an entry of its `term`.
         ChangeBeforeCommit "change_before_commit" SAME_QUORUMS { index: u64, term: u64 }
-        /// The node created a configuration at `index` whose quorums need not overlap those of the one before.
+        /// The node created a configuration at `index` whose quorums need not overlap the previous ones.
         ChangeWithoutOverlap "change_without_overlap" OVERLAP { index: u64, mismatch: Option<Mismatch> }
         /// The node uses a configuration at `index`, but its log ends at `last`.
         ConfigBeyondLog "config_beyond_log" Safety { index: u64, last: u64 }
         /// The node uses another configuration than its log has at `index`.
-        ConfigDiffersFromLog "config_differs_from_log" UNUSED_CONFIG { index: u64, mismatch: Option<Mismatch> }
+        ConfigDiffersFromLog "config_differs_from_log" UNUSED_CONFIG {
+            index: u64, mismatch: Option<Mismatch>
+        }
         /// The node uses the configuration at `index`, but its log has one at `latest`.
         ConfigNotLatest "config_not_latest" UNUSED_CONFIG { index: u64, latest: u64 }
         /// The node acts with the configuration at `index`, but its log implies another one.
-        ActedWithOtherConfig "acted_with_other_config" ACTED { action: NodeAction, index: u64, mismatch: Option<Mismatch> }
+        ActedWithOtherConfig "acted_with_other_config" ACTED {
+            action: NodeAction, index: u64, mismatch: Option<Mismatch>
+        }
         /// The node uses only applied configurations, but the one at `index` is above its `commit` index.
         ConfigUncommitted "config_uncommitted" LATE_COMMIT { index: u64, commit: u64 }
         /// The node applied another configuration at `index` than the first node did.
         ConfigsDiffer "configs_differ" Safety { index: u64, mismatch: Option<Mismatch> }
-        /// The node applied a configuration at `index` whose quorums need not overlap those of the one before.
+        /// The node applied a configuration at `index` whose quorums need not overlap the previous ones.
         AppliedWithoutOverlap "applied_without_overlap" OVERLAP { index: u64, mismatch: Option<Mismatch> }
         /// The node acts with the configuration at `index`, but has not applied this many `later` ones.
         ActedWithOldConfig "acted_with_old_config" ACTED { action: NodeAction, index: u64, later: usize }
     }
     SnapshotConsistency {
-        /// The test's state machine is in this `state` at `index`, but another one is `restored` from its snapshot.
+        /// The test's state machine is in this `state` at `index`, but its snapshot gives `restored`.
         RestoredOtherState "restored_other_state" Safety { index: u64, state: String, restored: String }
         /// The test's state machine refuses its own snapshot of `index` with this `error`.
         RestoreFailed "restore_failed" Safety { index: u64, error: String }
         /// The node has a snapshot at `index`, but less is `committed`.
-        SnapshotUncommitted "snapshot_uncommitted" Safety { source: SnapshotSource, index: u64, committed: u64 }
+        SnapshotUncommitted "snapshot_uncommitted" Safety {
+            source: SnapshotSource, index: u64, committed: u64
+        }
         /// The node has a snapshot of `term` at `index`, where an entry of `committed_term` is committed.
-        SnapshotTerm "snapshot_term" Safety { source: SnapshotSource, index: u64, term: u64, committed_term: u64 }
+        SnapshotTerm "snapshot_term" Safety {
+            source: SnapshotSource, index: u64, term: u64, committed_term: u64
+        }
         /// The node has a snapshot at `index` of another log than the committed one.
         SnapshotLog "snapshot_log" Safety { source: SnapshotSource, index: u64 }
         /// The node has a snapshot at `index` with `state`, where `other` had `other_state`.
@@ -235,7 +271,9 @@ rules! {
             source: SnapshotSource, index: u64, state: Hash64, other: ProcessId, other_state: Hash64
         }
         /// The node has a snapshot at `index` with another configuration than is in force there.
-        SnapshotConfig "snapshot_config" Safety { source: SnapshotSource, index: u64, mismatch: Option<Mismatch> }
+        SnapshotConfig "snapshot_config" Safety {
+            source: SnapshotSource, index: u64, mismatch: Option<Mismatch>
+        }
         /// The node received a snapshot that no state machine wrote.
         InvalidSnapshot "invalid_snapshot" Safety {}
     }
@@ -252,7 +290,8 @@ rules! {
         ExecutedTwice "executed_twice" Safety { command: Hash64, index: u64, first: u64 }
         /// `command` at `index` had this `effect` on the node, and another one when it was `first` applied.
         EffectsDiffer "effects_differ" Safety { command: Hash64, index: u64, effect: Effect, first: Effect }
-        /// After `index`, the sessions of the node differ from those of an independent model. `how` says in what.
+        /// After `index`, the sessions of the node differ from those of an independent model.
+        /// `how` says in what.
         SessionsDifferFromModel "sessions_differ_from_model" Safety { index: u64, how: String }
     }
     ReadSafety {
@@ -271,17 +310,25 @@ rules! {
         /// The term that the node `found` on its disk is not the `durable` one.
         RecoveredOtherTerm "recovered_other_term" Safety { found: u64, durable: u64 }
         /// The vote that the node `found` on its disk is not the `durable` one.
-        RecoveredOtherVote "recovered_other_vote" Safety { found: Option<ProcessId>, durable: Option<ProcessId> }
-        /// The snapshot that the node `found` on its disk is not the `durable` one. Both are given by their index.
-        RecoveredOtherSnapshot "recovered_other_snapshot" Safety { found: u64, durable: u64, mismatch: Option<Mismatch> }
+        RecoveredOtherVote "recovered_other_vote" Safety {
+            found: Option<ProcessId>, durable: Option<ProcessId>
+        }
+        /// The snapshot that the node `found` on its disk is not the `durable` one.
+        /// Both are given by their index.
+        RecoveredOtherSnapshot "recovered_other_snapshot" Safety {
+            found: u64, durable: u64, mismatch: Option<Mismatch>
+        }
         /// Only these `disks` hold the committed log up to `index`.
         CommittedNotOnQuorum "committed_not_on_quorum" Safety { index: u64, disks: Quorum }
     }
     Linearizability {
-        /// No order explains the `operations`, which begin at the records `calls`. `applied` explains why the order of
-        /// application does not.
-        NotLinearizable "not_linearizable" Safety { operations: String, calls: Vec<u64>, applied: Option<String> }
-        /// The search gave up after this many `steps`. `applied` explains why the order of application is no proof.
+        /// No order explains the `operations`, which begin at the records `calls`. `applied` explains why the
+        /// order of application does not.
+        NotLinearizable "not_linearizable" Safety {
+            operations: String, calls: Vec<u64>, applied: Option<String>
+        }
+        /// The search gave up after this many `steps`.
+        /// `applied` explains why the order of application is no proof.
         Undecided "undecided" Safety { steps: u64, applied: Option<String> }
         /// The calls and returns form no history.
         InvalidHistory "invalid_history" Safety { error: String }
@@ -291,7 +338,8 @@ rules! {
         Panicked "panicked" Liveness { message: String, location: String, death: Option<DeathKind> }
     }
     Convergence {
-        /// The healed cluster did not reach a `goal` `within` this time. `obstacle` describes what was missing.
+        /// The healed cluster did not reach a `goal` `within` this time.
+        /// `obstacle` describes what was missing.
         NoProgress "no_progress" NOT_IDLE { goal: Goal, within: Span, obstacle: String }
         /// The run did not end within this many `events`.
         EventLimit "event_limit" Liveness { events: u64 }
@@ -300,7 +348,9 @@ rules! {
         /// The `predicate` of an `assert` did not hold.
         AssertFailed "assert_failed" Requested { predicate: String, reason: String, detail: Option<Detail> }
         /// The `predicate` of an `until` did not hold `within` this time.
-        UntilTimedOut "until_timed_out" Requested { predicate: String, within: Span, reason: String, detail: Option<Detail> }
+        UntilTimedOut "until_timed_out" Requested {
+            predicate: String, within: Span, reason: String, detail: Option<Detail>
+        }
         /// The `predicate` of an `always` stopped holding.
         AlwaysFailed "always_failed" Requested { predicate: String, reason: String, detail: Option<Detail> }
         /// The clients were not done `within` the time of `await_clients`.
@@ -315,7 +365,8 @@ rules! {
         UnexpectedResponse "unexpected_response" Requested { request: String, response: Response }
         /// The step cannot be executed in the current state.
         StepImpossible "step_impossible" Requested { reason: String }
-        /// The invariant of a Rust test with this `name` does not hold. If it panicked, `panic` has the message and location.
+        /// The invariant of a Rust test with this `name` does not hold.
+        /// If it panicked, `panic` has the message and location.
         InvariantBroken "invariant_broken" Requested { name: String, panic: Option<(String, String)> }
         /// The Rust test that drives the cluster has failed with this `message`.
         TestFailed "test_failed" Requested { message: String }
@@ -331,7 +382,8 @@ rules! {
         ReadNotServed "read_not_served" Requested { kind: ReadKind, within: Span }
         /// The node did not serve a write `within` this time.
         WriteNotServed "write_not_served" Requested { within: Span }
-        /// The node accepted only `bytes` of commands while nothing else was uncommitted, but `before` at an earlier time.
+        /// The node accepted only `bytes` of commands while nothing else was uncommitted, but `before` at an
+        /// earlier time.
         AcceptsLess "accepts_less" Requested { bytes: u64, before: u64 }
     }
     LeaderStability {
@@ -343,7 +395,8 @@ rules! {
         LagsUnderLoad "lags_under_load" Requested { within: Span, pace: Span }
         /// The node did not store and apply the leader's log `within` this time.
         LagsWithoutLoad "lags_without_load" Requested { within: Span }
-        /// The leader sent a snapshot `to` a follower whose log ends at `index`, although it has the entries after that.
+        /// The leader sent a snapshot `to` a follower whose log ends at `index`, although it has the entries
+        /// after that.
         NeedlessSnapshot "needless_snapshot" Requested { to: ProcessId, index: u64 }
     }
     PlannedChange {
@@ -355,7 +408,7 @@ rules! {
         OldMembersKept "old_members_kept" Requested { members: Vec<ProcessId> }
     }
     BoundedState {
-        /// The node accepted `bytes` of commands that it could not commit, but the option `uncommitted_bytes` is `max`.
+        /// The node accepted `bytes` of commands that it could not commit, but `uncommitted_bytes` is `max`.
         TooMuchUncommitted "too_much_uncommitted" Requested { bytes: u64, max: u64 }
         /// The node holds `count` entries that are not applied, but the option `unapplied_entries` is `max`.
         TooManyUnapplied "too_many_unapplied" Requested { count: u64, max: u64 }
@@ -377,55 +430,6 @@ rules! {
 impl From<&PanicReport> for Facts {
     fn from(report: &PanicReport) -> Self {
         Self::Panicked { message: report.message.clone(), location: report.place.clone(), death: report.kind }
-    }
-}
-
-impl Facts {
-    /// Returns the facts without the explanations that neither a signature nor a replay depends on.
-    pub(super) fn without_prose(&self) -> Self {
-        let mut facts = self.clone();
-        match &mut facts {
-            Self::TooFewVotes { others, .. } => *others = None,
-            Self::CommitOfOlderTerm { disks, .. } => *disks = None,
-            Self::CommitWithoutQuorum { others, .. } => *others = None,
-            Self::LogChanged { mismatch, .. }
-            | Self::LogsDiffer { mismatch, .. }
-            | Self::CommitOfOtherLog { mismatch, .. }
-            | Self::ChangeWithoutOverlap { mismatch, .. }
-            | Self::ConfigDiffersFromLog { mismatch, .. }
-            | Self::ActedWithOtherConfig { mismatch, .. }
-            | Self::ConfigsDiffer { mismatch, .. }
-            | Self::AppliedWithoutOverlap { mismatch, .. }
-            | Self::SnapshotConfig { mismatch, .. }
-            | Self::RecoveredOtherSnapshot { mismatch, .. } => *mismatch = None,
-            Self::NotLinearizable { operations, applied, .. } => {
-                *operations = String::new();
-                *applied = None;
-            }
-            Self::Panicked { death, .. } => *death = None,
-            Self::Undecided { applied, .. } => *applied = None,
-            Self::InvalidHistory { error: text } | Self::NoProgress { obstacle: text, .. } => text.clear(),
-            // The format of a number or a time may change.
-            Self::AssertFailed { reason, detail, .. }
-            | Self::UntilTimedOut { reason, detail, .. }
-            | Self::AlwaysFailed { reason, detail, .. } => {
-                *reason = without_numbers(reason);
-                *detail = None;
-            }
-            _ => {}
-        }
-        facts
-    }
-
-    /// Returns what is known about a failed predicate besides its reason.
-    #[must_use]
-    pub const fn detail(&self) -> Option<&Detail> {
-        match self {
-            Self::AssertFailed { detail, .. }
-            | Self::UntilTimedOut { detail, .. }
-            | Self::AlwaysFailed { detail, .. } => detail.as_ref(),
-            _ => None,
-        }
     }
 }
 

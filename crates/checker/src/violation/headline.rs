@@ -11,7 +11,8 @@ const COMPACTED: (&str, &str) = (
     "A node discards entries only when a durable snapshot covers them (Raft §7).",
 );
 
-/// Returns what the node did, and the rule (empty: that of the property). A headline with a capital letter names no node.
+/// Returns what the node did, and the rule (empty: that of the property).
+/// A headline with a capital letter names no node.
 #[rustfmt::skip]
 fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
     use RuleId::*;
@@ -23,13 +24,17 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
 
         VoteNotDurable => ("acted on a vote that was not on its disk",
             "A node makes its vote durable before it grants it or asks for votes (Raft Figure 2)."),
-        VoteAfterSentVote | VoteAfterDurableVote | VotedTwice | SentTwoVotes => ("voted twice in one term", ONE_VOTE),
+        VoteAfterSentVote | VoteAfterDurableVote | VotedTwice | SentTwoVotes =>
+            ("voted twice in one term", ONE_VOTE),
 
         LeaderDroppedEntries => ("dropped entries of its own log while it was leader", ""),
 
-        AppendBelowSnapshot => ("appended an entry that its snapshot covers", "A log continues after its snapshot (Raft §7)."),
-        GapInLog => ("left a gap in its log", "A node appends an entry only if it has the one before (Raft §5.3)."),
-        EntryTermDecreased => ("appended an entry after one from a newer term", "The terms in a log never decrease (Raft §5.3)."),
+        AppendBelowSnapshot => ("appended an entry that its snapshot covers",
+            "A log continues after its snapshot (Raft §7)."),
+        GapInLog => ("left a gap in its log",
+            "A node appends an entry only if it has the one before (Raft §5.3)."),
+        EntryTermDecreased => ("appended an entry after one from a newer term",
+            "The terms in a log never decrease (Raft §5.3)."),
         EntryFromFutureTerm => ("appended an entry from a term that it has not reached",
             "A node adopts the leader's term before it appends the leader's entries (Raft §5.1)."),
         EntryWithoutLeader => ("has an entry that no leader created",
@@ -44,7 +49,8 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
             "A node applies an entry only when it knows that it is committed (Raft §5.3)."),
         AppliedOtherCommand => ("applied a command that differs from the committed one", ""),
         WrongAnswer => ("gave an answer that the model does not give",
-            "A client gets the answer that the sequential model gives after the same commands (Herlihy and Wing 1990)."),
+            "A client gets the answer that the sequential model gives after the same commands (Herlihy and \
+             Wing 1990)."),
         AnswersDiffer => ("gave a different answer after the same commands",
             "State machines are deterministic: the same commands lead to the same answers (Raft §2)."),
         RestoredOtherState | RestoreFailed => ("has a snapshot that does not restore its state machine",
@@ -55,7 +61,8 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
         CommitBeyondLog => ("committed beyond the end of its log",
             "A node commits only entries that it has in its log (Raft Figure 2)."),
         CommitOfOtherLog => ("committed an entry that differs from the committed log",
-            "A node commits only as far as its log matches the log of the leader that committed (Raft §5.3, Figure 2)."),
+            "A node commits only as far as its log matches the log of the leader that committed (Raft §5.3, \
+             Figure 2)."),
         CommitOfOlderTerm => ("committed an entry from an older term",
             "A leader commits by counting replicas only entries of its own term (Raft §5.4.2, Figure 8)."),
         CommitWithoutQuorum => ("committed an entry that no quorum has stored",
@@ -63,7 +70,8 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
         CommitWithoutLeader => ("committed an entry that no leader has committed",
             "A follower commits only up to the commit index of a leader (Raft Figure 2)."),
 
-        DurableTermDecreased => ("wrote an older term to its disk", "The term on a node's disk never decreases (Raft §5.1)."),
+        DurableTermDecreased => ("wrote an older term to its disk",
+            "The term on a node's disk never decreases (Raft §5.1)."),
         DurableVoteChanged => ("changed the vote on its disk within a term", ONE_VOTE),
 
         CommitDecreased => ("lowered its commit index", ""),
@@ -80,18 +88,21 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
         AckNotDurable => ("acknowledged entries that were not on its disk",
             "A follower makes entries durable before it acknowledges them (Raft Figure 2)."),
         AnswerBeforeApply => ("answered a client too early",
-            "A node answers a client only after it has applied the entries that the answer rests on (Raft §5.3, §8)."),
+            "A node answers a client only after it has applied the entries that the answer rests on (Raft \
+             §5.3, §8)."),
         ClaimedLongerLog => ("misreported its log in an election",
             "A candidate asks for votes with the last entry of its log (Raft §5.4.1)."),
 
         ChangeDuringChange => ("started a configuration change during another one",
             "A leader appends a configuration only when the one before is committed (thesis §4.1)."),
         ChangeBeforeCommit => ("changed the configuration too early in its term",
-            "A leader commits an entry of its term before it changes the configuration (thesis §4.1, errata)."),
+            "A leader commits an entry of its term before it changes the configuration (thesis §4.1, \
+             errata)."),
         ChangeWithoutOverlap | AppliedWithoutOverlap => ("changed too many voters at once",
             "Every quorum of a configuration overlaps every quorum of the next one (Raft §6)."),
         ConfigBeyondLog | ConfigDiffersFromLog | ConfigNotLatest | ActedWithOtherConfig => (
-            "uses a configuration that differs from its log", "A node uses the latest configuration in its log (Raft §6)."),
+            "uses a configuration that differs from its log",
+            "A node uses the latest configuration in its log (Raft §6)."),
         ConfigUncommitted => ("uses a configuration that it has not committed",
             "This Raft uses a configuration only after it has committed and applied it."),
         ConfigsDiffer => ("applied a configuration differently from another node",
@@ -101,11 +112,13 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
 
         SnapshotUncommitted => ("has a snapshot of entries that are not committed",
             "A snapshot covers only committed entries (Raft §7)."),
-        SnapshotTerm | SnapshotLog | SnapshotState => ("has a snapshot that differs from the committed log", ""),
+        SnapshotTerm | SnapshotLog | SnapshotState =>
+            ("has a snapshot that differs from the committed log", ""),
         SnapshotConfig => ("has a snapshot with the wrong configuration",
             "A snapshot holds the configuration that is in force at its index (Raft §7)."),
         InvalidSnapshot => ("received an invalid snapshot",
-            "A follower assembles the chunks of a snapshot exactly as the leader sent them (Raft Figure 13)."),
+            "A follower assembles the chunks of a snapshot exactly as the leader sent them (Raft Figure \
+             13)."),
 
         IndexesOutOfOrder if is(word(&Mark::Compacted)) => COMPACTED,
         IndexesOutOfOrder => ("has indexes that contradict each other", ""),
@@ -121,7 +134,8 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
         DroppedAfterRestart => ("dropped a committed entry after a restart",
             "A node keeps committed entries, also when it no longer knows its commit index (Raft §5.3)."),
         CannotStart => ("cannot restart from an undamaged disk", RECOVERY),
-        RecoveredOtherLength | RecoveredOtherLog | RecoveredOtherTerm | RecoveredOtherVote | RecoveredOtherSnapshot => (
+        RecoveredOtherLength | RecoveredOtherLog | RecoveredOtherTerm | RecoveredOtherVote
+        | RecoveredOtherSnapshot => (
             "did not recover what was on its disk", RECOVERY),
         CommittedNotOnQuorum => ("Committed entries are no longer on a quorum of disks",
             "Committed entries stay on the disks of a quorum (Raft §5.3)."),
@@ -135,18 +149,22 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
         NoProgress if is(word(&Goal::Accept)) => ("The leader accepts no command", ""),
         NoProgress if is(word(&Goal::KeepLeader)) => ("The cluster does not keep one leader", ""),
         NoProgress if is(word(&Goal::Install)) => ("A follower installs snapshots without end", ""),
-        NoProgress if is(word(&Goal::Discard)) => ("A follower with a conflicting log installs snapshots without end", ""),
+        NoProgress if is(word(&Goal::Discard)) =>
+            ("A follower with a conflicting log installs snapshots without end", ""),
         NoProgress if is(word(&Goal::Idle)) => ("The cluster never becomes idle", ""),
         NoProgress => ("The cluster does not converge after healing", ""),
         EventLimit => ("The run exceeds its limit of events", ""),
 
         UntilTimedOut => ("The scenario waited for something that did not happen", ""),
-        AssertFailed | AlwaysFailed | ClientsNotDone | CallNotReturned | UnexpectedCallResult | UnexpectedReadResult
+        AssertFailed | AlwaysFailed | ClientsNotDone | CallNotReturned | UnexpectedCallResult
+        | UnexpectedReadResult
         | UnexpectedResponse | StepImpossible => ("A step of the scenario failed", ""),
-        InvariantBroken => ("An invariant of the test does not hold", "The invariants of the test hold after every event."),
+        InvariantBroken => ("An invariant of the test does not hold",
+            "The invariants of the test hold after every event."),
         TestFailed => ("The test failed", "The assertions of the test hold."),
 
-        CandidateNotVoter | CandidateNotVoterSinceCommit => ("started an election although it is not a voter", ""),
+        CandidateNotVoter | CandidateNotVoterSinceCommit =>
+            ("started an election although it is not a voter", ""),
 
         ReadNotServed => ("did not serve a read in time", ""),
         WriteNotServed => ("did not serve a write in time", ""),
@@ -157,15 +175,16 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
         OldMembersKept => ("kept members of the old cluster in a new one", ""),
         NoSuccessor => ("did not hand its leadership over in time", ""),
         OperationNotDone => ("did not carry out a planned operation", ""),
-        TooManyUnapplied | TooMuchUncommitted | KeepsTooMuch => ("keeps more state than its options allow", ""),
+        TooManyUnapplied | TooMuchUncommitted | KeepsTooMuch =>
+            ("keeps more state than its options allow", ""),
         ResentWithoutReason => ("sent the same data again without a reason", ""),
         TooMuchInFlight | MessageTooLarge => ("sent more than its flow control allows", ""),
     }
 }
 
 impl Violation {
-    /// Returns the finding as one sentence without a full stop: "Node 1 committed an entry from an older term". A violation
-    /// without a rule has its text as the headline.
+    /// Returns the finding as one sentence without a full stop: "Node 1 committed an entry from an older
+    /// term". A violation without a rule has its text as the headline.
     #[must_use]
     pub fn headline(&self) -> String {
         let subject = self.node.map_or_else(|| "A node".to_string(), |node| format!("Node {node}"));
@@ -187,7 +206,8 @@ impl Violation {
         }
     }
 
-    /// Returns the rule that was broken, with its source. Of the rules of the property, it is the one for this node's role.
+    /// Returns the rule that was broken, with its source.
+    /// Of the rules of the property, it is the one for this node's role.
     #[must_use]
     pub fn rule(&self) -> &'static str {
         if self.death_kind().is_some_and(|kind| !is_panic(kind)) {

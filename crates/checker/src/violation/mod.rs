@@ -1,7 +1,7 @@
 //! The properties that are checked, and the violations that are reported.
 //!
-//! A violation is data. Its [`Facts`] name one rule of a [`Property`] by a stable [`RuleId`], and hold the nodes, terms and
-//! indexes. All else is made from them, so code must never search [`Violation::what`].
+//! A violation is data. Its [`Facts`] name one rule of a [`Property`] by a stable [`RuleId`], and hold the
+//! nodes, terms and indexes. All else is made from them, so code must never search [`Violation::what`].
 //!
 //! ```
 //! use seaworthy_checker::violation::{Facts, Goal, Property, RuleId, Violation};
@@ -23,6 +23,7 @@
 //! |---|---|---|
 //! | `facts.rs`, `parts.rs` | ids, properties and fields | no: files store them |
 //! | `necessity.rs` | the cases in which a correct Raft may break a rule | yes |
+//! | `explanations.rs` | which facts a replay ignores | yes |
 //! | `signature.rs` | which facts separate failures | no: files store signatures |
 //! | `headline.rs` | the headline and the rule in words | yes |
 //! | `sentence.rs`, `phrases.rs` | [`Violation::what`] and [`Violation::cause`] | yes |
@@ -31,6 +32,8 @@
 //! A digest must therefore take the signature of a violation, not its sentence.
 
 mod as_value;
+mod details;
+mod explanations;
 mod facts;
 mod headline;
 mod necessity;
@@ -76,7 +79,8 @@ pub struct Violation {
     /// The path of the scenario's step that found it: `steps[3].then[0]`, `end` or `drill idle`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub step: Option<Box<str>>,
-    /// The rule and what broke it. `None` if only the text is known: in older files, and after [`Violation::new`].
+    /// The rule and what broke it.
+    /// `None` if only the text is known: in older files, and after [`Violation::new`].
     #[serde(default, skip_serializing_if = "Option::is_none", serialize_with = "as_value::serialize")]
     pub facts: Option<Box<Facts>>,
 }
@@ -90,7 +94,8 @@ impl Violation {
         Self { cause: facts.cause(), facts: Some(Box::new(facts)), ..text }
     }
 
-    /// Creates a violation that has only a text, for checks of your own. Prefer [`Violation::of`] if a rule fits.
+    /// Creates a violation that has only a text, for checks of your own.
+    /// Prefer [`Violation::of`] if a rule fits.
     #[must_use]
     pub fn new(property: Property, stamp: Stamp, node: Option<ProcessId>, what: String) -> Self {
         let record = stamp.number;
@@ -98,7 +103,8 @@ impl Violation {
         Self { property, record, at, node, what, cause: None, step: None, facts: None }
     }
 
-    /// Sets the step that found the violation, and starts the sentence with it. An empty path changes nothing.
+    /// Sets the step that found the violation, and starts the sentence with it.
+    /// An empty path changes nothing.
     #[must_use]
     pub fn in_step(self, path: &str) -> Self {
         if path.is_empty() {
@@ -133,7 +139,8 @@ impl Violation {
         Some(death.unwrap_or_else(|| old_texts::death_kind(message)))
     }
 
-    /// Returns whether a step did not get what it expects. Such a failure depends on the steps as they are written.
+    /// Returns whether a step did not get what it expects.
+    /// Such a failure depends on the steps as they are written.
     #[must_use]
     pub fn is_failed_step(&self) -> bool {
         self.property == Property::Expectation
@@ -158,7 +165,7 @@ impl Violation {
         )
     }
 
-    /// Returns whether the same step found both violations: a step at the same path, or one that asks for the same.
+    /// Returns whether the same step found both: one at the same path, or one that asks for the same.
     #[must_use]
     pub fn has_same_step(&self, other: &Self) -> bool {
         let demand = |violation: &Self| violation.kind().map(Kind::demand);

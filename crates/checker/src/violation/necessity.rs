@@ -1,7 +1,9 @@
-//! Decides whether a correct Raft can break a rule. The table in `facts.rs` gives each rule one of the values here.
+//! Decides whether a correct Raft can break a rule.
+//! The table in `facts.rs` gives each rule one of the values here.
 //!
-//! A rule is needed if a run that breaks it can go on, within the fault model, to lose a committed entry, give a client a wrong
-//! answer or stall. Reports that no node can have made truthfully, such as a log with a gap, count as that too.
+//! A rule is needed if a run that breaks it can go on, within the fault model, to lose a committed entry,
+//! give a client a wrong answer or stall. Reports that no node can have made truthfully, such as a log with a
+//! gap, count as that too.
 
 /// What needs a rule.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -13,14 +15,16 @@ pub enum Necessity {
     Liveness,
     /// Only a scenario or the node's own declaration asks for the rule.
     Requested,
-    /// Safety or liveness needs the rule, except in one case. That case is a note, unless the check is strict.
+    /// Safety or liveness needs the rule, except in one case.
+    /// That case is a note, unless the check is strict.
     Partly {
         /// The case, in a sentence.
         case: &'static str,
         /// Why it is harmless.
         reason: &'static str,
     },
-    /// Only the Raft paper's way of doing things needs the rule. Breaking it is a note, unless the check is strict.
+    /// Only the Raft paper's way of doing things needs the rule.
+    /// Breaking it is a note, unless the check is strict.
     Custom {
         /// Why that is harmless.
         reason: &'static str,
@@ -28,21 +32,22 @@ pub enum Necessity {
 }
 
 pub(super) const OWN_VOTE: Necessity = Necessity::Partly {
-    case: "Only the leader's own vote is missing, and it has voted for no other node. Or it resumes a term that it has won. \
-        Or it may have removed the last configuration from its memory.",
+    case: "Only the leader's own vote is missing, and it has voted for no other node. Or it resumes a term \
+        that it has won. Or it may have removed the last configuration from its memory.",
     reason: "The node has a quorum in fact, so no second node can get one.",
 };
 
 pub(super) const MOVED_VOTE: Necessity = Necessity::Partly {
-    case: "The second vote is for the node that has already won the term, or the first was that of a candidate which has \
-        given up.",
+    case: "The second vote is for the node that has already won the term, or the first was that of a \
+        candidate which has given up.",
     reason: "One of the two votes can elect no leader.",
 };
 
 pub(super) const EARLY_REQUEST: Necessity = Necessity::Partly {
-    case: "A candidate asks for votes while it writes its own, with a durable log or term; or the vote can no longer change \
-        the election.",
-    reason: "A vote does harm only if a second one follows, which fails. A disk with a later term rules that out.",
+    case: "A candidate asks for votes while it writes its own, with a durable log or term; or the vote can \
+        no longer change the election.",
+    reason: "A vote does harm only if a second one follows, which fails. A disk with a later term rules that \
+        out.",
 };
 
 pub(super) const LATE_TRUNCATION: Necessity = Necessity::Partly {
@@ -51,10 +56,10 @@ pub(super) const LATE_TRUNCATION: Necessity = Necessity::Partly {
 };
 
 pub(super) const CONFLICTING_LOG: Necessity = Necessity::Partly {
-    case: "The entries conflict with the log of an earlier leader, and were not committed in its term. Or a later entry of \
-        the log conflicts with a committed one.",
-    reason: "The node may have removed them from its memory then. Or a quorum of other nodes stores them, and a snapshot may \
-        replace the whole log (Raft §7).",
+    case: "The entries conflict with the log of an earlier leader, and were not committed in its term. Or a \
+        later entry of the log conflicts with a committed one.",
+    reason: "The node may have removed them from its memory then. Or a quorum of other nodes stores them, \
+        and a snapshot may replace the whole log (Raft §7).",
 };
 
 pub(super) const LOST_ENTRY: Necessity = Necessity::Partly {
@@ -63,7 +68,8 @@ pub(super) const LOST_ENTRY: Necessity = Necessity::Partly {
 };
 
 pub(super) const LATE_TERM: Necessity = Necessity::Custom {
-    reason: "A node may write entries before their term. It must only not acknowledge them before the term is durable.",
+    reason: "A node may write entries before their term. It must only not acknowledge them before the term \
+        is durable.",
 };
 
 pub(super) const LATE_WRITE: Necessity = Necessity::Partly {
@@ -87,13 +93,14 @@ pub(super) const OWN_COMMIT: Necessity = Necessity::Partly {
 };
 
 pub(super) const STORED_VOTE: Necessity = Necessity::Partly {
-    case: "The disk now names the winner of the term, or a candidate has given up its own vote, or the log has an entry of \
-        the term.",
+    case: "The disk now names the winner of the term, or a candidate has given up its own vote, or the log \
+        has an entry of the term.",
     reason: "A stored vote grants nothing, and no candidate of a term has a log with an entry of that term.",
 };
 
 pub(super) const LOWER_COMMIT: Necessity = Necessity::Custom {
-    reason: "The entries stay committed, and the checks keep the higher index. The TLA+ specification of Raft allows it.",
+    reason: "The entries stay committed, and the checks keep the higher index. The TLA+ specification of \
+        Raft allows it.",
 };
 
 pub(super) const OLD_SNAPSHOT: Necessity = Necessity::Partly {
@@ -108,7 +115,8 @@ pub(super) const NO_PROMISE: Necessity = Necessity::Partly {
 
 pub(super) const NOT_LEADER: Necessity = Necessity::Partly {
     case: "The sender won that term earlier, or the message is TimeoutNow or a snapshot.",
-    reason: "A slow network delivers the same late messages. An election is always safe, and so is committed state.",
+    reason: "A slow network delivers the same late messages. An election is always safe, and so is committed \
+        state.",
 };
 
 pub(super) const LATE_ACK: Necessity = Necessity::Partly {
@@ -122,14 +130,14 @@ pub(super) const LONGER_LOG: Necessity = Necessity::Partly {
 };
 
 pub(super) const SAME_QUORUMS: Necessity = Necessity::Partly {
-    case: "The new configuration is joint or changes only learners. Or the pending one changes only learners. Or the commit \
-        is only unreported.",
+    case: "The new configuration is joint or changes only learners. Or the pending one changes only \
+        learners. Or the commit is only unreported.",
     reason: "Every quorum still contains one of the old voters. Only changes of single voters need the rule.",
 };
 
 pub(super) const OVERLAP: Necessity = Necessity::Partly {
-    case: "Several voters change, but any two majorities still share a node; or only the learners of a joint configuration \
-        change.",
+    case: "Several voters change, but any two majorities still share a node; or only the learners of a joint \
+        configuration change.",
     reason: "One voter at a time is only the simplest way to make quorums overlap.",
 };
 
@@ -139,7 +147,8 @@ pub(super) const UNUSED_CONFIG: Necessity = Necessity::Partly {
 };
 
 pub(super) const ACTED: Necessity = Necessity::Partly {
-    case: "The configurations differ only in learners, or a candidate may have removed the later ones from its memory.",
+    case: "The configurations differ only in learners, or a candidate may have removed the later ones from \
+        its memory.",
     reason: "The node counts the right quorums.",
 };
 

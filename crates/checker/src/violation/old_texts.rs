@@ -1,7 +1,7 @@
-//! Finds the rule of a violation that has only a text: in files of earlier versions, and after [`Violation::new`].
+//! Finds the rule of a violation that has only a text: in older files, and after [`Violation::new`].
 //!
-//! No other code matches the wording of violations. The table describes texts that exist, so it does not follow
-//! `sentence.rs`, and a new rule needs no row.
+//! No other code matches the wording of violations. The table describes texts that exist, so it does not
+//! follow `sentence.rs`, and a new rule needs no row.
 
 use super::signature::{Kind, without_numbers};
 use super::{Property, RuleId, Violation};
@@ -9,7 +9,7 @@ use crate::record::Note;
 use sim_core::DeathKind;
 
 impl Note {
-    /// The prefix of the reason in [`Note::StorageFailed`] with which older traces record [`Note::InvalidSnapshot`].
+    /// The prefix in [`Note::StorageFailed`] with which older traces record [`Note::InvalidSnapshot`].
     #[doc(hidden)]
     pub const INVALID_SNAPSHOT: &str = "it received an invalid snapshot: ";
 
@@ -29,9 +29,11 @@ pub(super) fn calls(what: &str) -> Vec<u64> {
     what.split(" called #").skip(1).filter_map(|rest| rest.split(' ').next()?.parse().ok()).collect()
 }
 
-/// A rule, the words of its signature, and a pattern for the text without numbers. The first row that matches counts.
+/// A rule, the words of its signature, and a pattern for the text without numbers.
+/// The first row that matches counts.
 ///
-/// In a pattern, `*` skips text, `$` takes quoted text, and `%` takes one more word for the signature: see [`WORDS`].
+/// In a pattern, `*` skips text, `$` takes quoted text, and `%` takes one more word for the signature: see
+/// [`WORDS`].
 #[rustfmt::skip]
 const TEXTS: &[(RuleId, &str, &str)] = {
     use RuleId::*;

@@ -1,4 +1,5 @@
-//! The types of the fields of [`Facts`](super::Facts). Files and signatures store the names of their variants.
+//! The types of the fields of [`Facts`](super::Facts).
+//! Files and signatures store the names of their variants.
 
 use crate::cluster_state::LogState;
 use crate::record::{Hash64, Members, SnapshotFacts};
@@ -58,7 +59,7 @@ stored! {
         Configurations { own: Box<Members>, other: Box<Members> },
     }
 
-    /// What is known about a failed predicate besides its reason, which signatures quote and which thus cannot change.
+    /// What is known about a failed predicate besides its reason, which is fixed: signatures quote it.
     #[derive(Default)]
     pub struct Detail {
         /// A better wording of the reason.

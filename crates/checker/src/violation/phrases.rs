@@ -1,7 +1,7 @@
 //! The parts that sentences about violations share: lists of nodes, configurations, quorums and differences.
 
-use super::{Mismatch, Quorum};
-use crate::record::Members;
+use super::{Limit, Mark, Mismatch, Quorum};
+use crate::record::{Effect, Members};
 use sim_core::{ProcessId, Span};
 
 /// Returns "no node", "node 1", "nodes 0 and 2" or "nodes 0, 1 and 2".
@@ -30,7 +30,7 @@ pub fn configuration(members: &Members) -> String {
     groups.map(group).collect::<Vec<_>>().join(", ")
 }
 
-/// Returns a duration as scenarios write it, but in milliseconds if that would take a long number of smaller units.
+/// Returns a duration as scenarios write it, but in milliseconds if a smaller unit takes many digits.
 #[must_use]
 pub fn duration(span: Span) -> String {
     let nanos = span.nanos();
@@ -65,7 +65,8 @@ impl Quorum {
 }
 
 impl Mismatch {
-    /// Describes the difference. `here` and `there` say where the two sides are: "on node 1", "in the committed log".
+    /// Describes the difference.
+    /// `here` and `there` say where the two sides are: "on node 1", "in the committed log".
     #[must_use]
     pub fn describe(&self, here: &str, there: &str) -> String {
         match self {
@@ -88,5 +89,58 @@ impl Mismatch {
                 )
             }
         }
+    }
+}
+
+/// Returns a colon and the difference, if it is known.
+pub(super) fn how(mismatch: &Option<Mismatch>, here: &str, there: &str) -> String {
+    mismatch.as_ref().map(|mismatch| format!(": {}", mismatch.describe(here, there))).unwrap_or_default()
+}
+
+pub(super) fn vote(candidate: Option<ProcessId>) -> String {
+    candidate.map_or_else(|| "no vote".to_string(), |node| format!("a vote for node {node}"))
+}
+
+pub(super) fn snapshot_at(index: u64) -> String {
+    if index == 0 { "no snapshot".to_string() } else { format!("a snapshot up to index {index}") }
+}
+
+pub(super) fn configuration_at(index: u64) -> String {
+    if index == 0 {
+        "its initial configuration".to_string()
+    } else {
+        format!("the configuration at index {index}")
+    }
+}
+
+pub(super) const fn treated(effect: Effect) -> &'static str {
+    match effect {
+        Effect::Carried => "no client command",
+        Effect::Done => "a new command",
+        Effect::Repeated => "a retry",
+        Effect::Ignored => "an expired command",
+    }
+}
+
+impl Mark {
+    /// Returns the words between "has" and the index.
+    pub(super) const fn describe(&self) -> &'static str {
+        match self {
+            Self::Compacted => "compacted up to",
+            Self::Snapshot => "a snapshot up to",
+            Self::Applied => "applied up to",
+            Self::Committed => "committed up to",
+            Self::Last => "a log up to",
+        }
+    }
+}
+
+pub(super) const fn option(limit: &Limit) -> &'static str {
+    match limit {
+        Limit::Messages => "in_flight_messages",
+        Limit::Bytes => "in_flight_bytes",
+        Limit::EntriesPerAppend => "entries_per_append",
+        Limit::BytesPerAppend => "bytes_per_append",
+        Limit::SnapshotChunk => "snapshot_chunk",
     }
 }

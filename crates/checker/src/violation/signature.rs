@@ -6,11 +6,13 @@ use core::fmt;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// A violation without the details that differ between runs. Failures with the same signature most likely have the same cause.
+/// A violation without the details that differ between runs.
+/// Failures with the same signature most likely have the same cause.
 ///
 /// It has the property, the rule, the variants among the facts, the step, and quoted text without numbers:
-/// `durable_vote: vote_not_durable older_term`, or `expectation: assert_failed in steps[#]: no_leader: # leads term #`.
-/// A signature of an earlier version takes this form when it is read, and is written again as it was.
+/// `durable_vote: vote_not_durable older_term`, or
+/// `expectation: assert_failed in steps[#]: no_leader: # leads term #`. A signature of an earlier version
+/// takes this form when it is read, and is written again as it was.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(from = "String", into = "String")]
 pub struct Signature {
@@ -30,7 +32,7 @@ impl Signature {
         &self.text
     }
 
-    /// Returns the rule, or `None` for a violation without one, and for linearizability, whose rules share a signature.
+    /// Returns the rule, or `None` if there is none, and for linearizability, whose rules share a signature.
     #[must_use]
     pub fn rule_id(&self) -> Option<RuleId> {
         let (property, rest) = self.text.split_once(": ")?;
@@ -200,7 +202,8 @@ fn quoted(facts: &Facts) -> String {
     }
 }
 
-/// Replaces every word with a digit (`12`, `1.5ms`, `fb61`), `none`, and lists of them by `#`, and quoted text by `""`.
+/// Replaces every word with a digit (`12`, `1.5ms`, `fb61`), `none`, and lists of them by `#`, and quoted
+/// text by `""`.
 pub(super) fn without_numbers(text: &str) -> String {
     let is_separator = |c: char| !(c.is_ascii_alphanumeric() || c == '.');
     let mut plain = String::new();

@@ -127,7 +127,7 @@ fn signatures_separate_the_same_failures_as_the_old_ones() {
     assert_eq!((old.len(), new.len()), (pairs.len(), pairs.len()));
 }
 
-/// The file has one failure of each signature that `fuzz --mutation` reported in the last version without facts.
+/// The file has one failure per signature that `fuzz --mutation` reported in the last version without facts.
 #[test]
 fn the_failures_of_old_campaigns_get_the_rules_of_the_examples() {
     let examples = examples();

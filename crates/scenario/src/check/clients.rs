@@ -24,7 +24,8 @@ impl Checker {
         }
     }
 
-    /// Checks that all processes fit: each client name of a call is a process, like each node and each client of the workload.
+    /// Checks that all processes fit: each client name of a call is a process, like each node and each client
+    /// of the workload.
     pub(crate) fn room_for_callers(&mut self) {
         let nodes = self.nodes;
         let clients = self.clients;
@@ -43,8 +44,8 @@ impl Checker {
         };
         self.wrong_if(callers > most, || {
             format!(
-                "{callers} clients that call, {nodes} nodes and {clients} clients of a workload: expected at most {most} that \
-                 call"
+                "{callers} clients that call, {nodes} nodes and {clients} clients of a workload: expected at \
+                 most {most} that call"
             )
         });
     }
@@ -57,7 +58,10 @@ impl Checker {
             Client::Number(number) => {
                 let clients = self.clients;
                 self.wrong_if(*number >= clients, || {
-                    format!("there is no {client}: the workload has {clients} clients, so expected less than {clients}")
+                    format!(
+                        "there is no {client}: the workload has {clients} clients, so expected less than \
+                         {clients}"
+                    )
                 });
             }
             Client::Name(name) => {
@@ -107,8 +111,8 @@ impl Checker {
         }
     }
 
-    /// Checks a target that must be clients of the workload. Clients of `call` wait for steps: stopping one would end it for
-    /// good, and its next call would never return.
+    /// Checks a target that must be clients of the workload. Clients of `call` wait for steps: stopping one
+    /// would end it for good, and its next call would never return.
     fn worker_target(&mut self, target: &Target) {
         match target {
             Target::Client(Client::Name(name)) if self.is_caller(name) => self.wrong(format!(
@@ -116,8 +120,8 @@ impl Checker {
                  `client 0`"
             )),
             Target::Clients if !self.callers.is_empty() => self.wrong(
-                "`clients` are also those that make calls: expected clients of the workload, such as `client 0`\nwithout \
-                 a target all of the workload are meant",
+                "`clients` are also those that make calls: expected clients of the workload, such as `client \
+                 0`\nwithout a target all of the workload are meant",
             ),
             Target::List(items) if !items.is_empty() => self.each(items, Self::worker_target),
             target => self.client_target(target),
@@ -201,7 +205,8 @@ impl Checker {
             CallAnswer::Ok | CallAnswer::Timeout => true,
             CallAnswer::NotLeader => {
                 self.wrong_if(call.to.is_none(), || {
-                    "a client without `to` looks for the leader and is never refused: expected `to` with `not_leader`"
+                    "a client without `to` looks for the leader and is never refused: expected `to` with \
+                     `not_leader`"
                         .to_owned()
                 });
                 true
@@ -218,8 +223,8 @@ impl Checker {
         };
 
         self.wrong_if(!fits, || {
-            "this operation never has that answer: expected `ok` or `timeout`\n`value` is of `get` and `cas`, `mismatch` \
-             of `cas`, `not_found` of `get` and `delete`"
+            "this operation never has that answer: expected `ok` or `timeout`\n`value` is of `get` and \
+             `cas`, `mismatch` of `cas`, `not_found` of `get` and `delete`"
                 .to_owned()
         });
     }

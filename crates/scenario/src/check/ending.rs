@@ -36,7 +36,10 @@ impl Checker {
                 let is_forced = property == Property::PlannedChange && forces_a_cluster(&scenario.steps);
                 let needs_drills = property.needs_live_end() && property != Property::Convergence;
                 c.wrong_if(needs_drills && !has_drills && !is_forced, || {
-                    format!("only drills check `{property}`: expected `\"end\": {{\"live\": {{\"drills\": [\"all\"]}}}}`")
+                    format!(
+                        "only drills check `{property}`: expected `\"end\": {{\"live\": {{\"drills\": \
+                         [\"all\"]}}}}`"
+                    )
                 });
             }
         });

@@ -12,7 +12,8 @@ use std::collections::BTreeMap;
 /// The most entries of an initial log.
 const LOG_MAX: usize = 10_000;
 
-/// The highest initial index and term: JSON represents numbers exactly up to here, and no run gets near 64 bits from there.
+/// The highest initial index and term: JSON represents numbers exactly up to here, and no run gets near 64
+/// bits from there.
 const NUMBER_MAX: u64 = 1 << 53;
 
 /// The largest drift of a clock, as in `sim-core`.
@@ -136,11 +137,13 @@ impl Checker {
             let Some((other, twin)) = snapshots[..position].iter().find(|(_, other)| differs(*other)) else {
                 continue;
             };
+
             self.under(&key.to_string(), |c| {
                 c.under("snapshot", |c| {
                     c.under("term", |c| {
                         c.wrong(format!(
-                            "the snapshot of node {other} has the same index and term {term}: expected {term}",
+                            "the snapshot of node {other} has the same index and term {term}: expected \
+                             {term}",
                             term = twin.term
                         ));
                     });
@@ -149,8 +152,8 @@ impl Checker {
         }
     }
 
-    /// A snapshot covers committed entries: a majority of the voters must start with its last entry, or the cluster would have
-    /// lost data before it started. It does not matter which node has the snapshot.
+    /// A snapshot covers committed entries: a majority of the voters must start with its last entry, or the
+    /// cluster would have lost data before it started. It does not matter which node has the snapshot.
     fn what_is_covered_is_committed(&mut self, scenario: &Scenario) {
         let voters = voters(scenario);
         let Some((key, last)) =
@@ -169,9 +172,9 @@ impl Checker {
             c.under("snapshot", |c| {
                 c.wrong_if(count < majority, || {
                     format!(
-                        "what a snapshot covers is committed, but {count} of {of} voters begin with the last entry of this one: \
-                         expected at least {majority}\ngive them this snapshot, or logs that reach index {index} in term \
-                         {term}",
+                        "what a snapshot covers is committed, but {count} of {of} voters begin with the last \
+                         entry of this one: expected at least {majority}\ngive them this snapshot, or logs \
+                         that reach index {index} in term {term}",
                         of = voters.len(),
                         index = last.index,
                         term = last.term,
@@ -181,8 +184,8 @@ impl Checker {
         });
     }
 
-    /// Any node that a majority could elect must have all committed entries (Leader Completeness, Raft §5.4.3), and so all
-    /// entries that a snapshot covers.
+    /// Any node that a majority could elect must have all committed entries (Leader Completeness, Raft
+    /// §5.4.3), and so all entries that a snapshot covers.
     fn who_can_win_holds_what_is_covered(&mut self, scenario: &Scenario) {
         let voters = voters(scenario);
         let none = InitialState::default();
@@ -210,9 +213,9 @@ impl Checker {
             };
 
             let what = format!(
-                "{votes} of {of} voters would elect node {candidate}, which begins without the entry of index {index} and term \
-                 {term} that the snapshot of node {key} covers: expected that it has that, or that fewer have a last entry no \
-                 later than its own (Raft §5.4.3)",
+                "{votes} of {of} voters would elect node {candidate}, which begins without the entry of \
+                 index {index} and term {term} that the snapshot of node {key} covers: expected that it has \
+                 that, or that fewer have a last entry no later than its own (Raft §5.4.3)",
                 of = voters.len(),
                 index = snapshot.index,
                 term = snapshot.term,
@@ -234,8 +237,8 @@ impl Checker {
             if let Some((earlier, index)) = contradicted {
                 self.under(&key.to_string(), |c| {
                     c.wrong(format!(
-                        "this log agrees with that of node {earlier} on a later entry, but not at index {index}: expected \
-                         logs that are equal up to every entry of the same term (Raft §5.3)"
+                        "this log agrees with that of node {earlier} on a later entry, but not at index \
+                         {index}: expected logs that are equal up to every entry of the same term (Raft §5.3)"
                     ));
                 });
             }

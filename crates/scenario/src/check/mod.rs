@@ -252,7 +252,9 @@ impl Checker {
             };
             self.under("implementation", |c| {
                 c.wrong_if(!label.splitn(2, '@').all(is_word), || {
-                    "not the name of a node: expected `name` or `name@version`, as `seaworthy nodes` lists them".to_owned()
+                    "not the name of a node: expected `name` or `name@version`, as `seaworthy nodes` lists \
+                     them"
+                        .to_owned()
                 });
             });
         }

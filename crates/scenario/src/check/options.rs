@@ -59,12 +59,14 @@ impl Checker {
         self.under("write", |c| c.latency(&storage.write));
         self.under("notice", |c| c.latency(&storage.notice));
         self.capacity(storage.capacity);
+
         self.under("nodes", |c| {
             for (key, disk) in &storage.nodes {
                 c.under(&key.to_string(), |c| {
                     c.node_key(*key);
                     c.wrong_if(disk.is_empty(), || {
-                        "this disk has no options: expected `write`, `notice`, `crash`, `torn`, `capacity` or `bandwidth`"
+                        "this disk has no options: expected `write`, `notice`, `crash`, `torn`, `capacity` \
+                         or `bandwidth`"
                             .to_owned()
                     });
                     c.some_latency("write", disk.write.as_ref());
@@ -110,7 +112,10 @@ impl Checker {
             Latency::Uniform(least, most) => self.under("uniform", |c| c.range(least, most)),
             Latency::HeavyTail { min, typical, max } => self.under("heavy_tail", |c| {
                 c.wrong_if(min > typical || typical > max, || {
-                    format!("min {min}, typical {typical}, max {max} are out of order: expected min <= typical <= max")
+                    format!(
+                        "min {min}, typical {typical}, max {max} are out of order: expected min <= typical \
+                         <= max"
+                    )
                 });
                 c.under("max", |c| c.longest(max));
             }),
@@ -144,7 +149,8 @@ impl Checker {
             self.under(key, |c| {
                 c.wrong_if(!is_known_from_the_start(target), || {
                     format!(
-                        "`{target}` is not known before the run: expected numbers, `all`, `all but` numbers, or clients"
+                        "`{target}` is not known before the run: expected numbers, `all`, `all but` numbers, \
+                         or clients"
                     )
                 });
             });
@@ -153,8 +159,8 @@ impl Checker {
 
     pub(crate) fn link_rule(&mut self, rule: &LinkRule) {
         self.wrong_if(rule.is_empty(), || {
-            "this changes nothing: expected `latency`, `loss`, `duplicate`, `reorder`, `reorder_by`, `corrupt`, \
-             `fifo` or `bandwidth`"
+            "this changes nothing: expected `latency`, `loss`, `duplicate`, `reorder`, `reorder_by`, \
+             `corrupt`, `fifo` or `bandwidth`"
                 .to_owned()
         });
         self.two_ends(&rule.from, "from", &rule.to, "to");

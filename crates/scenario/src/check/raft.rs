@@ -5,7 +5,8 @@ use crate::raft::RaftOptions;
 use sim_core::{Ratio, Span};
 
 impl Checker {
-    /// Checks the options in effect. Problems are reported at the options that differ from `base`, or for the whole.
+    /// Checks the options in effect.
+    /// Problems are reported at the options that differ from `base`, or for the whole.
     pub(crate) fn raft(&mut self, options: &RaftOptions, base: &RaftOptions) {
         let (shortest, longest) = options.election_timeout;
         self.under("heartbeat", |c| c.time(options.heartbeat));
@@ -21,8 +22,8 @@ impl Checker {
         self.under(if heartbeat_is_own { "heartbeat" } else { "election_timeout" }, |c| {
             c.wrong_if(options.heartbeat >= shortest && shortest > Span::ZERO, || {
                 format!(
-                    "the heartbeat ({}) is not below the shortest election timeout ({shortest}): expected a shorter \
-                     heartbeat\nfollowers would stand for election although the leader lives",
+                    "the heartbeat ({}) is not below the shortest election timeout ({shortest}): expected a \
+                     shorter heartbeat\nfollowers would stand for election although the leader lives",
                     options.heartbeat
                 )
             });
@@ -33,7 +34,8 @@ impl Checker {
         self.under(if delay_is_own { "batch_delay" } else { "election_timeout" }, |c| {
             c.wrong_if(options.batch_delay >= shortest && options.batch_delay > Span::ZERO, || {
                 format!(
-                    "the batch delay ({}) is not below the shortest election timeout ({shortest}): expected a shorter delay",
+                    "the batch delay ({}) is not below the shortest election timeout ({shortest}): expected \
+                     a shorter delay",
                     options.batch_delay
                 )
             });
@@ -80,8 +82,8 @@ impl Checker {
             options.lease_reads != base.lease_reads || options.check_quorum == base.check_quorum;
         self.under(if lease_is_own { "lease_reads" } else { "check_quorum" }, |c| {
             c.wrong_if(options.lease_reads && !options.check_quorum, || {
-                "a lease needs nodes that refuse votes while they have a leader: expected `check_quorum` with \
-                 `lease_reads` (thesis §6.4.1)"
+                "a lease needs nodes that refuse votes while they have a leader: expected `check_quorum` \
+                 with `lease_reads` (thesis §6.4.1)"
                     .to_owned()
             });
         });

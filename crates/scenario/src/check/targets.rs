@@ -29,7 +29,8 @@ impl Checker {
     pub(crate) fn target(&mut self, target: &Target) {
         match target {
             Target::Clients | Target::Client(_) => self.wrong(format!(
-                "`{target}` is not a node: expected nodes\nclients are allowed only for links, calls and client steps"
+                "`{target}` is not a node: expected nodes\nclients are allowed only for links, calls and \
+                 client steps"
             )),
             Target::List(items) => {
                 self.not_empty(items);
@@ -71,7 +72,10 @@ impl Checker {
                 let nodes = self.nodes;
                 self.wrong_if(*position >= nodes, || {
                     let most = nodes.saturating_sub(1);
-                    format!("there is no follower {position}: the cluster has {nodes} nodes, so expected at most follower {most}")
+                    format!(
+                        "there is no follower {position}: the cluster has {nodes} nodes, so expected at most \
+                         follower {most}"
+                    )
                 });
             }
             Target::AllBut(other) => self.target(other),

@@ -118,7 +118,8 @@ pub struct Calls {
     pub at_most: Option<u64>,
 }
 
-/// The number of reads that bypass the log, of all or of those with a certain result. At least one bound is required.
+/// The number of reads that bypass the log, of all or of those with a certain result.
+/// At least one bound is required.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Reads {
@@ -157,8 +158,8 @@ pub struct LeadersElected {
     pub at_most: Option<u64>,
 }
 
-/// The longest time between two answers to any clients, or since the last one. Only time in which a client waits counts. At least
-/// one bound is required.
+/// The longest time between two answers to any clients, or since the last one. Only time in which a client
+/// waits counts. At least one bound is required.
 // Separate from `Elapsed`, because the JSON schema has a definition with its own description for each.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]

@@ -7,8 +7,8 @@ use schemars::JsonSchema;
 use seaworthy_checker::record::Role;
 use serde::{Deserialize, Serialize};
 
-/// There is exactly one leader in the highest term among the nodes to check, and no term has two. `bind` names that leader and
-/// remembers its term.
+/// There is exactly one leader in the highest term among the nodes to check, and no term has two. `bind`
+/// names that leader and remembers its term.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct SingleLeader {

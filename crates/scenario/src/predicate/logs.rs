@@ -45,8 +45,8 @@ fn command_text(schema: &mut schemars::Schema) {
     or(schema, &serde_json::json!({ "type": "string" }));
 }
 
-/// The entries of a node's log up to one of its indexes, without empty entries. Compacted entries count too, if they are
-/// among the last 4096 that were applied. Give `are`, or at least one of `end_with` and `count`.
+/// The entries of a node's log up to one of its indexes, without empty entries. Compacted entries count too,
+/// if they are among the last 4096 that were applied. Give `are`, or at least one of `end_with` and `count`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Entries {
@@ -118,8 +118,8 @@ impl Which {
     }
 }
 
-/// One of a node's indexes: commit, applied, last, base or snapshot. At least one bound is required: a number, or a mark, which
-/// remembers for each kind the highest index of all nodes.
+/// One of a node's indexes: commit, applied, last, base or snapshot. At least one bound is required: a
+/// number, or a mark, which remembers for each kind the highest index of all nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Index {
@@ -138,8 +138,8 @@ pub struct Index {
     pub equals: Option<IndexRef>,
 }
 
-/// Index and term of the last entry of a node's log, or of its snapshot if the log is empty. At least one of the two is
-/// required.
+/// Index and term of the last entry of a node's log, or of its snapshot if the log is empty. At least one of
+/// the two is required.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LastEntry {

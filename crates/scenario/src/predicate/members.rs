@@ -4,8 +4,8 @@ use crate::target::Target;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The configuration in effect on a node, or the one in its log at an index. At least one of `voters`, `outgoing`, `learners`
-/// and `absent` is required. An empty list means none.
+/// The configuration in effect on a node, or the one in its log at an index. At least one of `voters`,
+/// `outgoing`, `learners` and `absent` is required. An empty list means none.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct MembersAre {

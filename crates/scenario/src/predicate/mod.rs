@@ -43,7 +43,8 @@ pub enum Predicate {
     Committed(Committed),
     /// No node has applied a command.
     NotCommitted(NotCommitted),
-    /// The commands in a node's log, in order. Empty entries do not count, so it holds whether or not new leaders append one.
+    /// The commands in a node's log, in order.
+    /// Empty entries do not count, so it holds whether or not new leaders append one.
     Entries(Entries),
     /// A command is applied at an index.
     CommittedAt(CommittedAt),
@@ -53,7 +54,8 @@ pub enum Predicate {
     LastIndex(IndexIs),
     /// The logs of all nodes to check are equal.
     LogsEqual(Among),
-    /// Logs, commit index and applied index of all nodes to check are equal, and every entry is durable and committed.
+    /// Logs, commit index and applied index of all nodes to check are equal, and every entry is durable and
+    /// committed.
     Synced(Among),
     /// Term, vote and log of each node are the same in memory and on disk.
     Durable(Of),
@@ -107,7 +109,8 @@ pub enum Predicate {
     Any(Vec<Self>),
     /// This does not hold.
     Not(Box<Self>),
-    /// A promise of the built-in node that Raft does not make. It is not checked on other nodes, and counts as true there.
+    /// A promise of the built-in node that Raft does not make.
+    /// It is not checked on other nodes, and counts as true there.
     BuiltinOnly(BuiltinOnly),
 }
 
@@ -251,7 +254,7 @@ impl Predicate {
         }
     }
 
-    /// Returns the first `single_leader` or `leader_is` that must hold for this to hold: `bind` names its leader.
+    /// Returns the first `single_leader` or `leader_is` that this requires: `bind` names its leader.
     #[must_use]
     pub fn subject(&self) -> Option<&Self> {
         match self {

@@ -1,12 +1,12 @@
-//! Checks of the raw text before it is parsed: limited depth, closed strings, no control characters in strings.
+//! Checks of the raw text before parsing: limited depth, closed strings, no control characters in strings.
 
 use crate::read::Flaw;
 
 /// How deep lists and objects may be nested.
 pub(crate) const DEPTH_MAX: usize = 64;
 
-/// Finds the first lexical error. Not recursive, so no text overflows the stack; what it accepts is shallow enough for recursive
-/// parsers.
+/// Finds the first lexical error. Not recursive, so no text overflows the stack; what it accepts is shallow
+/// enough for recursive parsers.
 pub(crate) fn check(text: &str, depth_max: usize) -> Result<(), Flaw> {
     let mut depth = 0usize;
     let mut rest = text.char_indices().peekable();

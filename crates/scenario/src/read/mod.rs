@@ -159,14 +159,14 @@ impl Scenario {
     ///
     /// # Errors
     ///
-    /// If the text is too large, is not JSON with comments, does not have the form of a scenario, or contradicts itself.
-    /// Contradictions are reported together, at most the first hundred.
+    /// If the text is too large, is not JSON with comments, does not have the form of a scenario, or
+    /// contradicts itself. Contradictions are reported together, at most the first hundred.
     pub fn parse(name: &str, text: &str) -> Result<Self, ScenarioError> {
         Self::parse_with(name, text, |_| None)
     }
 
-    /// Returns the spellings in a text that [`Scenario::parse`] reads although they are not the regular ones, such as `"2 s"`.
-    /// The JSON schema may refuse them.
+    /// Returns the spellings in a text that [`Scenario::parse`] reads although they are not the regular ones,
+    /// such as `"2 s"`. The JSON schema may refuse them.
     #[must_use]
     pub fn irregular_spellings(text: &str) -> Vec<Spelling> {
         let text = without_mark(text);
@@ -254,8 +254,8 @@ fn read_once(text: &str, extra: ExtraCheck) -> Reading {
     if flaws.is_empty() { Ok(scenario) } else { Err((flaws, omitted)) }
 }
 
-/// Gives each client a session if the workload has more clients than there are sessions by default. Otherwise clients would end
-/// each other's sessions.
+/// Gives each client a session if the workload has more clients than there are sessions by default. Otherwise
+/// clients would end each other's sessions.
 fn one_session_each(scenario: &mut Scenario, tree: &Value<'_>) {
     let raft = tree.as_object().and_then(|fields| fields.get_object("raft"));
     let is_set = raft.is_some_and(|raft| raft.get("sessions_max").is_some());
@@ -271,8 +271,8 @@ const WITHIN: usize = 8;
 
 /// Reads a document that contains scenarios or parts of them, without checking them for contradictions.
 ///
-/// All such documents use this one reader: its generated code is a large part of the program, and a second reader, such as that
-/// of `serde_json`, would double it.
+/// All such documents use this one reader: its generated code is a large part of the program, and a second
+/// reader, such as that of `serde_json`, would double it.
 ///
 /// # Errors
 ///

@@ -3,8 +3,8 @@
 use super::{lexical, syntax, without_mark};
 use crate::path::{Path, Segment};
 
-/// Returns the line, from 1, of the step at a path that a violation names, such as `steps[3].then[0]` or `end`. Returns `None`
-/// if the text has no such step.
+/// Returns the line, from 1, of the step at a path that a violation names, such as `steps[3].then[0]` or
+/// `end`. Returns `None` if the text has no such step.
 #[must_use]
 pub fn line_of_step(text: &str, step: &str) -> Option<usize> {
     let text = without_mark(text);

@@ -103,7 +103,8 @@ fn flaw(error: &ParseError, text: &str) -> Flaw {
             let word: String =
                 text[start.min(text.len())..].chars().take_while(|c| c.is_alphanumeric()).take(40).collect();
             format!(
-                "`{word}` is not a value: expected a value, such as 3, true or null\ntext needs double quotes: \"{word}\""
+                "`{word}` is not a value: expected a value, such as 3, true or null\ntext needs double \
+                 quotes: \"{word}\""
             )
         }
         ParseErrorKind::UnexpectedCloseBrace => "`}` instead of a value: expected a value, or `]`".to_owned(),

@@ -73,7 +73,8 @@ impl<'a> Examples<'a> {
         found
     }
 
-    /// Returns the file that shows a group. It is named after the heading, or after the heading's earlier wording.
+    /// Returns the file that shows a group.
+    /// It is named after the heading, or after the heading's earlier wording.
     pub(super) fn whole(&self, heading: &str) -> Option<&'a LibraryFile> {
         let earlier = FILES.iter().find(|(now, _)| *now == heading).map(|(_, file)| (*file).to_owned());
         let name = earlier.unwrap_or_else(|| heading.to_lowercase().replace(',', "").replace(' ', "_"));

@@ -104,12 +104,16 @@ impl<'a> Page<'a> {
         settings.retain(|name| !values.contains(name));
 
         self.text.push_str("# Scenario reference\n\n");
-        self.paragraph("Every field, step and predicate of a scenario file. `seaworthy manual tutorial` is an introduction.");
+        self.paragraph(
+            "Every field, step and predicate of a scenario file. `seaworthy manual tutorial` is an \
+             introduction.",
+        );
         if !self.examples.files.is_empty() {
             self.text.push('\n');
             self.paragraph(
-                "Each group of steps and of predicates begins with a scenario that you can run. The other examples are lines of \
-                 the example scenarios. `seaworthy schema --format markdown --examples FOLDER` writes this page.",
+                "Each group of steps and of predicates begins with a scenario that you can run. The other \
+                 examples are lines of the example scenarios. `seaworthy schema --format markdown --examples \
+                 FOLDER` writes this page.",
             );
         }
         self.contents(&settings, &values);
@@ -123,13 +127,14 @@ impl<'a> Page<'a> {
         let sections = settings.iter().chain(&values).copied().collect();
         self.text.push_str("\n## Steps\n\n");
         self.paragraph(
-            "Each step is an object with one key, its verb. Steps run in order; time passes only where a step says so.",
+            "Each step is an object with one key, its verb. Steps run in order; time passes only where a \
+             step says so.",
         );
         self.entries("Step", GROUPS, &sections);
         self.text.push_str("\n## Predicates\n\n");
         self.paragraph(
-            "What `until`, `assert`, `always` and `if` ask. Each is about the cluster as it is at one moment, and is asked of \
-             what nodes are and hold, not of what they say.",
+            "What `until`, `assert`, `always` and `if` ask. Each is about the cluster as it is at one \
+             moment, and is asked of what nodes are and hold, not of what they say.",
         );
         self.entries("Predicate", groups::PREDICATES, &sections);
         self.text.push_str("\n## Values\n\n");
@@ -140,7 +145,8 @@ impl<'a> Page<'a> {
         self.text
     }
 
-    /// Returns these definitions and those that they refer to, except steps and predicates, each before those it refers to.
+    /// Returns these definitions and those that they refer to, except steps and predicates, each before those
+    /// it refers to.
     fn closure(&self, wanted: Vec<&'a str>) -> Vec<&'a str> {
         let mut found = Vec::new();
         let mut next: Vec<&str> = wanted.into_iter().rev().collect();

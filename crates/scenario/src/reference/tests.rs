@@ -38,7 +38,8 @@ fn a_step_is_told_with_how_it_is_used_and_its_fields() {
     let page = reference(&library);
     let until = section(&page, "#### `until`");
     let beginning = "Waits until a predicate holds. The scenario fails if it does not in time.\n\n\
-                     - `{ \"until\": { \"that\": \"synced\", \"within\": \"2s\" } }` in [x.json](../scenarios/x.json)\n\n| field |";
+        - `{ \"until\": { \"that\": \"synced\", \"within\": \"2s\" } }` in [x.json](../scenarios/x.json)\n\n\
+        | field |";
     assert!(until.starts_with(beginning), "{until}");
     assert!(until.contains("| `that` | [predicate](#predicates), required | The predicate. |"), "{until}");
     assert!(until.contains("| `within` | duration | How long to wait. Default 5s. |"), "{until}");

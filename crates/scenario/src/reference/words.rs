@@ -1,4 +1,4 @@
-//! Describes a schema in words: the kind of a value, and tables of the fields of an object or the forms of a value.
+//! Describes a schema in words: the kind of a value, and tables of its fields or forms.
 
 use crate::reference::groups::{rank, title};
 use serde_json::{Map, Value};

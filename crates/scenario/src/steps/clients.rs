@@ -14,8 +14,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::Span;
 
-/// A key of the key-value store: 1 to 40 lower-case letters, digits and `_`. `k7` is key 7 of the workload; any other name is a
-/// key that the workload does not use.
+/// A key of the key-value store: 1 to 40 lower-case letters, digits and `_`. `k7` is key 7 of the workload;
+/// any other name is a key that the workload does not use.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Key(String);
 
@@ -66,8 +66,8 @@ schema!(Key, {
     "type": "string",
     "pattern": "^([a-z0-9_]|\\{round\\})+$",
     "maxLength": Key::LENGTH_MAX,
-    "description": "A key: 1 to 40 lower-case letters, digits and `_`. `k7` is key 7 of the workload, any other \
-                    name a key of its own.",
+    "description": "A key: 1 to 40 lower-case letters, digits and `_`. `k7` is key 7 of the workload, any \
+        other name a key of its own.",
 });
 
 /// The operation of a call.
@@ -85,7 +85,8 @@ pub enum Operation {
     Append(KeyValue),
     /// Deletes the value.
     Delete(Keyed),
-    /// Executes a command on the state machine of a Rust test. The text is the command in JSON, at most 65536 bytes.
+    /// Executes a command on the state machine of a Rust test.
+    /// The text is the command in JSON, at most 65536 bytes.
     Execute(String),
     /// Reads from the state machine of a Rust test. The text is the query in JSON, at most 65536 bytes.
     Query(String),
@@ -186,8 +187,8 @@ pub struct CompareAndSwap {
 pub enum CallAnswer {
     /// The operation was done; for a read, there is a value.
     Ok,
-    /// The value read, or the one that a `cas` found instead of the expected one. For `execute` and `query`, the answer in
-    /// JSON, with sorted keys and without spaces.
+    /// The value read, or the one that a `cas` found instead of the expected one. For `execute` and `query`,
+    /// the answer in JSON, with sorted keys and without spaces.
     Value(String),
     /// A `cas` did nothing, because the value was not the expected one.
     Mismatch,
@@ -226,11 +227,12 @@ pub enum CallOutcome {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Call {
-    /// The client that calls. Each name is one client with its own session and one call at a time; other steps refer to it as
-    /// the target `client` with this name. Default caller.
+    /// The client that calls. Each name is one client with its own session and one call at a time; other
+    /// steps refer to it as the target `client` with this name. Default caller.
     #[serde(default = "caller", skip_serializing_if = "is_caller")]
     pub client: Name,
-    /// The only node to ask; must be one node. Absent: the client looks for the leader, as clients of a workload do.
+    /// The only node to ask; must be one node.
+    /// Absent: the client looks for the leader, as clients of a workload do.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub to: Option<Target>,
     /// The operation.
@@ -238,8 +240,8 @@ pub struct Call {
     /// How a `get` or `query` is served. Absent: through the log.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kind: Option<ReadKind>,
-    /// The answer that it must get. Absent: any. Without `wait` it is checked when the answer arrives, and at the latest by
-    /// `await_clients` or at the end.
+    /// The answer that it must get. Absent: any. Without `wait` it is checked when the answer arrives, and at
+    /// the latest by `await_clients` or at the end.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expect: Option<CallAnswer>,
     /// How long the client keeps trying. Default 5s.

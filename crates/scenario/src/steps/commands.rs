@@ -31,7 +31,8 @@ pub struct Propose {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(max = 1_048_576))]
     pub bytes: Option<u32>,
-    /// The answer that each node must give: `accepted`, `refused`, the reason of a refusal, or `any` (default).
+    /// The answer that each node must give: `accepted`, `refused`, the reason of a refusal, or `any`
+    /// (default).
     #[serde(default, skip_serializing_if = "Answer::is_any")]
     pub expect: Answer,
     /// Binds the node that accepted the command to a name.
@@ -83,7 +84,10 @@ impl StepValue for Propose {
         let together = u64::from(self.bytes.unwrap_or(0)) * u64::from(self.count.unwrap_or(1));
         c.under("bytes", |c| {
             c.wrong_if(together > BYTES_MAX, || {
-                format!("{together} bytes of commands at once: expected at most {BYTES_MAX} (`count` times `bytes`)")
+                format!(
+                    "{together} bytes of commands at once: expected at most {BYTES_MAX} (`count` times \
+                     `bytes`)"
+                )
             });
         });
         if let Some(bytes) = self.bytes {

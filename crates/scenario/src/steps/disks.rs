@@ -47,8 +47,8 @@ pub struct FailWrite {
     pub after: u64,
 }
 
-/// Makes one future read of a disk fail. Our server reads its three files when it starts, and stops if one read fails. A whole
-/// program gets the error when it reads a file.
+/// Makes one future read of a disk fail. Our server reads its three files when it starts, and stops if one
+/// read fails. A whole program gets the error when it reads a file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "Self", deny_unknown_fields)]
 #[schemars(rename = "FailRead", transform = or_target)]
@@ -179,9 +179,10 @@ pub struct Rot {
     pub bits: u32,
 }
 
-/// Makes the next append to a file land on older bytes and leave zeros where it belongs. A node repairs the log from the tail
-/// and the tail from the log, and does not start if both are damaged. Damage to the newest writes in both copies looks like a
-/// torn write: the node loses them without being at fault, and properties that rest on its disk are waived.
+/// Makes the next append to a file land on older bytes and leave zeros where it belongs. A node repairs the
+/// log from the tail and the tail from the log, and does not start if both are damaged. Damage to the newest
+/// writes in both copies looks like a torn write: the node loses them without being at fault, and properties
+/// that rest on its disk are waived.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct MisdirectWrite {
@@ -194,8 +195,8 @@ pub struct MisdirectWrite {
     pub at: FilePlace,
 }
 
-/// Makes disks acknowledge an fsync without making the data durable: a target, or an object with `nodes`. A crash loses that
-/// data, unless a real fsync came later.
+/// Makes disks acknowledge an fsync without making the data durable: a target, or an object with `nodes`. A
+/// crash loses that data, unless a real fsync came later.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "Self", deny_unknown_fields)]
 #[schemars(rename = "LieAboutFsync", transform = or_target)]

@@ -81,8 +81,8 @@ impl<'de> DeserializeSeed<'de> for AssertKey {
         let key = String::deserialize(deserializer)?;
         if self.bare {
             return Err(D::Error::custom(format!(
-                "`{key}` does not belong beside a bare predicate: expected one predicate\nwith more than the predicate, \
-                 write {{\"that\": …, \"bind\": …}}"
+                "`{key}` does not belong beside a bare predicate: expected one predicate\nwith more than the \
+                 predicate, write {{\"that\": …, \"bind\": …}}"
             )));
         }
         if ASSERT_KEYS.contains(&key.as_str()) || Predicate::NAMES.contains(&key.as_str()) {
@@ -110,8 +110,8 @@ pub struct Repeat {
     /// How often, 1 to 1000.
     #[schemars(range(min = 1, max = 1_000))]
     pub times: u32,
-    /// The steps to repeat. `{round}` in any of their texts (commands, keys, values, names and notes, but not numbers or
-    /// durations) is the number of the round, from 1; in a nested `repeat`, that of the inner one.
+    /// The steps to repeat. `{round}` in any of their texts (commands, keys, values, names and notes, but not
+    /// numbers or durations) is the number of the round, from 1; in a nested `repeat`, that of the inner one.
     pub steps: Vec<Step>,
 }
 
@@ -194,7 +194,8 @@ pub struct Pick {
     pub from: Target,
 }
 
-/// Ends the run here with success: skips the remaining steps and the liveness check. Takes a reason, or an object with `why`.
+/// Ends the run here with success: skips the remaining steps and the liveness check.
+/// Takes a reason, or an object with `why`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "Self", default, deny_unknown_fields)]
 #[schemars(rename = "Stop", transform = or_text)]

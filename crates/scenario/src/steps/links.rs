@@ -162,8 +162,9 @@ fn nodes_or_ends(schema: &mut schemars::Schema) {
     or_target(schema);
 }
 
-/// Partitions the cluster: messages pass only within a group. Replaces an earlier partition. A list of targets, or an object
-/// with `groups`. Nodes in no group form one more group. Clients may be in groups; the others reach every node.
+/// Partitions the cluster: messages pass only within a group. Replaces an earlier partition. A list of
+/// targets, or an object with `groups`. Nodes in no group form one more group. Clients may be in groups; the
+/// others reach every node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "Self", deny_unknown_fields)]
 #[schemars(rename = "Partition", transform = or_targets)]
@@ -188,7 +189,8 @@ fn or_targets(schema: &mut schemars::Schema) {
     or(schema, &serde_json::json!({ "type": "array", "items": { "$ref": "#/$defs/Target" }, "minItems": 1 }));
 }
 
-/// Links to hold or to release: a target (every link from or to its nodes), or an object with `nodes`, or with `from` and `to`.
+/// Links to hold or to release: a target (every link from or to its nodes), or an object with `nodes`, or
+/// with `from` and `to`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Held {
     /// Every link from or to any of these nodes.
@@ -202,8 +204,8 @@ pub enum Held {
     },
 }
 
-/// Holds messages sent over links from now on until they are released: a target (every link from or to its nodes), or an object
-/// with `nodes`, or with `from` and `to`.
+/// Holds messages sent over links from now on until they are released: a target (every link from or to its
+/// nodes), or an object with `nodes`, or with `from` and `to`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(try_from = "HoldFields", into = "HoldFields")]
 pub struct Hold {
@@ -213,8 +215,8 @@ pub struct Hold {
     pub capture: bool,
 }
 
-/// Releases held messages, each with a new latency: a target (every link from or to its nodes), or an object with `nodes`, or
-/// with `from` and `to`.
+/// Releases held messages, each with a new latency: a target (every link from or to its nodes), or an object
+/// with `nodes`, or with `from` and `to`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(try_from = "ReleaseFields", into = "ReleaseFields")]
 pub struct HeldLinks {
@@ -222,7 +224,8 @@ pub struct HeldLinks {
     pub links: Held,
 }
 
-/// Links to hold: a target (every link from or to its nodes), or an object with `nodes`, or with `from` and `to`.
+/// Links to hold: a target (every link from or to its nodes), or an object with `nodes`, or with `from` and
+/// `to`.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "Self", default, deny_unknown_fields)]
 #[schemars(rename = "Hold", transform = nodes_or_ends)]
@@ -249,7 +252,8 @@ shorthand!(
     |full| full.nodes.as_ref().filter(|_| !full.capture)
 );
 
-/// Links to release: a target (every link from or to its nodes), or an object with `nodes`, or with `from` and `to`.
+/// Links to release: a target (every link from or to its nodes), or an object with `nodes`, or with `from`
+/// and `to`.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "Self", default, deny_unknown_fields)]
 #[schemars(rename = "Release", transform = nodes_or_ends)]

@@ -15,8 +15,8 @@ use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::collections::BTreeSet;
 
-/// One change of a configuration, written `"+4"`, `"learner +5"` or `"-1"`. Any target may follow the sign and changes each of
-/// its nodes: `"-old"`, `"+[3, 4]"`.
+/// One change of a configuration, written `"+4"`, `"learner +5"` or `"-1"`. Any target may follow the sign
+/// and changes each of its nodes: `"-old"`, `"+[3, 4]"`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum MemberChange {
     /// Adds voters.
@@ -103,8 +103,8 @@ fn change_form() -> schemars::Schema {
 }
 
 schema!(MemberChanges, {
-    "description": "Changes that are made together: `\"+4\"` (a voter), `\"learner +5\"`, `\"-1\"`, or a list of them. \
-                    Any target may follow the sign: `\"-leader\"`, `\"+spare\"`.",
+    "description": "Changes that are made together: `\"+4\"` (a voter), `\"learner +5\"`, `\"-1\"`, or a \
+        list of them. Any target may follow the sign: `\"-leader\"`, `\"+spare\"`.",
     "anyOf": [change_form(), { "type": "array", "items": change_form(), "minItems": 1 }],
 });
 
@@ -112,7 +112,8 @@ schema!(MemberChanges, {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Transition {
-    /// Directly if one voter changes; otherwise through a joint configuration that the leader leaves by itself.
+    /// Directly if one voter changes; otherwise through a joint configuration that the leader leaves by
+    /// itself.
     #[default]
     Auto,
     /// Through a joint configuration that the leader leaves by itself.
@@ -186,9 +187,10 @@ shorthand!(
     |full| full.expect.is_any().then_some(&full.to)
 );
 
-/// Requests a leadership transfer: the target that should lead, or an object with `to`. The built-in leader refuses writes and
-/// configuration changes during the transfer. If the transfer fails, the leader gives up at its first heartbeat after the longest
-/// election timeout: with the default options, writes are blocked for 300ms to 350ms.
+/// Requests a leadership transfer: the target that should lead, or an object with `to`. The built-in leader
+/// refuses writes and configuration changes during the transfer. If the transfer fails, the leader gives up
+/// at its first heartbeat after the longest election timeout: with the default options, writes are blocked
+/// for 300ms to 350ms.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "Self", deny_unknown_fields)]
 #[schemars(rename = "Transfer", transform = or_target)]

@@ -124,7 +124,8 @@ pub struct Deliver {
     pub count: HowMany,
 }
 
-/// Lets a number of messages through, then drops everything that the nodes send until `stop_dropping`, `heal` or the end.
+/// Lets a number of messages through, then drops everything that the nodes send until `stop_dropping`, `heal`
+/// or the end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DropAfter {
@@ -135,7 +136,8 @@ pub struct DropAfter {
     pub count: u32,
 }
 
-/// Removes pins, so that draws are random again: all pins, or those of a target. A target, or an object with `of`.
+/// Removes pins, so that draws are random again: all pins, or those of a target.
+/// A target, or an object with `of`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "Self", default, deny_unknown_fields)]
 #[schemars(rename = "Unpin", transform = or_target)]

@@ -1,7 +1,7 @@
 //! Steps: one table with their verbs, and for each kind a module with their values and checks.
 //!
-//! To add a step, write a row of [`steps`], its value with a [`StepValue`] in the module for its kind, and its arm in
-//! `steps/execute.rs` of the runner. The schema and the reference follow from them.
+//! To add a step, write a row of [`steps`], its value with a [`StepValue`] in the module for its kind, and
+//! its arm in `steps/execute.rs` of the runner. The schema and the reference follow from them.
 
 mod clients;
 mod commands;
@@ -18,6 +18,7 @@ mod reads;
 mod sleep;
 mod snapshots;
 mod stalls;
+mod value;
 
 pub use clients::*;
 pub use commands::Propose;
@@ -34,6 +35,7 @@ pub use reads::*;
 pub use sleep::Sleep;
 pub use snapshots::*;
 pub use stalls::*;
+pub(crate) use value::{StepValue, on_nodes};
 
 use crate::check::Checker;
 use crate::clocks::SetClock;
@@ -44,39 +46,6 @@ use crate::shorthand::{or_word, shorthand, tagged};
 use crate::target::Target;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-/// The value of a step.
-pub(crate) trait StepValue {
-    /// Checks what its type cannot say.
-    fn check(&self, checker: &mut Checker);
-
-    /// Returns every target that the step itself names: not those of steps inside it, nor those of its predicate.
-    fn targets_mut(&mut self) -> Vec<&mut Target> {
-        Vec::new()
-    }
-}
-
-/// Implements [`StepValue`] for a step on the nodes of one field, with further checks if it has any.
-macro_rules! on_nodes {
-    ($type:ty, $field:ident $(, |$value:ident, $checker:ident| $check:expr)?) => {
-        impl crate::steps::StepValue for $type {
-            fn check(&self, checker: &mut crate::check::Checker) {
-                checker.target_at(stringify!($field), &self.$field);
-                $(
-                    let $value = self;
-                    let $checker = checker;
-                    $check;
-                )?
-            }
-
-            fn targets_mut(&mut self) -> Vec<&mut crate::target::Target> {
-                vec![&mut self.$field]
-            }
-        }
-    };
-}
-
-pub(crate) use on_nodes;
 
 /// What a step is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -109,7 +78,9 @@ macro_rules! binding {
 }
 
 macro_rules! steps {
-    ($($family:ident $group:literal { $($(#[doc = $doc:literal])+ $verb:literal $name:ident $(($value:ty))?;)+ })+) => {
+    ($($family:ident $group:literal {
+        $($(#[doc = $doc:literal])+ $verb:literal $name:ident $(($value:ty))?;)+
+    })+) => {
         /// One step: an object whose only key is the verb.
         #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
         #[serde(remote = "Self")]
@@ -148,7 +119,8 @@ macro_rules! steps {
                 });
             }
 
-            /// Returns every target that the step itself names: not those of steps inside it, nor those of its predicate.
+            /// Returns every target that the step itself names: not those of steps inside it, nor those of
+            /// its predicate.
             pub fn targets_mut(&mut self) -> Vec<&mut Target> {
                 match self {
                     $($(Self::$name $((binding!($value, value)))? => {
@@ -208,7 +180,8 @@ steps! {
         "join" Join(Links);
         /// Partitions the cluster: messages pass only within a group. Replaces an earlier partition.
         "partition" Partition(Partition);
-        /// Undoes every cut, isolation, partition, hold, clog, redirect and `drop_after`. Crashes, pauses and stalls stay.
+        /// Undoes every cut, isolation, partition, hold, clog, redirect and `drop_after`.
+        /// Crashes, pauses and stalls stay.
         "heal" Heal;
         /// Stalls links for a time: messages sent meanwhile leave at its end.
         "clog" Clog(Clog);
@@ -226,7 +199,8 @@ steps! {
         "deliver" Deliver(Deliver);
         /// Delivers one held message now: the oldest that matches.
         "deliver_one" DeliverOne(DeliverOne);
-        /// Holds the messages in flight that match, until `deliver`, `release` or `heal`. Later messages overtake them.
+        /// Holds the messages in flight that match, until `deliver`, `release` or `heal`.
+        /// Later messages overtake them.
         "hold_pending" HoldPending(Pending);
         /// Drops all messages in flight or held that match.
         "drop_pending" DropPending(Pending);
@@ -234,7 +208,8 @@ steps! {
         "duplicate_pending" DuplicatePending(Pending);
         /// Reorders the messages in flight or held that match at random.
         "shuffle" Shuffle(Pending);
-        /// Drops everything that nodes send after a number of messages, until `stop_dropping`, `heal` or the end.
+        /// Drops everything that nodes send after a number of messages, until `stop_dropping`, `heal` or the
+        /// end.
         "drop_after" DropAfter(DropAfter);
         /// Undoes `drop_after`.
         "stop_dropping" StopDropping(Nodes);
@@ -284,10 +259,10 @@ steps! {
         "set_clock" SetClock(SetClock);
     }
     Members "Elections" {
-        /// Makes one node the leader. The scenario fails if it loses five elections. If followers refuse votes while they have
-        /// a leader, their clocks first jump ahead by an election timeout; with `lease_reads`, that waives the checks of reads.
-        /// A leader that declares `slow_start` also gets the answers to its first messages. A whole program gets a transfer
-        /// instead of the jump.
+        /// Makes one node the leader. The scenario fails if it loses five elections. If followers refuse
+        /// votes while they have a leader, their clocks first jump ahead by an election timeout; with
+        /// `lease_reads`, that waives the checks of reads. A leader that declares `slow_start` also gets the
+        /// answers to its first messages. A whole program gets a transfer instead of the jump.
         "elect" Elect(Target);
         /// Makes nodes start an election now.
         "campaign" Campaign(Target);
@@ -307,8 +282,9 @@ steps! {
         "leave_joint" LeaveJoint(LeaveJoint);
         /// Replaces a member by a node with an empty disk.
         "replace" Replace(Replace);
-        /// Stops all nodes, and starts one as the only member of a new cluster, with its whole log counted as committed. The
-        /// disks of the others are wiped, and they stay down. After `restart` they wait to be added.
+        /// Stops all nodes, and starts one as the only member of a new cluster, with its whole log counted as
+        /// committed. The disks of the others are wiped, and they stay down. After `restart` they wait to be
+        /// added.
         "force_new_cluster" ForceNewCluster(Nodes);
     }
     Snapshots "Snapshots and state machines" {

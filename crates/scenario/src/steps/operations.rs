@@ -1,4 +1,4 @@
-//! Steps that an operator takes: restarts with other options or versions, hand-overs, replacements and redirects.
+//! An operator's steps: restarts with other options or versions, hand-overs, replacements and redirects.
 
 use crate::answer::Answer;
 use crate::check::Checker;
@@ -22,8 +22,8 @@ pub enum Version {
     Current,
 }
 
-/// Restarts nodes with other options or another version, on the disk that they have. A node that is up crashes first. At least
-/// one of `raft` and `version` is required; the other stays as it is.
+/// Restarts nodes with other options or another version, on the disk that they have. A node that is up
+/// crashes first. At least one of `raft` and `version` is required; the other stays as it is.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RestartWith {
@@ -54,8 +54,9 @@ on_nodes!(RestartWith, nodes, |restart, c| {
     }
 });
 
-/// Asks the leader to choose a successor and transfer its leadership: the candidates, or an object with `among`. A node without
-/// the feature `hand_over` is asked for a transfer to the voter that has acknowledged the most to it.
+/// Asks the leader to choose a successor and transfer its leadership: the candidates, or an object with
+/// `among`. A node without the feature `hand_over` is asked for a transfer to the voter that has acknowledged
+/// the most to it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "Self", deny_unknown_fields)]
 #[schemars(rename = "HandOver", transform = or_target)]
@@ -89,9 +90,9 @@ impl StepValue for HandOver {
     }
 }
 
-/// Replaces a member as an operator would: one node, or an object with `node`. Without `with`, the node is removed, stopped and
-/// wiped, and joins again. With it, the other node joins first, and the old one is removed and stopped. A new voter is a learner
-/// until it has caught up, if the implementation has learners.
+/// Replaces a member as an operator would: one node, or an object with `node`. Without `with`, the node is
+/// removed, stopped and wiped, and joins again. With it, the other node joins first, and the old one is
+/// removed and stopped. A new voter is a learner until it has caught up, if the implementation has learners.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "Self", deny_unknown_fields)]
 #[schemars(rename = "Replace", transform = or_target)]
@@ -105,7 +106,8 @@ pub struct Replace {
     /// How long it may take. Default 5s.
     #[serde(default = "within_default", skip_serializing_if = "is_within_default")]
     pub within: Span,
-    /// Whether the scenario goes on if the time is over, with the replacement half done. Default false: it fails.
+    /// Whether the scenario goes on if the time is over, with the replacement half done.
+    /// Default false: it fails.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     pub may_fail: bool,
 }
@@ -140,8 +142,8 @@ impl StepValue for Replace {
     }
 }
 
-/// Sends the requests for one node to another one, as if that had taken over its address, until `heal`. Responses are not
-/// affected: they use the connection of their request.
+/// Sends the requests for one node to another one, as if that had taken over its address, until `heal`.
+/// Responses are not affected: they use the connection of their request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Redirect {

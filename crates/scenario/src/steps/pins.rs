@@ -25,7 +25,8 @@ pub enum Pin {
 pub struct TimeoutPin {
     /// The number of the node.
     pub node: u16,
-    /// The first timeouts that it draws, in order, over all restarts (as a step: the next ones). Later ones are random again.
+    /// The first timeouts that it draws, in order, over all restarts (as a step: the next ones).
+    /// Later ones are random again.
     #[schemars(length(min = 1))]
     pub delays: Vec<Span>,
 }
@@ -34,7 +35,8 @@ pub struct TimeoutPin {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(try_from = "MessagePinFields", into = "MessagePinFields")]
 pub struct MessagePin {
-    /// The senders. In `pins`: numbers of nodes or clients, `all`, `clients`, `all but` numbers, or lists of these.
+    /// The senders.
+    /// In `pins`: numbers of nodes or clients, `all`, `clients`, `all but` numbers, or lists of these.
     pub from: Target,
     /// The receivers.
     pub to: Target,
@@ -64,7 +66,8 @@ pub enum Fate {
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "MessagePin", transform = latency_or_drop)]
 struct MessagePinFields {
-    /// The senders. In `pins`: numbers of nodes or clients, `all`, `clients`, `all but` numbers, or lists of these.
+    /// The senders.
+    /// In `pins`: numbers of nodes or clients, `all`, `clients`, `all but` numbers, or lists of these.
     from: Target,
     /// The receivers. All links between the two targets are meant.
     to: Target,

@@ -11,15 +11,16 @@ use schemars::JsonSchema;
 use serde::de::Error;
 use serde::{Deserialize, Serialize, Serializer};
 
-/// Crashes nodes: they lose their memory and, by default, writes that are not durable. A target, or an object with `nodes`.
+/// Crashes nodes: they lose their memory and, by default, writes that are not durable.
+/// A target, or an object with `nodes`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "Self", deny_unknown_fields)]
 #[schemars(rename = "Crash", transform = or_target)]
 pub struct Crash {
     /// The nodes.
     pub nodes: Target,
-    /// Which writes that are not durable survive this crash: `lose`, `prefix` or `any`. Default: as in `storage` or the last
-    /// `set_crash_mode`.
+    /// Which writes that are not durable survive this crash: `lose`, `prefix` or `any`. Default: as in
+    /// `storage` or the last `set_crash_mode`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub keep: Option<Keep>,
     /// Whether the last surviving write may be torn. Default: as above.
@@ -116,14 +117,15 @@ pub struct CrashAt {
     /// When: `before`, `torn` or `after` the operation (default).
     #[serde(default, skip_serializing_if = "CrashPoint::is_after")]
     pub when: CrashPoint,
-    /// Exactly which appends and replacements survive although they are not durable, counted from 1, the oldest first: `[1, 3]`.
-    /// Not with `torn`. Absent: as in `storage` or the last `set_crash_mode`.
+    /// Exactly which appends and replacements survive although they are not durable, counted from 1, the
+    /// oldest first: `[1, 3]`. Not with `torn`. Absent: as in `storage` or the last `set_crash_mode`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(inner(range(min = 1, max = 64)), extend("examples" = [[1, 3]]))]
     pub keep: Option<Vec<u8>>,
 }
 
-/// Changes which writes that are not durable survive crashes from now on. At least one of the two fields is required.
+/// Changes which writes that are not durable survive crashes from now on.
+/// At least one of the two fields is required.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SetCrashMode {

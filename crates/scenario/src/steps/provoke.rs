@@ -6,9 +6,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::Span;
 
-/// A chain of random reactions. Each one brings about a trigger, waits a little, and acts on the nodes and messages involved.
-/// Meanwhile new leaders get commands, and nodes that may be outdated get reads. At the end, it undoes its faults,
-/// but configuration changes stay, and delayed messages may stay held. It can also undo the faults of earlier steps.
+/// A chain of random reactions. Each one brings about a trigger, waits a little, and acts on the nodes and
+/// messages involved. Meanwhile new leaders get commands, and nodes that may be outdated get reads. At the
+/// end, it undoes its faults, but configuration changes stay, and delayed messages may stay held. It can also
+/// undo the faults of earlier steps.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Provoke {
@@ -18,7 +19,8 @@ pub struct Provoke {
     /// The triggers to draw from. Default: all.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub on: Vec<Trigger>,
-    /// The actions to draw from. A trigger causes the faults that it needs, even if they are not listed. Default: all.
+    /// The actions to draw from.
+    /// A trigger causes the faults that it needs, even if they are not listed. Default: all.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub with: Vec<Reaction>,
     /// Breaks the chain off after this time, and leaves its faults in place. Default: it runs to its end.
@@ -106,8 +108,8 @@ choices! {
         Compact,
         /// Makes nodes forget their leader, or start an election.
         Suspect,
-        /// With `lease_reads`: makes one clock slow and the others fast, within `clock_drift_max`; afterwards none drifts. Or
-        /// sets a clock back by an hour, if its `offset` allows that.
+        /// With `lease_reads`: makes one clock slow and the others fast, within `clock_drift_max`; afterwards
+        /// none drifts. Or sets a clock back by an hour, if its `offset` allows that.
         Clock,
         /// Undoes earlier faults of the chain.
         Heal,

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::Span;
 
 /// How a read is served.
-// Separate from `record::ReadKind`, because files must reject `log`: only a client's call can read through the log.
+// Separate from `record::ReadKind`, because files must reject `log`: only clients read through the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ReadKind {
@@ -75,7 +75,8 @@ pub struct Read {
     /// The state that serves the read includes at least this index.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub at_least_index: Option<u64>,
-    /// How long to wait. Default 5s. With `0ms` the scenario continues at once, and the read is served when possible.
+    /// How long to wait.
+    /// Default 5s. With `0ms` the scenario continues at once, and the read is served when possible.
     #[serde(default = "within_default", skip_serializing_if = "is_within_default")]
     pub within: Span,
     /// Binds the nodes that served the read to a name.

@@ -33,7 +33,8 @@ shorthand!(
     |full| (full.keep == 0).then_some(&full.nodes)
 );
 
-/// Makes a leader send its snapshot, even if it is not needed: the target that receives it, or an object with `to`.
+/// Makes a leader send its snapshot, even if it is not needed: the target that receives it, or an object with
+/// `to`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "Self", deny_unknown_fields)]
 #[schemars(rename = "SendSnapshot", transform = or_target)]

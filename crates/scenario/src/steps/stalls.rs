@@ -11,8 +11,9 @@ use sim_core::{Ratio, Span};
 /// The most frames by which a site is known.
 const FRAMES_MAX: usize = seaworthy_checker::record::Site::FRAMES_MAX;
 
-/// Stalls one thread of each node, the next time that one reaches a lock, call or write that matches. The other threads go on.
-/// The node may be down now. Only whole programs have threads: the scenario is skipped for other nodes.
+/// Stalls one thread of each node, the next time that one reaches a lock, call or write that matches. The
+/// other threads go on. The node may be down now. Only whole programs have threads: the scenario is skipped
+/// for other nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(extend("examples" = [
@@ -25,7 +26,8 @@ pub struct StallThread {
     /// The thread stalls before it calls this function, named without package and receiver.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub before: Option<String>,
-    /// The thread stalls after it has called this function. Default, without `before`: on either side of any function.
+    /// The thread stalls after it has called this function.
+    /// Default, without `before`: on either side of any function.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after: Option<String>,
     /// Where the program makes that call. Default: anywhere.
@@ -48,7 +50,8 @@ const fn is_first(nth: &u32) -> bool {
     *nth == 1
 }
 
-/// Frames of a stack, innermost first: each is a file and a line, or a function. One frame is written without a list.
+/// Frames of a stack, innermost first: each is a file and a line, or a function.
+/// One frame is written without a list.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Frames(pub Vec<String>);
 
@@ -75,13 +78,15 @@ read_forms!(
 );
 
 schema!(Frames, {
-    "description": "A line such as `\"raft.go:312\"`, a function such as `\"runLeader\"`, or a list of them, innermost first. \
-                    They must be among the four innermost frames of the program's own code, in this order.",
+    "description": "A line such as `\"raft.go:312\"`, a function such as `\"runLeader\"`, or a list of them, \
+        innermost first. They must be among the four innermost frames of the program's own code, in this \
+        order.",
     "anyOf": [{ "type": "string" }, { "type": "array", "items": { "type": "string" } }],
 });
 
-/// Stalls threads at random, until the next `stall_randomly` or the end. It chooses a share of the sites, the same on each node:
-/// a site is a lock, call or write with the calls that led there. The first visits of a site stall most often.
+/// Stalls threads at random, until the next `stall_randomly` or the end. It chooses a share of the sites, the
+/// same on each node: a site is a lock, call or write with the calls that led there. The first visits of a
+/// site stall most often.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(extend("examples" = [{ "nodes": "all", "sites": "5%", "longest": "1s" }]))]
@@ -135,6 +140,8 @@ fn check_frame(name: &str, c: &mut Checker) {
         None => !name.is_empty() && !name.ends_with(".go"),
     };
     c.wrong_if(!is_frame, || {
-        "not a frame: expected a function, or a file without its directory and a line, such as \"raft.go:312\"".to_owned()
+        "not a frame: expected a function, or a file without its directory and a line, such as \
+         \"raft.go:312\""
+            .to_owned()
     });
 }

@@ -13,7 +13,10 @@ use serde_json::{Value, json};
 
 /// A set of nodes or clients, resolved each time it is used. See [`Target::GRAMMAR`] for its forms.
 #[derive(Clone, Debug, PartialEq, Eq, schemars::JsonSchema)]
-#[schemars(transform = forms, description = "Nodes, or clients where links are meant. Resolved each time it is used.")]
+#[schemars(
+    transform = forms,
+    description = "Nodes, or clients where links are meant. Resolved each time it is used."
+)]
 pub enum Target {
     /// `2`: the node with this number, from 0.
     Node(#[schemars(range(max = 254))] u16),
@@ -39,8 +42,9 @@ pub enum Target {
     Connected,
     /// `isolated`: every node that is isolated.
     Isolated,
-    /// `voters`: every voter of the configuration in effect, including the old one if it is joint. That is the configuration of
-    /// the leader of the highest term, or without a leader the one with the highest index.
+    /// `voters`: every voter of the configuration in effect, including the old one if it is joint. That is
+    /// the configuration of the leader of the highest term, or without a leader the one with the highest
+    /// index.
     Voters,
     /// `learners`: every learner of the configuration in effect.
     Learners,
@@ -48,13 +52,14 @@ pub enum Target {
     Members,
     /// `halted`: every node that stopped because its disk failed.
     Halted,
-    /// `minority` or `minority with leader`: as many random nodes as may fail, `(nodes - 1) / 2`; in the second form the leader
-    /// is one of them.
+    /// `minority` or `minority with leader`: as many random nodes as may fail, `(nodes - 1) / 2`; in the
+    /// second form the leader is one of them.
     Minority {
         /// Whether the leader is one of them.
         with_leader: bool,
     },
-    /// `majority` or `majority with leader`: a random smallest quorum; in the second form the leader is in it.
+    /// `majority` or `majority with leader`: a random smallest quorum; in the second form the leader is in
+    /// it.
     Majority {
         /// Whether the leader is one of them.
         with_leader: bool,
@@ -91,10 +96,10 @@ impl fmt::Display for Client {
 
 impl Target {
     /// The forms of a target.
-    pub const GRAMMAR: &str = "a node number, a list of targets, or one of: leader, leader of term 2, follower 0, \
-        followers, candidates, all, up, crashed, connected, isolated, voters, learners, members, halted, \
-        minority [with leader], majority [with leader], all but …, random, a bound name; where links are meant \
-        also clients, client 0, client alice";
+    pub const GRAMMAR: &str = "a node number, a list of targets, or one of: leader, leader of term 2, \
+        follower 0, followers, candidates, all, up, crashed, connected, isolated, voters, learners, members, \
+        halted, minority [with leader], majority [with leader], all but …, random, a bound name; where links \
+        are meant also clients, client 0, client alice";
     /// What an error names instead of all forms.
     const USUAL: &str = "a target, such as 0, [0, 1], \"leader\" or \"all but leader\"";
     /// How deep targets may be nested in one text.
@@ -252,7 +257,7 @@ pub(crate) fn pattern() -> String {
     format!("{item}(,{item})*")
 }
 
-/// Turns the variants and their documentation ("`up`: every node that …") into the accepted forms with their meaning.
+/// Turns the variants and their documentation ("`up`: every node that …") into forms with their meaning.
 fn forms(schema: &mut schemars::Schema) {
     let variants =
         schema.remove("oneOf").and_then(|variants| variants.as_array().cloned()).unwrap_or_default();

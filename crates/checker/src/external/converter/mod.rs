@@ -1,10 +1,11 @@
 //! Converts the events of any Raft implementation into the records that oracles and views read.
 //!
-//! [`crate::inference`] supplies the terms, votes, entries and commits that a file leaves out. This module adds what the
-//! simulator would record around a node:
+//! [`crate::inference`] supplies the terms, votes, entries and commits that a file leaves out. This module
+//! adds what the simulator would record around a node:
 //!
 //! - If the file does not record `persist`, everything is on disk at once.
-//! - A node that boots while it runs has crashed. If the file does not record boots, all nodes boot at the beginning.
+//! - A node that boots while it runs has crashed. If the file does not record boots, all nodes boot at the
+//!   beginning.
 //!
 //! Must not check anything: events that no correct Raft would produce are converted as they are.
 
@@ -69,7 +70,8 @@ struct NodeTracker {
 /// Describes the error of a file that begins after its nodes have filled their logs, but does not say so.
 fn begins_in_the_middle(index: u64) -> String {
     format!(
-        "`index`: found {index}, where 1 is next: if the node begins with entries, set `snapshot_index` in `boot`"
+        "`index`: found {index}, where 1 is next: if the node begins with entries, set `snapshot_index` in \
+         `boot`"
     )
 }
 
@@ -135,7 +137,8 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
         for (node, disk) in initial.disks {
             self.begin_with(node, disk);
         }
-        // A node that is down has a log too, which may be why its entries are committed. Its first boot reports that log.
+        // A node that is down has a log too, which may be why its entries are committed.
+        // Its first boot reports that log.
         for node in ProcessId::all(self.header.count()) {
             if !self.knows_disk(node) && self.node(node).durable.log.last_index() == 0 {
                 self.judge.begin_with(node, longest.clone());
@@ -258,7 +261,8 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
         Ok(())
     }
 
-    /// Records what follows from `evidence`. `entry` is the term and command of the entry that the evidence is about.
+    /// Records what follows from `evidence`.
+    /// `entry` is the term and command of the entry that the evidence is about.
     fn infer(
         &mut self,
         at: VirtualTime,

@@ -87,7 +87,7 @@ impl<O: Observer<MessageFacts, Note>> Converter<'_, O> {
         Ok(())
     }
 
-    /// A state machine that survives a restart is like a snapshot of the applied entries that leaves the log unchanged.
+    /// A state machine that survives a restart acts as a snapshot of the applied entries. The log stays.
     fn keep_state(&mut self, node: ProcessId, applied: u64) {
         let committed = self.judge.committed_log();
         let known = self.node(node);

@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 
 /// Returns the names of the nodes, and removes what others say.
 ///
-/// A node takes part if it says that it is listening. If the beginning of the log is missing, so may be that line: then a node
-/// takes part too that says what only a running node does.
+/// A node takes part if it says that it is listening. If the beginning of the log is missing, so may be that
+/// line: then a node takes part too that says what only a running node does.
 pub(super) fn of(test: &mut TestLog) -> Vec<Box<str>> {
     let says = |sentence: &Sentence, what: &dyn Fn(&str) -> bool| {
         !sentence.is_test_action && what(&without_dots(&sentence.text).to_ascii_lowercase())

@@ -1,11 +1,12 @@
 //! Converts the logs of a well-known family of Raft tests in Go into events files.
 //!
-//! There are three forms: the plain lines of `go test -v` and the JSON of `go test -json` (`plain.rs`), and a table with a column
-//! for each node (`table.rs`). All contain the same sentences (`sentences.rs`), which `words.rs` converts. Others are counted and
-//! reported, and a log without any known sentence is refused: it is from another program.
+//! There are three forms: the plain lines of `go test -v` and the JSON of `go test -json` (`plain.rs`), and a
+//! table with a column for each node (`table.rs`). All contain the same sentences (`sentences.rs`), which
+//! `words.rs` converts. Others are counted and reported, and a log without any known sentence is refused: it
+//! is from another program.
 //!
-//! All times in such a log come from one machine, but several threads write at once, so lines may be out of order by some
-//! microseconds. They are sorted by time, and each event keeps its line number.
+//! All times in such a log come from one machine, but several threads write at once, so lines may be out of
+//! order by some microseconds. They are sorted by time, and each event keeps its line number.
 
 mod entries;
 mod members;
@@ -135,12 +136,12 @@ pub fn import(source: impl BufRead, name: &str, test: Option<&str>) -> Result<Ev
     read(source, name, test).map(|imported| imported.events)
 }
 
-/// Converts the log of one test into an events file. `test` names the test, and may be omitted if the log has only one. `name`
-/// is the name of the log.
+/// Converts the log of one test into an events file. `test` names the test, and may be omitted if the log has
+/// only one. `name` is the name of the log.
 ///
 /// # Errors
 ///
-/// If a line cannot be read, if no line was understood, or if there are several tests and `test` names none of them.
+/// If a line cannot be read, none was understood, or there are several tests and `test` names none of them.
 pub fn read(source: impl BufRead, name: &str, test: Option<&str>) -> Result<Imported, EventError> {
     let mut log = Log::default();
     let mut lines = Lines::new(source);
@@ -236,13 +237,13 @@ fn convert(mut test: TestLog, name: &str) -> Result<Imported, EventError> {
 }
 
 /// Returns how many sentences are known, how many are not, and the first of those.
-fn understanding(sentence: &[Sentence]) -> (u64, u64, Vec<(u64, String)>) {
+fn understanding(logged: &[Sentence]) -> (u64, u64, Vec<(u64, String)>) {
     let mut understood = 0;
     let mut unknown = 0;
     let mut examples = Vec::new();
-    for Sentence { line, is_test_action, text, .. } in sentence {
+    for Sentence { line, is_test_action, text, .. } in logged {
         let lower = sentences::without_dots(text).to_ascii_lowercase();
-        if *is_test_action && sentences::is_known_deed(&lower)
+        if *is_test_action && sentences::is_known_test_action(&lower)
             || !is_test_action && sentences::is_known(&lower)
         {
             understood += 1;

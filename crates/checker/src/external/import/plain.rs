@@ -1,5 +1,5 @@
-//! The lines of `go test -v`: `19:13:08.952016 [2] becomes Candidate (currentTerm=1); log=[]`, also inside the JSON of
-//! `go test -json`.
+//! The lines of `go test -v`: `19:13:08.952016 [2] becomes Candidate (currentTerm=1); log=[]`, also inside
+//! the JSON of `go test -json`.
 
 use crate::external::EventError;
 use crate::external::import::{Log, Sentence};

@@ -75,7 +75,7 @@ pub(super) fn is_live(lower: &str) -> bool {
 }
 
 /// Returns whether `import` knows what the test did.
-pub(super) fn is_known_deed(lower: &str) -> bool {
+pub(super) fn is_known_test_action(lower: &str) -> bool {
     DEEDS.iter().any(|begin| lower.starts_with(begin))
 }
 

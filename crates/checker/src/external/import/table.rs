@@ -1,4 +1,5 @@
-//! Reads a log in the form of a table: a column for the time, one for each node, and long sentences broken into several lines.
+//! Reads a log in the form of a table: a column for the time, one for each node, and long sentences broken
+//! into several lines.
 
 use crate::external::EventError;
 use crate::external::import::{Log, Sentence, plain::time_of_day};
@@ -87,14 +88,15 @@ impl Table {
         let Some(Row { line, time, cells }) = self.row.take() else { return Ok(()) };
         let wrong = |message: String| Err(EventError { line, column: 1, message });
         let count = u16::try_from(cells.len()).unwrap_or(u16::MAX);
-        let mut sentence = (0..count).zip(cells).filter(|(_, text)| !text.trim().is_empty());
-        let Some((node, text)) = sentence.next() else { return Ok(()) };
-        if sentence.next().is_some() {
+        let mut filled = (0..count).zip(cells).filter(|(_, text)| !text.trim().is_empty());
+        let Some((node, text)) = filled.next() else { return Ok(()) };
+        if filled.next().is_some() {
             return wrong("two nodes in one row of the table".to_string());
         }
         let Some(at) = time_of_day(&time) else {
             return wrong("no time of day in the first column, expected such as 19:13:08.952016".to_string());
         };
+
         log.add_sentence(Sentence {
             line,
             at,

@@ -1,7 +1,8 @@
 //! Understands the sentences of a log.
 //!
-//! A sentence says what a node does. Some also contain the node's state: its term and vote in brackets, its log, or its commit
-//! index. If that state differs from the known one, the missing events are added at the same line.
+//! A sentence says what a node does. Some also contain the node's state: its term and vote in brackets, its
+//! log, or its commit index. If that state differs from the known one, the missing events are added at the
+//! same line.
 
 use crate::external::import::Sentence;
 use crate::external::import::entries::{Entry, count_after, entries_after, number_after};
@@ -17,8 +18,8 @@ pub(super) struct Interpreter<'a> {
     nodes: Vec<LoggedNode>,
     /// 1 if the log counts entries from 0, otherwise 0.
     shift: u64,
-    /// By link: the AppendEntries responses that were sent and not received. The leader's sentence about a response does not
-    /// contain its fields.
+    /// By link: the AppendEntries responses that were sent and not received. The leader's sentence about a
+    /// response does not contain its fields.
     answers: BTreeMap<(ProcessId, ProcessId), VecDeque<MessageFacts>>,
     events: Vec<Event>,
 }
@@ -52,7 +53,8 @@ struct Origin {
     line: u64,
 }
 
-/// Returns whether a thread of the test before sends a message: its term is one that the node has not reached in this test.
+/// Returns whether a thread of the test before sends a message: its term is one that the node has not reached
+/// in this test.
 fn is_of_another_test(known: &LoggedNode, text: &str, lower: &str) -> bool {
     lower.starts_with("sending ") && count_after(text, "Term:").is_some_and(|term| term > known.term)
 }

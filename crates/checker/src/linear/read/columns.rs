@@ -1,5 +1,5 @@
-//! Parses the events of Jepsen's `history.txt` and `jepsen.log`: process, type, operation and value, separated by tabs or spaces,
-//! then the error.
+//! Parses the events of Jepsen's `history.txt` and `jepsen.log`: process, type, operation and value,
+//! separated by tabs or spaces, then the error.
 
 use crate::json::{Field, Flaw, Json, Spanned, Within};
 use crate::linear::read::edn;

@@ -1,8 +1,8 @@
 //! Parses events in EDN, as Clojure prints them: maps with keywords or strings as names.
 //!
-//! No crate reads what Jepsen prints and reports positions: `clojure-reader` refuses a whole file for an escape or a regular
-//! expression in a field that is ignored here, and `edn-rs` is deprecated. As in JSON, only the values of an event are
-//! understood, and recursion is limited to their depth.
+//! No crate reads what Jepsen prints and reports positions: `clojure-reader` refuses a whole file for an
+//! escape or a regular expression in a field that is ignored here, and `edn-rs` is deprecated. As in JSON,
+//! only the values of an event are understood, and recursion is limited to their depth.
 
 use crate::json::{
     Controls, DEPTH_MAX, Field, Flaw, Json, Spanned, Within, half_a_pair, only_once, quoted, unexpected,
@@ -99,7 +99,7 @@ impl<'t> Scanner<'t> {
         Ok(fields)
     }
 
-    /// Skips what stands before a form and does not change its meaning here: tags such as `#inst`, metadata and quotes.
+    /// Skips the prefixes of a form that mean nothing here: tags such as `#inst`, metadata and quotes.
     fn skip_tags(&mut self) -> Result<(), Flaw> {
         loop {
             match self.peek() {
@@ -161,8 +161,8 @@ impl<'t> Scanner<'t> {
         &self.text[start..self.at]
     }
 
-    /// Skips a form. Open brackets are kept in a vector instead of the stack, because forms may be nested as deep as the file
-    /// is long.
+    /// Skips a form. Open brackets are kept in a vector instead of the stack, because forms may be nested as
+    /// deep as the file is long.
     fn skip_form(&mut self) -> Result<(), Flaw> {
         let mut open: Vec<u8> = Vec::new();
         // The number of forms to skip: `#_` and metadata stand before another one.
@@ -261,7 +261,8 @@ impl<'t> Scanner<'t> {
     }
 }
 
-/// Replaces the escapes of a string. Returns UTF-16, because an escape may be half of a character, or `None` if one is invalid.
+/// Replaces the escapes of a string.
+/// Returns UTF-16, because an escape may be half of a character, or `None` if one is invalid.
 fn unescaped(text: &str) -> Option<Vec<u16>> {
     let mut units: Vec<u16> = Vec::with_capacity(text.len());
     let mut rest = text.chars();

@@ -202,7 +202,8 @@ fn value(found: &Spanned<'_>) -> Result<Option<Value>, Flaw> {
         Json::Number(digits) => Value::from(*digits),
         Json::Text(text) => Value::from(&**text),
         Json::List(items) => {
-            // Each element ends with a comma. So appending lists is appending bytes, and no element is a prefix of another.
+            // Each element ends with a comma.
+            // So appending lists is appending bytes, and no element is a prefix of another.
             let mut bytes = String::new();
             for item in items {
                 match &item.value {
@@ -313,8 +314,8 @@ impl HistoryEvent<'_> {
 
     /// Reports a call without a key.
     pub(super) fn no_key(&self) -> Flaw {
-        let help = "if all clients use the same register, use --model register; if the key is part of the value, write \
-                    [key, value] in every event";
+        let help = "if all clients use the same register, use --model register; if the key is part of the \
+            value, write [key, value] in every event";
         Flaw::new(self.range.clone(), format!("found no `key`: expected the field `key` here\n{help}"))
     }
 

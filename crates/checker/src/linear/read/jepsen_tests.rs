@@ -65,7 +65,8 @@ fn history_txt_is_read_as_jepsen_writes_it() {
     let history = read(columns);
     assert_eq!(summary(&history), ["\"\" put 3: Done", "\"\" get: Unknown", "\"\" cas 3 4: Done"]);
     assert_eq!(history.operations()[2].call.number, 7);
-    let log = "INFO  jepsen.util - 0\t:invoke\t:read\tnil\nWARN  other - 7\n\nINFO  jepsen.util - 0\t:ok\t:read\t5\n";
+    let log = "INFO  jepsen.util - 0\t:invoke\t:read\tnil\nWARN  other - 7\n\n\
+        INFO  jepsen.util - 0\t:ok\t:read\t5\n";
     assert_eq!(summary(&read(log)), ["\"\" get: 5"]);
 }
 
@@ -97,7 +98,8 @@ fn jepsen_log_is_read_in_old_and_new_layouts() {
 fn a_time_may_be_missing() {
     for none in ["-1", "nil"] {
         let text = format!(
-            "{{:process 4 :type :invoke :f :write :value 1 :time 70}}\n{{:process 4 :type :ok :f :write :time {none}}}"
+            "{{:process 4 :type :invoke :f :write :value 1 :time 70}}\n{{:process 4 :type :ok :f :write \
+             :time {none}}}"
         );
         let history = read(&text);
         assert_eq!(summary(&history), ["\"\" put 1: Done"]);
@@ -116,7 +118,8 @@ fn arrays_are_read_and_events_on_one_line_are_counted() {
         (history.operations()[0].call.number, history.operations()[0].end.map(|end| end.number)),
         (2, Some(3))
     );
-    let pretty = "[\n  {\n    \"process\": 0,\n    \"type\": \"invoke\",\n    \"f\": \"write\",\n    \"value\": 1\n  }\n]\n";
+    let pretty = "[\n  {\n    \"process\": 0,\n    \"type\": \"invoke\",\n    \"f\": \"write\",\n    \
+        \"value\": 1\n  }\n]\n";
     assert_eq!(read(pretty).operations()[0].call.number, 2);
     // As `jq .` writes them.
     let alone = pretty.replace(['[', ']'], "");
@@ -200,7 +203,8 @@ fn null_may_mean_that_a_value_is_not_known() {
 
 #[test]
 fn the_initial_value_may_be_unstated() {
-    let text = "0 :invoke :read nil\n0 :ok :read 0\n0 :invoke :write 1\n0 :ok :write 1\n0 :invoke :read nil\n0 :ok :read 1\n";
+    let text = "0 :invoke :read nil\n0 :ok :read 0\n0 :invoke :write 1\n0 :ok :write 1\n0 :invoke :read nil\n\
+        0 :ok :read 1\n";
     let checked = check(&read(text), &Model::register(), 1_000);
     assert_eq!((checked.verdict, checked.assumed.initial), (Verdict::Linearizable, Some("0".into())));
     // What was appended to the first value is part of it.

@@ -1,5 +1,5 @@
-//! Finds out what else is inside the values of a history: keys, as Jepsen's independent registers write them (`[key value]`), and
-//! versions, as its test of etcd does (`[version value]`).
+//! Finds out what else is inside the values of a history: keys, as Jepsen's independent registers write them
+//! (`[key value]`), and versions, as its test of etcd does (`[version value]`).
 
 use crate::json::{Json, Spanned};
 use crate::linear::read::event::{self, HistoryEvent, Kind, Numbering};
@@ -25,7 +25,8 @@ pub(super) struct Layout {
 }
 
 impl Layout {
-    /// Reads a file until its events decide. A file in which every value is a list of two counts as one with keys.
+    /// Reads a file until its events decide.
+    /// A file in which every value is a list of two counts as one with keys.
     pub(super) fn find(mut events: Events<'_>) -> Self {
         let mut perhaps = false;
         let mut keys = None;

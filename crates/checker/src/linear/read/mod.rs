@@ -1,7 +1,7 @@
 //! Reads history files: our own format and those of Jepsen, as described in `docs/history-format.md`.
 //!
-//! Owns the formats. `source` finds the events with a scanner for each notation (`json`, `edn`, `columns`), `layout` finds the
-//! keys, and `event` owns the meaning of the fields.
+//! Owns the formats. `source` finds the events with a scanner for each notation (`json`, `edn`, `columns`),
+//! `layout` finds the keys, and `event` owns the meaning of the fields.
 
 mod columns;
 mod edn;
@@ -81,13 +81,13 @@ impl fmt::Display for HistoryError {
 impl core::error::Error for HistoryError {}
 
 impl History {
-    /// Reads the history of clients of `model`. `name` is the file name in errors. The number of an event is its line number,
-    /// or its position in the file if events share lines.
+    /// Reads the history of clients of `model`. `name` is the file name in errors. The number of an event is
+    /// its line number, or its position in the file if events share lines.
     ///
     /// # Errors
     ///
-    /// If the file is too large or not UTF-8, or at the first event that is invalid, does not fit the events before it, or uses
-    /// an action that the model does not have.
+    /// If the file is too large or not UTF-8, or at the first event that is invalid, does not fit the events
+    /// before it, or uses an action that the model does not have.
     pub fn parse(name: &str, bytes: &[u8], model: &Model) -> Result<Self, HistoryError> {
         if bytes.len() > SIZE_MAX {
             let message = format!("too large, {} bytes: expected at most {SIZE_MAX} (256 MiB)", bytes.len());
@@ -119,7 +119,8 @@ impl History {
         };
 
         if history.operations().is_empty() {
-            let message = "found no event: expected one on each line, {\"process\": …, \"type\": …}, or a history of Jepsen";
+            let message = "found no event: expected one on each line, {\"process\": …, \"type\": …}, or a \
+                history of Jepsen";
             return Err(HistoryError::whole(name, message));
         }
         Ok(history)

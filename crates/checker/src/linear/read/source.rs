@@ -62,7 +62,8 @@ fn line_at(text: &str, at: usize) -> Range<usize> {
     at..text[at..].find('\n').map_or(text.len(), |end| at + end)
 }
 
-/// Returns whether the map at `at` is written in EDN: its first name is a keyword, or a string without a colon after it.
+/// Returns whether the map at `at` is written in EDN: its first name is a keyword, or a string without a
+/// colon after it.
 fn is_edn_map(text: &str, at: usize) -> bool {
     let inside = text[at + 1..].trim_start();
     match inside.strip_prefix('"') {
@@ -186,7 +187,8 @@ impl<'t> Events<'t> {
                     continue;
                 }
                 let message = format!(
-                    "found `{}`: expected an event, as in Jepsen's history.txt: process, type, operation and value",
+                    "found `{}`: expected an event, as in Jepsen's history.txt: process, type, operation and \
+                     value",
                     short(content)
                 );
                 return Err(Flaw::new(range, message));

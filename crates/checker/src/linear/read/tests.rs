@@ -154,7 +154,8 @@ fn an_error_names_what_was_found_and_what_was_expected() {
         (
             r#"{"process": 1e2, "type": "ok"}"#,
             13,
-            "found the number 1e2 (write it without an exponent): expected the id of a process, a whole number",
+            "found the number 1e2 (write it without an exponent): expected the id of a process, a whole \
+             number",
         ),
         (
             "{\"process\": 1}\r{}\n",

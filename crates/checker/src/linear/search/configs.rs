@@ -1,7 +1,7 @@
 //! The configurations that a search has visited: the executed operations, and the value of the key.
 
-/// A set of configurations. Each is stored without the full words at its beginning and the empty words at its end, so it takes
-/// a few words however long the history is.
+/// A set of configurations. Each is stored without the full words at its beginning and the empty words at its
+/// end, so it takes a few words however long the history is.
 #[derive(Clone, Debug)]
 pub(super) struct Configs {
     words: Vec<u64>,

@@ -1,5 +1,5 @@
-//! Tier 2: a search, for histories in which values were written more than once. It is exact, but its time may grow
-//! exponentially, so it counts its steps and stops at a budget.
+//! Tier 2: a search, for histories in which values were written more than once. It is exact, but its time may
+//! grow exponentially, so it counts its steps and stops at a budget.
 
 mod configs;
 mod relevant;
@@ -31,8 +31,8 @@ pub(crate) enum Decision {
 const FIRST: u64 = 2_000;
 const GROWTH: u64 = 4;
 
-/// Searches all parts in turn, with a growing share of the budget, so that a hard part does not hide a violation in an easy
-/// one. Returns the result and the number of steps.
+/// Searches all parts in turn, with a growing share of the budget, so that a hard part does not hide a
+/// violation in an easy one. Returns the result and the number of steps.
 pub(crate) fn search(parts: &[&Part<'_>], initial: Option<&Value>, budget: u64) -> (Decision, u64) {
     let items = parts.iter().map(|part| relevant(&part.items));
     let mut open: Vec<(usize, Search<'_>)> =

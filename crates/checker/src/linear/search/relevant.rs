@@ -1,15 +1,15 @@
 //! Decides which writes that never returned matter.
 //!
-//! Each of them doubles the work of a search. If no operation can have observed its value, it may be left out of any order, so
-//! removing it does not change the verdict.
+//! Each of them doubles the work of a search. If no operation can have observed its value, it may be left out
+//! of any order, so removing it does not change the verdict.
 
 use crate::linear::history::Action;
 use crate::linear::part::{Item, NEVER};
 use crate::linear::value::Value;
 use std::collections::BTreeSet;
 
-/// The maximum number of bytes that are searched for appended values. Keeping a write that could be removed does not change the
-/// verdict either.
+/// The maximum number of bytes that are searched for appended values. Keeping a write that could be removed
+/// does not change the verdict either.
 const LOOK_MAX: usize = 1 << 26;
 
 /// Returns the items without the writes that never returned and that no operation can have observed.

@@ -1,8 +1,9 @@
 //! Finds the few operations that make a history impossible.
 //!
-//! No step can make a possible history impossible. Reads may be removed, because they only restrict the order. Writes may at
-//! most lose their return, so that they take effect at any time or never, and are removed if no operation can have observed
-//! them. So the remaining operations are impossible because the whole history is.
+//! No step can make a possible history impossible. Reads may be removed, because they only restrict the
+//! order. Writes may at most lose their return, so that they take effect at any time or never, and are
+//! removed if no operation can have observed them. So the remaining operations are impossible because the
+//! whole history is.
 
 use crate::linear::history::Outcome;
 use crate::linear::part::{Item, NEVER};
@@ -31,7 +32,8 @@ impl Shrinker<'_> {
         self.steps >= self.budget
     }
 
-    /// Relaxes `size` items at a time, either reads or writes, from the last to the first. Returns whether it could relax any.
+    /// Relaxes `size` items at a time, either reads or writes, from the last to the first.
+    /// Returns whether it could relax any.
     fn pass<'h>(&mut self, left: &mut Vec<Item<'h>>, size: usize, reads: bool) -> bool {
         let forces = |item: &Item<'_>| item.end != NEVER && item.reads() == reads;
         let mut shrunk = false;
@@ -83,7 +85,7 @@ pub(crate) fn shrink<'h>(items: &[Item<'h>], initial: Option<&Value>, budget: u6
     let mut shrinker = Shrinker { initial, steps: 0, budget, thorough: true };
     let mut left = beginning(items, &mut shrinker);
 
-    // Reads first: writes that may or may not happen make a search hard as long as many may have been observed.
+    // Reads first: writes that may or may not happen make a search hard while many may have been observed.
     for reads in [true, false] {
         let mut size = left.len().div_ceil(2);
         while size > 0 {
@@ -112,7 +114,9 @@ pub(crate) fn shrink<'h>(items: &[Item<'h>], initial: Option<&Value>, budget: u6
 fn beginning<'h>(items: &[Item<'h>], shrinker: &mut Shrinker<'_>) -> Vec<Item<'h>> {
     let mut ends: Vec<u64> = items.iter().map(|item| item.end).filter(|end| *end != NEVER).collect();
     ends.sort_unstable();
-    // The beginning with `impossible` returns is impossible. The one with `possible` returns is not known to be.
+
+    // The beginning with `impossible` returns is impossible.
+    // The one with `possible` returns is not known to be.
     let mut possible = 0;
     let mut impossible = ends.len();
     let mut left = relevant(items);

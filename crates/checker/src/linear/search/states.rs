@@ -46,7 +46,8 @@ impl<'h> States<'h> {
         }
     }
 
-    /// Returns the number of bytes in values that appends produced. They take time and memory in addition to the steps.
+    /// Returns the number of bytes in values that appends produced.
+    /// They take time and memory in addition to the steps.
     pub(super) const fn grown_bytes(&self) -> u64 {
         self.grown_bytes
     }

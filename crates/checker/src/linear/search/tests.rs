@@ -34,7 +34,8 @@ fn an_explanation_leaves_out_what_does_not_matter() {
         "  process 1  put \"c\"  called #161  returned #162  ok\n  \
            process 1  put \"a\"  called #163  returned #164  ok\n  \
            process 3  get      called #165  returned #166  read \"c\"\n  \
-           get #165 returned \"c\" after the other calls had completed, but no order of them leaves that value"
+           get #165 returned \"c\" after the other calls had completed, \
+           but no order of them leaves that value"
     );
 }
 

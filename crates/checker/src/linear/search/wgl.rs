@@ -1,7 +1,8 @@
-//! The search of Wing and Gong (1993) with Lowe's memory of configurations (2017), in steps that can be counted and resumed.
+//! The search of Wing and Gong (1993) with Lowe's memory of configurations (2017), in steps that can be
+//! counted and resumed.
 //!
-//! An operation can come next if no other one returned before it was called. A read that fits the current value is executed at
-//! once and never undone, because it could come first in every order that follows.
+//! An operation can come next if no other one returned before it was called. A read that fits the current
+//! value is executed at once and never undone, because it could come first in every order that follows.
 
 use crate::linear::part::{Item, NEVER};
 use crate::linear::search::configs::{Configs, OperationSet};
@@ -66,7 +67,8 @@ const STEP_BYTES: u64 = 32;
 const BORDER: usize = 0;
 
 impl<'h> Search<'h> {
-    /// Creates a search on `items`, which must be in the order of their calls. Remove irrelevant items first, or it takes long.
+    /// Creates a search on `items`, which must be in the order of their calls.
+    /// Remove irrelevant items first, or it takes long.
     pub(crate) fn new(items: &[Item<'h>], initial: Option<&Value>) -> Self {
         let mut states = States::new();
         let state = states.number(initial);
@@ -112,7 +114,8 @@ impl<'h> Search<'h> {
         }
     }
 
-    /// Returns the number of steps: events looked at, and bytes that appends produced. So the budget limits memory too.
+    /// Returns the number of steps: events looked at, and bytes that appends produced.
+    /// So the budget limits memory too.
     pub(crate) const fn steps(&self) -> u64 {
         self.looks + self.states.grown_bytes() / STEP_BYTES
     }
@@ -132,7 +135,8 @@ impl<'h> Search<'h> {
         self.progress
     }
 
-    /// Searches for about `budget` steps. Returns the valid order that gets furthest, and the operation whose return ends it.
+    /// Searches for about `budget` steps.
+    /// Returns the valid order that gets furthest, and the operation whose return ends it.
     pub(crate) fn furthest(&mut self, budget: u64) -> (Vec<usize>, Option<usize>) {
         // `shared` operations at the beginning of `best` are still executed, so only the others are copied.
         let mut best = Vec::new();

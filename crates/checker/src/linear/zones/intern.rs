@@ -116,8 +116,8 @@ impl<'h> Table<'h> {
         self.writers[at(id)]
     }
 
-    /// Returns whether each concatenation of written values can be split in only one way, because no value is a prefix of
-    /// another.
+    /// Returns whether each concatenation of written values can be split in only one way, because no value is
+    /// a prefix of another.
     pub(super) fn can_be_taken_apart(&self) -> bool {
         let bytes = |id: ValueId| self.values[at(id)].unwrap_or_default();
         // In the order of bytes, a value directly precedes those that it is a prefix of.

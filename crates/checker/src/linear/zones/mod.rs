@@ -1,13 +1,15 @@
 //! Tier 1: exact in O(n log n) for histories in which every observed value was written only once.
 //!
-//! The operations on one key are grouped by value: the writer of a value and all operations that saw it form a cluster. A cas
-//! directly follows the value that it found, and so does an append if an operation saw the result. So clusters form chains. A
-//! chain has a zone, from its first return to its last call. Two chains conflict if and only if each has an operation that
-//! returned before an operation of the other was called (Gibbons and Korach 1997). Their proof also holds for chains: A must
-//! come before B if and only if the first return of A is before the last call of B, and in any cycle of such constraints, the
-//! chain with the first return and its predecessor already conflict.
+//! The operations on one key are grouped by value: the writer of a value and all operations that saw it form
+//! a cluster. A cas directly follows the value that it found, and so does an append if an operation saw the
+//! result. So clusters form chains. A chain has a zone, from its first return to its last call. Two chains
+//! conflict if and only if each has an operation that returned before an operation of the other was called
+//! (Gibbons and Korach 1997). Their proof also holds for chains: A must come before B if and only if the
+//! first return of A is before the last call of B, and in any cycle of such constraints, the chain with the
+//! first return and its predecessor already conflict.
 //!
-//! Clients can make their values unique. If values are not unique and that matters, this tier decides nothing.
+//! Clients can make their values unique.
+//! If values are not unique and that matters, this tier decides nothing.
 
 mod chain;
 mod intern;

@@ -7,8 +7,8 @@ use crate::linear::value::Value;
 use crate::linear::zones::Stop;
 use crate::linear::zones::intern::{ABSENT, Table, ValueId, Writer, at};
 
-/// A state of the key, named by the item that wrote it. The number of items stands for the initial value. Every state that
-/// matters occurs once.
+/// A state of the key, named by the item that wrote it. The number of items stands for the initial value.
+/// Every state that matters occurs once.
 pub(super) type State = usize;
 
 /// The origins of all observations.
@@ -77,8 +77,8 @@ impl Origins {
 const CONTEXT_MAX: usize = 16;
 
 impl Origins {
-    /// Returns the items with all operations that their values come from. If those are too many, returns the items with the
-    /// writers of the values that they saw.
+    /// Returns the items with all operations that their values come from. If those are too many, returns the
+    /// items with the writers of the values that they saw.
     pub(super) fn with_context(&self, indexes: &[usize]) -> Vec<usize> {
         let beginning = self.seen.len();
         let mut found: Vec<usize> = indexes.iter().copied().filter(|index| *index < beginning).collect();

@@ -67,7 +67,8 @@ fn cas_operations_form_chains() {
     assert_eq!(calls, [1, 3, 4]);
     assert_eq!(
         why,
-        "cas #3 to \"b\" and cas #4 to \"c\" both replaced the value of put #1 of \"a\", which can be replaced once"
+        "cas #3 to \"b\" and cas #4 to \"c\" both replaced the value of put #1 of \"a\", which can be \
+         replaced once"
     );
     let (_, why) = script().cas(1, "a", "b").cas(2, "b", "a").ok(1).ok(2).breaks();
     assert_eq!(why, "each of these needs a value that only another of them can have made");

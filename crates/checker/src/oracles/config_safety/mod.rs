@@ -1,24 +1,25 @@
-//! **Config safety**: configurations change one at a time, and consecutive configurations have overlapping quorums.
+//! **Config safety**: configurations change one at a time, and consecutive ones have overlapping quorums.
 //!
-//! When a leader creates a configuration (one that no node has reported before, in an entry of the leader's term):
+//! When a leader creates a configuration (one that no node has reported before, in an entry of the leader's
+//! term):
 //! - The previous configuration is committed.
-//! - The leader has committed an entry of its own term. Otherwise two leaders may each count on a majority that does not
-//!   overlap the other's (the bug of 2015). Leaving a joint configuration is exempt, because every leader leaves it for the
-//!   same one.
-//! - A simple configuration differs from the previous one by at most one voter. A joint configuration is entered from the
-//!   voters that it replaces, and left for its new voters. There is always a voter.
+//! - The leader has committed an entry of its own term. Otherwise two leaders may each count on a majority
+//!   that does not overlap the other's (the bug of 2015). Leaving a joint configuration is exempt, because
+//!   every leader leaves it for the same one.
+//! - A simple configuration differs from the previous one by at most one voter. A joint configuration is
+//!   entered from the voters that it replaces, and left for its new voters. There is always a voter.
 //!
-//! A node's configuration is the last one in its log. If there is none, it is that of the snapshot that the node started from,
-//! or the initial one:
+//! A node's configuration is the last one in its log. If there is none, it is that of the snapshot that the
+//! node started from, or the initial one:
 //! - The configuration that a node reports matches its log, and what other nodes reported for the same entry.
-//! - When a node starts an election or commits as leader, the configuration that it reported last matches its log. This catches
-//!   a node that removed an entry but did not return to the previous configuration.
+//! - When a node starts an election or commits as leader, the configuration that it reported last matches its
+//!   log. This catches a node that removed an entry but did not return to the previous configuration.
 //!
-//! Source: Raft §6, thesis §4.1 to §4.3; Ongaro, "bug in single-server membership changes", raft-dev, July 2015; etcd-io/raft
-//! `pendingConfIndex`; CCF `LogConfigurationConsistentInv`.
+//! Source: Raft §6, thesis §4.1 to §4.3; Ongaro, "bug in single-server membership changes", raft-dev, July
+//! 2015; etcd-io/raft `pendingConfIndex`; CCF `LogConfigurationConsistentInv`.
 //!
-//! Not asserted: anything about nodes that never reported a configuration, or about learners, which do not vote. Nor that all
-//! nodes begin with the same configuration: one that joins later may begin with none.
+//! Not asserted: anything about nodes that never reported a configuration, or about learners, which do not
+//! vote. Nor that all nodes begin with the same configuration: one that joins later may begin with none.
 //!
 //! Nodes that use a configuration only once it is applied have other rules: see `on_apply.rs`.
 //!
@@ -65,7 +66,7 @@ impl StartingPoint {
         self.snapshot.as_ref().or(self.initial.as_ref())
     }
 
-    /// Returns the configuration that the node's log implies, and the index of its entry (0 if it is not in the log).
+    /// Returns the configuration that the node's log implies, and the index of its entry (0 if it has none).
     fn expected<'a>(&'a self, node: &NodeState, committed: &'a CommittedLog) -> Option<(u64, &'a Members)> {
         let start = self.members().map(|members| (0, members));
         committed.members_in(&node.log, self.covered).or(start)

@@ -2,10 +2,11 @@
 //!
 //! - A node uses only a committed configuration, the same one as other nodes for that entry.
 //! - Its quorums overlap those of the configuration before it.
-//! - A node that starts an election, or commits as leader, is at most one configuration behind its own log. With two, its
-//!   quorum need not overlap that of a node that has applied both.
+//! - A node that starts an election, or commits as leader, is at most one configuration behind its own log.
+//!   With two, its quorum need not overlap that of a node that has applied both.
 //!
-//! Source: etcd-io/raft, README, "Implementation notes". An entry is known as a configuration once any node has applied it.
+//! Source: etcd-io/raft, README, "Implementation notes".
+//! An entry is known as a configuration once any node has applied it.
 
 use super::{Report, has_same_voters, overlap, overlap_anyway};
 use crate::cluster_state::NodeState;
@@ -67,7 +68,8 @@ mod tests {
     use crate::violation::Property;
     use sim_core::Observer;
 
-    /// 0 leads the voters 0, 1, 2. All five nodes have its four entries, and only 0 knows that three are committed.
+    /// 0 leads the voters 0, 1, 2.
+    /// All five nodes have its four entries, and only 0 knows that three are committed.
     fn ready() -> Run {
         let run = run(5).boot_all().begin(&[0, 1, 2]).elect(0, 1, &[1]);
         let run = ["a", "b", "c", "d"].into_iter().fold(run, |run, name| run.lead(0, name));

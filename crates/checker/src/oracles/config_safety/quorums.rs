@@ -7,7 +7,8 @@ pub(super) fn has_same_voters(one: &Members, other: &Members) -> bool {
     one.voters == other.voters && one.outgoing == other.outgoing
 }
 
-/// Returns whether every quorum of `after` is one of `before` too: only learners change, or `after` is joint with `before`.
+/// Returns whether every quorum of `after` is one of `before` too: only learners change, or `after` is joint
+/// with `before`.
 pub(in crate::oracles) fn keeps_quorums(before: &Members, after: &Members) -> bool {
     has_same_voters(before, after)
         || (!before.is_joint() && after.is_joint() && after.outgoing == before.voters)
@@ -18,7 +19,7 @@ fn lacking(one: &Members, other: &Members) -> usize {
     one.voters.iter().filter(|voter| !other.voters.contains(voter)).count()
 }
 
-/// Returns whether every quorum of one configuration overlaps every quorum of the other, by the rules for changes.
+/// Returns whether all quorums of one configuration overlap those of the other, by the rules for changes.
 pub(super) fn overlap(before: &Members, after: &Members) -> bool {
     if after.voters.is_empty() {
         return false;

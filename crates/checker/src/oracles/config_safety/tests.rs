@@ -70,8 +70,8 @@ fn changing_two_voters_at_once_is_a_violation() {
     let violation = ready().configure_note(0, voters(&[0, 1, 3])).breaks_only(ConfigSafety);
     assert_eq!(
         violation.what,
-        "node 0 appended a configuration at index 2 whose quorums need not overlap those of the one before: the \
-         configuration has nodes 0, 1 and 3 as voters now, but nodes 0, 1 and 2 as voters before"
+        "node 0 appended a configuration at index 2 whose quorums need not overlap those of the one before: \
+         the configuration has nodes 0, 1 and 3 as voters now, but nodes 0, 1 and 2 as voters before"
     );
     ready().configure_note(0, joint(&[0, 1, 3], &[0, 1])).breaks_only(ConfigSafety);
 }
@@ -119,8 +119,8 @@ fn different_configurations_for_the_same_entry_are_a_violation() {
     let others = Note::Members { index: 2, members: Box::new(voters(&[0, 1, 2])) };
     assert_eq!(
         run.note(1, others).breaks_only(ConfigSafety).what,
-        "node 1 uses the configuration at index 2, but its log implies another: the configuration has nodes 0, 1 \
-         and 2 as voters in use, but nodes 0, 1, 2 and 3 as voters by its log"
+        "node 1 uses the configuration at index 2, but its log implies another: the configuration has nodes \
+         0, 1 and 2 as voters in use, but nodes 0, 1, 2 and 3 as voters by its log"
     );
 }
 
@@ -175,7 +175,7 @@ fn a_snapshot_decides_the_configuration_at_its_end() {
     let others = SnapshotFacts { members: voters(&[0, 1, 2]), ..run.facts(0) };
     run.clone().candidacy(0, 2).holds();
     run.takes(0, others).candidacy(0, 2).breaks(ConfigSafety);
-    // The node reports the snapshot's configuration with the snapshot's index, where the log holds another entry.
+    // The node reports the snapshot's configuration with its index, where the log holds another entry.
     let reported = |ids| Note::Members { index: 2, members: Box::new(voters(ids)) };
     let run = ready().lead(0, "b").replicate(0, 1, 2).commit(0, 2).cover(0);
     run.clone().note(0, reported(&[0, 1, 2])).holds();

@@ -1,4 +1,5 @@
-//! Follows disks that are damaged or have lost durable data, and notices when a committed entry is lost because of them.
+//! Follows disks that are damaged or have lost durable data, and notices when a committed entry is lost
+//! because of them.
 
 use super::{CommittedLog, Judge, Oracles};
 use crate::cluster_state::{Finding, LogState};
@@ -19,7 +20,7 @@ const NEEDS_ENTRIES: [Property; 7] = [
     Property::ExactlyOnce,
 ];
 
-/// A committed entry that the cluster has lost: a node has committed another one in its place, or no node has it.
+/// A committed entry that the cluster has lost: a node has committed another one there, or no node has it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct LostEntry {
     /// The first index that is known to be lost.
@@ -33,7 +34,8 @@ pub struct LostEntry {
 pub(super) struct Losses {
     /// Whether a node has restarted without durable data that the cluster relied on.
     pub(super) has_left_the_model: bool,
-    /// Whether the run goes on after a committed entry is replaced, so that each commit must be compared with the earlier ones.
+    /// Whether the run goes on after a committed entry is replaced, so that each commit must be compared with
+    /// the earlier ones.
     pub(super) compares_commits: bool,
     /// The nodes whose disks have lost data since they last ran, and whether they have lost everything.
     pub(super) lost_disks: BTreeMap<ProcessId, bool>,
@@ -45,7 +47,8 @@ pub(super) struct Losses {
     unreported: Vec<ProcessId>,
     /// The nodes that refused their disks at their last start, with the error.
     refusals: BTreeMap<ProcessId, String>,
-    /// For each node, the highest index of a configuration in any log when it last stopped. Nodes with 0 are left out.
+    /// For each node, the highest index of a configuration in any log when it last stopped.
+    /// Nodes with 0 are left out.
     pub(super) configuration_at_stop: BTreeMap<ProcessId, u64>,
     lost_entry: Option<LostEntry>,
 }
@@ -70,16 +73,16 @@ impl Judge {
         self.oracles.durability.undamaged(node);
     }
 
-    /// Waives the properties in `waived` if `node` finds an older state on its disk than was durable there. For damage
-    /// that the node cannot always distinguish from the effect of a crash.
+    /// Waives the properties in `waived` if `node` finds an older state on its disk than was durable there.
+    /// For damage that the node cannot always distinguish from the effect of a crash.
     pub fn allow_data_loss(&mut self, node: ProcessId, waived: &[Property]) {
         self.losses
             .damaged_disks
             .insert(node, UndetectableDamage { waived: waived.to_vec(), ends_with_next_report: false });
     }
 
-    /// Ends [`Judge::allow_data_loss`], because the damage is gone. If the node runs but has not reported what it found, this
-    /// takes effect after its next report.
+    /// Ends [`Judge::allow_data_loss`], because the damage is gone. If the node runs but has not reported
+    /// what it found, this takes effect after its next report.
     ///
     /// # Panics
     ///
@@ -92,7 +95,7 @@ impl Judge {
         }
     }
 
-    /// Returns the nodes that lost data in the way that [`Judge::allow_data_loss`] allows, since the last call.
+    /// Returns the nodes that lost data as [`Judge::allow_data_loss`] allows, since the last call.
     pub fn take_data_losses(&mut self) -> Vec<ProcessId> {
         core::mem::take(&mut self.losses.unreported)
     }
@@ -103,14 +106,14 @@ impl Judge {
         !self.losses.unreported.is_empty()
     }
 
-    /// Returns the first committed entry that was lost after a fault outside the model, or with [`Cause::CheckOnly`]. One that
-    /// no node has any more shows only at the end of the run.
+    /// Returns the first committed entry that was lost after a fault outside the model, or with
+    /// [`Cause::CheckOnly`]. One that no node has any more shows only at the end of the run.
     #[must_use]
     pub const fn lost_entry(&self) -> Option<LostEntry> {
         self.losses.lost_entry
     }
 
-    /// Returns the nodes that refused to start from their disks and have not started since, each with its error.
+    /// Returns the nodes that refused to start from their disks and have not started since, with the errors.
     pub fn refusals(&self) -> impl Iterator<Item = (ProcessId, &str)> {
         self.losses.refusals.iter().map(|(node, error)| (*node, error.as_str()))
     }
@@ -124,8 +127,9 @@ impl Judge {
         self.oracles.durability.set_incomplete(node, true);
     }
 
-    /// Takes the state that a node has just found for the state of its disk, if the disk may have lost data. That loss is the
-    /// fault itself, so only what follows from it is a violation. `last` is the last index and the hash of the log.
+    /// Takes the state that a node has just found for the state of its disk, if the disk may have lost data.
+    /// That loss is the fault itself, so only what follows from it is a violation. `last` is the last index
+    /// and the hash of the log.
     #[cold]
     pub(super) fn accept_loss(&mut self, node: ProcessId, last: (u64, Hash64)) {
         let Some(found) = self.cluster.node(node).map(|state| state.found) else { return };
@@ -164,7 +168,8 @@ impl Judge {
     pub(super) fn look_for_replaced_entries(&mut self, stamp: Stamp, process: ProcessId) {
         let Some(node) = self.cluster.node(process) else { return };
         let shared = node.commit.min(node.log.last_index()).min(self.committed.last_index());
-        // Forgotten entries cannot be compared. But every log had passed them, so one that a leader commits now is a new one.
+        // Forgotten entries cannot be compared.
+        // But every log had passed them, so one that a leader commits now is a new one.
         let is_other =
             !self.committed.agrees(&node.log, shared) || (node.leads() && shared < self.committed.base());
         if is_other && self.losses.lost_entry.is_none() {
@@ -208,7 +213,8 @@ impl Judge {
             .add(Property::Durability, stamp, None, || Facts::CommittedNotOnQuorum { index, disks });
     }
 
-    /// Forgets the old cluster, because a new one begins with this disk. What clients saw stays, with all findings and waivers.
+    /// Forgets the old cluster, because a new one begins with this disk.
+    /// What clients saw stays, with all findings and waivers.
     pub(super) fn begin_anew(
         &mut self,
         stamp: Stamp,

@@ -23,7 +23,8 @@ impl Hash for Findings {
 }
 
 impl Judge {
-    /// Follows a directive as if it were the record at `stamp`. One about a node that does not exist is ignored.
+    /// Follows a directive as if it were the record at `stamp`.
+    /// One about a node that does not exist is ignored.
     pub fn follow(&mut self, stamp: Stamp, directive: &Directive) {
         let exists = |node: &ProcessId| self.cluster.node(*node).is_some();
 
@@ -154,8 +155,8 @@ impl Judge {
         self.waivers().iter().any(|(waived, _)| *waived == property)
     }
 
-    /// Returns all violations of a run whose records the judge has seen to the end, in the order of their records:
-    /// [`Judge::violations`], and the failure in [`Directive::End`].
+    /// Returns all violations of a run whose records the judge has seen to the end, in the order of their
+    /// records: [`Judge::violations`], and the failure in [`Directive::End`].
     #[must_use]
     pub fn verdict(&self) -> Vec<Violation> {
         let mut all: Vec<Violation> =

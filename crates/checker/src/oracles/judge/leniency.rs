@@ -1,4 +1,5 @@
-//! Holds nodes only to the rules that Raft needs, and follows the commits that such a node acts on before it reports them.
+//! Holds nodes only to the rules that Raft needs, and follows the commits that such a node acts on before it
+//! reports them.
 
 use super::Judge;
 use crate::oracles::{Seen, commit_legality};
@@ -6,7 +7,8 @@ use crate::violation::Violation;
 use sim_core::ProcessId;
 
 impl Judge {
-    /// Holds all nodes only to the rules that Raft [needs](crate::violation::Necessity). Other breaches become [`Judge::notes`].
+    /// Holds all nodes only to the rules that Raft [needs](crate::violation::Necessity).
+    /// Other breaches become [`Judge::notes`].
     pub fn be_lenient(&mut self) {
         self.violations.set_lenient(self.cluster.those(|_| true).collect());
     }
@@ -17,14 +19,15 @@ impl Judge {
         self.violations.is_lenient(node)
     }
 
-    /// Returns the first harmless breach of each rule by a lenient node, in the order of the records. None of them fails the run.
+    /// Returns the first harmless breach of each rule by a lenient node, in the order of the records.
+    /// None of them fails the run.
     #[must_use]
     pub fn notes(&self) -> &[Violation] {
         self.violations.notes()
     }
 
-    /// Extends the committed log if a lenient leader treats `index` as committed, and may do so. Its followers then commit the
-    /// index too, and later leaders must have it.
+    /// Extends the committed log if a lenient leader treats `index` as committed, and may do so. Its
+    /// followers then commit the index too, and later leaders must have it.
     #[inline]
     pub(super) fn imply_commit(&mut self, process: ProcessId, index: u64) {
         if index > self.committed.last_index() && !self.has_inferred_records {
@@ -32,7 +35,8 @@ impl Judge {
         }
     }
 
-    /// Does the same for the first entry of the leader's term from `index` on: earlier entries are committed only with it.
+    /// Does the same for the first entry of the leader's term from `index` on: earlier entries are committed
+    /// only with it.
     #[cold]
     pub(super) fn imply_own_commit(&mut self, process: ProcessId, index: u64) {
         let Some(node) = self.cluster.node(process).filter(|node| node.leads() && self.is_lenient(process))

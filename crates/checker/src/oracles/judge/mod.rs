@@ -14,8 +14,9 @@ use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 
 /// Checks every safety property while a run happens.
 ///
-/// It is a [`sim_core::Observer`]: show it the records of a run, then read [`Judge::verdict`]. It needs nothing else,
-/// because the rules, the waivers and the end of a run are records too ([`Directive`](crate::record::Directive)).
+/// It is a [`sim_core::Observer`]: show it the records of a run, then read [`Judge::verdict`]. It needs
+/// nothing else, because the rules, the waivers and the end of a run are records too
+/// ([`Directive`](crate::record::Directive)).
 #[derive(Clone, Debug, Hash)]
 pub struct Judge {
     cluster: ClusterState,
@@ -73,7 +74,8 @@ impl Judge {
         }
     }
 
-    /// Sets the disk that a node has when the run begins. Everything that its snapshot covers counts as committed.
+    /// Sets the disk that a node has when the run begins.
+    /// Everything that its snapshot covers counts as committed.
     ///
     /// # Panics
     ///
@@ -105,18 +107,19 @@ impl Judge {
         self.violations.violations()
     }
 
-    /// Returns a violation if a node stopped on an invalid snapshot, even if it restarted later. Corrupt messages are dropped, so
-    /// only a bug can cause this.
+    /// Returns a violation if a node stopped on an invalid snapshot, even if it restarted later. Corrupt
+    /// messages are dropped, so only a bug can cause this.
     ///
-    /// It is not among [`Judge::violations`], so that the run goes on: stored scenarios and capsules in which the node stays down
-    /// expect a violation of `convergence`.
+    /// It is not among [`Judge::violations`], so that the run goes on: stored scenarios and capsules in which
+    /// the node stays down expect a violation of `convergence`.
     #[must_use]
     pub fn invalid_snapshot(&self) -> Option<Violation> {
         let (stamp, node) = self.invalid_snapshot?;
         Some(Violation::of(Facts::InvalidSnapshot {}, stamp, Some(node)))
     }
 
-    /// Returns how often each property of [`Judge::SAFETY`] was checked before any waiver. With 0, the run says nothing about it.
+    /// Returns how often each property of [`Judge::SAFETY`] was checked before any waiver.
+    /// With 0, the run says nothing about it.
     pub fn counts(&self) -> impl Iterator<Item = (Property, u64)> {
         Self::SAFETY.into_iter().map(|property| (property, self.violations.count(property)))
     }
@@ -133,7 +136,8 @@ impl Judge {
         self.look_for_missing_entries(stamp);
     }
 
-    /// Checks durability only at crashes and recoveries. For event files, which do not show what one atomic write holds.
+    /// Checks durability only at crashes and recoveries.
+    /// For event files, which do not show what one atomic write holds.
     pub(crate) fn expect_split_writes(&mut self) {
         self.oracles.durability.has_split_writes = true;
     }
@@ -222,7 +226,8 @@ impl Judge {
             }
 
             Note::Members { members, .. } => {
-                // A change of the voters needs a commit in the leader's term, and of the configuration before it.
+                // A change of the voters needs a commit in the leader's term, and of the configuration before
+                // it.
                 if let Some(node) = self.cluster.node(process)
                     && !node.differences.configuration_on_apply
                     && !keeps_quorums(&node.members, members)

@@ -1,4 +1,5 @@
-//! Tests the exception of every rule that has one: it is a note, the case next to it is a violation, and the checks go on.
+//! Tests the exception of every rule that has one: it is a note, the case next to it is a violation, and the
+//! checks go on.
 
 use super::Judge;
 use crate::cluster_state::Differences;
@@ -129,7 +130,8 @@ fn logs(cases: &mut Cases) {
     let start = || run(5).boot_all().elect(0, 1, &[1, 2]).lead(0, "a").replicate(0, 4, 1);
     cases.legal(dropped(start().elect(3, 2, &[1, 2])), &[DroppedAfterRestart]);
     cases.illegal(dropped(start()), DroppedAfterRestart);
-    // Node 0 has committed index 1. Its index 2 conflicts with what the others commit, so it may drop its whole log.
+    // Node 0 has committed index 1.
+    // Its index 2 conflicts with what the others commit, so it may drop its whole log.
     let deposed = |has_conflict: bool| {
         let run = replicated().commit(0, 1);
         let run = if has_conflict { run.lead(0, "lost") } else { run };

@@ -1,4 +1,5 @@
-//! All oracles, and the calls to them. Generated from the table in `oracles/mod.rs`, so that every call is static.
+//! All oracles, and the calls to them.
+//! Generated from the table in `oracles/mod.rs`, so that every call is static.
 
 use crate::oracles::{Oracle, Seen, Violations, properties};
 use crate::record::Record;
@@ -38,13 +39,20 @@ macro_rules! oracles {
             pub(super) fn new(nodes: u16) -> Self {
                 $($(const {
                     type This = crate::oracles::$module::$property;
-                    assert!(This::PROPERTY as u8 == Property::$property as u8, "PROPERTY differs from the table's row");
-                    assert!(!This::MOMENTS.is_empty(), "MOMENTS is empty, so the judge would never call this oracle");
+                    assert!(
+                        This::PROPERTY as u8 == Property::$property as u8,
+                        "PROPERTY differs from the table's row"
+                    );
+                    assert!(
+                        !This::MOMENTS.is_empty(),
+                        "MOMENTS is empty, so the judge would never call this oracle"
+                    );
                 })?)*
                 Self { $($($module: crate::oracles::$module::$property::new(nodes),)?)* }
             }
 
-            /// Shows a record to the oracles that asked for this moment. The conditions are constants: only the calls remain.
+            /// Shows a record to the oracles that asked for this moment.
+            /// The conditions are constants: only the calls remain.
             #[inline(always)]
             pub(super) fn show<const MOMENT: u8>(
                 &mut self,

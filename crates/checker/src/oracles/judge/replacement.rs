@@ -1,14 +1,15 @@
 //! Decides whether a node may lose its disk without harm, because the cluster has removed it.
 //!
-//! A node that restarts without its data may vote and acknowledge against its earlier promises. That is harmless if no quorum
-//! can count both its old and its new promises:
+//! A node that restarts without its data may vote and acknowledge against its earlier promises. That is
+//! harmless if no quorum can count both its old and its new promises:
 //!
-//! 1. A configuration without the node is committed. If the node was added again, that happened after it stopped, so the new
-//!    configurations count only its new promises.
-//! 2. The earlier configurations in which it votes have no quorum of nodes that lack this removal. Every other node refuses a
-//!    candidate or a leader that lacks it. This matters because a node with an empty disk starts in the first configuration.
-//! 3. No node that lacks the removal is a leader or a candidate. It may hold votes and acknowledgements that others gave before
-//!    they learned of the removal, so one more could complete its quorum.
+//! 1. A configuration without the node is committed. If the node was added again, that happened after it
+//!    stopped, so the new configurations count only its new promises.
+//! 2. The earlier configurations in which it votes have no quorum of nodes that lack this removal. Every
+//!    other node refuses a candidate or a leader that lacks it. This matters because a node with an empty
+//!    disk starts in the first configuration.
+//! 3. No node that lacks the removal is a leader or a candidate. It may hold votes and acknowledgements that
+//!    others gave before they learned of the removal, so one more could complete its quorum.
 //!
 //! Source: Raft thesis §3.8, "Persisted state and server restarts", and §4.1.
 
@@ -17,8 +18,8 @@ use crate::record::Role;
 use sim_core::ProcessId;
 
 impl Judge {
-    /// Returns whether the cluster has removed a node that is down, and no longer relies on the contents of its disk. The caller
-    /// must make sure that none of its promises is still in flight.
+    /// Returns whether the cluster has removed a node that is down, and no longer relies on the contents of
+    /// its disk. The caller must make sure that none of its promises is still in flight.
     #[must_use]
     pub fn has_released(&self, node: ProcessId) -> bool {
         let committed = &self.committed;
@@ -33,7 +34,8 @@ impl Judge {
             return false;
         }
 
-        // An entry of an older term can still be overwritten (Raft Figure 8), unless one of the term that committed it follows.
+        // An entry of an older term can still be overwritten (Raft Figure 8), unless one of the term that
+        // committed it follows.
         let term = committed.committed_in(removal);
         let is_final = |index: &u64| committed.term_at(*index) >= term;
         let last = committed.last_index();

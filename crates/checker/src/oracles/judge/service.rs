@@ -6,7 +6,7 @@ use crate::violation::Property;
 use sim_core::ProcessId;
 
 impl Judge {
-    /// Checks [`Property::ResendLimit`] and [`Property::InFlightLimit`] too, with the limits of each node in order.
+    /// Checks [`Property::ResendLimit`] and [`Property::InFlightLimit`] too, with limits indexed by node.
     pub fn check_flow_control(&mut self, limits: Vec<SendLimits>) {
         self.flow_control.set_limits(limits.into_iter().map(Some).collect());
     }

@@ -54,7 +54,8 @@ fn the_judge_needs_no_deliveries_and_timers() {
     assert!(!unwanted.into_iter().any(|kind| Judge::INTEREST.has(kind)));
 }
 
-/// Runs a cluster that compacts for `rounds` rounds. Returns the judge, and how much it remembered after each round.
+/// Runs a cluster that compacts for `rounds` rounds.
+/// Returns the judge, and how much it remembered after each round.
 fn long_run(rounds: u64) -> (Judge, Vec<usize>) {
     let mut judge = Judge::new(3);
     let mut sizes = Vec::new();

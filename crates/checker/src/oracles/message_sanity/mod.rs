@@ -1,27 +1,30 @@
 //! **Message sanity**: a message claims nothing that its sender's state and disk do not support.
 //!
-//! - The message's term is at most the sender's durable term (Raft Figure 2: persistent state is updated before responding).
+//! - The message's term is at most the sender's durable term (Raft Figure 2: persistent state is updated
+//!   before responding).
 //! - An accepted AppendEntries or an installed snapshot confirms no more than the sender's disk holds.
-//! - Only the leader of the message's term sends AppendEntries, InstallSnapshot, TimeoutNow, or the index of a read. The commit
-//!   index, snapshot or read index in it is one that the leader has reached.
+//! - Only the leader of the message's term sends AppendEntries, InstallSnapshot, TimeoutNow, or the index of
+//!   a read. The commit index, snapshot or read index in it is one that the leader has reached.
 //! - A candidate claims no longer log than it had when it became a candidate.
 //! - A node reports a command or read as done only up to the index that it has applied.
 //!
 //! Source: Raft Figure 2 and §5.1 to §5.3; the `appendEntriesVerifier` in the tests of hashicorp/raft.
 //!
-//! Messages are checked when they are sent. Later the sender may hold less: a leader of a later term may remove what it
-//! confirmed.
+//! Messages are checked when they are sent. Later the sender may hold less: a leader of a later term may
+//! remove what it confirmed.
 //!
 //! Not asserted:
-//! - A sender of RequestVote is still a candidate, or still has the same log. The request waits for the vote to be durable, and
-//!   meanwhile a leader of the same term may have truncated the log. A slow network has the same effect.
-//! - A node that sends the index of a read still leads. It led when it confirmed the index, and a read may always see more.
+//! - A sender of RequestVote is still a candidate, or still has the same log. The request waits for the vote
+//!   to be durable, and meanwhile a leader of the same term may have truncated the log. A slow network has
+//!   the same effect.
+//! - A node that sends the index of a read still leads. It led when it confirmed the index, and a read may
+//!   always see more.
 //! - The message's term is the sender's *current* one.
-//! - The term in a PreVote, or in a request to the leader or its refusal, is durable. These messages bind no node (thesis
-//!   §9.6).
+//! - The term in a PreVote, or in a request to the leader or its refusal, is durable. These messages bind no
+//!   node (thesis §9.6).
 //! - The log that a follower confirms matches the leader's. Log matching and commit legality check that.
 //!
-//! Cost: three loads and comparisons per message; 16 bytes for each of the last 64 candidacies since a node started.
+//! Cost: three loads and comparisons per message; 16 bytes for each of the last 64 candidacies since a boot.
 
 use super::durable_vote::asks_with_durable_log;
 use super::{Moment, Needs, Oracle, Seen, Violations};
@@ -48,8 +51,8 @@ struct Candidacies {
 }
 
 impl Candidacies {
-    /// The maximum number of candidacies kept. If one is forgotten, its request may claim the log that the node has when it
-    /// sends it.
+    /// The maximum number of candidacies kept. If one is forgotten, its request may claim the log that the
+    /// node has when it sends it.
     const COUNT_MAX: usize = 64;
 }
 
@@ -119,7 +122,8 @@ impl MessageSanity {
             }
     }
 
-    /// Whether a message is sane except for a commit index that only another node has reached, for nodes that inherit it.
+    /// Whether a message is sane except for a commit index that only another node has reached, for nodes that
+    /// inherit it.
     #[cold]
     fn only_inherits(
         &self,
@@ -279,8 +283,8 @@ impl Oracle for MessageSanity {
     }
 }
 
-/// Returns whether the term in a message binds the sender. PreVote asks about a future term, and a request to the leader or its
-/// refusal promises nothing.
+/// Returns whether the term in a message binds the sender. PreVote asks about a future term, and a request to
+/// the leader or its refusal promises nothing.
 const fn binds(facts: &MessageFacts) -> bool {
     match facts {
         MessageFacts::PreVote { .. }

@@ -75,14 +75,15 @@ fn claiming_a_longer_log_is_a_violation() {
     let violation = run.send(1, 2, request_vote(3, 2, 2)).breaks_only(MessageSanity);
     assert_eq!(
         violation.what,
-        "node 1 sent RequestVote with last index 2 to node 2, but its log ended at index 1 when it started the election"
+        "node 1 sent RequestVote with last index 2 to node 2, but its log ended at index 1 when it started \
+         the election"
     );
 }
 
 #[test]
 fn a_delayed_request_may_claim_the_log_at_the_start_of_the_election() {
-    // 0 is a candidate in term 2 with two entries. Then 1 wins the election, and 0 follows it and removes an entry before
-    // its request is sent.
+    // 0 is a candidate in term 2 with two entries. Then 1 wins the election, and 0 follows it and removes an
+    // entry before its request is sent.
     let run = run(3).boot_all().elect(0, 1, &[1, 2]).lead(0, "a").replicate(0, 1, 1).lead(0, "b");
     let run = run.term(0, 2).role(0, Role::Candidate, 2).vote(0, 2, 0).persist_hard(0);
     let run = run.elect(1, 2, &[2]).lead(1, "c").receive(1, 0, 2).durable(0);

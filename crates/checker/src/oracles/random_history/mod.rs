@@ -1,8 +1,8 @@
 //! Random histories of a small model that follows the rules of Raft, with occasional illegal moves.
 //!
-//! The nodes of the model see each other directly instead of exchanging messages, but real nodes could write the same records.
-//! A move that is impossible at its turn does nothing. So a plan without [`Plan::rogues`] and [`Plan::edits`] breaks no rule,
-//! however it is shrunk.
+//! The nodes of the model see each other directly instead of exchanging messages, but real nodes could write
+//! the same records. A move that is impossible at its turn does nothing. So a plan without [`Plan::rogues`]
+//! and [`Plan::edits`] breaks no rule, however it is shrunk.
 
 mod illegal_moves;
 
@@ -442,7 +442,7 @@ impl Walk {
         }
     }
 
-    /// Makes the voter answer one of the last candidacies, not always the newest, because messages may be late.
+    /// Makes the voter answer one of the last candidacies, not always the newest: messages may be late.
     fn vote(&mut self, voter: u16, choice: u16, is_sent: bool) {
         let Some(place) = self.recent(choice) else { return };
         let Candidacy { node: candidate, term, last, .. } = self.candidacies[place];

@@ -39,7 +39,8 @@ impl Log {
         (first..first.saturating_add(count)).map_while(|index| self.entry_at(index)).collect()
     }
 
-    /// Returns whether the last entry of an earlier version of this log was removed or replaced. Compaction does not count.
+    /// Returns whether the last entry of an earlier version of this log was removed or replaced.
+    /// Compaction does not count.
     pub(super) fn lacks_end_of(&self, earlier: &Self) -> bool {
         let end = earlier.length();
         end >= self.base.0 && self.hash_at(end) != earlier.hash_at(end)

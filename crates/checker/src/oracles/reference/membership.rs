@@ -50,8 +50,8 @@ fn is_bad_report(world: &World, node: &Node, index: u64, members: &Members) -> b
     before != *members || last > index.max(covered)
 }
 
-/// Returns whether one configuration may follow another, by the rules of the thesis: one voter at a time, or through a joint
-/// configuration.
+/// Returns whether one configuration may follow another, by the rules of the thesis: one voter at a time, or
+/// through a joint configuration.
 fn may_follow(before: &Members, after: &Members) -> bool {
     if after.voters.is_empty() {
         return false;

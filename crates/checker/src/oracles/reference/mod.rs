@@ -1,26 +1,27 @@
 //! A slow, obvious version of every oracle.
 //!
-//! Each property is written down as the Raft paper states it: over whole logs and the whole past, in plain collections. The
-//! oracles and this module share only the records, and the rule that nothing below the floor is checked. So a mistake goes
-//! unnoticed only if it is made twice. The cost is quadratic or worse: use it in tests, and for a second opinion on a
-//! violation.
+//! Each property is written down as the Raft paper states it: over whole logs and the whole past, in plain
+//! collections. The oracles and this module share only the records, and the rule that nothing below the floor
+//! is checked. So a mistake goes unnoticed only if it is made twice. The cost is quadratic or worse: use it
+//! in tests, and for a second opinion on a violation.
 
 mod log;
 mod membership;
+mod past;
 mod world;
 
-use crate::record::{Effect, Hash64, MessageFacts, Note, ReadKind, Record, Reply, Role, SnapshotFacts};
+use crate::record::{Effect, Hash64, MessageFacts, Note, Record, Reply, Role, SnapshotFacts};
 use crate::violation::Property;
 use log::{Entry, Log};
+use past::Past;
 use sim_core::{ProcessId, Stamp};
-use std::collections::BTreeMap;
 use world::{Node, World};
 
 /// Returns the number of the record that first violates `property`.
 ///
-/// Properties that are not safety properties ([`Property::Convergence`], [`Property::Expectation`]) are never violated here.
-/// Neither is [`Property::Linearizability`], which is about whole histories: the tests of [`crate::linear`] have its slow
-/// version.
+/// Properties that are not safety properties ([`Property::Convergence`], [`Property::Expectation`]) are never
+/// violated here. Neither is [`Property::Linearizability`], which is about whole histories: the tests of
+/// [`crate::linear`] have its slow version.
 #[must_use]
 pub fn first_breach(property: Property, history: &[(Stamp, Record)], nodes: u16) -> Option<u64> {
     let mut world = World::new(nodes);
@@ -42,141 +43,6 @@ pub fn first_breach(property: Property, history: &[(Stamp, Record)], nodes: u16)
         world = after;
     }
     None
-}
-
-/// Everything before the current record.
-#[derive(Default)]
-struct Past {
-    records: Vec<Record>,
-    /// The decisions for a candidate: voter, start of the voter, term, candidate.
-    decisions: Vec<(ProcessId, u32, u64, ProcessId)>,
-    /// The length of a log when its node became a candidate: node, start of the node, term, length.
-    candidacies: Vec<(ProcessId, u32, u64, u64)>,
-    /// The contents of a disk after each write, including the current record: node, term, vote.
-    disks: Vec<(ProcessId, u64, Option<ProcessId>)>,
-    /// Every entry of every log that was ever in a node's memory: index, term, and the hash up to there.
-    places: Vec<(u64, u64, Hash64)>,
-    /// By index: the command that was applied there first, and its effect.
-    effects: BTreeMap<u64, (Hash64, Effect)>,
-    /// The pending reads: node, name, and the length of the committed log when the read was requested.
-    reads: Vec<(ProcessId, u64, u64)>,
-    /// The committed entry that a restarted node has removed since it last acted.
-    removed: BTreeMap<ProcessId, u64>,
-}
-
-impl Past {
-    fn keep_disk(&mut self, after: &World, record: &Record) {
-        if let Record::WriteDurable { process, .. } | Record::Noted { process, note: Note::Recovered { .. } } =
-            record
-            && let Some(node) = after.nodes.get(process)
-        {
-            self.disks.push((*process, node.disk.term, node.disk.vote));
-        }
-    }
-
-    fn keep_log(&mut self, after: &World, record: &Record) {
-        let Record::Noted { process, note } = record else { return };
-        let Some(node) = after.nodes.get(process) else { return };
-        match note {
-            Note::Append { .. } => self.places.extend(node.log.places()),
-            Note::Recovered { last_index, .. } => self.places.extend(places_found(&node.log, *last_index)),
-            Note::Installed(facts) => self.places.push((facts.index, facts.term, facts.log)),
-            _ => {}
-        }
-    }
-
-    fn keep_removal(&mut self, before: &World, after: &World, record: &Record) {
-        let Some((process, node)) = record.process().and_then(|process| before.nodes.get_key_value(&process))
-        else {
-            return;
-        };
-
-        match record {
-            Record::Noted { note: Note::Truncate { from }, .. } => {
-                let index = (*from).max(1);
-                let is_settled =
-                    (1..).zip(&before.committed_in).any(|(at, term)| at == index && *term <= node.term);
-                if node.life > 1 && index > node.commit && is_settled && before.agrees(&node.log, index) {
-                    self.removed.insert(*process, index);
-                }
-            }
-            Record::WriteDurable { .. } if !after.nodes[process].disk.log.lacks_end_of(&node.disk.log) => {}
-            Record::WriteDurable { .. }
-            | Record::Sent { .. }
-            | Record::Crashed { .. }
-            | Record::Noted { note: Note::Recovered { .. }, .. } => {
-                self.removed.remove(process);
-            }
-            _ => {}
-        }
-    }
-
-    fn keep_read(&mut self, after: &World, record: &Record) {
-        match record {
-            Record::Booted { process, .. } => self.reads.retain(|(asker, ..)| asker != process),
-            Record::Noted { process, note } => {
-                if let Note::ReadAsked { read, .. }
-                | Note::ReadReady { read, .. }
-                | Note::ReadRefused { read } = note
-                {
-                    self.reads.retain(|(asker, name, _)| (asker, name) != (process, read));
-                }
-                if let Note::ReadAsked { read, kind } = note
-                    && *kind != ReadKind::Local
-                {
-                    self.reads.push((*process, *read, after.committed.length()));
-                }
-            }
-            _ => {}
-        }
-    }
-
-    fn keep_record(&mut self, after: &World, record: &Record) {
-        if let Record::Noted { process, note: Note::Vote { term, candidate } } = record {
-            let life = after.nodes.get(process).map_or(0, |node| node.life);
-            self.decisions.push((*process, life, *term, *candidate));
-        }
-        if let Record::Noted { process, note: Note::Role { role: Role::Candidate, term } } = record
-            && let Some(node) = after.nodes.get(process)
-        {
-            self.candidacies.push((*process, node.life, *term, node.log.length()));
-        }
-        if let Record::Noted { note: Note::Apply { index, command, effect, .. }, .. } = record
-            && *index >= after.floor
-        {
-            self.effects.entry(*index).or_insert((*command, *effect));
-        }
-        self.records.push(record.clone());
-    }
-
-    fn notes(&self) -> impl Iterator<Item = (ProcessId, &Note)> {
-        self.records.iter().filter_map(|record| match record {
-            Record::Noted { process, note } => Some((*process, note)),
-            _ => None,
-        })
-    }
-
-    fn was_led(&self, term: u64, by: impl Fn(ProcessId) -> bool) -> bool {
-        self.notes().any(|(process, note)| *note == Note::Role { role: Role::Leader, term } && by(process))
-    }
-
-    /// Returns the term that a node led last since it started.
-    fn last_led_term(&self, leader: ProcessId) -> Option<u64> {
-        let own = self.records.iter().rev().filter(|record| record.process() == Some(leader));
-        own.take_while(|record| !matches!(record, Record::Booted { .. })).find_map(|record| match record {
-            Record::Noted { note: Note::Role { role: Role::Leader, term }, .. } => Some(*term),
-            _ => None,
-        })
-    }
-
-    fn voted_for_another(&self, (voter, term, candidate): (ProcessId, u64, ProcessId)) -> bool {
-        self.records.iter().filter_map(vote_of).any(|(v, t, c)| (v, t) == (voter, term) && c != candidate)
-    }
-
-    /// Returns the last vote on the voter's disk while the disk's term was `term`.
-    fn durable_vote(&self, voter: ProcessId, term: u64) -> Option<ProcessId> {
-        self.disks.iter().rfind(|(v, t, _)| (*v, *t) == (voter, term)).and_then(|(_, _, vote)| *vote)
-    }
 }
 
 /// One record, with the cluster before and after it, and the past.
@@ -315,7 +181,8 @@ impl Moment<'_> {
         }
     }
 
-    /// Returns whether the committed log is missing on the disks of a quorum of the configuration that it was committed under.
+    /// Returns whether the committed log is missing on the disks of a quorum of the configuration that it was
+    /// committed under.
     fn has_lost_committed_entries(&self) -> bool {
         let end = self.after.committed.length();
         end > 0

@@ -165,8 +165,8 @@ impl Node {
         }
     }
 
-    /// Returns the last index that is covered by a snapshot or the log's base. Below it, the entries that hold configurations
-    /// are unknown.
+    /// Returns the last index that is covered by a snapshot or the log's base. Below it, the entries that
+    /// hold configurations are unknown.
     fn covered(&self) -> u64 {
         self.snapshot.as_ref().map_or(0, |(facts, _)| facts.index).max(self.log.base.0)
     }
@@ -279,7 +279,7 @@ pub(super) struct World {
     pub(super) committed_under: Members,
     /// Nothing below this index is checked.
     pub(super) floor: u64,
-    /// Every reported configuration: the index of its entry, the hash of the log up to it, and the configuration.
+    /// Every reported configuration: the index of its entry, the hash of the log up to it, and its members.
     pub(super) configurations: Vec<(u64, Hash64, Members)>,
     /// The initial configuration, if a node has reported it.
     pub(super) initial: Option<Members>,

@@ -11,8 +11,8 @@ impl Run {
         (0..self.nodes()).fold(self, Self::tell_members)
     }
 
-    /// Returns the configuration that the node's log implies up to an index, and the index of its entry; `None` if the cluster
-    /// reports none.
+    /// Returns the configuration that the node's log implies up to an index, and the index of its entry;
+    /// `None` if the cluster reports none.
     pub fn members_in(&self, node: u16, upto: u64) -> Option<(u64, Members)> {
         let initial = self.initial.clone()?;
         let node = self.node(node);
@@ -115,8 +115,8 @@ impl Run {
     }
 }
 
-/// Returns a run of three nodes. 0, which leads term 2, and 1 have committed and applied two entries, covered them by
-/// snapshots, and compacted them up to `upto`. 2 has nothing.
+/// Returns a run of three nodes. 0, which leads term 2, and 1 have committed and applied two entries, covered
+/// them by snapshots, and compacted them up to `upto`. 2 has nothing.
 pub fn compacted(upto: u64) -> Run {
     let run = run(3).boot_all().elect(0, 2, &[1]).lead(0, "a").lead(0, "b").replicate(0, 1, 2);
     let run = run.commit(0, 2).receive(0, 1, 2).commit(1, 2);

@@ -1,7 +1,7 @@
 //! Short runs for tests, written as chains of calls.
 //!
-//! A run tracks the state of its nodes, so a test names only what matters to it. It does not stop a test from breaking the
-//! rules of Raft.
+//! A run tracks the state of its nodes, so a test names only what matters to it. It does not stop a test from
+//! breaking the rules of Raft.
 #![expect(clippy::unwrap_used, reason = "helpers of tests, where a panic is a failure")]
 
 mod cover;

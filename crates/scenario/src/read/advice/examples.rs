@@ -216,7 +216,8 @@ fn value(key: &str, around: Option<&str>) -> Option<&'static str> {
     table.iter().find(|(name, _)| *name == key).map(|(_, value)| *value)
 }
 
-/// Returns the first field in the example for `key`, if that is an object. A value without a key most likely belongs there.
+/// Returns the first field in the example for `key`, if that is an object.
+/// A value without a key most likely belongs there.
 pub(super) fn first_field(key: &str, around: Option<&str>) -> Option<&'static str> {
     value(key, around)?.strip_prefix("{ \"")?.split('"').next()
 }

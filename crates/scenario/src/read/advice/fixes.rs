@@ -14,7 +14,8 @@ const OUTER: [&str; 10] =
 /// Keys that hold the verb in the formats of other tools: `{"type": "crash", "node": 0}`.
 const TAGS: [&str; 10] = ["type", "step", "action", "do", "event", "op", "kind", "verb", "fault", "f"];
 
-/// Returns whether a key adds no meaning to its value, which belongs to the step or field `owner`: `{"node": 1}` for `1`.
+/// Returns whether a key adds no meaning to its value, which belongs to the step or field `owner`:
+/// `{"node": 1}` for `1`.
 fn is_plain(property: &ObjectProp<'_>, owner: &str) -> bool {
     match property.name.as_str() {
         "node" | "nodes" | "id" | "target" | "server" | "value" => true,

@@ -1,8 +1,9 @@
 //! Says what to write instead of something wrong.
 //!
-//! `fixes.rs` knows a few fixes for each kind of mistake. This module applies the first one that the reader accepts, and repeats
-//! that until the step or field is valid. It never takes a fix back: if it gets stuck, the advice is an example. So a line to
-//! "write" can be read, and has the user's values and no others. `spelling.rs` handles the mistakes that need no error at all.
+//! `fixes.rs` knows a few fixes for each kind of mistake. This module applies the first one that the reader
+//! accepts, and repeats that until the step or field is valid. It never takes a fix back: if it gets stuck,
+//! the advice is an example. So a line to "write" can be read, and has the user's values and no others.
+//! `spelling.rs` handles the mistakes that need no error at all.
 
 mod examples;
 mod fixes;
@@ -116,7 +117,8 @@ impl Edited {
 const FIXES_MAX: usize = 16;
 /// The cost of reading a text again besides its length, in bytes.
 const READ_COST: usize = 1 << 10;
-/// The bytes that may be read again for one file. Only files of hundreds of kilobytes with many mistakes need more.
+/// The bytes that may be read again for one file.
+/// Only files of hundreds of kilobytes with many mistakes need more.
 const WORK_MAX: usize = 128 << 20;
 
 /// Gives advice with the help of a reader, which returns what is wrong in a text.

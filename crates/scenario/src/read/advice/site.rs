@@ -1,4 +1,4 @@
-//! Finds a position in the syntax tree, the step or field around it, and writes parts of the tree on one line.
+//! Finds a position in the syntax tree, the step or field around it, and writes subtrees on one line.
 
 use super::{examples, words};
 use crate::read::Clue;

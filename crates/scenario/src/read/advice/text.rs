@@ -68,7 +68,8 @@ pub(super) fn duration(text: &str) -> Option<(String, bool)> {
     }
 }
 
-/// Returns the digits of a whole number that is written with a point or an exponent, as JSON Schema allows: `5.0`, `1e3`.
+/// Returns the digits of a whole number that is written with a point or an exponent, as JSON Schema allows:
+/// `5.0`, `1e3`.
 pub(super) fn whole(number: &str) -> Option<String> {
     let (mantissa, exponent) = number.split_once(['e', 'E']).unwrap_or((number, "0"));
     let (before, after) = mantissa.split_once('.').unwrap_or((mantissa, ""));
@@ -112,7 +113,7 @@ pub(super) fn percentage(text: &str) -> Option<(String, bool)> {
     Ratio::from_str(&written).ok().map(|_| (format!("{sign}{written}"), is_certain))
 }
 
-/// Returns the number of the node that a text names, such as `node 1` or `n1`, and whether it can mean nothing else.
+/// Returns the number of the node that a text names, such as `node 1` or `n1`, and whether that is certain.
 pub(super) fn node(text: &str) -> Option<(String, bool)> {
     const NAMES: [&str; 13] =
         ["node", "n", "server", "s", "srv", "replica", "r", "raft", "peer", "p", "process", "member", "#"];

@@ -1,4 +1,4 @@
-//! Words that people use for ours: synonyms, and the names of other tools (Jepsen, turmoil, madsim, TigerBeetle, etcd).
+//! Synonyms of our words, and their names in other tools (Jepsen, turmoil, madsim, TigerBeetle, etcd).
 
 use seaworthy_text::diagnostics::nearest;
 
@@ -11,7 +11,8 @@ const OTHERS: &[(&str, &str)] = &[
     ("always", "never invariant holds during throughout"),
     (
         "crash",
-        "kill killnode crashnode die terminate fail failnode sigkill poweroff replicacrash startkill stopnode",
+        "kill killnode crashnode die terminate fail failnode sigkill poweroff replicacrash startkill \
+         stopnode",
     ),
     ("restart", "start startnode boot recover revive up restartnode replicarestart startdb"),
     ("reboot", "bounce bouncenode killandrestart crashandrestart"),
@@ -22,7 +23,8 @@ const OTHERS: &[(&str, &str)] = &[
     ("reconnect", "connect rejoin unclognode connectnode plug"),
     (
         "heal",
-        "repair healall unpartition stoppartition fix merge healpartition resetnetwork unclog networkheal healnetwork",
+        "repair healall unpartition stoppartition fix merge healpartition resetnetwork unclog networkheal \
+         healnetwork",
     ),
     ("partition", "split startpartition networkpartition splitbrain partitionhalves groups"),
     ("cut", "block sever disconnectlink partitiononeway blocklink drop"),
@@ -41,8 +43,8 @@ const OTHERS: &[(&str, &str)] = &[
     ("call", "clientcall invoke clientput get put invokeop op operation"),
     (
         "change",
-        "addnode removenode addserver removeserver addmember removemember reconfigure confchange proposeconfchange \
-                changemembership membership addvoter addlearner grow shrink",
+        "addnode removenode addserver removeserver addmember removemember reconfigure confchange \
+         proposeconfchange changemembership membership addvoter addlearner grow shrink",
     ),
     ("rot", "bitflip corrupt corruptfile storagecorrupt bitrot flipbits corruptdisk"),
     ("wipe", "format reformat erase losedisk wipedisk deletedata replicareformat"),
@@ -65,7 +67,8 @@ const OTHERS: &[(&str, &str)] = &[
     // Predicates.
     (
         "single_leader",
-        "leader hasleader oneleader leaderelected elected exactlyoneleader leaderexists hasoneleader stableleader",
+        "leader hasleader oneleader leaderelected elected exactlyoneleader leaderexists hasoneleader \
+         stableleader",
     ),
     ("no_leader", "leaderless noleaders withoutleader"),
     ("committed", "applied replicated commit contains hasentry commits iscommitted"),
@@ -77,7 +80,8 @@ const OTHERS: &[(&str, &str)] = &[
     // Fields.
     (
         "nodes",
-        "servers replicas size clustersize nodecount numnodes peers n cluster members node target targets server who on id",
+        "servers replicas size clustersize nodecount numnodes peers n cluster members node target targets \
+         server who on id",
     ),
     ("node", "nodes target server id on"),
     ("name", "title id scenario"),
@@ -162,7 +166,7 @@ fn squeezed(word: &str) -> String {
     word.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
 
-/// Returns a word to compare, unless it is too long or has punctuation with a meaning, as `!leader` and `-leader` have.
+/// Returns a word to compare, unless it is too long or has meaningful punctuation (`!leader`, `-leader`).
 fn comparable(word: &str) -> Option<String> {
     let is_word = !word.starts_with('-') && !word.contains(['!', '~', '^']);
     Some(squeezed(word)).filter(|plain| is_word && !plain.is_empty() && word.len() <= WORD_MAX)
@@ -197,8 +201,8 @@ pub(in crate::read) fn best<'e>(word: &str, expected: &[&'e str]) -> Option<&'e 
 /// The longest list of words in an error. A longer one hides the line that helps.
 const LISTED_MAX: usize = 11;
 
-/// Returns what was expected instead of an unknown word: all words if they are few, else `best` or two of them as examples.
-/// After the first line comes where to find the others.
+/// Returns what was expected instead of an unknown word: all words if they are few, else `best` or two of
+/// them as examples. After the first line comes where to find the others.
 pub(in crate::read) fn listed(what: &str, best: Option<&str>, expected: &[&str]) -> String {
     let one_of = crate::read::fault::Fault::one_of;
     if expected.len() <= LISTED_MAX {

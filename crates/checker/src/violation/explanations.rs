@@ -1,0 +1,54 @@
+//! The fields of [`Facts`] that only explain a violation, and do not identify it.
+
+use super::signature::without_numbers;
+use super::{Detail, Facts};
+
+impl Facts {
+    /// Returns the facts without the explanations that neither a signature nor a replay depends on.
+    pub(super) fn without_prose(&self) -> Self {
+        let mut facts = self.clone();
+        match &mut facts {
+            Self::TooFewVotes { others, .. } => *others = None,
+            Self::CommitOfOlderTerm { disks, .. } => *disks = None,
+            Self::CommitWithoutQuorum { others, .. } => *others = None,
+            Self::LogChanged { mismatch, .. }
+            | Self::LogsDiffer { mismatch, .. }
+            | Self::CommitOfOtherLog { mismatch, .. }
+            | Self::ChangeWithoutOverlap { mismatch, .. }
+            | Self::ConfigDiffersFromLog { mismatch, .. }
+            | Self::ActedWithOtherConfig { mismatch, .. }
+            | Self::ConfigsDiffer { mismatch, .. }
+            | Self::AppliedWithoutOverlap { mismatch, .. }
+            | Self::SnapshotConfig { mismatch, .. }
+            | Self::RecoveredOtherSnapshot { mismatch, .. } => *mismatch = None,
+            Self::NotLinearizable { operations, applied, .. } => {
+                *operations = String::new();
+                *applied = None;
+            }
+            Self::Panicked { death, .. } => *death = None,
+            Self::Undecided { applied, .. } => *applied = None,
+            Self::InvalidHistory { error: text } | Self::NoProgress { obstacle: text, .. } => text.clear(),
+
+            // The format of a number or a time may change.
+            Self::AssertFailed { reason, detail, .. }
+            | Self::UntilTimedOut { reason, detail, .. }
+            | Self::AlwaysFailed { reason, detail, .. } => {
+                *reason = without_numbers(reason);
+                *detail = None;
+            }
+            _ => {}
+        }
+        facts
+    }
+
+    /// Returns what is known about a failed predicate besides its reason.
+    #[must_use]
+    pub const fn detail(&self) -> Option<&Detail> {
+        match self {
+            Self::AssertFailed { detail, .. }
+            | Self::UntilTimedOut { detail, .. }
+            | Self::AlwaysFailed { detail, .. } => detail.as_ref(),
+            _ => None,
+        }
+    }
+}
