@@ -62,7 +62,6 @@ pub use document::{Content, Document};
 pub use json::printable;
 pub use keeper::{Keeper, Kept};
 pub use likelihood::{Moment, PointOfNoReturn, course, since};
-pub use marks::upgrade_old_mark;
 pub use mermaid::mermaid;
 pub use narration::{ExplainOptions, Explanation, Narrator, narrative, sentence};
 pub use notes::configuration;

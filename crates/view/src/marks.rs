@@ -1,7 +1,7 @@
 //! Recognizes the marks that the steps of a scenario leave in the records.
 
 use seaworthy_checker::record::Record;
-use sim_core::old_marks::{OldMarks, is_note};
+use sim_core::old_marks::is_note;
 use sim_core::record::MarkKind;
 
 /// Returns whether a record is a mark of the liveness check. The first one begins it.
@@ -14,11 +14,4 @@ pub(crate) fn begins_check(record: &Record) -> bool {
 pub(crate) fn scenario_note<'a>(record: &'a Record, notes: &[String]) -> Option<&'a str> {
     let Record::Marked { text } = record else { return None };
     is_note(text, notes).then_some(text)
-}
-
-/// Gives a mark of an old trace its kind, unless it is one of the `notes` of the scenario.
-pub fn upgrade_old_mark(record: &mut Record, notes: &[String]) {
-    if scenario_note(record, notes).is_none() {
-        OldMarks::default().upgrade(record);
-    }
 }
