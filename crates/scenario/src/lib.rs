@@ -84,7 +84,9 @@ pub use predicate::{
 pub use program::ProgramOptions;
 pub use raft::{RaftChange, RaftOptions};
 pub use read::SIZE_MAX;
-pub use read::{ExtraCheck, Spelling, document, index_of_step, line_of_step, without_mark};
+pub use read::{
+    DocumentError, ExtraCheck, Spelling, document, index_of_step, line_of_step, parse_document, without_mark,
+};
 pub use reference::{LibraryFile, reference};
 pub use round::InRounds;
 pub use schema::schema;

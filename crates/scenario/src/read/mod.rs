@@ -13,6 +13,7 @@ use crate::check;
 use crate::document::Scenario;
 use crate::read::advice::{Advisor, Help, Respelt};
 use crate::{Predicate, ScenarioError, Step};
+use core::fmt;
 use core::ops::Range;
 use jsonc_parser::ast::Value;
 use jsonc_parser::common::Ranged;
@@ -278,12 +279,39 @@ const WITHIN: usize = 8;
 ///
 /// What is wrong, and at which line and column.
 pub fn document<T: DeserializeOwned>(text: &str) -> Result<T, String> {
+    parse_document(text).map_err(|error| error.to_string())
+}
+
+/// What is wrong in a document, and where.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DocumentError {
+    /// The path of the value, if it is known, and the problem, on one line.
+    pub message: String,
+    /// The line, from 1.
+    pub line: usize,
+    /// The column in characters, from 1.
+    pub column: usize,
+}
+
+impl fmt::Display for DocumentError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} (line {}, column {})", self.message, self.line, self.column)
+    }
+}
+
+impl core::error::Error for DocumentError {}
+
+/// Does the same as [`document`], but returns the error as data.
+#[doc(hidden)]
+pub fn parse_document<T: DeserializeOwned>(text: &str) -> Result<T, DocumentError> {
     let describe = |flaw: &Flaw| {
         let Excerpt { line, column, .. } = Excerpt::new("", text, flaw.range.start, flaw.range.end);
         let within = if flaw.label.is_empty() { String::new() } else { format!("{}: ", flaw.label) };
         let message = flaw.message.replace('\n', "; ");
-        format!("{within}{message} (line {line}, column {column})")
+        DocumentError { message: format!("{within}{message}"), line, column }
     };
+
     let tree = syntax::parse(text, lexical::DEPTH_MAX + WITHIN).map_err(|flaw| describe(&flaw))?;
     let mut flaws = Vec::new();
     syntax::repeated_keys(&tree, &mut flaws);
