@@ -58,6 +58,7 @@ mod short_output;
 mod show_invalid_traces;
 #[cfg(feature = "mutations")]
 mod shrinking;
+mod step_results;
 mod steps;
 mod storage_faults;
 mod stored;

@@ -12,6 +12,7 @@ use crate::predicates::Memo;
 use crate::run_stats::LinkTraffic;
 use crate::schedule::Log;
 use crate::step_path::StepPath;
+use crate::step_results::PartialResult;
 use crate::user_code::Invariants;
 use crate::{Cluster, Evaluator, Inspector, Limits, Reseed, build};
 use core::fmt;
@@ -116,6 +117,7 @@ pub(crate) struct Driver<'s> {
     pub(crate) drawn: BTreeMap<u64, u64>,
     /// The path of the current step in the scenario.
     pub(crate) path: StepPath,
+    pub(crate) result: PartialResult,
     /// The executed steps, if the caller wants them.
     pub(crate) log: Option<Log>,
     /// When to switch to another seed.
@@ -151,6 +153,7 @@ impl<'s> Driver<'s> {
             operated: Operated::default(),
             drawn: BTreeMap::new(),
             path: StepPath::default(),
+            result: PartialResult::SETTLED,
             log: None,
             reseed: None,
             inspector: None,
@@ -236,6 +239,8 @@ impl<'s> Driver<'s> {
         {
             self.waive_for_restart(process);
         }
+
+        self.add_fault_to_result(fault);
         self.sim.inject(fault).map_err(|why| self.impossible(why.to_string()))
     }
 

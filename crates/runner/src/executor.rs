@@ -61,7 +61,7 @@ impl<'s> Executor<'s> {
             let numbered = executor.in_this_round(step);
             let step = numbered.as_ref().unwrap_or(step);
             executor.note_begun(step);
-            executor.step(step)
+            executor.step_with_result(step)
         })
     }
 

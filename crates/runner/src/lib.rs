@@ -62,6 +62,7 @@ mod run;
 mod run_stats;
 mod schedule;
 mod step_path;
+mod step_results;
 mod steps;
 mod targets;
 mod user_code;

@@ -191,6 +191,6 @@ impl Executor<'_> {
 }
 
 /// Whether a step waits, checks, remembers or chooses. The steps that it leads to are logged instead.
-fn is_flow(step: &Step) -> bool {
+pub(crate) fn is_flow(step: &Step) -> bool {
     step.family() == Family::Flow || matches!(step, Step::AwaitClients(_) | Step::Elect(_) | Step::Replace(_))
 }

@@ -139,10 +139,13 @@ impl Executor<'_> {
         target: &Target,
     ) -> Result<Vec<ProcessId>, crate::Halt> {
         let mut draws = if is_random(target) { Some(self.driver.draws(step)) } else { None };
-        self.driver
-            .evaluator()
-            .resolve(target, draws.as_mut())
-            .map_err(|why| self.driver.impossible(format!("`{target}`: {why}")))
+        let resolved = self.driver.evaluator().resolve(target, draws.as_mut());
+        let nodes = resolved.map_err(|why| self.driver.impossible(format!("`{target}`: {why}")))?;
+
+        if nodes.is_empty() {
+            self.driver.result.add_effect(false);
+        }
+        Ok(nodes)
     }
 
     /// Returns the only node that the target of a step means now.

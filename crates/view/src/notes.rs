@@ -2,7 +2,9 @@
 
 use crate::describe::{Words, many};
 use crate::phrase::Phrase;
-use seaworthy_checker::record::{Damage, Directive, Effect, Note, ReadKind, Refusal, Role};
+use seaworthy_checker::record::{
+    Damage, Directive, Effect, Note, ReadKind, Refusal, Role, StepRefusal, StepResult,
+};
 pub use seaworthy_checker::violation::configuration;
 use seaworthy_text::inert;
 use sim_core::ProcessId;
@@ -205,9 +207,26 @@ fn describe(directive: &Directive) -> String {
         }
         Directive::Tolerated(violation) => format!("{} is broken, but waived", violation.property),
         Directive::RepeatAllowed { follower } => format!("data may be sent to node {follower} again"),
+        Directive::StepEnded { step, result } => format!("{step} {}", step_result(*result)),
         Directive::Checked(property) => format!("{property} is checked"),
         Directive::Found(violation) => violation.first_line(),
         Directive::Noted(note) => format!("note: {}", note.first_line()),
         Directive::End { .. } => "the checks end".to_string(),
+    }
+}
+
+/// Returns the result of a step, after its path.
+fn step_result(result: StepResult) -> String {
+    match result {
+        StepResult::Done => "is done".to_string(),
+        StepResult::NoEffect => "has no effect".to_string(),
+        StepResult::Refused { node, why } => {
+            let reason = match why {
+                StepRefusal::Down => "it is down",
+                StepRefusal::CannotRead => "it cannot serve the read",
+                StepRefusal::Answered(why) => refusal(why),
+            };
+            format!("is refused by node {node}: {reason}")
+        }
     }
 }

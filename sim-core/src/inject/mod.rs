@@ -2,6 +2,7 @@
 
 mod check;
 mod disk;
+mod effect;
 mod messages;
 
 pub use check::FaultError;

@@ -3,7 +3,7 @@
 use crate::cluster_state::{Differences, DiskState, LogState};
 use crate::external::EventKind;
 use crate::oracles::SendLimits;
-use crate::record::{Hash64, Note, Recognition, Record, SnapshotFacts};
+use crate::record::{Hash64, Note, Recognition, Record, SnapshotFacts, StepResult};
 use crate::violation::{Facts, Property, RuleId, Violation};
 use serde::{Deserialize, Serialize};
 use sim_core::{Digest, Encode, ProcessId};
@@ -76,6 +76,13 @@ pub enum Directive {
     RepeatAllowed {
         /// The follower.
         follower: ProcessId,
+    },
+    /// A step of the scenario was refused or had no effect. A step that is done has no such record.
+    StepEnded {
+        /// The path of the step: `steps[3].then[0]`.
+        step: String,
+        /// Its result.
+        result: StepResult,
     },
     /// The runner has checked a property that no oracle checks.
     Checked(Property),
@@ -254,6 +261,10 @@ impl Encode for Directive {
                 digest.pair(3 | u64::from(node.0) << 8 | level << 24, waives);
             }
             Self::RepeatAllowed { follower } => digest.pair(4, follower.0.into()),
+            Self::StepEnded { step: _, result } => {
+                digest.word(15);
+                result.encode(digest);
+            }
             Self::Checked(property) => digest.pair(5, *property as u64),
             Self::End { failure: None } => digest.word(6),
             Self::End { failure: Some(violation) } => {

@@ -10,6 +10,7 @@ mod kind_name;
 mod members;
 mod note;
 mod program;
+mod step_result;
 pub mod timers;
 pub mod wording;
 
@@ -24,6 +25,7 @@ pub use program::{
     UnsyncedOperation,
 };
 pub use sim_core::DeathKind;
+pub use step_result::{StepRefusal, StepResult};
 
 use core::fmt;
 use core::str::FromStr;

@@ -28,6 +28,7 @@ impl Executor<'_> {
         }
         let named = set.clients.as_ref().map_or_else(|| "all".to_string(), Target::to_string);
         self.driver.annotate(mark_kind(step), format_args!("{} ({named})", super::verb(step)));
+        self.driver.result.add_effect(!processes.is_empty());
         for process in processes {
             self.driver.request(process, request());
         }

@@ -188,6 +188,7 @@ impl Executor<'_> {
             }
         };
         self.driver.annotate(mark_kind(step), format_args!("deliver {how} {matching}"));
+        self.driver.result.add_effect(count.min(held) > 0);
         for _ in 0..count {
             let Some(id) = self.driver.sim.oldest_held(|id| matching.has(id)) else { return Ok(()) };
             let MessageId { from, to, kind, .. } = id;

@@ -28,7 +28,7 @@ use crate::request_tracker::NodeReply;
 use crate::{Cluster, Driver, Executor, Halt};
 use core::fmt;
 use seaworthy_checker::record::wording::named_processes;
-use seaworthy_checker::record::{Directive, Refusal};
+use seaworthy_checker::record::{Directive, Refusal, StepRefusal};
 use seaworthy_checker::violation::{self, Facts};
 use seaworthy_node::{Convention, Difference};
 use seaworthy_scenario::{Answer, Nodes, Step, Target};
@@ -45,6 +45,17 @@ enum Response {
     Silent,
     /// The node replied.
     Replied(NodeReply),
+}
+
+impl Response {
+    /// Returns why the node has not taken the request, if that is known.
+    const fn refusal(self) -> Option<StepRefusal> {
+        match self {
+            Self::Down => Some(StepRefusal::Down),
+            Self::Replied(NodeReply::Refused(why)) => Some(StepRefusal::Answered(why)),
+            Self::Paused | Self::Silent | Self::Replied(NodeReply::Accepted | NodeReply::Forwarded) => None,
+        }
+    }
 }
 
 impl<'s> Executor<'s> {
@@ -178,7 +189,9 @@ impl<'s> Executor<'s> {
         request: impl Fn(ProcessId) -> Request,
     ) -> Result<(), Halt> {
         for node in self.annotate_step(step, target, rest)? {
-            if self.ask(node, request(node)) == Response::Down {
+            let response = self.ask(node, request(node));
+            self.driver.result.add_request(node, response.refusal());
+            if response == Response::Down {
                 let what = format!("node {node} is down and cannot {}: `restart` it first", step.verb());
                 return Err(self.driver.impossible(what));
             }
@@ -186,14 +199,16 @@ impl<'s> Executor<'s> {
         Ok(())
     }
 
-    /// Fails unless the response of a node to `what` is the expected one.
+    /// Adds the response of a node to `what` to the result of the step. Fails unless it is the expected one.
     fn expect(
-        &self,
+        &mut self,
         node: ProcessId,
         what: impl fmt::Display,
         response: Response,
         expected: Answer,
     ) -> Result<(), Halt> {
+        self.driver.result.add_request(node, response.refusal());
+
         let is_met = match (expected, response) {
             (Answer::Any, _) | (Answer::Accepted, Response::Replied(NodeReply::Accepted)) => true,
             (Answer::Forwarded, Response::Replied(NodeReply::Forwarded)) => true,

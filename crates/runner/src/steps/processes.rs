@@ -177,7 +177,8 @@ impl Executor<'_> {
             TimerKind::Heartbeat => (HEARTBEAT, ", heartbeat timer"),
         };
         for node in self.annotate_step(step, &tick.nodes, name)? {
-            self.driver.sim.timer(node, timer).fire();
+            let has_fired = self.driver.sim.timer(node, timer).fire();
+            self.driver.result.add_effect(has_fired);
         }
         Ok(())
     }

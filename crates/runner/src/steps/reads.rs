@@ -3,7 +3,7 @@
 use crate::adapter::{Reading, Request};
 use crate::request_tracker::ReadResult;
 use crate::{Cluster, Executor, Halt};
-use seaworthy_checker::record::{self};
+use seaworthy_checker::record::{self, StepRefusal};
 use seaworthy_checker::violation::Facts;
 use seaworthy_scenario::{Read, ReadAnswer, ReadKind, Step};
 use sim_core::ProcessId;
@@ -61,6 +61,13 @@ impl Executor<'_> {
             Some(ReadResult::Refused) => (ReadAnswer::Refused, None),
             None => (ReadAnswer::Unanswered, None),
         };
+        let refusal = match came {
+            ReadAnswer::Refused => Some(StepRefusal::CannotRead),
+            ReadAnswer::Unanswered if !self.driver.sim.is_up(node) => Some(StepRefusal::Down),
+            _ => None,
+        };
+        self.driver.result.add_request(node, refusal);
+
         let words = super::Lazy(|| match end {
             Some(ReadResult::Served(index)) => format!("served at index {index}"),
             Some(ReadResult::Refused) => "refused".to_string(),

@@ -34,11 +34,9 @@ impl Executor<'_> {
     pub(super) fn hold_applies(&mut self, step: &Step, nodes: &Nodes, held: bool) -> Result<(), Halt> {
         self.finish_holding_applies()?;
         for node in self.annotate_step(step, &nodes.nodes, "")? {
-            if held {
-                self.held_applies.insert(node);
-            } else {
-                self.held_applies.remove(&node);
-            }
+            let has_changed =
+                if held { self.held_applies.insert(node) } else { self.held_applies.remove(&node) };
+            self.driver.result.add_effect(has_changed);
             self.ask(node, Request::HoldApplies(held));
         }
         Ok(())

@@ -54,6 +54,7 @@ impl Judge {
             Directive::Found(violation) => self.violations.push_despite_waiver(violation.clone()),
             Directive::Noted(note) => self.violations.push_note(note),
             Directive::RepeatAllowed { follower } => self.allow_repeat(*follower),
+            Directive::StepEnded { .. } => {}
             Directive::Checked(property) => self.count_check(*property),
             Directive::End { failure } => {
                 // Views show a violation at its record, and they do not show directives.

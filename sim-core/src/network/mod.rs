@@ -1,5 +1,7 @@
 //! The network: properties of links, and pins that fix what happens to certain messages.
 
+mod connectivity;
+
 use crate::ordinals::Ordinals;
 use crate::{LinkQuality, MessageId, ProcessId, Ratio, Span, VirtualTime};
 use std::collections::{BTreeMap, VecDeque};
@@ -32,6 +34,11 @@ pub(crate) struct Link {
 }
 
 impl Link {
+    /// Returns whether it is held, or has held messages.
+    pub(crate) fn holds_messages(&self) -> bool {
+        self.held || !self.waiting.is_empty()
+    }
+
     pub(crate) fn set_quality(&mut self, quality: LinkQuality) {
         let ordered = LinkQuality { fifo: true, duplicate: Ratio::ZERO, ..quality };
         self.quality = if self.keeps_order { ordered } else { quality };
@@ -293,87 +300,6 @@ impl Network {
         let highest = self.copies.entry(id.original()).or_insert(1);
         *highest = highest.checked_add(1)?;
         Some(MessageId { copy: *highest, ..id })
-    }
-
-    pub(crate) fn is_isolated(&self, process: ProcessId) -> bool {
-        self.isolated[process.index()]
-    }
-
-    /// Returns which links are open, in the order of the links.
-    pub(crate) fn open_links(&self) -> Vec<bool> {
-        self.links.iter().map(|link| link.open).collect()
-    }
-
-    pub(crate) fn set_cut(&mut self, from: ProcessId, to: ProcessId, cut: bool) {
-        self.link_mut(from, to).cut = cut;
-        self.refresh_link(from, to);
-    }
-
-    pub(crate) fn set_isolated(&mut self, process: ProcessId, isolated: bool) {
-        self.isolated[process.index()] = isolated;
-        for other in ProcessId::all(self.count) {
-            self.refresh_link(process, other);
-            self.refresh_link(other, process);
-        }
-    }
-
-    /// Ends the isolation of a process, the cuts of its links, and the limit on its messages.
-    pub(crate) fn reconnect(&mut self, process: ProcessId) {
-        self.limit_sends(process, None);
-        for other in ProcessId::all(self.count) {
-            self.link_mut(process, other).cut = false;
-            self.link_mut(other, process).cut = false;
-        }
-        self.set_isolated(process, false);
-    }
-
-    /// Replaces the current partition. Processes that are not named form one more group, except bystanders.
-    pub(crate) fn partition(&mut self, groups: &[Vec<ProcessId>]) {
-        self.clear_groups();
-        for (number, group) in (1..).zip(groups) {
-            for process in group {
-                self.group[process.index()] = number;
-            }
-        }
-        self.refresh();
-    }
-
-    /// Undoes all cuts, clogs, redirects and limits, given the current number of records. Held messages stay held.
-    pub(crate) fn heal(&mut self, records: u64) {
-        self.send_limits.clear();
-        self.redirects.clear();
-        self.isolated.fill(false);
-        self.clear_groups();
-        for link in &mut self.links {
-            link.cut = false;
-            link.clogged_until = VirtualTime::ZERO;
-            link.begin_stream(records);
-        }
-        self.refresh();
-    }
-
-    /// Returns the links that are held or have held messages, ordered by sender and receiver.
-    pub(crate) fn held(&self) -> Vec<(ProcessId, ProcessId)> {
-        all_ends(self.count)
-            .zip(&self.links)
-            .filter(|(_, link)| link.held || !link.waiting.is_empty())
-            .map(|(ends, _)| ends)
-            .collect()
-    }
-
-    fn refresh(&mut self) {
-        for (from, to) in all_ends(self.count) {
-            self.refresh_link(from, to);
-        }
-    }
-
-    /// Updates whether a link is open.
-    fn refresh_link(&mut self, from: ProcessId, to: ProcessId) {
-        let apart = self.isolated[from.index()]
-            || self.isolated[to.index()]
-            || are_separated(self.group[from.index()], self.group[to.index()]);
-        let link = self.link_mut(from, to);
-        link.open = !link.cut && !apart;
     }
 }
 

@@ -1,0 +1,64 @@
+//! Finds the result of a step from those of its parts: its targets, faults and requests.
+
+use crate::schedule::is_flow;
+use crate::{Driver, Executor, Halt};
+use seaworthy_checker::record::{Directive, StepRefusal, StepResult};
+use seaworthy_scenario::Step;
+use sim_core::{Fault, ProcessId};
+
+/// The result of the current step so far.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct PartialResult(Option<StepResult>);
+
+impl PartialResult {
+    /// The state between steps, which no part changes.
+    pub(crate) const SETTLED: Self = Self(Some(StepResult::Done));
+
+    /// Adds the result of a part. A part that is done outweighs a refusal, which outweighs no effect.
+    fn add(&mut self, part: StepResult) {
+        if part == StepResult::Done || matches!(self.0, None | Some(StepResult::NoEffect)) {
+            self.0 = Some(part);
+        }
+    }
+
+    /// Adds a part that had an effect, or none.
+    pub(crate) fn add_effect(&mut self, has_effect: bool) {
+        self.add(if has_effect { StepResult::Done } else { StepResult::NoEffect });
+    }
+
+    /// Adds a request, and why the node has refused it if it has.
+    pub(crate) fn add_request(&mut self, node: ProcessId, refusal: Option<StepRefusal>) {
+        self.add(refusal.map_or(StepResult::Done, |why| StepResult::Refused { node, why }));
+    }
+}
+
+impl Driver<'_> {
+    /// Adds a fault that is about to be injected to the result of the step.
+    pub(crate) fn add_fault_to_result(&mut self, fault: &Fault) {
+        // `crash` sets the mode around each crash, also that of a node that is down.
+        if self.result != PartialResult::SETTLED && !matches!(fault, Fault::SetCrashMode { .. }) {
+            self.result.add_effect(self.sim.has_effect(fault));
+        }
+    }
+}
+
+impl Executor<'_> {
+    /// Executes a step of the scenario, and records its result unless it is done.
+    pub(crate) fn step_with_result(&mut self, step: &Step) -> Result<(), Halt> {
+        // Such a step fails unless it is done, or has inner steps with results of their own.
+        if is_flow(step) {
+            return self.step(step);
+        }
+
+        self.driver.result = PartialResult(None);
+        let executed = self.step(step);
+        let PartialResult(result) = core::mem::replace(&mut self.driver.result, PartialResult::SETTLED);
+        executed?;
+
+        if let Some(result) = result.filter(|result| *result != StepResult::Done) {
+            let step = self.driver.path.text();
+            self.driver.direct(Directive::StepEnded { step, result });
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,51 @@
+//! Finds the faults that have nothing to act on.
+
+use super::matching;
+use crate::simulation::Simulation;
+use crate::world::Stage;
+use crate::{Fault, Observer, Process};
+
+impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
+    /// Returns whether a fault would have an effect now. An invalid one has none.
+    ///
+    /// A crash of a process that is down has none, nor has a drop of messages if none is pending. A fault
+    /// that sets something for later, such as a crash point or the quality of a link, always has one.
+    pub fn has_effect(&self, fault: &Fault) -> bool {
+        if self.check(fault).is_err() {
+            return false;
+        }
+
+        let network = &self.world.network;
+        let finds = |stages: &[Stage], from, to, kind| {
+            !self.find_messages(stages, matching(from, to, kind)).is_empty()
+        };
+
+        match *fault {
+            Fault::Crash { process } => self.is_up(process),
+            Fault::Restart { process } => !self.is_up(process),
+            Fault::Pause { process } => self.is_up(process) && !self.is_paused(process),
+            Fault::Resume { process } => self.is_paused(process),
+            Fault::StallDisk { process } => !self.is_stalled(process),
+            Fault::UnstallDisk { process } => self.is_stalled(process),
+
+            Fault::Cut { from, to, .. } => !network.is_cut(from, to),
+            Fault::Restore { from, to } => network.is_cut(from, to),
+            Fault::Isolate { process, .. } => !network.is_isolated(process),
+            Fault::Reconnect { process } => network.is_disconnected(process),
+            Fault::Heal => network.is_impaired(self.now()),
+            Fault::StopDropping { process } => network.send_limit(process).is_some(),
+            Fault::Release { from, to } => network.link(from, to).holds_messages(),
+            Fault::Hold { from, to, capture } => {
+                !self.is_held(from, to) || capture && finds(&[Stage::InFlight], Some(from), Some(to), None)
+            }
+
+            Fault::HoldPending { from, to, kind } => finds(&[Stage::InFlight], from, to, kind),
+            Fault::DeliverAll { from, to, kind } => finds(&[Stage::Held], from, to, kind),
+            Fault::DropPending { from, to, kind }
+            | Fault::DuplicatePending { from, to, kind }
+            | Fault::Shuffle { from, to, kind } => finds(&[Stage::InFlight, Stage::Held], from, to, kind),
+
+            _ => true,
+        }
+    }
+}
