@@ -1,4 +1,5 @@
-//! The kinds of mark, which say what a step of a test does. They fit any protocol, and are not part of the digest.
+//! The kinds of mark, which say what a step of a test does. They fit any protocol, and are not part of the
+//! digest.
 
 use crate::{Fault, Record};
 
@@ -43,7 +44,8 @@ pub enum MarkKind {
 }
 
 impl MarkKind {
-    /// Returns whether the step only holds messages or timers, or lets them go on, so that its effects describe it.
+    /// Returns whether the step only holds messages or timers, or lets them go on, so that its effects
+    /// describe it.
     #[must_use]
     pub const fn is_bookkeeping(self) -> bool {
         matches!(self, Self::Schedule(_) | Self::Timers)

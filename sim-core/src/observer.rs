@@ -75,11 +75,11 @@ pub struct Stamp {
     pub at: VirtualTime,
 }
 
-/// Receives the records of a run as they happen, for example to check invariants or to write a trace. It cannot
-/// affect the run.
+/// Receives the records of a run as they happen, for example to check invariants or to write a trace. It
+/// cannot affect the run.
 ///
-/// `Vec<(Stamp, Record<F, N>)>` is an observer that stores all records, and `()` is one that ignores them. A tuple
-/// combines two observers.
+/// `Vec<(Stamp, Record<F, N>)>` is an observer that stores all records, and `()` is one that ignores them. A
+/// tuple combines two observers.
 pub trait Observer<F, N> {
     /// Returns the kinds of record to receive. The simulation asks once, at the beginning.
     fn interest(&self) -> Interest {

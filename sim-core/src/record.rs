@@ -25,11 +25,11 @@ pub enum Record<F, N> {
     Crashed {
         /// The process.
         process: ProcessId,
-        /// The number of syncs in progress. Their data is lost unless the disk's [`CrashMode`](crate::CrashMode)
-        /// keeps it.
+        /// The number of syncs in progress. Their data is lost unless the disk's
+        /// [`CrashMode`](crate::CrashMode) keeps it.
         writes_lost: u32,
-        /// The number of operations that are lost, in whole or in part, although the disk had reported them as
-        /// durable.
+        /// The number of operations that are lost, in whole or in part, although the disk had reported them
+        /// as durable.
         synced_lost: u32,
         /// The storage operation at which it crashed, if it was at a crash point ([`Fault::CrashAt`]).
         operation: Option<u64>,
@@ -162,13 +162,14 @@ pub enum Record<F, N> {
         /// The reason.
         error: DiskError,
     },
-    /// The caller stated something that observers must know ([`Simulation::declare`](crate::Simulation::declare)).
+    /// The caller stated something that observers must know
+    /// ([`Simulation::declare`](crate::Simulation::declare)).
     Declared {
         /// The statement.
         note: N,
     },
-    /// The caller marked a step ([`Simulation::caption_as`](crate::Simulation::caption_as)). For an [`Interest`], this is a
-    /// [`RecordKind::Marked`].
+    /// The caller marked a step ([`Simulation::caption_as`](crate::Simulation::caption_as)). For an
+    /// [`Interest`], this is a [`RecordKind::Marked`].
     #[cfg_attr(feature = "serde", serde(rename = "marked"))]
     Captioned {
         /// What the step does.
@@ -239,8 +240,8 @@ impl<F, N> Record<F, N> {
         }
     }
 
-    /// Returns the process that the record is about, if there is one. For messages this is the sender, except for a
-    /// delivery, where it is the receiver.
+    /// Returns the process that the record is about, if there is one. For messages this is the sender, except
+    /// for a delivery, where it is the receiver.
     #[must_use]
     pub const fn process(&self) -> Option<ProcessId> {
         match self {
@@ -311,6 +312,7 @@ impl<F: Encode, N: Encode> Encode for Record<F, N> {
     fn encode(&self, digest: &mut Digest) {
         let kind = self.kind() as u64;
         let of = |process: &ProcessId| of(self.kind(), *process);
+
         match self {
             Self::Booted { process, life } => digest.pair(of(process), u64::from(*life)),
             Self::Crashed { process, writes_lost, synced_lost, operation } => {
@@ -326,6 +328,7 @@ impl<F: Encode, N: Encode> Encode for Record<F, N> {
                 // The location is left out, because line numbers change with every edit of the file.
                 digest.text(&report.message);
             }
+
             Self::Sent { id, facts, bytes } => encode_sent(id, facts, *bytes, digest),
             // The contents are the same as in the `Sent` record.
             Self::Delivered { id, .. }
@@ -336,6 +339,7 @@ impl<F: Encode, N: Encode> Encode for Record<F, N> {
                 digest.word(kind | (*reason as u64) << 8);
                 id.encode(digest);
             }
+
             Self::TimerSet { process, timer, due } => {
                 digest.pair(of(process) | u64::from(timer.0) << 24, due.nanos());
             }
@@ -349,6 +353,7 @@ impl<F: Encode, N: Encode> Encode for Record<F, N> {
             Self::OperationFailed { process, file, operation, error } => {
                 digest.pair(of(process) | (*error as u64) << 24 | u64::from(file.0) << 32, *operation);
             }
+
             Self::Noted { process, note } => encode_noted(*process, note, digest),
             Self::Injected { fault } => {
                 digest.word(kind);

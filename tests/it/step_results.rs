@@ -15,7 +15,7 @@ fn results(steps: &str) -> Vec<(String, StepResult)> {
     let scenario = scenario(&after_an_election(steps));
     let [records, again] = [(); 2].map(|()| {
         let mut records = Vec::new();
-        let outcome = Run::new(&scenario).observer(&mut records).run().unwrap();
+        let outcome = Run::new(&scenario).observer(&mut records).run().expect("the node is built in");
         assert_eq!(outcome.violation(), None, "{steps}");
         records
     });

@@ -1,4 +1,5 @@
-//! One test for each kind of failure. They pass, unless `WITH_BUGS` is set: `replaying.rs` and `cargo xtask package` do that.
+//! One test for each kind of failure. They pass, unless `WITH_BUGS` is set: `replaying.rs` and
+//! `cargo xtask package` do that.
 
 use crate::queue::{CORRECT, PANICS, WRONG_END, queue, search_of};
 use seaworthy::prelude::*;
@@ -42,7 +43,9 @@ proptest! {
     }
 
     #[test]
-    fn raft(scenario in Cluster::builder().raft(crate::raft::implementation("mine", "1", with_bugs())).search()) {
+    fn raft(
+        scenario in Cluster::builder().raft(crate::raft::implementation("mine", "1", with_bugs())).search()
+    ) {
         check(&scenario)?;
     }
 }

@@ -4,7 +4,8 @@ use crate::support::{assert_has, folder, line};
 use std::path::Path;
 use std::process::Command;
 
-/// Runs this test program in a new folder as `cargo test` would for the line, and returns what the failed test prints.
+/// Runs this test program in a new folder as `cargo test` would for the line, and returns what the failed
+/// test prints.
 fn run(command: &str, directory: &str) -> String {
     let (variables, arguments) = command.split_once("cargo test -p seaworthy ").unwrap();
     let output = Command::new(std::env::current_exe().unwrap())
@@ -110,7 +111,9 @@ fn the_variable_replaces_the_seeds_of_a_test_and_must_be_a_seed() {
 #[test]
 fn a_scenario_file_gets_the_invariants_of_a_search() {
     let push = serde_json::json!({ "call": { "op": { "execute": r#"{"Push":1}"# } } });
-    let file = serde_json::json!({ "name": "pushes", "nodes": 1, "test_code": { "machine": true }, "steps": [push, push, push] });
+    let file = serde_json::json!({
+        "name": "pushes", "nodes": 1, "test_code": { "machine": true }, "steps": [push, push, push]
+    });
     std::fs::write(folder("written").join("pushes.json"), file.to_string()).unwrap();
 
     let printed = run(

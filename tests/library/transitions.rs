@@ -1,4 +1,5 @@
-//! Drives a cluster from `proptest-state-machine`: a register keeps its value while a majority of five nodes is up.
+//! Drives a cluster from `proptest-state-machine`: a register keeps its value while a majority of five nodes
+//! is up.
 
 use proptest_state_machine::{ReferenceStateMachine, StateMachineTest, prop_state_machine};
 use seaworthy::prelude::*;

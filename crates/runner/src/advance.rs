@@ -1,4 +1,5 @@
-//! Advances virtual time: for a span, until a predicate holds, or until the run must be inspected or reseeded.
+//! Advances virtual time: for a span, until a predicate holds, or until the run must be inspected or
+//! reseeded.
 
 use crate::predicates::{Evaluator, reads_clock_or_traffic};
 use crate::{Cluster, Driver, Halt, Limits, Reseed};
@@ -64,8 +65,9 @@ impl Driver<'_> {
 
     /// Advances time by at most `within`, and calls `stop` after the last event of each instant.
     ///
-    /// Has the same effect as [`advance`](Self::advance) by the span that it leaves in `passed`, which is at least 1 ns. No
-    /// waiver for a hidden clock jump may become due on the way, because `advance` records that before its first event.
+    /// Has the same effect as [`advance`](Self::advance) by the span that it leaves in `passed`, which is at
+    /// least 1 ns. No waiver for a hidden clock jump may become due on the way, because `advance` records
+    /// that before its first event.
     pub(crate) fn advance_by_instants(
         &mut self,
         within: Span,
@@ -88,7 +90,8 @@ impl Driver<'_> {
         }
     }
 
-    /// Executes events until `until`, until the run must halt or until `stop` returns true. Returns whether `stop` did.
+    /// Executes events until `until`, until the run must halt or until `stop` returns true. Returns whether
+    /// `stop` did.
     ///
     /// This is the only loop over the events of a run.
     fn run_events(
@@ -119,7 +122,8 @@ impl Driver<'_> {
         }
     }
 
-    /// Checks the run after time has passed. The limit of events does not fail a wait that has reached its goal.
+    /// Checks the run after time has passed. The limit of events does not fail a wait that has reached its
+    /// goal.
     fn check_after_events(&mut self, has_reached_goal: bool) -> Result<(), Halt> {
         // No node starts while time passes, so this is early enough to notice lost and damaged data.
         self.check()?;

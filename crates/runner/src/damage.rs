@@ -1,7 +1,7 @@
 //! Tracks which files of nodes are damaged, and which disks have lost durable data.
 //!
-//! Damage lasts from when it reaches the disk until its file is replaced as a whole. A misdirected write may reach the disk
-//! long after the step that caused it, or never.
+//! Damage lasts from when it reaches the disk until its file is replaced as a whole. A misdirected write may
+//! reach the disk long after the step that caused it, or never.
 
 use super::{Cluster, Driver};
 use seaworthy_checker::record::{Cause, Damage, Directive};
@@ -16,8 +16,8 @@ type NodeFile = (ProcessId, FileId);
 pub(super) struct Damages {
     /// The damaged files, and the number of the last replacement of each when it was damaged.
     files: BTreeMap<NodeFile, u64>,
-    /// The files whose next append will be misdirected, and the number of misdirected appends that had reached each at the
-    /// last count.
+    /// The files whose next append will be misdirected, and the number of misdirected appends that had
+    /// reached each at the last count.
     expected: BTreeMap<NodeFile, u64>,
     /// The nodes that are down and whose disks have lost durable data, with the fault.
     pub(super) losses: BTreeMap<ProcessId, Cause>,
@@ -76,10 +76,13 @@ impl Driver<'_> {
         self.damages.expected.insert((node, file), landed);
     }
 
-    /// Notes that a disk was wiped. That ends its damage, and loses data if other nodes may rely on anything that it held.
+    /// Notes that a disk was wiped. That ends its damage, and loses data if other nodes may rely on anything
+    /// that it held.
     pub(super) fn note_wipe(&mut self, node: ProcessId) {
         self.follow_disks();
-        self.damages.of(node).into_iter().for_each(|file| self.note_repair((node, file)));
+        for file in self.damages.of(node) {
+            self.note_repair((node, file));
+        }
         let disk = &crate::state_of(&self.sim, node).durable;
         if disk.term > 0 || disk.vote.is_some() || disk.log.last_index() > 0 || disk.snapshot.is_some() {
             self.note_loss(node, Cause::WipedDisk);
@@ -89,12 +92,17 @@ impl Driver<'_> {
     /// Notes that a disk was put back to a backup, in which these files are damaged.
     pub(super) fn note_restore(&mut self, node: ProcessId, damaged: &[FileId]) {
         self.follow_disks();
-        self.damages.of(node).into_iter().for_each(|file| self.note_repair((node, file)));
-        damaged.iter().for_each(|file| self.note_damage(node, *file));
+        for file in self.damages.of(node) {
+            self.note_repair((node, file));
+        }
+        for file in damaged.iter() {
+            self.note_damage(node, *file);
+        }
         self.note_loss(node, Cause::OldBackup);
     }
 
-    /// Tells the oracles what a node is about to find, if its disk may be back at a state that they have forgotten.
+    /// Tells the oracles what a node is about to find, if its disk may be back at a state that they have
+    /// forgotten.
     pub(super) fn declare_contents(&mut self, node: ProcessId) {
         let kind = &self.kinds[node];
         let is_older = matches!(self.damages.losses.get(&node), Some(Cause::LyingFsync | Cause::OldBackup));
@@ -111,7 +119,8 @@ impl Driver<'_> {
         self.direct(Directive::DataLoss { node, is_wiped: cause == Cause::WipedDisk });
     }
 
-    /// Notes the data that crashes lost, and the damage that appeared or was overwritten, since the last call.
+    /// Notes the data that crashes lost, and the damage that appeared or was overwritten, since the last
+    /// call.
     #[inline]
     pub(super) fn follow_disks(&mut self) {
         for node in self.sim.observer_mut().judge.take_data_losses() {
@@ -123,17 +132,22 @@ impl Driver<'_> {
         for node in core::mem::take(&mut self.sim.observer_mut().requests.lost) {
             self.note_loss(node, Cause::LyingFsync);
         }
+
         if self.damages.files.is_empty() && self.damages.expected.is_empty() {
             return;
         }
+
         let landed: Vec<NodeFile> = self.damages.landed(&self.sim).collect();
         for (node, file) in landed {
             self.expect_damage(node, file);
             self.note_damage_of(node, file, self.sim.last_misdirected(node, file));
         }
+
         // In this order, because new damage may be overwritten already.
         let replaced: Vec<NodeFile> = self.damages.replaced(&self.sim).collect();
-        replaced.into_iter().for_each(|file| self.note_repair(file));
+        for file in replaced {
+            self.note_repair(file);
+        }
     }
 
     /// Notes that a damaged file was replaced.
@@ -149,8 +163,8 @@ mod tests {
     use seaworthy_checker::violation::Property;
     use seaworthy_scenario::Scenario;
 
-    /// Returns the violations after these steps and a crash of node 1 in the middle of a write. Its injected bug refuses a log
-    /// with a torn end.
+    /// Returns the violations after these steps and a crash of node 1 in the middle of a write. Its injected
+    /// bug refuses a log with a torn end.
     fn broken_by_a_torn_end(steps: &str) -> Vec<Property> {
         let torn = r#"{ "until": { "that": "synced" } },
             { "crash_at": { "node": 1, "operation": "+2", "when": "torn" } },

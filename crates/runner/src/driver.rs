@@ -1,4 +1,5 @@
-//! Drives a simulated cluster: injects faults, sends requests, advances time and stops at the first violation.
+//! Drives a simulated cluster: injects faults, sends requests, advances time and stops at the first
+//! violation.
 //!
 //! Owns the state that steps, the liveness check and drills share. Must not depend on any of them.
 
@@ -49,7 +50,7 @@ pub(crate) fn state_of<'a>(sim: &'a Cluster<'_>, node: ProcessId) -> &'a NodeSta
 
 /// The nodes that a name stands for.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Bound {
+pub(crate) struct BoundNodes {
     pub(crate) nodes: Vec<ProcessId>,
     /// The highest term of these nodes when the name was bound.
     pub(crate) term: u64,
@@ -57,7 +58,7 @@ pub(crate) struct Bound {
 
 /// The state of the cluster when a mark was set.
 #[derive(Clone, Debug)]
-pub(crate) struct Marked {
+pub(crate) struct MarkedState {
     pub(crate) at: VirtualTime,
     /// Traffic by sender and kind.
     pub(crate) traffic: Vec<Traffic>,
@@ -76,8 +77,8 @@ pub(crate) struct Marked {
 /// What steps remember for later steps.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Memory {
-    pub(crate) names: BTreeMap<Name, Bound>,
-    pub(crate) marks: BTreeMap<Name, Marked>,
+    pub(crate) names: BTreeMap<Name, BoundNodes>,
+    pub(crate) marks: BTreeMap<Name, MarkedState>,
     /// Commands that were padded when they were proposed, and the hash of the padded command.
     pub(crate) padded: BTreeMap<String, Hash64>,
     /// The numbers of the keys that the scenario names.
@@ -217,8 +218,8 @@ impl<'s> Driver<'s> {
         Evaluator { sim: &self.sim, kinds: &self.kinds, memory: &self.memory }
     }
 
-    /// Returns the random draws of a step. They depend on the seed, on the text of the step and on how often it was reached,
-    /// so that they stay the same when another step is removed from the scenario.
+    /// Returns the random draws of a step. They depend on the seed, on the text of the step and on how often
+    /// it was reached, so that they stay the same when another step is removed from the scenario.
     pub(crate) fn draws(&mut self, step: &impl serde::Serialize) -> RandomStream {
         let which = hash_of(step);
         let times = self.drawn.entry(which).or_default();
@@ -226,7 +227,8 @@ impl<'s> Driver<'s> {
         RandomStream::new(self.seed ^ times.rotate_left(32), "steps", which)
     }
 
-    /// Adds a mark to the record, for its readers. Most runs have none, so pass a text that is not formatted yet.
+    /// Adds a mark to the record, for its readers. Most runs have none, so pass a text that is not formatted
+    /// yet.
     pub(crate) fn annotate(&mut self, kind: MarkKind, text: impl fmt::Display) {
         self.sim.caption_as(kind, text);
     }
@@ -251,11 +253,15 @@ impl<'s> Driver<'s> {
 
     /// Keeps the timers of a node from firing.
     pub(crate) fn hold_timers(&mut self, node: ProcessId) {
-        TIMERS.into_iter().for_each(|timer| self.sim.timer(node, timer).hold());
+        for timer in TIMERS {
+            self.sim.timer(node, timer).hold();
+        }
     }
 
     /// Lets the timers of a node run again.
     pub(crate) fn release_timers(&mut self, node: ProcessId) {
-        TIMERS.into_iter().for_each(|timer| self.sim.timer(node, timer).release());
+        for timer in TIMERS {
+            self.sim.timer(node, timer).release();
+        }
     }
 }

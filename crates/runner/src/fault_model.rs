@@ -11,27 +11,27 @@ use seaworthy_scenario::{RaftOptions, Scenario};
 use sim_core::record::MarkKind;
 use sim_core::{ClockChange, EventKind, ProcessId, Span, VirtualTime};
 
-/// The properties that depend on disks that keep durable data (Raft §5: "persistent state"). A node that loses such data
-/// may break its promises although it follows the protocol:
+/// The properties that depend on disks that keep durable data (Raft §5: "persistent state"). A node that
+/// loses such data may break its promises although it follows the protocol:
 ///
 /// - `durable_vote`, `election_safety`: it may vote for two candidates in one term.
 /// - `monotonic_durable_term`: it restarts in an earlier term.
 /// - `log_matching`: two leaders of one term may write different entries at the same index.
 /// - `leader_completeness`: a quorum may lack a committed entry, and elect a leader that lacks it.
 /// - `commit_legality`: a leader counts an acknowledgement of data that is lost.
-/// - `state_machine_safety`, `no_truncation_below_commit`: such a leader replaces entries that others have committed and
-///   applied.
+/// - `state_machine_safety`, `no_truncation_below_commit`: such a leader replaces entries that others have
+///   committed and applied.
 /// - `config_safety`: the lost data may be a configuration, and the next one then follows another.
-/// - `snapshot_consistency`, `state_order`: a snapshot may cover entries that were replaced later, and an empty disk does
-///   not show in which order the state changed.
+/// - `snapshot_consistency`, `state_order`: a snapshot may cover entries that were replaced later, and an
+///   empty disk does not show in which order the state changed.
 /// - `exactly_once`, `read_safety`, `linearizability`: an answer to a client may depend on the lost data.
 /// - `durability`: this is the broken promise itself.
 /// - `message_sanity`: it compares messages with the data that the disk reported as durable.
 /// - `convergence`: a leader does not resend entries that were acknowledged, and may wait for them forever.
 /// - The properties about service: they presume convergence, and one leader a term.
 ///
-/// `leader_append_only`, `commit_monotonic`, `candidate_is_voter` and `no_panic` are still checked: they hold between two
-/// restarts.
+/// `leader_append_only`, `commit_monotonic`, `candidate_is_voter` and `no_panic` are still checked: they hold
+/// between two restarts.
 const NEEDS_DISKS: [Property; 24] = [
     Property::DurableVote,
     Property::ElectionSafety,
@@ -59,8 +59,8 @@ const NEEDS_DISKS: [Property; 24] = [
     Property::InFlightLimit,
 ];
 
-/// The properties that depend on clocks within `clock_drift_max` if reads use leases (thesis §6.4.1): a leader that trusts an
-/// expired lease serves stale reads. Nothing else can go wrong.
+/// The properties that depend on clocks within `clock_drift_max` if reads use leases (thesis §6.4.1): a
+/// leader that trusts an expired lease serves stale reads. Nothing else can go wrong.
 pub(super) const NEEDS_LEASES: [Property; 2] = [Property::ReadSafety, Property::Linearizability];
 
 /// Whether a clock change exceeds the drift that the leases of the scenario allow.
@@ -76,8 +76,8 @@ fn breaks_leases(driver: &Driver<'_>, clock: ClockChange) -> bool {
     }
 }
 
-/// Returns two nodes with lease reads if the minimum election timeout of the first is longer than that of the second. A leader
-/// trusts its lease for that time, and followers only honour it for theirs.
+/// Returns two nodes with lease reads if the minimum election timeout of the first is longer than that of the
+/// second. A leader trusts its lease for that time, and followers only honour it for theirs.
 fn uneven_leases(scenario: &Scenario) -> Option<[u16; 2]> {
     let all = (0..scenario.nodes).map(|node| (node, scenario.options_of(node)));
     let shortest =
@@ -123,11 +123,12 @@ impl Driver<'_> {
         self.waive(self.waivable(&NEEDS_LEASES), Cause::Leases, because);
     }
 
-    /// Waives what depends on disks if a node is about to restart from one that has lost durable data, and the cluster still
-    /// relies on that data. Until then the node is only down, which Raft must survive.
+    /// Waives what depends on disks if a node is about to restart from one that has lost durable data, and
+    /// the cluster still relies on that data. Until then the node is only down, which Raft must survive.
     pub(super) fn waive_for_restart(&mut self, node: ProcessId) {
         self.follow_disks();
         self.declare_contents(node);
+
         // No record shows what a program recovers, so it may have lost anything.
         if self.is_program(node) && !self.damages.of(node).is_empty() {
             self.waive(
@@ -136,6 +137,7 @@ impl Driver<'_> {
                 format!("the files of node {node} were damaged"),
             );
         }
+
         let has_late_promises = self.damages.late_promises.remove(&node);
         let Some(cause) = self.damages.losses.remove(&node) else { return };
         if !has_late_promises
@@ -144,6 +146,7 @@ impl Driver<'_> {
         {
             return self.direct(Directive::Replaced { node });
         }
+
         let because = match cause {
             Cause::WipedDisk => format!("the disk of node {node} was wiped"),
             Cause::OldBackup => format!("node {node} restarted from a backup"),
@@ -160,8 +163,8 @@ impl Driver<'_> {
         }
     }
 
-    /// Remembers if a node that is about to be added is down and still has promises in flight. The leader takes them for new
-    /// ones.
+    /// Remembers if a node that is about to be added is down and still has promises in flight. The leader
+    /// takes them for new ones.
     pub(super) fn note_late_promises(&mut self, node: ProcessId) {
         if !self.sim.is_up(node) && self.has_promises_in_flight(node) {
             self.damages.late_promises.insert(node);
@@ -199,15 +202,17 @@ impl Driver<'_> {
         }
     }
 
-    /// Returns the time until which a node must notice that its clock is now set back. No clock runs at double speed. So
-    /// until the run has lasted half of `by`, the clock shows less than the node has ever seen.
+    /// Returns the time until which a node must notice that its clock is now set back. No clock runs at
+    /// double speed. So until the run has lasted half of `by`, the clock shows less than the node has ever
+    /// seen.
     pub(crate) fn noticed_until(&self, node: ProcessId, by: Span) -> Option<VirtualTime> {
         let until = VirtualTime::from_nanos(by.nanos() / 2);
         let shows = self.sim.now() < until && self.sim.clock(node).0 >= by.nanos();
         (shows && self.kinds[node].declaration().has(Feature::ClockGoesBack)).then_some(until)
     }
 
-    /// Waives what depends on leases if a clock that was set back may catch up by `time`. A node can sleep through that.
+    /// Waives what depends on leases if a clock that was set back may catch up by `time`. A node can sleep
+    /// through that.
     pub(super) fn waive_for_hidden_jumps(&mut self, time: VirtualTime) {
         if self.jumps_show_until.take_if(|until| time >= *until).is_some() {
             self.waive_for_leases(
@@ -224,7 +229,8 @@ impl Driver<'_> {
         ));
     }
 
-    /// Waives what depends on leases before a node changes an option that they rest on. It forgets what it has promised.
+    /// Waives what depends on leases before a node changes an option that they rest on. It forgets what it
+    /// has promised.
     pub(super) fn waive_for_options(&mut self, node: ProcessId, new: &RaftOptions) {
         let basis =
             |raft: &RaftOptions| raft.lease_reads.then_some((raft.election_timeout.0, raft.clock_drift_max));
@@ -233,8 +239,8 @@ impl Driver<'_> {
         }
     }
 
-    /// Waives what depends on leases if the leader may ask a node to campaign that, unlike the one it means, does not wait for
-    /// the end of its lease.
+    /// Waives what depends on leases if the leader may ask a node to campaign that, unlike the one it means,
+    /// does not wait for the end of its lease.
     pub(super) fn waive_for_redirect(&mut self, meant: ProcessId, receiver: ProcessId) {
         if self.options_of(meant.0).lease_reads && !self.options_of(receiver.0).lease_reads {
             self.waive_for_leases(format!(

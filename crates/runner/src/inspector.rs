@@ -34,8 +34,9 @@ pub struct Inspector<'w> {
 }
 
 impl<'w> Inspector<'w> {
-    /// Calls `callback` as soon as the run has `after` records and no event is in progress, and whenever a step begins or
-    /// ends. The callback returns the number of records for the next call, or `None` to end the run.
+    /// Calls `callback` as soon as the run has `after` records and no event is in progress, and whenever a
+    /// step begins or ends. The callback returns the number of records for the next call, or `None` to end
+    /// the run.
     pub fn after(after: u64, callback: impl FnMut(&Inspection<'_>) -> Option<u64> + 'w) -> Self {
         Self { after, began: Vec::new(), is_done: false, is_ending: false, callback: Box::new(callback) }
     }

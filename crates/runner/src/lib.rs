@@ -1,9 +1,9 @@
 //! Runs Raft scenarios: simulates a cluster with its clients and faults, and checks every event.
 //!
-//! A [`Scenario`](seaworthy_scenario::Scenario) describes the cluster and the steps of a run. [`Run`] executes it with a
-//! seed: the same scenario and seed always give the same run. The safety checks run after every event, and the run stops at
-//! the first violation. After the last step the cluster is healed and must make progress, unless the scenario says
-//! otherwise.
+//! A [`Scenario`](seaworthy_scenario::Scenario) describes the cluster and the steps of a run. [`Run`]
+//! executes it with a seed: the same scenario and seed always give the same run. The safety checks run after
+//! every event, and the run stops at the first violation. After the last step the cluster is healed and must
+//! make progress, unless the scenario says otherwise.
 //!
 //! ```
 //! use seaworthy_runner::Run;
@@ -29,7 +29,8 @@
 //! | [`RunStats`] | counts elections, faults that took effect and client operations |
 //! | [`adapt`], [`skip_reason`] | fit a scenario to another Raft implementation |
 //!
-//! The module [`adapter`] connects the Raft node to the simulator, for programs that build their own simulation.
+//! The module [`adapter`] connects the Raft node to the simulator, for programs that build their own
+//! simulation.
 
 pub mod adapter;
 mod advance;
@@ -91,7 +92,7 @@ pub use {
 #[doc(hidden)]
 pub use compat::root::*;
 
-use driver::{Bound, Driver, Halt, Marked, Memory, all_nodes, state_of};
+use driver::{BoundNodes, Driver, Halt, MarkedState, Memory, all_nodes, state_of};
 use executor::Executor;
 
 /// Compiles the program in the README.

@@ -1,4 +1,5 @@
-//! The observers of a run: the checks, the records that steps need later, the statistics and the caller's observer.
+//! The observers of a run: the checks, the records that steps need later, the statistics and the caller's
+//! observer.
 
 use crate::adapter::AnyProcess;
 use crate::{DynObserver, RequestTracker, StatsCollector};

@@ -1,4 +1,5 @@
-//! What operators have changed about the nodes since the run began: options, versions and the founders of the cluster.
+//! What operators have changed about the nodes since the run began: options, versions and the founders of the
+//! cluster.
 
 use crate::adapter::{Change, Configuration, node_id};
 use crate::kind::NodeKind;
@@ -17,7 +18,8 @@ pub(crate) struct Operated {
     current: BTreeMap<ProcessId, Arc<dyn NodeKind>>,
     /// The only founder, after a new cluster was forced.
     pub(crate) founder: Option<ProcessId>,
-    /// The nodes whose requests were redirected. Records no longer show what they mean to send to each follower.
+    /// The nodes whose requests were redirected. Records no longer show what they mean to send to each
+    /// follower.
     pub(crate) redirected: BTreeSet<ProcessId>,
     /// The changes that were asked to stay joint until further notice.
     pub(crate) explicit_changes: Vec<Vec<Change>>,
@@ -61,7 +63,9 @@ impl Driver<'_> {
                 Some(previous)
             }
         };
-        kind.into_iter().for_each(|kind| self.kinds.0[node.index()] = kind);
+        if let Some(kind) = kind {
+            self.kinds.0[node.index()] = kind;
+        }
         Ok(())
     }
 

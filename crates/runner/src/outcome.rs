@@ -8,11 +8,12 @@ use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_scenario::{Scenario, Seed};
 use sim_core::{Checkpoint, ProcessId, Stamp, Stats, VirtualTime};
 
-/// Limits on a run. They count events and not wall time, so that a run ends at the same point on every machine.
+/// Limits on a run. They count events and not wall time, so that a run ends at the same point on every
+/// machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// The number of events, at least 1, after which a run is stopped and counts as a livelock. A scenario may lower it, but
-    /// not raise it: use [`Limits::of`] to let the scenario decide.
+    /// The number of events, at least 1, after which a run is stopped and counts as a livelock. A scenario
+    /// may lower it, but not raise it: use [`Limits::of`] to let the scenario decide.
     pub events_max: u64,
 }
 
@@ -74,14 +75,16 @@ pub struct Outcome {
     pub verdict: Verdict,
     /// The violations, at most one for each property, in the order of the records.
     pub violations: Vec<Violation>,
-    /// The first harmless breach of each rule that a correct Raft need not keep. With [`Scenario::strict`], and on the built-in
-    /// node, these are violations.
+    /// The first harmless breach of each rule that a correct Raft need not keep. With [`Scenario::strict`],
+    /// and on the built-in node, these are violations.
     pub notes: Vec<Violation>,
-    /// The waived properties, each with the fault outside Raft's model that is the reason. They were checked until that fault.
+    /// The waived properties, each with the fault outside Raft's model that is the reason. They were checked
+    /// until that fault.
     pub voided: Vec<(Property, String)>,
     /// The faults that waived them, in order, each with its sentence in `voided`.
     pub causes: Vec<(Cause, String)>,
-    /// For whole programs: what was recognised in them, and which properties are not checked. Those do not count as waived.
+    /// For whole programs: what was recognised in them, and which properties are not checked. Those do not
+    /// count as waived.
     pub recognition: Option<Recognition>,
     /// The first violation of each waived property after its waiver. None of them changes the verdict.
     pub tolerated: Vec<Violation>,
@@ -89,14 +92,16 @@ pub struct Outcome {
     pub lost_entry: Option<LostEntry>,
     /// The nodes that refused to start from their disks and never started again, each with its error.
     pub refusals: Vec<(ProcessId, String)>,
-    /// Why the liveness check was skipped: the disks no longer hold what the cluster would need. `None` if the check ran, or
-    /// if the scenario does not ask for it.
+    /// Why the liveness check was skipped: the disks no longer hold what the cluster would need. `None` if
+    /// the check ran, or if the scenario does not ask for it.
     pub excused: Option<String>,
-    /// What was healed at the end instead of the requested core, and why. `None` if it was healed as requested.
+    /// What was healed at the end instead of the requested core, and why. `None` if it was healed as
+    /// requested.
     pub healed_instead: Option<String>,
     /// The drills that were not run, each in a sentence with the reason.
     pub skipped_drills: Vec<String>,
-    /// For whole programs: the stalls that no thread reached and the checks that saw nothing, each as a sentence.
+    /// For whole programs: the stalls that no thread reached and the checks that saw nothing, each as a
+    /// sentence.
     pub program_caveats: Vec<String>,
     /// How often each property of [`Property::SERVICE`] was checked.
     pub service_checks: [u64; Property::SERVICE.len()],
@@ -117,7 +122,8 @@ pub struct Outcome {
 }
 
 impl Outcome {
-    /// Adds what was recognised in a program. The checks take what they cannot know of it as waived, but no fault is to blame.
+    /// Adds what was recognised in a program. The checks take what they cannot know of it as waived, but no
+    /// fault is to blame.
     pub(crate) fn with_recognition(mut self, recognition: Option<Recognition>) -> Self {
         for (properties, because) in recognition.iter().flat_map(|it| &it.unchecked) {
             self.voided.retain(|(property, _)| !properties.contains(property));
@@ -153,6 +159,7 @@ impl Outcome {
         } else {
             None
         };
+
         let unserved = unserved.map(str::to_string);
         unserved
             .into_iter()

@@ -1,7 +1,7 @@
 //! Tracks the results of proposals, reads and client calls, for the steps.
 //!
-//! It observes the records next to the checks. Must not depend on steps, nor check anything. It keeps counts, open requests
-//! and the requests of steps, so that its size does not grow with the run.
+//! It observes the records next to the checks. Must not depend on steps, nor check anything. It keeps counts,
+//! open requests and the requests of steps, so that its size does not grow with the run.
 
 use seaworthy_checker::record::{Action, Hash64, MessageFacts, Note, Outcome, ReadKind, Record, Refusal};
 use seaworthy_scenario::{CallOutcome, OperationKind, ReadOutcome};
@@ -78,8 +78,8 @@ pub(crate) struct CallResult {
 }
 
 impl CallResult {
-    /// Returns how the call counts: `None` if it certainly had no effect. A client that ran out of time gave up, whether or
-    /// not it had sent anything.
+    /// Returns how the call counts: `None` if it certainly had no effect. A client that ran out of time gave
+    /// up, whether or not it had sent anything.
     pub(crate) const fn counts_as(&self) -> Option<CallOutcome> {
         match &self.outcome {
             Outcome::Read(Some(_))
@@ -103,8 +103,8 @@ pub struct RequestTracker {
     replies: Vec<Option<NodeReply>>,
     /// The applied index of each node since it started.
     applied: Vec<u64>,
-    /// The indexes and hashes of recently applied commands, by the first node to apply each, in log order. They remain known
-    /// after logs are compacted.
+    /// The indexes and hashes of recently applied commands, by the first node to apply each, in log order.
+    /// They remain known after logs are compacted.
     recent: VecDeque<(u64, Hash64)>,
     /// Whether each node stopped because its disk failed, since it started.
     halted: Vec<bool>,
@@ -130,8 +130,8 @@ pub struct RequestTracker {
 }
 
 impl RequestTracker {
-    /// Creates a tracker for `nodes` nodes. `tracks_servers` tells whether to track which node answers each client. That costs
-    /// a look at every delivered message, so it is on only if a step needs it.
+    /// Creates a tracker for `nodes` nodes. `tracks_servers` tells whether to track which node answers each
+    /// client. That costs a look at every delivered message, so it is on only if a step needs it.
     pub(crate) fn new(nodes: u16, tracks_servers: bool) -> Self {
         let nodes = usize::from(nodes);
         Self {
@@ -204,7 +204,8 @@ impl RequestTracker {
         self.calls.iter().filter(|(group, _)| matches(group)).map(|(_, count)| count).sum()
     }
 
-    /// With `true`, forgets the tracked reads and tracks the ones requested from now on. With `false`, stops adding to them.
+    /// With `true`, forgets the tracked reads and tracks the ones requested from now on. With `false`, stops
+    /// adding to them.
     pub(crate) fn track_reads(&mut self, tracks_reads: bool) {
         self.tracks_reads = tracks_reads;
         if tracks_reads {
@@ -252,6 +253,7 @@ impl RequestTracker {
                 self.applied[node] = facts.index;
                 self.serve(process);
             }
+
             Note::ReadAsked { read, kind } => self.begin_read(process, *read, *kind),
             Note::ReadReady { read, index } => {
                 if let Some((_, due)) = self.open_reads.get_mut(&(process, *read)) {
@@ -261,6 +263,7 @@ impl RequestTracker {
                 }
             }
             Note::ReadRefused { read } => self.end_read(process, *read, ReadResult::Refused),
+
             Note::Call(call) => {
                 let kind = match call.action {
                     Action::Get => OperationKind::Get,
@@ -271,6 +274,7 @@ impl RequestTracker {
                     Action::Execute(_) => OperationKind::Execute,
                     Action::Query(_) => OperationKind::Query,
                 };
+
                 let outcome = Some(CallOutcome::Pending);
                 let group = CallGroup { era: self.era, client: process, kind, outcome };
                 *self.calls.entry(group).or_default() += 1;
@@ -286,6 +290,7 @@ impl RequestTracker {
                 });
                 let by = self.servers.get(&process).copied().filter(|_| !is_late);
                 let result = CallResult { outcome: returned.outcome.clone(), is_late, by };
+
                 if let Some(group) = self.open_calls.remove(&process) {
                     move_one(&mut self.calls, group, CallGroup { outcome: result.counts_as(), ..group });
                 }
@@ -378,6 +383,7 @@ impl Observer<MessageFacts, Note> for RequestTracker {
                     self.serve(*process);
                 }
             }
+
             Record::Noted {
                 note:
                     Note::Append { .. }
@@ -389,6 +395,7 @@ impl Observer<MessageFacts, Note> for RequestTracker {
                     | Note::Proposed { .. },
                 ..
             } => {}
+
             Record::Noted { process, note } => self.note(stamp, *process, note),
             Record::Booted { process, .. } => self.restart(*process),
             Record::Crashed { process, synced_lost, .. } if *synced_lost > 0 => {

@@ -89,9 +89,11 @@ impl<'a> Run<'a> {
         self
     }
 
-    /// Runs another implementation on one node, such as another version. Each node is checked by its own declaration.
+    /// Runs another implementation on one node, such as another version. Each node is checked by its own
+    /// declaration.
     ///
-    /// All nodes must have the same type of message. Fit the scenario to each implementation with [`adapt`](crate::adapt).
+    /// All nodes must have the same type of message. Fit the scenario to each implementation with
+    /// [`adapt`](crate::adapt).
     pub fn implementation(mut self, node: u16, implementation: Implementation) -> Self {
         self.implementations.insert(node, implementation);
         self
@@ -109,8 +111,8 @@ impl<'a> Run<'a> {
         self
     }
 
-    /// Appends every executed step to `steps`, except steps that only wait, check, remember or choose. This does not change
-    /// the run.
+    /// Appends every executed step to `steps`, except steps that only wait, check, remember or choose. This
+    /// does not change the run.
     pub fn log(mut self, steps: &'a mut Vec<Done>) -> Self {
         self.steps = Some(steps);
         self
@@ -129,7 +131,8 @@ impl<'a> Run<'a> {
         self
     }
 
-    /// Fails the run with `facts` after its last step, instead of running its end. Has no effect if the run ends earlier.
+    /// Fails the run with `facts` after its last step, instead of running its end. Has no effect if the run
+    /// ends earlier.
     #[doc(hidden)]
     pub fn failing_with(mut self, facts: Facts) -> Self {
         self.failure = Some(facts);
@@ -142,8 +145,8 @@ impl<'a> Run<'a> {
     ///
     /// If the scenario would be refused as a file; the error names the line of [`Run::new`].
     ///
-    /// If the scenario names a node or an injected bug that this build does not have, if the node's program does not start,
-    /// or if an [`implementation`](Self::implementation) does not fit the cluster.
+    /// If the scenario names a node or an injected bug that this build does not have, if the node's program
+    /// does not start, or if an [`implementation`](Self::implementation) does not fit the cluster.
     pub fn run(self) -> Result<Outcome, Unavailable> {
         if let Some(error) = self.invalid {
             return Err(Unavailable { name: self.scenario.name.clone(), message: error.to_string() });

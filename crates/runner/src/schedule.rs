@@ -1,8 +1,8 @@
 //! Logs the executed steps, and executes schedules that no longer fit the run exactly.
 //!
-//! Owns the log of a run, and what happens to a step that cannot be executed. A schedule that was shortened, or written by an
-//! older version, may ask for messages that no node sends. It can be executed approximately, and the log then says what
-//! happened instead.
+//! Owns the log of a run, and what happens to a step that cannot be executed. A schedule that was shortened,
+//! or written by an older version, may ask for messages that no node sends. It can be executed approximately,
+//! and the log then says what happened instead.
 
 use crate::driver::hash_of;
 use crate::targets::is_random;
@@ -17,7 +17,8 @@ pub enum Manner {
     /// Fail the run.
     #[default]
     Strict,
-    /// Skip the step. A delivery of a message that is not held delivers another message of the same kind on the same link.
+    /// Skip the step. A delivery of a message that is not held delivers another message of the same kind on
+    /// the same link.
     AsNear(Nearest),
 }
 
@@ -106,6 +107,7 @@ impl Executor<'_> {
             // For example `restart: crashed` when no node is down. There is nothing to log.
             return self.execute(step);
         }
+
         let result = self.execute(step);
         let delivered = self.driver.log.as_mut().and_then(|log| log.delivered.take());
         let is_impossible = matches!(&result,
@@ -114,6 +116,7 @@ impl Executor<'_> {
             self.driver.log_step(after, concrete, How::Skipped);
             return Ok(());
         }
+
         let (step, how) = match (concrete, delivered) {
             (Step::DeliverOne(one), Some((id, is_exact))) => {
                 let term = Some(id.epoch);
@@ -132,13 +135,15 @@ impl Executor<'_> {
         result
     }
 
-    /// Returns the step with its targets replaced by node numbers. This does not affect the draws of the step.
+    /// Returns the step with its targets replaced by node numbers. This does not affect the draws of the
+    /// step.
     fn concrete(&mut self, step: &Step) -> Result<Step, Halt> {
         let mut concrete = step.clone();
         // Only the draws of this step are counted below.
         let is_random = concrete.targets_mut().into_iter().any(|target| is_random(target));
         let drawn =
             is_random.then(|| hash_of(step)).map(|which| (which, self.driver.drawn.get(&which).copied()));
+
         let mut resolve = || {
             for target in concrete.targets_mut() {
                 let processes = self.nodes(step, target)?;
@@ -155,6 +160,7 @@ impl Executor<'_> {
         if let Some((which, times)) = drawn {
             self.driver.drawn.insert(which, times.unwrap_or_default());
         }
+
         // Drops empty groups.
         let is_empty = |target: &Target| matches!(target, Target::List(items) if items.is_empty());
         match &mut concrete {
@@ -183,6 +189,7 @@ impl Executor<'_> {
             (None, Some(Manner::Strict) | None) => None,
         };
         drop(held);
+
         if let Some(log) = &mut self.driver.log {
             log.delivered = found;
         }

@@ -27,6 +27,7 @@ impl Evaluator<'_> {
         let having =
             |role: Role| all().filter(|node| self.node(*node).up && self.node(*node).role == role).collect();
         let not_allowed = "only a step can use a random target: bind it to a name with `bind` first";
+
         Ok(match target {
             Target::Node(number) => vec![ProcessId(*number)],
             Target::List(items) => {
@@ -37,6 +38,7 @@ impl Evaluator<'_> {
                 }
                 nodes
             }
+
             Target::Leader => vec![self.leader().ok_or("there is no leader now")?],
             Target::LeaderOfTerm(term) => {
                 let leads = |node: &ProcessId| self.node(*node).leader_of == Some(*term);
@@ -49,22 +51,26 @@ impl Evaluator<'_> {
             }
             Target::Followers => having(Role::Follower),
             Target::Candidates => having(Role::Candidate),
+
             Target::All => all().collect(),
             Target::Up => all().filter(|node| self.sim.is_up(*node)).collect(),
             Target::Crashed => all().filter(|node| !self.sim.is_up(*node)).collect(),
             Target::Connected => self.connected(),
             Target::Isolated => all().filter(|node| self.sim.is_isolated(*node)).collect(),
+
             Target::Minority { with_leader } => self.minority(*with_leader, draws.ok_or(not_allowed)?)?,
             Target::Majority { with_leader } => self.majority(*with_leader, draws.ok_or(not_allowed)?)?,
             Target::Voters => all().filter(|node| self.in_force().is_voter(*node)).collect(),
             Target::Learners => self.in_force().learners.clone(),
             Target::Members => all().filter(|node| self.in_force().contains(*node)).collect(),
             Target::Halted => all().filter(|node| self.sim.observer().requests.is_halted(*node)).collect(),
+
             Target::Clients => self.memory.clients.all().collect(),
             Target::Client(client) => {
                 let process = self.memory.clients.process(client);
                 vec![process.ok_or_else(|| format!("there is no {client}"))?]
             }
+
             Target::AllBut(other) => {
                 let but = self.collect(other, draws)?;
                 all().filter(|node| !but.contains(node)).collect()

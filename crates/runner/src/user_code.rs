@@ -1,4 +1,5 @@
-//! The code of a Rust test that runs in a scenario: its Raft, its state machine and its invariants, and what they can read.
+//! The code of a Rust test that runs in a scenario: its Raft, its state machine and its invariants, and what
+//! they can read.
 
 use crate::adapter::{Entry, Replicas, SharedModel};
 use crate::kind::running;
@@ -14,7 +15,8 @@ use std::sync::Arc;
 /// The code of a test. It is attached to the scenario, whose `test_code` says which parts run.
 #[derive(Clone, Default)]
 pub struct UserCode {
-    /// The Raft. It replaces a registered one of its name, so tests in other threads cannot disturb each other.
+    /// The Raft. It replaces a registered one of its name, so tests in other threads cannot disturb each
+    /// other.
     pub node: Option<Implementation>,
     /// Creates the replicas of the state machine for a run.
     pub machine: Option<fn() -> Box<dyn Replicas>>,
@@ -45,7 +47,8 @@ impl UserCode {
     }
 }
 
-/// Returns the replicas of a scenario, if it has a state machine. Fails unless all code that it needs is attached.
+/// Returns the replicas of a scenario, if it has a state machine. Fails unless all code that it needs is
+/// attached.
 pub(crate) fn replicas(scenario: &Scenario) -> Result<Option<Box<dyn Replicas>>, Unavailable> {
     let needed = &scenario.test_code;
     if needed.is_empty() {
@@ -55,7 +58,8 @@ pub(crate) fn replicas(scenario: &Scenario) -> Result<Option<Box<dyn Replicas>>,
     let code = scenario.attachments.get::<UserCode>();
     if let Some(name) = first_missing(needed, &code.map(UserCode::names).unwrap_or_default()) {
         let message = format!(
-            "this scenario needs {name} of a Rust test: run a test that has it, with `SEAWORTHY_FILE=FILE cargo test NAME`"
+            "this scenario needs {name} of a Rust test: run a test that has it, with `SEAWORTHY_FILE=FILE \
+             cargo test NAME`"
         );
         return Err(Unavailable { name, message });
     }

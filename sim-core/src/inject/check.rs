@@ -103,6 +103,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         };
         let holds =
             |index: Option<usize>, from, to| index.map(|_| ()).ok_or(FaultError::NothingHeld { from, to });
+
         match fault {
             Fault::Cut { from, to, .. }
             | Fault::Restore { from, to }
@@ -146,6 +147,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             Fault::Redirect { from, to, receiver, .. } => {
                 link(*from, *to).and_then(|()| link(*from, *receiver))
             }
+
             Fault::Isolate { process, .. }
             | Fault::Reconnect { process }
             | Fault::DropAfter { process, .. }
@@ -166,6 +168,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             | Fault::KeepAtCrash { process, .. }
             | Fault::FailRead { process, .. }
             | Fault::HealDisk { process } => known(*process),
+
             Fault::CompleteSync { process } => {
                 known(*process)?;
                 let waits = self.syncs_stalled(*process) > 0;
@@ -177,6 +180,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
                 if *bits == Some(0) {
                     return Err(FaultError::NoBits);
                 }
+
                 let durable = self.world.durable_files(*process);
                 let length = match file {
                     Some(file) => durable[file.index()].len() as u64,
@@ -195,6 +199,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
                 known(*process)?;
                 if self.is_up(*process) { Err(FaultError::StillUp(*process)) } else { Ok(()) }
             }
+
             Fault::CrashAt { process, operation, .. } => {
                 known(*process)?;
                 let operations = self.storage_operations(*process);

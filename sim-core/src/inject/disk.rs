@@ -23,10 +23,14 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
 
     pub(super) fn arm_crash(&mut self, process: ProcessId, crash: Option<(u64, CrashPoint)>) {
         self.world.stats.lost_at_crash_point.take_if(|_| crash.is_some());
-        self.world.disks[process.index()].set_faults(|faults| (faults.crash, faults.kept) = (crash, None));
+        self.world.disks[process.index()].set_faults(|faults| {
+            faults.crash = crash;
+            faults.kept = None;
+        });
     }
 
-    /// Ends a stall. Syncs that are overdue complete now, in order and before any other event that is due now.
+    /// Ends a stall. Syncs that are overdue complete now, in order and before any other event that is due
+    /// now.
     pub(super) fn unstall(&mut self, process: ProcessId) {
         let now = self.world.now;
         let disk = &mut self.world.disks[process.index()];

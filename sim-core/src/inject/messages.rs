@@ -36,9 +36,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         matches: impl Fn(&MessageId) -> bool,
     ) {
         let taken = self.find_messages(stages, matches);
-        for (id, slot) in &taken {
-            let id = *id;
-            let slot = *slot;
+        for &(id, slot) in &taken {
             let link = self.world.network.link_mut(id.from, id.to);
             match link.waiting.iter().position(|waiting| *waiting == slot) {
                 Some(position) => {
@@ -50,22 +48,25 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             }
             self.world.drop_message(&mut self.observer, id, reason);
         }
+
         let mut links: Vec<_> = taken.into_iter().map(|(id, _)| (id.from, id.to)).collect();
         links.dedup();
         self.recompute_last_due(&links);
     }
 
-    /// Updates the last arrival on `fifo` links after messages in flight were removed from them, so that later
-    /// messages do not wait for the removed ones.
+    /// Updates the last arrival on `fifo` links after messages in flight were removed from them, so that
+    /// later messages do not wait for the removed ones.
     pub(crate) fn recompute_last_due(&mut self, links: &[(ProcessId, ProcessId)]) {
         let is_fifo = |link: &&(ProcessId, ProcessId)| self.world.network.link(link.0, link.1).quality.fifo;
         let links: Vec<(ProcessId, ProcessId)> = links.iter().filter(is_fifo).copied().collect();
         if links.is_empty() {
             return;
         }
+
         for (from, to) in &links {
             self.world.network.link_mut(*from, *to).last_due = VirtualTime::ZERO;
         }
+
         let World { queue, slab, network, .. } = &mut self.world;
         for key in queue.keys().filter(|key| key.what() & TAG == SLAB) {
             if let Scheduled::Message { id, stage: Stage::InFlight, since, .. } = &slab[key.what() as usize]
@@ -79,8 +80,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         }
     }
 
-    /// Returns the pending messages that match, with their places in the slab, sorted by ID: the order of the slab is
-    /// arbitrary.
+    /// Returns the pending messages that match, with their places in the slab, sorted by ID: the order of the
+    /// slab is arbitrary.
     pub(crate) fn find_messages(
         &self,
         stages: &[Stage],
@@ -127,7 +128,9 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     pub(super) fn hold_pending(&mut self, matches: impl Fn(&MessageId) -> bool) {
         let found = self.find_messages(&[Stage::InFlight], &matches);
         let links: BTreeSet<_> = found.iter().map(|(id, _)| (id.from, id.to)).collect();
-        links.into_iter().for_each(|(from, to)| self.capture(from, to, &matches));
+        for (from, to) in links {
+            self.capture(from, to, &matches);
+        }
     }
 
     /// Holds the matching messages that are in flight on a link.
@@ -220,15 +223,16 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         // Forget the copy counters of messages that are no longer pending.
         let names: BTreeSet<MessageId> = pending.iter().map(|(id, _)| id.original()).collect();
         self.world.network.copies.retain(|id, _| names.contains(id));
+
         for (id, slot) in pending.into_iter().filter(|(id, _)| matches(id)) {
-            let Some(copied) = self.world.network.next_copy(id) else { continue };
+            let Some(id) = self.world.network.next_copy(id) else { continue };
             let Scheduled::Message { message, stage, condition, .. } = &self.world.slab[slot as usize] else {
                 unreachable!("only messages were asked for")
             };
-            let id = copied;
             let message = message.clone();
             let stage = *stage;
             let condition = *condition;
+
             self.world.stats.duplicated += 1;
             self.world.emit(&mut self.observer, Record::Duplicated { id });
             if stage == Stage::InFlight {
@@ -246,6 +250,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             self.find_messages(&[Stage::InFlight], is_loose).into_iter().map(|(_, slot)| slot).collect();
         let held: BTreeSet<u32> =
             self.find_messages(&[Stage::Held], is_loose).into_iter().map(|(_, slot)| slot).collect();
+
         let mut arrivals: Vec<Key> = self
             .world
             .queue
@@ -254,6 +259,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             .collect();
         arrivals.sort_unstable();
         self.permute(&arrivals.iter().map(|key| key.what()).collect::<Vec<_>>());
+
         for (from, to) in self.world.network.held() {
             let waiting = self.world.network.link(from, to).waiting.iter().copied();
             let slots: Vec<u32> = waiting.filter(|slot| held.contains(slot)).collect();
@@ -268,8 +274,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         }
     }
 
-    /// Exchanges messages at random. Each message has its own draw, so one message more or less does not change the
-    /// order of the others.
+    /// Exchanges messages at random. Each message has its own draw, so one message more or less does not
+    /// change the order of the others.
     fn permute(&mut self, slots: &[u32]) {
         let World { slab, chance, now, .. } = &mut self.world;
         let mut drawn: Vec<(u64, MessageId, u32)> = Vec::with_capacity(slots.len());

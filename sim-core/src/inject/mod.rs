@@ -18,6 +18,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     /// Records a valid fault and applies it.
     pub(crate) fn apply(&mut self, fault: &Fault) {
         self.world.emit(&mut self.observer, Record::Injected { fault: fault.clone() });
+
         match fault {
             Fault::Cut { from, to, in_flight } => {
                 self.cut_links(*in_flight, |simulation| simulation.world.network.set_cut(*from, *to, true));
@@ -38,6 +39,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
                     self.release(from, to);
                 }
             }
+
             Fault::Hold { from, to, capture } => self.hold(*from, *to, *capture),
             Fault::Release { from, to } => self.release(*from, *to),
             Fault::DeliverOne { from, to, kind } => self.deliver_one(*from, *to, *kind),
@@ -65,6 +67,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
                 link.set_quality(*quality);
                 link.begin_stream(records);
             }
+
             Fault::Crash { process } => {
                 if self.is_up(*process) {
                     self.crash_process(*process, Halt { operation: None, is_torn: false });
@@ -83,6 +86,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
                 }
             }
             Fault::Resume { process } => self.resume(*process),
+
             Fault::SetDisk { process, quality } => self.disk(*process).quality = **quality,
             Fault::StallDisk { process } => self.disk(*process).stalled = true,
             Fault::UnstallDisk { process } => self.unstall(*process),
@@ -114,6 +118,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
                 self.disk(*process).heal();
                 self.unstall(*process);
             }
+
             Fault::SetClock { process, clock } => self.set_clock(*process, *clock),
             Fault::Redirect { from, to, kinds, receiver } => {
                 self.world.network.redirects.insert((*from, *to), (*kinds, *receiver));
@@ -147,16 +152,18 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         });
     }
 
-    /// Resumes a paused process. Everything that waited is due now, in order and before any other event that is due
-    /// now.
+    /// Resumes a paused process. Everything that waited is due now, in order and before any other event that
+    /// is due now.
     fn resume(&mut self, process: ProcessId) {
         let status = &mut self.world.status[process.index()];
         if !status.paused {
             return;
         }
+
         status.paused = false;
         let backlog = core::mem::take(&mut status.backlog);
         self.world.emit(&mut self.observer, Record::Resumed { process });
+
         let now = self.world.now;
         for (tie, what) in (0..).zip(backlog) {
             let key = Key::new(now, tie, what);
@@ -164,7 +171,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
                 TIMER => {
                     let index = (what & !TAG) as usize;
                     let (process, id) = World::<P>::timer_at(index);
-                    // A timer that was fired early still has a later deadline on the process's clock. Now it is due.
+                    // A timer that was fired early still has a later deadline on the process's clock. Now it
+                    // is due.
                     let deadline = self.world.clocks.arm(process, id.0, now, Span::ZERO);
                     let timer = &mut self.world.timers[index];
                     timer.armed = true;

@@ -16,7 +16,8 @@ impl Network {
             || ProcessId::all(self.count).any(is_cut)
     }
 
-    /// Returns whether any link is closed, held, clogged, redirected or limited, or makes new messages wait for bandwidth.
+    /// Returns whether any link is closed, held, clogged, redirected or limited, or makes new messages wait
+    /// for bandwidth.
     pub(crate) fn is_impaired(&self, now: VirtualTime) -> bool {
         let is_impaired = |link: &Link| {
             !link.open || link.holds_messages() || link.clogged_until > now || link.busy_until > now
@@ -67,7 +68,8 @@ impl Network {
         self.refresh();
     }
 
-    /// Undoes all cuts, clogs, redirects and limits, given the current number of records. Held messages stay held.
+    /// Undoes all cuts, clogs, redirects and limits, given the current number of records. Held messages stay
+    /// held.
     pub(crate) fn heal(&mut self, records: u64) {
         self.send_limits.clear();
         self.redirects.clear();

@@ -26,8 +26,8 @@ pub(crate) struct Link {
     pub(crate) busy_until: VirtualTime,
     /// The arrival time of the last message. A `fifo` link delivers no later message before it.
     pub(crate) last_due: VirtualTime,
-    /// The number of records when the current stream began. A `fifo` link does not wait for messages of earlier
-    /// streams.
+    /// The number of records when the current stream began. A `fifo` link does not wait for messages of
+    /// earlier streams.
     pub(crate) stream: u64,
     /// The held messages as slots in the slab, oldest first.
     pub(crate) waiting: VecDeque<u32>,
@@ -52,7 +52,8 @@ impl Link {
     /// Starts a new stream, given the current number of records.
     pub(crate) fn begin_stream(&mut self, records: u64) {
         self.stream = records;
-        (self.last_due, self.busy_until) = (VirtualTime::ZERO, VirtualTime::ZERO);
+        self.last_due = VirtualTime::ZERO;
+        self.busy_until = VirtualTime::ZERO;
     }
 }
 
@@ -75,7 +76,8 @@ pub enum DropReason {
     Overflow,
     /// It arrived corrupted, and the receiver's checksum detected it.
     Corrupt,
-    /// Its link had delivered it before, or a later message ([`Process::position`](crate::Process::position)).
+    /// Its link had delivered it before, or a later message
+    /// ([`Process::position`](crate::Process::position)).
     Overtaken,
 }
 
@@ -144,13 +146,13 @@ pub(crate) struct Network {
     /// The numbers of messages by link and kind, in the order in which the links were first used.
     ordinals: Vec<Ordinals>,
     isolated: Vec<bool>,
-    /// The group of each process. Without a partition, all are in group 0. A bystander that the partition does not
-    /// name is in [`ALL_GROUPS`].
+    /// The group of each process. Without a partition, all are in group 0. A bystander that the partition
+    /// does not name is in [`ALL_GROUPS`].
     group: Vec<u16>,
     bystanders: u16,
     pub(crate) pins: Vec<MessagePin>,
-    /// The processes under a [`Fault::DropAfter`](crate::Fault::DropAfter), with the number of messages that they can
-    /// still send.
+    /// The processes under a [`Fault::DropAfter`](crate::Fault::DropAfter), with the number of messages that
+    /// they can still send.
     send_limits: Vec<(ProcessId, u32)>,
     /// The links under a [`Fault::Redirect`](crate::Fault::Redirect), with its kinds and its receiver.
     pub(crate) redirects: BTreeMap<(ProcessId, ProcessId), (u64, ProcessId)>,
@@ -177,6 +179,7 @@ impl Network {
             first_ordinal: UNUSED,
             waiting: VecDeque::new(),
         };
+
         let links = usize::from(count) * usize::from(count);
         let mut network = Self {
             count,
@@ -236,7 +239,8 @@ impl Network {
         }
     }
 
-    /// Gives a link its numbers. Only used links have any, so a thousand clients need no room for the million between them.
+    /// Gives a link its numbers. Only used links have any, so a thousand clients need no room for the million
+    /// between them.
     #[cold]
     fn first_use(&mut self, from: ProcessId, to: ProcessId) -> &mut [Ordinals] {
         let first = self.ordinals.len();

@@ -1,4 +1,5 @@
-//! What the runner tells the oracles. It does so only through records, so that a trace alone gives the verdict.
+//! What the runner tells the oracles. It does so only through records, so that a trace alone gives the
+//! verdict.
 
 use crate::cluster_state::{Differences, DiskState, LogState};
 use crate::external::EventKind;
@@ -9,7 +10,8 @@ use serde::{Deserialize, Serialize};
 use sim_core::{Digest, Encode, ProcessId};
 use std::sync::Arc;
 
-/// A statement about the run that comes from no node. It is recorded as [`Note::Directive`] in [`Record::Declared`].
+/// A statement about the run that comes from no node. It is recorded as [`Note::Directive`] in
+/// [`Record::Declared`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Directive {
@@ -22,7 +24,8 @@ pub enum Directive {
         /// The contents.
         disk: InitialDisk,
     },
-    /// These properties no longer fail the run, after a fault that Raft need not survive. They are still watched.
+    /// These properties no longer fail the run, after a fault that Raft need not survive. They are still
+    /// watched.
     Waiver {
         /// The properties.
         properties: Vec<Property>,
@@ -151,7 +154,8 @@ pub struct NodeRules {
     pub differences: Differences,
     /// What it may send as the leader. `None` if its flow control is not checked.
     pub send_limits: Option<SendLimits>,
-    /// Whether it must keep only the rules that Raft [needs](crate::violation::Necessity). Other breaches are then notes.
+    /// Whether it must keep only the rules that Raft [needs](crate::violation::Necessity). Other breaches are
+    /// then notes.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     pub is_lenient: bool,
     /// For a whole program, what was recognised in it. Its reports are inferred, so it gets no notes.
@@ -207,8 +211,12 @@ impl From<Directive> for Note {
 impl From<&InitialDisk> for DiskState {
     fn from(InitialDisk { term, vote, snapshot, log: entries }: &InitialDisk) -> Self {
         let mut log = LogState::default();
-        snapshot.iter().for_each(|facts| log.install(facts));
-        entries.iter().for_each(|(term, command)| log.push(*term, *command));
+        if let Some(facts) = snapshot {
+            log.install(facts);
+        }
+        for (term, command) in entries {
+            log.push(*term, *command);
+        }
         Self { term: *term, vote: *vote, log, snapshot: snapshot.clone().map(Arc::new) }
     }
 }
@@ -218,10 +226,13 @@ impl Encode for Directive {
     fn encode(&self, digest: &mut Digest) {
         let some = |node: Option<ProcessId>| node.map_or(0, |node| u64::from(node.0) + 1);
         let bits = |properties: &[Property]| properties.iter().fold(0, |bits, one| bits | 1 << *one as u32);
+
         match self {
             Self::Rules(nodes) => {
                 digest.pair(0, nodes.len() as u64);
-                nodes.iter().for_each(|rules| rules.encode(digest));
+                for rules in nodes {
+                    rules.encode(digest);
+                }
             }
             Self::InitialDisk { node, disk }
             | Self::Contents { node, disk }
@@ -232,10 +243,15 @@ impl Encode for Directive {
                     Self::NewCluster { .. } => 13,
                     _ => 1,
                 };
+
                 digest.pair(tag | u64::from(node.0) << 8 | some(*vote) << 24, *term);
                 digest.pair(u64::from(snapshot.is_some()), log.len() as u64);
-                snapshot.iter().for_each(|facts| facts.encode(digest));
-                log.iter().for_each(|(term, command)| digest.pair(*term, command.0));
+                if let Some(facts) = snapshot {
+                    facts.encode(digest);
+                }
+                for (term, command) in log {
+                    digest.pair(*term, command.0);
+                }
             }
             Self::Waiver { properties, cause, because: _ } => {
                 digest.pair(2 | (*cause as u64) << 8, bits(properties))
@@ -293,6 +309,8 @@ impl Encode for NodeRules {
             }
         }
         let unchecked = self.program.iter().flat_map(|program| &program.unchecked);
-        unchecked.flat_map(|(properties, _)| properties).for_each(|property| digest.word(*property as u64));
+        for property in unchecked.flat_map(|(properties, _)| properties) {
+            digest.word(*property as u64);
+        }
     }
 }

@@ -10,12 +10,13 @@ use sim_core::Span;
 impl Liveness<'_, '_> {
     /// Returns the time within which all nodes must agree and all clients must be answered. It is the sum of:
     ///
-    /// - 400 election rounds. In the smallest core only one node may have a log that can win, and its timeout must expire
-    ///   before all others by a write and a message, which take up to three tenths of the range of timeouts. With n voters
-    ///   that happens in 0.7^n / n of the rounds, 6% for 4. All 400 rounds then fail in one run out of 10^10, and for 3 voters
-    ///   in one out of 10^20;
-    /// - a round trip (messages in both directions, and a write at both ends) for each batch of entries and each part of a
-    ///   snapshot that a follower may lack, and twenty more for probes, leaving a joint configuration and closing sessions;
+    /// - 400 election rounds. In the smallest core only one node may have a log that can win, and its timeout
+    ///   must expire before all others by a write and a message, which take up to three tenths of the range
+    ///   of timeouts. With n voters that happens in 0.7^n / n of the rounds, 6% for 4. All 400 rounds then
+    ///   fail in one run out of 10^10, and for 3 voters in one out of 10^20;
+    /// - a round trip (messages in both directions, and a write at both ends) for each batch of entries and
+    ///   each part of a snapshot that a follower may lack, and twenty more for probes, leaving a joint
+    ///   configuration and closing sessions;
     /// - twenty heartbeats, which pass on what a leader learns late;
     /// - the time to apply each entry, if applying takes time;
     /// - for clients, the time until they give up, and the timeouts of four more requests.
@@ -84,8 +85,8 @@ impl Liveness<'_, '_> {
         heartbeat.unwrap_or_default().times(4)
     }
 
-    /// Whether heartbeats arrive before any follower times out. With different options per node this can fail: then no leader
-    /// lasts, and the check does not ask for one that does.
+    /// Whether heartbeats arrive before any follower times out. With different options per node this can
+    /// fail: then no leader lasts, and the check does not ask for one that does.
     pub(super) fn heartbeats_suffice(&self) -> bool {
         let options = || all_nodes(&self.driver.sim).map(|node| self.driver.options_of(node.0));
         let heartbeat = options().map(|raft| raft.heartbeat).max().unwrap_or_default();
@@ -94,7 +95,8 @@ impl Liveness<'_, '_> {
     }
 }
 
-/// Returns the maximum number of parts of a snapshot: twice the size of the largest one, because it may have grown.
+/// Returns the maximum number of parts of a snapshot: twice the size of the largest one, because it may have
+/// grown.
 pub(crate) fn snapshot_parts(driver: &Driver<'_>) -> u64 {
     let stored = |node| Some(driver.sim.file(node, driver.kinds[node].file(File::Snapshot)?).len());
     let largest = all_nodes(&driver.sim).filter_map(stored).max();

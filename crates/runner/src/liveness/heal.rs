@@ -12,17 +12,19 @@ use sim_core::{
 };
 
 impl Liveness<'_, '_> {
-    /// Heals the nodes of the core and the clients: links, held messages, crashes, pauses, pins, disks, clocks and held state
-    /// machines. Clients finish what they began and start nothing new. All other nodes stay as broken as they are, and are cut
-    /// off.
+    /// Heals the nodes of the core and the clients: links, held messages, crashes, pauses, pins, disks,
+    /// clocks and held state machines. Clients finish what they began and start nothing new. All other nodes
+    /// stay as broken as they are, and are cut off.
     pub(super) fn heal(&mut self, core: &Core) -> Result<(), Halt> {
         self.driver.sim.unpin_all();
         self.driver.inject(&Fault::Heal)?;
         self.cut_off(core)?;
+
         let clients: Vec<ProcessId> = self.driver.memory.clients.all().collect();
         for process in core.nodes.iter().chain(&clients).copied() {
             self.heal_process(process)?;
         }
+
         let quality = healed_link(self.driver);
         let healed: Vec<ProcessId> = core.nodes.iter().chain(&clients).copied().collect();
         for from in healed.iter().copied() {
@@ -32,6 +34,7 @@ impl Liveness<'_, '_> {
                 }
             }
         }
+
         // Clients of `call` steps still make the calls that steps requested, and the check waits for them.
         for client in self.driver.memory.clients.workers() {
             self.driver.request(client, Request::Stop);
@@ -39,8 +42,8 @@ impl Liveness<'_, '_> {
         Ok(())
     }
 
-    /// Drops all messages in flight, and lets paused nodes process what has arrived. Otherwise such input could give the core
-    /// a configuration that it was not chosen for.
+    /// Drops all messages in flight, and lets paused nodes process what has arrived. Otherwise such input
+    /// could give the core a configuration that it was not chosen for.
     pub(super) fn settle(&mut self) -> Result<(), Halt> {
         let everything = Fault::DropPending { from: None, to: None, kind: None };
         self.driver.inject(&everything)?;
@@ -59,6 +62,7 @@ impl Liveness<'_, '_> {
         let speaks = |node: ProcessId| core.links.iter().any(|(from, to)| *from == node || *to == node);
         let outside: Vec<ProcessId> = nodes.iter().copied().filter(|node| !core.contains(*node)).collect();
         let in_flight = InFlight::Drop;
+
         let mut draws = self.driver.draws(&"the end");
         for node in outside {
             if draws.coin() {
@@ -73,6 +77,7 @@ impl Liveness<'_, '_> {
                 self.driver.inject(&Fault::Cut { from: node, to: client, in_flight })?;
             }
         }
+
         // A core of one node has no links to nodes, and must keep those to its clients.
         for from in nodes.iter().copied().filter(|node| speaks(*node)) {
             for to in nodes.iter().copied().filter(|to| *to != from && speaks(*to)) {
@@ -96,6 +101,7 @@ impl Liveness<'_, '_> {
                 self.driver.inject(&Fault::SetDisk { process, quality: Box::new(quality) })?;
             }
         }
+
         self.driver.inject(&Fault::SetClock { process, clock: ClockChange::Drift { ppm: 0 } })?;
         if self.driver.sim.is_paused(process) {
             self.driver.inject(&Fault::Resume { process })?;
@@ -103,6 +109,7 @@ impl Liveness<'_, '_> {
         if !self.driver.sim.is_up(process) {
             self.driver.inject(&Fault::Restart { process })?;
         }
+
         if running(&self.driver.sim, process).is_some_and(RunningNode::is_held) {
             self.driver.log_action(Step::ReleaseApplies(Nodes { nodes: Target::Node(process.0) }));
             self.driver.request(process, Request::HoldApplies(false));
@@ -132,8 +139,9 @@ pub(crate) fn fast_enough(usual: Latency, bound: Span) -> Latency {
     if usual.longest() <= bound { usual } else { Latency::Uniform(bound.min(Span::from_millis(1)), bound) }
 }
 
-/// Returns the quality of a healed link: the usual one without losses, and fast enough. Raft promises liveness only if a
-/// message takes much less time than an election timeout (Raft §5.6), so it takes at most a tenth of the shortest.
+/// Returns the quality of a healed link: the usual one without losses, and fast enough. Raft promises
+/// liveness only if a message takes much less time than an election timeout (Raft §5.6), so it takes at most
+/// a tenth of the shortest.
 pub(crate) fn healed_link(driver: &Driver<'_>) -> LinkQuality {
     let usual = driver.scenario.network.quality();
     let latency = fast_enough(usual.latency, delay_max(driver));
@@ -161,8 +169,8 @@ pub(crate) fn healed_disk(driver: &Driver<'_>, node: ProcessId) -> DiskQuality {
     }
 }
 
-/// Returns the maximum time for a message or a write after healing: a tenth of the shortest election timeout, and of the
-/// range of timeouts, or most candidates would start at the same time.
+/// Returns the maximum time for a message or a write after healing: a tenth of the shortest election timeout,
+/// and of the range of timeouts, or most candidates would start at the same time.
 pub(super) fn delay_max(driver: &Driver<'_>) -> Span {
     let timeouts = || all_nodes(&driver.sim).map(|node| driver.options_of(node.0).election_timeout);
     let shortest = timeouts().map(|(min, _)| min).min().unwrap_or_default().nanos();

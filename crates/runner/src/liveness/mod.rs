@@ -1,8 +1,8 @@
-//! Checks liveness at the end of a scenario: heals all nodes, or only a core of them while the rest stays broken. The core
-//! must then elect a leader, commit, agree, answer its clients and become quiet.
+//! Checks liveness at the end of a scenario: heals all nodes, or only a core of them while the rest stays
+//! broken. The core must then elect a leader, commit, agree, answer its clients and become quiet.
 //!
-//! `core.rs` draws the core, `heal.rs` heals it, `converge.rs` checks its progress, `pending.rs` says what is missing, and
-//! `budget.rs` computes the time limit.
+//! `core.rs` draws the core, `heal.rs` heals it, `converge.rs` checks its progress, `pending.rs` says what is
+//! missing, and `budget.rs` computes the time limit.
 
 mod budget;
 mod converge;
@@ -99,8 +99,8 @@ impl<'r, 's> Liveness<'r, 's> {
         Ok(self.caveats.excused.is_none().then_some(core))
     }
 
-    /// Returns whether a configuration has come into force that the core was not chosen for. Another Raft may keep a change or
-    /// entries in a queue, where no record shows them.
+    /// Returns whether a configuration has come into force that the core was not chosen for. Another Raft may
+    /// keep a change or entries in a queue, where no record shows them.
     fn is_outgrown(&self, core: &Core) -> bool {
         self.driver.kinds.declarations().any(|node| node.name() != BUILTIN)
             && self.survey().without_quorum(&core.nodes).is_some()
@@ -111,20 +111,23 @@ impl<'r, 's> Liveness<'r, 's> {
         // Messages and writes that are slow now are still in progress after healing.
         let stragglers = self.longest_delay();
         self.heal(core)?;
+
         let refused: Vec<ProcessId> =
             core.nodes.iter().copied().filter(|node| !self.driver.sim.is_up(*node)).collect();
         if self.is_excused(core, &refused) {
             return Ok(());
         }
+
         // If convergence is waived, the run goes on only for the remaining properties.
         let divisor = if self.driver.is_waived(Property::Convergence) { 16 } else { 1 };
         let budget = self
             .live
             .within
             .unwrap_or_else(|| Span::from_nanos(self.budget().nanos() / divisor).plus(stragglers));
+
         match self.check_progress(core, &refused, budget) {
-            // Input that waited at a paused node may have contained a configuration that needs a node whose disk is
-            // corrupt. Nodes that stopped later are no excuse.
+            // Input that waited at a paused node may have contained a configuration that needs a node whose
+            // disk is corrupt. Nodes that stopped later are no excuse.
             Err(Halt::Failed(violation)) if violation.property == Property::Convergence => {
                 if self.is_excused(core, &refused) { Ok(()) } else { Err(Halt::Failed(violation)) }
             }
@@ -132,8 +135,8 @@ impl<'r, 's> Liveness<'r, 's> {
         }
     }
 
-    /// Crashes the nodes whose next sync will fail, or that have had such an error: they may stop by themselves later, when
-    /// others rely on them.
+    /// Crashes the nodes whose next sync will fail, or that have had such an error: they may stop by
+    /// themselves later, when others rely on them.
     fn crash_nodes_with_failed_syncs(&mut self) -> Result<(), Halt> {
         for process in all_nodes(&self.driver.sim) {
             let has_failed = running(&self.driver.sim, process).is_some_and(RunningNode::has_disk_error);
@@ -154,11 +157,13 @@ impl<'r, 's> Liveness<'r, 's> {
                 self.settle()?;
                 // Nodes that were paused have now processed their input, or are about to.
                 self.crash_nodes_with_failed_syncs()?;
+
                 let mut draws = self.driver.draws(self.live);
                 let core = self.survey().draw(quorum.connectivity, &mut draws);
                 let shape = shape(core.connectivity);
                 self.caveats.healed_instead = healed_instead(&core, quorum.connectivity);
                 let instead = core.instead.map(|why| format!(" ({why})")).unwrap_or_default();
+
                 self.driver.annotate(
                     MarkKind::Liveness,
                     format_args!(
@@ -178,6 +183,7 @@ impl<'r, 's> Liveness<'r, 's> {
         let in_force = committed.members_at(end).cloned();
         let settled = in_force.into_iter().chain((end > 0).then(|| committed.committed_under().clone()));
         let mut settled: Vec<Members> = settled.filter(|members| !members.voters.is_empty()).collect();
+
         if settled.is_empty() {
             // Nothing was committed, or no configuration was recorded: the initial one counts.
             settled.extend(
@@ -187,6 +193,7 @@ impl<'r, 's> Liveness<'r, 's> {
             );
         }
         settled.dedup();
+
         Survey {
             nodes: all_nodes(&self.driver.sim).map(|node| self.node_facts(node)).collect(),
             committed: end,
@@ -212,6 +219,7 @@ impl<'r, 's> Liveness<'r, 's> {
             is_blocked: running(&self.driver.sim, node).is_some_and(RunningNode::is_blocked),
             boots: true,
         };
+
         let state = &self.driver.sim.observer().judge.cluster().nodes[node.index()];
         let kind = &self.driver.kinds[node];
         if state.up {
@@ -227,6 +235,7 @@ impl<'r, 's> Liveness<'r, 's> {
             }
             return facts;
         }
+
         match kind.recover(&|file| self.driver.sim.file(node, file), self.first_members(node), state) {
             Some(Recovered { configuration: (members_index, members), unapplied, last }) => {
                 NodeFacts { members: Arc::new(members), members_index, unapplied, last, ..facts }
@@ -235,9 +244,9 @@ impl<'r, 's> Liveness<'r, 's> {
         }
     }
 
-    /// Whether a fault outside the model, or a violation that is known, can have cost committed entries. Otherwise the run must
-    /// go on: a node may have removed the entries only from its memory so far, and `durability` reports that once the write is
-    /// durable.
+    /// Whether a fault outside the model, or a violation that is known, can have cost committed entries.
+    /// Otherwise the run must go on: a node may have removed the entries only from its memory so far, and
+    /// `durability` reports that once the write is durable.
     fn is_loss_explained(&self) -> bool {
         let judge = &self.driver.sim.observer().judge;
         // For a program it is waived from the start, without a fault.
@@ -254,9 +263,9 @@ impl<'r, 's> Liveness<'r, 's> {
         self.caveats.excused.is_some()
     }
 
-    /// Returns why the core cannot make progress: too few nodes can start from their disks, or no quorum still has the
-    /// committed entries. Within the fault model neither can happen, as the check `durability` makes sure, so nothing is
-    /// excused there.
+    /// Returns why the core cannot make progress: too few nodes can start from their disks, or no quorum
+    /// still has the committed entries. Within the fault model neither can happen, as the check `durability`
+    /// makes sure, so nothing is excused there.
     fn excuse(&self, core: &Core, refused: &[ProcessId]) -> Option<String> {
         let runs: Vec<ProcessId> =
             core.nodes.iter().copied().filter(|node| !refused.contains(node)).collect();
@@ -267,6 +276,7 @@ impl<'r, 's> Liveness<'r, 's> {
             let voters = node_list(&members.voters);
             return Some(format!("{refused} cannot start from the disk, which leaves no quorum of {voters}"));
         }
+
         let committed = self.driver.sim.observer().judge.committed_log();
         let end = committed.last_index();
         let holds = |node: ProcessId| {
@@ -280,6 +290,7 @@ impl<'r, 's> Liveness<'r, 's> {
                 committed.agrees(&self.driver.evaluator().node(node).durable.log, end)
             }
         };
+
         if end > 0 && self.is_loss_explained() && !committed.committed_under().is_quorum(anywhere) {
             return Some(format!(
                 "no quorum has the entries committed up to index {end} on its disks any more"

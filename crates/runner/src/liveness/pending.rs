@@ -53,6 +53,7 @@ impl Liveness<'_, '_> {
             .declaration()
             .program()
             .is_some_and(|it| !it.checks(Property::LogMatching));
+
         match pending {
             Pending::Refused if hides_log => format!("{name} does not apply a new command"),
             Pending::Log(node) if hides_log => {
@@ -79,7 +80,8 @@ impl Liveness<'_, '_> {
             }
             Pending::Refused => format!("{name} does not append a new command"),
             Pending::Command => format!(
-                "{name} has not applied a new command: its log ends at index {last}, and it has committed up to index {}",
+                "{name} has not applied a new command: its log ends at index {last}, and it has committed up \
+                 to index {}",
                 state.commit
             ),
             Pending::Removed => format!("{name} has lost its vote, but does not step down"),

@@ -1,7 +1,7 @@
 //! Predicates about counts: nodes, messages, time, calls and reads.
 
 use super::{Evaluation, Evaluator, no};
-use crate::Marked;
+use crate::MarkedState;
 use crate::run_stats::MessageGroup;
 use crate::steps::read_kind;
 use seaworthy_checker::record::MESSAGE_KINDS;
@@ -48,7 +48,7 @@ impl Evaluator<'_> {
         no!(explain, "{count} nodes match `{target}`, expected {bounds}"; outside(bounds, count))
     }
 
-    pub(super) fn mark(&self, since: Option<&Name>) -> Result<Option<&Marked>, String> {
+    pub(super) fn mark(&self, since: Option<&Name>) -> Result<Option<&MarkedState>, String> {
         let find = |name| self.memory.marks.get(name).ok_or_else(|| format!("no mark `{name}` is set yet"));
         since.map(find).transpose()
     }
@@ -58,6 +58,7 @@ impl Evaluator<'_> {
         let from = self.resolve(asked.from.as_ref().unwrap_or(&Target::All), None)?;
         let mark = self.mark(asked.since.as_ref())?;
         let kind = asked.kind.map(|kind| kind.index());
+
         if asked.to.is_some() || asked.with_entries.is_some() {
             let to = asked.to.as_ref().map(|target| self.resolve(target, None)).transpose()?;
             let matches = |group: &MessageGroup| {
@@ -71,6 +72,7 @@ impl Evaluator<'_> {
             let then = mark.map(|mark| mark.links.sum(matches)).unwrap_or_default();
             return Ok(Traffic { messages: now.messages - then.messages, bytes: now.bytes - then.bytes });
         }
+
         let kinds = MESSAGE_KINDS.len();
         let mut total = Traffic::default();
         for node in &from {

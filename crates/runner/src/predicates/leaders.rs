@@ -51,6 +51,7 @@ impl Evaluator<'_> {
                 leader = Some(node);
             }
         }
+
         let Some(leader) = leader else { no!(explain, "none of these nodes leads") };
         let term = self.node(leader).term;
         if let Some(not) = &asked.not
@@ -63,6 +64,7 @@ impl Evaluator<'_> {
         {
             no!(explain, "node {leader} leads, expected `{is}`");
         }
+
         if let Some(name) = &asked.term_above {
             let above = self.remembered_term(name)?;
             if term <= above {
@@ -72,10 +74,12 @@ impl Evaluator<'_> {
         if let Some(name) = &asked.same_term_as {
             let same = self.remembered_term(name)?;
             if term != same {
-                no!(explain, "node {leader} leads term {term}, expected {same} (`{name}`)"; too_high(term > same);
+                no!(explain,
+                    "node {leader} leads term {term}, expected {same} (`{name}`)"; too_high(term > same);
                     worded(format!("node {leader} leads term {term}, expected term {same} (`{name}`)")));
             }
         }
+
         Ok(Some(leader))
     }
 
@@ -87,10 +91,12 @@ impl Evaluator<'_> {
                 None => no!(explain, "no node leads"),
             },
         };
+
         let number = |reference: &TermRef| match reference {
             TermRef::Number(term) => Ok(*term),
             TermRef::Name(name) => self.remembered_term(name),
         };
+
         for node in nodes {
             let term = self.node(node).term;
             if let Some(above) = asked.above.as_ref().map(number).transpose()?

@@ -68,7 +68,8 @@ impl Evaluator<'_> {
             let log = &self.node(node).log;
             let length = log.last_index() - log.base();
             if !bounds.holds(length) {
-                no!(explain, "the log of node {node} holds {length} entries, expected {bounds}"; outside(&bounds, length));
+                no!(explain, "the log of node {node} holds {length} entries, expected {bounds}";
+                    outside(&bounds, length));
             }
         }
         Ok(None)
@@ -77,6 +78,7 @@ impl Evaluator<'_> {
     pub(super) fn entries(&self, asked: &Entries, explain: bool) -> Evaluation {
         let commands = asked.are.as_ref().unwrap_or(&asked.end_with);
         let count = asked.are.as_ref().map(|all| all.len() as u64).or(asked.count);
+
         for node in self.running(&asked.of, explain)? {
             let state = self.node(node);
             let what = index_name(asked.which);
@@ -85,6 +87,7 @@ impl Evaluator<'_> {
             if !explain && count.is_some_and(|count| end < count) {
                 return Err(Reason::default());
             }
+
             let mut wanted = commands.iter().rev();
             let mut found = 0;
             let first = 1 + u64::from(self.kinds[node].declaration().differs(Difference::Bootstraps));
@@ -102,14 +105,18 @@ impl Evaluator<'_> {
                 if entry == Hash64::NOOP {
                     continue;
                 }
+
                 found += 1;
                 if let Some(command) = wanted.next().filter(|command| self.hash(command) != entry) {
                     no!(explain, "node {node} has another entry than {command:?} at index {index}");
                 }
             }
+
             let bounds = count.map_or_else(|| Count::at_least(commands.len() as u64), Count::exactly);
             if !bounds.holds(found) {
-                no!(explain, "the number of entries up to the {what} index of node {node} is {found}, expected {bounds}";
+                no!(explain,
+                    "the number of entries up to the {what} index of node {node} is {found}, \
+                     expected {bounds}";
                     outside(&bounds, found));
             }
         }
@@ -145,14 +152,17 @@ impl Evaluator<'_> {
                 Ok::<_, String>(mark.map(|mark| mark.indexes[asked.which as usize]))
             }
         };
+
         let at_least = bound(&asked.at_least)?;
         let at_most = bound(&asked.at_most)?;
         let bounds = Count { at_least, at_most, equals: bound(&asked.equals)? };
+
         for node in self.running(&asked.of, explain)? {
             let index = index_of(asked.which, self.node(node));
             if !bounds.holds(index) {
                 let which = index_name(asked.which);
-                no!(explain, "the {which} index of node {node} is {index}, expected {bounds}"; outside(&bounds, index));
+                no!(explain, "the {which} index of node {node} is {index}, expected {bounds}";
+                    outside(&bounds, index));
             }
         }
         Ok(None)
@@ -172,7 +182,8 @@ impl Evaluator<'_> {
         Ok(None)
     }
 
-    /// Returns the hash of a command. If the command was padded when it was proposed, that is the hash of the padded one.
+    /// Returns the hash of a command. If the command was padded when it was proposed, that is the hash of the
+    /// padded one.
     fn hash(&self, command: &str) -> Hash64 {
         self.memory.padded.get(command).copied().unwrap_or_else(|| Hash64::of_command(command.as_bytes()))
     }
@@ -197,7 +208,8 @@ impl Evaluator<'_> {
         if bounds.holds(count as u64) {
             return Ok(None);
         }
-        no!(explain, "{count} nodes have applied {:?}, expected {bounds}", asked.command; outside(&bounds, count as u64))
+        no!(explain, "{count} nodes have applied {:?}, expected {bounds}", asked.command;
+            outside(&bounds, count as u64))
     }
 
     pub(super) fn index(
@@ -211,7 +223,8 @@ impl Evaluator<'_> {
         for node in self.nonempty(&asked.of)? {
             let index = of(self.node(node));
             if !bounds.holds(index) {
-                no!(explain, "the {what} of node {node} is {index}, expected {bounds}"; outside(&bounds, index));
+                no!(explain, "the {what} of node {node} is {index}, expected {bounds}";
+                    outside(&bounds, index));
             }
         }
         Ok(None)
@@ -229,6 +242,7 @@ impl Evaluator<'_> {
         let nodes = self.running(among.unwrap_or(&Target::Connected), explain)?;
         let log = |node: ProcessId| (self.node(node).log.last_index(), self.node(node).log.last_prefix());
         self.all_equal(&nodes, explain, "logs", log, |one, other| self.how_logs_differ(one, other))?;
+
         let done = |node: ProcessId| (self.node(node).commit, self.node(node).applied);
         let how = |one, other| {
             let own = done(one);
@@ -238,6 +252,7 @@ impl Evaluator<'_> {
             format!("node {one} has {verb} up to index {own}, but node {other} up to index {others}")
         };
         self.all_equal(&nodes, explain, "commit or applied index", done, how)?;
+
         let first = self.node(nodes[0]);
         if first.commit < first.log.last_index() {
             no!(explain, "the entries after index {} are not committed", first.commit);

@@ -14,7 +14,8 @@ impl Evaluator<'_> {
         for node in self.nonempty(&asked.of)? {
             let count = self.sim.storage_operations(node);
             if !bounds.holds(count) {
-                no!(explain, "node {node} did {count} storage operations, expected {bounds}"; outside(&bounds, count));
+                no!(explain, "node {node} did {count} storage operations, expected {bounds}";
+                    outside(&bounds, count));
             }
         }
         Ok(None)
@@ -32,7 +33,8 @@ impl Evaluator<'_> {
         let how = |one, other| {
             let [own, others] = [one, other].map(|node| self.node(node).applied);
             format!(
-                "the state machines differ: node {one} has applied up to index {own}, and node {other} up to index {others}"
+                "the state machines differ: node {one} has applied up to index {own}, and node {other} up to \
+                 index {others}"
             )
         };
         self.all_equal(
@@ -54,7 +56,8 @@ impl Evaluator<'_> {
                 None => self.sim.disk_bytes(node),
             };
             if !bounds.holds(bytes) {
-                no!(explain, "the files of node {node} have {bytes} bytes, expected {bounds}"; outside(&bounds, bytes));
+                no!(explain, "the files of node {node} have {bytes} bytes, expected {bounds}";
+                    outside(&bounds, bytes));
             }
         }
         Ok(None)
@@ -113,7 +116,8 @@ impl Evaluator<'_> {
         Ok(None)
     }
 
-    /// Whether any of the clients in a target has more to do. Returns `None` if the target names anything but clients.
+    /// Whether any of the clients in a target has more to do. Returns `None` if the target names anything but
+    /// clients.
     fn any_is_busy(&self, target: &Target) -> Option<bool> {
         let is_busy = |client: ProcessId| {
             let process = self.sim.process(client).and_then(AnyProcess::client);

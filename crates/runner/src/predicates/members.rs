@@ -10,8 +10,8 @@ use sim_core::ProcessId;
 use std::sync::Arc;
 
 impl Evaluator<'_> {
-    /// Returns the configuration in force: that of the leader of the highest term, or without a leader the one with the
-    /// highest index.
+    /// Returns the configuration in force: that of the leader of the highest term, or without a leader the
+    /// one with the highest index.
     pub(crate) fn in_force(&self) -> &Arc<Members> {
         let all = &self.sim.observer().judge.cluster().nodes;
         // If two have the same index, which only a truncated change leaves behind, the first one counts.
@@ -41,6 +41,7 @@ impl Evaluator<'_> {
             if asked.absent {
                 no!(explain, "the log of node {node} has a configuration at that index");
             }
+
             let lists = [
                 ("voters", &asked.voters, &found.voters),
                 ("outgoing voters", &asked.outgoing, &found.outgoing),

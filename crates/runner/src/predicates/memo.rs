@@ -1,7 +1,8 @@
-//! Remembers where logs have which command, and which client was busy last, so that a step that waits does not start from
-//! scratch at every event.
+//! Remembers where logs have which command, and which client was busy last, so that a step that waits does
+//! not start from scratch at every event.
 //!
-//! Changes no answer: before an index of a log is extended, the hash of the log shows that the indexed part is still the same.
+//! Changes no answer: before an index of a log is extended, the hash of the log shows that the indexed part
+//! is still the same.
 
 use crate::RequestTracker;
 use core::cell::Cell;
@@ -37,7 +38,8 @@ impl LogIndex {
         }
         let entries = (from + 1..=to).filter_map(|index| Some((log.get(index)?.command, index)));
         self.by_command.extend(entries);
-        (self.to, self.prefix) = (to, log.prefix_at(to).unwrap_or_default());
+        self.to = to;
+        self.prefix = log.prefix_at(to).unwrap_or_default();
         // Compacted entries are no longer found here.
         let length = usize::try_from(to - log.base()).unwrap_or(usize::MAX);
         if self.by_command.len() > length.saturating_mul(2).saturating_add(SEARCHES_MAX) {

@@ -30,12 +30,12 @@ pub struct Evaluator<'a> {
     pub(crate) memory: &'a Memory,
 }
 
-/// The node that a predicate is about if it holds, if it is about one. Otherwise the reason, which is empty unless it was
-/// asked for.
+/// The node that a predicate is about if it holds, if it is about one. Otherwise the reason, which is empty
+/// unless it was asked for.
 type Evaluation = Result<Option<ProcessId>, Reason>;
 
-/// Returns the reason why a predicate does not hold. It is only formatted if it was asked for. Calls on [`Reason`] may follow
-/// the text, after a semicolon.
+/// Returns the reason why a predicate does not hold. It is only formatted if it was asked for. Calls on
+/// [`Reason`] may follow the text, after a semicolon.
 macro_rules! no {
     ($explain:expr, $words:literal $(, $value:expr)* $(; $call:ident($($argument:expr),*))*) => {
         return Err(if $explain {
@@ -124,6 +124,7 @@ impl<'a> Evaluator<'a> {
             Predicate::TermsAgree(asked) => self.terms_agree(asked.among.as_ref(), explain),
             Predicate::Role(asked) => self.role(asked, explain),
             Predicate::Vote(asked) => self.vote(asked, explain),
+
             Predicate::Committed(asked) => self.committed(asked, explain),
             Predicate::NotCommitted(asked) => self.not_committed(asked, explain),
             Predicate::Entries(asked) => self.entries(asked, explain),
@@ -138,16 +139,19 @@ impl<'a> Evaluator<'a> {
             Predicate::Index(asked) => self.one_index(asked, explain),
             Predicate::LastEntry(asked) => self.last_entry(asked, explain),
             Predicate::LogLength(asked) => self.log_length(asked, explain),
+
             Predicate::Members(asked) => self.members(asked, explain),
             Predicate::Joint(asked) => self.joint(&asked.of, explain),
             Predicate::InConfig(asked) => self.in_config(asked, true, explain),
             Predicate::NotInConfig(asked) => self.in_config(asked, false, explain),
+
             Predicate::DiskBytes(asked) => self.disk_bytes(asked, explain),
             Predicate::StorageOperations(asked) => self.storage_operations(asked, explain),
             Predicate::Halted(asked) => self.halted(&asked.of, explain),
             Predicate::MachineEqual(asked) => self.machine_equal(asked.among.as_ref(), explain),
             Predicate::Value(asked) => self.value(asked, explain),
             Predicate::ClientsDone(asked) => self.clients_done(asked, explain),
+
             Predicate::Up(bounds) => self.counted(&Target::Up, bounds, explain),
             Predicate::Count(CountOf { of, at_least, at_most, equals }) => {
                 let bounds = Count { at_least: *at_least, at_most: *at_most, equals: *equals };
@@ -160,6 +164,7 @@ impl<'a> Evaluator<'a> {
             Predicate::WithoutService(asked) => self.without_service(asked, explain),
             Predicate::Calls(asked) => self.calls(asked, explain),
             Predicate::Reads(asked) => self.reads(asked, explain),
+
             Predicate::All(parts) => {
                 let mut subject = None;
                 for part in parts {
@@ -214,7 +219,8 @@ impl<'a> Evaluator<'a> {
         self.resolve(target.unwrap_or(&Target::All), None)
     }
 
-    /// Holds if `has` returns the same for all of these nodes. `how` describes the difference between two of them.
+    /// Holds if `has` returns the same for all of these nodes. `how` describes the difference between two of
+    /// them.
     fn all_equal<V: PartialEq>(
         &self,
         nodes: &[ProcessId],
@@ -225,7 +231,8 @@ impl<'a> Evaluator<'a> {
     ) -> Evaluation {
         match nodes.windows(2).find(|pair| has(pair[0]) != has(pair[1])) {
             Some(pair) => {
-                no!(explain, "nodes {} and {} differ in their {what}", pair[0], pair[1]; worded(how(pair[0], pair[1])))
+                no!(explain, "nodes {} and {} differ in their {what}", pair[0], pair[1];
+                    worded(how(pair[0], pair[1])))
             }
             None => Ok(None),
         }

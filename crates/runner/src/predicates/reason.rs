@@ -3,8 +3,8 @@
 use seaworthy_checker::violation::Detail;
 use seaworthy_scenario::Count;
 
-/// Why a predicate does not hold. Signatures quote the text without its numbers, so its words must not change: reword it with
-/// [`Reason::worded`].
+/// Why a predicate does not hold. Signatures quote the text without its numbers, so its words must not
+/// change: reword it with [`Reason::worded`].
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Reason {
     pub(crate) text: String,

@@ -1,7 +1,7 @@
 //! Holds single messages back, and delivers them when they no longer belong to what their receiver is doing.
 
 use super::triggers::Triggered;
-use super::{Chain, Involved};
+use super::{Chain, InvolvedNodes};
 use crate::Halt;
 use seaworthy_checker::record::MESSAGE_KINDS;
 use seaworthy_scenario::{DeliverOne, MessageKind, Pending, Reaction, Step, Trigger};
@@ -15,24 +15,29 @@ const EXCHANGES: [Trigger; 5] =
     [Trigger::Election, Trigger::Write, Trigger::Read, Trigger::Transfer, Trigger::Snapshot];
 
 impl Chain<'_, '_> {
-    /// Holds back messages of an operation while other things happen to their receiver. Then it may repeat the
-    /// operation, and usually delivers the old messages.
+    /// Holds back messages of an operation while other things happen to their receiver. Then it may repeat
+    /// the operation, and usually delivers the old messages.
     pub(super) fn old_message(&mut self) -> Triggered {
         let exchanges = self.triggers_among(|one| EXCHANGES.contains(one), Trigger::Write);
         let operation = *self.draws.pick(&exchanges);
-        let Some(involved @ Involved { node, .. }) = self.trigger(operation)? else { return Ok(None) };
+        let Some(involved @ InvolvedNodes { node, .. }) = self.trigger(operation)? else { return Ok(None) };
         let newest = self.newest_of(node).filter(|id| id.to.0 < self.executor.driver.scenario.nodes);
-        let (Some(id), has_led) = (newest, self.state(node).leads()) else { return Ok(Some(involved)) };
-        // Most operations end the term, and the receiver then ignores the old message without looking at its contents.
+        let Some(id) = newest else { return Ok(Some(involved)) };
+        let has_led = self.state(node).leads();
+
+        // Most operations end the term, and the receiver then ignores the old message without looking at its
+        // contents.
         let keeps_term = self.one_in(3);
         let duplicates = self.draws.below(4) < if keeps_term { 3 } else { 1 };
         self.react(if duplicates { Reaction::Duplicate } else { Reaction::Delay }, node)?;
+
         self.focus = id.to;
         if keeps_term {
             self.advance_log(id.to)?;
         } else {
             self.other_operations()?;
         }
+
         if self.draws.coin() {
             self.focus = node;
             if has_led && self.leader() != Some(node) {
@@ -42,10 +47,11 @@ impl Chain<'_, '_> {
             }
             self.trigger(operation)?;
         }
+
         if !self.one_in(4) {
             self.react(Reaction::Deliver, id.to)?;
         }
-        Ok(Some(Involved { node, peer: id.to }))
+        Ok(Some(InvolvedNodes { node, peer: id.to }))
     }
 
     /// Returns the triggers of this chain that fit, or else `otherwise`.
@@ -88,11 +94,13 @@ impl Chain<'_, '_> {
         self.sim().newest_in_flight(|id| id.from == node || id.to == node)
     }
 
-    /// Delays, duplicates or drops the newest message of a node, alone or with all that go in the same direction.
+    /// Delays, duplicates or drops the newest message of a node, alone or with all that go in the same
+    /// direction.
     pub(super) fn intercept(&mut self, reaction: Reaction, node: ProcessId) -> Result<bool, Halt> {
         let Some(id) = self.newest_of(node) else {
             return Ok(false);
         };
+
         let is_wide = !self.one_in(3);
         let end =
             |end: ProcessId| (end == node || !is_wide).then(|| self.executor.driver.memory.clients.name(end));
@@ -100,8 +108,10 @@ impl Chain<'_, '_> {
         if reaction == Reaction::Drop {
             return self.step(&Step::DropPending(pending));
         }
+
         let before = self.sim().all_held(|id| id.from == node || id.to == node);
         self.step(&Step::HoldPending(pending))?;
+
         // Holding every heartbeat is rarely needed: a split does much the same.
         let quarters = if MESSAGE_KINDS[usize::from(id.kind)].starts_with("AppendEntries") { 1 } else { 3 };
         if reaction == Reaction::Duplicate {
@@ -114,7 +124,8 @@ impl Chain<'_, '_> {
         Ok(true)
     }
 
-    /// Also holds the next messages of the same kind on the same link, until their sender has had time to give up.
+    /// Also holds the next messages of the same kind on the same link, until their sender has had time to
+    /// give up.
     fn hold_repetitions(&mut self, first: MessageId) -> Result<(), Halt> {
         let is_alike = |id: &MessageId| (id.from, id.to, id.kind) == (first.from, first.to, first.kind);
         let name = |process| Some(self.executor.driver.memory.clients.name(process));
@@ -144,16 +155,20 @@ impl Chain<'_, '_> {
         if held.iter().any(|id| id.to == node) {
             held.retain(|id| id.to == node);
         }
+
         if self.one_in(3) {
             self.draws.shuffle(&mut held);
         }
         held.truncate(if self.one_in(4) { 1 } else { DELIVERIES_MAX });
         let Some(reader) = held.first().map(|id| id.to) else { return Ok(false) };
+
         let copy = self.draws.coin();
         for _ in 0..*self.draws.pick(&[0, 1, 1, 4]) {
             self.read(reader)?;
         }
-        held.into_iter().try_for_each(|id| self.deliver(id, copy))?;
+        for id in held {
+            self.deliver(id, copy)?;
+        }
         self.read_at_outdated_leaders().map(|()| true)
     }
 

@@ -1,8 +1,8 @@
 //! Executes `provoke`: a chain of faults that react to the protocol instead of the clock.
 //!
-//! `triggers` brings about a state, `reactions` acts on it, and `traffic` sends the requests that show the damage. None of them
-//! knows a bug. They see only what the checker sees, and act only through ordinary steps. So they work with any node, and the
-//! log of a run has steps that the shrinker can remove one by one.
+//! `triggers` brings about a state, `reactions` acts on it, and `traffic` sends the requests that show the
+//! damage. None of them knows a bug. They see only what the checker sees, and act only through ordinary
+//! steps. So they work with any node, and the log of a run has steps that the shrinker can remove one by one.
 
 mod messages;
 mod nodes;
@@ -20,7 +20,7 @@ const ATTEMPTS: usize = 4;
 
 /// The nodes that take part in a trigger.
 #[derive(Clone, Copy)]
-struct Involved {
+struct InvolvedNodes {
     /// The node whose operation it is.
     node: ProcessId,
     /// The node that it talks to.
@@ -42,7 +42,8 @@ struct Chain<'r, 's> {
     seed: u64,
     /// The steps that undo the faults so far.
     repairs: Vec<Step>,
-    /// The node that is preferred wherever one is drawn. Most bugs need several things to happen to the same node.
+    /// The node that is preferred wherever one is drawn. Most bugs need several things to happen to the same
+    /// node.
     focus: ProcessId,
     traffic: Traffic,
     /// A usual time for a request and its answer, with a write at both ends.
@@ -64,10 +65,12 @@ impl<'r, 's> Chain<'r, 's> {
     fn new(executor: &'r mut Executor<'s>, provoke: &'r Provoke) -> Self {
         // Not keyed by the text of the step, so that `stop_after` leaves the chain as it is.
         let mut draws = executor.driver.draws(&"provoke");
+
         let scenario = &executor.driver.scenario;
         let timeout = scenario.raft.election_timeout.1;
         let one_way = scenario.network.latency.longest().plus(scenario.storage.write.longest());
         let round_trip = one_way.times(2).min(timeout).max(Span::from_nanos(timeout.nanos() / 100 + 1));
+
         let processes = || ProcessId::all(executor.driver.sim.count());
         Self {
             triggers: if provoke.on.is_empty() { Trigger::ALL } else { &provoke.on },
@@ -123,17 +126,17 @@ impl<'r, 's> Chain<'r, 's> {
         Ok(())
     }
 
-    fn any_trigger(&mut self) -> Result<Involved, Halt> {
+    fn any_trigger(&mut self) -> Result<InvolvedNodes, Halt> {
         for _ in 0..ATTEMPTS {
             let trigger = *self.draws.pick(self.triggers);
             if let Some(involved) = self.trigger(trigger)? {
                 return Ok(involved);
             }
         }
-        Ok(Involved { node: self.focus, peer: self.any_node() })
+        Ok(InvolvedNodes { node: self.focus, peer: self.any_node() })
     }
 
-    fn any_reaction(&mut self, involved: Involved) -> Result<(), Halt> {
+    fn any_reaction(&mut self, involved: InvolvedNodes) -> Result<(), Halt> {
         let weights: Vec<u32> = self.reactions.iter().map(|reaction| reactions::weight(*reaction)).collect();
         for _ in 0..ATTEMPTS {
             let reaction = self.reactions[self.draws.weighted(&weights)];
@@ -156,11 +159,13 @@ impl<'r, 's> Chain<'r, 's> {
                 self.react(Reaction::Deliver, node)?;
             }
         }
+
         if self.one_in(4) {
             // What follows begins before the cluster has recovered.
             while self.repair_one()? {}
             return Ok(());
         }
+
         while self.repair_one()? {
             self.delay()?;
         }

@@ -48,7 +48,8 @@ impl Chain<'_, '_> {
         from == to || (self.sim().is_open(from, to) && !self.sim().is_held(from, to))
     }
 
-    /// Returns whether a node can talk to a quorum of its own configuration whose logs are no newer than its own.
+    /// Returns whether a node can talk to a quorum of its own configuration whose logs are no newer than its
+    /// own.
     pub(super) fn can_win(&self, node: ProcessId) -> bool {
         let end = |node| (self.state(node).log.last_term(), self.state(node).log.last_index());
         let members = &self.state(node).members;
@@ -74,7 +75,8 @@ impl Chain<'_, '_> {
         (!nodes.is_empty()).then(|| *self.draws.pick(nodes))
     }
 
-    /// Draws the nodes for an action on `node`: mostly that one alone; else all, all but the leader, or a random group.
+    /// Draws the nodes for an action on `node`: mostly that one alone; else all, all but the leader, or a
+    /// random group.
     pub(super) fn widen(&mut self, node: ProcessId) -> Vec<ProcessId> {
         let mut nodes = self.nodes(|other| self.sim().is_up(other));
         let leader = self.leader();
@@ -87,7 +89,8 @@ impl Chain<'_, '_> {
         nodes
     }
 
-    /// Draws a side of a split: `node` alone, or with as many others as leaves a quorum in some node's configuration.
+    /// Draws a side of a split: `node` alone, or with as many others as leaves a quorum in some node's
+    /// configuration.
     pub(super) fn minority_with(&mut self, node: ProcessId) -> Vec<ProcessId> {
         let mut side = vec![node];
         if self.one_in(3) {

@@ -26,6 +26,7 @@ impl Chain<'_, '_> {
     /// Acts on a node. Returns false if the action is not possible now.
     pub(super) fn react(&mut self, reaction: Reaction, node: ProcessId) -> Result<bool, Halt> {
         let alone = || these(&[node]);
+
         match reaction {
             Reaction::Delay | Reaction::Duplicate | Reaction::Deliver if self.has_fifo => Ok(false),
             Reaction::Split => {
@@ -36,6 +37,7 @@ impl Chain<'_, '_> {
             }
             Reaction::Delay | Reaction::Duplicate | Reaction::Drop => self.intercept(reaction, node),
             Reaction::Deliver => self.deliver_late(node),
+
             Reaction::Crash if self.runs(node) && self.one_in(4) => {
                 let operation = OperationRef::Coming(self.draws.between(1, 6));
                 let when = *self.draws.pick(&[CrashPoint::Before, CrashPoint::Torn, CrashPoint::After]);
@@ -49,12 +51,14 @@ impl Chain<'_, '_> {
                 self.on_several(node, |them| Step::Crash(Crash::of(them.nodes)), Some(Step::Restart))
             }
             Reaction::Pause => self.fault(&Step::Pause(alone()), Step::Resume(alone())),
+
             Reaction::HoldWrites => self.on_several(node, Step::HoldWrites, Some(Step::ReleaseWrites)),
             Reaction::HoldApplies => self.fault(&Step::HoldApplies(alone()), Step::ReleaseApplies(alone())),
             Reaction::Compact => {
                 let nodes = self.widen(node);
                 self.compact(&nodes)
             }
+
             Reaction::Suspect if self.draws.coin() => self.on_several(node, Step::ForgetLeader, None),
             Reaction::Suspect => self.on_several(node, |them| Step::Campaign(them.nodes), None),
             Reaction::Clock => self.skew_clocks(node),
@@ -95,6 +99,7 @@ impl Chain<'_, '_> {
         if side.is_empty() || rest.is_empty() {
             return Ok(false);
         }
+
         for (from, to) in
             [inward.then_some((&rest[..], side)), outward.then_some((side, &rest[..]))].into_iter().flatten()
         {

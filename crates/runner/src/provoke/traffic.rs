@@ -1,7 +1,7 @@
 //! Sends commands and reads at the moments when a wrong answer is possible.
 //!
-//! A read can be stale only at a node that has missed a commit. So each new leader gets a command, and each commit is followed
-//! by reads at the nodes that have missed it, on every side of a split.
+//! A read can be stale only at a node that has missed a commit. So each new leader gets a command, and each
+//! commit is followed by reads at the nodes that have missed it, on every side of a split.
 
 use super::Chain;
 use super::nodes::target;
@@ -61,18 +61,22 @@ impl Chain<'_, '_> {
         if now == before {
             return Ok(());
         }
+
         self.read_at_outdated_leaders()?;
         if let Some(leader) = self.leader().filter(|_| now.0 > before.0 && self.traffic.writes_at_new_leaders)
         {
             self.write(leader, 1)?;
         }
+
         if self.traffic.reads_at_followers {
             let leader = self.leader().unwrap_or(self.focus);
             let is_exposed =
                 |node| node == self.focus || !self.carries(leader, node) || self.is_outdated(leader);
             let followers =
                 self.nodes(|node| !self.state(node).leads() && self.is_outdated(node) && is_exposed(node));
-            followers.into_iter().try_for_each(|node| self.read(node))?;
+            for node in followers {
+                self.read(node)?;
+            }
         }
         Ok(())
     }

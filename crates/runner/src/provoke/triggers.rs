@@ -4,7 +4,7 @@
 
 use super::nodes::{target, these};
 use super::traffic::{committed, elections};
-use super::{Chain, Involved};
+use super::{Chain, InvolvedNodes};
 use crate::{Halt, state_of};
 use seaworthy_checker::record::MESSAGE_KINDS;
 use seaworthy_scenario::{
@@ -28,11 +28,12 @@ const ACKNOWLEDGED: Stage = Sent("AppendEntriesResponse");
 const VOTED: Stage = Sent("RequestVoteResponse");
 
 /// The nodes involved in a trigger; none if it is not possible now.
-pub(super) type Triggered = Result<Option<Involved>, Halt>;
+pub(super) type Triggered = Result<Option<InvolvedNodes>, Halt>;
 
 impl Chain<'_, '_> {
     pub(super) fn trigger(&mut self, trigger: Trigger) -> Triggered {
         self.send_traffic()?;
+
         let leaders = self.nodes(|node| self.runs(node) && self.state(node).leads());
         match (trigger, self.one_of(&leaders)) {
             (Trigger::Election, _) => self.election(),
@@ -40,6 +41,7 @@ impl Chain<'_, '_> {
             (Trigger::TwoLeaders, _) => self.two_leaders(),
             (Trigger::Restart, _) => self.restart(),
             (Trigger::OldMessage, _) => self.old_message(),
+
             (_, None) => Ok(None),
             (Trigger::Write, Some(leader)) => {
                 let most = *self.draws.pick(&[1, 3, 8]);
@@ -62,25 +64,31 @@ impl Chain<'_, '_> {
 
     fn reach_within(&mut self, limit: Span, node: ProcessId, stages: &[Stage]) -> Triggered {
         let mut peer = self.any_node();
-        let before = (committed(self.sim()), elections(self.sim()));
+        let commit_before = committed(self.sim());
+        let elections_before = elections(self.sim());
+
         match *self.draws.pick(stages) {
-            Begun => false,
-            Committed => self.wait(limit, &|sim| committed(sim) > before.0)?,
-            Elected => self.wait(limit, &|sim| elections(sim) > before.1)?,
+            Begun => {}
+            Committed => {
+                self.wait(limit, &|sim| committed(sim) > commit_before)?;
+            }
+            Elected => {
+                self.wait(limit, &|sim| elections(sim) > elections_before)?;
+            }
             Sent(name) => {
                 let kind =
                     MESSAGE_KINDS.iter().position(|kind| *kind == name).expect("it is a kind of message");
                 let fits =
                     |id: &MessageId| usize::from(id.kind) == kind && (id.from == node || id.to == node);
-                let is_sent = self.wait(limit, &|sim| sim.newest_in_flight(fits).is_some())?;
+                self.wait(limit, &|sim| sim.newest_in_flight(fits).is_some())?;
                 peer = self
                     .sim()
                     .newest_in_flight(fits)
                     .map_or(peer, |id| if id.from == node { id.to } else { id.from });
-                is_sent
             }
-        };
-        Ok(Some(Involved { node, peer }))
+        }
+
+        Ok(Some(InvolvedNodes { node, peer }))
     }
 
     fn election(&mut self) -> Triggered {
@@ -98,6 +106,7 @@ impl Chain<'_, '_> {
         let deadline = self.sim().now().after(self.timeout);
         let pause =
             self.round_trip.plus(self.draws.span(Span::ZERO, self.executor.driver.scenario.raft.heartbeat));
+
         while self.sim().now() < deadline {
             // A node with a bug may win although it should not.
             let tries_any = self.one_in(6);
@@ -109,9 +118,10 @@ impl Chain<'_, '_> {
                 None if self.repair_one()? => continue,
                 None => break,
             };
+
             if self.wait(pause, &|sim| elections(sim) > before)? {
                 let peer = old.unwrap_or(self.focus);
-                return Ok(self.leader().map(|node| Involved { node, peer }));
+                return Ok(self.leader().map(|node| InvolvedNodes { node, peer }));
             }
         }
         Ok(None)
@@ -122,7 +132,7 @@ impl Chain<'_, '_> {
         // With `check_quorum`, a leader that is followed cannot be voted out.
         let is_protected = self.executor.driver.scenario.raft.check_quorum;
         if (is_protected || self.draws.coin()) && self.transfer(old, &[Elected])?.is_some() {
-            return Ok(self.leader().map(|node| Involved { node, peer: old }));
+            return Ok(self.leader().map(|node| InvolvedNodes { node, peer: old }));
         }
         self.elect()
     }
@@ -142,10 +152,11 @@ impl Chain<'_, '_> {
                 self.react(Reaction::Deliver, self.focus)?;
             }
         }
-        let Some(Involved { node, peer: old }) = self.elect()? else { return Ok(None) };
+
+        let Some(InvolvedNodes { node, peer: old }) = self.elect()? else { return Ok(None) };
         self.reach(node, &[Begun, Committed, Committed, Committed])?;
         self.send_traffic()?;
-        Ok(Some(Involved { node: old, peer: node }))
+        Ok(Some(InvolvedNodes { node: old, peer: node }))
     }
 
     fn reading(&mut self, leader: ProcessId) -> Triggered {
@@ -170,7 +181,7 @@ impl Chain<'_, '_> {
             return Ok(None);
         }
         self.reach(peer, stages)?;
-        Ok(Some(Involved { node: leader, peer }))
+        Ok(Some(InvolvedNodes { node: leader, peer }))
     }
 
     /// Lets a follower miss entries that the leader then compacts.
@@ -178,6 +189,7 @@ impl Chain<'_, '_> {
         let Some(leader) = self.leader() else { return Ok(None) };
         let others = self.nodes(|node| node != leader && self.state(leader).members.contains(node));
         let Some(node) = self.one_of(&others) else { return Ok(None) };
+
         let faults = self.repairs.len();
         // Entries that are only held arrive in the end, and then the follower needs no snapshot.
         if self.one_in(8) {
@@ -185,10 +197,12 @@ impl Chain<'_, '_> {
         } else {
             self.cut(target(&self.nodes(|other| other != node)), target(&[node]), InFlight::Keep)?;
         }
+
         self.write(leader, 3)?;
         let last = self.state(leader).log.last_index();
         self.wait(self.round_trip.times(3), &|sim| state_of(sim, leader).applied >= last)?;
         let has_compacted = self.compact(&[leader])?;
+
         // An earlier fault may keep the follower away too.
         let kept = if self.draws.coin() { faults } else { 0 };
         for repair in self.repairs.split_off(kept) {
@@ -197,6 +211,7 @@ impl Chain<'_, '_> {
         if !has_compacted {
             return Ok(None);
         }
+
         self.write(leader, 1)?;
         // The leader may notice only with its next heartbeat what the follower lacks.
         let limit = self.round_trip.times(3).plus(self.executor.driver.scenario.raft.heartbeat);
@@ -207,6 +222,7 @@ impl Chain<'_, '_> {
     fn change(&mut self, leader: ProcessId) -> Triggered {
         let members = self.state(leader).members.clone();
         let to = target(&[leader]);
+
         let mut nodes = self.nodes(|_| true);
         let mut changes = Vec::new();
         let mut peer = leader;
@@ -221,6 +237,7 @@ impl Chain<'_, '_> {
             changes.push(change(target(&[node])));
             peer = node;
         }
+
         let transition = *self.draws.pick(&[
             Transition::Auto,
             Transition::Auto,
@@ -235,8 +252,9 @@ impl Chain<'_, '_> {
         if !self.step(&step)? {
             return Ok(None);
         }
+
         self.reach(leader, &[Begun, ACKNOWLEDGED, Committed])?;
-        Ok(Some(Involved { node: leader, peer }))
+        Ok(Some(InvolvedNodes { node: leader, peer }))
     }
 
     fn restart(&mut self) -> Triggered {

@@ -1,7 +1,7 @@
 //! Executes steps as a caller gives them, and records them as a scenario that gives the same run.
 //!
-//! The set-up of a run depends on all its steps: every client starts with the cluster. So a step with a new client rebuilds
-//! the cluster, and replays the earlier steps on it.
+//! The set-up of a run depends on all its steps: every client starts with the cluster. So a step with a new
+//! client rebuilds the cluster, and replays the earlier steps on it.
 
 mod past;
 
@@ -43,7 +43,8 @@ pub struct Recorder {
 }
 
 impl Recorder {
-    /// Starts a cluster with the seed and the limits of a valid scenario, and executes its steps. They may end the run.
+    /// Starts a cluster with the seed and the limits of a valid scenario, and executes its steps. They may
+    /// end the run.
     ///
     /// # Errors
     ///
@@ -77,12 +78,13 @@ impl Recorder {
         Ok(recorder)
     }
 
-    /// Appends a valid step to the scenario, and executes it. The first call of each client replays the run so far.
+    /// Appends a valid step to the scenario, and executes it. The first call of each client replays the run
+    /// so far.
     ///
     /// # Errors
     ///
-    /// If the run has ended, before this step or in it. A step that would change the past ends the run too, and is not
-    /// recorded: see [`Self::refusal`].
+    /// If the run has ended, before this step or in it. A step that would change the past ends the run too,
+    /// and is not recorded: see [`Self::refusal`].
     pub fn step(&mut self, step: Step) -> Result<(), Ended> {
         self.check_running()?;
 
@@ -102,7 +104,8 @@ impl Recorder {
 
     /// Creates a client, so that targets can name it before its first call. Does nothing if it exists.
     ///
-    /// A scenario has only the clients of its `call` steps, so this records a call in a branch that never runs.
+    /// A scenario has only the clients of its `call` steps, so this records a call in a branch that never
+    /// runs.
     ///
     /// # Errors
     ///
@@ -131,7 +134,8 @@ impl Recorder {
         (!keeps_numbers).then_some(Addition::Key)
     }
 
-    /// Replaces the cluster by one that is set up for all steps, if the first `count` have the same effect on it.
+    /// Replaces the cluster by one that is set up for all steps, if the first `count` have the same effect on
+    /// it.
     fn rebuild(&mut self, count: usize, addition: &Addition) -> Result<(), Halt> {
         let driver = &self.executor.driver;
         let rebuilt =
@@ -164,7 +168,8 @@ impl Recorder {
         if self.has_ended() { Err(Ended) } else { Ok(()) }
     }
 
-    /// Advances time until `holds` returns true, at most by `within`, and records that as `sleep`. Returns whether it did.
+    /// Advances time until `holds` returns true, at most by `within`, and records that as `sleep`. Returns
+    /// whether it did.
     ///
     /// Calls `holds` at once, after the last event of each instant, and at the deadline.
     ///
@@ -187,7 +192,8 @@ impl Recorder {
             return Ok(true);
         }
 
-        // A sleep that reaches this time begins with a waiver, so the last nanosecond before it gets a sleep of its own.
+        // A sleep that reaches this time begins with a waiver, so the last nanosecond before it gets a sleep
+        // of its own.
         if let Some(waived_at) = self.executor.driver.jumps_show_until.filter(|at| *at <= deadline) {
             let just_before = VirtualTime::from_nanos(waived_at.nanos() - SLEEP_MIN.nanos());
             if self.sleep_until(just_before, holds)? {
@@ -287,8 +293,9 @@ impl Addition {
     fn advice(&self) -> String {
         match self {
             Self::Client(name) => format!(
-                "the run so far differs when it is replayed with the new client `{name}`: make the first call of \
-                 that client earlier, and check that the nodes and their state machine are deterministic"
+                "the run so far differs when it is replayed with the new client `{name}`: make the first \
+                 call of that client earlier, and check that the nodes and their state machine are \
+                 deterministic"
             ),
             Self::Key => {
                 "a key such as `k1000000` needs the number that an earlier key got: rename it".to_string()

@@ -6,8 +6,9 @@ use sim_core::Digest;
 
 /// A digest of the state of the cluster after each step.
 ///
-/// The digest of the run would not do, because it includes the start of every client. The hashes of logs would not do either:
-/// a client that has given up a call opens its next session with a nonce that depends on the number of clients.
+/// The digest of the run would not do, because it includes the start of every client. The hashes of logs
+/// would not do either: a client that has given up a call opens its next session with a nonce that depends on
+/// the number of clients.
 #[derive(Default, PartialEq, Eq)]
 pub(super) struct Past(u64);
 

@@ -8,8 +8,9 @@ use std::collections::BTreeMap;
 
 /// How well clients were served.
 ///
-/// A *gap* lasts from one answer to the next answer to any client. Only time in which a client waits for an answer or a
-/// session counts. A client that is refused or gives up has no answer, so it does not end the gap.
+/// A *gap* lasts from one answer to the next answer to any client. Only time in which a client waits for an
+/// answer or a session counts. A client that is refused or gives up has no answer, so it does not end the
+/// gap.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ServiceFigures {
     /// The longest gap.
@@ -21,8 +22,8 @@ pub struct ServiceFigures {
 }
 
 impl ServiceFigures {
-    /// The shortest gap that counts as an outage: above a commit, and below the default election timeout. It does not depend on
-    /// options, so that runs with different options can be compared.
+    /// The shortest gap that counts as an outage: above a commit, and below the default election timeout. It
+    /// does not depend on options, so that runs with different options can be compared.
     pub const OUTAGE_MIN: Span = Span::from_millis(100);
 
     fn add_gap(&mut self, gap: Span) {
@@ -68,7 +69,8 @@ impl CallMeter {
     }
 
     fn call(&mut self, now: VirtualTime, client: ProcessId) {
-        (self.clock, self.updated) = (self.clock_at(now), now);
+        self.clock = self.clock_at(now);
+        self.updated = now;
         if client.index() >= self.called.len() {
             self.called.resize(client.index() + 1, None);
         }
@@ -77,7 +79,8 @@ impl CallMeter {
 
     fn end(&mut self, now: VirtualTime, client: ProcessId, is_answer: bool) {
         let Some(called) = self.called.get_mut(client.index()).and_then(Option::take) else { return };
-        (self.clock, self.updated) = (self.clock_at(now), now);
+        self.clock = self.clock_at(now);
+        self.updated = now;
         self.open -= 1;
         if is_answer {
             self.figures.latencies.record(now.since(called));

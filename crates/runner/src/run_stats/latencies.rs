@@ -29,7 +29,9 @@ impl Latencies {
     /// Adds all durations of `other`.
     pub fn merge(&mut self, other: &Self) {
         self.buckets.resize(self.buckets.len().max(other.buckets.len()), 0);
-        self.buckets.iter_mut().zip(&other.buckets).for_each(|(own, other)| *own += other);
+        for (own, other) in self.buckets.iter_mut().zip(&other.buckets) {
+            *own += other;
+        }
         self.max = self.max.max(other.max);
     }
 
@@ -39,7 +41,8 @@ impl Latencies {
         self.buckets.iter().sum()
     }
 
-    /// Returns the duration that `percent` % do not exceed, rounded up by at most 1.6 % and 1 µs. `None` without durations.
+    /// Returns the duration that `percent` % do not exceed, rounded up by at most 1.6 % and 1 µs. `None`
+    /// without durations.
     #[must_use]
     pub fn percentile(&self, percent: u8) -> Option<Span> {
         let rank = (self.count() * u64::from(percent.min(100))).div_ceil(100).max(1);
@@ -67,8 +70,12 @@ mod tests {
             let mut nanos: Vec<u64> = (0..200).map(|_| draws.below(1 << bits)).collect();
             let mut all = Latencies::default();
             let mut rest = Latencies::default();
-            nanos[..50].iter().for_each(|one| all.record(Span::from_nanos(*one)));
-            nanos[50..].iter().for_each(|one| rest.record(Span::from_nanos(*one)));
+            for one in nanos[..50].iter() {
+                all.record(Span::from_nanos(*one));
+            }
+            for one in nanos[50..].iter() {
+                rest.record(Span::from_nanos(*one));
+            }
             all.merge(&rest);
             nanos.sort_unstable();
             for (percent, exact) in [(50, nanos[99]), (99, nanos[197]), (100, nanos[199])] {

@@ -1,6 +1,8 @@
-//! Statistics of a run, counted from its records. They show whether a campaign exercised what it was meant to.
+//! Statistics of a run, counted from its records. They show whether a campaign exercised what it was meant
+//! to.
 //!
-//! Owns the counts, and the check that a cluster is quiet. Must not depend on the simulation, nor check properties.
+//! Owns the counts, and the check that a cluster is quiet. Must not depend on the simulation, nor check
+//! properties.
 
 mod calls;
 mod disks;
@@ -37,8 +39,9 @@ pub struct RunStats {
     pub changes: u64,
     /// The number of crashes at a storage operation.
     pub operation_crashes: u64,
-    /// How often each of [`DISK_FAULTS`] took effect before the liveness check. A fault counts only if it affected an
-    /// operation, for example by making a sync slower. A misdirected write counts once its bytes are on the disk.
+    /// How often each of [`DISK_FAULTS`] took effect before the liveness check. A fault counts only if it
+    /// affected an operation, for example by making a sync slower. A misdirected write counts once its bytes
+    /// are on the disk.
     pub disk_faults: [u64; DISK_FAULTS.len()],
     /// The number of operations that clients called.
     pub calls: u64,
@@ -77,9 +80,11 @@ pub struct StatsCollector {
     pub(crate) bootstraps: bool,
     /// The highest index that any node knows to be committed.
     committed: u64,
-    /// Whether the steps are done. From then on, injected changes heal the cluster and do not count as faults.
+    /// Whether the steps are done. From then on, injected changes heal the cluster and do not count as
+    /// faults.
     steps_are_done: bool,
-    /// The nodes that should be quiet, and the number of messages between them since [`listen`](Self::listen).
+    /// The nodes that should be quiet, and the number of messages between them since
+    /// [`listen`](Self::listen).
     quiet: Option<(Vec<ProcessId>, u64)>,
 }
 
@@ -145,16 +150,20 @@ impl StatsCollector {
         match note {
             Note::Role { role: Role::Leader, .. } => self.stats.elections += 1,
             Note::Installed(_) => self.stats.installed += 1,
+
             Note::Members { index: 1, .. } if self.bootstraps && self.applied.is_none() => {}
             Note::Members { index, members } => {
                 if let Some((at, latest)) = &mut self.applied {
-                    // A snapshot repeats a configuration at a later index, and a node that joins begins without one.
+                    // A snapshot repeats a configuration at a later index, and a node that joins begins
+                    // without one.
                     if *index >= *at && **members != *latest && !members.voters.is_empty() {
                         self.stats.changes += u64::from(!latest.voters.is_empty());
-                        (*at, *latest) = (*index, Members::clone(members));
+                        *at = *index;
+                        *latest = Members::clone(members);
                     }
                     return;
                 }
+
                 let pending = self.pending.entry(process).or_default();
                 // A node that returns to an earlier configuration has truncated the later ones.
                 pending.retain(|other| other < index);
@@ -169,6 +178,7 @@ impl StatsCollector {
                 }
                 self.committed = *index;
             }
+
             Note::AwaitsSession { .. } => self.calls.note(now, process, note),
             Note::Call(_) => {
                 self.stats.calls += 1;
@@ -179,6 +189,7 @@ impl StatsCollector {
                 self.stats.answers += u64::from(is_answer);
                 self.calls.note(now, process, note);
             }
+
             Note::Role { .. }
             | Note::Commit { .. }
             | Note::Recovered { .. }
@@ -235,6 +246,7 @@ impl Observer<MessageFacts, Note> for StatsCollector {
         if !self.steps_are_done {
             self.disks.observe(stamp.at, record);
         }
+
         match record {
             Record::Noted { note: Note::Program(note), .. } => {
                 self.stats.stalls += u64::from(matches!(**note, ProgramNote::Stalled(_)));
@@ -280,7 +292,9 @@ mod tests {
 
     fn watch(records: &[(Stamp, Record)]) -> StatsCollector {
         let mut collector = StatsCollector::default();
-        records.iter().for_each(|(stamp, record)| collector.observe(*stamp, record));
+        for (stamp, record) in records.iter() {
+            collector.observe(*stamp, record);
+        }
         collector
     }
 
@@ -321,7 +335,9 @@ mod tests {
         assert!(!collector.interest().has(RecordKind::Sent));
         collector.listen(vec![ProcessId(0), ProcessId(1)]);
         assert!(collector.interest().has(RecordKind::Sent));
-        run.history.iter().for_each(|(stamp, record)| collector.observe(*stamp, record));
+        for (stamp, record) in run.history.iter() {
+            collector.observe(*stamp, record);
+        }
         assert_eq!(collector.heard(), 1);
         assert!(!collector.interest().has(RecordKind::Sent));
     }

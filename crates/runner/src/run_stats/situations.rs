@@ -1,8 +1,8 @@
 //! Counts situations, to estimate how much a campaign has left untested.
 //!
-//! A situation is an action of a node together with the circumstances that hold at that moment. Situations are counted like
-//! species: many that were seen only once mean that many more were not seen (Böhme, "STADS: Software testing as species
-//! discovery", TOSEM 2018).
+//! A situation is an action of a node together with the circumstances that hold at that moment. Situations
+//! are counted like species: many that were seen only once mean that many more were not seen (Böhme, "STADS:
+//! Software testing as species discovery", TOSEM 2018).
 
 use seaworthy_checker::cluster_state::{ClusterState, NodeState};
 use seaworthy_checker::record::{Note, Role};
@@ -121,7 +121,8 @@ impl Situations {
         Estimate { reached, once, twice, unseen, runs_per_new, never_reached: self.never_reached() }
     }
 
-    /// Names the actions and circumstances that never occurred, and then the pairs of the others that never met.
+    /// Names the actions and circumstances that never occurred, and then the pairs of the others that never
+    /// met.
     fn never_reached(&self) -> Vec<String> {
         let seen =
             |action: usize| (0..COMBINATIONS).filter(move |bits| self.runs(action * COMBINATIONS + bits) > 0);
@@ -155,7 +156,8 @@ pub struct Estimate {
     pub twice: u64,
     /// How many more can be reached (Chao2). It tends to be too low.
     pub unseen: u64,
-    /// The expected number of runs until the next new situation (Good-Turing); none if no situation occurred only once.
+    /// The expected number of runs until the next new situation (Good-Turing); none if no situation occurred
+    /// only once.
     pub runs_per_new: Option<u64>,
     /// The actions, circumstances and pairs of them that never occurred. Some may be impossible.
     pub never_reached: Vec<String>,
@@ -206,7 +208,9 @@ mod tests {
             groups[stream.index(3)].add(&run);
         }
         let mut all = Situations::default();
-        groups.into_iter().for_each(|group| all.add(&String::from(group).try_into().unwrap()));
+        for group in groups {
+            all.add(&String::from(group).try_into().unwrap());
+        }
         assert!((0..COUNT).all(|situation| all.runs(situation) == counts[situation].min(3)));
         assert!(
             ["", "0", &"x".repeat(COUNT / 2)]

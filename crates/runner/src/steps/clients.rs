@@ -26,8 +26,10 @@ impl Executor<'_> {
             let asked = self.nodes(step, target)?;
             processes.retain(|process| asked.contains(process));
         }
+
         let named = set.clients.as_ref().map_or_else(|| "all".to_string(), Target::to_string);
         self.driver.annotate(mark_kind(step), format_args!("{} ({named})", super::verb(step)));
+
         self.driver.result.add_effect(!processes.is_empty());
         for process in processes {
             self.driver.request(process, request());
@@ -50,6 +52,7 @@ impl Executor<'_> {
         let to = call.to.as_ref().map(|target| self.one(step, target)).transpose()?;
         let client =
             self.driver.memory.clients.caller(&call.client).expect("every client of a `call` step exists");
+
         let calls_made = self.calls_made.entry(client).or_default();
         *calls_made += 1;
         let open = OpenCall {
@@ -61,6 +64,7 @@ impl Executor<'_> {
             path: self.driver.path.text(),
         };
         self.driver.sim.observer_mut().requests.expect_call(client, open.number, call.within);
+
         let key_name = call.op.key().map(|key| key.as_str().into());
         let script = Script { asked: self.asked(call), to: to.map(|to| to.0), within: call.within, key_name };
         // Views know a client only by its number.
@@ -78,11 +82,13 @@ impl Executor<'_> {
                 format!("client {number}{name} calls {}{whom}", scripted_call(&script).describe(false))
             }),
         );
+
         self.driver.request(client, Request::Call(Box::new(script)));
         if !call.wait {
             self.driver.open_calls.push(open);
             return Ok(());
         }
+
         // The client makes its earlier calls first.
         let longest = call.within.plus(self.driver.open_calls.longest(client));
         self.driver.wait_for(&open, longest)?;

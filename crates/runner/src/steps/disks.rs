@@ -97,7 +97,9 @@ impl Executor<'_> {
             let what = format!("node {node} has no stalled write to complete");
             return Err(self.driver.impossible(format!("{what}: `hold_writes` it before it writes")));
         }
-        nodes.into_iter().try_for_each(|process| self.driver.inject(&Fault::CompleteSync { process }))?;
+        for process in nodes {
+            self.driver.inject(&Fault::CompleteSync { process })?;
+        }
         self.catch_up()
     }
 

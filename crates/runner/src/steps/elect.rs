@@ -33,10 +33,10 @@ impl Executor<'_> {
     pub(super) fn elect(&mut self, step: &Step, target: &Target) -> Result<(), Halt> {
         let node = self.one(step, target)?;
         if !self.driver.sim.is_up(node) {
-            return Err(self
-                .driver
-                .impossible(format!("node {node} is down and cannot be elected: `restart` it first")));
+            let reason = format!("node {node} is down and cannot be elected: `restart` it first");
+            return Err(self.driver.impossible(reason));
         }
+
         for election in 0..ELECTIONS_MAX {
             if !is_elected(&self.driver.sim, node) && self.driver.is_program(node) {
                 self.elect_program(node, election > 0)?;
@@ -47,6 +47,7 @@ impl Executor<'_> {
                 self.step(&Step::Campaign(Target::Node(node.0)))?;
                 self.await_votes(node)?;
             }
+
             if self.driver.kinds[node].declaration().differs(Difference::SlowStart) {
                 self.await_node(node, is_quiet)?;
             }
@@ -54,6 +55,7 @@ impl Executor<'_> {
                 return Ok(());
             }
         }
+
         let state = state_of(&self.driver.sim, node);
         let role = state.role.name();
         let term = state.term;
@@ -62,8 +64,8 @@ impl Executor<'_> {
         )))
     }
 
-    /// Makes one attempt to elect a program. A jump of the clocks would fire the timers of all nodes. So if followers stick to
-    /// their leader, that leader hands over.
+    /// Makes one attempt to elect a program. A jump of the clocks would fire the timers of all nodes. So if
+    /// followers stick to their leader, that leader hands over.
     fn elect_program(&mut self, node: ProcessId, is_again: bool) -> Result<(), Halt> {
         let longest = self.driver.options_of(node.0).election_timeout.1;
         let leader = |sim: &Cluster<'_>| reached(sim, node).find(|other| is_elected(sim, *other));
@@ -90,8 +92,8 @@ impl Executor<'_> {
                 || all_nodes(&self.driver.sim).any(checks_quorum))
     }
 
-    /// Makes the nodes that `node` reaches believe that they have had no leader for an election timeout. Their clocks jump,
-    /// because waiting would let their own timers fire.
+    /// Makes the nodes that `node` reaches believe that they have had no leader for an election timeout.
+    /// Their clocks jump, because waiting would let their own timers fire.
     fn end_leases(&mut self, node: ProcessId, of_leaders: bool) -> Result<(), Halt> {
         // The next heartbeat would renew the leases, so the election starts right after one.
         let heartbeats = reached(&self.driver.sim, node)
@@ -100,11 +102,13 @@ impl Executor<'_> {
             self.driver.run_to(next, |_| false)?;
         }
         self.await_node(node, is_quiet)?;
+
         let nodes: Vec<ProcessId> = reached(&self.driver.sim, node)
             .filter(|other| of_leaders || !state_of(&self.driver.sim, *other).leads())
             .collect();
         let timeouts = nodes.iter().map(|other| self.driver.options_of(other.0).election_timeout.1);
         let Some(longest) = timeouts.max() else { return Ok(()) };
+
         let nodes = Target::List(nodes.iter().map(|other| Target::Node(other.0)).collect());
         self.step(&Step::SetClock(SetClock {
             nodes,

@@ -1,4 +1,5 @@
-//! The execution of each step: one `match` without a wildcard, so that a step without an execution does not compile.
+//! The execution of each step: one `match` without a wildcard, so that a step without an execution does not
+//! compile.
 
 use super::marks::mark_kind;
 use crate::adapter::{ChangeRequest, Request};

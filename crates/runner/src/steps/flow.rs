@@ -3,7 +3,7 @@
 use crate::predicates::{Reason, index_of};
 use crate::steps::Lazy;
 use crate::steps::predicate_words::PredicateWords;
-use crate::{Bound, Executor, Halt, Marked, all_nodes};
+use crate::{BoundNodes, Executor, Halt, MarkedState, all_nodes};
 use core::fmt::Display;
 use seaworthy_checker::record::MESSAGE_KINDS;
 use seaworthy_checker::violation::Facts;
@@ -104,7 +104,7 @@ impl Executor<'_> {
     pub(super) fn bind(&mut self, name: &Name, nodes: Vec<ProcessId>) {
         let term =
             nodes.iter().map(|node| self.driver.evaluator().node(*node).term).max().unwrap_or_default();
-        self.driver.memory.names.insert(name.clone(), Bound { nodes, term });
+        self.driver.memory.names.insert(name.clone(), BoundNodes { nodes, term });
     }
 
     /// Binds `name`, if there is one, to the nodes that were found. `reason` says why there may be none.
@@ -151,17 +151,20 @@ impl Executor<'_> {
             }
         }
         let era = self.driver.sim.observer_mut().requests.mark();
+
         let asking = self.driver.evaluator();
         let nodes = || all_nodes(&self.driver.sim).map(|node| asking.node(node));
         let term = nodes().map(|node| node.term).max().unwrap_or_default();
         let indexes =
             INDEXES.map(|which| nodes().map(|node| index_of(which, node)).max().unwrap_or_default());
+
         let at = self.driver.sim.now();
         let stats = &mut self.driver.sim.observer_mut().stats;
         stats.calls.mark(name, at);
         let links = stats.links.clone().unwrap_or_default();
         let elections = stats.elections();
-        let mark = Marked { at, traffic, links, elections, term, indexes, era };
+
+        let mark = MarkedState { at, traffic, links, elections, term, indexes, era };
         self.driver.memory.marks.insert(name.clone(), mark);
         Ok(())
     }

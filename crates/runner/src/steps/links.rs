@@ -1,7 +1,7 @@
 //! Steps that cut, hold and change links.
 
 use super::marks::mark_kind;
-use crate::steps::{Lazy, Listed};
+use crate::steps::{Lazy, ProcessNames};
 use crate::{Executor, Halt};
 use core::fmt;
 use seaworthy_scenario::{Clog, Cut, Ends, Held, HeldLinks, Hold, LinkRule, Links, Partition, Step, Target};
@@ -99,7 +99,7 @@ impl Executor<'_> {
         }
         let in_flight = partition.in_flight;
         let count = self.driver.scenario.nodes;
-        let side = |group: &Vec<ProcessId>| Listed { processes: group, count }.to_string();
+        let side = |group: &Vec<ProcessId>| ProcessNames { processes: group, count }.to_string();
         let sides = Lazy(|| groups.iter().map(side).collect::<Vec<_>>().join(" | "));
         self.driver.annotate(mark_kind(step), format_args!("partition {sides}{}", in_flight_note(in_flight)));
         self.driver.inject(&Fault::Partition { groups, in_flight })
@@ -139,7 +139,8 @@ fn in_flight_note(in_flight: InFlight) -> &'static str {
 
 impl fmt::Display for LinkSet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let [from, to] = [&self.from, &self.to].map(|processes| Listed { processes, count: self.count });
+        let [from, to] =
+            [&self.from, &self.to].map(|processes| ProcessNames { processes, count: self.count });
         match self.shape {
             Shape::OneWay if self.from.len() == 1 && self.to.len() == 1 => {
                 write!(f, "the link from {from} to {to}")

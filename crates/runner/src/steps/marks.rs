@@ -3,7 +3,8 @@
 use seaworthy_scenario::Step;
 use sim_core::record::{FaultKind, MarkKind};
 
-/// Returns the kind of a step's mark. Views show an `Action` with its caption, and the table adds each of its faults.
+/// Returns the kind of a step's mark. Views show an `Action` with its caption, and the table adds each of its
+/// faults.
 pub(super) const fn mark_kind(step: &Step) -> MarkKind {
     match step {
         Step::Note(_) => MarkKind::Note,

@@ -21,7 +21,9 @@ impl Executor<'_> {
                 return Err(self.driver.impossible(format!("no node matches `{one}` now")));
             }
             if !matches!(one, MemberChange::Remove(_)) {
-                nodes.iter().for_each(|node| self.driver.note_late_promises(*node));
+                for node in &nodes {
+                    self.driver.note_late_promises(*node);
+                }
             }
             changes.extend(nodes.into_iter().map(node_id).map(|node| match one {
                 MemberChange::AddVoter(_) => adapter::Change::AddVoter(node),
@@ -29,6 +31,7 @@ impl Executor<'_> {
                 MemberChange::Remove(_) => adapter::Change::Remove(node),
             }));
         }
+
         let transition = match change.transition {
             Transition::Auto => adapter::Transition::Auto,
             Transition::Implicit => adapter::Transition::Implicit,
@@ -39,6 +42,7 @@ impl Executor<'_> {
         {
             self.driver.operated.explicit_changes.push(changes.clone());
         }
+
         self.ask_for_change(step, &change.to, &ChangeRequest { changes, transition }, change.expect)
     }
 
@@ -56,8 +60,10 @@ impl Executor<'_> {
         });
         let changes: Vec<String> = changes.collect();
         let rest = if changes.is_empty() { String::new() } else { format!(": {}", changes.join(", ")) };
+
         let nodes = self.annotate_step(step, to, &rest)?;
         self.require_node(to, &nodes, expected)?;
+
         for node in nodes {
             let response = self.ask_leader(node, || Request::Change(Box::new(request.clone())), expected)?;
             self.expect(node, "the change", response, expected)?;
@@ -81,6 +87,7 @@ impl Executor<'_> {
         let candidates = self.nodes(step, &hand_over.among)?;
         let nodes = self.annotate_step(step, &hand_over.from, "")?;
         self.require_node(&hand_over.from, &nodes, hand_over.expect)?;
+
         for node in nodes {
             let mut among = candidates.clone();
             let request = if self.driver.kinds[node].declaration().has(Feature::HandOver) {
@@ -97,6 +104,7 @@ impl Executor<'_> {
                 };
                 Request::Transfer { to }
             };
+
             self.ask_for_transfer(node, request, hand_over.expect)?;
         }
         Ok(())

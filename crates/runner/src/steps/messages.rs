@@ -2,7 +2,7 @@
 
 use super::marks::mark_kind;
 use crate::build::set_pin;
-use crate::steps::{Listed, listed};
+use crate::steps::{ProcessNames, listed};
 use crate::{Executor, Halt};
 use core::fmt;
 use seaworthy_checker::record::MESSAGE_KINDS;
@@ -15,7 +15,7 @@ use sim_core::{Fault, MessageId, ProcessId};
 const DELIVERIES_MAX: usize = 100_000;
 
 /// A filter for messages by sender, receiver and kind. `None` matches any.
-struct Matching {
+struct MessageFilter {
     from: Vec<Option<ProcessId>>,
     to: Vec<Option<ProcessId>>,
     kind: Option<u8>,
@@ -23,7 +23,7 @@ struct Matching {
     count: u16,
 }
 
-impl Matching {
+impl MessageFilter {
     fn has(&self, id: &MessageId) -> bool {
         let among = |ends: &[Option<ProcessId>], end| ends.iter().any(|one| one.is_none_or(|one| one == end));
         among(&self.from, id.from) && among(&self.to, id.to) && self.kind.is_none_or(|kind| kind == id.kind)
@@ -49,31 +49,35 @@ impl Matching {
 
 /// A filter for the term and the number of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
-struct Which {
+struct TermFilter {
     term: Option<u64>,
     nth: Option<u32>,
 }
 
-impl Which {
+impl TermFilter {
     fn has(&self, id: &MessageId) -> bool {
         self.term.is_none_or(|term| term == id.epoch) && self.nth.is_none_or(|nth| nth == id.ordinal)
     }
 }
 
-impl fmt::Display for Which {
+impl fmt::Display for TermFilter {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.term.iter().try_for_each(|term| write!(f, " of term {term}"))?;
+        if let Some(term) = self.term {
+            write!(f, " of term {term}")?;
+        }
         self.nth.iter().try_for_each(|nth| write!(f, " number {nth}"))
     }
 }
 
-impl fmt::Display for Matching {
+impl fmt::Display for MessageFilter {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.kind.iter().try_for_each(|kind| write!(f, "{} ", MESSAGE_KINDS[usize::from(*kind)]))?;
+        if let Some(kind) = self.kind {
+            write!(f, "{} ", MESSAGE_KINDS[usize::from(kind)])?;
+        }
         f.write_str("messages")?;
         for (word, ends) in [("from", &self.from), ("to", &self.to)] {
             if let Some(processes) = &ends.iter().copied().collect::<Option<Vec<ProcessId>>>() {
-                write!(f, " {word} {}", Listed { processes, count: self.count })?;
+                write!(f, " {word} {}", ProcessNames { processes, count: self.count })?;
             }
         }
         Ok(())
@@ -102,7 +106,9 @@ impl Executor<'_> {
 
     pub(super) fn unpin(&mut self, step: &Step, unpin: &Unpin) -> Result<(), Halt> {
         if let Some(target) = &unpin.of {
-            self.annotate_step(step, target, "")?.into_iter().for_each(|node| self.driver.sim.unpin(node));
+            for node in self.annotate_step(step, target, "")? {
+                self.driver.sim.unpin(node);
+            }
         } else {
             self.driver.annotate(mark_kind(step), "unpin");
             self.driver.sim.unpin_all();
@@ -116,12 +122,12 @@ impl Executor<'_> {
         from: Option<&Target>,
         to: Option<&Target>,
         kind: Option<MessageKind>,
-    ) -> Result<Matching, Halt> {
+    ) -> Result<MessageFilter, Halt> {
         let mut ends = |target: Option<&Target>| match target {
             Some(target) => self.nodes(step, target).map(|nodes| nodes.into_iter().map(Some).collect()),
             None => Ok(vec![None]),
         };
-        Ok(Matching {
+        Ok(MessageFilter {
             from: ends(from)?,
             to: ends(to)?,
             kind: kind.map(|kind| kind.index()),
@@ -144,8 +150,9 @@ impl Executor<'_> {
         let from = self.one(step, &one.from)?;
         let to = self.one(step, &one.to)?;
         let kind = one.kind.map(|kind| kind.index());
+
         let what = kind.map_or("message", |kind| MESSAGE_KINDS[usize::from(kind)]);
-        let which = Which { term: one.term, nth: one.nth };
+        let which = TermFilter { term: one.term, nth: one.nth };
         let copy = if one.copy { "a copy of " } else { "" };
         let ends = [[from], [to]];
         let [sender, receiver] = ends.each_ref().map(|end| self.listed(end));
@@ -153,13 +160,15 @@ impl Executor<'_> {
             mark_kind(step),
             format_args!("deliver {copy}one {what}{which} from {sender} to {receiver}"),
         );
+
         let is_like_it = |id: &MessageId| kind.is_none_or(|kind| kind == id.kind);
         let Some(id) = self.message_to_deliver((from, to), |id| is_like_it(id) && which.has(id), is_like_it)
         else {
             let what = format!("no such message is held on {from}→{to}: {what}{which}");
             return Err(self.driver.impossible(format!("{what}; `hold` that link first")));
         };
-        if which == Which::default() && !one.copy {
+
+        if which == TermFilter::default() && !one.copy {
             self.driver.inject(&Fault::DeliverOne { from, to, kind })?;
         } else {
             self.driver.inject(&Fault::DeliverThis { id, copy: one.copy })?;
@@ -172,6 +181,7 @@ impl Executor<'_> {
         let matching = self.matching(step, deliver.from.as_ref(), deliver.to.as_ref(), deliver.kind)?;
         let held: usize =
             matching.ends().map(|(from, to)| self.driver.sim.held_messages(from, to, matching.kind)).sum();
+
         let (count, how) = match deliver.count {
             HowMany::All => (held, "all".to_string()),
             HowMany::UntilQuiet => (DELIVERIES_MAX, "until quiet all".to_string()),
@@ -187,6 +197,7 @@ impl Executor<'_> {
                 (count, count.to_string())
             }
         };
+
         self.driver.annotate(mark_kind(step), format_args!("deliver {how} {matching}"));
         self.driver.result.add_effect(count.min(held) > 0);
         for _ in 0..count {
@@ -195,11 +206,11 @@ impl Executor<'_> {
             self.driver.inject(&Fault::DeliverOne { from, to, kind: Some(kind) })?;
             self.catch_up()?;
         }
+
         let is_quiet = self.driver.sim.oldest_held(|id| matching.has(id)).is_none();
         if deliver.count == HowMany::UntilQuiet && !is_quiet {
-            return Err(self
-                .driver
-                .impossible(format!("more messages are still held after {DELIVERIES_MAX} deliveries")));
+            let reason = format!("more messages are still held after {DELIVERIES_MAX} deliveries");
+            return Err(self.driver.impossible(reason));
         }
         Ok(())
     }

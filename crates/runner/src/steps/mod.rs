@@ -1,4 +1,5 @@
-//! Executes the steps of a scenario. `execute.rs` has one arm for each step, and each family of steps has a module.
+//! Executes the steps of a scenario. `execute.rs` has one arm for each step, and each family of steps has a
+//! module.
 //!
 //! Owns what these modules share.
 
@@ -80,8 +81,8 @@ impl<'s> Executor<'s> {
     }
 
     /// Names nodes and clients, when the result is formatted.
-    fn listed<'a>(&self, processes: &'a [ProcessId]) -> Listed<'a> {
-        Listed { processes, count: self.driver.scenario.nodes }
+    fn listed<'a>(&self, processes: &'a [ProcessId]) -> ProcessNames<'a> {
+        ProcessNames { processes, count: self.driver.scenario.nodes }
     }
 
     /// Injects a fault into each node of a step.
@@ -124,8 +125,8 @@ impl<'s> Executor<'s> {
         self.driver.sim.observer().requests.reply(node).map_or(Response::Silent, Response::Replied)
     }
 
-    /// Sends a request that needs the leader. If it must be accepted, a leader with [`Difference::SlowStart`] is asked again
-    /// each millisecond, for at most one election timeout.
+    /// Sends a request that needs the leader. If it must be accepted, a leader with [`Difference::SlowStart`]
+    /// is asked again each millisecond, for at most one election timeout.
     fn ask_leader(
         &mut self,
         node: ProcessId,
@@ -141,6 +142,7 @@ impl<'s> Executor<'s> {
             {
                 response = self.await_answer(node, expected)?;
             }
+
             let retries = expected == Answer::Accepted
                 && response == Response::Replied(NodeReply::Refused(Refusal::NotLeader))
                 && self.driver.kinds[node].declaration().differs(Difference::SlowStart)
@@ -160,7 +162,8 @@ impl<'s> Executor<'s> {
         })
     }
 
-    /// Waits for the late answer of a leader, if it matters. A request that stays unanswered counts as refused.
+    /// Waits for the late answer of a leader, if it matters. A request that stays unanswered counts as
+    /// refused.
     fn await_answer(&mut self, node: ProcessId, expected: Answer) -> Result<Response, Halt> {
         let reply = |sim: &Cluster<'_>| sim.observer().requests.reply(node);
         if expected != Answer::Any && self.driver.evaluator().node(node).leads() {
@@ -312,7 +315,8 @@ impl<F: Fn() -> String> fmt::Display for Lazy<F> {
     }
 }
 
-/// Returns the numbers of nodes as the facts of a violation have them: "0,2". They are a part of its signature.
+/// Returns the numbers of nodes as the facts of a violation have them: "0,2". They are a part of its
+/// signature.
 pub(super) fn listed(nodes: &[ProcessId]) -> String {
     let numbers: Vec<String> = nodes.iter().map(ToString::to_string).collect();
     if numbers.is_empty() { "none".to_string() } else { numbers.join(",") }
@@ -320,12 +324,12 @@ pub(super) fn listed(nodes: &[ProcessId]) -> String {
 
 /// Nodes and clients of a run with `count` nodes, to be formatted.
 #[derive(Clone, Copy)]
-struct Listed<'a> {
+struct ProcessNames<'a> {
     processes: &'a [ProcessId],
     count: u16,
 }
 
-impl fmt::Display for Listed<'_> {
+impl fmt::Display for ProcessNames<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&named_processes(self.processes, self.count))
     }

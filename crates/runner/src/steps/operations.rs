@@ -30,8 +30,11 @@ impl Executor<'_> {
             .map(|raft| format!("options {}", serde_json::to_string(raft).unwrap_or_default()));
         let rest = format!(" with {}", version.into_iter().chain(options).collect::<Vec<_>>().join(" and "));
         let nodes = self.annotate_step(step, &restart.nodes, &rest)?;
+
         for node in nodes.iter().copied() {
-            restart.version.map_or(Ok(()), |version| self.driver.set_version(node, version))?;
+            if let Some(version) = restart.version {
+                self.driver.set_version(node, version)?;
+            }
             if self.driver.sim.is_up(node) {
                 self.driver.inject(&Fault::Crash { process: node })?;
             }
@@ -41,6 +44,7 @@ impl Executor<'_> {
                 self.driver.operated.options.insert(node, options);
             }
         }
+
         self.driver.declare_changes();
         nodes.into_iter().try_for_each(|node| self.restart(node))
     }
@@ -50,16 +54,19 @@ impl Executor<'_> {
         let receiver = self.one(step, &redirect.reaches)?;
         let mut senders = self.nodes(step, &redirect.from)?;
         senders.retain(|from| *from != to && *from != receiver);
+
         let listed = self.listed(&senders);
         self.driver.annotate(
             mark_kind(step),
             Lazy(|| format!("redirect the requests from {listed} to node {to} to node {receiver}")),
         );
+
         let kinds = (0..)
             .zip(MESSAGE_KINDS)
             .filter(|(_, name)| REQUESTS.contains(name))
             .map(|(bit, _)| 1 << bit)
             .sum();
+
         self.driver.waive_for_redirect(to, receiver);
         self.driver.operated.redirected.extend(&senders);
         self.driver.declare_changes();
@@ -73,13 +80,14 @@ impl Executor<'_> {
             self.require_down(node, "restored")?;
             let Some(Backup { files, damaged }) = self.driver.operated.backups.get(&node).cloned() else {
                 let since = if self.driver.operated.founder.is_some() { " of the new cluster" } else { "" };
-                return Err(self
-                    .driver
-                    .impossible(format!("node {node} has no backup{since}: make one with `backup` first")));
+                let reason = format!("node {node} has no backup{since}: make one with `backup` first");
+                return Err(self.driver.impossible(reason));
             };
             let files: Vec<_> = self.driver.kinds[node].files().iter().copied().zip(files).collect();
             if files.iter().any(|(file, bytes)| self.driver.sim.file(node, *file) != bytes) {
-                files.into_iter().for_each(|(file, bytes)| self.driver.sim.put_file(node, file, bytes));
+                for (file, bytes) in files {
+                    self.driver.sim.put_file(node, file, bytes);
+                }
                 self.driver.note_restore(node, &damaged);
             }
         }
@@ -89,11 +97,15 @@ impl Executor<'_> {
     pub(super) fn force_new_cluster(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
         let node = self.one(step, &nodes.nodes)?;
         self.driver.annotate(mark_kind(step), format_args!("force a new cluster with node {node}"));
-        all_nodes(&self.driver.sim).try_for_each(|process| self.driver.inject(&Fault::Crash { process }))?;
+
+        for process in all_nodes(&self.driver.sim) {
+            self.driver.inject(&Fault::Crash { process })?;
+        }
         // What had reached a node that has just resumed is no longer pending, and must find it down.
         self.driver.run_to(self.driver.sim.now(), |_| false)?;
         self.driver.inject(&Fault::DropPending { from: None, to: None, kind: None })?;
         self.driver.check()?;
+
         let mut replicas = self.driver.evaluator().replicas().map(Replicas::duplicate);
         let kind = &self.driver.kinds[node];
         let files = &|file| self.driver.sim.file(node, file);
@@ -103,9 +115,8 @@ impl Executor<'_> {
             sim_core::catch_panic(|| kind.founding_state(files, node, empty, replicas.as_deref_mut()));
         let founded = founded.map_err(|panic| self.driver.failed(Some(node), Facts::from(&panic)))?;
         let Some((old, new)) = kind.contents(files).zip(founded) else {
-            return Err(self
-                .driver
-                .impossible(format!("the disk of node {node} cannot be read: choose another node")));
+            let reason = format!("the disk of node {node} cannot be read: choose another node");
+            return Err(self.driver.impossible(reason));
         };
         #[cfg(feature = "mutations")]
         let new = crate::adapter::with_founding_bug(
@@ -113,6 +124,7 @@ impl Executor<'_> {
             &old,
             new,
         );
+
         let log = DiskState::from(&old).log;
         let committed = self.driver.sim.observer().judge.committed_log();
         let end = committed.last_index();
@@ -127,6 +139,7 @@ impl Executor<'_> {
                 because,
             );
         }
+
         all_nodes(&self.driver.sim)
             .try_for_each(|process| self.driver.inject(&Fault::WipeDisk { process }))?;
         disks::put(&mut self.driver.sim, node, &self.driver.kinds[node], &new, self.driver.seed);
@@ -135,6 +148,7 @@ impl Executor<'_> {
         // A backup of the old cluster would bring back its members.
         self.driver.operated.backups.clear();
         self.driver.operated.founder = Some(node);
+
         self.driver.direct(Directive::NewCluster {
             node,
             disk: contents(&new).expect("the snapshot was just written"),
@@ -143,6 +157,7 @@ impl Executor<'_> {
         self.driver.declare_changes();
         self.restart(node)?;
         self.driver.check()?;
+
         self.driver.direct(Directive::Checked(Property::PlannedChange));
         let members = &state_of(&self.driver.sim, node).members;
         let others: Vec<ProcessId> =

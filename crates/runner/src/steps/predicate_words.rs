@@ -1,6 +1,6 @@
 //! Puts predicates into words, for the captions of `until`, `assert` and `always`.
 
-use crate::Bound;
+use crate::BoundNodes;
 use core::fmt::Display;
 use seaworthy_checker::record::MESSAGE_KINDS;
 use seaworthy_checker::record::wording::{joined, named_processes};
@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 /// What the names in a predicate stand for.
 #[derive(Clone, Copy)]
 pub(super) struct PredicateWords<'a> {
-    pub(super) names: &'a BTreeMap<Name, Bound>,
+    pub(super) names: &'a BTreeMap<Name, BoundNodes>,
     /// The number of nodes.
     pub(super) count: u16,
     /// The leader that the predicate has found.
@@ -67,6 +67,7 @@ impl PredicateWords<'_> {
             };
             parts.iter().map(part).collect::<Vec<_>>().join(word)
         };
+
         match predicate {
             Predicate::SingleLeader(asked) => self.single_leader(asked),
             Predicate::NoLeader(asked) => match &asked.among {
@@ -94,6 +95,7 @@ impl PredicateWords<'_> {
                 Some(candidate) => has(&asked.of, &format!("voted for {}", self.nodes(candidate))),
                 None => has(&asked.of, "not voted"),
             },
+
             Predicate::Committed(asked) => {
                 let of = asked.among.as_ref().map(|target| self.nodes(target));
                 let on = match (asked.on, of) {
@@ -124,6 +126,7 @@ impl PredicateWords<'_> {
                 format!("the state machines of {} are equal", among(&asked.among))
             }
             Predicate::Durable(asked) => format!("the state of {} is on disk", self.nodes(&asked.of)),
+
             Predicate::Up(count) => format!("the number of running nodes is {count}"),
             Predicate::Count(asked) => {
                 format!(
@@ -159,10 +162,12 @@ impl PredicateWords<'_> {
                 format!("the {file} of {} holds {bytes} bytes", self.nodes(&asked.of))
             }
             Predicate::Halted(asked) => has(&asked.of, "stopped after a disk failure"),
+
             Predicate::Members(asked) => self.members(asked),
             Predicate::Joint(asked) => is(&asked.of, "in a joint configuration"),
             Predicate::InConfig(asked) => is(&asked.nodes, &self.in_config(asked)),
             Predicate::NotInConfig(asked) => is(&asked.nodes, &format!("not {}", self.in_config(asked))),
+
             Predicate::Value(asked) => {
                 let value =
                     asked.equals.as_ref().map_or_else(|| "absent".to_string(), |text| format!("{text:?}"));
@@ -193,6 +198,7 @@ impl PredicateWords<'_> {
                 let span = bounds(asked.at_least, asked.at_most, None);
                 format!("the longest outage{} is {span}", since(asked.since.as_ref()))
             }
+
             Predicate::All(parts) => all(parts, ", and "),
             Predicate::Any(parts) => all(parts, ", or "),
             Predicate::Not(inner) => format!("not ({})", self.without_leader().clause(inner)),
@@ -294,6 +300,7 @@ impl PredicateWords<'_> {
             (None, None) => many.to_string(),
         };
         let end = optional(" ending with ", (!asked.end_with.is_empty()).then(|| list(&asked.end_with)));
+
         let (verb, place) = match asked.which {
             Which::Commit => ("committed ", ""),
             Which::Applied => ("applied ", ""),

@@ -30,7 +30,9 @@ impl Executor<'_> {
     /// Does the same as `crash` and then `restart`.
     pub(super) fn reboot(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
         let nodes = self.annotate_step(step, &nodes.nodes, "")?;
-        nodes.iter().try_for_each(|process| self.driver.inject(&Fault::Crash { process: *process }))?;
+        for process in &nodes {
+            self.driver.inject(&Fault::Crash { process: *process })?;
+        }
         nodes.into_iter().try_for_each(|process| self.restart(process))
     }
 
@@ -57,6 +59,7 @@ impl Executor<'_> {
             CrashPoint::Torn => sim_core::CrashPoint::Torn,
             CrashPoint::After => sim_core::CrashPoint::After,
         };
+
         match crash.operation {
             OperationRef::Number(operation) => {
                 self.driver.annotate(
@@ -73,6 +76,7 @@ impl Executor<'_> {
                 self.driver.inject(&Fault::CrashAtComing { process, coming, when })?;
             }
         }
+
         let kept =
             crash.keep.as_ref().map(|keep| keep.iter().fold(0, |bits, position| bits | 1 << (position - 1)));
         kept.map_or(Ok(()), |kept| self.driver.inject(&Fault::KeepAtCrash { process, kept }))
@@ -104,12 +108,16 @@ impl Executor<'_> {
     /// Pauses nodes, waits until their disks are done, and stops them.
     pub(super) fn shutdown(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
         let nodes = self.annotate_step(step, &nodes.nodes, "")?;
-        nodes.iter().try_for_each(|node| self.leave_successor(*node, &nodes))?;
+        for node in &nodes {
+            self.leave_successor(*node, &nodes)?;
+        }
+
         for process in &nodes {
             // The log has a shutdown in parts, with what happens between them.
             self.driver.log_action(Step::Pause(Nodes { nodes: Target::Node(process.0) }));
             self.driver.inject(&Fault::Pause { process: *process })?;
         }
+
         let busy = nodes.iter().map(|node| self.driver.sim.disk_busy_for(*node)).max().unwrap_or_default();
         let deadline = self.driver.sim.now().after(busy.plus(SHUTDOWN_MAX));
         let writes = |sim: &crate::Cluster<'_>| {
@@ -120,15 +128,15 @@ impl Executor<'_> {
         }
         if let Some(node) = writes(&self.driver.sim) {
             let what = format!("the disk of node {node} did not finish within {SHUTDOWN_MAX}");
-            return Err(self
-                .driver
-                .impossible(format!("{what}: `release_writes` it first, or `crash` the node")));
+            let reason = format!("{what}: `release_writes` it first, or `crash` the node");
+            return Err(self.driver.impossible(reason));
         }
+
         nodes.into_iter().try_for_each(|process| self.driver.inject(&Fault::Crash { process }))
     }
 
-    /// Asks a leader with `transfer_on_shutdown` to hand over to a node that is not stopping. Waits until another node leads and
-    /// this one has answered its clients, at most for an election timeout.
+    /// Asks a leader with `transfer_on_shutdown` to hand over to a node that is not stopping. Waits until
+    /// another node leads and this one has answered its clients, at most for an election timeout.
     fn leave_successor(&mut self, node: ProcessId, stopping: &[ProcessId]) -> Result<(), Halt> {
         let options = self.driver.options_of(node.0);
         let state = state_of(&self.driver.sim, node);
@@ -141,6 +149,7 @@ impl Executor<'_> {
         {
             return Ok(());
         }
+
         let term = state.term;
         let last = state.log.last_index();
         let among = Target::nodes(staying.iter().map(|it| it.0));
@@ -148,6 +157,7 @@ impl Executor<'_> {
         if let Some(NodeReply::Refused(_)) = self.driver.sim.observer().requests.reply(node) {
             return Ok(());
         }
+
         self.driver
             .run_to(self.driver.sim.now().after(options.election_timeout.1), |sim| {
                 let succeeds = |other: &ProcessId| state_of(sim, *other).leader_of > Some(term);

@@ -24,18 +24,19 @@ impl Executor<'_> {
         let kind = read_kind(read.kind);
         let nodes = self.nodes(step, &read.at)?;
         if nodes.is_empty() && read.expect != ReadAnswer::Any {
-            return Err(self
-                .driver
-                .impossible(format!("no node matches `{}` now, so none answers", read.at)));
+            let reason = format!("no node matches `{}` now, so none answers", read.at);
+            return Err(self.driver.impossible(reason));
         }
         self.driver
             .annotate(MarkKind::Action, format_args!("{} read on {}", kind.name(), self.listed(&nodes)));
+
         let key = read.key.as_ref().and_then(|key| self.driver.memory.keys.get(key).copied());
         self.driver.sim.observer_mut().requests.track_reads(true);
         for node in &nodes {
             self.driver.request(*node, Request::Read(Reading { key, kind }));
         }
         self.driver.sim.observer_mut().requests.track_reads(false);
+
         // A paused node has not processed the request, and will not answer in time.
         let waits = nodes.iter().any(|node| self.driver.sim.is_paused(*node));
         let is_over =
@@ -43,6 +44,7 @@ impl Executor<'_> {
         if waits || !is_over(&self.driver.sim) {
             self.driver.run_to(self.driver.sim.now().after(read.within), |sim| !waits && is_over(sim))?;
         }
+
         let mut served = Vec::new();
         for node in nodes {
             if self.read_result(node, read)? {
@@ -78,6 +80,7 @@ impl Executor<'_> {
             MarkKind::Action,
             format_args!("read on node {node}: {words}{}", what.unwrap_or_default()),
         );
+
         let failed = |at_least| {
             Err(self
                 .driver
@@ -86,7 +89,8 @@ impl Executor<'_> {
         if read.expect != ReadAnswer::Any && read.expect != came {
             return failed(None);
         }
-        if let (Some(least), Some(index)) = (read.at_least_index, index)
+        if let Some(least) = read.at_least_index
+            && let Some(index) = index
             && index < least
         {
             return failed(Some(least));

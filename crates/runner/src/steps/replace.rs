@@ -1,4 +1,5 @@
-//! The step `replace`: the procedure by which an operator replaces a member (thesis §4.4). It acts only through other steps.
+//! The step `replace`: the procedure by which an operator replaces a member (thesis §4.4). It acts only
+//! through other steps.
 
 use crate::{Cluster, Executor, Halt, state_of};
 use seaworthy_checker::cluster_state::NodeState;
@@ -52,12 +53,14 @@ impl Executor<'_> {
                 if new == old { " with an empty disk" } else { "" }
             ),
         );
+
         if let Some(why) = leader(&self.driver.sim)
             .filter(|_| !replace.may_fail)
             .and_then(|(_, it)| obstacle(&it.members, old, new))
         {
             return Err(self.driver.impossible(why));
         }
+
         let why = match self.replace_member(old, new, self.driver.sim.now().after(replace.within)) {
             Ok(()) => return Ok(()),
             Err(Unfinished::Halt(halt)) => return Err(halt),
@@ -66,10 +69,10 @@ impl Executor<'_> {
                 format!("too many nodes lack the removal of node {old} to wipe its disk")
             }
         };
+
         if !replace.may_fail {
-            return Err(self
-                .driver
-                .impossible(format!("the replacement was not done within {}: {why}", replace.within)));
+            let reason = format!("the replacement was not done within {}: {why}", replace.within);
+            return Err(self.driver.impossible(reason));
         }
         self.driver.annotate(MarkKind::Action, format_args!("the replacement is left half done: {why}"));
         Ok(())
@@ -84,11 +87,14 @@ impl Executor<'_> {
         self.wait_until(deadline, "be elected", |sim| leader(sim).is_some())?;
         let votes = leader(&self.driver.sim)
             .is_none_or(|(_, it)| !it.members.contains(old) || it.members.is_voter(old));
+
         if new != old {
             self.add_member(new, votes, deadline)?;
         }
+
         self.change_until(MemberChange::Remove, old, deadline, |members| !members.contains(old))?;
         self.step(&Step::Crash(Crash::of(Target::Node(old.0))))?;
+
         if new == old {
             while !self.driver.sim.observer().judge.has_released(old)
                 || self.driver.has_promises_in_flight(old)
@@ -133,6 +139,7 @@ impl Executor<'_> {
                 has(&it.members) && !it.members.is_joint() && it.members_index <= it.commit
             })
         };
+
         while !is_done(&self.driver.sim) {
             if let Some((leader, state)) = leader(&self.driver.sim) {
                 let to = Target::Node(leader.0);
@@ -148,6 +155,7 @@ impl Executor<'_> {
                     }))?;
                 }
             }
+
             if !self.pause_before_retry(deadline, is_done)? {
                 return Err(Unfinished::Waits(format!("commit the change `{change}`")));
             }

@@ -11,6 +11,7 @@ impl Executor<'_> {
     pub(super) fn send_snapshot(&mut self, step: &Step, send: &SendSnapshot) -> Result<(), Halt> {
         let to = self.nodes(step, &send.to)?;
         let nodes = self.annotate_step(step, &send.from, "")?;
+
         for node in nodes {
             for to in to.iter().copied().filter(|to| *to != node) {
                 let why = match self.ask(node, Request::SendSnapshot { to }) {
@@ -21,6 +22,7 @@ impl Executor<'_> {
                         continue;
                     }
                 };
+
                 let what = format!("node {node} sends no snapshot to node {to}: {why}");
                 return Err(self.driver.impossible(format!(
                     "{what}; it must be the leader, and have taken one with `snapshot`"
@@ -52,9 +54,8 @@ impl Executor<'_> {
         for node in nodes {
             if running(&self.driver.sim, node).is_none_or(|node| node.unapplied() == 0) {
                 let what = format!("node {node} has no entry to apply");
-                return Err(self
-                    .driver
-                    .impossible(format!("{what}: `hold_applies` it before something is committed")));
+                let reason = format!("{what}: `hold_applies` it before something is committed");
+                return Err(self.driver.impossible(reason));
             }
             self.ask(node, Request::ApplyOne);
         }

@@ -19,6 +19,7 @@ impl Executor<'_> {
             nth: stall.nth,
             span: stall.span,
         };
+
         let list = self.listed(&nodes);
         let point = Lazy(|| point(&planned));
         let nth =
@@ -27,6 +28,7 @@ impl Executor<'_> {
             mark_kind(step),
             format_args!("stall a thread of {list} for {}{point}{nth}", stall.span),
         );
+
         for node in nodes {
             self.driver.stalls(node).plan(planned.clone());
         }
@@ -38,6 +40,7 @@ impl Executor<'_> {
         let list = self.listed(&nodes);
         let sites = stall.sites;
         let longest = stall.longest.unwrap_or_else(|| self.driver.scenario.raft.election_timeout.1.times(2));
+
         match sites {
             Ratio::ZERO => {
                 self.driver.annotate(mark_kind(step), format_args!("end the random stalls of {list}"))
@@ -47,6 +50,7 @@ impl Executor<'_> {
                 format_args!("stall threads of {list} at {sites} of the sites, for up to {longest}"),
             ),
         }
+
         // Keyed by the verb, so that the step draws the same if its nodes are named in another way.
         let mut draws = self.driver.draws(&step.verb());
         let sites_seed = draws.below(u64::MAX);

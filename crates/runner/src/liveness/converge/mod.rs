@@ -31,7 +31,7 @@ struct Leadership<'a> {
 
 /// A deadline, and the time limit that it comes from.
 #[derive(Clone, Copy, Debug)]
-struct Due {
+struct Deadline {
     at: VirtualTime,
     within: Span,
 }
@@ -42,8 +42,8 @@ fn current_leader(sim: &Cluster<'_>, core: &Core) -> Option<ProcessId> {
     core.nodes.iter().copied().filter(leads).max_by_key(|node| state_of(sim, *node).term)
 }
 
-/// Returns a node that was stopped after its removal and is in the configuration again. A change that was requested before may
-/// only take effect now.
+/// Returns a node that was stopped after its removal and is in the configuration again. A change that was
+/// requested before may only take effect now.
 fn needed_again(sim: &Cluster<'_>, core: &Core, stopped: &[ProcessId]) -> Option<ProcessId> {
     if stopped.is_empty() {
         return None;
@@ -53,7 +53,8 @@ fn needed_again(sim: &Cluster<'_>, core: &Core, stopped: &[ProcessId]) -> Option
         .find(|node| stopped.contains(node) && state_of(sim, leader).members.contains(*node))
 }
 
-/// Returns whether a joint configuration can be the result of these changes. Of several for one node, the last one counts.
+/// Returns whether a joint configuration can be the result of these changes. Of several for one node, the
+/// last one counts.
 fn could_make(changes: &[Change], joint: &Members) -> bool {
     let votes = changes.iter().map(|change| match *change {
         Change::AddVoter(node) => (ProcessId(node.0), true),
@@ -75,8 +76,8 @@ impl<'a> Leadership<'a> {
         leadership.is_followed(sim).map(|()| leadership)
     }
 
-    /// Returns the nodes that must follow: those in the configuration of the leader, in the core, linked with the leader in
-    /// both directions, and able to start.
+    /// Returns the nodes that must follow: those in the configuration of the leader, in the core, linked with
+    /// the leader in both directions, and able to start.
     fn followers(&self, sim: &Cluster<'_>) -> impl Iterator<Item = ProcessId> {
         let leader = self.leader;
         let members = &state_of(sim, self.leader).members;
@@ -90,6 +91,7 @@ impl<'a> Leadership<'a> {
         if !self.lasts(sim) {
             return Err(Pending::Deposed);
         }
+
         for node in self.followers(sim) {
             let follower = state_of(sim, node);
             if !follower.up {
@@ -104,6 +106,7 @@ impl<'a> Leadership<'a> {
                 Role::Follower => {}
             }
         }
+
         Ok(())
     }
 
@@ -119,6 +122,7 @@ impl<'a> Leadership<'a> {
         if leader.applied < probe {
             return Err(Pending::Command);
         }
+
         let last = leader.log.last_index();
         if leader.members.is_joint()
             && (running(sim, self.leader).is_some_and(RunningNode::will_leave_joint)
@@ -126,6 +130,7 @@ impl<'a> Leadership<'a> {
         {
             return Err(Pending::Joint);
         }
+
         for node in [self.leader].into_iter().chain(self.followers(sim)) {
             let one = state_of(sim, node);
             if (one.log.last_index(), one.log.last_prefix()) != (last, leader.log.last_prefix()) {
@@ -140,6 +145,7 @@ impl<'a> Leadership<'a> {
             if one.state != leader.state {
                 return Err(Pending::State(node));
             }
+
             let disk = &one.durable;
             // A vote that was never sent need not be durable.
             if (disk.term, disk.log.last_index()) != (one.term, last)
@@ -149,6 +155,7 @@ impl<'a> Leadership<'a> {
                 return Err(Pending::Disk(node));
             }
         }
+
         Ok(())
     }
 }
@@ -165,8 +172,8 @@ fn are_answered(clients: &[ProcessId], sim: &Cluster<'_>) -> Result<(), Pending>
 }
 
 impl Liveness<'_, '_> {
-    /// Waits until a leader is followed, a new command is committed, all nodes agree and every client is answered, within
-    /// `budget`. The leader must then keep its leadership, and the nodes must become quiet.
+    /// Waits until a leader is followed, a new command is committed, all nodes agree and every client is
+    /// answered, within `budget`. The leader must then keep its leadership, and the nodes must become quiet.
     pub(super) fn check_progress(
         &mut self,
         core: &Core,
@@ -174,14 +181,16 @@ impl Liveness<'_, '_> {
         budget: Span,
     ) -> Result<(), Halt> {
         let clients: Vec<ProcessId> = self.driver.memory.clients.all().collect();
-        let due = Due { at: self.driver.sim.now().after(budget), within: budget };
+        let due = Deadline { at: self.driver.sim.now().after(budget), within: budget };
         let long = self.leadership_min();
         let rest = self.quiet_min();
         let rested = due.at.after(long.times(2)).after(rest.times(8));
         let can_keep_leader = self.heartbeats_suffice();
+
         let only_elects =
             self.driver.kinds.declarations().any(|it| it.program().is_some_and(|it| it.lacks_commands));
         let explicit = &self.driver.operated.explicit_changes.clone();
+
         let mut attempt = 0;
         let mut stopped = Vec::new();
         loop {
@@ -196,6 +205,7 @@ impl Liveness<'_, '_> {
                 self.restart_needed(node, &mut stopped)?;
                 continue;
             }
+
             let leadership = match Leadership::of(&self.driver.sim, core, refused, explicit) {
                 Ok(leadership) => leadership,
                 Err(pending) => {
@@ -203,12 +213,14 @@ impl Liveness<'_, '_> {
                 }
             };
             let since = self.driver.sim.now();
+
             // Before the followers catch up, which may take long and must not be disrupted.
             self.stop_removed(core, &leadership, &mut stopped)?;
             if !only_elects && !self.commit(&leadership, &clients, &stopped, &mut attempt, due)? {
                 continue;
             }
             self.stop_removed(core, &leadership, &mut stopped)?;
+
             let all = if refused.is_empty() { "all nodes" } else { "all nodes that could start" };
             if !can_keep_leader {
                 self.driver.annotate(
@@ -220,6 +232,7 @@ impl Liveness<'_, '_> {
                 );
                 return Ok(());
             }
+
             let until = since.after(long);
             if self.lasts_until(&leadership, until)?
                 && (only_elects || self.become_quiet(&leadership, rest, rested)?)
@@ -236,6 +249,7 @@ impl Liveness<'_, '_> {
                 );
                 return Ok(());
             }
+
             if self.driver.sim.now() >= due.at {
                 let pending = leadership.is_followed(&self.driver.sim).err().unwrap_or(Pending::Deposed);
                 return Err(self.no_progress(Goal::KeepLeader, budget.plus(long), core, pending));
@@ -250,31 +264,33 @@ impl Liveness<'_, '_> {
             && self.driver.kinds[leader].declaration().has(Feature::LeadAfterRemoval)
     }
 
-    /// Proposes a command, and waits until it is applied, all nodes agree and all clients are answered. Returns false if the
-    /// leadership ended first, or if a stopped node is in the configuration again.
+    /// Proposes a command, and waits until it is applied, all nodes agree and all clients are answered.
+    /// Returns false if the leadership ended first, or if a stopped node is in the configuration again.
     fn commit(
         &mut self,
         leadership: &Leadership<'_>,
         clients: &[ProcessId],
         stopped: &[ProcessId],
         attempt: &mut u32,
-        due: Due,
+        due: Deadline,
     ) -> Result<bool, Halt> {
         let is_over = |sim: &Cluster<'_>| {
             !leadership.lasts(sim) || needed_again(sim, leadership.core, stopped).is_some()
         };
         let patience = self.driver.options_of(leadership.leader.0).election_timeout.1.times(2);
+
         loop {
             let command = self.probe(leadership, attempt);
             if command.index(&self.driver.sim).is_none() {
-                // The leader writes the command later. Or it is transferring its leadership, or waits for earlier entries to be
-                // committed, and will accept another command.
+                // The leader writes the command later. Or it is transferring its leadership, or waits for
+                // earlier entries to be committed, and will accept another command.
                 let retry = self.driver.sim.now().after(patience).min(due.at);
                 let mut seen = None;
                 self.driver.run_to(retry, |sim| {
                     changed(sim, &mut seen) && (is_over(sim) || command.index(sim).is_some())
                 })?;
             }
+
             let Some(probe) = command.index(&self.driver.sim) else {
                 if is_over(&self.driver.sim) {
                     return Ok(false);
@@ -291,6 +307,7 @@ impl Liveness<'_, '_> {
                 }
                 continue;
             };
+
             let goal =
                 |sim: &Cluster<'_>| leadership.agrees(sim, probe).and_then(|()| are_answered(clients, sim));
             let mut seen = None;
@@ -308,6 +325,7 @@ impl Liveness<'_, '_> {
                 let is_due = has_changed || !clients.is_empty();
                 waiting.is_none() && is_due && leadership.agrees(sim, probe).is_ok()
             })?;
+
             return match goal(&self.driver.sim) {
                 Ok(()) => Ok(true),
                 Err(_) if is_over(&self.driver.sim) => Ok(false),
@@ -327,9 +345,9 @@ impl Liveness<'_, '_> {
         probe
     }
 
-    /// Stops the nodes that were removed from the configuration and do not know it, as an operator would (thesis §4.2.3): they
-    /// would start elections forever. Not needed if check_quorum protects all others, and not done before the removal is
-    /// committed.
+    /// Stops the nodes that were removed from the configuration and do not know it, as an operator would
+    /// (thesis §4.2.3): they would start elections forever. Not needed if check_quorum protects all others,
+    /// and not done before the removal is committed.
     fn stop_removed(
         &mut self,
         core: &Core,
@@ -343,6 +361,7 @@ impl Liveness<'_, '_> {
         if at > committed.last_index() || !committed.agrees(&leader.log, at) {
             return Ok(());
         }
+
         let members = leader.members.clone();
         let raft = |node: ProcessId| self.driver.options_of(node.0);
         let undisturbed = core.neighbours(leadership.leader).all(|node| raft(node).check_quorum);
@@ -355,6 +374,7 @@ impl Liveness<'_, '_> {
                 && !raft(*node).pre_vote
                 && *node != leadership.leader
         };
+
         let gone: Vec<ProcessId> =
             core.nodes.iter().copied().filter(|node| self.driver.sim.is_up(*node)).filter(disturbs).collect();
         for process in gone.into_iter().filter(|_| !undisturbed) {
@@ -384,7 +404,8 @@ impl Liveness<'_, '_> {
         Ok(leadership.is_followed(&self.driver.sim).is_ok())
     }
 
-    /// Waits until the nodes that agree send only heartbeats for `rest`. Returns false if the leadership ended.
+    /// Waits until the nodes that agree send only heartbeats for `rest`. Returns false if the leadership
+    /// ended.
     fn become_quiet(
         &mut self,
         leadership: &Leadership<'_>,
@@ -396,6 +417,7 @@ impl Liveness<'_, '_> {
         let within = rest.times(8);
         let since = self.driver.sim.now();
         let may_be_noisy = among.iter().any(|node| self.driver.sim.observer().judge.is_lenient(*node));
+
         loop {
             self.driver.sim.observer_mut().stats.listen(among.clone());
             let lasts = self.lasts_until(leadership, self.driver.sim.now().after(rest))?;
@@ -403,11 +425,13 @@ impl Liveness<'_, '_> {
             if !lasts {
                 return Ok(false);
             }
+
             let pending = match leadership.agrees(&self.driver.sim, 0) {
                 Ok(()) if noise == 0 => return Ok(true),
                 Ok(()) => Pending::NotQuiet(noise),
                 Err(pending) => pending,
             };
+
             if may_be_noisy
                 && matches!(pending, Pending::NotQuiet(_))
                 && self.driver.sim.now().since(since) >= within

@@ -13,7 +13,8 @@ use seaworthy_scenario::{Live, Scenario};
 use sim_core::{Observer, Stamp, VirtualTime};
 use std::borrow::Cow;
 
-/// Returns a scenario that commits one command on all disks. Its leader collects commands for a while before it sends them.
+/// Returns a scenario that commits one command on all disks. Its leader collects commands for a while before
+/// it sends them.
 fn scenario() -> Scenario {
     let text = r#"{ "name": "small", "nodes": 3, "raft": { "batch_delay": "20ms" }, "steps": [
         { "until": { "that": { "all": ["single_leader", "terms_agree"] } } }, { "propose": "x" },
@@ -55,8 +56,10 @@ fn nodes_agree_if_term_log_state_and_disk_are_those_of_the_leader() {
     let core = whole_core(&mut driver);
     let sim = &driver.sim;
     let leadership = Leadership::of(sim, &core, &[], &[]).unwrap();
+
     assert_eq!(leadership.agrees(sim, 1), Ok(()));
     assert_eq!(leadership.agrees(sim, 2), Err(Pending::Command));
+
     let leader = leadership.leader;
     let term = leadership.term;
     let state = state_of(sim, leader).state;
@@ -80,10 +83,12 @@ fn nodes_agree_if_term_log_state_and_disk_are_those_of_the_leader() {
             (leader, Note::Vote { term, candidate: node }, Pending::Disk(leader)),
             (node, Note::Vote { term, candidate: node }, Pending::Disk(node)),
         ];
+
         for (noting, note, pending) in cases {
             assert_eq!(leadership.agrees(&with_note(sim, noting, note.clone()), 1), Err(pending), "{note:?}");
         }
         assert_eq!(leadership.agrees(&with_note(sim, node, applied(1, state)), 1), Ok(()));
+
         let mut forgetful = sim.clone();
         let disk = DiskState { log: Default::default(), ..state_of(sim, node).durable.clone() };
         forgetful.observer_mut().judge.begin_with(node, disk);

@@ -2,12 +2,14 @@
 //!
 //! Works on plain facts about nodes, and must not depend on the simulation.
 //!
-//! A core can make progress if it has a quorum of every configuration that may come into force in it, and if one of its nodes
-//! can be elected. If only some of its links work, this node must also have working links in both directions with a quorum,
-//! and no node of the core may disrupt a leader that it does not hear: all need pre_vote and check_quorum (thesis §9.6; H.
-//! Howard and I. Abraham, "Raft does not guarantee liveness in the face of network faults", 2020).
+//! A core can make progress if it has a quorum of every configuration that may come into force in it, and if
+//! one of its nodes can be elected. If only some of its links work, this node must also have working links in
+//! both directions with a quorum, and no node of the core may disrupt a leader that it does not hear: all
+//! need pre_vote and check_quorum (thesis §9.6; H. Howard and I. Abraham, "Raft does not guarantee liveness
+//! in the face of network faults", 2020).
 //!
-//! A node that uses a configuration only once it is applied may campaign with any from its current one to the last in its log.
+//! A node that uses a configuration only once it is applied may campaign with any from its current one to the
+//! last in its log.
 
 use seaworthy_checker::record::Members;
 use seaworthy_scenario::Connectivity;
@@ -25,7 +27,8 @@ pub(super) struct NodeFacts {
     pub(super) members: Arc<Members>,
     /// The index of the entry with this configuration.
     pub(super) members_index: u64,
-    /// The later configurations in its log, with their indexes. Empty unless it uses them only once they are applied.
+    /// The later configurations in its log, with their indexes. Empty unless it uses them only once they are
+    /// applied.
     pub(super) unapplied: Vec<(u64, Members)>,
     /// The term and index of its last entry.
     pub(super) last: (u64, u64),
@@ -56,7 +59,8 @@ pub(super) struct Survey {
     pub(super) nodes: Vec<NodeFacts>,
     /// The highest committed index.
     pub(super) committed: u64,
-    /// The configurations that always need a quorum: the one in force at that index, and the one that committed it.
+    /// The configurations that always need a quorum: the one in force at that index, and the one that
+    /// committed it.
     pub(super) settled: Vec<Members>,
 }
 
@@ -116,10 +120,11 @@ impl Survey {
 
     /// Whether a node of the core can be elected and followed over the links, whichever node leads now.
     ///
-    /// A current leader that could not be elected over these links steps down once check_quorum notices. Until then it
-    /// replicates its entries, and a node that lacks them cannot win any more. So such a leader may be linked only with the
-    /// node that is to win without it (the heir), and the heir must already have all of its entries, above all its
-    /// configuration. No other node may win an election and disrupt the heir. A candidate counts as a leader here.
+    /// A current leader that could not be elected over these links steps down once check_quorum notices.
+    /// Until then it replicates its entries, and a node that lacks them cannot win any more. So such a leader
+    /// may be linked only with the node that is to win without it (the heir), and the heir must already have
+    /// all of its entries, above all its configuration. No other node may win an election and disrupt the
+    /// heir. A candidate counts as a leader here.
     fn can_progress_over_links(&self, core: &Core) -> bool {
         let leaders = core.nodes.iter().copied().filter(|node| self.facts(*node).may_lead);
         let deposed: Vec<ProcessId> = leaders.filter(|node| !self.can_lead(*node, core, &[])).collect();
@@ -136,17 +141,18 @@ impl Survey {
         })
     }
 
-    /// Whether `node` could win an election over these links with a configuration of which it has no quorum there, or which
-    /// removes it when it is committed. The remaining nodes may then not be linked with a quorum of that configuration.
+    /// Whether `node` could win an election over these links with a configuration of which it has no quorum
+    /// there, or which removes it when it is committed. The remaining nodes may then not be linked with a
+    /// quorum of that configuration.
     fn would_disrupt(&self, node: ProcessId, core: &Core) -> bool {
         let neighbours: Vec<ProcessId> = core.neighbours(node).collect();
         let stays = self.facts(node).members.voters.contains(&node);
         self.can_win(node, &neighbours) && !(stays && self.without_quorum(&neighbours).is_none())
     }
 
-    /// Whether `node` can be elected by its neighbours that are not `deposed`, has a quorum of every configuration among them,
-    /// and stays a voter when a joint configuration is left. No neighbour may have a higher priority: once it has the same
-    /// entries, it would not vote for `node` again.
+    /// Whether `node` can be elected by its neighbours that are not `deposed`, has a quorum of every
+    /// configuration among them, and stays a voter when a joint configuration is left. No neighbour may have
+    /// a higher priority: once it has the same entries, it would not vote for `node` again.
     fn can_lead(&self, node: ProcessId, core: &Core, deposed: &[ProcessId]) -> bool {
         let neighbours: Vec<ProcessId> = core.neighbours(node).filter(|one| !deposed.contains(one)).collect();
         let stays = self.facts(node).members.voters.contains(&node);
@@ -155,7 +161,8 @@ impl Survey {
         stays && all_vote && self.without_quorum(&neighbours).is_none() && self.can_win(node, &neighbours)
     }
 
-    /// Whether `core` can make progress with everything that `node`, a node outside of it, replicates until it steps down.
+    /// Whether `core` can make progress with everything that `node`, a node outside of it, replicates until
+    /// it steps down.
     fn is_harmless(&self, node: ProcessId, core: &[ProcessId]) -> bool {
         let facts = self.facts(node);
         let mut later = facts.configurations().filter(|(index, _)| *index > self.committed);
@@ -167,12 +174,14 @@ impl Survey {
         Core::full(self.all().collect())
     }
 
-    /// Draws a core: starts with all nodes that may be in it, and removes random ones as long as the rest can make progress.
+    /// Draws a core: starts with all nodes that may be in it, and removes random ones as long as the rest can
+    /// make progress.
     pub(super) fn draw(&self, asked: Connectivity, stream: &mut RandomStream) -> Core {
         let mut nodes: Vec<ProcessId> = self.candidates();
         if !self.can_progress(&nodes) {
             return Core { instead: Some(EVERY_NODE), ..self.all_nodes() };
         }
+
         let mut order = nodes.clone();
         stream.shuffle(&mut order);
         let mut spare = stream.between(1, order.len() as u64);
@@ -183,6 +192,7 @@ impl Survey {
                 spare -= 1;
             }
         }
+
         let asked = match asked {
             Connectivity::Any => *stream.pick(&[
                 Connectivity::Full,
@@ -213,6 +223,7 @@ impl Survey {
     fn sparse(&self, nodes: Vec<ProcessId>, shape: Connectivity, stream: &mut RandomStream) -> Core {
         /// The number of random orders to try.
         const TRIES: u32 = 8;
+
         let full = Core::full(nodes.clone());
         if !nodes.iter().all(|node| self.facts(*node).is_guarded) {
             return Core { instead: Some("not all nodes have pre_vote and check_quorum"), ..full };
@@ -223,6 +234,7 @@ impl Survey {
         if nodes.iter().any(|node| self.facts(*node).is_blocked) {
             return Core { instead: Some("a node has input that waits for its disk"), ..full };
         }
+
         let mut order = nodes;
         for _ in 0..TRIES {
             stream.shuffle(&mut order);
@@ -234,20 +246,23 @@ impl Survey {
             if shape == Connectivity::Ring {
                 pairs.extend((order.len() > 2).then(|| (order[order.len() - 1], order[0])));
             }
+
             let links = pairs.into_iter().flat_map(|(one, other)| [(one, other), (other, one)]).collect();
             let core = Core { links, connectivity: shape, ..full.clone() };
             if self.can_progress_over_links(&core) {
                 return core;
             }
         }
+
         Core { instead: Some("no node could be elected over fewer links"), ..full }
     }
 
     /// Returns the core with all of its links, and with random one-way links to and from other nodes.
     ///
-    /// A node that sends to nodes which it cannot hear could disrupt them forever, with vote requests or as a leader without
-    /// followers. So links from outside are drawn only if both ends and the whole core have pre_vote and check_quorum. A
-    /// leader outside must not replicate a configuration of which the core has no quorum.
+    /// A node that sends to nodes which it cannot hear could disrupt them forever, with vote requests or as a
+    /// leader without followers. So links from outside are drawn only if both ends and the whole core have
+    /// pre_vote and check_quorum. A leader outside must not replicate a configuration of which the core has
+    /// no quorum.
     fn with_extras(&self, nodes: Vec<ProcessId>, stream: &mut RandomStream) -> Core {
         let mut core = Core::full(nodes);
         let guarded = core.nodes.iter().all(|node| self.facts(*node).is_guarded);

@@ -67,7 +67,9 @@ fn a_joint_configuration_needs_both_majorities_in_the_core() {
 fn an_uncommitted_configuration_counts_if_a_node_of_the_core_has_it() {
     let mut grown = cluster(&[(1, 5), (1, 5), (1, 5), (0, 0), (0, 0)]);
     grown.settled = vec![Members::voters(3)];
-    grown.nodes.iter_mut().for_each(|node| node.members = Arc::new(Members::voters(3)));
+    for node in &mut grown.nodes {
+        node.members = Arc::new(Members::voters(3));
+    }
     grown.nodes[0].members = Arc::new(Members::voters(5));
     grown.nodes[0].members_index = 6;
     grown.nodes[0].last = (1, 6);
@@ -123,7 +125,8 @@ fn a_leader_at_the_end_of_a_bridge_is_allowed_if_the_middle_can_win_without_it()
     for core in draws(&led, Connectivity::Bridge).iter().filter(at_an_end) {
         assert!(core.connectivity == Connectivity::Full || !core.contains(ProcessId(4)), "{core:?}");
     }
-    // Node 2 has an entry that the middle lacks. It may be a configuration in which the middle needs other nodes.
+    // Node 2 has an entry that the middle lacks. It may be a configuration in which the middle needs other
+    // nodes.
     led.nodes[2].last = (1, 7);
     assert!(!draws(&led, Connectivity::Bridge).iter().any(|core| at_an_end(&core)));
 }
@@ -149,7 +152,9 @@ fn an_outgoing_voter_is_never_the_middle_of_a_bridge() {
     let mut joint = cluster(&[(1, 5); 3]);
     let members = Members { voters: ids(&[0, 1]), outgoing: ids(&[0, 1, 2]), ..Members::default() };
     joint.settled = vec![members.clone()];
-    joint.nodes.iter_mut().for_each(|node| node.members = Arc::new(members.clone()));
+    for node in &mut joint.nodes {
+        node.members = Arc::new(members.clone());
+    }
     for core in draws(&joint, Connectivity::Bridge) {
         assert!(
             core.neighbours(ProcessId(2)).count() < 3 || core.connectivity == Connectivity::Full,
@@ -158,8 +163,9 @@ fn an_outgoing_voter_is_never_the_middle_of_a_bridge() {
     }
 }
 
-/// `fuzz --strategy swarm --seed 20261202`, run 37260: node 0 replicated an uncommitted configuration that removes it to nodes
-/// 2 and 4, and left. They are a majority of that configuration, but were not linked with each other.
+/// `fuzz --strategy swarm --seed 20261202`, run 37260: node 0 replicated an uncommitted configuration that
+/// removes it to nodes 2 and 4, and left. They are a majority of that configuration, but were not linked with
+/// each other.
 #[test]
 fn a_node_that_would_win_and_then_leave_cannot_win_over_the_links() {
     let mut led = cluster(&[(1, 2), (1, 1), (0, 0), (1, 1), (0, 0)]);
@@ -182,7 +188,9 @@ fn a_node_that_would_win_and_then_leave_cannot_win_over_the_links() {
 #[test]
 fn nodes_that_could_disrupt_a_leader_they_do_not_hear_get_all_links() {
     let mut open = cluster(&[(1, 1); 5]);
-    open.nodes.iter_mut().for_each(|node| node.is_guarded = false);
+    for node in &mut open.nodes {
+        node.is_guarded = false;
+    }
     for core in draws(&open, Connectivity::Chain) {
         assert_eq!(core.connectivity, Connectivity::Full);
         assert!(core.instead.is_some());
@@ -196,7 +204,8 @@ fn nodes_that_could_disrupt_a_leader_they_do_not_hear_get_all_links() {
 
 #[test]
 fn a_leader_outside_sends_the_core_no_configuration_without_a_quorum_in_it() {
-    // Node 2 leads and has begun to remove node 1, which is not committed. The core of 0 and 1 is no majority of 0 and 2.
+    // Node 2 leads and has begun to remove node 1, which is not committed. The core of 0 and 1 is no majority
+    // of 0 and 2.
     let mut led = cluster(&[(1, 2), (1, 1), (1, 2)]);
     led.committed = 1;
     led.nodes[2].members =
@@ -223,7 +232,9 @@ fn a_leader_outside_sends_the_core_no_configuration_without_a_quorum_in_it() {
 /// Returns four nodes whose logs end with the removal of node 3, which none of them has applied.
 fn with_unapplied_removal() -> Survey {
     let mut survey = cluster(&[(1, 2); 4]);
-    survey.nodes.iter_mut().for_each(|node| node.unapplied = vec![(2, Members::voters(3))]);
+    for node in &mut survey.nodes {
+        node.unapplied = vec![(2, Members::voters(3))];
+    }
     survey
 }
 
@@ -233,7 +244,8 @@ fn a_node_needs_the_quorum_of_its_old_configuration_until_it_applies_the_new_one
     assert!(!survey.can_progress(&ids(&[0, 1])));
     assert!(survey.can_progress(&ids(&[0, 1, 2])));
     let (index, members) = survey.nodes[0].unapplied.remove(0);
-    (survey.nodes[0].members_index, survey.nodes[0].members) = (index, Arc::new(members));
+    survey.nodes[0].members_index = index;
+    survey.nodes[0].members = Arc::new(members);
     assert!(survey.can_progress(&ids(&[0, 1])));
 }
 

@@ -26,7 +26,7 @@ pub const DISK_FAULTS: [&str; 11] = [
 
 /// What is counted for each of [`DISK_FAULTS`], in the same order.
 #[derive(Clone, Copy)]
-enum Counted {
+enum DiskFault {
     /// A sync issued while the disk was slower or faster than at the beginning.
     Slow,
     /// A sync in progress while the disk was stalled.
@@ -39,12 +39,13 @@ enum Counted {
     Full,
     /// A flipped bit in a durable byte. The simulator refuses to flip others.
     Rot,
-    /// An append whose bytes reached the disk in a wrong place. The simulator counts these, since no record shows them.
+    /// An append whose bytes reached the disk in a wrong place. The simulator counts these, since no record
+    /// shows them.
     Misdirected,
     /// A crash at a storage operation.
     CrashAt,
-    /// A crash during a sync while the crash mode differed from the initial one. Does not count if the crash tore an
-    /// operation: what is kept then does not depend on the crash mode.
+    /// A crash during a sync while the crash mode differed from the initial one. Does not count if the crash
+    /// tore an operation: what is kept then does not depend on the crash mode.
     CrashMode,
     /// A sync that was reported as durable and was not.
     Lie,
@@ -95,13 +96,14 @@ impl Disks {
         }
     }
 
-    /// Returns how often each of [`DISK_FAULTS`] took effect. `misdirected` is the number of misdirected appends.
+    /// Returns how often each of [`DISK_FAULTS`] took effect. `misdirected` is the number of misdirected
+    /// appends.
     pub(super) fn counts(mut self, misdirected: u64) -> [u64; DISK_FAULTS.len()] {
-        self.add(Counted::Misdirected, misdirected);
+        self.add(DiskFault::Misdirected, misdirected);
         self.counts
     }
 
-    fn add(&mut self, counted: Counted, count: u64) {
+    fn add(&mut self, counted: DiskFault, count: u64) {
         self.counts[counted as usize] += count;
     }
 
@@ -113,22 +115,23 @@ impl Disks {
                 disk.syncs.push_back((*write, disk.lies));
                 let is_slow = disk.is_slow;
                 let is_stalled = disk.is_stalled;
-                self.add(Counted::Slow, u64::from(is_slow));
-                self.add(Counted::Held, u64::from(is_stalled));
+                self.add(DiskFault::Slow, u64::from(is_slow));
+                self.add(DiskFault::Held, u64::from(is_stalled));
             }
             Record::WriteDurable { process, write } => {
                 let is_lie = self.take(*process, *write);
                 if let Some(disk) = self.disks.get_mut(process.index()) {
                     disk.holds |= !is_lie;
                 }
-                self.add(Counted::Lie, u64::from(is_lie));
+                self.add(DiskFault::Lie, u64::from(is_lie));
             }
             Record::WriteFailed { process, write, .. } => {
                 self.take(*process, *write);
-                self.add(Counted::FailedSync, 1);
+                self.add(DiskFault::FailedSync, 1);
             }
-            Record::OperationFailed { error: DiskError::Device, .. } => self.add(Counted::FailedAppend, 1),
-            Record::OperationFailed { error: DiskError::NoSpace, .. } => self.add(Counted::Full, 1),
+
+            Record::OperationFailed { error: DiskError::Device, .. } => self.add(DiskFault::FailedAppend, 1),
+            Record::OperationFailed { error: DiskError::NoSpace, .. } => self.add(DiskFault::Full, 1),
             Record::Crashed { process, operation, .. } => self.crash(*process, operation.is_some()),
             Record::Panicked { process, .. } => self.crash(*process, false),
             // Faults injected at time zero are the initial settings of disks.
@@ -149,12 +152,13 @@ impl Disks {
         let had_syncs = !disk.syncs.is_empty();
         disk.syncs.clear();
         let by_mode = disk.has_other_crash_mode && had_syncs && !(is_at_operation && disk.tears);
-        self.add(Counted::CrashAt, u64::from(is_at_operation));
-        self.add(Counted::CrashMode, u64::from(by_mode));
+        self.add(DiskFault::CrashAt, u64::from(is_at_operation));
+        self.add(DiskFault::CrashMode, u64::from(by_mode));
     }
 
     fn inject(&mut self, fault: &Fault) {
         let disk = |process: &ProcessId| process.index();
+
         match fault {
             Fault::SetDisk { process, quality } => {
                 if let Some(disk) = self.disks.get_mut(disk(process)) {
@@ -170,7 +174,7 @@ impl Disks {
                 let Some(disk) = self.disks.get_mut(disk(process)) else { return };
                 let held = if disk.is_stalled { 0 } else { disk.syncs.len() as u64 };
                 disk.is_stalled = true;
-                self.add(Counted::Held, held);
+                self.add(DiskFault::Held, held);
             }
             Fault::UnstallDisk { process } => {
                 if let Some(disk) = self.disks.get_mut(disk(process)) {
@@ -184,20 +188,23 @@ impl Disks {
             }
             Fault::HealDisk { process } => {
                 if let Some(disk) = self.disks.get_mut(disk(process)) {
-                    (disk.is_stalled, disk.lies) = (false, false);
+                    disk.is_stalled = false;
+                    disk.lies = false;
                 }
             }
             Fault::WipeDisk { process } => {
                 let Some(disk) = self.disks.get_mut(disk(process)) else { return };
                 let held = core::mem::take(&mut disk.holds);
-                self.add(Counted::Wipe, u64::from(held));
+                self.add(DiskFault::Wipe, u64::from(held));
             }
-            Fault::FlipBits { .. } => self.add(Counted::Rot, 1),
+
+            Fault::FlipBits { .. } => self.add(DiskFault::Rot, 1),
             Fault::CrashAt { process, when, .. } | Fault::CrashAtComing { process, when, .. } => {
                 if let Some(disk) = self.disks.get_mut(disk(process)) {
                     disk.tears = *when == CrashPoint::Torn;
                 }
             }
+
             // Other records show whether these take effect.
             Fault::FailOperation { .. }
             | Fault::FailSync { .. }
@@ -222,7 +229,8 @@ impl Disks {
             | Fault::DeliverThis { .. }
             | Fault::DropPending { .. }
             | Fault::DeliverAll { .. }
-            | Fault::DuplicatePending { .. } | Fault::HoldPending { .. }
+            | Fault::DuplicatePending { .. }
+            | Fault::HoldPending { .. }
             | Fault::Shuffle { .. }
             | Fault::DropAfter { .. }
             | Fault::StopDropping { .. }

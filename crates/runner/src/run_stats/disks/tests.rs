@@ -30,6 +30,7 @@ fn a_disk_fault_counts_only_if_it_affected_an_operation() {
     let stop = r#"{ "stop": "it cannot come back" }"#;
     let again = r#"{ "crash": 0 }, { "restart": 0 }"#;
     let taken_back = format!(r#"{{ "disarm": 0 }}, {WRITE}"#);
+
     for (fault, injected, without_effect, with_effect) in [
         (
             "slow_disk",
