@@ -100,13 +100,13 @@ impl Ending {
         let records = sim.records();
         let at = sim.now();
         let digest = sim.digest();
-        let program_caveats = crate::programs::caveats(&sim);
+        let program_caveats = crate::notebook::caveats(&sim);
         let checkpoints = sim.checkpoints().to_vec();
         let stats = sim.stats().clone();
         let files =
             all_nodes(&sim).flat_map(|node| kinds[node].files().iter().map(move |file| (node, *file)));
         let misdirected = files.map(|(node, file)| sim.misdirected_appends(node, file)).sum();
-        let program = all_nodes(&sim).find_map(|node| kinds[node].declaration().program());
+        let recognition = all_nodes(&sim).find_map(|node| kinds[node].declaration().recognition());
 
         let Observers { judge, stats: collector, .. } = sim.into_observer();
         let violations = judge.verdict();
@@ -144,7 +144,7 @@ impl Ending {
             checkpoints,
             stats,
         }
-        .with_recognition(program.map(|program| program.recognition.clone()))
+        .with_recognition(recognition.cloned())
     }
 }
 

@@ -129,8 +129,8 @@ impl Driver<'_> {
         self.follow_disks();
         self.declare_contents(node);
 
-        // No record shows what a program recovers, so it may have lost anything.
-        if self.is_program(node) && !self.damages.of(node).is_empty() {
+        // No inferred record shows what a node recovers, so it may have lost anything.
+        if self.kinds[node].abilities().has_inferred_records && !self.damages.of(node).is_empty() {
             self.waive(
                 self.needs_disks(),
                 Cause::DamagedFiles,

@@ -95,7 +95,7 @@ impl Liveness<'_, '_> {
             self.driver.release_timers(process);
             self.driver.inject(&Fault::HealDisk { process })?;
             // Its threads go on at once, and must find the disk healed.
-            self.driver.heal_program(process);
+            self.driver.heal_threads_and_records(process);
             let quality = healed_disk(self.driver, process);
             if self.driver.sim.disk_quality(process) != quality {
                 self.driver.inject(&Fault::SetDisk { process, quality: Box::new(quality) })?;

@@ -34,8 +34,10 @@ impl Liveness<'_, '_> {
     pub(super) fn obstacle(&self, pending: Pending, core: &Core, leader: Option<ProcessId>) -> String {
         let obstacle = match leader {
             Some(leader) => self.obstacle_under(pending, leader),
-            // A program may have won an election, and not shown it.
-            None if self.driver.is_program(core.nodes[0]) => "no node acts as the leader".to_string(),
+            // Such a node may have won an election, and not shown it.
+            None if self.driver.kinds[core.nodes[0]].abilities().has_inferred_records => {
+                "no node acts as the leader".to_string()
+            }
             None => "no node leads".to_string(),
         };
         if core.nodes.len() == usize::from(self.driver.scenario.nodes) {
@@ -49,10 +51,7 @@ impl Liveness<'_, '_> {
         let name = format!("the leader (node {leader})");
         let term = state.term;
         let last = state.log.last_index();
-        let hides_log = self.driver.kinds[leader]
-            .declaration()
-            .program()
-            .is_some_and(|it| !it.checks(Property::LogMatching));
+        let hides_log = !self.driver.kinds[leader].declaration().checks(Property::LogMatching);
 
         match pending {
             Pending::Refused if hides_log => format!("{name} does not apply a new command"),

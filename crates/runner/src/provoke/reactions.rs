@@ -133,8 +133,8 @@ impl Chain<'_, '_> {
         }
         self.wait(self.round_trip, &|sim| running.iter().all(|node| sim.syncs_under_way(*node) == 0))?;
         let running = self.nodes(|node| running.contains(&node) && state_of(self.sim(), node).up);
-        // A program compacts by itself.
-        let running = self.nodes(|node| running.contains(&node) && !self.executor.driver.is_program(node));
+        let compacts_itself = |node| self.executor.driver.kinds[node].abilities().owns_storage();
+        let running = self.nodes(|node| running.contains(&node) && !compacts_itself(node));
         Ok(running.is_empty() || self.step(&Step::Compact(Compact { nodes: target(&running), keep: 0 }))?)
     }
 

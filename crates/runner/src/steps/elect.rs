@@ -38,8 +38,8 @@ impl Executor<'_> {
         }
 
         for election in 0..ELECTIONS_MAX {
-            if !is_elected(&self.driver.sim, node) && self.driver.is_program(node) {
-                self.elect_program(node, election > 0)?;
+            if !is_elected(&self.driver.sim, node) && self.driver.kinds[node].abilities().owns_timers {
+                self.elect_without_clock_jumps(node, election > 0)?;
             } else if !is_elected(&self.driver.sim, node) {
                 if election > 0 || self.has_leases() {
                     self.end_leases(node, election > 0)?;
@@ -64,9 +64,9 @@ impl Executor<'_> {
         )))
     }
 
-    /// Makes one attempt to elect a program. A jump of the clocks would fire the timers of all nodes. So if
-    /// followers stick to their leader, that leader hands over.
-    fn elect_program(&mut self, node: ProcessId, is_again: bool) -> Result<(), Halt> {
+    /// Makes one attempt to elect a node that owns its timers. A jump of the clocks would fire the timers of
+    /// all nodes. So if followers stick to their leader, that leader hands over.
+    fn elect_without_clock_jumps(&mut self, node: ProcessId, is_again: bool) -> Result<(), Halt> {
         let longest = self.driver.options_of(node.0).election_timeout.1;
         let leader = |sim: &Cluster<'_>| reached(sim, node).find(|other| is_elected(sim, *other));
         let hands_over = self.has_leases() && self.driver.kinds[node].declaration().has(Feature::Transfer);

@@ -1,7 +1,7 @@
 //! Steps that stall threads of programs.
 
 use super::marks::mark_kind;
-use crate::programs::point;
+use crate::notebook::point;
 use crate::steps::Lazy;
 use crate::{Executor, Halt};
 use seaworthy_program::{PlannedStall, RandomStalls};
@@ -10,7 +10,7 @@ use sim_core::{ProcessId, Ratio};
 
 impl Executor<'_> {
     pub(super) fn stall(&mut self, step: &Step, stall: &StallThread) -> Result<(), Halt> {
-        let nodes = self.programs(step, &stall.nodes)?;
+        let nodes = self.nodes_with_threads(step, &stall.nodes)?;
         let call = stall.before.as_ref().or(stall.after.as_ref());
         let planned = PlannedStall {
             call: call.cloned(),
@@ -36,7 +36,7 @@ impl Executor<'_> {
     }
 
     pub(super) fn stall_randomly(&mut self, step: &Step, stall: &StallRandomly) -> Result<(), Halt> {
-        let nodes = self.programs(step, &stall.nodes)?;
+        let nodes = self.nodes_with_threads(step, &stall.nodes)?;
         let list = self.listed(&nodes);
         let sites = stall.sites;
         let longest = stall.longest.unwrap_or_else(|| self.driver.scenario.raft.election_timeout.1.times(2));
@@ -63,9 +63,9 @@ impl Executor<'_> {
     }
 
     /// Returns the nodes of a step. Fails unless all of them have threads.
-    fn programs(&mut self, step: &Step, target: &Target) -> Result<Vec<ProcessId>, Halt> {
+    fn nodes_with_threads(&mut self, step: &Step, target: &Target) -> Result<Vec<ProcessId>, Halt> {
         let nodes = self.nodes(step, target)?;
-        match nodes.iter().find(|node| !self.driver.is_program(**node)) {
+        match nodes.iter().find(|node| !self.driver.kinds[**node].abilities().can_stall) {
             Some(node) => Err(self
                 .driver
                 .impossible(format!("node {node} is not a whole program, and has no threads to stall"))),

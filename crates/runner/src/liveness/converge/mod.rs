@@ -7,7 +7,7 @@ use super::probe::Probe;
 use crate::adapter::program::Installs;
 use crate::adapter::{Change, Request};
 use crate::kind::{RunningNode, running};
-use crate::programs::snapshot_loop;
+use crate::notebook::snapshot_loop;
 use crate::{Cluster, Halt, state_of};
 use seaworthy_checker::record::{Directive, Hash64, Members, Role};
 use seaworthy_checker::violation::{Facts, Goal, Property};
@@ -187,8 +187,7 @@ impl Liveness<'_, '_> {
         let rested = due.at.after(long.times(2)).after(rest.times(8));
         let can_keep_leader = self.heartbeats_suffice();
 
-        let only_elects =
-            self.driver.kinds.declarations().any(|it| it.program().is_some_and(|it| it.lacks_commands));
+        let only_elects = self.driver.kinds.declarations().any(|it| it.lacks_commands());
         let explicit = &self.driver.operated.explicit_changes.clone();
 
         let mut attempt = 0;
@@ -296,8 +295,8 @@ impl Liveness<'_, '_> {
                     return Ok(false);
                 }
                 if self.driver.sim.now() >= due.at {
-                    let program = self.driver.kinds[leadership.leader].declaration().program();
-                    let shows_log = program.is_none_or(|it| it.checks(Property::LogMatching));
+                    let shows_log =
+                        self.driver.kinds[leadership.leader].declaration().checks(Property::LogMatching);
                     return Err(self.no_progress(
                         if shows_log { Goal::Accept } else { Goal::Commit },
                         due.within,

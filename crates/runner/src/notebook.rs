@@ -6,7 +6,8 @@ use crate::{Cluster, Driver, all_nodes};
 use seaworthy_program::{PlannedStall, Stalls};
 use sim_core::ProcessId;
 
-/// How often a healed node must install one snapshot to count as stuck. A few late copies may arrive after the healing.
+/// How often a healed node must install one snapshot to count as stuck. A few late copies may arrive after
+/// the healing.
 const INSTALLS_MAX: u32 = 50;
 
 /// Returns a node that keeps installing one snapshot. Such a loop costs seconds until the time
@@ -27,8 +28,8 @@ pub(crate) fn point(stall: &PlannedStall) -> String {
 
 /// Describes what a run has not tested: `stall` steps that had no effect, and logs that calls did not show.
 pub(crate) fn caveats(sim: &Cluster<'_>) -> Vec<String> {
-    const ENCODED: &str = "log_matching and leader_completeness were not checked: no entry in a call holds a command as it \
-        was proposed";
+    const ENCODED: &str = "log_matching and leader_completeness were not checked: no entry in a call \
+        holds a command as it was proposed";
     let Some(notebook) = sim.notebook::<Notebook>() else { return Vec::new() };
     let missed = notebook.missed_stalls();
     let missed = missed.map(|(node, stall)| format!("node {node} never reached its stall{}", point(stall)));
@@ -36,10 +37,6 @@ pub(crate) fn caveats(sim: &Cluster<'_>) -> Vec<String> {
 }
 
 impl Driver<'_> {
-    pub(crate) fn is_program(&self, node: ProcessId) -> bool {
-        self.kinds[node].declaration().program().is_some()
-    }
-
     /// Returns the stalls that are still to come on a node.
     pub(crate) fn stalls(&mut self, node: ProcessId) -> &mut Stalls {
         self.sim.notebook_mut::<Notebook>().stalls(node)
@@ -55,7 +52,7 @@ impl Driver<'_> {
     }
 
     /// Ends the stalls of a node, those to come and those in progress, and counts its snapshots from now on.
-    pub(crate) fn heal_program(&mut self, node: ProcessId) {
+    pub(crate) fn heal_threads_and_records(&mut self, node: ProcessId) {
         let abilities = self.kinds[node].abilities();
         if abilities.has_inferred_records {
             self.sim.notebook_mut::<Notebook>().forget_installs();
