@@ -135,8 +135,8 @@ impl Executor<'_> {
         result
     }
 
-    /// Returns the step with its targets replaced by node numbers. This does not affect the draws of the
-    /// step.
+    /// Returns the step with its targets replaced by node numbers. This affects neither the result nor the
+    /// draws of the step.
     fn concrete(&mut self, step: &Step) -> Result<Step, Halt> {
         let mut concrete = step.clone();
         // Only the draws of this step are counted below.
@@ -144,6 +144,7 @@ impl Executor<'_> {
         let drawn =
             is_random.then(|| hash_of(step)).map(|which| (which, self.driver.drawn.get(&which).copied()));
 
+        let result = self.driver.result;
         let mut resolve = || {
             for target in concrete.targets_mut() {
                 let processes = self.nodes(step, target)?;
@@ -157,6 +158,7 @@ impl Executor<'_> {
             Ok(())
         };
         let resolved = resolve();
+        self.driver.result = result;
         if let Some((which, times)) = drawn {
             self.driver.drawn.insert(which, times.unwrap_or_default());
         }
