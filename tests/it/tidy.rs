@@ -127,7 +127,8 @@ fn dependencies_between_crates_point_one_way() {
     let workspace = read("Cargo.toml");
     let (_, members) = workspace.split_once("members = [").expect("the workspace has members");
     let (members, _) = members.split_once(']').expect("the list ends");
-    let members: Vec<&str> = members.split('"').skip(1).step_by(2).collect();
+    let members: Vec<&str> =
+        members.split('"').skip(1).step_by(2).filter(|member| !member.starts_with("tests/")).collect();
     assert_eq!(members, LAYERS.iter().map(|(folder, _)| *folder).collect::<Vec<_>>(), "a crate has no layer");
     for (folder, allowed) in LAYERS {
         let manifest = read(&format!("{folder}/Cargo.toml"));

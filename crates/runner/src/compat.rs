@@ -87,6 +87,12 @@ pub(crate) mod adapter {
 
 /// Old names in [`crate::build`].
 pub(crate) mod build {
+    /// Use [`abilities`](crate::build::abilities).
+    #[must_use]
+    pub fn is_program(scenario: &seaworthy_scenario::Scenario) -> bool {
+        crate::build::node_of(scenario).is_some_and(|node| node.declaration().program().is_some())
+    }
+
     pub use crate::build::{
         Unavailable as UnknownMutation, injected_bug as planted, unknown_name as unknown_mutation,
     };

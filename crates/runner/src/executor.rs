@@ -2,7 +2,7 @@
 //!
 //! Owns the state that only steps need. What each kind of step does is in `steps/`.
 
-use crate::explore::Begun;
+use crate::explore::BegunStep;
 use crate::{Driver, Halt};
 use seaworthy_checker::record;
 use seaworthy_scenario::{If, Predicate, Step};
@@ -24,7 +24,7 @@ pub(crate) struct Executor<'s> {
     /// The round of the innermost `repeat`, from 1; 0 outside.
     round: u32,
     /// The steps that have begun, if a search needs them to return to a moment of the run.
-    pub(crate) begun: Option<Vec<Begun>>,
+    pub(crate) begun: Option<Vec<BegunStep>>,
 }
 
 impl<'s> Executor<'s> {

@@ -13,8 +13,8 @@ mod resolved;
 pub use crate::compat::build::*;
 pub(crate) use kinds::kinds;
 pub use names::{
-    Unavailable, abilities, implementation, injected_bug, is_program, mutation, named_implementation,
-    node_of, unknown_name,
+    Unavailable, abilities, implementation, injected_bug, mutation, named_implementation, node_of,
+    unknown_name,
 };
 pub use resolved::resolved;
 

@@ -144,12 +144,6 @@ pub fn abilities(scenario: &Scenario) -> Abilities {
     node_of(scenario).map(|node| node.declaration().abilities()).unwrap_or_default()
 }
 
-/// Returns whether the nodes of a scenario are whole programs.
-#[must_use]
-pub fn is_program(scenario: &Scenario) -> bool {
-    node_of(scenario).is_some_and(|node| node.declaration().program().is_some())
-}
-
 /// Returns a field and an error message if the scenario names an injected bug, a difference or a feature that
 /// does not exist. A build without injected bugs accepts every name of one.
 #[must_use]

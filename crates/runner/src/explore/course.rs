@@ -12,7 +12,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 /// A step that has begun.
-pub(crate) struct Begun {
+pub(crate) struct BegunStep {
     /// The last record before the step, and the time of the step.
     after: Stamp,
     is_outermost: bool,
@@ -26,7 +26,11 @@ impl Executor<'_> {
         let after = self.driver.now();
         let is_outermost = self.driver.path.len() == 1;
         if let Some(begun) = &mut self.begun {
-            begun.push(Begun { after, is_outermost, step: step.blocks().is_empty().then(|| step.clone()) });
+            begun.push(BegunStep {
+                after,
+                is_outermost,
+                step: step.blocks().is_empty().then(|| step.clone()),
+            });
         }
     }
 }
@@ -47,7 +51,7 @@ pub struct Course<'s> {
     pub(super) scenario: &'s Scenario,
     seed: u64,
     /// Never empty. If all steps were done, the last one stands for their end.
-    begun: Vec<Begun>,
+    begun: Vec<BegunStep>,
     ended: VirtualTime,
     dangers: Dangers,
     /// The violation that the steps themselves lead to.
@@ -83,7 +87,7 @@ impl<'s> Course<'s> {
         let mut begun = executor.begun.take().unwrap_or_default();
         let end = executor.driver.now();
         if played.is_ok() || begun.is_empty() {
-            begun.push(Begun { after: end, is_outermost: true, step: None });
+            begun.push(BegunStep { after: end, is_outermost: true, step: None });
         }
 
         executor.driver.sim.observer_mut().judge.conclude(end);
@@ -136,7 +140,8 @@ impl<'s> Course<'s> {
     /// Returns the moment at which the run first sets a mark, if it does.
     #[must_use]
     pub fn at_mark(&self, name: &str) -> Option<Start> {
-        let is_it = |begun: &Begun| matches!(&begun.step, Some(Step::Mark(mark)) if mark.as_str() == name);
+        let is_it =
+            |begun: &BegunStep| matches!(&begun.step, Some(Step::Mark(mark)) if mark.as_str() == name);
         Some(self.before(self.begun.iter().position(is_it)?, format!("at the mark `{name}`")))
     }
 
@@ -207,7 +212,7 @@ impl<'s> Course<'s> {
 
     /// Returns steps that do what a step has done until a time after its beginning.
     fn cut(&self, step_index: usize, at: VirtualTime) -> Option<Vec<Step>> {
-        let Begun { after, step, .. } = &self.begun[step_index];
+        let BegunStep { after, step, .. } = &self.begun[step_index];
         let past = (at > after.at).then(|| at.since(after.at))?;
         let sleep = Step::Sleep(Sleep::For(past));
 

@@ -17,7 +17,7 @@ mod state;
 #[cfg(all(test, feature = "mutations"))]
 mod tests;
 
-pub(crate) use course::Begun;
+pub(crate) use course::BegunStep;
 pub use course::{Course, Start};
 pub use origin::Finding;
 pub use probe::probe;
