@@ -25,7 +25,6 @@ mod service;
 mod store;
 
 pub(crate) use acknowledgements::Acknowledgements;
-pub(crate) use acknowledgements::Acknowledgements as Heard;
 pub(crate) use client::scripted_call;
 pub use client::{ClientConfig, ClientProcess};
 pub(crate) use kind::InServer;

@@ -5,7 +5,7 @@
 //! [`Request`](crate::adapter::Request). They know neither our server nor our log format, which a whole
 //! program does not use.
 
-use crate::adapter::{Durable, Entry, Heard, NodeConfig, ProcessConfig, Replicas};
+use crate::adapter::{Acknowledgements, Durable, Entry, NodeConfig, ProcessConfig, Replicas};
 use crate::{Cluster, Unavailable};
 use core::ops::Index;
 use seaworthy_checker::cluster_state::NodeState;
@@ -129,7 +129,7 @@ pub(crate) trait RunningNode {
     fn configuration_at(&self, index: u64) -> Option<Members>;
 
     /// Returns what it has heard from other nodes.
-    fn heard(&self) -> Option<&Heard> {
+    fn heard(&self) -> Option<&Acknowledgements> {
         None
     }
 
