@@ -1,7 +1,7 @@
 //! Reads and writes results: a line for the campaign, then a line for each chunk in the order of completion.
 
 use super::{CHUNK, CHUNKS_MAX, Campaign, CampaignResults, Chunk};
-use crate::scenario::document;
+use crate::scenario::{DocumentError, parse_document};
 use core::fmt;
 use serde::{Deserialize, Serialize};
 
@@ -132,11 +132,10 @@ impl Reader {
         let advice =
             if self.results.is_some() { ". Delete the line, and `fuzz` runs its chunk again" } else { "" };
 
-        // Much faster than `document`, which finds the position of an error.
+        // Much faster than `parse_document`, which finds the position of an error.
         let line: Line = serde_json::from_str(line)
-            .or_else(|_| document(line))
-            // The position is that within the line.
-            .map_err(|why: String| wrong(why.replace("(line 1, column", "(column") + advice))?;
+            .or_else(|_| parse_document(line))
+            .map_err(|error| wrong(within_line(&error) + advice))?;
 
         match (line, &mut self.results) {
             (Line::Campaign(campaign), None) => {
@@ -179,4 +178,9 @@ impl Reader {
     pub fn finish(self) -> Result<CampaignResults, ResultsError> {
         self.results.ok_or_else(|| ResultsError("invalid campaign results: the file is empty".to_string()))
     }
+}
+
+/// Describes an error in one line of the file, without the number that the parser gives to that line.
+fn within_line(error: &DocumentError) -> String {
+    if error.line == 1 { format!("{} (column {})", error.message, error.column) } else { error.to_string() }
 }
