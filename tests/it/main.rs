@@ -63,6 +63,7 @@ mod steps;
 mod storage_faults;
 mod stored;
 mod strategy;
+mod style;
 mod support;
 mod terminal;
 mod text_files;

@@ -46,7 +46,7 @@ fn files_have_at_most_500_lines() {
 }
 
 #[test]
-fn lines_have_at_most_130_columns() {
+fn prose_scripts_and_raw_strings_have_at_most_130_columns() {
     let mut long = Vec::new();
     for (path, text) in texts(&[".rs", ".md", ".js", ".mjs", ".css", ".html"]) {
         for (number, line) in (1..).zip(text.lines()) {

@@ -1,5 +1,5 @@
-//! Feeds arbitrary bytes to the scenario reader. Errors must render, and a scenario must survive being written and read
-//! again.
+//! Feeds arbitrary bytes to the scenario reader. Errors must render, and a scenario must survive being
+//! written and read again.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;

@@ -92,7 +92,8 @@ impl Process for Locker {
     fn on_timer(&mut self, timer: TimerId, fx: &mut Effects<'_, Self>) {
         match timer {
             WANT => {
-                (self.round, self.asked) = (self.round + 1, fx.clock());
+                self.round = self.round + 1;
+                self.asked = fx.clock();
                 fx.send(SERVER, Message::Ask { round: self.round });
                 fx.set_timer(WANT, Span::from_millis(30));
             }
@@ -164,7 +165,8 @@ fn run_lock(plan: &[Disturbance], seed: u64, has_bug: bool) -> Simulation<Locker
     simulation
 }
 
-/// Fault plans without pauses. A paused client cannot release its lease in time; only a fencing token helps against that.
+/// Fault plans without pauses. A paused client cannot release its lease in time; only a fencing token helps
+/// against that.
 fn without_pauses() -> impl Strategy<Value = Vec<Disturbance>> {
     let is_pause = |disturbance: &Disturbance| matches!(disturbance.fault, Fault::Pause { .. });
     fault_plan(3, HORIZON).prop_map(move |mut plan| {

@@ -168,7 +168,8 @@ impl Voter {
 
     fn advance_to(&mut self, term: u64, fx: &mut Effects<'_, Self>) {
         if term > self.term {
-            (self.term, self.vote) = (term, None);
+            self.term = term;
+            self.vote = None;
             fx.note(Note::Term { term });
             if self.role != Role::Follower {
                 self.change_role(Role::Follower, fx);
