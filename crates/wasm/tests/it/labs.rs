@@ -153,3 +153,11 @@ fn a_student_sees_whether_a_fix_has_worked() {
     go(package.path(), "explain").ends(5, &["the code has changed", " regress "]);
     go(package.path(), "regress .seaworthy --nearby 30").ends(0, &["ok  ", "not found in 30 nearby runs\n"]);
 }
+
+#[test]
+fn a_snapshot_with_a_wrong_index_fails_the_tester() {
+    let index = "SnapshotIndex: restored.Index";
+    let package = lab(2024, |solution| solution.replace(index, &format!("{index} + 1")));
+    package.write("install.json", INSTALL);
+    go(package.path(), "run install.json").ends(1, &["the lab's tester, which got an ApplyMsg"]);
+}
