@@ -1,5 +1,5 @@
 //! Lists the example scenarios and the pages of the manual, which the program contains
-//! (`src/cli/embedded.rs`).
+//! (`src/cli/input/embedded.rs`).
 
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
