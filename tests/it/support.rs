@@ -9,6 +9,7 @@ use std::io::Write;
 use std::panic::Location;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::LazyLock;
 
 /// Returns the root of the repository.
 pub(crate) fn root() -> &'static Path {
@@ -17,6 +18,11 @@ pub(crate) fn root() -> &'static Path {
 
 /// Returns the example scenarios with their paths relative to `scenarios`, in the order of the paths.
 pub(crate) fn example_scenarios() -> Vec<(PathBuf, Scenario)> {
+    static EXAMPLES: LazyLock<Vec<(PathBuf, Scenario)>> = LazyLock::new(read_example_scenarios);
+    EXAMPLES.clone()
+}
+
+fn read_example_scenarios() -> Vec<(PathBuf, Scenario)> {
     let directory = root().join("scenarios");
     let mut found = Vec::new();
     let mut directories = vec![directory.clone()];
@@ -36,6 +42,7 @@ pub(crate) fn example_scenarios() -> Vec<(PathBuf, Scenario)> {
             }
         }
     }
+
     found.sort_by(|a, b| a.0.cmp(&b.0));
     assert!(!found.is_empty(), "there are no scenarios");
     found
