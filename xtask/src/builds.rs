@@ -41,10 +41,13 @@ pub(crate) fn side_target(directory: &str) -> PathBuf {
     target().join("tasks").join(directory)
 }
 
-/// Returns what Cargo knows about the members of the workspace.
+/// Returns what Cargo knows about the published members of the workspace.
 pub(crate) fn members(job: &Job) -> Result<Vec<Value>> {
     let metadata = output(&mut job.command("cargo", "metadata --no-deps --format-version 1"))?;
-    Ok(serde_json::from_value(serde_json::from_str::<Value>(&metadata)?["packages"].take())?)
+    let mut metadata: Value = serde_json::from_str(&metadata)?;
+    let mut members: Vec<Value> = serde_json::from_value(metadata["packages"].take())?;
+    members.retain(|member| member["publish"].is_null());
+    Ok(members)
 }
 
 /// Returns a field of the root package, such as `version`.

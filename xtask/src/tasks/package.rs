@@ -11,7 +11,8 @@ use serde_json::json;
 pub(crate) fn run(job: &Job) -> Result<()> {
     let version = builds::package_field(job, "version")?;
     job.cargo(
-        "package --quiet --workspace --allow-dirty --no-verify --exclude-lockfile --target-dir $TMP/target",
+        "package --quiet --workspace --exclude seaworthy-crate-tests --allow-dirty --no-verify \
+         --exclude-lockfile --target-dir $TMP/target",
     )?;
     for archive in files(job.temporary("target/package"), ".crate")? {
         output(job.command("tar", "-C $TMP/ -xzf").arg(archive))?;
