@@ -90,7 +90,7 @@ impl Digest {
     }
 
     /// Hashes the length of `bytes`, and then the bytes in little-endian words.
-    #[inline]
+    // Not inlined: an unoptimised caller would get an unoptimised copy, and one hashes the whole program.
     pub fn bytes(&mut self, bytes: &[u8]) {
         // Copying the last bytes into a word would call `memcpy`.
         let word = |bytes: &[u8]| match bytes.first_chunk() {
