@@ -71,7 +71,7 @@ fn a_step_about_messages_has_no_effect_without_one() {
 #[test]
 fn a_refusal_names_the_node_and_its_reason() {
     let propose = r#"{ "propose": { "to": 1, "command": "a" } }"#;
-    let read = r#"{ "read": { "at": 1, "expect": "any" } }"#;
+    let read = r#"{ "read": { "at": 1, "kind": "read_index", "expect": "any" } }"#;
     let steps = [propose, read, r#"{ "crash": 1 }"#, propose, read].join(", ");
 
     let expected = [

@@ -176,7 +176,7 @@ impl Executor<'_> {
 
     /// Executes a step as a run would, and appends it to `steps`.
     pub(super) fn add_step(&mut self, step: Step, steps: &mut Vec<Step>) -> Result<(), Halt> {
-        let played = self.execute(&step);
+        let played = self.step_with_result(&step);
         steps.push(step);
         played.and_then(|()| self.driver.check())
     }
