@@ -28,7 +28,7 @@ struct Connection {
     arguments: Vec<String>,
 }
 
-/// The surroundings of one command. They outlive it: the report of an error also names lost
+/// The edition and the started nodes. The report of an error reads them after the command, to name lost
 /// processes.
 pub(crate) struct Context {
     pub(crate) edition: Edition,

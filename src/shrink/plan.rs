@@ -330,7 +330,10 @@ fn without_messages(step: &Step) -> Option<Step> {
 /// Returns the step without its waits, expectations and names, which are not the failure.
 fn without_expectations(mut step: Step) -> Step {
     match &mut step {
-        Step::Propose(propose) => (propose.expect, propose.bind) = (Answer::Any, None),
+        Step::Propose(propose) => {
+            propose.expect = Answer::Any;
+            propose.bind = None;
+        }
         Step::Change(change) => change.expect = Answer::Any,
         Step::LeaveJoint(leave) => leave.expect = Answer::Any,
         Step::Transfer(transfer) => transfer.expect = Answer::Any,
@@ -341,7 +344,11 @@ fn without_expectations(mut step: Step) -> Step {
             // Deliveries are steps of their own, so this step must not wait for them.
             read.within = Span::ZERO;
         }
-        Step::Call(call) => (call.expect, call.wait, call.bind) = (None, false, None),
+        Step::Call(call) => {
+            call.expect = None;
+            call.wait = false;
+            call.bind = None;
+        }
         _ => {}
     }
     step

@@ -75,9 +75,18 @@ pub(crate) fn events_of(scenario: &Scenario, records: &[(Stamp, Record)]) -> Opt
         if let Record::Noted { process, note } = record {
             let (term, vote, last) = state.entry(*process).or_default();
             match note {
-                Note::Term { term: new } => (*term, *vote) = (*new, None),
-                Note::Vote { term: new, candidate } => (*term, *vote) = (*new, Some(*candidate)),
-                Note::Role { term: new, .. } if new > term => (*term, *vote) = (*new, None),
+                Note::Term { term: new } => {
+                    *term = *new;
+                    *vote = None;
+                }
+                Note::Vote { term: new, candidate } => {
+                    *term = *new;
+                    *vote = Some(*candidate);
+                }
+                Note::Role { term: new, .. } if new > term => {
+                    *term = *new;
+                    *vote = None;
+                }
                 Note::Append { index, .. } => *last = *index,
                 Note::Truncate { from } => *last = from - 1,
                 Note::Installed(facts) => *last = facts.index.max(*last),

@@ -3,7 +3,7 @@
 use super::{CATCHING, PanicReport, location};
 use std::panic::{self, Location};
 
-/// How a process died. Code decides by this, so that any message can be reworded.
+/// How a process died. Code decides by this, so that no verdict depends on a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 #[non_exhaustive]

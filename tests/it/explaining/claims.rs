@@ -403,7 +403,10 @@ impl Truth<'_> {
             for (_, record) in self.lines.iter().filter(|(_, record)| record.process() == Some(node)) {
                 let [term, last, commit] = &mut numbers_now;
                 match record {
-                    Record::Booted { .. } => (is_up, role) = (true, Role::Follower),
+                    Record::Booted { .. } => {
+                        is_up = true;
+                        role = Role::Follower;
+                    }
                     Record::Crashed { .. } | Record::Panicked { .. } => is_up = false,
                     Record::Noted { note, .. } => match note {
                         Note::Recovered { term: found, last_index, snapshot, .. } => {

@@ -92,7 +92,7 @@ impl Process for Locker {
     fn on_timer(&mut self, timer: TimerId, fx: &mut Effects<'_, Self>) {
         match timer {
             WANT => {
-                self.round = self.round + 1;
+                self.round += 1;
                 self.asked = fx.clock();
                 fx.send(SERVER, Message::Ask { round: self.round });
                 fx.set_timer(WANT, Span::from_millis(30));

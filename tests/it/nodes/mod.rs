@@ -22,7 +22,9 @@ use seaworthy::node::{Builtin, BuiltinSettings, Declaration, Feature, Implementa
 
 /// Returns the declaration of a node. `guest` is the built-in node, run like any other.
 fn node(name: &str) -> Declaration {
-    raft::implementations().into_iter().for_each(register);
+    for implementation in raft::implementations() {
+        register(implementation);
+    }
     let guest = Declaration::new("guest", "1").with_features(Feature::ALL.iter().copied());
     register(Implementation::new::<Builtin>(guest, BuiltinSettings::default()));
     find(name).expect("the node is registered").declaration().clone()

@@ -39,7 +39,9 @@ fn offset(index: u64, chunk: &[LogCell]) -> Option<usize> {
 impl Hash for Cells {
     fn hash<H: Hasher>(&self, state: &mut H) {
         (self.base, self.last_index()).hash(state);
-        self.iter().for_each(|cell| cell.hash(state));
+        for cell in self.iter() {
+            cell.hash(state);
+        }
     }
 }
 

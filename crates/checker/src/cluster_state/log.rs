@@ -163,7 +163,9 @@ impl LogState {
         } else {
             // The entries come from a log with another beginning, because the node did not write what it had
             // changed there. So their hashes must be computed again.
-            cells.for_each(|cell| self.push(cell.term, cell.command));
+            for cell in cells {
+                self.push(cell.term, cell.command);
+            }
         }
     }
 }

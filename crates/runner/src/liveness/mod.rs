@@ -1,7 +1,7 @@
 //! Checks liveness at the end of a scenario: heals all nodes, or only a core of them while the rest stays
 //! broken. The core must then elect a leader, commit, agree, answer its clients and become quiet.
 //!
-//! `core.rs` draws the core, `heal.rs` heals it, `converge.rs` checks its progress, `pending.rs` says what is
+//! `core/` draws the core, `heal.rs` heals it, `converge/` checks its progress, `pending.rs` says what is
 //! missing, and `budget.rs` computes the time limit.
 
 mod budget;

@@ -104,9 +104,9 @@ impl<'s> Executor<'s> {
         nodes: &Nodes,
         action: fn(&mut Driver<'s>, ProcessId),
     ) -> Result<(), Halt> {
-        self.annotate_step(step, &nodes.nodes, "")?
-            .into_iter()
-            .for_each(|node| action(&mut self.driver, node));
+        for node in self.annotate_step(step, &nodes.nodes, "")? {
+            action(&mut self.driver, node);
+        }
         Ok(())
     }
 

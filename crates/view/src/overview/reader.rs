@@ -67,7 +67,8 @@ pub(super) fn read(run: Records<'_>, ascii: bool, violation: Option<u64>) -> (Wo
 /// The most stalls that are all major.
 const STALLS_MAX: usize = 6;
 
-/// Makes stalls major, and adds rows for their ends. Of many stalls, only those that end at the violation.
+/// Makes stalls major, and adds rows for their ends. If there are many, takes only those that end at the
+/// violation.
 fn stress_stalls(rows: &mut Vec<Row>, lines: &[(Stamp, Record)], words: &Words, is_violated: bool) {
     let stalls = stalls::all(lines);
     let last = lines.last().filter(|_| is_violated);
@@ -193,7 +194,7 @@ impl RowCollector<'_> {
         }
     }
 
-    /// Describes a selected record, unless it is no news after the other rows.
+    /// Describes a selected record, unless another row already says it.
     fn describe(&mut self, position: usize) -> Option<RowContent> {
         let (stamp, record) = &self.lines[position];
         if let Some((kind, text)) = record.mark() {

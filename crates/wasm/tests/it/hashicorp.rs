@@ -29,7 +29,9 @@ fn module(more: &str, files: &[(&str, &str)]) -> Package {
     let read = |name: &str| fs::read_to_string(root().join(EXAMPLE).join(name)).expect("the example has it");
     let package = Package::new(files);
     package.write("go.mod", &(read("go.mod") + more));
-    ["go.sum", "doc.go"].into_iter().for_each(|name| package.write(name, &read(name)));
+    for name in ["go.sum", "doc.go"] {
+        package.write(name, &read(name));
+    }
     package
 }
 

@@ -136,7 +136,10 @@ impl History {
         for event in &self.events[..moment] {
             match event {
                 DiskEvent::Issued => issued += 1,
-                DiskEvent::Synced { syncs, persisted } => (done, durable) = (*syncs, *persisted),
+                DiskEvent::Synced { syncs, persisted } => {
+                    done = *syncs;
+                    durable = *persisted;
+                }
             }
         }
         (issued, done, durable)

@@ -117,7 +117,7 @@ impl ClusterInference {
         }
     }
 
-    /// Returns what takes the next observations of a node.
+    /// Returns the inference for one node.
     pub fn observe(&mut self, id: ProcessId, shows: Visibility) -> NodeInference<'_> {
         assert!(id.index() < self.histories.len(), "a run begins before its nodes are observed");
         NodeInference { all: self, id, shows, notes: Vec::new() }

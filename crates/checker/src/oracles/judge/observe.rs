@@ -1,4 +1,4 @@
-//! Dispatches records to the oracles by kind. `judge.rs` dispatches notes.
+//! Dispatches records to the oracles by kind. `mod.rs` dispatches notes.
 
 use super::{Judge, Moment, Seen};
 use crate::record::{MessageFacts, Note, Record};

@@ -1,4 +1,4 @@
-//! A slow, obvious version of every oracle.
+//! A slow, obvious version of the safety oracles.
 //!
 //! Each property is written down as the Raft paper states it: over whole logs and the whole past, in plain
 //! collections. The oracles and this module share only the records, and the rule that nothing below the floor

@@ -49,6 +49,13 @@ pub enum ConnectError {
     ReservedName,
 }
 
+/// Keeps `?` working in callers whose error is a text.
+impl From<ConnectError> for String {
+    fn from(error: ConnectError) -> Self {
+        error.to_string()
+    }
+}
+
 impl ConnectError {
     fn invalid_declaration(reason: impl fmt::Display) -> Self {
         Self::InvalidDeclaration(reason.to_string())

@@ -213,7 +213,9 @@ fn a_cluster_with_different_state_machines_is_not_quiet() {
     let leader = Leadership::of(&driver.sim, &core, &[], &[]).unwrap().leader;
     let node = core.nodes.iter().copied().find(|node| *node != leader).unwrap();
     // Otherwise the safety checks would stop the run first.
-    Judge::SAFETY.into_iter().for_each(|property| driver.sim.observer_mut().judge.disable(property));
+    for property in Judge::SAFETY {
+        driver.sim.observer_mut().judge.disable(property);
+    }
     driver.sim = with_note(&driver.sim, node, applied(1, Hash64::of_command(b"other")));
     let differs = format!(
         "end: after healing, the cluster did not become idle (time limit 1600ms): \
