@@ -47,6 +47,12 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> TimerControl<'_, P, O> {
         }
     }
 
+    /// Returns whether the timer is held.
+    #[must_use]
+    pub fn is_held(&self) -> bool {
+        self.simulation.world.timers[self.index].held
+    }
+
     /// Holds the timer back: until [`Self::release`], only [`Self::fire`] fires it. Restarting the process
     /// does not release it.
     pub fn hold(&mut self) {

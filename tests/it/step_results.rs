@@ -48,6 +48,9 @@ fn a_fault_and_its_repair_have_an_effect_only_the_first_time() {
         (r#"{ "cut": { "from": 0, "to": 1 } }"#, r#"{ "reconnect": 1 }"#),
         (r#"{ "hold": { "from": 0, "to": 1 } }"#, r#"{ "release": { "from": 0, "to": 1 } }"#),
         (r#"{ "hold": { "from": 0, "to": 1 } }"#, r#""heal""#),
+        (r#"{ "partition": [[0, 1], [2]] }"#, r#""heal""#),
+        (r#"{ "hold_timers": 1 }"#, r#"{ "release_timers": 1 }"#),
+        (r#"{ "fill_disk": 1 }"#, r#"{ "free_disk": 1 }"#),
         (r#"{ "hold_writes": 1 }"#, r#"{ "release_writes": 1 }"#),
         (r#"{ "hold_applies": 1 }"#, r#"{ "release_applies": 1 }"#),
     ];
@@ -81,6 +84,26 @@ fn a_refusal_names_the_node_and_its_reason() {
         at(6, refused(1, StepRefusal::Down)),
     ];
     assert_eq!(results(&steps), expected);
+}
+
+#[test]
+fn disarm_needs_a_fault_that_is_still_to_come() {
+    let faults = [
+        r#"{ "crash_at": { "node": 1, "operation": "next" } }"#,
+        r#"{ "fail_write": { "nodes": 1, "what": "append" } }"#,
+        r#"{ "fail_write": { "nodes": 1, "what": "fsync" } }"#,
+    ];
+
+    for fault in faults {
+        let steps = [fault, r#"{ "disarm": 1 }"#, r#"{ "disarm": 1 }"#].join(", ");
+        assert_eq!(results(&steps), [at(4, StepResult::NoEffect)], "{fault}");
+    }
+}
+
+#[test]
+fn a_replacement_that_gives_up_is_unfinished() {
+    let steps = r#"{ "crash": [1, 2] }, { "replace": { "node": 2, "within": "1s", "may_fail": true } }"#;
+    assert_eq!(results(steps), [at(3, StepResult::Unfinished)]);
 }
 
 #[test]

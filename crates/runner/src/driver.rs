@@ -254,14 +254,18 @@ impl<'s> Driver<'s> {
     /// Keeps the timers of a node from firing.
     pub(crate) fn hold_timers(&mut self, node: ProcessId) {
         for timer in TIMERS {
-            self.sim.timer(node, timer).hold();
+            let mut timer = self.sim.timer(node, timer);
+            self.result.add_effect(!timer.is_held());
+            timer.hold();
         }
     }
 
     /// Lets the timers of a node run again.
     pub(crate) fn release_timers(&mut self, node: ProcessId) {
         for timer in TIMERS {
-            self.sim.timer(node, timer).release();
+            let mut timer = self.sim.timer(node, timer);
+            self.result.add_effect(timer.is_held());
+            timer.release();
         }
     }
 }

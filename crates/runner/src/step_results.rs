@@ -33,6 +33,14 @@ impl PartialResult {
 }
 
 impl Driver<'_> {
+    /// Records the result of the current step, unless it is done.
+    pub(crate) fn record_result(&mut self, result: StepResult) {
+        if result != StepResult::Done {
+            let step = self.path.text();
+            self.direct(Directive::StepEnded { step, result });
+        }
+    }
+
     /// Adds a fault that is about to be injected to the result of the step.
     pub(crate) fn add_fault_to_result(&mut self, fault: &Fault) {
         // `crash` sets the mode around each crash, also that of a node that is down.
@@ -45,7 +53,7 @@ impl Driver<'_> {
 impl Executor<'_> {
     /// Executes a step of the scenario, and records its result unless it is done.
     pub(crate) fn step_with_result(&mut self, step: &Step) -> Result<(), Halt> {
-        // Such a step fails unless it is done, or has inner steps with results of their own.
+        // The faults and requests of such a step are only attempts, or belong to its inner steps.
         if is_flow(step) {
             return self.step(step);
         }
@@ -55,10 +63,7 @@ impl Executor<'_> {
         let PartialResult(result) = core::mem::replace(&mut self.driver.result, PartialResult::SETTLED);
         executed?;
 
-        if let Some(result) = result.filter(|result| *result != StepResult::Done) {
-            let step = self.driver.path.text();
-            self.driver.direct(Directive::StepEnded { step, result });
-        }
+        self.driver.record_result(result.unwrap_or(StepResult::Done));
         Ok(())
     }
 }

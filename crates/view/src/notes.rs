@@ -220,10 +220,12 @@ fn step_result(result: StepResult) -> String {
     match result {
         StepResult::Done => "is done".to_string(),
         StepResult::NoEffect => "has no effect".to_string(),
+        StepResult::Unfinished => "is not finished".to_string(),
         StepResult::Refused { node, why } => {
             let reason = match why {
                 StepRefusal::Down => "it is down",
                 StepRefusal::CannotRead => "it cannot serve the read",
+                StepRefusal::Unanswered => "it does not answer",
                 StepRefusal::Answered(why) => refusal(why),
             };
             format!("is refused by node {node}: {reason}")

@@ -3,19 +3,20 @@
 use super::matching;
 use crate::simulation::Simulation;
 use crate::world::Stage;
-use crate::{Fault, Observer, Process};
+use crate::{Fault, Observer, Process, ProcessId};
 
 impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     /// Returns whether a fault would have an effect now. An invalid one has none.
     ///
     /// A crash of a process that is down has none, nor has a drop of messages if none is pending. A fault
-    /// that sets something for later, such as a crash point or the quality of a link, always has one.
+    /// that sets a value or damages a disk, such as a crash point or the quality of a link, always has one.
     pub fn has_effect(&self, fault: &Fault) -> bool {
         if self.check(fault).is_err() {
             return false;
         }
 
         let network = &self.world.network;
+        let armed = |process: ProcessId| &self.world.disks[process.index()].faults;
         let finds = |stages: &[Stage], from, to, kind| {
             !self.find_messages(stages, matching(from, to, kind)).is_empty()
         };
@@ -27,11 +28,17 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             Fault::Resume { process } => self.is_paused(process),
             Fault::StallDisk { process } => !self.is_stalled(process),
             Fault::UnstallDisk { process } => self.is_stalled(process),
+            Fault::LimitDisk { process, bytes } => armed(process).capacity != bytes,
+            Fault::DisarmCrash { process } => armed(process).crash.is_some(),
+            Fault::FailOperation { process, nth: 0 } => armed(process).fail_in > 0,
+            Fault::FailSync { process, nth: 0, .. } => armed(process).fail_sync.is_some(),
+            Fault::FailRead { process, nth: 0 } => self.read_will_fail(process),
 
             Fault::Cut { from, to, .. } => !network.is_cut(from, to),
             Fault::Restore { from, to } => network.is_cut(from, to),
             Fault::Isolate { process, .. } => !network.is_isolated(process),
             Fault::Reconnect { process } => network.is_disconnected(process),
+            Fault::Partition { ref groups, .. } => network.differs_from_partition(groups),
             Fault::Heal => network.is_impaired(self.now()),
             Fault::StopDropping { process } => network.send_limit(process).is_some(),
             Fault::Release { from, to } => network.link(from, to).holds_messages(),

@@ -1,6 +1,6 @@
 //! Which links are open: cuts, isolation and partitions.
 
-use super::{Link, Network, all_ends, are_separated};
+use super::{ALL_GROUPS, Link, Network, all_ends, are_separated};
 use crate::{ProcessId, VirtualTime};
 
 impl Network {
@@ -14,6 +14,28 @@ impl Network {
         self.is_isolated(process)
             || self.send_limit(process).is_some()
             || ProcessId::all(self.count).any(is_cut)
+    }
+
+    /// Returns whether these groups separate other processes than the current partition does.
+    pub(crate) fn differs_from_partition(&self, groups: &[Vec<ProcessId>]) -> bool {
+        let new = self.group_numbers(groups);
+        all_ends(self.count).any(|(from, to)| {
+            let separates = |numbers: &[u16]| are_separated(numbers[from.index()], numbers[to.index()]);
+            separates(&self.group) != separates(&new)
+        })
+    }
+
+    /// Returns the group of each process. Those that are not named form one more group, except bystanders.
+    pub(super) fn group_numbers(&self, groups: &[Vec<ProcessId>]) -> Vec<u16> {
+        let mut numbers = vec![0; usize::from(self.count - self.bystanders)];
+        numbers.resize(usize::from(self.count), ALL_GROUPS);
+
+        for (number, group) in (1..).zip(groups) {
+            for process in group {
+                numbers[process.index()] = number;
+            }
+        }
+        numbers
     }
 
     /// Returns whether any link is closed, held, clogged, redirected or limited, or makes new messages wait
@@ -57,14 +79,9 @@ impl Network {
         self.set_isolated(process, false);
     }
 
-    /// Replaces the current partition. Processes that are not named form one more group, except bystanders.
+    /// Replaces the current partition.
     pub(crate) fn partition(&mut self, groups: &[Vec<ProcessId>]) {
-        self.clear_groups();
-        for (number, group) in (1..).zip(groups) {
-            for process in group {
-                self.group[process.index()] = number;
-            }
-        }
+        self.group = self.group_numbers(groups);
         self.refresh();
     }
 
@@ -74,7 +91,7 @@ impl Network {
         self.send_limits.clear();
         self.redirects.clear();
         self.isolated.fill(false);
-        self.clear_groups();
+        self.group = self.group_numbers(&[]);
         for link in &mut self.links {
             link.cut = false;
             link.clogged_until = VirtualTime::ZERO;

@@ -187,7 +187,7 @@ impl Network {
             links: (0..links).map(link).collect(),
             ordinals: Vec::with_capacity(links.min(64) * kinds),
             isolated: vec![false; usize::from(count)],
-            group: vec![0; usize::from(count)],
+            group: Vec::new(),
             bystanders,
             pins: Vec::new(),
             send_limits: Vec::new(),
@@ -195,15 +195,8 @@ impl Network {
             broken: Vec::new(),
             copies: BTreeMap::new(),
         };
-        network.clear_groups();
+        network.group = network.group_numbers(&[]);
         network
-    }
-
-    /// Removes all groups.
-    fn clear_groups(&mut self) {
-        let first = usize::from(self.count - self.bystanders);
-        self.group[..first].fill(0);
-        self.group[first..].fill(ALL_GROUPS);
     }
 
     #[inline]

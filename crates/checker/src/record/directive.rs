@@ -80,7 +80,7 @@ pub enum Directive {
         /// The follower.
         follower: ProcessId,
     },
-    /// A step of the scenario was refused or had no effect. A step that is done has no such record.
+    /// A step of the scenario is not done. Other steps have no such record.
     StepEnded {
         /// The path of the step: `steps[3].then[0]`.
         step: String,

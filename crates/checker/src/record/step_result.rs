@@ -8,7 +8,7 @@ use sim_core::{Digest, Encode, ProcessId};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum StepResult {
-    /// It changed or checked something, or a node received its request without refusing it.
+    /// It set, changed or checked something, or a node received its request without refusing it.
     Done,
     /// No node took its request.
     Refused {
@@ -19,6 +19,8 @@ pub enum StepResult {
     },
     /// It had nothing to act on: no node matched, no message was pending, or the fault was in force already.
     NoEffect,
+    /// It gave up before its end, as a `replace` with `may_fail` can.
+    Unfinished,
 }
 
 /// Why a node did not take the request of a step.
@@ -29,6 +31,8 @@ pub enum StepRefusal {
     Down,
     /// It could not serve a read. Nodes give no reason for that.
     CannotRead,
+    /// It gave no answer to a step that expects a refusal.
+    Unanswered,
     /// It gave this reason.
     Answered(Refusal),
 }
@@ -38,10 +42,12 @@ impl Encode for StepResult {
         match *self {
             Self::Done => digest.word(0),
             Self::NoEffect => digest.word(1),
+            Self::Unfinished => digest.word(1 << 8),
             Self::Refused { node, why } => {
                 let code = match why {
                     StepRefusal::Down => 2,
                     StepRefusal::CannotRead => 3,
+                    StepRefusal::Unanswered => 2 << 8,
                     StepRefusal::Answered(refusal) => 4 + refusal as u64,
                 };
                 digest.pair(code, node.0.into());

@@ -169,9 +169,16 @@ impl<'s> Executor<'s> {
         if expected != Answer::Any && self.driver.evaluator().node(node).leads() {
             self.await_node(node, |sim| reply(sim).is_some())?;
         }
-        let implied =
-            expected.is_refusal().then(|| NodeReply::Refused(refusal(expected).unwrap_or(Refusal::Busy)));
-        Ok(reply(&self.driver.sim).or(implied).map_or(Response::Silent, Response::Replied))
+
+        Ok(match reply(&self.driver.sim) {
+            Some(reply) => Response::Replied(reply),
+            None if expected.is_refusal() => {
+                // The result keeps its first refusal, so it does not claim the reason that is implied here.
+                self.driver.result.add_request(node, Some(StepRefusal::Unanswered));
+                Response::Replied(NodeReply::Refused(refusal(expected).unwrap_or(Refusal::Busy)))
+            }
+            None => Response::Silent,
+        })
     }
 
     /// Waits until `is_done`, at most for the shortest election timeout of `node`.

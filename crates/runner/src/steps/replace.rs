@@ -3,7 +3,7 @@
 
 use crate::{Cluster, Executor, Halt, state_of};
 use seaworthy_checker::cluster_state::NodeState;
-use seaworthy_checker::record::Members;
+use seaworthy_checker::record::{Members, StepResult};
 use seaworthy_node::Feature;
 use seaworthy_scenario::{Change, Crash, MemberChange, MemberChanges, Nodes, Propose, Replace, Step, Target};
 use sim_core::record::MarkKind;
@@ -75,6 +75,7 @@ impl Executor<'_> {
             return Err(self.driver.impossible(reason));
         }
         self.driver.annotate(MarkKind::Action, format_args!("the replacement is left half done: {why}"));
+        self.driver.record_result(StepResult::Unfinished);
         Ok(())
     }
 
