@@ -117,7 +117,7 @@ fn messages_name_pages_that_the_program_has_and_no_file_of_the_repository() {
         let named = code
             .filter(|line| line.contains("docs/") && line.contains(".md") && !line.contains("include_str"));
         assert_eq!(
-            named.filter(|_| path != "src/cli/input/embedded.rs").collect::<Vec<_>>(),
+            named.filter(|_| path != "src/cli/commands/manual.rs").collect::<Vec<_>>(),
             [""; 0],
             "{path}"
         );

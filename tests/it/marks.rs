@@ -164,11 +164,15 @@ impl Example {
         let verbose = ExplainOptions { is_verbose: true, ..ExplainOptions::default() };
         let events = run.explanation(self.about.violations.first(), verbose).events;
 
+        // A diagram of the whole run can reach Mermaid's limit of size, where shorter texts make room.
+        let starts = (1..=self.records.len() as u64).step_by(300);
+        let mermaid: String = starts.map(|start| run.mermaid(Some(&(start..=start + 299)), None)).collect();
+
         [
             ("overview", self.overview_times()),
             ("table", parts(&self.table(), first_cell)),
             ("explanation", parts(&events, |line| line.split_whitespace().next())),
-            ("mermaid", parts(&run.mermaid(None, None), |line| line.split(':').next())),
+            ("mermaid", parts(&mermaid, |line| line.split(':').next())),
             ("svg", parts(&run.svg(&self.about), time_label)),
             ("shiviz", parts(&run.shiviz(None), |line| line.split(' ').next())),
             ("page", self.page_rows()),

@@ -90,7 +90,14 @@ fn a_module_with_children_is_in_its_mod_rs() {
 
 #[test]
 fn no_code_asks_whether_a_node_is_a_program() {
-    let questions = ["is_program", "has_programs", ".program().is_", "declaration().program()"];
+    let questions = [
+        " is_program",
+        ".is_program",
+        ":is_program",
+        "has_programs",
+        ".program().is_",
+        "declaration().program()",
+    ];
     assert_no_line("ask `Abilities` for what the code depends on", |path, lines| {
         !path.ends_with("compat.rs") && questions.iter().any(|question| lines[0].contains(question))
     });

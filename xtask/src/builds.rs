@@ -77,12 +77,12 @@ fn build_program(job: &Job, arguments: &str) -> Result<PathBuf> {
 /// Finds the program `seaworthy` in Cargo's messages.
 fn program_in(messages: &str) -> Result<PathBuf> {
     let messages: Vec<Value> = messages.lines().map(serde_json::from_str).collect::<Result<_, _>>()?;
-    let is_program = |message: &&Value| {
+    let is_executable = |message: &&Value| {
         let target = &message["target"];
         target["name"] == "seaworthy" && target["kind"][0] == "bin" && message["profile"]["test"] == false
     };
 
-    let path = messages.iter().find(is_program).and_then(|message| message["filenames"][0].as_str());
+    let path = messages.iter().find(is_executable).and_then(|message| message["filenames"][0].as_str());
     path.map(PathBuf::from).context("Cargo has not built the program")
 }
 

@@ -70,7 +70,7 @@ pub(crate) fn nodes(args: &NodeArgs, context: &Context, output: &mut Output) -> 
         output.line(&format!("{label:<LABEL$}{}", escaped(text)))?;
     }
 
-    let page = if nodes.declaration().abilities().has_inferred_records { "go" } else { "node-protocol" };
+    let page = if context.package_digest().is_some() { "go" } else { "node-protocol" };
     output.next(&format!("{} manual {page}", crate::report::quoted(&crate::cli::edition::program())))?;
     Ok(Exit::Clean)
 }
