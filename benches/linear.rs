@@ -22,7 +22,7 @@ mod history_file;
 mod random;
 
 use compare::{Source, Tally, compare, compare_long};
-use random::{Drawn, Shape, draw};
+use random::{DrawnHistory, Shape, draw};
 use seaworthy::linear::{BUDGET_DEFAULT, Verdict, certify, check, check_by_search};
 use sim_core::RandomStream;
 use std::process::ExitCode;
@@ -50,7 +50,7 @@ fn word(verdict: &Verdict) -> &'static str {
 }
 
 fn row(name: &str, shape: &Shape, method: &str) {
-    let Drawn { history, positions, model, .. } = draw(shape, &mut RandomStream::new(1, "bench", 0));
+    let DrawnHistory { history, positions, model, .. } = draw(shape, &mut RandomStream::new(1, "bench", 0));
     let mut verdict = "";
     let time = median(|| {
         verdict = match method {
@@ -89,7 +89,7 @@ fn one_key() -> Shape {
 
 /// Returns whether a history of this shape is checked within its time limit.
 fn is_fast(name: &str, shape: &Shape, limit: Duration) -> bool {
-    let Drawn { history, model, .. } = draw(shape, &mut RandomStream::new(1, "bench", 0));
+    let DrawnHistory { history, model, .. } = draw(shape, &mut RandomStream::new(1, "bench", 0));
     let mut decided = true;
     let time = median(|| decided &= check(&history, &model, BUDGET_DEFAULT).verdict == Verdict::Linearizable);
     let fast = decided && time <= limit;
