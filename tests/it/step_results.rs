@@ -110,6 +110,9 @@ fn a_replacement_that_gives_up_is_unfinished() {
 fn a_step_is_done_if_a_part_of_it_is() {
     let steps = r#"{ "propose": { "to": "all", "command": "a" } }, { "crash": 1 }, { "restart": "all" }"#;
     assert_eq!(results(steps), []);
+
+    // Two followers refuse before the leader accepts.
+    assert_eq!(results(r#"{ "elect": 2 }, { "propose": { "to": "all", "command": "a" } }"#), []);
 }
 
 #[test]
