@@ -8,7 +8,7 @@ use sim_core::{Digest, Encode, ProcessId};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum StepResult {
-    /// It set, changed or checked something, or a node received its request without refusing it.
+    /// It set, changed or checked something, or its request was not refused before it ended.
     Done,
     /// No node took its request.
     Refused {
