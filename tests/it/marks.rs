@@ -211,6 +211,20 @@ fn time_label(line: &str) -> Option<&str> {
     text.strip_suffix("ms</text>").filter(|time| !time.contains(' '))
 }
 
+/// Fails unless a view has the same rows after its texts have become shorter.
+fn assert_keeps_rows(name: &str, before: &(&str, String), after: &(&str, String)) {
+    let (view, rows) = before;
+    let may_be_full = *view == "explanation" && rows.lines().count() > 1_000;
+    if !may_be_full {
+        return assert_eq!(before, after, "{name}");
+    }
+
+    // An explanation has a limit of lines, so shorter texts make room for more events.
+    let kept: BTreeSet<&str> = after.1.lines().collect();
+    let mut events = rows.lines().filter(|row| row.ends_with('.'));
+    assert_eq!(events.find(|event| !kept.contains(event)), None, "{name}");
+}
+
 #[test]
 fn with_x_for_every_caption_and_panic_text_views_keep_their_rows_and_runs_their_verdicts() {
     let verdict = |example: &Example| -> Vec<_> {
@@ -226,7 +240,7 @@ fn with_x_for_every_caption_and_panic_text_views_keep_their_rows_and_runs_their_
 
         assert_eq!(verdict(&example), verdict(&reworded), "{name}");
         for (before, after) in example.rows().into_iter().zip(reworded.rows()) {
-            assert_eq!(before, after, "{name}");
+            assert_keeps_rows(name, &before, &after);
         }
     }
     assert!(has_death || !cfg!(feature = "mutations"), "no example has a panic text");
