@@ -383,8 +383,9 @@ fn pipelining_mixes_runs_and_changes_no_result_even_if_the_process_fails() {
         let alone = report(&mock.run(fuzz, code).0);
         assert!(!mock.read("events").contains(r#""slot":2"#));
 
-        // The delay lets all runs begin.
-        let again = format!("do case $line in *hello*) {HELLO}; continue;; esac; sleep 0.002; echo");
+        // The delay lets all runs begin. On a busy machine, the second one can take long.
+        let delay = r#"if grep -q '"slot":2' events; then sleep 0.002; else sleep 0.03; fi"#;
+        let again = format!("do case $line in *hello*) {HELLO}; continue;; esac; {delay}; echo");
         let node = mock.read("node.sh").replace("do echo", &again);
         fs::write(mock.0.join("node.sh"), node.replace(r#""1"}"#, r#""1","pipelining":true}"#)).unwrap();
         let (out, errors) = mock.run(fuzz, code);
