@@ -43,6 +43,19 @@ fn a_note_is_shown_like_any_other_whatever_it_says() {
 }
 
 #[test]
+fn a_command_is_shown_as_written_whatever_it_says() {
+    for command in ["seaworthy probe mine", "seaworthy drill 1", "open session", "s1#2 close session"] {
+        let file = scenario(&format!(r#""steps": [{{ "elect": 0 }}, {{ "propose": "{command}" }}]"#));
+        let directory = directory_with("marks_commands", &[("run.json", &file.to_json())]);
+        printed(&directory, "run run.json --trace t.ndjson", 0);
+
+        let table = printed(&directory, "show t.ndjson --view full --width 400", 0);
+        assert!(table.contains(&format!("gets a proposal: \"{command}\"")), "{table}");
+        assert!(table.contains("gets a proposal: test command"), "{table}");
+    }
+}
+
+#[test]
 fn observers_find_a_note_in_a_marked_record() {
     let mut records = Vec::new();
     Run::new(&scenario(&steps_after(NOTES[0]))).observer(&mut records).run().unwrap();

@@ -2,10 +2,8 @@
 
 use seaworthy_checker::record::{Call, Hash64, MessageFacts, Note, Record};
 use sim_core::ProcessId;
+use sim_core::record::MarkKind;
 use std::collections::BTreeMap;
-
-/// How the commands of the liveness check and of the checks of service start.
-const TEST_COMMANDS: [&str; 2] = ["seaworthy probe ", "seaworthy drill "];
 
 /// A command in a log.
 #[derive(Clone, Debug)]
@@ -25,6 +23,8 @@ pub(crate) struct CommandReader {
     calls: BTreeMap<ProcessId, Box<Call>>,
     /// Whether the previous record delivered the request of a client.
     is_request: bool,
+    /// Whether the liveness check has begun. From then on, only checks and clients propose.
+    is_after_steps: bool,
     /// The last entry that was appended: its node and index, and its command.
     appended: Option<((ProcessId, u64), Hash64)>,
 }
@@ -35,6 +35,7 @@ impl CommandReader {
         let is_request =
             matches!(record, Record::Delivered { facts: MessageFacts::ClientRequest { .. }, .. });
         let was_request = core::mem::replace(&mut self.is_request, is_request);
+        self.is_after_steps |= record.mark_kind() == Some(MarkKind::Liveness);
 
         let Record::Noted { process, note } = record else { return None };
         match note {
@@ -44,7 +45,11 @@ impl CommandReader {
             Note::Submitted { command, .. } => {
                 return Some((*command, Command::Call(*process, self.calls.remove(process)?)));
             }
-            Note::Proposed { command, text } => return Some((*command, proposed(text, was_request))),
+            Note::Proposed { command, text } if was_request => return Some((*command, of_client(text))),
+            Note::Proposed { command, .. } if self.is_after_steps => {
+                return Some((*command, Command::Internal("test command")));
+            }
+            Note::Proposed { command, text } => return Some((*command, Command::Text(text.clone()))),
             Note::Append { index, command, .. } => self.appended = Some(((*process, *index), *command)),
             Note::Members { index, .. } => {
                 let (_, command) =
@@ -57,13 +62,11 @@ impl CommandReader {
     }
 }
 
-fn proposed(text: &str, is_of_client: bool) -> Command {
+/// Reads a command in the notation of the store. A call, which has the user's text, is known before that.
+fn of_client(text: &str) -> Command {
     match text {
-        "open session" if is_of_client => Command::Internal("open session"),
-        text if is_of_client && text.ends_with(" close session") => Command::Internal("close session"),
-        text if TEST_COMMANDS.iter().any(|start| text.starts_with(start)) => {
-            Command::Internal("test command")
-        }
+        "open session" => Command::Internal("open session"),
+        text if text.ends_with(" close session") => Command::Internal("close session"),
         text => Command::Text(text.into()),
     }
 }
