@@ -200,11 +200,18 @@ pub(super) fn kind_of_signature(signature: &str) -> Option<Kind> {
     TEXTS.iter().filter(|(rule, ..)| rule.property() == property).find_map(|(rule, words, pattern)| {
         let (taken, quoted) = matches(pattern, text)?;
         let words = [*words].into_iter().chain(taken).flat_map(str::split_whitespace).map(str::to_string);
+        let quoted = quoted.join(": ");
+        let has_reason = !matches!(
+            rule,
+            RuleId::StepImpossible | RuleId::ClientsNotDone | RuleId::CannotStart | RuleId::Panicked
+        );
+        let subject = quoted.split_once(": ").filter(|_| has_reason).map_or(&*quoted, |(first, _)| first);
         Some(Kind {
             rule: *rule,
             words: words.collect(),
             step: step.map(str::to_string),
-            quoted: quoted.join(": "),
+            subject: subject.to_string(),
+            quoted,
         })
     })
 }

@@ -94,13 +94,22 @@ pub(super) struct Kind {
     pub(super) step: Option<String>,
     /// Text that the violation only quotes, such as the message of a panic, without numbers.
     pub(super) quoted: String,
+    /// The part of `quoted` that says what a step asked for, such as the predicate.
+    pub(super) subject: String,
 }
 
 impl Kind {
     pub(super) fn of(facts: &Facts, step: Option<&str>) -> Self {
         let step = step.map(without_numbers);
-        let quoted = without_numbers(&quoted(facts));
-        Self { rule: facts.rule_id(), words: words(facts), step, quoted }
+        let (subject, reason) = quoted(facts);
+        let quoted = reason.map_or_else(|| subject.clone(), |reason| format!("{subject}: {reason}"));
+        Self {
+            rule: facts.rule_id(),
+            words: words(facts),
+            step,
+            quoted: without_numbers(&quoted),
+            subject: without_numbers(&subject),
+        }
     }
 
     pub(super) fn signature(&self) -> Signature {
@@ -123,10 +132,9 @@ impl Kind {
         Signature::new(text)
     }
 
-    /// Returns what a step asked for: the rule, and the first part of the quoted text, such as the predicate.
-    pub(super) fn demand(mut self) -> (RuleId, Vec<String>, String) {
-        self.quoted.truncate(self.quoted.find(": ").unwrap_or(self.quoted.len()));
-        (self.rule, self.words, self.quoted)
+    /// Returns what a step asked for, without the reason why it failed.
+    pub(super) fn demand(self) -> (RuleId, Vec<String>, String) {
+        (self.rule, self.words, self.subject)
     }
 }
 
@@ -181,24 +189,27 @@ fn words(facts: &Facts) -> Vec<String> {
     }
 }
 
-fn quoted(facts: &Facts) -> String {
+/// Returns the text that a violation quotes, and the reason that follows it.
+fn quoted(facts: &Facts) -> (String, Option<&str>) {
     match facts {
-        Facts::Panicked { message, location, .. } => format!("{message} ({location})"),
+        Facts::Panicked { message, location, .. } => (format!("{message} ({location})"), None),
         Facts::AssertFailed { predicate: first, reason: second, .. }
         | Facts::UntilTimedOut { predicate: first, reason: second, .. }
         | Facts::AlwaysFailed { predicate: first, reason: second, .. }
         | Facts::UnexpectedCallResult { returned: first, expected: second }
         | Facts::UnexpectedResponse { request: first, response: Response::Refused(second) } => {
-            format!("{first}: {second}")
+            (first.clone(), Some(second))
         }
         // The node has not seen the request.
-        Facts::UnexpectedResponse { response: Response::Down | Response::Paused, .. } => String::new(),
+        Facts::UnexpectedResponse { response: Response::Down | Response::Paused, .. } => {
+            (String::new(), None)
+        }
         Facts::CannotStart { error: text }
         | Facts::ClientsNotDone { reason: text, .. }
         | Facts::UnexpectedReadResult { result: text, .. }
         | Facts::UnexpectedResponse { request: text, .. }
-        | Facts::StepImpossible { reason: text } => text.clone(),
-        _ => String::new(),
+        | Facts::StepImpossible { reason: text } => (text.clone(), None),
+        _ => (String::new(), None),
     }
 }
 
