@@ -102,8 +102,8 @@ impl Error for Fault {
 
     fn invalid_type(unexpected: Unexpected<'_>, expected: &dyn Expected) -> Self {
         let expected = Self::expected(expected);
-        let clue = if expected.starts_with("an object") { Clue::Object } else { Clue::None };
-        Self { clue, ..Self::custom(format!("found {}: expected {expected}", Self::found(&unexpected))) }
+        let fault = Self::custom(format!("found {}: expected {expected}", Self::found(&unexpected)));
+        Self { clue: Clue::OtherType, ..fault }
     }
 
     fn invalid_value(unexpected: Unexpected<'_>, expected: &dyn Expected) -> Self {

@@ -46,8 +46,8 @@ pub(crate) enum Clue {
     Words(&'static [&'static str]),
     /// An object with this field.
     Missing(&'static str),
-    /// An object.
-    Object,
+    /// A value of another type.
+    OtherType,
 }
 
 impl Clue {

@@ -216,7 +216,7 @@ fn of_value(site: &Site<'_, '_>, flaw: &Flaw) -> Vec<String> {
 
     // The value may lack the key that it belongs under.
     let outer = match flaw.clue {
-        Clue::Object => examples::first_field(key, site.outer_key()),
+        Clue::OtherType => examples::first_field(key, site.outer_key()),
         Clue::Words(expected) => {
             let keys: &[&str] = match key {
                 "expect" => &["violation", "value"],

@@ -115,8 +115,7 @@ pub(super) fn of(site: &Site<'_, '_>, flaw: &Flaw) -> Vec<Edit> {
         _ => Vec::new(),
     };
 
-    let wants_list = flaw.message.contains("a list") || flaw.message.contains("groups");
-    if wants_list && !matches!(value, Value::Array(_) | Value::NullKeyword(_)) {
+    if !matches!(value, Value::Array(_) | Value::NullKeyword(_)) {
         spellings.push(Some(format!("[{}]", written(value))));
     }
     spellings.into_iter().flatten().map(|text| Edit::of(value, text)).collect()
