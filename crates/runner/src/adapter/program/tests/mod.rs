@@ -6,9 +6,11 @@ mod script;
 use super::description::{Description, DescriptionError};
 use super::value::Value;
 use script::{APPEND, Script, Signature, VOTE, record};
-use seaworthy_checker::record::Recognition;
+use seaworthy_checker::record::{Directive, Note, Recognition, StepRefusal, StepResult};
 use seaworthy_checker::violation::Property::{self, *};
 use seaworthy_checker::violation::RuleId;
+use seaworthy_program::DeathKind;
+use sim_core::ProcessId;
 
 fn recognition(script: &Script) -> Recognition {
     let program = script.connect().expect("the program is valid");
@@ -168,4 +170,30 @@ fn a_death_or_an_invalid_action_fails_the_run_with_its_cause() {
         let violation = script.breaks(RuleId::Panicked).outcome.violations.remove(0);
         assert!(violation.what.contains(cause), "{violation:?}");
     }
+}
+
+#[test]
+fn the_text_of_a_death_does_not_decide_its_kind() {
+    for kind in [DeathKind::Panic, DeathKind::RuntimeError, DeathKind::Hang, DeathKind::OutOfMemory] {
+        for message in ["x", "panic: runtime error: x", seaworthy_program::Death::ENDLESS_LOOP] {
+            let mut script = Script::raft().panic(1);
+            script.death = Some((kind, message));
+
+            let violation = script.breaks(RuleId::Panicked).outcome.violations.remove(0);
+            assert_eq!(violation.death_kind(), Some(kind), "{message}");
+        }
+    }
+}
+
+#[test]
+fn a_proposal_without_an_answer_claims_no_reason_for_its_refusal() {
+    let step = r#"{ "propose": { "to": 0, "command": "a", "expect": "refused" } }"#;
+    let results = Script::raft().wait(1).step(step).passes().of(0, |note| match note {
+        Note::Directive(directive) => match **directive {
+            Directive::StepEnded { result, .. } => Some(result),
+            _ => None,
+        },
+        _ => None,
+    });
+    assert_eq!(results, [StepResult::Refused { node: ProcessId(0), why: StepRefusal::Unanswered }]);
 }

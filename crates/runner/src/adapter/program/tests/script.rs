@@ -56,6 +56,8 @@ pub(super) struct Script {
     pub(super) counts_from_zero: bool,
     pub(super) has_status: bool,
     pub(super) timing: [u64; 3],
+    /// The kind and the message of a panic, if they are not the usual ones.
+    pub(super) death: Option<(DeathKind, &'static str)>,
     /// The time, the node and the frame of each act. An empty frame is a panic.
     acts: Vec<(u64, u64, Vec<u8>)>,
     steps: Vec<String>,
@@ -81,6 +83,11 @@ impl Script {
     pub(super) fn restart(mut self, node: u64) -> Self {
         self.steps.push(format!(r#"{{ "crash": {node} }}, {{ "restart": {node} }}"#));
         self.wait(1)
+    }
+
+    pub(super) fn step(mut self, step: &str) -> Self {
+        self.steps.push(step.to_string());
+        self
     }
 
     fn act(mut self, node: u64, frame: Vec<u8>) -> Self {
@@ -207,6 +214,7 @@ impl Script {
 
         let notes = records.into_iter().filter_map(|(_, record)| match record {
             Record::Noted { process, note } => Some((process.0, note)),
+            Record::Declared { note } => Some((0, note)),
             _ => None,
         });
         ScriptRun { outcome, notes: notes.collect() }
@@ -315,7 +323,8 @@ impl Instance for Actor {
         for (_, frame) in self.due.extract_if(.., |(at, _)| *at <= input.now) {
             if frame.is_empty() {
                 let stack = vec![Frame { function: "tick".into(), file: "raft.go".into(), line: 7 }];
-                return Err(Death { kind: DeathKind::Panic, message: "panic: scripted".into(), stack });
+                let (kind, message) = self.script.death.unwrap_or((DeathKind::Panic, "panic: scripted"));
+                return Err(Death { kind, message: message.into(), stack });
             }
             outputs.push(Output::Frame(frame));
         }
