@@ -2,14 +2,15 @@
 
 use super::matching;
 use crate::simulation::Simulation;
-use crate::world::Stage;
+use crate::world::{Scheduled, Stage};
 use crate::{Fault, Observer, Process, ProcessId};
 
 impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     /// Returns whether a fault would have an effect now. An invalid one has none.
     ///
-    /// A crash of a process that is down has none, nor has a drop of messages if none is pending. A fault
-    /// that sets a value or damages a disk, such as a crash point or the quality of a link, always has one.
+    /// A crash of a process that is down has none, nor has a drop of messages if none is pending, or a
+    /// limit that a disk has already. A fault that sets another value or damages a disk, such as a crash
+    /// point or the quality of a link, always has one.
     pub fn has_effect(&self, fault: &Fault) -> bool {
         if self.check(fault).is_err() {
             return false;
@@ -18,7 +19,10 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         let network = &self.world.network;
         let armed = |process: ProcessId| &self.world.disks[process.index()].faults;
         let finds = |stages: &[Stage], from, to, kind| {
-            !self.find_messages(stages, matching(from, to, kind)).is_empty()
+            let fits = matching(from, to, kind);
+            self.world.slab.iter().any(|pending| {
+                matches!(pending, Scheduled::Message { id, stage, .. } if fits(id) && stages.contains(stage))
+            })
         };
 
         match *fault {
