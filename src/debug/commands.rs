@@ -3,7 +3,7 @@
 use super::find::{Direction, Goal};
 use super::help::{COMMANDS, HELP, STEPS};
 use super::inspect::Inspector;
-use super::parse::{self, Place, expected, said};
+use super::parse::{self, Position, expected, said};
 use super::{Breakpoint, Debugger, Reply, Run};
 use crate::text::escaped;
 use crate::view::state_of;
@@ -180,12 +180,12 @@ impl Debugger {
 
     /// Moves to a place in the run. If its records are not kept, runs the scenario again and keeps those
     /// around it.
-    fn go_to(&mut self, place: Place) -> String {
+    fn go_to(&mut self, place: Position) -> String {
         let now = self.now;
         let recording = &self.runs[now].recording;
         let record = match place {
-            Place::Record(record) => record,
-            Place::Time(at) => recording.record_at(at),
+            Position::Record(record) => record,
+            Position::Time(at) => recording.record_at(at),
         };
 
         if recording.index_of(record).is_none() && record > 0 {
@@ -200,8 +200,8 @@ impl Debugger {
 
         let recording = &self.runs[now].recording;
         let event = match place {
-            Place::Record(record) => recording.event_of(record),
-            Place::Time(at) => recording.event_at(at),
+            Position::Record(record) => recording.event_of(record),
+            Position::Time(at) => recording.event_at(at),
         };
         self.go(event)
     }

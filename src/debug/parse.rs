@@ -51,20 +51,20 @@ pub(super) fn record(recording: &Recording, text: &str) -> Result<u64, String> {
 
 /// A place in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Place {
+pub(super) enum Position {
     Record(u64),
     Time(VirtualTime),
 }
 
 /// Parses a place: a record, a time, `start` or `end`.
-pub(super) fn place(recording: &Recording, text: &str) -> Result<Place, String> {
+pub(super) fn place(recording: &Recording, text: &str) -> Result<Position, String> {
     match text {
-        "start" => Ok(Place::Record(1)),
-        "end" => Ok(Place::Record(recording.outcome.records)),
+        "start" => Ok(Position::Record(1)),
+        "end" => Ok(Position::Record(recording.outcome.records)),
         text => match Span::from_str(text.strip_prefix("t=").unwrap_or(text)) {
-            Ok(span) => Ok(Place::Time(VirtualTime::from_nanos(span.nanos()))),
+            Ok(span) => Ok(Position::Time(VirtualTime::from_nanos(span.nanos()))),
             Err(_) if text.starts_with(|c: char| c.is_ascii_digit() || c == '#') => {
-                record(recording, text).map(Place::Record)
+                record(recording, text).map(Position::Record)
             }
             Err(_) => Err(expected("a record such as 31, a time such as 12.5ms, `start` or `end`", text)),
         },

@@ -8,7 +8,7 @@ use crate::phrase::{Phrase, add};
 use crate::records::Records;
 use crate::selection::routine_messages::{self, Fate, Novelty};
 use crate::selection::table::{is_cause, is_implied, is_shown};
-use crate::table_writer::{Cell, Pen, Place, Row};
+use crate::table_writer::{Cell, Pen, Position, Row};
 use crate::{Detail, TableOptions};
 use seaworthy_checker::record::Record;
 use sim_core::record::MarkKind;
@@ -56,14 +56,14 @@ struct OpenEvent {
 
 /// A period with only routine events.
 struct QuietPeriod {
-    place: Place,
+    place: Position,
     marks: Vec<Mark>,
     leaders: BTreeMap<ProcessId, (Mark, HeartbeatCounts)>,
 }
 
 /// A band that further faults may join.
 struct Band {
-    place: Place,
+    place: Position,
     text: String,
     /// The number of faults in it; 0 for a mark.
     faults: usize,
@@ -89,9 +89,13 @@ struct RowWriter<'a> {
 }
 
 impl RowWriter<'_> {
-    fn place(&self, index: usize) -> Place {
+    fn place(&self, index: usize) -> Position {
         let stamp = self.lines[index].0;
-        Place { at: stamp.at, number: stamp.number, violation: self.options.violation == Some(stamp.number) }
+        Position {
+            at: stamp.at,
+            number: stamp.number,
+            violation: self.options.violation == Some(stamp.number),
+        }
     }
 
     fn in_window(&self, index: usize) -> bool {
@@ -277,7 +281,13 @@ impl RowWriter<'_> {
     }
 
     /// Adds an event to the row of its instant, or starts a row. `sender` sent its cause, if any.
-    fn entry(&mut self, place: Place, process: ProcessId, phrases: Vec<String>, sender: Option<ProcessId>) {
+    fn entry(
+        &mut self,
+        place: Position,
+        process: ProcessId,
+        phrases: Vec<String>,
+        sender: Option<ProcessId>,
+    ) {
         self.flush_stretch();
         if self.words.is_client(process) {
             self.flush();

@@ -20,7 +20,7 @@ pub(super) struct Cell {
 
 /// The place of a row or band.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Place {
+pub(super) struct Position {
     pub(super) at: VirtualTime,
     /// The number of its first record.
     pub(super) number: u64,
@@ -31,7 +31,7 @@ pub(super) struct Place {
 /// The cells of several nodes at one instant.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Row {
-    pub(super) place: Place,
+    pub(super) place: Position,
     /// The marks of all nodes; empty if the table has no room for them.
     pub(super) marks: Vec<Mark>,
     pub(super) cells: BTreeMap<ProcessId, Cell>,
@@ -186,17 +186,17 @@ impl Pen {
     }
 
     /// Writes a band across all lanes.
-    pub(super) fn band(&mut self, place: Place, text: &str) {
+    pub(super) fn band(&mut self, place: Position, text: &str) {
         let [left, _, right] = self.borders.corners[1];
         self.across(place, text, [left, self.borders.across, right], BOLD);
     }
 
     /// Writes what a client does. Clients have no lanes.
-    pub(super) fn client_row(&mut self, place: Place, text: &str) {
+    pub(super) fn client_row(&mut self, place: Position, text: &str) {
         self.across(place, text, [self.borders.down, ' ', self.borders.down], PLAIN);
     }
 
-    fn across(&mut self, place: Place, text: &str, [left, fill, right]: [char; 3], style: Style) {
+    fn across(&mut self, place: Position, text: &str, [left, fill, right]: [char; 3], style: Style) {
         let inner = self.layout.inner();
         let text = [text.to_string()];
         for (index, line) in wrap(&text, inner.saturating_sub(4)).iter().enumerate() {
@@ -288,7 +288,7 @@ impl Pen {
         }
     }
 
-    fn begin(&mut self, place: Place, first: bool) {
+    fn begin(&mut self, place: Position, first: bool) {
         let time = self.time(place, first);
         if place.violation {
             if self.color {
@@ -302,7 +302,7 @@ impl Pen {
         }
     }
 
-    fn lane(&mut self, place: Place, lane: usize, mark: Option<Mark>, acts: bool, name: &str, text: &str) {
+    fn lane(&mut self, place: Position, lane: usize, mark: Option<Mark>, acts: bool, name: &str, text: &str) {
         // An inverted row has no other colours.
         let styled = |style: Style| if place.violation { PLAIN } else { style };
         if place.violation {
@@ -321,7 +321,7 @@ impl Pen {
         pad(&mut self.out, used, self.layout.lanes[lane]);
     }
 
-    fn end(&mut self, place: Place) {
+    fn end(&mut self, place: Position) {
         if place.violation {
             self.out.push(self.borders.down);
             if self.color {
@@ -333,7 +333,7 @@ impl Pen {
         self.out.push('\n');
     }
 
-    fn time(&self, place: Place, first: bool) -> String {
+    fn time(&self, place: Position, first: bool) -> String {
         let Layout { pointer, number, time: columns, .. } = self.layout;
         let mut cell = String::with_capacity(columns);
         if !first {

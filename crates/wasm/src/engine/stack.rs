@@ -1,7 +1,7 @@
 //! Reads the stacks of goroutines from the memory of a program.
 
 use super::memory::{half, word, words};
-use super::symbols::{Call, Place, Symbols, short_name};
+use super::symbols::{Call, Location, Symbols, short_name};
 use seaworthy_program::{Frame, Thread};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -96,7 +96,7 @@ impl Stack {
 /// Walks stacks, and remembers the places that it has looked up.
 pub(super) struct Walker {
     pub(super) symbols: Arc<Symbols>,
-    places: BTreeMap<(u64, bool), Place>,
+    places: BTreeMap<(u64, bool), Location>,
 }
 
 impl Walker {
@@ -110,7 +110,7 @@ impl Walker {
         &mut self,
         memory: &[u8],
         start: Cursor,
-        mut visit: impl FnMut(Cursor, &Place) -> bool,
+        mut visit: impl FnMut(Cursor, &Location) -> bool,
     ) -> Option<()> {
         let mut cursor = start;
         for _ in 0..DEPTH_MAX {

@@ -43,7 +43,7 @@ pub(super) struct Call {
 }
 
 /// What a program counter stands for.
-pub(super) struct Place {
+pub(super) struct Location {
     /// The distance from the stack pointer to the return address. The outermost function has none.
     pub(super) frame_size: Option<u32>,
     /// The function and those that are inlined there, innermost first, without generated wrappers.
@@ -101,7 +101,7 @@ impl Symbols {
 
     /// Looks up a program counter: the number of a function, and in the lowest 16 bits a position in it.
     /// A return address stands for the call before it.
-    pub(super) fn place(&self, pc: u64, is_return: bool) -> Option<Place> {
+    pub(super) fn place(&self, pc: u64, is_return: bool) -> Option<Location> {
         let layout = self.layout()?;
         let function = self.function(layout, (pc & !0xffff).checked_sub(layout.text)? / layout.text_unit)?;
         let [_, name, _, _, sizes, files, lines, table_count, unit, _, kinds] =
@@ -132,7 +132,7 @@ impl Symbols {
             at = half(&self.data, entry + 8)?.into();
         }
         // The flags mark the outermost function of a stack, and functions that switch stacks.
-        Some(Place { frame_size: self.value(layout, sizes?, position).filter(|_| flags & 3 == 0), calls })
+        Some(Location { frame_size: self.value(layout, sizes?, position).filter(|_| flags & 3 == 0), calls })
     }
 
     /// Returns the address of the description of the function at this offset in the text.
