@@ -1,8 +1,11 @@
 //! Integration tests of the library and the program.
 
+mod accepted_findings;
+mod calm_default;
 mod campaigns;
 mod capsules;
 mod caveats;
+mod chosen_node;
 #[cfg(all(unix, feature = "mutations"))]
 mod ci_guide;
 mod cli;
@@ -16,6 +19,7 @@ mod explaining;
 #[cfg(feature = "mutations")]
 mod explore;
 mod exported;
+mod findings;
 #[cfg(feature = "mutations")]
 mod fresh_bugs;
 mod fuzzing;
@@ -49,6 +53,7 @@ mod point_of_no_return;
 #[cfg(all(unix, feature = "mutations"))]
 mod project_file;
 mod provoke;
+mod recovery;
 mod scenario_files;
 mod scenario_semantics;
 mod score;
@@ -58,6 +63,7 @@ mod short_output;
 mod show_invalid_traces;
 #[cfg(feature = "mutations")]
 mod shrinking;
+mod sizes;
 mod step_results;
 mod steps;
 mod storage_faults;
