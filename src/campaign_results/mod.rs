@@ -55,6 +55,9 @@ pub struct Campaign {
     /// Whether waived properties fail a run too.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     pub check_anyway: bool,
+    /// Whether a step that does nothing fails a run too.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub check_steps: bool,
     /// Whether notes fail a run too.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     pub strict: bool,
@@ -83,6 +86,7 @@ impl Campaign {
             scenario,
             mutation,
             check_anyway: false,
+            check_steps: false,
             strict: false,
             implementation: None,
         }
@@ -114,6 +118,7 @@ impl Campaign {
             ("seed", there.seeds.clone(), self.seeds.clone()),
             ("strategy", there.strategy.clone(), self.strategy.clone()),
             ("--check-anyway", there.check_anyway.to_string(), self.check_anyway.to_string()),
+            ("--check-steps", there.check_steps.to_string(), self.check_steps.to_string()),
             ("--strict", there.strict.to_string(), self.strict.to_string()),
             ("node", node(there), node(self)),
             ("scenario", name(there), name(self)),

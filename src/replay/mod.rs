@@ -20,6 +20,7 @@ use crate::violation::Property;
 pub(crate) struct Overrides {
     pub(crate) mutation: Option<String>,
     pub(crate) check_anyway: bool,
+    pub(crate) check_steps: bool,
     pub(crate) strict: bool,
 }
 

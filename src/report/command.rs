@@ -19,6 +19,8 @@ pub struct Replay {
     pub mutation: Option<String>,
     /// Whether the command line has `--check-anyway`.
     pub check_anyway: bool,
+    /// Whether the command line has `--check-steps`.
+    pub check_steps: bool,
     /// Whether the command line has `--strict`.
     pub strict: bool,
     /// The arguments that choose the Raft implementation.
@@ -61,6 +63,7 @@ impl Replay {
         if self.capsule.is_none() {
             words.extend(self.mutation.iter().flat_map(|bug| ["--mutation".to_string(), bug.clone()]));
             words.extend(self.check_anyway.then(|| "--check-anyway".to_string()));
+            words.extend(self.check_steps.then(|| "--check-steps".to_string()));
             words.extend(self.strict.then(|| "--strict".to_string()));
         }
         words.iter().map(|word| quoted(word)).collect::<Vec<_>>().join(" ")

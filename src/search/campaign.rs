@@ -337,6 +337,7 @@ pub(crate) fn scenario_of(campaign: &Campaign, strategy: Strategy, seed: u64) ->
     let overrides = Overrides {
         mutation: campaign.mutation.clone(),
         check_anyway: campaign.check_anyway,
+        check_steps: campaign.check_steps,
         strict: campaign.strict,
     };
     if campaign.scenario.is_none() {

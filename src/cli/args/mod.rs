@@ -157,6 +157,9 @@ pub(crate) struct OverrideArgs {
     /// Waive nothing after a fault that Raft need not survive, such as a wiped disk
     #[arg(long)]
     pub(crate) check_anyway: bool,
+    /// Fail if a step is refused, has no effect or never fires
+    #[arg(long)]
+    pub(crate) check_steps: bool,
     /// Hold another Raft to every rule, so that notes become failures
     #[arg(long)]
     pub(crate) strict: bool,
@@ -164,11 +167,16 @@ pub(crate) struct OverrideArgs {
 
 impl OverrideArgs {
     pub(crate) const fn is_used(&self) -> bool {
-        self.mutation.is_some() || self.check_anyway || self.strict
+        self.mutation.is_some() || self.check_anyway || self.check_steps || self.strict
     }
 
     pub(crate) fn to_overrides(&self) -> Overrides {
-        Overrides { mutation: self.mutation.clone(), check_anyway: self.check_anyway, strict: self.strict }
+        Overrides {
+            mutation: self.mutation.clone(),
+            check_anyway: self.check_anyway,
+            check_steps: self.check_steps,
+            strict: self.strict,
+        }
     }
 }
 

@@ -157,6 +157,7 @@ fn define(
     let campaign = Campaign {
         implementation,
         check_anyway: args.overrides.check_anyway,
+        check_steps: args.overrides.check_steps,
         strict: args.overrides.strict,
         ..Campaign::new(seeds, args.strategy.to_string(), scenario, args.overrides.mutation.clone())
     };

@@ -116,6 +116,7 @@ pub(crate) fn of_scenario(
         scenario: path.map(Path::to_path_buf),
         mutation: overrides.mutation.clone(),
         check_anyway: overrides.check_anyway,
+        check_steps: overrides.check_steps,
         strict: overrides.strict,
         node: nodes.arguments(scenario.implementation.as_deref()),
         ..Replay::default()

@@ -230,6 +230,7 @@ fn replay_command(campaign: &Campaign, input: &ReportInput<'_>) -> Replay {
         strategy: input.strategy,
         mutation: campaign.mutation.clone(),
         check_anyway: campaign.check_anyway,
+        check_steps: campaign.check_steps,
         strict: campaign.strict,
         node: input.nodes.arguments(campaign.implementation.as_deref()),
     }
