@@ -60,6 +60,7 @@ const (
 	HandsOver     Feature = "hand_over"       // [HandOver]
 	Refills       Feature = "refill"          // The leader sends its log again to a follower that has lost its data.
 	Operations    Feature = "operations"      // The node asks for sizes and operations in `fuzz`.
+	RoundTrips    Feature = "round_trips"     // No operation waits for a timer or a needless message.
 )
 
 // A Difference is a legal way to differ from the built-in node. The checks accept only the declared ones.
