@@ -4,6 +4,7 @@ package hashicorp
 
 import (
 	"bytes"
+	"errors"
 	"io"
 	"time"
 
@@ -117,29 +118,43 @@ func (t *transport) AppendEntriesPipeline(_ raft.ServerID, to raft.ServerAddress
 	if !t.hasPipelines {
 		return nil, raft.ErrPipelineReplicationNotSupported
 	}
-	p := &pipeline{
-		stream: sim.Stream{To: nodeOf(to)},
-		sent:   make(chan *appendFuture), done: make(chan raft.AppendFuture), closed: make(chan struct{}),
-	}
-	go p.receive()
-	return p, nil
+	stream := sim.Stream{To: nodeOf(to)}
+	return newPipeline(func(request *raft.AppendEntriesRequest) pending { return stream.Send("AppendEntries", request) }), nil
 }
+
+// pending is a call that waits for its reply.
+type pending interface{ Wait(reply any) error }
+
+// errBroken is the result of using a connection after a timeout.
+var errBroken = errors.New("use of closed network connection")
 
 // pipeline has up to two calls in flight on one connection, the default of raft.NetworkTransport.
 type pipeline struct {
-	stream   sim.Stream
+	send     func(*raft.AppendEntriesRequest) pending
 	sent     chan *appendFuture
 	done     chan raft.AppendFuture
 	closed   chan struct{}
 	isClosed bool
+	// isBroken says that a call got no reply. NetworkTransport then closes the connection.
+	isBroken bool
+}
+
+func newPipeline(send func(*raft.AppendEntriesRequest) pending) *pipeline {
+	p := &pipeline{send: send, sent: make(chan *appendFuture), done: make(chan raft.AppendFuture), closed: make(chan struct{})}
+	go p.receive()
+	return p
 }
 
 func (p *pipeline) AppendEntries(request *raft.AppendEntriesRequest, reply *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
-	if p.isClosed {
-		return nil, raft.ErrPipelineShutdown
+	if p.isClosed || p.isBroken {
+		return nil, errBroken
 	}
 	future := &appendFuture{start: time.Now(), request: request, reply: reply, ended: make(chan struct{})}
-	future.call = p.stream.Send("AppendEntries", request)
+	future.call = p.send(request)
+	// The send may have stalled.
+	if p.isBroken {
+		return nil, errBroken
+	}
 	select {
 	case p.sent <- future:
 		return future, nil
@@ -152,7 +167,11 @@ func (p *pipeline) receive() {
 	for {
 		select {
 		case future := <-p.sent:
-			future.err = future.call.Wait(future.reply)
+			future.err = errBroken
+			if !p.isBroken {
+				future.err = future.call.Wait(future.reply)
+				p.isBroken = future.err == sim.ErrNoReply
+			}
 			close(future.ended)
 			select {
 			case p.done <- future:
@@ -179,7 +198,7 @@ type appendFuture struct {
 	start   time.Time
 	request *raft.AppendEntriesRequest
 	reply   *raft.AppendEntriesResponse
-	call    sim.Pending
+	call    pending
 	ended   chan struct{}
 	err     error
 }

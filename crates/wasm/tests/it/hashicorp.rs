@@ -1,6 +1,6 @@
 //! hashicorp/raft 1.7.3: its findings, our fixes for them, and a state machine of the user.
 
-use crate::support::{Package, bulk, go, root, skips_until_night};
+use crate::support::{CommandOutput, Package, bulk, go, program, root, skips_until_night};
 use serde_json::Value;
 use std::fs;
 use std::path::Path;
@@ -9,13 +9,12 @@ use std::process::Command;
 const EXAMPLE: &str = "examples/hashicorp";
 
 /// Each finding, and what `explain` must say about it.
-const FINDINGS: [(&str, &str); 9] = [
+const FINDINGS: [(&str, &str); 8] = [
     ("heartbeat_makes_second_leader", "stalled for 300 ms before `Info` at raft.go:469"),
     ("heartbeat_lowers_term", "wrote an older term"),
     ("transfer_never_ends", "raft.go:1002"),
     ("snapshot_over_conflict", "over a conflicting log"),
     ("commit_beyond_message", "replication.go:218"),
-    ("pipeline_deadlock", "replication.go:520"),
     ("snapshot_loop_after_compaction", "50 times in a row"),
     ("old_snapshot_installed", "log not found (raft.go:1329)"),
     ("removed_leader_never_campaigns", "no node acts as the leader"),
@@ -39,10 +38,39 @@ fn module(more: &str, files: &[(&str, &str)]) -> Package {
 fn each_finding_fails_and_is_explained() {
     let files = fs::read_dir(root().join(EXAMPLE).join("findings")).unwrap().count();
     assert_eq!(files, FINDINGS.len());
-    go(EXAMPLE, "run findings").ends(0, &["9 scenarios passed"]);
+    go(EXAMPLE, "run findings").ends(0, &["8 scenarios passed"]);
     for (name, text) in FINDINGS {
         go(EXAMPLE, &format!("explain findings/{name}.json --quick --width 300")).ends(0, &[text]);
     }
+}
+
+#[test]
+fn a_pipeline_blocks_after_a_refusal_but_not_after_a_loss() {
+    go(EXAMPLE, "explain filestore/pipeline_deadlock.json --go filestore --quick --width 300")
+        .ends(0, &["replication.go:520", "gets only heartbeats"]);
+
+    let loss = r#"{ "name": "loss", "nodes": 3, "steps": [{ "elect": 0 }, { "sleep": "300ms" },
+        { "cut": { "from": 0, "to": 1 } }, { "propose": "a" }, { "sleep": "20ms" }, { "propose": "b" },
+        { "sleep": "20ms" }, { "propose": "c" }, { "reconnect": 1 }, { "sleep": "1s" }] }"#;
+    let package = Package::new(&[("loss.json", loss)]);
+    let mut run = program(EXAMPLE, "run --seeds 0..10 --no-accept");
+    CommandOutput::of(run.arg(package.path().join("loss.json"))).ends(0, &["PASS"]);
+}
+
+#[test]
+fn our_transport_behaves_like_the_real_one() {
+    // Only in a workspace does our module find hashicorp/raft.
+    let workspace = Package::new(&[]);
+    let in_workspace = |arguments: &str| {
+        let mut command = Command::new("go");
+        command.env("GOWORK", workspace.path().join("go.work")).env("CGO_ENABLED", "0");
+        command.args(arguments.split(' ')).current_dir(root());
+        command
+    };
+
+    let modules = ["go", EXAMPLE].map(|module| root().join(module));
+    CommandOutput::of(in_workspace("work init").args(modules)).ends(0, &[]);
+    CommandOutput::of(&mut in_workspace("test -tags seaworthy ./go/hashicorp")).ends(0, &[]);
 }
 
 #[test]
@@ -88,27 +116,36 @@ fn copy(from: &Path, to: &Path) {
     }
 }
 
-#[test]
-fn with_our_fixes_the_findings_and_the_search_pass() {
+/// Returns a module with its own copy of the library, in `raft/`.
+fn module_with_library() -> Package {
     let package = module("replace github.com/hashicorp/raft => ./raft\n", &[]);
     let mut download = Command::new("go");
     download
         .args(["mod", "download", "-json", "github.com/hashicorp/raft"])
         .current_dir(root().join(EXAMPLE));
-    let original: Value = serde_json::from_slice(&download.output().unwrap().stdout).unwrap();
+    let original: Value = serde_json::from_str(&CommandOutput::of(&mut download).stdout).expect("it is JSON");
+    copy(Path::new(original["Dir"].as_str().expect("it is downloaded")), &package.path().join("raft"));
+    package
+}
+
+#[test]
+fn with_our_fixes_the_findings_and_the_search_pass() {
+    let package = module_with_library();
     let library = package.path().join("raft");
-    copy(Path::new(original["Dir"].as_str().unwrap()), &library);
     let mut apply = Command::new("git");
     apply.arg("apply").arg(root().join(EXAMPLE).join("fixes.patch")).current_dir(&library);
     assert!(apply.env("GIT_CEILING_DIRECTORIES", package.path()).status().unwrap().success());
     // Compiling a second copy of the library takes too long for the gate.
     if !skips_until_night("hashicorp/raft passes with our fixes") {
-        for (name, _) in FINDINGS {
-            let text =
-                fs::read_to_string(root().join(EXAMPLE).join(format!("findings/{name}.json"))).unwrap();
+        copy(&root().join(EXAMPLE).join("filestore"), &package.path().join("filestore"));
+        let findings = FINDINGS.map(|(name, _)| ("findings", name, "."));
+        for (directory, name, node) in
+            findings.into_iter().chain([("filestore", "pipeline_deadlock", "filestore")])
+        {
+            let text = fs::read_to_string(root().join(format!("{EXAMPLE}/{directory}/{name}.json"))).unwrap();
             let lines = text.lines().filter(|line| !line.starts_with("  \"expect\""));
             package.write("fixed.json", &lines.collect::<Vec<_>>().join("\n"));
-            let ran = go(package.path(), "run fixed.json").ends(0, &["PASS"]);
+            let ran = go(package.path(), &format!("run fixed.json --go {node}")).ends(0, &["PASS"]);
             assert!(!ran.stdout.contains("never reached"), "{ran:?}");
         }
         go(package.path(), "fuzz --seed 1 --runs 10000").ends(0, &["10000 runs"]);
