@@ -4,6 +4,7 @@
 //! and its number, not on the machine that ran it. Results are therefore sets of chunks, and merging them is
 //! a union. Must not know the command line.
 
+mod evidence;
 #[cfg(feature = "cli")]
 pub(crate) mod file;
 mod read;
@@ -12,6 +13,7 @@ mod tests;
 
 #[doc(hidden)]
 pub use crate::compat::in_campaign_results::*;
+pub use evidence::{Evidence, EvidenceKind};
 pub use read::{Reader, ResultsError};
 
 use crate::SIM_VERSION;
@@ -171,6 +173,9 @@ pub struct FailedRun {
     /// Whether it fails in the same way without the campaign's injected bug. False if the campaign has none.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     pub fails_without_bug: bool,
+    /// What led up to its first violation. Empty if it needs the injected bug.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub evidence: Evidence,
     /// The number of the record at which it failed.
     pub record: u64,
     /// The digest of the run, as `replay` takes it.

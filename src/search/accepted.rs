@@ -3,10 +3,19 @@
 //! The decision needs only a [`FailedRun`]. Results files therefore hold every failure, and stay valid when
 //! the project file changes.
 
-use crate::campaign_results::FailedRun;
+use super::evidence::{self, Demands, Mismatch};
+use super::{Rate, failed_run};
+use crate::campaign_results::{CampaignResults, FailedRun};
+use crate::capsule::Capsule;
+use crate::execute::{Run, Unavailable};
+use crate::fuzz::Strategy;
 use crate::text::escaped;
 use crate::violation::{Property, RuleId, Signature};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+
+/// The fewest failures from which a rate is proposed.
+const RATE_FAILURES_MIN: u64 = 10;
 
 /// One accepted kind of failure.
 #[derive(Clone, Debug)]
@@ -15,9 +24,24 @@ pub(crate) struct Finding {
     /// The only scenario in which it is accepted.
     pub(crate) scenario: Option<String>,
     pub(crate) pattern: Pattern,
+    pub(crate) demands: Arc<Demands>,
+    /// The usual rate of its entry.
+    pub(crate) rate: Option<Rate>,
     pub(crate) reason: Arc<str>,
     /// The line of its entry.
     pub(crate) line: usize,
+}
+
+impl Finding {
+    /// Returns whether a violation of a run is this finding.
+    pub(super) fn matches(&self, run: &FailedRun, signature: Option<&Signature>) -> bool {
+        self.pattern.covers(signature) && self.demands.mismatch(&run.evidence).is_none()
+    }
+
+    /// Returns whether it accepts its signatures whatever their cause.
+    pub(super) fn is_wide(&self) -> bool {
+        self.demands.names.is_empty() && self.pattern != Pattern::Expectations
+    }
 }
 
 /// The violations that a finding accepts.
@@ -46,7 +70,7 @@ impl Pattern {
 }
 
 /// The failures that are accepted for one node, in one scenario or in random ones.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Accepted {
     /// The project file, for messages.
     pub(super) file: String,
@@ -60,6 +84,8 @@ pub(crate) struct Accepted {
     node: Option<String>,
     /// Whether the command line injects a bug.
     has_bug: bool,
+    /// The entries that are far above their usual rate, by line, with the rate that was found.
+    too_frequent: BTreeMap<usize, Rate>,
 }
 
 /// Returns the signatures of all violations of a run, or `None` once if a demanded violation did not occur.
@@ -92,7 +118,91 @@ impl Accepted {
 
         let node = node.map(str::to_string);
         let scenario = scenario.map(str::to_string);
-        Self { file, findings, others, scenario, node, has_bug }
+        Self { file, findings, others, scenario, node, has_bug, too_frequent: BTreeMap::new() }
+    }
+
+    /// Withdraws all entries.
+    pub(crate) fn without_entries(self) -> Self {
+        Self { findings: Vec::new(), ..self }
+    }
+
+    /// Withdraws the entries that these results have far more often than usual.
+    pub(crate) fn within_rates(&self, results: &CampaignResults) -> Self {
+        let mut counts = BTreeMap::new();
+        for run in results.failed().filter(|_| has_usual_rates(results)) {
+            for line in self.lines_of(run) {
+                counts.entry(line).or_insert(Rate { failures: 0, runs: results.runs() }).failures += 1;
+            }
+        }
+        counts.retain(|line, found| self.exceeded_rate(*line, *found).is_some());
+        Self { too_frequent: counts, ..self.clone() }
+    }
+
+    /// Returns the usual rate of the entry in a line, if `found` is far above it. A rate in random scenarios
+    /// says nothing about a written one.
+    pub(super) fn exceeded_rate(&self, line: usize, found: Rate) -> Option<Rate> {
+        let finding = self.findings.iter().find(|it| it.line == line && it.scenario == self.scenario)?;
+        finding.rate.filter(|usual| found.is_far_above(*usual))
+    }
+
+    /// Says that the entry in a line is far above its rate, if it is.
+    pub(super) fn rate_note(&self, line: usize, found: Rate) -> Option<String> {
+        let usual = self.exceeded_rate(line, found)?;
+        Some(format!(
+            "not accepted: {found} runs match {}:{line}, far above its rate of {usual}; another bug may look \
+             the same",
+            self.file
+        ))
+    }
+
+    /// Returns the index of the first finding that a violation of a run is.
+    pub(super) fn finding_of(&self, run: &FailedRun, signature: Option<&Signature>) -> Option<usize> {
+        self.findings.iter().position(|finding| !self.blames_bug(run) && finding.matches(run, signature))
+    }
+
+    /// Returns the lines of the entries that a run counts for: none, unless each violation has one.
+    pub(super) fn lines_of(&self, run: &FailedRun) -> BTreeSet<usize> {
+        let line = |signature| Some(self.findings[self.finding_of(run, signature)?].line);
+        signatures(run).map(line).collect::<Option<_>>().unwrap_or_default()
+    }
+
+    /// Returns whether a run fails only because of the rate of its entry.
+    pub(crate) fn is_too_frequent(&self, run: &FailedRun) -> bool {
+        self.lines_of(run).iter().any(|line| self.too_frequent.contains_key(line))
+    }
+
+    /// Says why the entries for the signatures of a run do not accept it.
+    pub(crate) fn objections(&self, run: &FailedRun) -> Vec<String> {
+        let new = self.new_signatures(run);
+        let objection = |Finding { demands, line, .. }: &Finding| {
+            let why = match demands.mismatch(&run.evidence) {
+                None => return self.rate_note(*line, *self.too_frequent.get(line)?),
+                Some(Mismatch::Stuck(function)) => format!("a goroutine hangs in {function}"),
+                Some(Mismatch::Lacks(kind, name)) => {
+                    let within = demands.within.map(|span| format!(" within {span}")).unwrap_or_default();
+                    format!("the run lacks {} = {}{within}", evidence::key(kind), toml_string(name))
+                }
+            };
+            Some(escaped(&format!("not accepted: {}:{line} has this signature, but {why}", self.file)))
+        };
+
+        let is_near = |finding: &&Finding| new.iter().any(|it| finding.pattern.covers(Some(it)));
+        let near = self.findings.iter().filter(is_near).filter(|_| !self.blames_bug(run));
+        let mut objections: Vec<String> = near.filter_map(objection).collect();
+        objections.dedup();
+        objections
+    }
+
+    /// Describes the run of a capsule's minimal reproduction, if an entry could be about it.
+    pub(crate) fn minimal_run(&self, capsule: &Capsule) -> Result<Option<FailedRun>, Unavailable> {
+        let Some(minimal) = capsule.story.as_ref().filter(|_| self.is_in_use()) else { return Ok(None) };
+        let outcome = Run::unchecked(&minimal.scenario).limits(capsule.limits()).run()?;
+        failed_run(0, &minimal.scenario, capsule.limits(), &outcome, self.has_bug).map(Some)
+    }
+
+    /// Returns whether the node can have entries.
+    pub(crate) const fn is_in_use(&self) -> bool {
+        self.node.is_some()
     }
 
     /// Returns whether a decision needs the run without the injected bug.
@@ -108,7 +218,8 @@ impl Accepted {
 
     /// Returns whether one violation of a run is accepted.
     pub(crate) fn covers(&self, run: &FailedRun, signature: Option<&Signature>) -> bool {
-        !self.blames_bug(run) && self.findings.iter().any(|finding| finding.pattern.covers(signature))
+        let finding = self.finding_of(run, signature).map(|index| &self.findings[index]);
+        finding.is_some_and(|finding| !self.too_frequent.contains_key(&finding.line))
     }
 
     /// Returns whether every violation of a run is accepted.
@@ -122,20 +233,34 @@ impl Accepted {
     }
 
     /// Returns the entry that would accept a run. Its reason is empty, which the file does not allow: the
-    /// user must write one.
-    pub(crate) fn entry_for(&self, run: &FailedRun) -> Option<String> {
-        let node = self.node.as_ref().filter(|_| !self.blames_bug(run))?;
+    /// user must write one. The run of the `minimal` reproduction gives the evidence, and `results` the rate.
+    pub(crate) fn entry_for(
+        &self,
+        run: &FailedRun,
+        minimal: Option<&FailedRun>,
+        results: Option<&CampaignResults>,
+    ) -> Option<String> {
+        let node = self.node.as_ref().filter(|_| !self.blames_bug(run) && self.lines_of(run).is_empty())?;
         let mut lines = vec!["[[accept]]".to_string(), format!("node = {}", toml_string(node))];
         lines.extend(self.scenario.iter().map(|name| format!("scenario = {}", toml_string(name))));
-        let new: Vec<String> = self.new_signatures(run).iter().map(|one| toml_string(one.as_str())).collect();
-        match &new[..] {
-            [] => {}
-            [one] => lines.push(format!("signature = {one}")),
-            all => lines.push(format!("signature = [{}]", all.join(", "))),
+        let new = self.new_signatures(run);
+        lines.extend(toml_line("signature", new.iter().map(|one| one.as_str())));
+
+        let demands = Demands::proposed(&run.evidence, minimal.map(|minimal| &minimal.evidence));
+        lines.extend(demands.lines());
+        if let Some(results) = results.filter(|results| has_usual_rates(results)) {
+            let is_alike = |other: &&FailedRun| {
+                !self.accepts(other)
+                    && self.new_signatures(other).iter().all(|signature| new.contains(signature))
+                    && demands.mismatch(&other.evidence).is_none()
+            };
+            let rate =
+                Rate { failures: results.failed().filter(is_alike).count() as u64, runs: results.runs() };
+            lines.extend((rate.failures >= RATE_FAILURES_MIN).then(|| format!("rate = \"{rate}\"")));
         }
         lines.push("reason = \"\"".to_string());
-        let covers_new =
-            |other: &&Finding| self.new_signatures(run).iter().any(|new| other.pattern.covers(Some(new)));
+
+        let covers_new = |other: &&Finding| new.iter().any(|new| other.pattern.covers(Some(new)));
         if let Some(Finding { line, node, .. }) = self.others.iter().find(covers_new) {
             lines.push(format!("# The entry in line {line} accepts this only for {}.", toml_string(node)));
         }
@@ -145,6 +270,20 @@ impl Accepted {
     /// Returns the path of the project file, for messages.
     pub(crate) fn file(&self) -> &str {
         &self.file
+    }
+}
+
+/// Returns whether rates apply to a campaign. A single strategy finds some failures far more often.
+fn has_usual_rates(results: &CampaignResults) -> bool {
+    results.campaign().strategy == Strategy::default().name()
+}
+
+/// Returns a line of TOML that gives a key one text or a list of them; none without a text.
+pub(super) fn toml_line<'a>(key: &str, texts: impl Iterator<Item = &'a str>) -> Option<String> {
+    match &texts.map(toml_string).collect::<Vec<_>>()[..] {
+        [] => None,
+        [one] => Some(format!("{key} = {one}")),
+        all => Some(format!("{key} = [{}]", all.join(", "))),
     }
 }
 

@@ -1,16 +1,17 @@
 //! A failed run of a search: describes it for the results, and makes it again from them.
 
 use crate::SIM_VERSION;
-use crate::campaign_results::{Campaign, FailedRun};
+use crate::campaign_results::{Campaign, Evidence, FailedRun};
 use crate::execute::{Limits, Outcome, Run, Unavailable};
 use crate::fingerprint::Fingerprint;
 use crate::fuzz::Strategy;
 use crate::replay::ReplayError;
 use crate::scenario::{Scenario, Seed};
-use crate::search::{StopFlag, scenario_of};
+use crate::search::{StopFlag, evidence, scenario_of};
 use crate::violation::Violation;
 
-/// Describes a failed run. With `has_bug`, it makes the run again without the injected bug.
+/// Describes a failed run. It makes the run again for the evidence, and with `has_bug` also without the
+/// injected bug.
 pub(crate) fn failed_run(
     run: u64,
     scenario: &Scenario,
@@ -27,6 +28,11 @@ pub(crate) fn failed_run(
     };
 
     let violation = outcome.violation();
+    let evidence = match violation.filter(|_| !has_bug || fails_without_bug) {
+        Some(violation) => evidence::collect(scenario, outcome.seed, limits, violation)?,
+        None => Evidence::new(),
+    };
+
     let mut signatures = signatures(outcome).into_iter();
     Ok(FailedRun {
         run,
@@ -35,6 +41,7 @@ pub(crate) fn failed_run(
         signature: signatures.next(),
         other_signatures: signatures.collect(),
         fails_without_bug,
+        evidence,
         record: violation.map_or(outcome.records, |violation| violation.record),
         digest: Fingerprint::of(outcome),
     })

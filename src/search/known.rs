@@ -1,21 +1,26 @@
 //! Counts the runs that failed in an accepted way, and describes them as text and JSON.
 
+use super::Rate;
 use super::accepted::{Accepted, Finding, Pattern, signatures};
-use crate::campaign_results::FailedRun;
+use crate::campaign_results::{CampaignResults, FailedRun};
 use crate::scenario::Seed;
 use crate::text::escaped;
 use crate::violation::{Property, Signature};
 use crate::words::counted;
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The accepted failures among some runs.
 pub(crate) struct AcceptedRuns<'a> {
     pub(crate) accepted: &'a Accepted,
     /// The number of accepted runs.
     pub(crate) runs: u64,
-    /// Their signatures, each with its number of runs and the first seed. A rule may accept several.
-    kinds: BTreeMap<Option<Signature>, (u64, Seed)>,
+    /// The number of runs and the first seed, by signature and index of the finding.
+    kinds: BTreeMap<(Option<Signature>, usize), (u64, Seed)>,
+    /// The runs of a sweep that match each entry, by its line.
+    matches: BTreeMap<usize, u64>,
+    /// What to say about each entry that a sweep has had far too often, by its line.
+    rate_notes: BTreeMap<usize, String>,
     /// For each finding, whether it occurred, also next to a new violation.
     has_occurred: Vec<bool>,
 }
@@ -25,19 +30,50 @@ const NO_VIOLATION: &str = "the demanded violation does not occur";
 
 impl<'a> AcceptedRuns<'a> {
     pub(crate) fn new(accepted: &'a Accepted) -> Self {
-        Self { accepted, runs: 0, kinds: BTreeMap::new(), has_occurred: vec![false; accepted.findings.len()] }
+        Self {
+            accepted,
+            runs: 0,
+            kinds: BTreeMap::new(),
+            matches: BTreeMap::new(),
+            rate_notes: BTreeMap::new(),
+            has_occurred: vec![false; accepted.findings.len()],
+        }
     }
 
-    /// Counts a failed run if it is accepted, and returns whether it is.
+    /// Counts the accepted runs of a campaign. [`Accepted::within_rates`] has checked its rates.
+    pub(crate) fn of(accepted: &'a Accepted, results: &CampaignResults) -> Self {
+        let mut known = Self::new(accepted);
+        for run in results.failed() {
+            known.count(run);
+        }
+        known
+    }
+
+    /// Counts the next failed run of a sweep if it is accepted, and returns whether it is.
     pub(crate) fn add(&mut self, run: &FailedRun) -> bool {
+        let mut is_too_frequent = false;
+        for line in self.accepted.lines_of(run) {
+            let failures = self.matches.entry(line).or_default();
+            *failures += 1;
+            if let Some(note) = self.accepted.rate_note(line, Rate { failures: *failures, runs: run.run + 1 })
+            {
+                self.rate_notes.insert(line, note);
+                is_too_frequent = true;
+            }
+        }
+        !is_too_frequent && self.count(run)
+    }
+
+    fn count(&mut self, run: &FailedRun) -> bool {
         for (finding, has_occurred) in self.accepted.findings.iter().zip(&mut self.has_occurred) {
-            *has_occurred |= signatures(run).any(|signature| finding.pattern.covers(signature));
+            *has_occurred |= signatures(run).any(|signature| finding.matches(run, signature));
         }
         let is_accepted = self.accepted.accepts(run);
         if is_accepted {
             self.runs += 1;
             for signature in signatures(run) {
-                self.kinds.entry(signature.cloned()).or_insert((0, run.seed)).0 += 1;
+                let finding = self.accepted.finding_of(run, signature).expect("the run is accepted");
+                self.kinds.entry((signature.cloned(), finding)).or_insert((0, run.seed)).0 += 1;
             }
         }
         is_accepted
@@ -46,9 +82,8 @@ impl<'a> AcceptedRuns<'a> {
     /// Returns each kind that occurred with the first finding that accepts it, the most frequent first.
     fn kinds(&self) -> Vec<(Option<&Signature>, u64, Seed, &Finding)> {
         let mut kinds = Vec::new();
-        for (signature, (runs, seed)) in &self.kinds {
-            let finding = self.accepted.findings.iter().find(|it| it.pattern.covers(signature.as_ref()));
-            kinds.push((signature.as_ref(), *runs, *seed, finding.expect("only accepted runs are counted")));
+        for ((signature, finding), (runs, seed)) in &self.kinds {
+            kinds.push((signature.as_ref(), *runs, *seed, &self.accepted.findings[*finding]));
         }
         kinds.sort_by_key(|(_, runs, ..)| core::cmp::Reverse(*runs));
         kinds
@@ -81,7 +116,22 @@ impl<'a> AcceptedRuns<'a> {
         self.kinds().into_iter().map(line).collect()
     }
 
-    /// Returns a line for each finding that did not occur in `runs` runs.
+    /// Returns a warning if an entry without evidence has accepted a run.
+    pub(crate) fn wide_warning(&self) -> Option<String> {
+        let wide = self.kinds().into_iter().filter(|(.., finding)| finding.is_wide());
+        let lines: BTreeSet<usize> = wide.map(|(.., finding)| finding.line).collect();
+        let lines: Vec<String> = lines.iter().map(usize::to_string).collect();
+        (!lines.is_empty()).then(|| {
+            format!(
+                "warning: an entry without evidence may hide other bugs with its signature ({}:{})",
+                self.accepted.file,
+                lines.join(", ")
+            )
+        })
+    }
+
+    /// Returns the remarks on the entries after `runs` runs: which did not occur, which occurred too often,
+    /// and which may hide other bugs.
     pub(crate) fn not_occurred(&self, runs: u64) -> Vec<String> {
         let line = |finding: &Finding| {
             let what = match (&finding.pattern, finding.scenario.as_deref()) {
@@ -101,7 +151,7 @@ impl<'a> AcceptedRuns<'a> {
             ))
         };
 
-        self.absent().map(line).collect()
+        self.absent().map(line).chain(self.rate_notes.values().cloned()).chain(self.wide_warning()).collect()
     }
 
     /// Returns each kind that occurred, and then each finding that did not.
@@ -118,6 +168,8 @@ impl<'a> AcceptedRuns<'a> {
                 "signature": signature.map(Signature::as_str),
                 "reason": &*finding.reason,
                 "line": finding.line,
+                "may_hide_others": finding.is_wide(),
+                "rate": finding.rate.map(|rate| rate.to_string()),
                 "count": count,
                 "seed": seed,
             })

@@ -6,15 +6,18 @@
 pub(crate) mod accepted;
 mod campaign;
 mod clock;
+pub(crate) mod evidence;
 mod failure;
 mod known;
+mod rate;
 mod shard;
 mod sweep;
 
 pub(crate) use accepted::Accepted;
 pub(crate) use campaign::{Ending, Plan, Seeds, scenario_of};
 pub(crate) use clock::{StopFlag, Watch};
-pub(crate) use failure::ReplayedFailure;
+pub(crate) use failure::{ReplayedFailure, failed_run};
 pub(crate) use known::AcceptedRuns;
+pub(crate) use rate::Rate;
 pub(crate) use shard::Shard;
 pub(crate) use sweep::{SHOWN_MAX, Sweep};

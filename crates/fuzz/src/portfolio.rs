@@ -89,6 +89,12 @@ impl Strategy {
         }
     }
 
+    /// Returns the strategy that has drawn a scenario; `None` for a written one.
+    #[must_use]
+    pub fn of_scenario(scenario: &Scenario) -> Option<Self> {
+        scenario.name.strip_prefix("fuzz_")?.parse().ok()
+    }
+
     /// Returns the strategy that draws the scenario of `seed`: itself, or the one that the portfolio picks.
     #[must_use]
     pub fn of(self, seed: u64) -> Self {

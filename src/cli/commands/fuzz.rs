@@ -98,7 +98,7 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
         states: args.coverage.then_some(&summary.states),
         extent: &extent,
         nodes: &nodes,
-        accepted: plan.accepted,
+        accepted: &plan.accepted.within_rates(&results),
         stop: plan.stop,
     };
     let result = campaign::print_report(&results, &input, &args.report, output);

@@ -54,7 +54,7 @@ fn merge_files(args: &Merge, context: &Context, output: &mut Output) -> Result<E
         campaign.strategy.parse().map_err(|why: String| Failure::new(Exit::BadInput, why))?;
     let nodes = Nodes::new(&args.node, context, output)?;
     nodes.check_recorded(&args.files[0], campaign.implementation.as_deref())?;
-    let accepted = campaign::accepted(campaign, &nodes, &args.report);
+    let accepted = campaign::accepted(campaign, &nodes, &args.report).within_rates(&merged);
     let has_failed = merged.failed().any(|run| !accepted.accepts(run));
     if has_failed && campaign.sim_version == crate::SIM_VERSION {
         nodes.check_started(&args.files[0], campaign.implementation.as_deref())?;

@@ -11,9 +11,11 @@ use crate::cli::reports::suite::Suite;
 use crate::cli::terminal::output::{Output, print_result};
 use crate::cli::{Exit, Failure};
 use crate::execute::build::abilities;
+use crate::fuzz::Strategy;
 use crate::replay::Subject;
 use crate::report;
 use crate::scenario::{Expect, Scenario, Seed};
+use crate::search::failed_run;
 use crate::text::{escaped, time};
 use crate::words::shown;
 use serde_json::json;
@@ -119,10 +121,23 @@ fn replay_seed(seed: u64, args: &Args, context: &Context, output: &mut Output) -
 
 /// Replays a capsule. If it is reproduced, the drawing and the verdict are those of its minimal reproduction.
 fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
-    let capsule = files::read_capsule(path, &Nodes::new(&args.node, context, output)?)?;
+    let nodes = Nodes::new(&args.node, context, output)?;
+    let capsule = files::read_capsule(path, &nodes)?;
     let replayed = if args.approximate { capsule.replay_approximately() } else { capsule.replay() };
     let replayed = replayed.map_err(|error| Failure::file(path, error))?;
     let (what, exit) = capsules::explained(&replayed.answer, &capsule);
+
+    // Without the entries that exist, so that the proposal can replace a wide one.
+    let Scenario { implementation, mutation, name, .. } = &capsule.scenario;
+    let written = Some(name.as_str()).filter(|_| Strategy::of_scenario(&capsule.scenario).is_none());
+    let has_bug = mutation.is_some() && written.is_none();
+    let accepted = nodes.accepted(implementation.as_deref(), written, false).without_entries();
+    let entry = if replayed.answer == Answer::Reproduced && !has_bug && accepted.is_in_use() {
+        let run = failed_run(0, &capsule.scenario, capsule.limits(), &replayed.outcome, false)?;
+        accepted.entry_for(&run, accepted.minimal_run(&capsule)?.as_ref(), None)
+    } else {
+        None
+    };
 
     let mut subject = Subject::of_capsule(capsule.clone(), context.replay_of(path), false);
     subject.scenario.expect = Expect::Pass;
@@ -144,11 +159,14 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
             "capsule": capsules::about(Some(path), &capsule),
             "answer": capsules::word(&replayed.answer),
             "told": what,
+            "entry": entry,
             "violations": replayed.outcome.violations,
         });
         context.print_json(document, output)?;
     } else if let Some(played) = played.filter(|_| is_drawn) {
-        play.print(&played, &[what], next, context, output)?;
+        play.print(&played, &[what], None, context, output)?;
+        capsules::print_entry(entry, &accepted, output)?;
+        next.map_or(Ok(()), |command| output.next(&command))?;
     } else {
         let violation = &capsule.violation;
         let title =

@@ -5,8 +5,9 @@ use crate::cli::context::Context;
 use crate::cli::reports::pages;
 use crate::cli::terminal::output::Output;
 use crate::cli::{Exit, Failure};
-use crate::execute::{Limits, Outcome, Unavailable};
+use crate::execute::Unavailable;
 use crate::scenario::Scenario;
+use crate::search::Accepted;
 use crate::shrink::Progress;
 use crate::words::counted;
 use indicatif::ProgressBar;
@@ -35,23 +36,9 @@ pub(crate) fn write_page(
     })
 }
 
-/// Makes a capsule of a failed run, shrinks it if `shrinks` is set, and writes it into a directory. A capsule
-/// that cannot be written is returned too, because shrinking took long; the program reports the error at the
-/// end.
-pub(crate) fn save(
-    folder: &Path,
-    scenario: &Scenario,
-    outcome: &Outcome,
-    limits: Limits,
-    shrinks: bool,
-    context: &Context,
-    output: &mut Output,
-) -> Result<Option<SavedCapsule>, Unavailable> {
-    let Some(mut capsule) = Capsule::of(scenario, outcome, limits)? else { return Ok(None) };
-    if shrinks {
-        shrink_with_spinner(&mut capsule, output)?;
-    }
-
+/// Writes a capsule and its HTML report into a directory. A capsule that cannot be written is returned too,
+/// because shrinking took long; the program reports the error at the end.
+pub(crate) fn write(folder: &Path, capsule: Capsule, context: &Context, output: &mut Output) -> SavedCapsule {
     let path = match capsule::keep(folder, &capsule) {
         Ok(path) => Some(path),
         Err(KeepError { path, error }) => {
@@ -60,7 +47,19 @@ pub(crate) fn save(
         }
     };
     let page = path.as_deref().and_then(|path| write_page(path, &capsule, context, output));
-    Ok(Some(SavedCapsule { capsule, path, page }))
+    SavedCapsule { capsule, path, page }
+}
+
+/// Prints the entry that would accept a failure, if there is one.
+pub(crate) fn print_entry(
+    entry: Option<String>,
+    accepted: &Accepted,
+    output: &mut Output,
+) -> std::io::Result<()> {
+    let Some(entry) = entry.filter(|_| !output.quiet) else { return Ok(()) };
+    output.line(&format!("to accept this failure, add these lines and a reason to {}:", accepted.file()))?;
+    // Not wrapped: they are for copying.
+    output.raw(format!("  {}\n", entry.replace('\n', "\n  ")).as_bytes())
 }
 
 /// Returns the size of a minimal reproduction as its scenario file has it, and that of the original run.

@@ -1,20 +1,31 @@
 //! Reads a project file. An error has the line and the column.
 
 use super::{NamedNode, Project, Source};
+use crate::campaign_results::EvidenceKind;
 use crate::cli::args;
 use crate::node::BUILTIN;
+use crate::scenario::Step;
+use crate::search::Rate;
 use crate::search::accepted::{Finding, Pattern};
+use crate::search::evidence::{self, Demands, Event, OPTIONS};
 use crate::text::diagnostics::{Excerpt, FileError, Problem, did_you_mean};
 use crate::text::short;
 use crate::violation::{Property, RuleId, Signature};
 use crate::words::shown;
 use core::ops::Range;
 use std::path::Path;
+use std::sync::Arc;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 /// The most findings in a file. An entry has one for each node, scenario, and rule or signature.
 const FINDINGS_MAX: usize = 10_000;
+
+/// The kinds of evidence that have a key.
+const EVIDENCE: [EvidenceKind; 8] = {
+    use EvidenceKind::*;
+    [Stack, Blocked, Stall, Printed, After, AfterAnywhere, Option, Step]
+};
 
 /// What is wrong, and at which bytes.
 type SpannedError = (Range<usize>, String);
@@ -130,8 +141,11 @@ fn node(name: Text<'_>, value: &Value<'_>) -> Result<NamedNode, SpannedError> {
 
 /// Reads an `[[accept]]` entry.
 fn add_findings(entry: &Value<'_>, line: usize, findings: &mut Vec<Finding>) -> Result<(), SpannedError> {
-    let [nodes, rules, signatures, scenarios, reason] =
-        fields(table(entry, "`[[accept]]`")?, ["node", "rule", "signature", "scenario", "reason"])?;
+    let mut keys = vec!["node", "rule", "signature", "scenario", "reason", "rate", "within"];
+    keys.extend(EVIDENCE.map(evidence::key));
+    let keys: [&str; 7 + EVIDENCE.len()] = keys.try_into().expect("there are seven other keys");
+    let [nodes, rules, signatures, scenarios, reason, rate, within, names @ ..] =
+        fields(table(entry, "`[[accept]]`")?, keys)?;
     let lacks = |what: &str| (entry.span(), format!("this entry has no {what}"));
 
     let nodes: Vec<String> = strings(nodes)?.into_iter().map(node_name).collect::<Result<_, _>>()?;
@@ -151,8 +165,11 @@ fn add_findings(entry: &Value<'_>, line: usize, findings: &mut Vec<Finding>) -> 
         (false, false) => {}
     }
 
+    let demands = Arc::new(demands(names, within)?);
+    let rate: Option<Rate> = rate.map(parsed).transpose()?;
+
     let (span, reason) = string(reason.ok_or_else(|| lacks("`reason`"))?)?;
-    let reason: std::sync::Arc<str> = reason.split_whitespace().collect::<Vec<_>>().join(" ").into();
+    let reason: Arc<str> = reason.split_whitespace().collect::<Vec<_>>().join(" ").into();
     if reason.is_empty() {
         return Err((span, "the reason is empty: say why this failure is accepted".to_string()));
     }
@@ -168,12 +185,68 @@ fn add_findings(entry: &Value<'_>, line: usize, findings: &mut Vec<Finding>) -> 
                 node: node.clone(),
                 scenario: scenario.map(str::to_string),
                 pattern: pattern.clone(),
+                demands: demands.clone(),
+                rate,
                 reason: reason.clone(),
                 line,
             }));
         }
     }
     Ok(())
+}
+
+fn parsed<T: core::str::FromStr<Err: ToString>>(value: &Value<'_>) -> Result<T, SpannedError> {
+    let (span, text) = string(value)?;
+    text.parse::<T>().map_err(|error| (span, error.to_string()))
+}
+
+/// Reads the evidence of an entry from the values of [`EVIDENCE`] and of `within`.
+fn demands(
+    values: [Option<&Value<'_>>; EVIDENCE.len()],
+    within: Option<&Value<'_>>,
+) -> Result<Demands, SpannedError> {
+    use EvidenceKind::{After, AfterAnywhere, Printed, Stall};
+    let mut names = Vec::new();
+    for (kind, value) in EVIDENCE.into_iter().zip(values) {
+        for (span, name) in strings(value)? {
+            names.push((kind, evidence_name(kind, name).map_err(|why| (span, why))?));
+        }
+    }
+
+    let has_time = names.iter().any(|(kind, _)| matches!(kind, After | AfterAnywhere | Printed | Stall));
+    if let Some(within) = within.filter(|_| !has_time) {
+        return Err((
+            within.span(),
+            "`within` needs `after`, `after_anywhere`, `stall` or `printed`".to_string(),
+        ));
+    }
+    Ok(Demands { names, within: within.map(parsed).transpose()? })
+}
+
+fn evidence_name(kind: EvidenceKind, name: &str) -> Result<String, String> {
+    let (what, known): (&str, Vec<&str>) = match kind {
+        _ if name.trim().is_empty() => return Err("an empty text is no evidence".to_string()),
+        EvidenceKind::Printed => return Ok(evidence::without_numbers(name)),
+        EvidenceKind::Stack | EvidenceKind::Blocked | EvidenceKind::Stuck | EvidenceKind::Stall => {
+            let why = "expected a function, such as \"runLeader\": lines move with every edit";
+            return if name.contains(':') { Err(why.to_string()) } else { Ok(name.to_string()) };
+        }
+        // Only the program knows its settings.
+        EvidenceKind::Option if name.contains('=') => return Ok(name.to_string()),
+        EvidenceKind::Option => ("option", OPTIONS.to_vec()),
+        EvidenceKind::After | EvidenceKind::AfterAnywhere => {
+            ("event", Event::ALL.iter().map(|event| event.name()).collect())
+        }
+        EvidenceKind::Step => ("step", Step::verbs().collect()),
+    };
+    if known.contains(&name) {
+        return Ok(name.to_string());
+    }
+    Err(format!(
+        "unknown {what} `{}`: see `seaworthy manual project-file`{}",
+        short(name),
+        did_you_mean(name, known)
+    ))
 }
 
 fn rule_id((span, name): Text<'_>) -> Result<RuleId, SpannedError> {

@@ -1,7 +1,7 @@
 //! Tests of reading a project file, and of what it accepts.
 
 use super::{Project, read};
-use crate::campaign_results::FailedRun;
+use crate::campaign_results::{Evidence, FailedRun};
 use crate::scenario::Seed;
 use crate::search::accepted::toml_string;
 use crate::search::{Accepted, AcceptedRuns};
@@ -38,6 +38,7 @@ fn failure(signatures: &[&str]) -> FailedRun {
         signature: signatures.next(),
         other_signatures: signatures.collect(),
         fails_without_bug: false,
+        evidence: Evidence::new(),
         record: 1,
         digest: "0123456789abcdef".parse().expect("it is a digest"),
     }
@@ -116,15 +117,16 @@ fn a_run_with_a_second_violation_is_new_and_its_first_is_not_called_absent() {
     let mut known = AcceptedRuns::new(&accepted);
     let run = failure(&[STALE, "linearizability"]);
     assert!(!known.add(&run) && known.runs == 0);
-    assert!(accepted.entry_for(&run).unwrap().contains("\nsignature = \"linearizability\"\n"));
+    assert!(accepted.entry_for(&run, None, None).unwrap().contains("\nsignature = \"linearizability\"\n"));
     assert_eq!(known.not_occurred(9), ["accepted, but did not occur in 9 runs: no_progress (p.toml:1)"]);
 }
 
 #[test]
 fn the_printed_entry_points_to_one_for_another_node() {
     let project = parse(&entry("rule = 'stale_read'")).unwrap();
-    let printed =
-        |signature| project.accepted(&["A"], None, false).entry_for(&failure(&[signature])).unwrap();
+    let printed = |signature| {
+        project.accepted(&["A"], None, false).entry_for(&failure(&[signature]), None, None).unwrap()
+    };
     assert!(
         printed("read_safety: stale_read").ends_with("\n# The entry in line 1 accepts this only for \"a\".")
     );
@@ -145,7 +147,7 @@ fn a_rule_reports_each_signature_that_it_accepts() {
 fn a_failure_that_needs_the_injected_bug_is_never_accepted() {
     let accepted = accepted("rule = 'stale_read'", None, true);
     let run = failure(&[STALE]);
-    assert!(!accepted.accepts(&run) && accepted.entry_for(&run).is_none());
+    assert!(!accepted.accepts(&run) && accepted.entry_for(&run, None, None).is_none());
     assert!(accepted.accepts(&FailedRun { fails_without_bug: true, ..run }));
 }
 
@@ -160,7 +162,7 @@ proptest! {
     fn the_printed_entry_accepts_its_run(text in prop::collection::vec(any::<char>(), 0..30)) {
         let text: String = text.into_iter().collect();
         let run = failure(&[&format!("no_panic: panicked: {text}"), STALE]);
-        let entry = parse("").unwrap().accepted(&["a"], Some(&text), false).entry_for(&run).unwrap();
+        let entry = parse("").unwrap().accepted(&["a"], Some(&text), false).entry_for(&run, None, None).unwrap();
         prop_assert!(parse(&entry).unwrap_err().contains("the reason is empty"));
         let project = parse(&entry.replace("\nreason = \"\"", "\nreason = 'known'")).unwrap();
         prop_assert!(project.accepted(&["a"], Some(&text), false).accepts(&run));

@@ -67,6 +67,7 @@ pub(crate) fn write_campaign<'a>(
 
 fn with_reproduction(finding: Finding, kind: &FailureKind<'_>) -> Finding {
     let finding = finding.with("failing runs of this kind", kind.group.all.len()).with("replay", &kind.line);
+    let finding = kind.objections().iter().fold(finding, |finding, why| finding.with("project file", why));
     match kind.saved.as_ref().map(|saved| (&saved.path, &saved.capsule.story)) {
         Some((Some(path), _)) => finding.with("capsule", shown(path)),
         Some((None, Some(minimal))) => finding.with("minimal reproduction", minimal.scenario.to_text()),

@@ -2,7 +2,8 @@
 //! text and JSON.
 
 use super::{ReportInput, SEEDS_SHOWN, replay_command};
-use crate::campaign_results::{Campaign, FailedRun, Group};
+use crate::campaign_results::{Campaign, CampaignResults, FailedRun, Group};
+use crate::capsule::Capsule;
 use crate::cli::Failure;
 use crate::cli::args::ReportOptions;
 use crate::cli::context::Context;
@@ -31,6 +32,8 @@ pub(crate) struct FailureKind<'a> {
     /// The command that replays it.
     pub(crate) line: String,
     pub(crate) saved: Option<SavedCapsule>,
+    /// The run of its minimal reproduction, if an entry could be about it.
+    minimal: Option<FailedRun>,
     /// The result of the search for its harm, if there was one.
     pub(super) harm: Option<harm::Report>,
 }
@@ -39,7 +42,16 @@ impl<'a> FailureKind<'a> {
     /// Returns a kind of failure as the results describe it, without a replay.
     pub(super) fn recorded(group: &'a Group<'a>, replay: &Replay, accepted: &'a Accepted) -> Self {
         let line = replay.line(group.shortest.seed.0, &group.shortest.digest);
-        Self { group, accepted, replayed: None, replay: replay.clone(), line, saved: None, harm: None }
+        Self {
+            group,
+            accepted,
+            replayed: None,
+            replay: replay.clone(),
+            line,
+            saved: None,
+            minimal: None,
+            harm: None,
+        }
     }
 
     /// Returns the violations of the run that are not accepted, if it was replayed.
@@ -47,6 +59,16 @@ impl<'a> FailureKind<'a> {
         let all = self.replayed.iter().flat_map(|run| &run.outcome.violations);
         all.filter(|violation| !self.accepted.covers(self.group.shortest, Some(&violation.signature())))
             .collect()
+    }
+
+    /// Returns the entry that would accept the failure.
+    pub(super) fn entry(&self, results: &CampaignResults) -> Option<String> {
+        self.accepted.entry_for(self.group.shortest, self.minimal.as_ref(), Some(results))
+    }
+
+    /// Says why the entries with its signature do not accept the failure.
+    pub(super) fn objections(&self) -> Vec<String> {
+        self.accepted.objections(self.group.shortest)
     }
 
     /// Returns whether the first violation is accepted, and only a later one is new.
@@ -186,6 +208,7 @@ pub(super) fn replay<'a>(
         replay,
         line,
         saved: None,
+        minimal: None,
         harm: None,
     })
 }
@@ -195,19 +218,23 @@ pub(super) fn replay<'a>(
 pub(super) fn save(
     args: &ReportOptions,
     input: &ReportInput<'_>,
-    one: &FailureKind<'_>,
+    one: &mut FailureKind<'_>,
     output: &mut Output,
-) -> Result<Option<SavedCapsule>, Failure> {
-    let Some(run) = one.replayed.as_ref().filter(|_| !args.no_capsule) else { return Ok(None) };
-    Ok(capsules::save(
-        &args.capsules,
-        &run.scenario,
-        &run.outcome,
-        run.limits,
-        shrinks(args, input, one),
-        input.nodes.context,
-        output,
-    )?)
+) -> Result<(), Failure> {
+    let Some(run) = one.replayed.as_ref().filter(|_| !args.no_capsule) else { return Ok(()) };
+    let Some(mut capsule) = Capsule::of(&run.scenario, &run.outcome, run.limits)? else { return Ok(()) };
+    if shrinks(args, input, one) {
+        capsules::shrink_with_spinner(&mut capsule, output)?;
+        one.minimal = input.stop.unless_abandoned(one.accepted.minimal_run(&capsule))?.flatten();
+    }
+
+    // Shrinking keeps the signature, but may arrive at another cause of it.
+    if one.minimal.take_if(|minimal| input.accepted.covers(minimal, minimal.signature.as_ref())).is_some() {
+        output.info("shrinking led to an accepted failure, so the capsule holds only the whole run");
+        capsule.story = None;
+    }
+    one.saved = Some(capsules::write(&args.capsules, capsule, input.nodes.context, output));
+    Ok(())
 }
 
 fn shrinks(args: &ReportOptions, input: &ReportInput<'_>, one: &FailureKind<'_>) -> bool {
@@ -276,17 +303,13 @@ pub(super) fn print_saved(one: &FailureKind<'_>, output: &mut Output) -> Result<
 }
 
 /// Prints the harm of a kind of failure, and the entry that would accept the failure.
-pub(super) fn print_harm_and_entry(one: &FailureKind<'_>, output: &mut Output) -> Result<(), Failure> {
-    for line in one.harm.iter().flat_map(harm::Report::lines) {
+pub(super) fn print_harm_and_entry(
+    one: &FailureKind<'_>,
+    results: &CampaignResults,
+    output: &mut Output,
+) -> Result<(), Failure> {
+    for line in one.harm.iter().flat_map(harm::Report::lines).chain(one.objections()) {
         output.line(&line)?;
     }
-    if let Some(entry) = one.accepted.entry_for(one.group.shortest).filter(|_| !output.quiet) {
-        output.line(&format!(
-            "to accept this failure, add these lines and a reason to {}:",
-            one.accepted.file()
-        ))?;
-        // Not wrapped: they are for copying.
-        output.raw(format!("  {}\n", entry.replace('\n', "\n  ")).as_bytes())?;
-    }
-    Ok(())
+    Ok(capsules::print_entry(one.entry(results), one.accepted, output)?)
 }

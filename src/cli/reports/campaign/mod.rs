@@ -6,7 +6,7 @@ mod kind;
 mod page;
 
 use crate::SIM_VERSION;
-use crate::campaign_results::{Campaign, CampaignResults, Group};
+use crate::campaign_results::{Campaign, CampaignResults, FailedRun, Group};
 use crate::cli::args::{Format, ReportOptions};
 use crate::cli::edition::program;
 use crate::cli::nodes::Nodes;
@@ -105,8 +105,12 @@ pub(crate) fn print_report(
     output: &mut Output,
 ) -> Result<Exit, Failure> {
     let version = results.campaign().sim_version;
-    let mut known = AcceptedRuns::new(input.accepted);
-    let groups = results.groups_where(|run| !known.add(run));
+    let known = AcceptedRuns::of(input.accepted, results);
+    // Apart, so that a shorter run of a known cause does not stand for one that no entry matches.
+    let is_too_frequent = |run: &FailedRun| input.accepted.is_too_frequent(run);
+    let mut groups = results.groups_where(|run| !input.accepted.accepts(run) && !is_too_frequent(run));
+    groups.extend(results.groups_where(is_too_frequent));
+
     let all_accepted = Extent::Incomplete(
         "every run ended in an accepted failure, so none was checked to its end".to_string(),
     );
@@ -129,7 +133,8 @@ pub(crate) fn print_report(
             output.detail(&format!("in the {} that passed:\n{}", counted(tally.runs, "run"), tally.text()));
         }
 
-        let accepted = known.occurred().into_iter().map(|(_, line)| line).filter(|_| !output.quiet);
+        let accepted = known.occurred().into_iter().map(|(_, line)| line).chain(known.wide_warning());
+        let accepted = accepted.filter(|_| !output.quiet);
         let notes: Vec<String> =
             accepted.chain(tally.warnings.lines()).chain(input.nodes.context.loss_warning()).collect();
         let recognition = report::recognition(recognition(results).as_ref().filter(|_| !output.quiet));
@@ -152,22 +157,30 @@ pub(crate) fn print_report(
             print_result(&one.text(version, output), true, output)?;
         }
 
-        one.saved = save(args, input, &one, output)?;
+        save(args, input, &mut one, output)?;
         if args.format == Format::Text {
             print_saved(&one, output)?;
         }
 
         one.harm = find_harm(args, input, &one, output)?;
         if args.format == Format::Text {
-            print_harm_and_entry(&one, output)?;
+            print_harm_and_entry(&one, results, output)?;
         }
         failures.push(one);
     }
 
+    let replay = replay_command(results.campaign(), input);
+    let rest: Vec<_> = groups
+        .iter()
+        .skip(GROUPS_SHOWN)
+        .map(|group| FailureKind::recorded(group, &replay, input.accepted))
+        .collect();
+    let all: Vec<&FailureKind<'_>> = failures.iter().chain(&rest).collect();
+
     if args.format == Format::Json {
         let runs = failures.iter().map(|one| one.json(results.campaign())).collect();
         let about =
-            report::with_recognition(about(results, input, &groups, &known), recognition(results).as_ref());
+            report::with_recognition(about(results, input, &all, &known), recognition(results).as_ref());
         let document = report::document(runs, about);
         input.nodes.context.print_json(document, output)?;
     } else if groups.is_empty() {
@@ -180,13 +193,6 @@ pub(crate) fn print_report(
             .map_or(Ok(()), |command| output.next(&command))?;
     }
 
-    let replay = replay_command(results.campaign(), input);
-    let rest: Vec<_> = groups
-        .iter()
-        .skip(GROUPS_SHOWN)
-        .map(|group| FailureKind::recorded(group, &replay, input.accepted))
-        .collect();
-    let all: Vec<&FailureKind<'_>> = failures.iter().chain(&rest).collect();
     if let Some(path) = &args.junit {
         junit::write_campaign(path, results, all.iter().copied(), input, &known, output);
     }
@@ -273,7 +279,7 @@ fn print_pass(
     let is_urgent =
         tally.warnings.worst().is_some() || (campaign.scenario.is_some() && tally.warnings.is_urgent());
     let mostly = mostly_accepted(results, known);
-    if output.quiet && !is_urgent && lost.is_none() && mostly.is_none() {
+    if output.quiet && !is_urgent && lost.is_none() && mostly.is_none() && known.wide_warning().is_none() {
         return Ok(());
     }
 
@@ -347,23 +353,27 @@ fn print_missing(results: &CampaignResults, output: &mut Output) {
 fn about(
     results: &CampaignResults,
     input: &ReportInput<'_>,
-    groups: &[Group<'_>],
+    failures: &[&FailureKind<'_>],
     known: &AcceptedRuns<'_>,
 ) -> Value {
     let campaign = results.campaign();
     let key = if campaign.seeds.contains("..") { "seeds" } else { "campaign_seed" };
-    let kinds = groups.iter().map(|group| {
+    let kinds = failures.iter().map(|kind| {
+        let group = kind.group;
         json!({
             "property": group.shortest.property,
             "signature": group.shortest.signature,
             "new_signatures": input.accepted.new_signatures(group.shortest),
-            "entry": input.accepted.entry_for(group.shortest),
+            "entry": kind.entry(results),
+            "evidence": group.shortest.evidence,
+            "not_accepted": kind.objections(),
             "count": group.all.len(),
             "seeds": group.all.iter().take(SEEDS_SHOWN).map(|found| found.seed).collect::<Vec<Seed>>(),
         })
     });
 
     let mut warnings = results.tally().warnings.lines();
+    warnings.extend(known.wide_warning());
     warnings.extend(mostly_accepted(results, known));
 
     json!({

@@ -97,7 +97,7 @@ fn failure(kind: &FailureKind<'_>, page: &Path) -> Vec<Content> {
             .map(|report| link("Open the report of the harm", report)),
         Some(Content::Code(kind.line.clone())),
     ];
-    parts.into_iter().flatten().collect()
+    parts.into_iter().flatten().chain(kind.objections().into_iter().map(Content::Text)).collect()
 }
 
 /// Returns the way from the directory of a page to a file, so that the two can be moved together.
