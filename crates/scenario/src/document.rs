@@ -11,7 +11,7 @@ use crate::program::ProgramOptions;
 use crate::raft::{RaftChange, RaftOptions};
 use crate::round::InRounds;
 use crate::seed::Seed;
-use crate::steps::{Pin, Step};
+use crate::steps::{Pin, Step, Verb};
 use crate::storage::StorageOptions;
 use crate::test_code::{Attachments, Summarized, TestCode};
 use core::fmt;
@@ -108,6 +108,15 @@ pub struct Scenario {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [["linearizability"]]))]
     pub check_only: Vec<Property>,
+    /// Whether a step that is refused, has no effect or never fires fails the run; `--check-steps` sets it.
+    /// Default: such a step gets a line below the verdict.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    #[schemars(extend("examples" = [true]))]
+    pub check_steps: bool,
+    /// The verbs of steps that may do nothing, such as a `restart` of a random node. They get no such line.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(with = "Vec<String>", extend("examples" = [["restart"]]))]
+    pub may_do_nothing: Vec<Verb>,
     /// Whether another Raft must keep every rule, as the built-in node must.
     /// Default: a breach that is harmless is only a note.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
@@ -191,6 +200,8 @@ impl Scenario {
             expect: Expect::default(),
             check_anyway: Vec::new(),
             check_only: Vec::new(),
+            check_steps: false,
+            may_do_nothing: Vec::new(),
             strict: false,
             events_max: None,
             mutation: None,

@@ -101,4 +101,4 @@ pub use storage::{DiskOptions, Keep, StorageOptions};
 pub use target::{Client, Target};
 pub use test_code::TestCode;
 #[doc(hidden)]
-pub use test_code::{Attachments, Summarized};
+pub use test_code::{Attachments, Drawn, Summarized};

@@ -55,6 +55,11 @@ impl Attachments {
         self.0.iter().find_map(|value| value.downcast_ref())
     }
 
+    /// Attaches the values of `other`. They hide earlier ones of their types.
+    pub fn include(&mut self, other: &Self) {
+        self.0.splice(..0, other.0.iter().cloned());
+    }
+
     /// Attaches a value, in place of an earlier one of its type.
     pub fn set<T: Any + Send + Sync>(&mut self, value: T) {
         self.0.retain(|other| !other.is::<T>());
@@ -78,3 +83,7 @@ impl RefUnwindSafe for Attachments {}
 /// only a summary of it.
 #[derive(Clone, Copy, Debug)]
 pub struct Summarized;
+
+/// Marks a scenario that a search has drawn. Any of its steps may do nothing.
+#[derive(Clone, Copy, Debug)]
+pub struct Drawn;

@@ -30,7 +30,7 @@ impl Scenario {
         add(
             raft.apply_window.is_some()
                 && !of_nodes.iter().any(delays)
-                && !self.has(&|step| matches!(step, Step::HoldApplies(_))),
+                && !self.has_step(&|step| matches!(step, Step::HoldApplies(_))),
             "`raft.apply_window` has no effect without `apply_delay` or `hold_applies`",
         );
 
@@ -40,7 +40,7 @@ impl Scenario {
             *reorder_by != NetworkOptions::default().reorder_by
                 && *reorder == Ratio::ZERO
                 && !links.iter().any(|rule| reorders(rule.reorder))
-                && !self.has(&|step| matches!(step, Step::SetLink(rule) if reorders(rule.reorder))),
+                && !self.has_step(&|step| matches!(step, Step::SetLink(rule) if reorders(rule.reorder))),
             "`network.reorder_by` has no effect without `reorder`",
         );
 
@@ -58,7 +58,8 @@ impl Scenario {
     }
 
     /// Returns whether any step, also one inside another, is like this.
-    fn has(&self, is_like: &dyn Fn(&Step) -> bool) -> bool {
+    #[doc(hidden)]
+    pub fn has_step(&self, is_like: &dyn Fn(&Step) -> bool) -> bool {
         fn any(steps: &[Step], is_like: &dyn Fn(&Step) -> bool) -> bool {
             steps
                 .iter()

@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 use std::io;
 
 /// The fields of a file, in the best order for reading.
-pub(super) const ORDER: [&str; 29] = [
+pub(super) const ORDER: [&str; 31] = [
     "name",
     "shows",
     "nodes",
@@ -19,6 +19,8 @@ pub(super) const ORDER: [&str; 29] = [
     "builtin_only",
     "check_anyway",
     "check_only",
+    "check_steps",
+    "may_do_nothing",
     "strict",
     "mutation",
     "members",

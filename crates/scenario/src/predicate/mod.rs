@@ -110,7 +110,7 @@ pub enum Predicate {
     /// This does not hold.
     Not(Box<Self>),
     /// A promise of the built-in node that Raft does not make.
-    /// It is not checked on other nodes, and counts as true there.
+    /// It is not checked on other nodes: there it counts as true, and so does a `not` around it.
     BuiltinOnly(BuiltinOnly),
 }
 

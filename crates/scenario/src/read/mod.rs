@@ -153,7 +153,8 @@ impl Scenario {
         if bytes.len() > SIZE_MAX {
             return Err(whole_file(&name, &too_large(bytes.len() as u64)));
         }
-        Self::parse_with(&name, text_of(&name, bytes)?, extra)
+        let text = text_of(&name, bytes)?;
+        Ok(Self::parse_with(&name, text, extra)?.with_source(name, text))
     }
 
     /// Reads a scenario from `text`; `name` stands for the file in errors.

@@ -2,6 +2,43 @@
 
 use super::{lexical, syntax, without_mark};
 use crate::path::{Path, Segment};
+use crate::{Scenario, Step};
+
+/// The file that a scenario was read from.
+struct SourceFile {
+    path: String,
+    text: String,
+    name: String,
+    steps: Vec<Step>,
+}
+
+impl Scenario {
+    /// Remembers the file that the scenario was just read from.
+    pub(super) fn with_source(mut self, path: String, text: &str) -> Self {
+        let source =
+            SourceFile { path, text: text.to_owned(), name: self.name.clone(), steps: self.steps.clone() };
+        self.attachments.set(source);
+        self
+    }
+
+    /// Returns the file and the line of the step at a path, as `file:line`. Returns `None` if the scenario
+    /// was not read from a file, or has gained or lost steps since.
+    #[must_use]
+    pub fn location_of(&self, step: &str) -> Option<String> {
+        let file = self.attachments.get::<SourceFile>()?;
+        let is_same = file.name == self.name && has_same_shape(&file.steps, &self.steps);
+        let line = line_of_step(&file.text, step).filter(|_| is_same)?;
+        Some(format!("{}:{line}", file.path))
+    }
+}
+
+/// Returns whether each step has the same path in both lists.
+fn has_same_shape(one: &[Step], other: &[Step]) -> bool {
+    let are_alike = |(one, other): (&Step, &Step)| {
+        one.blocks().into_iter().zip(other.blocks()).all(|(one, other)| has_same_shape(one, other))
+    };
+    one.len() == other.len() && one.iter().zip(other).all(are_alike)
+}
 
 /// Returns the line, from 1, of the step at a path that a violation names, such as `steps[3].then[0]` or
 /// `end`. Returns `None` if the text has no such step.

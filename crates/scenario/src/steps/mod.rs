@@ -19,6 +19,7 @@ mod sleep;
 mod snapshots;
 mod stalls;
 mod value;
+mod verb;
 
 pub use clients::*;
 pub use commands::Propose;
@@ -36,6 +37,7 @@ pub use sleep::Sleep;
 pub use snapshots::*;
 pub use stalls::*;
 pub(crate) use value::{StepValue, on_nodes};
+pub use verb::Verb;
 
 use crate::check::Checker;
 use crate::clocks::SetClock;
@@ -88,6 +90,8 @@ macro_rules! steps {
         pub enum Step {
             $($($(#[doc = $doc])+ #[serde(rename = $verb)] $name $(($value))?,)+)+
         }
+
+        const VERBS: &[&str] = &[$($($verb),+),+];
 
         /// The verbs, in the groups of the reference.
         pub(crate) const GROUPS: &[(&str, &[&str])] = &[$(($group, &[$($verb),+])),+];
@@ -352,7 +356,7 @@ tagged!(Step, "one step with one verb, such as {\"sleep\": \"300ms\"}");
 impl Step {
     /// Returns the verbs of all steps.
     pub fn verbs() -> impl Iterator<Item = &'static str> {
-        GROUPS.iter().flat_map(|(_, verbs)| verbs.iter().copied())
+        VERBS.iter().copied()
     }
 
     /// Returns the lists of steps inside it.
