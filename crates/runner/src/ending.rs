@@ -3,26 +3,32 @@
 use crate::drills::Drills;
 use crate::liveness::{Caveats, Liveness};
 use crate::step_path::StepPath;
-use crate::{Done, Driver, Executor, Halt, Observers, Outcome, Verdict, all_nodes};
+use crate::{Done, Driver, Executor, Halt, IdleStep, Observers, Outcome, Verdict, all_nodes};
 use seaworthy_checker::record::Directive;
 use seaworthy_checker::violation::Property;
-use seaworthy_scenario::{End, Expect, Live};
+use seaworthy_scenario::{End, Expect, Live, Scenario};
 use sim_core::Stamp;
 use sim_core::record::MarkKind;
 
 /// Ends a run whose steps had the result `played`. Returns the outcome, and the log of steps if there is one.
 pub(crate) fn finish(
     mut executor: Executor<'_>,
-    end: &End,
+    scenario: &Scenario,
     played: Result<(), Halt>,
 ) -> (Outcome, Vec<Done>) {
     let mut ending = Ending::default();
-    let ended = ending.run(&mut executor, end, played);
+    let ended = ending.run(&mut executor, &scenario.end, played);
+    ending.stopped_at = executor.stopped_at.take().filter(|_| matches!(scenario.end, End::Live(_)));
 
     let driver = &mut executor.driver;
-    let failure = match driver.tolerate(ended) {
+    let ended = driver.tolerate(ended);
+    ending.idle_steps = driver.idle_steps(scenario, ended.is_ok());
+
+    let failure = match ended {
         // This happened before any waiver.
-        Ok(()) => driver.sim.observer().judge.invalid_snapshot(),
+        Ok(()) => {
+            driver.sim.observer().judge.invalid_snapshot().or_else(|| driver.idle_failure(&ending.idle_steps))
+        }
         Err(Halt::Failed(violation)) => Some(violation),
         Err(Halt::Found | Halt::Stopped) => None,
     };
@@ -49,6 +55,8 @@ struct Ending {
     began: Option<Stamp>,
     caveats: Caveats,
     drills: Drills,
+    idle_steps: Vec<IdleStep>,
+    stopped_at: Option<String>,
 }
 
 impl Ending {
@@ -81,6 +89,8 @@ impl Ending {
             inspector.is_ending = true;
         }
 
+        // The liveness check removes all pins.
+        executor.driver.idle().unpin(None);
         executor.release_applies()?;
         note_steps_done(&mut executor.driver);
         Ok(())
@@ -135,6 +145,8 @@ impl Ending {
             healed_instead: self.caveats.healed_instead,
             skipped_drills: self.drills.skipped,
             program_caveats,
+            idle_steps: self.idle_steps,
+            stopped_at: self.stopped_at,
             service_checks: judge.service_counts(),
             happened,
             ending: self.began,

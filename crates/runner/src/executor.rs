@@ -21,6 +21,8 @@ pub(crate) struct Executor<'s> {
     pub(crate) last_call: Option<record::Outcome>,
     /// The number of commands that all `provoke` steps have proposed.
     pub(crate) provoked_commands: u64,
+    /// The path of the `stop` step that has ended the run.
+    pub(crate) stopped_at: Option<String>,
     /// The round of the innermost `repeat`, from 1; 0 outside.
     round: u32,
     /// The steps that have begun, if a search needs them to return to a moment of the run.
@@ -35,6 +37,7 @@ impl<'s> Executor<'s> {
             calls_made: BTreeMap::new(),
             last_call: None,
             provoked_commands: 0,
+            stopped_at: None,
             round: 0,
             begun: None,
         }

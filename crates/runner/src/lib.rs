@@ -47,6 +47,7 @@ mod executor;
 pub mod explore;
 mod fault_model;
 mod fit;
+mod idle;
 mod inspector;
 mod kind;
 mod liveness;
@@ -70,6 +71,7 @@ mod user_code;
 
 pub use build::{Unavailable, resolved, unknown_name};
 pub use fit::{adapt, adapt_written, skip_reason};
+pub use idle::{IdleReason, IdleStep, IdleSteps};
 pub use outcome::{Limits, Outcome, Verdict};
 pub use run::{Reseed, Run};
 pub use run_stats::{DISK_FAULTS, Estimate, Latencies, RunStats, ServiceFigures, Situations};
@@ -80,6 +82,7 @@ pub use schedule::{Done, How, Manner, Nearest};
 pub use {
     dyn_observer::DynObserver,
     fit::step_skip_reason,
+    idle::IdleTracker,
     inspector::{Inspection, Inspector},
     observers::{Cluster, Observers},
     predicates::Evaluator,

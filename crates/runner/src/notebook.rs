@@ -26,6 +26,14 @@ pub(crate) fn point(stall: &PlannedStall) -> String {
     text
 }
 
+/// Returns whether no thread of a node has reached a stall yet.
+pub(crate) fn is_missed(sim: &Cluster<'_>, node: ProcessId, stall: &PlannedStall) -> bool {
+    // A planned stall counts its visits down.
+    let is_same = |other: &PlannedStall| *other == PlannedStall { nth: other.nth, ..stall.clone() };
+    let mut missed = sim.notebook::<Notebook>().into_iter().flat_map(Notebook::missed_stalls);
+    missed.any(|(index, other)| index == node.index() && is_same(other))
+}
+
 /// Describes what a run has not tested: `stall` steps that had no effect, and logs that calls did not show.
 pub(crate) fn caveats(sim: &Cluster<'_>) -> Vec<String> {
     const ENCODED: &str = "log_matching and leader_completeness were not checked: no entry in a call \

@@ -2,7 +2,7 @@
 //! observer.
 
 use crate::adapter::AnyProcess;
-use crate::{DynObserver, RequestTracker, StatsCollector};
+use crate::{DynObserver, IdleTracker, RequestTracker, StatsCollector};
 use seaworthy_checker::oracles::Judge;
 use seaworthy_checker::record::{MessageFacts, Note, Record};
 use sim_core::{Interest, Observer, Simulation, Stamp};
@@ -19,6 +19,8 @@ pub struct Observers<'w> {
     pub requests: RequestTracker,
     /// Counts what happens.
     pub stats: StatsCollector,
+    /// Tracks which steps have done nothing.
+    pub idle: IdleTracker,
     /// The caller's observer.
     pub caller: DynObserver<'w>,
 }
@@ -27,7 +29,7 @@ impl Observer<MessageFacts, Note> for Observers<'_> {
     #[inline]
     fn interest(&self) -> Interest {
         let own = self.judge.interest().union(self.requests.interest()).union(self.stats.interest());
-        own.union(self.caller.interest())
+        own.union(self.idle.interest()).union(self.caller.interest())
     }
 
     #[inline]
@@ -45,6 +47,7 @@ impl Observer<MessageFacts, Note> for Observers<'_> {
         if let Record::Noted { process, note } = record {
             self.stats.situations.observe(self.judge.cluster(), *process, note);
         }
+        self.idle.observe(stamp, record);
         if self.caller.interest().has(kind) {
             self.caller.observe(stamp, record);
         }

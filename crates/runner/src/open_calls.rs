@@ -1,7 +1,8 @@
 //! Waits for the calls of clients, and compares their results with the expected ones.
 
 use crate::request_tracker::CallResult;
-use crate::{Driver, Halt};
+use crate::step_path::without_rounds;
+use crate::{Driver, Halt, IdleReason};
 use seaworthy_checker::record::{Bytes, Outcome};
 use seaworthy_checker::violation::Facts;
 use seaworthy_scenario::{CallAnswer, CallOutcome};
@@ -65,7 +66,9 @@ impl Driver<'_> {
     }
 
     /// Returns the result of a call. Fails if it is not the expected one.
-    pub(crate) fn checked_result(&self, open: &OpenCall) -> Result<CallResult, Halt> {
+    pub(crate) fn checked_result(&mut self, open: &OpenCall) -> Result<CallResult, Halt> {
+        self.track_call(open);
+
         let failed = |facts| self.failed_at(&open.path, None, facts);
         let Some(result) = self.sim.observer().requests.call_result(open.client, open.number) else {
             return Err(failed(Facts::CallNotReturned {}));
@@ -76,6 +79,15 @@ impl Driver<'_> {
                 Err(failed(Facts::UnexpectedCallResult { returned: words(result), expected }))
             }
             _ => Ok(result.clone()),
+        }
+    }
+
+    /// Counts the step of a call as idle if it expects no result and has not been served.
+    fn track_call(&mut self, open: &OpenCall) {
+        let result = self.sim.observer().requests.call_result(open.client, open.number);
+        let is_served = result.is_some_and(|it| !matches!(it.outcome, Outcome::Unknown | Outcome::Refused));
+        if open.expect.is_none() && !is_served {
+            self.idle().add(without_rounds(&open.path), "call", Some(IdleReason::NotServed));
         }
     }
 
@@ -91,6 +103,10 @@ impl Driver<'_> {
 
     /// Waits for the open calls with an expected result, at the end of the run.
     pub(crate) fn finish_calls(&mut self) -> Result<(), Halt> {
+        for open in self.open_calls.calls.clone().values() {
+            self.track_call(open);
+        }
+
         self.open_calls.calls.retain(|_, open| open.expect.is_some());
         let open = self.open_calls.calls.values();
         let longest = open.fold(Span::ZERO, |sum, open| sum.plus(open.within));

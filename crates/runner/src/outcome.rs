@@ -1,6 +1,6 @@
 //! The result of a run, and its limits.
 
-use crate::RunStats;
+use crate::{IdleStep, RunStats};
 use core::fmt;
 use seaworthy_checker::oracles::LostEntry;
 use seaworthy_checker::record::{Cause, Recognition};
@@ -103,6 +103,10 @@ pub struct Outcome {
     /// For whole programs: the stalls that no thread reached and the checks that saw nothing, each as a
     /// sentence.
     pub program_caveats: Vec<String>,
+    /// The steps that did not do what they say. A drawn scenario has none.
+    pub idle_steps: Vec<IdleStep>,
+    /// The path of the `stop` step that has ended the run before its liveness check.
+    pub stopped_at: Option<String>,
     /// How often each property of [`Property::SERVICE`] was checked.
     pub service_checks: [u64; Property::SERVICE.len()],
     /// Statistics of what happened.
@@ -160,9 +164,14 @@ impl Outcome {
             None
         };
 
-        let unserved = unserved.map(str::to_string);
+        let reads_locally = scenario.workload.as_ref().is_some_and(|it| it.mix.get > 0 && it.reads.local > 0);
+        let local = reads_locally.then_some("local reads were not checked: they may be stale");
+        let stop = |path| format!("liveness was not checked: the `stop` at {path} ended the run");
         unserved
+            .or(local)
+            .map(str::to_string)
             .into_iter()
+            .chain(self.stopped_at.as_ref().map(stop))
             .chain(self.healed_instead.clone())
             .chain(self.skipped_drills.clone())
             .chain(self.program_caveats.clone())

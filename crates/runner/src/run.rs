@@ -173,7 +173,7 @@ impl<'a> Run<'a> {
             played = Err(executor.driver.failed(None, facts));
         }
 
-        let (outcome, done) = ending::finish(executor, &scenario.end, played);
+        let (outcome, done) = ending::finish(executor, scenario, played);
 
         kinds.check_available()?;
         if let Some(steps) = steps {

@@ -17,6 +17,11 @@ fn text((name, index): &Part) -> String {
     index.map_or_else(|| name.to_string(), |index| format!("{name}[{index}]"))
 }
 
+/// Removes the rounds of loops from a path: `repeat(2)` becomes `repeat`.
+pub(crate) fn without_rounds(path: &str) -> String {
+    path.split(['(', ')']).step_by(2).collect()
+}
+
 impl StepPath {
     /// Returns a path outside the steps, such as `end`.
     pub(crate) fn named(name: impl Into<Cow<'static, str>>) -> Self {
@@ -43,6 +48,11 @@ impl StepPath {
     pub(crate) fn texts(&mut self) -> &[String] {
         self.texts.extend(self.parts[self.texts.len()..].iter().map(text));
         &self.texts
+    }
+
+    /// Returns the path without the rounds of loops.
+    pub(crate) fn in_file(&self) -> String {
+        without_rounds(&self.text())
     }
 
     /// Returns the whole path.

@@ -1,7 +1,7 @@
 //! Finds the result of a step from those of its parts: its targets, faults and requests.
 
 use crate::schedule::is_flow;
-use crate::{Driver, Executor, Halt};
+use crate::{Driver, Executor, Halt, IdleReason};
 use seaworthy_checker::record::{Directive, StepRefusal, StepResult};
 use seaworthy_scenario::Step;
 use sim_core::{Fault, ProcessId};
@@ -35,6 +35,10 @@ impl PartialResult {
 impl Driver<'_> {
     /// Records the result of the current step, unless it is done.
     pub(crate) fn record_result(&mut self, result: StepResult) {
+        if result == StepResult::Unfinished {
+            let path = self.path.in_file();
+            self.idle().add(path, "replace", Some(IdleReason::Unfinished));
+        }
         if result != StepResult::Done {
             let step = self.path.text();
             self.direct(Directive::StepEnded { step, result });
@@ -43,6 +47,9 @@ impl Driver<'_> {
 
     /// Adds a fault that is about to be injected to the result of the step.
     pub(crate) fn add_fault_to_result(&mut self, fault: &Fault) {
+        // The fault may disarm one that has not fired.
+        self.poll_triggers();
+
         // `crash` sets the mode around each crash, also that of a node that is down.
         if self.result != PartialResult::SETTLED && !matches!(fault, Fault::SetCrashMode { .. }) {
             self.result.add_effect(self.sim.has_effect(fault));
@@ -58,12 +65,19 @@ impl Executor<'_> {
             return self.step(step);
         }
 
+        if self.driver.idle().is_on() {
+            let path = self.driver.path.in_file();
+            self.driver.idle().begin_step(path, step);
+        }
         self.driver.result = PartialResult(None);
         let executed = self.step(step);
         let PartialResult(result) = core::mem::replace(&mut self.driver.result, PartialResult::SETTLED);
+
+        let result = result.unwrap_or(StepResult::Done);
+        self.driver.idle().end_step(executed.is_ok().then_some(result));
         executed?;
 
-        self.driver.record_result(result.unwrap_or(StepResult::Done));
+        self.driver.record_result(result);
         Ok(())
     }
 }

@@ -2,15 +2,27 @@
 
 use super::matching;
 use crate::simulation::Simulation;
-use crate::world::{Scheduled, Stage};
-use crate::{Fault, Observer, Process, ProcessId};
+use crate::world::{Scheduled, Stage, World};
+use crate::{Fault, FileId, Observer, Process, ProcessId};
 
 impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
+    /// Returns whether a [`Fault::Misdirect`] still waits for an append to a file.
+    pub fn will_misdirect(&self, process: ProcessId, file: FileId) -> bool {
+        self.world.disks[process.index()].faults.misdirect.iter().any(|(other, _)| *other == file)
+    }
+
+    /// Returns whether a message that a process sends, or one of its timers, is pinned.
+    pub fn has_pins(&self, process: ProcessId) -> bool {
+        let mut timers = self.world.timers.iter().enumerate();
+        self.world.network.pins.iter().any(|pin| pin.from == process)
+            || timers.any(|(index, timer)| !timer.pins.is_empty() && World::<P>::timer_at(index).0 == process)
+    }
+
     /// Returns whether a fault would have an effect now. An invalid one has none.
     ///
     /// A crash of a process that is down has none, nor has a drop of messages if none is pending, or a
-    /// limit that a disk has already. A fault that sets another value or damages a disk, such as a crash
-    /// point or the quality of a link, always has one.
+    /// quality that a link has already. A fault that changes a clock, damages a disk or waits for an
+    /// operation always has one.
     pub fn has_effect(&self, fault: &Fault) -> bool {
         if self.check(fault).is_err() {
             return false;
@@ -33,11 +45,14 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             Fault::StallDisk { process } => !self.is_stalled(process),
             Fault::UnstallDisk { process } => self.is_stalled(process),
             Fault::LimitDisk { process, bytes } => armed(process).capacity != bytes,
+            Fault::SetDisk { process, ref quality } => self.disk_quality(process) != **quality,
+            Fault::SetHonesty { process, honesty } => self.world.disks[process.index()].fsync != honesty,
             Fault::DisarmCrash { process } => armed(process).crash.is_some(),
             Fault::FailOperation { process, nth: 0 } => armed(process).fail_in > 0,
             Fault::FailSync { process, nth: 0, .. } => armed(process).fail_sync.is_some(),
             Fault::FailRead { process, nth: 0 } => self.read_will_fail(process),
 
+            Fault::SetQuality { from, to, quality } => self.quality(from, to) != quality,
             Fault::Cut { from, to, .. } => !network.is_cut(from, to),
             Fault::Restore { from, to } => network.is_cut(from, to),
             Fault::Isolate { process, .. } => !network.is_isolated(process),

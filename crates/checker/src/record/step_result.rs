@@ -31,7 +31,7 @@ pub enum StepRefusal {
     Down,
     /// It could not serve a read. Nodes give no reason for that.
     CannotRead,
-    /// It gave no answer to a step that expects a refusal.
+    /// It gave no answer.
     Unanswered,
     /// It gave this reason.
     Answered(Refusal),

@@ -21,6 +21,7 @@ pub use resolved::resolved;
 use crate::adapter::{
     Config, Configuration, ELECTION, NodeConfig, NodeId, NodeOptions, ServiceOptions, SharedModel, node_id,
 };
+use crate::idle::Trigger;
 use crate::kind::{Kinds, NodeKind};
 use crate::run_stats::LinkTraffic;
 use crate::{Cluster, DynObserver, Observers, RequestTracker, StatsCollector};
@@ -192,7 +193,8 @@ pub(crate) fn cluster<'w>(
         stats.expect_configurations_on_apply();
     }
 
-    let observer = Observers { judge: Judge::new(scenario.nodes), requests, stats, caller: observer };
+    let idle = crate::IdleTracker::new(scenario, purpose != Purpose::Run);
+    let observer = Observers { judge: Judge::new(scenario.nodes), requests, stats, idle, caller: observer };
     let mut sim = Simulation::new(&settings, configs, seed, observer);
     if let Some(replicas) = crate::user_code::replicas(scenario)? {
         *sim.notebook_mut() = SharedModel::with(Some(replicas));
@@ -263,10 +265,11 @@ pub(crate) fn set_pin(sim: &mut Cluster<'_>, pin: &Pin, links: &[Link]) {
     match pin {
         Pin::ElectionTimeout(pin) => {
             sim.timer(ProcessId(pin.node), ELECTION).pin(pin.delays.iter().copied());
+            sim.observer_mut().idle.wait_for(Trigger::PinnedTimeout(ProcessId(pin.node)));
         }
         Pin::Message(pin) => {
             for (from, to) in links.iter().copied() {
-                sim.pin_message(sim_core::MessagePin {
+                let pin = sim_core::MessagePin {
                     from,
                     to,
                     kind: pin.kind.index(),
@@ -277,7 +280,10 @@ pub(crate) fn set_pin(sim: &mut Cluster<'_>, pin: &Pin, links: &[Link]) {
                         Fate::Latency(latency) => sim_core::Fate::Latency(latency),
                         Fate::Drop => sim_core::Fate::Drop,
                     },
-                });
+                };
+
+                sim.pin_message(pin);
+                sim.observer_mut().idle.wait_for(Trigger::PinnedMessage(pin));
             }
         }
     }

@@ -94,7 +94,13 @@ impl Origin {
 
     fn cluster(&self) -> Cluster<'_> {
         let (judge, requests, stats) = self.observers.clone();
-        self.sim.watched_by(Observers { judge, requests, stats, caller: DynObserver::new(()) })
+        self.sim.watched_by(Observers {
+            judge,
+            requests,
+            stats,
+            idle: crate::IdleTracker::default(),
+            caller: DynObserver::new(()),
+        })
     }
 
     /// Returns the start state.

@@ -8,6 +8,7 @@ mod steps;
 mod tests;
 
 pub(crate) use steps::lacking as lacking_for;
+pub(crate) use steps::{leave_out_builtin_only, predicate_of};
 
 use crate::adapter::InServer;
 use crate::kind::NodeKind;

@@ -110,7 +110,7 @@ pub(super) fn for_each_block(step: &mut Step, mut visit: impl FnMut(&mut Vec<Ste
 }
 
 /// Returns the predicate of a step.
-pub(super) const fn predicate_of(step: &Step) -> Option<&Predicate> {
+pub(crate) const fn predicate_of(step: &Step) -> Option<&Predicate> {
     match step {
         Step::Until(Until { that, .. })
         | Step::Assert(Assert { that, .. })
@@ -120,28 +120,30 @@ pub(super) const fn predicate_of(step: &Step) -> Option<&Predicate> {
     }
 }
 
-/// Replaces each `builtin_only` by a predicate that always holds.
-pub(super) fn waive_builtin_only(steps: &mut [Step]) {
-    fn waive(predicate: &mut Predicate) {
-        match predicate {
-            Predicate::BuiltinOnly(_) => *predicate = Predicate::All(Vec::new()),
-            Predicate::All(parts) | Predicate::Any(parts) => {
-                for part in parts {
-                    waive(part);
-                }
+/// Replaces each `builtin_only` by the constant that helps the predicate to have the `wanted` result.
+pub(crate) fn leave_out_builtin_only(predicate: &mut Predicate, wanted: bool) {
+    match predicate {
+        Predicate::BuiltinOnly(_) if wanted => *predicate = Predicate::All(Vec::new()),
+        Predicate::BuiltinOnly(_) => *predicate = Predicate::All(Vec::new()).negated(),
+        Predicate::All(parts) | Predicate::Any(parts) => {
+            for part in parts {
+                leave_out_builtin_only(part, wanted);
             }
-            Predicate::Not(inner) => waive(inner),
-            _ => {}
         }
+        Predicate::Not(inner) => leave_out_builtin_only(inner, !wanted),
+        _ => {}
     }
+}
 
+/// Leaves out each `builtin_only` of these steps.
+pub(super) fn waive_builtin_only(steps: &mut [Step]) {
     for step in steps {
         if let Step::Until(Until { that, .. })
         | Step::Assert(Assert { that, .. })
         | Step::Always(Always { that, .. })
         | Step::If(If { that, .. }) = step
         {
-            waive(that);
+            leave_out_builtin_only(that, true);
         }
         for_each_block(step, |steps| waive_builtin_only(steps));
     }

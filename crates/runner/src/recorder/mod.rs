@@ -276,7 +276,7 @@ impl Recorder {
     #[must_use]
     pub fn finish(self) -> (Scenario, Outcome) {
         let played = self.halt.map_or(Ok(()), Err);
-        let (outcome, _) = ending::finish(self.executor, &self.scenario.end, played);
+        let (outcome, _) = ending::finish(self.executor, &self.scenario, played);
         (self.scenario, outcome)
     }
 }

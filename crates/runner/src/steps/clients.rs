@@ -3,7 +3,7 @@
 use super::marks::mark_kind;
 use crate::adapter::{Request, scripted_call};
 use crate::open_calls::OpenCall;
-use crate::{Executor, Halt};
+use crate::{Cluster, Executor, Halt};
 use seaworthy_checker::violation::Facts;
 use seaworthy_kv as kv;
 use seaworthy_kv::{Asked, Script, Value};
@@ -30,9 +30,12 @@ impl Executor<'_> {
         let named = set.clients.as_ref().map_or_else(|| "all".to_string(), Target::to_string);
         self.driver.annotate(mark_kind(step), format_args!("{} ({named})", super::verb(step)));
 
-        self.driver.result.add_effect(!processes.is_empty());
+        self.driver.result.add_effect(false);
         for process in processes {
+            let client = |sim: &Cluster<'_>| Some(sim.process(process)?.client()?.client().clone());
+            let before = client(&self.driver.sim);
             self.driver.request(process, request());
+            self.driver.result.add_effect(client(&self.driver.sim) != before);
         }
         Ok(())
     }

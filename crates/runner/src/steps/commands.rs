@@ -28,17 +28,26 @@ impl Executor<'_> {
         self.require_node(&propose.to, &nodes, propose.expect)?;
         let mut accepted = Vec::new();
         for command in propose.commands() {
+            let mut refusal = None;
+            let mut is_taken = false;
             for node in &nodes {
-                if self.propose_to(*node, &command, propose)? && !accepted.contains(node) {
+                let response = self.propose_to(*node, &command, propose)?;
+                refusal = refusal.or_else(|| Some((*node, response.refusal()?)));
+                is_taken |= response.refusal().is_none();
+                if response == Response::Replied(NodeReply::Accepted) && !accepted.contains(node) {
                     accepted.push(*node);
                 }
+            }
+
+            if let Some((node, why)) = refusal.filter(|_| !is_taken && propose.expect == Answer::Any) {
+                self.driver.idle().refuse(node, why);
             }
         }
         self.bind_result(propose.bind.as_ref(), accepted, "no node accepted the command")
     }
 
-    /// Proposes a command to a node. Returns whether the node appended it.
-    fn propose_to(&mut self, node: ProcessId, command: &str, propose: &Propose) -> Result<bool, Halt> {
+    /// Proposes a command to a node.
+    fn propose_to(&mut self, node: ProcessId, command: &str, propose: &Propose) -> Result<Response, Halt> {
         let mut bytes = command.as_bytes().to_vec();
         if let Some(length) = propose.bytes.and_then(|length| usize::try_from(length).ok()) {
             bytes.resize(length.max(bytes.len()), b'.');
@@ -52,6 +61,6 @@ impl Executor<'_> {
         let awaited = if binds { Answer::Accepted } else { propose.expect };
         let response = self.ask_leader(node, || Request::propose_as(&bytes, command), awaited)?;
         self.expect(node, format_args!("{command:?}"), response, propose.expect)?;
-        Ok(response == Response::Replied(NodeReply::Accepted))
+        Ok(response)
     }
 }

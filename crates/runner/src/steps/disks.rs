@@ -69,6 +69,7 @@ impl Executor<'_> {
             self.require_down(process, "changed")?;
             let file = self.file_of(process, lose.file)?;
             if self.driver.sim.file(process, file).is_empty() {
+                self.driver.result.add_effect(false);
                 continue;
             }
             self.driver.inject(&Fault::LoseFile { process, file })?;

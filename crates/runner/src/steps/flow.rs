@@ -12,6 +12,7 @@ use seaworthy_scenario::{
 };
 use sim_core::ProcessId;
 use sim_core::record::MarkKind;
+use std::borrow::Cow;
 
 /// The kinds of indexes, in the order in which marks store them.
 const INDEXES: [Which; 5] = [Which::Commit, Which::Applied, Which::Last, Which::Base, Which::Snapshot];
@@ -21,7 +22,7 @@ const NOT_ABOUT_ONE: &str = "the predicate is not about one node";
 
 impl Executor<'_> {
     pub(super) fn branch(&mut self, condition: &If) -> Result<(), Halt> {
-        if self.driver.evaluator().holds(&condition.that) {
+        if self.driver.evaluator().holds(&self.demanded(&condition.that)) {
             self.all(&condition.then, "then")
         } else {
             self.all(&condition.otherwise, "else")
@@ -31,6 +32,7 @@ impl Executor<'_> {
     pub(super) fn stop(&mut self, stop: &Stop) -> Result<(), Halt> {
         let colon = if stop.why.is_empty() { "" } else { ": " };
         self.driver.annotate(MarkKind::Action, format_args!("stop{colon}{}", stop.why));
+        self.stopped_at = Some(self.driver.path.in_file());
         Err(Halt::Stopped)
     }
 
@@ -46,8 +48,9 @@ impl Executor<'_> {
 
     pub(super) fn until(&mut self, until: &Until) -> Result<(), Halt> {
         let deadline = self.driver.sim.now().after(until.within);
-        let held = self.driver.advance_until(&until.that, deadline)?;
-        let subject = match self.driver.evaluator().explain(&until.that) {
+        let that = self.demanded(&until.that);
+        let held = self.driver.advance_until(&that, deadline)?;
+        let subject = match self.driver.evaluator().explain(&that) {
             Ok(subject) if held => subject,
             Ok(_) => unreachable!("the predicate did not hold a moment ago"),
             Err(Reason { text: reason, detail }) => {
@@ -57,13 +60,16 @@ impl Executor<'_> {
                 return Err(self.driver.failed(None, facts));
             }
         };
+        self.driver.track_predicate("until", &that);
         self.annotate_predicate("waited until", &until.that, subject);
         self.bind_result(until.bind.as_ref(), subject.into_iter().collect(), NOT_ABOUT_ONE)
     }
 
     pub(super) fn assert(&mut self, assert: &Assert) -> Result<(), Halt> {
-        match self.driver.evaluator().explain(&assert.that) {
+        let that = self.demanded(&assert.that);
+        match self.driver.evaluator().explain(&that) {
             Ok(subject) => {
+                self.driver.track_predicate("assert", &that);
                 self.annotate_predicate("checked that", &assert.that, subject);
                 self.bind_result(assert.bind.as_ref(), subject.into_iter().collect(), NOT_ABOUT_ONE)
             }
@@ -76,17 +82,29 @@ impl Executor<'_> {
 
     pub(super) fn always(&mut self, always: &Always) -> Result<(), Halt> {
         self.annotate_predicate(format_args!("check for {} that", always.during), &always.that, None);
-        let broken = always.that.clone().negated();
+        let that = self.demanded(&always.that);
+        self.driver.track_predicate("always", &that);
+
+        let broken = Predicate::clone(&that).negated();
         let deadline = self.driver.sim.now().after(always.during);
         if self.driver.advance_until(&broken, deadline)? {
             let Reason { text: reason, detail } =
-                self.driver.evaluator().explain(&always.that).err().unwrap_or_default();
+                self.driver.evaluator().explain(&that).err().unwrap_or_default();
             let predicate = text(&always.that);
             return Err(self
                 .driver
                 .failed(None, Facts::AlwaysFailed { predicate, reason, detail: Some(detail) }));
         }
         Ok(())
+    }
+
+    /// Returns what a predicate demands of these nodes.
+    fn demanded<'p>(&self, predicate: &'p Predicate) -> Cow<'p, Predicate> {
+        let mut predicate = Cow::Borrowed(predicate);
+        if !self.driver.evaluator().is_builtin() {
+            crate::fit::leave_out_builtin_only(predicate.to_mut(), true);
+        }
+        predicate
     }
 
     /// Marks a step about a predicate in the record. `leader` is the node that the predicate has found.

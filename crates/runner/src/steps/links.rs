@@ -60,6 +60,9 @@ impl Executor<'_> {
     pub(super) fn links(&mut self, step: &Step, from: &Target, to: &Target) -> Result<LinkSet, Halt> {
         let from = self.nodes(step, from)?;
         let to = self.nodes(step, to)?;
+        if from.len() == 1 && from == to {
+            self.driver.result.add_effect(false);
+        }
         Ok(LinkSet { from, to, shape: Shape::OneWay, count: self.driver.scenario.nodes })
     }
 

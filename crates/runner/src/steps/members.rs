@@ -1,6 +1,7 @@
 //! Steps about the configuration and leadership.
 
 use crate::adapter::{self, ChangeRequest, Request, node_id};
+use crate::idle::Trigger;
 use crate::kind::running;
 use crate::request_tracker::NodeReply;
 use crate::steps::Response;
@@ -114,6 +115,11 @@ impl Executor<'_> {
         self.await_unblocked(node, expected)?;
         let response = match self.ask(node, request) {
             Response::Silent => Response::Replied(NodeReply::Accepted),
+            Response::Paused if expected == Answer::Any => {
+                self.driver.result.add_request(node, None);
+                self.driver.idle().wait_for(Trigger::Resume(node));
+                return Ok(());
+            }
             response => response,
         };
         self.expect(node, "the transfer", response, expected)

@@ -107,10 +107,15 @@ impl Executor<'_> {
     pub(super) fn unpin(&mut self, step: &Step, unpin: &Unpin) -> Result<(), Halt> {
         if let Some(target) = &unpin.of {
             for node in self.annotate_step(step, target, "")? {
+                self.driver.result.add_effect(self.driver.sim.has_pins(node));
+                self.driver.idle().unpin(Some(node));
                 self.driver.sim.unpin(node);
             }
         } else {
             self.driver.annotate(mark_kind(step), "unpin");
+            let mut processes = ProcessId::all(self.driver.sim.count());
+            self.driver.result.add_effect(processes.any(|process| self.driver.sim.has_pins(process)));
+            self.driver.idle().unpin(None);
             self.driver.sim.unpin_all();
         }
         Ok(())

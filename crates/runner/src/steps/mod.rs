@@ -24,6 +24,7 @@ mod stalls;
 pub(super) use reads::read_kind;
 
 use crate::adapter::Request;
+use crate::idle::Trigger;
 use crate::kind::{RunningNode, running};
 use crate::request_tracker::NodeReply;
 use crate::{Cluster, Driver, Executor, Halt};
@@ -199,14 +200,48 @@ impl<'s> Executor<'s> {
         request: impl Fn(ProcessId) -> Request,
     ) -> Result<(), Halt> {
         for node in self.annotate_step(step, target, rest)? {
+            let records = self.driver.sim.records();
             let response = self.ask(node, request(node));
+            if response == Response::Silent && self.is_ignored(step, node, records) {
+                self.driver.result.add_effect(false);
+                continue;
+            }
+
             self.driver.result.add_request(node, response.refusal());
+            match response {
+                Response::Paused => self.driver.idle().wait_for(Trigger::Resume(node)),
+                Response::Silent => self.driver.idle().meet_expectation(),
+                Response::Down | Response::Replied(_) => {}
+            }
             if response == Response::Down {
                 let what = format!("node {node} is down and cannot {}: `restart` it first", step.verb());
                 return Err(self.driver.impossible(what));
             }
         }
         Ok(())
+    }
+
+    /// Returns whether a node has ignored the request of a step, before which the run had this many records.
+    fn is_ignored(&self, step: &Step, node: ProcessId, records: u64) -> bool {
+        let state = self.driver.evaluator().node(node);
+        let may_act_later = self.driver.kinds[node].declaration().follows(Convention::LateAnswers)
+            || running(&self.driver.sim, node).is_some_and(RunningNode::is_blocked);
+
+        match step {
+            // These two change only what a node remembers.
+            Step::ForgetLeader(_) => state.leads(),
+            Step::ReportUnreachable(_) => !state.leads(),
+            // The entries go once the snapshot is durable.
+            Step::Compact(compact)
+                if state
+                    .snapshot
+                    .as_ref()
+                    .is_some_and(|it| it.index.saturating_sub(compact.keep) > state.log.base()) =>
+            {
+                false
+            }
+            _ => !may_act_later && self.driver.sim.records() == records,
+        }
     }
 
     /// Adds the response of a node to `what` to the result of the step. Fails unless it is the expected one.
@@ -227,6 +262,11 @@ impl<'s> Executor<'s> {
             (_, Response::Down | Response::Paused | Response::Silent | Response::Replied(_)) => false,
         };
         if is_met {
+            if matches!(response, Response::Paused | Response::Silent) {
+                self.driver.idle().wait_for(Trigger::Answer(node));
+            } else if expected != Answer::Any || response.refusal().is_none() {
+                self.driver.idle().meet_expectation();
+            }
             return Ok(());
         }
         let response = match response {
@@ -258,7 +298,7 @@ const fn refusal(answer: Answer) -> Option<Refusal> {
 }
 
 /// Describes a refusal.
-const fn reason(why: Refusal) -> &'static str {
+pub(crate) const fn reason(why: Refusal) -> &'static str {
     match why {
         Refusal::NotLeader => "it does not lead",
         Refusal::Transferring => "it is transferring its leadership",

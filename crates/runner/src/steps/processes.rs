@@ -18,6 +18,7 @@ impl Executor<'_> {
     pub(super) fn set_crash_mode(&mut self, step: &Step, set: &SetCrashMode) -> Result<(), Halt> {
         for process in self.annotate_step(step, &set.nodes, "")? {
             let mode = changed(self.driver.sim.crash_mode(process), set.keep, set.torn);
+            self.driver.result.add_effect(mode != self.driver.sim.crash_mode(process));
             self.driver.inject(&Fault::SetCrashMode { process, mode })?;
         }
         Ok(())

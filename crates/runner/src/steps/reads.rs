@@ -6,8 +6,8 @@ use crate::{Cluster, Executor, Halt};
 use seaworthy_checker::record::{self, StepRefusal};
 use seaworthy_checker::violation::Facts;
 use seaworthy_scenario::{Read, ReadAnswer, ReadKind, Step};
-use sim_core::ProcessId;
 use sim_core::record::MarkKind;
+use sim_core::{ProcessId, Span};
 
 /// Converts the kind of a read to the type that records use.
 pub(crate) const fn read_kind(kind: ReadKind) -> record::ReadKind {
@@ -66,9 +66,16 @@ impl Executor<'_> {
         let refusal = match came {
             ReadAnswer::Refused => Some(StepRefusal::CannotRead),
             ReadAnswer::Unanswered if !self.driver.sim.is_up(node) => Some(StepRefusal::Down),
+            // Without time to wait, the step only asks.
+            ReadAnswer::Unanswered if read.expect == ReadAnswer::Any && read.within > Span::ZERO => {
+                Some(StepRefusal::Unanswered)
+            }
             _ => None,
         };
         self.driver.result.add_request(node, refusal);
+        if read.expect == came {
+            self.driver.idle().meet_expectation();
+        }
 
         let words = super::Lazy(|| match end {
             Some(ReadResult::Served(index)) => format!("served at index {index}"),
@@ -76,10 +83,13 @@ impl Executor<'_> {
             None => format!("not answered within {}", read.within),
         });
         let what = self.driver.evaluator().value_read(node, read.key.as_ref()).filter(|_| index.is_some());
-        self.driver.annotate(
-            MarkKind::Action,
-            format_args!("read on node {node}: {words}{}", what.unwrap_or_default()),
-        );
+        // A step that neither waits nor expects anything has no result to show yet.
+        if end.is_some() || read.within > Span::ZERO || read.expect != ReadAnswer::Any {
+            self.driver.annotate(
+                MarkKind::Action,
+                format_args!("read on node {node}: {words}{}", what.unwrap_or_default()),
+            );
+        }
 
         let failed = |at_least| {
             Err(self

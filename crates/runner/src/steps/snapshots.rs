@@ -12,8 +12,10 @@ impl Executor<'_> {
         let to = self.nodes(step, &send.to)?;
         let nodes = self.annotate_step(step, &send.from, "")?;
 
+        self.driver.result.add_effect(false);
         for node in nodes {
             for to in to.iter().copied().filter(|to| *to != node) {
+                self.driver.result.add_effect(true);
                 let why = match self.ask(node, Request::SendSnapshot { to }) {
                     Response::Replied(NodeReply::Refused(why)) => reason(why),
                     Response::Down => "it is down",

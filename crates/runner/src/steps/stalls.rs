@@ -1,6 +1,7 @@
 //! Steps that stall threads of programs.
 
 use super::marks::mark_kind;
+use crate::idle::Trigger;
 use crate::notebook::point;
 use crate::steps::Lazy;
 use crate::{Executor, Halt};
@@ -31,6 +32,7 @@ impl Executor<'_> {
 
         for node in nodes {
             self.driver.stalls(node).plan(planned.clone());
+            self.driver.idle().wait_for(Trigger::Stall(node, planned.clone()));
         }
         Ok(())
     }

@@ -1,0 +1,176 @@
+//! The idle steps of one run and of many, and their sentences.
+
+use crate::Outcome;
+use core::fmt;
+use seaworthy_checker::record::StepRefusal;
+use seaworthy_scenario::{Scenario, Seed};
+use serde::{Deserialize, Serialize};
+use sim_core::ProcessId;
+
+/// The most idle steps that get a line each.
+const LINES_MAX: usize = 20;
+
+/// A step of a scenario that did not do what it says.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IdleStep {
+    /// Its path in the file: `steps[3].then[0]`.
+    pub step: String,
+    /// Its verb.
+    pub verb: String,
+    /// Why it did nothing.
+    pub reason: IdleReason,
+}
+
+/// Why a step did not do what it says.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum IdleReason {
+    /// No node took one of its requests.
+    Refused {
+        /// The first node that refused.
+        node: ProcessId,
+        /// Its reason.
+        why: StepRefusal,
+    },
+    /// Its client call was refused, or got no answer.
+    NotServed,
+    /// It had nothing to act on, or its node ignored it.
+    NoEffect,
+    /// It gave up before its end.
+    Unfinished,
+    /// The operation or message that it waited for did not come.
+    NeverFired,
+    /// Its predicate names this command, which no step proposes.
+    UnknownCommand(String),
+    /// Its predicate names this key, which no call uses.
+    UnknownKey(String),
+    /// Its predicate has this target, which matched no node.
+    NoNode(String),
+    /// It is a local read that expects no result.
+    UncheckedRead,
+    /// It is a `stop` whose reason reads like nodes.
+    StopsNoNode,
+    /// It follows a `stop`.
+    Unreachable,
+}
+
+impl fmt::Display for IdleStep {
+    /// Writes the verb and the reason. They may contain text of the user.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "`{}` ", self.verb)?;
+
+        match &self.reason {
+            IdleReason::Refused { node, why } => match why {
+                StepRefusal::Down => write!(f, "did not reach node {node}: it is down"),
+                StepRefusal::Unanswered => write!(f, "got no answer from node {node}"),
+                StepRefusal::CannotRead => write!(f, "was refused by node {node}"),
+                StepRefusal::Answered(why) => {
+                    write!(f, "was refused by node {node}: {}", crate::steps::reason(*why))
+                }
+            },
+            IdleReason::NotServed => f.write_str("was refused or got no answer"),
+            IdleReason::NoEffect => f.write_str("had no effect"),
+            IdleReason::Unfinished => f.write_str("gave up before its end"),
+            IdleReason::NeverFired => f.write_str("never fired"),
+
+            IdleReason::UnknownCommand(command) => write!(f, "names {command:?}, which no step proposes"),
+            IdleReason::UnknownKey(key) => write!(f, "names the key {key:?}, which no call uses"),
+            IdleReason::NoNode(target) => write!(f, "is about `{target}`, which matched no node"),
+            IdleReason::UncheckedRead => {
+                f.write_str("is not checked: a local read may be stale, and this one has no `expect`")
+            }
+            IdleReason::StopsNoNode => {
+                f.write_str("ends the run and stops no node: use `shutdown` or `crash`")
+            }
+            IdleReason::Unreachable => f.write_str("never runs: it follows a `stop`"),
+        }
+    }
+}
+
+impl IdleStep {
+    /// Returns a key that sorts steps by their indexes.
+    pub(super) fn position(&self) -> (Vec<usize>, String) {
+        (self.step.split(['[', ']']).filter_map(|part| part.parse().ok()).collect(), self.step.clone())
+    }
+
+    /// Returns a sentence with the file and line for each of the first steps. They may contain text of the
+    /// user.
+    #[must_use]
+    pub fn lines(steps: &[Self], scenario: &Scenario) -> Vec<String> {
+        first_lines(steps, |step| step.line(scenario))
+    }
+
+    fn line(&self, scenario: &Scenario) -> String {
+        match scenario.location_of(&self.step) {
+            Some(location) => format!("{location}: {} {self}", self.step),
+            None => format!("{} {self}", self.step),
+        }
+    }
+}
+
+fn first_lines<T>(all: &[T], line: impl Fn(&T) -> String) -> Vec<String> {
+    let mut lines: Vec<String> = all.iter().take(LINES_MAX).map(line).collect();
+    if all.len() > LINES_MAX {
+        lines.push(format!("{} steps in all did nothing; `--format json` lists them", all.len()));
+    }
+    lines
+}
+
+/// The idle steps of many runs of one scenario. They do not depend on the order of the runs.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct IdleSteps(Vec<IdleRuns>);
+
+/// The runs in which one step was idle, with the lowest of their seeds and the reason in that run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct IdleRuns {
+    #[serde(flatten)]
+    idle: IdleStep,
+    runs: u64,
+    seed: Seed,
+}
+
+impl IdleSteps {
+    /// Adds a run.
+    pub fn add(&mut self, outcome: &Outcome) {
+        for idle in &outcome.idle_steps {
+            self.add_runs(IdleRuns { idle: idle.clone(), runs: 1, seed: Seed(outcome.seed) });
+        }
+    }
+
+    /// Adds other runs.
+    pub fn merge(&mut self, other: &Self) {
+        for runs in &other.0 {
+            self.add_runs(runs.clone());
+        }
+    }
+
+    fn add_runs(&mut self, next: IdleRuns) {
+        match self.0.binary_search_by_key(&next.idle.position(), |runs| runs.idle.position()) {
+            Err(index) => self.0.insert(index, next),
+            Ok(index) => {
+                let sum = &mut self.0[index];
+                sum.runs = sum.runs.saturating_add(next.runs);
+                if next.seed.0 < sum.seed.0 {
+                    *sum = IdleRuns { runs: sum.runs, ..next };
+                }
+            }
+        }
+    }
+
+    /// Returns whether every step did something in every run.
+    #[must_use]
+    pub const fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Returns the sentences of [`IdleStep::lines`], each with its share of `total` runs.
+    #[must_use]
+    pub fn lines(&self, scenario: &Scenario, total: u64) -> Vec<String> {
+        first_lines(&self.0, |IdleRuns { idle, runs, seed }| match idle.line(scenario) {
+            line if total == 1 => line,
+            line => format!("{line} ({runs} of {total} runs, such as seed {seed})"),
+        })
+    }
+}

@@ -1,0 +1,206 @@
+//! Sums up what each step of the file has done, over all of its rounds.
+
+use super::{IdleReason, IdleStep, Trigger};
+use seaworthy_checker::record::{MessageFacts, Note, Record, StepRefusal, StepResult};
+use seaworthy_scenario::{Drawn, Scenario, Step};
+use sim_core::{Interest, Observer, ProcessId, RecordKind, Stamp};
+use std::collections::BTreeMap;
+
+/// What a step of the file has done so far.
+#[derive(Clone, Debug)]
+struct Progress {
+    verb: &'static str,
+    /// Whether it has done something in any round.
+    is_done: bool,
+    /// The first reason why a round or a part did nothing. It counts unless the step is done.
+    doubt: Option<IdleReason>,
+    /// The first request that nobody took. It counts even if other requests were taken.
+    refusal: Option<IdleReason>,
+}
+
+/// The step that is being executed.
+#[derive(Clone, Debug)]
+struct CurrentStep {
+    path: String,
+    verb: &'static str,
+    /// Whether it undoes a fault by setting a limit, which need not be reached.
+    is_repair: bool,
+    has_trigger: bool,
+    /// Whether a node has answered as the step demands.
+    is_as_expected: bool,
+}
+
+/// Tracks which steps have done nothing. The default tracks none.
+#[derive(Clone, Debug, Default)]
+pub struct IdleTracker {
+    interest: Option<Interest>,
+    /// By their paths in the file.
+    steps: BTreeMap<String, Progress>,
+    current: Option<CurrentStep>,
+    /// The triggers that can still fire, each with the path of its step.
+    waiting: Vec<(String, Trigger)>,
+}
+
+impl IdleTracker {
+    /// Creates a tracker for the steps of a scenario, or with `is_open` for any steps.
+    pub(crate) fn new(scenario: &Scenario, is_open: bool) -> Self {
+        use RecordKind::{Crashed, Dropped, Injected, Noted, OperationFailed, Resumed};
+
+        // Nobody has asked for a certain step of a drawn scenario.
+        if scenario.attachments.get::<Drawn>().is_some() {
+            return Self::default();
+        }
+
+        let mut interest = Interest::of(&[Crashed, Dropped, Injected, Noted, OperationFailed, Resumed]);
+        if is_open || scenario.has_step(&|step| matches!(step, Step::Pin(_) | Step::Redirect(_))) {
+            interest = interest.union(Interest::of(&[RecordKind::Sent, RecordKind::TimerSet]));
+        }
+        Self { interest: Some(interest), ..Self::default() }
+    }
+
+    pub(crate) const fn is_on(&self) -> bool {
+        self.interest.is_some()
+    }
+
+    fn progress(&mut self, path: String, verb: &'static str) -> &mut Progress {
+        self.steps.entry(path).or_insert(Progress { verb, is_done: false, doubt: None, refusal: None })
+    }
+
+    /// Adds a round of a step, and why it did nothing if it did.
+    pub(crate) fn add(&mut self, path: String, verb: &'static str, reason: Option<IdleReason>) {
+        if !self.is_on() {
+            return;
+        }
+
+        let progress = self.progress(path, verb);
+        match reason {
+            None => progress.is_done = true,
+            Some(reason @ (IdleReason::Refused { .. } | IdleReason::NotServed | IdleReason::Unfinished)) => {
+                progress.refusal.get_or_insert(reason);
+            }
+            Some(reason) => {
+                progress.doubt.get_or_insert(reason);
+            }
+        }
+    }
+
+    pub(crate) fn begin_step(&mut self, path: String, step: &Step) {
+        let verb = step.verb();
+        let is_repair = matches!(step, Step::FreeDisk(_));
+        self.progress(path.clone(), verb);
+        self.current = Some(CurrentStep { path, verb, is_repair, has_trigger: false, is_as_expected: false });
+    }
+
+    /// Ends the current step. One that fails the run has no result.
+    pub(crate) fn end_step(&mut self, result: Option<StepResult>) {
+        let Some((step, result)) = self.current.take().zip(result) else { return };
+        let reason = match result {
+            _ if step.is_as_expected => None,
+            StepResult::Done if step.has_trigger => return,
+            StepResult::Done => None,
+            StepResult::NoEffect => Some(IdleReason::NoEffect),
+            StepResult::Unfinished => Some(IdleReason::Unfinished),
+            StepResult::Refused { node, why } => Some(IdleReason::Refused { node, why }),
+        };
+        self.add(step.path, step.verb, reason);
+    }
+
+    /// Counts the current step as done, because a node has answered as it demands.
+    pub(crate) fn meet_expectation(&mut self) {
+        if let Some(step) = &mut self.current {
+            step.is_as_expected = true;
+        }
+    }
+
+    /// Adds a request of the current step that no node has taken.
+    pub(crate) fn refuse(&mut self, node: ProcessId, why: StepRefusal) {
+        if let Some(step) = &self.current {
+            self.add(step.path.clone(), step.verb, Some(IdleReason::Refused { node, why }));
+        }
+    }
+
+    /// Counts the current step as done only once this trigger, or another of its own, fires.
+    pub(crate) fn wait_for(&mut self, trigger: Trigger) {
+        let Some(step) = self.current.as_mut().filter(|step| !step.is_repair) else { return };
+        step.has_trigger = true;
+
+        // Rounds and commands repeat their triggers, and the first one settles the step.
+        let entry = (step.path.clone(), trigger);
+        if !self.steps[&entry.0].is_done && !self.waiting.contains(&entry) {
+            self.waiting.push(entry);
+        }
+    }
+
+    pub(super) fn position(&self, matches: impl Fn(&Trigger) -> bool) -> Option<usize> {
+        self.waiting.iter().position(|(_, trigger)| matches(trigger))
+    }
+
+    pub(super) fn fire(&mut self, index: usize) {
+        let (path, _) = self.waiting.remove(index);
+        self.waiting.retain(|(other, _)| *other != path);
+        self.steps.get_mut(&path).expect("a trigger has a step").is_done = true;
+    }
+
+    /// Gives up the triggers that match. Requests among them have failed for the reason `why`.
+    fn give_up(&mut self, matches: impl Fn(&Trigger) -> bool, why: StepRefusal) {
+        for (path, trigger) in self.waiting.extract_if(.., |(_, trigger)| matches(trigger)) {
+            let reason = match trigger {
+                Trigger::Answer(node) | Trigger::Resume(node) => IdleReason::Refused { node, why },
+                _ => IdleReason::NeverFired,
+            };
+            self.steps.get_mut(&path).expect("a trigger has a step").doubt.get_or_insert(reason);
+        }
+    }
+
+    /// Gives up the pins of a node, or of all.
+    pub(crate) fn unpin(&mut self, node: Option<ProcessId>) {
+        let is_removed = |pinned| node.is_none_or(|node| node == pinned);
+        self.give_up(|trigger| trigger.pinned_node().is_some_and(is_removed), StepRefusal::Unanswered);
+    }
+
+    /// Returns the idle steps. Unless the run `is_complete`, a trigger might still have fired.
+    pub(super) fn finish(&mut self, is_complete: bool) -> impl Iterator<Item = IdleStep> {
+        self.give_up(|_| is_complete, StepRefusal::Unanswered);
+        while !self.waiting.is_empty() {
+            self.fire(0);
+        }
+
+        core::mem::take(&mut self.steps).into_iter().filter_map(|(step, progress)| {
+            let reason = progress.refusal.or(progress.doubt.filter(|_| !progress.is_done))?;
+            Some(IdleStep { step, verb: progress.verb.to_string(), reason })
+        })
+    }
+
+    #[cold]
+    fn follow(&mut self, record: &Record) {
+        while let Some(index) = self.position(|trigger| trigger.is_fired_by(record)) {
+            self.fire(index);
+        }
+        self.give_up(|trigger| trigger.is_ended_by(record), StepRefusal::Unanswered);
+
+        match record {
+            Record::Noted { process, note: Note::Refused { why, .. } } => {
+                self.give_up(|trigger| *trigger == Trigger::Answer(*process), StepRefusal::Answered(*why));
+            }
+            Record::Injected { fault } => {
+                if let Some(trigger) = Trigger::of(fault) {
+                    self.wait_for(trigger);
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
+impl Observer<MessageFacts, Note> for IdleTracker {
+    fn interest(&self) -> Interest {
+        self.interest.unwrap_or(Interest::NONE)
+    }
+
+    #[inline]
+    fn observe(&mut self, _: Stamp, record: &Record) {
+        if self.is_on() && (!self.waiting.is_empty() || matches!(record, Record::Injected { .. })) {
+            self.follow(record);
+        }
+    }
+}
