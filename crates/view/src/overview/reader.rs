@@ -204,6 +204,7 @@ impl RowCollector<'_> {
         match record {
             Record::Injected { fault } => self.fault(position, fault),
             Record::Noted { process, note } => self.note(position, *process, note),
+            Record::Declared { .. } => Some(RowContent::Text(self.words.sentence(*stamp, record))),
             record => self.process(*stamp, record),
         }
     }

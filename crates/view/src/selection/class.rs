@@ -1,7 +1,7 @@
 //! Sorts records into the classes that views tell apart.
 
 use seaworthy_checker::record::timers::ELECTION;
-use seaworthy_checker::record::{MessageFacts, Note, ProgramNote, Record, Role};
+use seaworthy_checker::record::{Directive, MessageFacts, Note, ProgramNote, Record, Role, StepResult};
 use sim_core::record::MarkKind;
 use sim_core::{ClockChange, Fault};
 
@@ -17,6 +17,8 @@ pub(crate) enum Class {
     /// A step that only holds or releases messages or timers. Its effects describe it.
     SchedulingStep,
     Directive,
+    /// A node has refused the request of a step.
+    RefusedStep,
 
     Fault,
     /// A fault that only decides when messages arrive or writes complete.
@@ -104,7 +106,10 @@ impl Class {
         match record {
             Record::Marked { .. } => Self::Step,
             Record::Captioned { kind, .. } => Self::of_mark(*kind),
-            Record::Declared { .. } => Self::Directive,
+            Record::Declared { .. } => match Directive::of(record) {
+                Some(Directive::StepEnded { result: StepResult::Refused { .. }, .. }) => Self::RefusedStep,
+                _ => Self::Directive,
+            },
             Record::Injected { fault } => Self::of_fault(fault),
             Record::Noted { note, .. } => Self::of_note(note),
 

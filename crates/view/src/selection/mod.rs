@@ -70,6 +70,7 @@ pub(crate) fn levels(record: &Record) -> Levels {
         Check                                  => (Some(R::Check), D::Always,   T::Always,    Some(Medium)),
         Milestone                              => (Some(R::Major), D::Always,   T::Always,    Some(Great)),
         SchedulingStep                         => (None,           D::Never,    T::Always,    None),
+        RefusedStep                            => (Some(R::Step),  D::Never,    T::Never,     None),
         Directive | Inspection                 => (None,           D::Never,    T::Never,     None),
 
         Fault | Repair                         => (Some(R::Major), D::Never,    T::Always,    None),
@@ -129,6 +130,7 @@ impl Class {
                 | Self::HeldOrReleased
                 | Self::WriteIssued
                 | Self::Directive
+                | Self::RefusedStep
                 | Self::Inspection
         )
     }
