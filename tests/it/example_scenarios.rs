@@ -17,9 +17,11 @@ fn every_scenario_gives_the_expected_result_and_the_committed_digests() {
     let mut lines = String::new();
     for (path, scenario) in example_scenarios().into_iter().filter(|(_, scenario)| can_run(scenario)) {
         let path = path.to_string_lossy().replace('\\', "/");
+        let scenario = seaworthy::scenario::Scenario { check_steps: true, ..scenario };
         let digest = |seed| {
             let (outcome, ()) = run(&scenario, seed, Limits::default(), ()).expect("the build has the bug");
             assert!(outcome.verdict.as_expected(), "{path} with seed {seed}: {:?}", outcome.violations);
+            assert_eq!(outcome.idle_steps, [], "{path} with seed {seed}");
             format!("{:016x}", outcome.digest)
         };
         let digests: Vec<String> = (0..bulk(3, 10)).map(digest).collect();
