@@ -34,6 +34,7 @@ impl Overrides {
             scenario.check_anyway = Property::ALL.to_vec();
         }
         scenario.strict |= self.strict;
+        scenario.check_steps |= self.check_steps;
     }
 
     /// Returns the changed scenario that a search draws from a seed, given the `drawn` one.

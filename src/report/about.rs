@@ -2,7 +2,6 @@
 
 use crate::execute::build::disks::beginnings;
 use crate::execute::{Limits, Outcome, Run, Unavailable, Verdict};
-use crate::fuzz::Warnings;
 use crate::point_of_no_return::{is_by_hand, point_of_no_return_by_hand, quick_point_of_no_return};
 use crate::record::Record;
 use crate::scenario::{Scenario, Seed};
@@ -36,7 +35,7 @@ pub fn about(scenario: &Scenario, outcome: &Outcome, replay: String, point: Opti
         digest: format!("{:016x}", outcome.digest),
         replay,
         violations: outcome.violations.clone(),
-        warnings: Warnings::of_run(outcome),
+        warnings: super::warnings(scenario, outcome),
         ..about_scenario(scenario)
     }
 }

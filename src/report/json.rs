@@ -2,7 +2,6 @@
 
 use crate::SIM_VERSION;
 use crate::execute::Outcome;
-use crate::fuzz::Warnings;
 use crate::record::{MESSAGE_KINDS, Note, ProgramNote, Record};
 use crate::scenario::{Scenario, Seed};
 use serde_json::{Value, json};
@@ -33,7 +32,8 @@ pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
         "broken_after_waiver": outcome.tolerated,
         "lost_entry": lost_entry,
         "never_started_again": refusals.collect::<Vec<_>>(),
-        "warnings": Warnings::of_run(outcome),
+        "warnings": super::warnings(scenario, outcome),
+        "idle_steps": outcome.idle_steps,
         "ended_ns": outcome.at,
         "liveness_excused": outcome.excused,
         "caveats": outcome.caveats(scenario),

@@ -18,9 +18,9 @@ pub(crate) use command::{argument, quoted};
 pub(crate) use json::with_recognition;
 pub use json::{SCHEMA_VERSION, document, run_json};
 pub use text::text;
-pub(crate) use text::{clipped, finding, verdict_lines};
+pub(crate) use text::{clipped, finding, verdict_lines, warnings};
 #[cfg(feature = "cli")]
-pub(crate) use text::{note, recognition};
+pub(crate) use text::{idle_lines, location, note, recognition};
 
 use crate::scenario::Scenario;
 

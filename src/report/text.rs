@@ -2,19 +2,19 @@
 
 use super::{on_node, title};
 use crate::execute::build::abilities;
-use crate::execute::{Outcome, Verdict};
+use crate::execute::{IdleStep, Outcome, Verdict};
 use crate::fuzz::{Strategy, Warnings};
 use crate::record::DeathKind;
 use crate::record::Recognition;
 use crate::scenario::{Scenario, Seed};
 use crate::text::{escaped, time};
 use crate::view::{self, Records};
-use crate::violation::{RuleId, Violation};
+use crate::violation::{Property, RuleId, Violation};
 
 /// Returns the verdict of a run and its replay line as text.
 #[must_use]
 pub fn text(scenario: &Scenario, outcome: &Outcome, replay: &str) -> String {
-    let mut lines = verdict_lines(scenario, outcome, None);
+    let mut lines = verdict_lines(scenario, outcome);
     lines.extend(recognition(outcome.recognition.as_ref()).iter().map(|line| format!("  {line}")));
     format!("{}\nreplay: {replay}", lines.join("\n"))
 }
@@ -31,9 +31,8 @@ fn gist(scenario: &Scenario, outcome: &Outcome, violation: &Violation) -> Vec<St
     gist.iter().map(|line| format!("  {}", clipped(line))).collect()
 }
 
-/// Returns the verdict, and below it what is wrong and what a pass does not show. `location` is the file and
-/// the line of the step that failed.
-pub(crate) fn verdict_lines(scenario: &Scenario, outcome: &Outcome, location: Option<&str>) -> Vec<String> {
+/// Returns the verdict, and below it what is wrong and what a pass does not show.
+pub(crate) fn verdict_lines(scenario: &Scenario, outcome: &Outcome) -> Vec<String> {
     let name = if is_drawn(scenario) {
         on_node("a random scenario", scenario.implementation.as_deref())
     } else {
@@ -58,10 +57,10 @@ pub(crate) fn verdict_lines(scenario: &Scenario, outcome: &Outcome, location: Op
                 format!("  the scenario demands a violation of {property}, but there was none"),
             ]
         }
-        (Verdict::Failed, Some(violation)) => failure(scenario, outcome, violation, location),
+        (Verdict::Failed, Some(violation)) => failure(scenario, outcome, violation),
     };
 
-    let mut notes = Warnings::of_run(outcome);
+    let mut notes = warnings(scenario, outcome);
     notes.extend(outcome.excused.iter().map(|why| format!("liveness was not checked: {why}")));
     if outcome.verdict == Verdict::Passed {
         // The user has not written the options of a random scenario.
@@ -71,6 +70,33 @@ pub(crate) fn verdict_lines(scenario: &Scenario, outcome: &Outcome, location: Op
     }
     lines.extend(notes.iter().map(|note| format!("  {}", clipped(note))));
     lines
+}
+
+/// Returns the file and the line of the step that found a violation.
+pub(crate) fn location(scenario: &Scenario, violation: &Violation) -> Option<String> {
+    scenario.location_of(violation.step.as_deref()?).map(|location| escaped(&location))
+}
+
+/// Returns the warnings about a run, and then its idle steps. They may contain text of the user.
+pub(crate) fn warnings(scenario: &Scenario, outcome: &Outcome) -> Vec<String> {
+    [Warnings::of_run(outcome), idle_lines(scenario, outcome)].concat()
+}
+
+/// Returns a sentence for each step that the user has written, and that did nothing.
+pub(crate) fn idle_lines(scenario: &Scenario, outcome: &Outcome) -> Vec<String> {
+    // The scenarios in a capsule are known only by their names.
+    let is_shrunk = scenario.name.strip_prefix("shrunk_").is_some_and(|it| it.parse::<Property>().is_ok());
+    if is_drawn(scenario) || is_shrunk {
+        return Vec::new();
+    }
+
+    // With `check_steps`, the first one is the violation.
+    let failed_step = outcome.violation().and_then(|violation| violation.step.as_deref());
+    let steps = match outcome.idle_steps.as_slice() {
+        [first, rest @ ..] if scenario.check_steps && failed_step == Some(&first.step) => rest,
+        all => all,
+    };
+    IdleStep::lines(steps, scenario)
 }
 
 /// Returns a note in one line, with its rule.
@@ -84,12 +110,7 @@ fn is_drawn(scenario: &Scenario) -> bool {
     scenario.name.strip_prefix("fuzz_").is_some_and(|name| name.parse::<Strategy>().is_ok())
 }
 
-fn failure(
-    scenario: &Scenario,
-    outcome: &Outcome,
-    violation: &Violation,
-    location: Option<&str>,
-) -> Vec<String> {
+fn failure(scenario: &Scenario, outcome: &Outcome, violation: &Violation) -> Vec<String> {
     let Violation { property, record, at, cause, .. } = violation;
     let node = scenario.implementation.as_deref();
     let seed = Seed(outcome.seed);
@@ -105,7 +126,7 @@ fn failure(
         vec![format!("FAIL {property}  {}  at {}, record {record}", escaped(&subject), time(at.nanos()))];
     lines.extend(finding(violation));
     lines.extend(gist(scenario, outcome, violation));
-    lines.extend(location.map(|location| format!("  the step is at {location}")));
+    lines.extend(location(scenario, violation).map(|location| format!("  the step is at {location}")));
     lines.extend(cause.as_ref().map(|cause| format!("  cause: {}", clipped(cause))));
     if violation.death_kind() == Some(DeathKind::InvalidAction) && !abilities(scenario).has_inferred_records {
         lines.push("  this is a mistake in the adapter: `seaworthy check-node` says what to change".into());

@@ -1,6 +1,6 @@
 //! The runs of one scenario with one seed or a range of them, and their sums.
 
-use crate::execute::{self, Outcome, Unavailable, Verdict};
+use crate::execute::{self, IdleSteps, Outcome, Unavailable, Verdict};
 use crate::fuzz::Warnings;
 use crate::parallel::{Flow, in_order};
 use crate::record::Recognition;
@@ -23,6 +23,8 @@ pub(crate) struct Sweep<'a> {
     pub(crate) failures: Vec<Outcome>,
     /// The warnings about the runs that passed.
     pub(crate) warnings: Warnings,
+    /// The steps that did nothing in them.
+    pub(crate) idle_steps: IdleSteps,
     /// What was recognised in the nodes, if they are programs.
     pub(crate) recognition: Option<Recognition>,
     /// The runs that failed in an accepted way.
@@ -41,6 +43,7 @@ impl<'a> Sweep<'a> {
             subject,
             failures: Vec::new(),
             warnings: Warnings::default(),
+            idle_steps: IdleSteps::default(),
             recognition: None,
             known: AcceptedRuns::new(accepted),
             passed: 0,
@@ -61,6 +64,16 @@ impl<'a> Sweep<'a> {
     /// Returns whether no run has a new failure.
     pub(crate) fn has_passed(&self) -> bool {
         self.broken.is_empty()
+    }
+
+    /// Returns whether even a quiet report shows the result.
+    pub(crate) fn needs_attention(&self) -> bool {
+        !self.has_passed() || self.warnings.is_urgent() || !self.idle_steps.is_empty()
+    }
+
+    /// Returns a sentence for each step that did nothing in a run that passed.
+    pub(crate) fn idle_lines(&self) -> Vec<String> {
+        self.idle_steps.lines(&self.subject.scenario, self.runs())
     }
 
     /// Adds the next run. `observe` sees it too, unless it fails in an accepted way.
@@ -92,11 +105,9 @@ impl<'a> Sweep<'a> {
 
         self.passed += 1;
         self.warnings.add(&outcome);
+        self.idle_steps.add(&outcome);
         if outcome.verdict == Verdict::Passed {
-            let excuse = outcome
-                .excused
-                .as_ref()
-                .map(|_| "liveness was not checked: the disks left no quorum".to_string());
+            let excuse = outcome.excused.as_ref().map(|why| format!("liveness was not checked: {why}"));
             for caveat in excuse.into_iter().chain(outcome.caveats(&self.subject.scenario)) {
                 *self.caveats.entry(caveat).or_default() += 1;
             }

@@ -48,6 +48,10 @@ pub fn check_in(scenario: &Scenario, folder: &Path) -> Result<(), TestCaseError>
         {
             warnings::print(format_args!("seed {}", scenario.seed), &outcome);
         }
+        // Any other scenario may have steps that proptest has drawn.
+        if scenario.location_of("steps[0]").is_some() {
+            warnings::print_idle(&scenario, &outcome.idle_steps);
+        }
         return Ok(());
     }
 

@@ -193,7 +193,7 @@ impl Failure<'_> {
             Replay { scenario: Some(path), ..program() }.line(outcome.seed, &Fingerprint::of(outcome))
         });
 
-        let mut lines = report::verdict_lines(self.scenario, outcome, None);
+        let mut lines = report::verdict_lines(self.scenario, outcome);
         lines.push(file_line("scenario", capsule::write(self.folder, &name, &self.scenario.to_json())));
         lines.push(format!("replay: {replay}"));
         lines.join("\n")

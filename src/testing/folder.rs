@@ -6,7 +6,7 @@ use crate::capsule::{Answer, Capsule, NEARBY_RUNS, Standing};
 use crate::execute::{Limits, Run, Unavailable, UserCode, build};
 use crate::node::Builtin;
 use crate::report::{self, page};
-use crate::scenario::{Scenario, Seed, line_of_step};
+use crate::scenario::{Scenario, Seed};
 use crate::stored::{self, Fitted, Stored};
 use crate::text::escaped;
 use core::error::Error;
@@ -67,7 +67,7 @@ fn check_file(path: &Path, test: &Scenario) -> Result<FileResult, Box<dyn Error>
 
 /// Gives the scenario of a file the code, the node and the injected bug of the scenario `test`.
 pub(crate) fn prepare(scenario: &mut Scenario, test: &Scenario) -> Result<Fitted, Unavailable> {
-    scenario.attachments = test.attachments.clone();
+    scenario.attachments.include(&test.attachments);
     scenario.test_code.include(&test.test_code);
     scenario.seed = environment::seed().map_or(scenario.seed, Seed);
 
@@ -84,13 +84,11 @@ fn check_scenario(path: &Path, mut scenario: Scenario, test: &Scenario) -> Resul
     let outcome = Run::unchecked(&scenario).run()?;
     if outcome.verdict.as_expected() {
         warnings::print(path.display(), &outcome);
+        warnings::print_idle(&scenario, &outcome.idle_steps);
         return Ok(FileResult::Passed);
     }
 
-    let step = outcome.violation().and_then(|violation| violation.step.as_deref());
-    let line = step.and_then(|step| line_of_step(&stored::read_text(path).ok()?, step));
-    let location = line.map(|line| format!("{}:{line}", shown(path)));
-    let mut lines = report::verdict_lines(&scenario, &outcome, location.as_deref());
+    let mut lines = report::verdict_lines(&scenario, &outcome);
     lines.extend(explanation(path, &scenario, Limits::of(&scenario))?);
     Ok(FileResult::Failed(lines))
 }

@@ -29,6 +29,7 @@ mod guide;
 mod harm;
 mod hostile_text;
 mod html_reports;
+mod idle_steps;
 mod imported;
 mod installed;
 #[cfg(unix)]

@@ -16,7 +16,7 @@ use crate::point_of_no_return::{
 };
 use crate::replay::Subject;
 use crate::report::page::record;
-use crate::report::{Replay, title};
+use crate::report::{self, Replay, title};
 use crate::scenario::{Scenario, Seed};
 use crate::text::escaped;
 use crate::view::ExplainOptions;
@@ -84,10 +84,13 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
     output.line(&explanation.events)?;
     print_result(&explanation.finding, true, output)?;
 
-    let step = subject.replay.scenario.as_ref().filter(|_| !is_minimal);
-    if let Some(location) = step.and_then(|file| files::location(file, &scenario, violation)) {
+    if let Some(location) = report::location(&scenario, violation) {
         output.line(&format!("The step is at {location}."))?;
     }
+    for line in report::idle_lines(&scenario, &outcome) {
+        output.line(&report::clipped(&line))?;
+    }
+
     let before = harm::broken_rule(&scenario, &outcome);
     let after = subject.capsule.as_ref().and_then(|capsule| harm::saved(path, capsule));
     for line in before.into_iter().chain(after) {

@@ -8,10 +8,9 @@ use crate::cli::nodes::Nodes;
 use crate::cli::terminal::output::Output;
 use crate::cli::{Exit, Failure};
 use crate::report::quoted;
-use crate::scenario::{self, Scenario, ScenarioError, Step};
+use crate::scenario::{Scenario, ScenarioError};
 use crate::stored;
 use crate::text::escaped;
-use crate::violation::Violation;
 use crate::words::shown;
 use std::path::{Path, PathBuf};
 
@@ -75,25 +74,6 @@ pub(crate) fn read_text(path: &Path) -> Result<String, Failure> {
         };
         Failure::file(path, format!("{error}{advice}"))
     })
-}
-
-/// Returns the file and the line of the step that found a violation. The scenario may have been fitted to its
-/// node since.
-pub(crate) fn location(path: &Path, scenario: &Scenario, violation: &Violation) -> Option<String> {
-    let step = violation.step.as_deref().filter(|_| path.is_file() || embedded::is_example(path))?;
-    let text = read_text(path).ok()?;
-    let written = Scenario::parse("", &text).ok()?;
-    let line =
-        scenario::line_of_step(&text, step).filter(|_| has_same_shape(&written.steps, &scenario.steps))?;
-    Some(format!("{}:{line}", shown(path)))
-}
-
-/// Returns whether each step has the same path in both lists.
-fn has_same_shape(one: &[Step], other: &[Step]) -> bool {
-    let are_alike = |(one, other): (&Step, &Step)| {
-        one.blocks().into_iter().zip(other.blocks()).all(|(one, other)| has_same_shape(one, other))
-    };
-    one.len() == other.len() && one.iter().zip(other).all(are_alike)
 }
 
 /// Reads a scenario.

@@ -3,7 +3,6 @@
 use crate::cli::Failure;
 use crate::cli::args::{Format, View};
 use crate::cli::context::Context;
-use crate::cli::input::files;
 use crate::cli::reports::pages;
 use crate::cli::terminal::output::{Output, print_result};
 use crate::execute::{Outcome, resolved};
@@ -60,9 +59,7 @@ pub(crate) fn verdict(
     notes: &[String],
     output: &Output,
 ) -> String {
-    let step = replay.scenario.as_ref().zip(outcome.violation());
-    let location = step.and_then(|(path, violation)| files::location(path, scenario, violation));
-    let mut lines = report::verdict_lines(scenario, outcome, location.as_deref());
+    let mut lines = report::verdict_lines(scenario, outcome);
     lines.extend(notes.iter().map(|note| format!("  {note}")));
 
     if output.verbose {
@@ -147,7 +144,7 @@ impl Play<'_> {
             None => Likelihood::default(),
         };
         let warnings: Vec<String> =
-            Warnings::of_run(&run.outcome).into_iter().chain(context.loss_warning()).collect();
+            report::warnings(scenario, &run.outcome).into_iter().chain(context.loss_warning()).collect();
         let replay_line = self.subject.replay_line(&run.outcome);
 
         if let Err(error) = run.finish_trace(&likelihood, &warnings, &replay_line) {
@@ -212,7 +209,8 @@ impl Play<'_> {
         let RecordedRun { outcome, kept, .. } = played;
         let is_wrong = !outcome.verdict.as_expected();
         let lost = context.loss_warning();
-        let has_warning = lost.is_some() || Warnings::of(outcome).is_urgent();
+        let has_warning =
+            lost.is_some() || Warnings::of(outcome).is_urgent() || !outcome.idle_steps.is_empty();
         if self.format != Format::Text || (output.quiet && !is_wrong && !has_warning) {
             return Ok(());
         }

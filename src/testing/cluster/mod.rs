@@ -254,6 +254,11 @@ impl<M> Cluster<M> {
         }
 
         warnings::print(format_args!("seed {}", scenario.seed), &outcome);
+
+        // The test has seen the results of its calls.
+        let mut idle = outcome.idle_steps.clone();
+        idle.retain(|step| step.reason != crate::execute::IdleReason::NotServed);
+        warnings::print_idle(&scenario, &idle);
         self.finished = Some(Finished { scenario, outcome });
     }
 

@@ -38,6 +38,7 @@ struct Totals {
     /// The scenarios that passed with the violation that they demand.
     demanding: usize,
     with_warning: usize,
+    with_idle_step: usize,
     /// The scenarios that have accepted failures, and no others.
     known: usize,
     /// What the project file accepts for the scenarios, as JSON.
@@ -117,6 +118,7 @@ fn run_files(
         totals.demanding +=
             usize::from(sweep.has_passed() && sweep.known.runs == 0 && scenario.expect != Expect::Pass);
         totals.with_warning += usize::from(sweep.warnings.brief().is_some());
+        totals.with_idle_step += usize::from(!sweep.idle_steps.is_empty());
         totals.recognition = totals.recognition.or_else(|| sweep.recognition.take());
 
         let runs = sweep.runs();
@@ -201,8 +203,11 @@ fn run_one(
     }
 
     if args.format == Format::Text && is_brief {
-        if !output.quiet || !sweep.has_passed() || sweep.warnings.is_urgent() {
+        if !output.quiet || sweep.needs_attention() {
             print_result(&sweep::row(sweep), !sweep.has_passed(), output)?;
+            for line in sweep.idle_lines() {
+                output.line(&format!("  {}", report::clipped(&line)))?;
+            }
         }
         let first = sweep.failures.first().filter(|_| totals.verdicts.len() < SHOWN_MAX);
         totals
@@ -243,6 +248,7 @@ impl Totals {
         let notes = [
             (self.demanding, "with the violation that they demand"),
             (self.with_warning, "with a waiver or a warning"),
+            (self.with_idle_step, "with a step that did nothing"),
             (self.known, "failed in an accepted way"),
             (self.skipped.len(), "skipped"),
         ];

@@ -30,6 +30,7 @@ pub(super) fn json(sweep: &Sweep<'_>, seeds: &Range<u64>) -> Vec<Value> {
         .iter()
         .map(|(property, runs)| (property.map_or(NOTHING, Property::name), *runs))
         .collect();
+    let warnings = [sweep.warnings.lines(), sweep.idle_lines()].concat();
     let sums = json!({
         "name": scenario.name,
         "implementation": scenario.implementation,
@@ -39,7 +40,8 @@ pub(super) fn json(sweep: &Sweep<'_>, seeds: &Range<u64>) -> Vec<Value> {
         "accepted_runs": sweep.known.runs,
         "broken": broken,
         "caveats": sweep.caveats,
-        "warnings": sweep.warnings.lines(),
+        "warnings": warnings,
+        "idle_steps": sweep.idle_steps,
         "warning_counts": sweep.warnings,
         "digest": format!("{:016x}", sweep.digest.value()),
     });
@@ -92,7 +94,7 @@ pub(super) fn print(
 ) -> std::io::Result<()> {
     let Subject { scenario, replay, .. } = sweep.subject;
     let lost = context.loss_warning().filter(|_| is_last);
-    if output.quiet && sweep.has_passed() && !sweep.warnings.is_urgent() && lost.is_none() {
+    if output.quiet && !sweep.needs_attention() && lost.is_none() {
         return Ok(());
     }
 
@@ -114,8 +116,14 @@ pub(super) fn print(
     let digest = output.verbose.then(|| format!("digest of all runs: {:016x}", sweep.digest.value()));
     let recognition = report::recognition(sweep.recognition.as_ref().filter(|_| is_last && !output.quiet));
     let accepted = sweep.known.occurred().into_iter().map(|(_, line)| line);
-    let notes =
-        accepted.chain(sweep.warnings.lines()).chain(lost).chain(caveats).chain(recognition).chain(digest);
+    let idle = sweep.idle_lines().into_iter().map(|line| report::clipped(&line));
+    let notes = accepted
+        .chain(sweep.warnings.lines())
+        .chain(idle)
+        .chain(lost)
+        .chain(caveats)
+        .chain(recognition)
+        .chain(digest);
     let text = notes.fold(summary(sweep), |text, note| format!("{text}\n  {note}"));
     print_result(&text, !sweep.has_passed(), output)?;
 

@@ -159,7 +159,8 @@ impl Report {
         properties: Properties<'_>,
         time: Duration,
     ) -> &mut TestSuite {
-        let warnings = [properties.warnings.lines(), properties.notes.clone()].concat();
+        let warnings =
+            [properties.warnings.lines(), properties.idle_lines(), properties.notes.clone()].concat();
         let suite = self.add(name, file, properties.tests(), time);
         warn(suite, &warnings);
         suite

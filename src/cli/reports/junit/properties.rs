@@ -2,7 +2,7 @@
 //! and not every such run waived it.
 
 use super::{Finding, failed, passed, skipped};
-use crate::execute::{Outcome, Verdict};
+use crate::execute::{IdleSteps, Outcome, Verdict};
 use crate::fingerprint::Fingerprint;
 use crate::fuzz::{Tally, Warnings};
 use crate::report::Replay;
@@ -39,6 +39,8 @@ pub(crate) struct Properties<'a> {
     passes: u64,
     /// The warnings about them.
     pub(super) warnings: Warnings,
+    /// The steps that did nothing in them.
+    pub(crate) idle_steps: IdleSteps,
     /// The warnings about accepted failures.
     pub(crate) notes: Vec<String>,
     evidence: BTreeMap<Property, Evidence>,
@@ -50,6 +52,7 @@ impl<'a> Properties<'a> {
             scenario,
             passes: 0,
             warnings: Warnings::default(),
+            idle_steps: IdleSteps::default(),
             notes: Vec::new(),
             evidence: BTreeMap::new(),
         }
@@ -74,6 +77,7 @@ impl<'a> Properties<'a> {
                     self.evidence.entry(property).or_default().why_not.get_or_insert(why);
                 }
                 self.add_passes(&tally);
+                self.idle_steps.add(outcome);
             }
             Verdict::FailedToFail(property) => {
                 let finding = Finding::new(format!("Expected a violation of {property}, but found none"));
@@ -131,6 +135,11 @@ impl<'a> Properties<'a> {
             Expect::Pass => None,
             Expect::Violation(property) => Some(property),
         }
+    }
+
+    /// Returns a sentence for each step that did nothing.
+    pub(super) fn idle_lines(&self) -> Vec<String> {
+        self.scenario.map(|scenario| self.idle_steps.lines(scenario, self.passes)).unwrap_or_default()
     }
 
     /// Returns a test for every property.

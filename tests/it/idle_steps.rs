@@ -1,0 +1,235 @@
+//! A step that does nothing gets a line in every report, and fails the run with `--check-steps`.
+
+use crate::support::{directory_with, play, printed, scenario};
+use seaworthy::Run;
+use seaworthy::execute::IdleSteps;
+
+/// Returns the idle steps of a passing run, in which node 0 leads before these steps. Two runs must agree.
+#[track_caller]
+fn idle_with(fields: &str, steps: &str) -> Vec<String> {
+    let scenario =
+        scenario(&format!(r#"{fields} "steps": [{{ "elect": 0 }}, {{ "sleep": "100ms" }}, {steps}]"#));
+    let outcome = play(&scenario);
+    assert_eq!(outcome.violation(), None, "{steps}");
+    assert_eq!(outcome.idle_steps, play(&scenario).idle_steps);
+    outcome.idle_steps.iter().map(ToString::to_string).collect()
+}
+
+#[track_caller]
+fn idle(steps: &str) -> Vec<String> {
+    idle_with("", steps)
+}
+
+const NONE: [&str; 0] = [];
+const WRITE: &str = r#"{ "propose": "x" }, { "sleep": "100ms" }"#;
+
+#[test]
+fn a_fault_that_waits_for_an_operation_or_a_message_must_get_one() {
+    let cases = [
+        ("crash_at", r#"{ "node": 1, "operation": "next" }"#, WRITE),
+        ("fail_write", r#"{ "nodes": 1, "what": "append" }"#, WRITE),
+        ("fail_write", r#"{ "nodes": 1, "what": "fsync" }"#, WRITE),
+        ("fail_read", "1", r#"{ "reboot": 1 }"#),
+        ("fill_disk", "1", WRITE),
+        ("misdirect_write", r#"{ "nodes": 1, "file": "log", "at": 0 }"#, WRITE),
+        ("drop_after", r#"{ "from": 0, "count": 1 }"#, WRITE),
+        ("redirect", r#"{ "from": 0, "to": 1, "reaches": 2 }"#, WRITE),
+        ("pin", r#"{ "message": { "from": 0, "to": 1, "kind": "AppendEntries", "drop": true } }"#, WRITE),
+        ("pin", r#"{ "election_timeout": { "node": 1, "delays": ["200ms"] } }"#, r#"{ "reboot": 1 }"#),
+    ];
+
+    for (verb, value, occasion) in cases {
+        let step = format!(r#"{WRITE}, {{ "{verb}": {value} }}"#);
+        // What the liveness check writes and sends comes too late.
+        assert_eq!(idle(&step), [format!("`{verb}` never fired")], "{step}");
+        assert_eq!(idle(&format!("{step}, {occasion}")), NONE, "{step}");
+    }
+}
+
+#[test]
+fn a_fault_that_is_replaced_does_not_fire_with_its_successor() {
+    let steps = [
+        r#"{ "crash_at": { "node": 1, "operation": "next" } }"#,
+        r#"{ "fail_write": { "nodes": 1, "what": "fsync" } }"#,
+    ];
+    for step in steps {
+        assert_eq!(idle(&format!("{step}, {step}, {WRITE}")).len(), 1, "{step}");
+    }
+}
+
+#[test]
+fn a_request_that_its_node_ignores_has_no_effect() {
+    let cases = [
+        ("campaign", "0", "1"),
+        ("forget_leader", "0", "1"),
+        ("report_unreachable", r#"{ "at": 1, "of": 2 }"#, r#"{ "at": 0, "of": 2 }"#),
+        ("snapshot", "1", "2"),
+        ("compact", "2", "1"),
+    ];
+
+    for (verb, ignored, taken) in cases {
+        let with = |value| {
+            let steps = format!(r#"{WRITE}, {{ "snapshot": 1 }}, {{ "{verb}": {value} }}"#);
+            idle_with(r#""raft": { "snapshot_keep": 10 },"#, &steps)
+        };
+        assert_eq!(with(ignored), [format!("`{verb}` had no effect")]);
+        assert_eq!(with(taken), NONE, "{verb}");
+    }
+}
+
+#[test]
+fn a_setting_has_an_effect_only_the_first_time() {
+    let steps = [
+        r#"{ "set_link": { "from": 0, "to": 1, "loss": "1%" } }"#,
+        r#"{ "slow_disk": { "nodes": 1, "write": { "constant": "7ms" } } }"#,
+        r#"{ "set_crash_mode": { "nodes": 1, "keep": "any" } }"#,
+        r#"{ "lie_about_fsync": 1 }"#,
+        r#""stop_clients""#,
+        r#""unpin""#,
+    ];
+    let fields = r#""workload": { "clients": 1 },
+        "pins": [{ "message": { "from": 1, "to": 2, "kind": "RequestVote", "drop": true } }],"#;
+
+    for step in steps {
+        assert_eq!(idle_with(fields, step), NONE, "{step}");
+        assert_eq!(idle_with(fields, &format!("{step}, {step}")).len(), 1, "{step}");
+    }
+}
+
+#[test]
+fn a_request_to_a_paused_node_counts_by_its_later_answer() {
+    let then = |node: u16, verb: &str| {
+        idle(&format!(
+            r#"{{ "pause": {node} }}, {{ "propose": {{ "to": {node}, "command": "x" }} }}, {{ "{verb}": {node} }}"#
+        ))
+    };
+
+    assert_eq!(then(0, "resume"), NONE);
+    assert_eq!(then(1, "resume"), ["`propose` was refused by node 1: it does not lead"]);
+    assert_eq!(then(0, "crash"), ["`propose` got no answer from node 0"]);
+}
+
+#[test]
+fn one_refused_request_counts_but_one_round_without_effect_does_not() {
+    let twice = |step| idle(&format!(r#"{WRITE}, {{ "repeat": {{ "times": 2, "steps": [{step}] }} }}"#));
+    assert_eq!(twice(r#"{ "crash": 1 }"#), NONE);
+    assert_eq!(twice(r#"{ "restart": 1 }"#), ["`restart` had no effect"]);
+    assert_eq!(
+        twice(r#"{ "change": "-2" }"#),
+        ["`change` was refused by node 0: another change is in progress"]
+    );
+
+    let many = r#"{ "propose": { "command": "x", "count": 9, "bytes": 50 } }"#;
+    let found = idle_with(r#""raft": { "uncommitted_bytes": 100 },"#, many);
+    assert_eq!(found, ["`propose` was refused by node 0: too much is uncommitted"]);
+    assert_eq!(idle(r#"{ "propose": { "to": "all", "command": "x" } }"#), NONE);
+}
+
+#[test]
+fn a_scenario_can_expect_a_refusal_or_allow_it() {
+    let cases = [
+        ("propose", r#""to": 1, "command": "x""#, "refused"),
+        ("change", r#""to": 1, "changes": "-2""#, "not_leader"),
+        ("transfer", r#""from": 1, "to": 2"#, "refused"),
+        ("read", r#""at": 1, "kind": "read_index""#, "refused"),
+        ("call", r#""op": { "get": "k" }, "within": "1us""#, "timeout"),
+        ("call", r#""op": { "get": "k" }, "within": "1us", "wait": false"#, "timeout"),
+        ("call", r#""op": { "get": "k" }, "kind": "local""#, "not_found"),
+    ];
+
+    for (verb, fields, answer) in cases {
+        let step = format!(r#"{{ "{verb}": {{ {fields} }} }}"#);
+        assert_eq!(idle(&step).len(), 1, "{step}");
+        assert_eq!(idle_with(r#""may_do_nothing": ["heal"],"#, &step).len(), 1, "{step}");
+        assert_eq!(idle_with(&format!(r#""may_do_nothing": ["{verb}"],"#), &step), NONE);
+        assert_eq!(idle(&format!(r#"{{ "{verb}": {{ {fields}, "expect": "{answer}" }} }}"#)), NONE, "{step}");
+    }
+}
+
+#[test]
+fn a_predicate_about_nothing_is_named() {
+    let proposals = r#"{ "propose": "lost" }, { "propose": { "command": "n", "count": 2 } },
+        { "repeat": { "times": 2, "steps": [{ "propose": "r{round}" }] } }"#;
+    let asserting = |that: &str| idle(&format!(r#"{proposals}, {{ "assert": {that} }}"#));
+
+    for known in ["lost", "n2", "r2"] {
+        assert_eq!(asserting(&format!(r#"{{ "not_committed": "{known}" }}"#)), NONE);
+    }
+    for unknown in ["lots", "n", "n3", "r", "r3"] {
+        let expected = [format!("`assert` names {unknown:?}, which no step proposes")];
+        assert_eq!(asserting(&format!(r#"{{ "not_committed": "{unknown}" }}"#)), expected);
+        assert_eq!(
+            asserting(&format!(r#"{{ "not": {{ "committed": {{ "command": "{unknown}" }} }} }}"#)),
+            expected
+        );
+    }
+
+    let nobody = asserting(r#"{ "committed": { "command": "lost", "among": "crashed" } }"#);
+    assert_eq!(nobody, ["`assert` is about `crashed`, which matched no node"]);
+    let key = asserting(r#"{ "value": { "of": 0, "key": "k", "absent": true } }"#);
+    assert_eq!(key, [r#"`assert` names the key "k", which no call uses"#]);
+}
+
+#[test]
+fn stop_says_what_it_leaves_out() {
+    for nodes in ["leader", "node 1", "all"] {
+        let found = idle(&format!(r#"{{ "stop": "{nodes}" }}"#));
+        assert_eq!(found, ["`stop` ends the run and stops no node: use `shutdown` or `crash`"]);
+    }
+    assert_eq!(idle(r#"{ "stop": "enough" }, { "crash": 1 }"#), ["`crash` never runs: it follows a `stop`"]);
+
+    let scenario = scenario(r#""steps": [{ "stop": "enough" }]"#);
+    let caveat = "liveness was not checked: the `stop` at steps[0] ended the run".to_string();
+    assert!(play(&scenario).caveats(&scenario).contains(&caveat));
+}
+
+#[test]
+fn the_sums_of_runs_do_not_depend_on_their_order() {
+    let scenario =
+        scenario(r#""steps": [{ "elect": 0 }, { "propose": { "to": "random", "command": "x" } }]"#);
+    let outcomes: Vec<_> = (0..12).map(|seed| Run::new(&scenario).seed(seed).run().unwrap()).collect();
+    let mut forward = IdleSteps::default();
+    let mut backward = IdleSteps::default();
+    for (first, last) in outcomes.iter().zip(outcomes.iter().rev()) {
+        forward.add(first);
+        backward.add(last);
+    }
+
+    let refused = outcomes.iter().filter(|outcome| !outcome.idle_steps.is_empty()).count();
+    assert!((2..12).contains(&refused));
+    assert!(forward.lines(&scenario, 12)[0].contains(&format!("({refused} of 12 runs")));
+    assert_eq!(forward, backward);
+}
+
+const REFUSED: &str = r#"{ "name": "refused", "nodes": 4, "members": { "voters": [0, 1, 2] }, "steps": [
+    { "elect": 0 },
+    { "change": "+3" },
+    { "sleep": "100ms" }] }"#;
+
+#[test]
+fn every_report_has_the_line_and_only_the_switch_changes_the_exit_code() {
+    const LINE: &str = "a.json:3: steps[1] `change` was refused by node 0";
+    let directory = directory_with("idle_reports", &[("a.json", REFUSED), ("b.json", REFUSED)]);
+    let commands = [
+        "run a.json --html a.html --trace a.ndjson --junit a.xml",
+        "run a.json --quiet",
+        "run a.json --format json",
+        "run a.json b.json",
+        "run a.json --seeds 0..3",
+        "run a.json --seeds 0..3 --format json",
+        "replay 1 --scenario a.json",
+    ];
+
+    for command in commands {
+        let failure = printed(&directory, &format!("{command} --check-steps"), 1);
+        assert!(failure.contains("was refused by node 0") && failure.contains(" --check-steps"), "{failure}");
+        let report = printed(&directory, command, 0);
+        assert!(report.contains(LINE), "{command}: {report}");
+    }
+    for file in ["a.html", "a.xml"] {
+        assert!(std::fs::read_to_string(directory.join(file)).unwrap().contains(LINE), "{file}");
+    }
+
+    assert!(printed(&directory, "show a.ndjson", 0).contains(LINE));
+    assert!(printed(&directory, "run a.json", 0).contains("steps[1] is refused by node 0"));
+}
