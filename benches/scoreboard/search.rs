@@ -69,7 +69,7 @@ pub(crate) struct Found {
 }
 
 impl Field {
-    /// Runs a campaign until it finds the bug.
+    /// Runs a campaign until it finds the bug, with the faults of `fuzz --beyond-model`.
     pub(crate) fn search(&self, mutation: Mutation, number: u64) -> Option<Found> {
         let mut done = 0;
         let mut index = 0;

@@ -54,6 +54,9 @@ pub struct Campaign {
     /// The name of the injected bug.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mutation: Option<String>,
+    /// Whether drawn scenarios stay within Raft's fault model. Results without this field have every fault.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub within_model: bool,
     /// Whether waived properties fail a run too.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     pub check_anyway: bool,
@@ -87,11 +90,24 @@ impl Campaign {
             strategy,
             scenario,
             mutation,
+            within_model: false,
             check_anyway: false,
             check_steps: false,
             strict: false,
             implementation: None,
         }
+    }
+
+    /// Returns the node that it tests, also if that is the built-in one.
+    #[must_use]
+    pub fn node(&self) -> &str {
+        self.implementation.as_deref().unwrap_or(crate::node::BUILTIN)
+    }
+
+    /// Returns whether it draws faults that Raft need not survive.
+    #[must_use]
+    pub const fn is_beyond_model(&self) -> bool {
+        self.scenario.is_none() && !self.within_model
     }
 
     /// Returns whether another program ran the other campaign, as far as is known.
@@ -111,8 +127,6 @@ impl Campaign {
         let name = |campaign: &Self| {
             campaign.scenario.as_ref().map_or_else(|| "drawn".to_string(), |scenario| scenario.name.clone())
         };
-        let node =
-            |campaign: &Self| campaign.implementation.as_deref().unwrap_or(crate::node::BUILTIN).to_string();
 
         let pairs = [
             ("sim_version", there.sim_version.to_string(), self.sim_version.to_string()),
@@ -122,7 +136,8 @@ impl Campaign {
             ("--check-anyway", there.check_anyway.to_string(), self.check_anyway.to_string()),
             ("--check-steps", there.check_steps.to_string(), self.check_steps.to_string()),
             ("--strict", there.strict.to_string(), self.strict.to_string()),
-            ("node", node(there), node(self)),
+            ("node", there.node().to_string(), self.node().to_string()),
+            ("--beyond-model", there.is_beyond_model().to_string(), self.is_beyond_model().to_string()),
             ("scenario", name(there), name(self)),
             (
                 "mutation",

@@ -35,11 +35,21 @@ pub(crate) struct Context {
     node: OnceLock<Connection>,
     /// The node of `--previous`.
     previous: OnceLock<Connection>,
+    has_own_raft: OnceLock<bool>,
 }
 
 impl Context {
     pub(crate) const fn new(edition: Edition) -> Self {
-        Self { edition, node: OnceLock::new(), previous: OnceLock::new() }
+        Self { edition, node: OnceLock::new(), previous: OnceLock::new(), has_own_raft: OnceLock::new() }
+    }
+
+    pub(crate) fn set_has_own_raft(&self, has_own_raft: bool) {
+        self.has_own_raft.get_or_init(|| has_own_raft);
+    }
+
+    /// Returns whether a command needs `--node builtin` here to run the built-in node.
+    pub(crate) fn has_own_raft(&self) -> bool {
+        self.has_own_raft.get() == Some(&true)
     }
 
     /// Registers a node. `arguments` start it again.

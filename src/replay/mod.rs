@@ -19,6 +19,7 @@ use crate::violation::Property;
 /// Changes to a scenario, which its replay line repeats.
 pub(crate) struct Overrides {
     pub(crate) mutation: Option<String>,
+    pub(crate) beyond_model: bool,
     pub(crate) check_anyway: bool,
     pub(crate) check_steps: bool,
     pub(crate) strict: bool,
@@ -39,6 +40,9 @@ impl Overrides {
 
     /// Returns the changed scenario that a search draws from a seed, given the `drawn` one.
     pub(crate) fn complete(&self, mut drawn: Scenario, strategy: Strategy, seed: u64) -> Scenario {
+        if !self.beyond_model {
+            drawn = fuzz::within_model(drawn);
+        }
         // First, so that a strategy that explores the scenario meets the injected bug.
         self.apply(&mut drawn);
         fuzz::explored(strategy, seed, drawn)

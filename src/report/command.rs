@@ -17,6 +17,8 @@ pub struct Replay {
     pub strategy: Strategy,
     /// The injected bug from the command line.
     pub mutation: Option<String>,
+    /// Whether the command line has `--beyond-model`.
+    pub beyond_model: bool,
     /// Whether the command line has `--check-anyway`.
     pub check_anyway: bool,
     /// Whether the command line has `--check-steps`.
@@ -62,6 +64,7 @@ impl Replay {
         words.extend(self.node.iter().cloned());
         if self.capsule.is_none() {
             words.extend(self.mutation.iter().flat_map(|bug| ["--mutation".to_string(), bug.clone()]));
+            words.extend(self.beyond_model.then(|| "--beyond-model".to_string()));
             words.extend(self.check_anyway.then(|| "--check-anyway".to_string()));
             words.extend(self.check_steps.then(|| "--check-steps".to_string()));
             words.extend(self.strict.then(|| "--strict".to_string()));

@@ -336,6 +336,7 @@ pub(crate) fn scenario_of(campaign: &Campaign, strategy: Strategy, seed: u64) ->
 
     let overrides = Overrides {
         mutation: campaign.mutation.clone(),
+        beyond_model: campaign.is_beyond_model(),
         check_anyway: campaign.check_anyway,
         check_steps: campaign.check_steps,
         strict: campaign.strict,

@@ -38,9 +38,10 @@ pub struct Search<M = Store> {
 impl<M> Builder<M> {
     /// Returns a strategy that draws the scenarios of `seaworthy fuzz`, and keeps to what this builder sets.
     ///
-    /// With a state machine or an invariant it leaves out [`FaultKind::DataLoss`], which waives guarantees.
+    /// It draws no fault that waives a guarantee, unless [`Search::faults`] has [`FaultKind::DataLoss`].
     #[track_caller]
     pub fn search(self) -> Search<M> {
+        // A drill may wipe a disk without a waiver, which the code of a test need not expect.
         let within_model =
             || FaultKind::ALL.into_iter().filter(|kind| *kind != FaultKind::DataLoss).collect();
         let scope = Scope {
@@ -68,7 +69,7 @@ impl<M> Search<M> {
         self
     }
 
-    /// Draws only these kinds of fault.
+    /// Draws only these kinds of fault. [`FaultKind::ALL`] gives those of `fuzz --beyond-model`.
     pub fn faults(mut self, kinds: impl IntoIterator<Item = FaultKind>) -> Self {
         self.scope.faults = Some(kinds.into_iter().collect());
         self

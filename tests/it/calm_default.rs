@@ -1,1 +1,66 @@
-//! Tests of calm default.
+//! `fuzz` stays within Raft's fault model unless it is asked to leave it, and prints the shrunk finding.
+
+use crate::support::{bulk, directory_with, printed};
+use seaworthy::Run;
+use seaworthy::fuzz::{LIMITS, Strategy, Warnings, draw, draw_by, within_model};
+
+#[test]
+fn the_correct_node_has_no_warning_within_the_model() {
+    for strategy in [Strategy::Swarm, Strategy::Operations, Strategy::Splice] {
+        for seed in 0..bulk(100, 5_000) {
+            let scenario = within_model(draw_by(strategy, seed));
+            let outcome = Run::new(&scenario).seed(seed).limits(LIMITS).run().unwrap();
+            let warnings = Warnings::of_run(&outcome);
+            assert!(outcome.verdict.as_expected() && warnings.is_empty(), "{strategy} {seed}: {warnings:?}");
+        }
+    }
+}
+
+#[test]
+fn results_and_replay_lines_keep_the_faults_that_they_were_written_for() {
+    let directory = directory_with("calm_default/flag", &[]);
+    let waives = |seed: &u64| {
+        let scenario = draw(*seed);
+        scenario != within_model(scenario.clone())
+            && !Run::new(&scenario).seed(*seed).run().unwrap().voided.is_empty()
+    };
+    let seed = (0..10_000).find(waives).unwrap();
+
+    let fuzz = format!("fuzz --seeds {seed}..{}", seed + 1);
+    let calm = printed(&directory, &format!("{fuzz} --results calm"), 0);
+    assert!(!calm.contains("waived") && !calm.contains("warning"), "{calm}");
+    assert_eq!(calm, printed(&directory, &fuzz, 0));
+    for command in [&format!("{fuzz} --beyond-model --results beyond"), "merge beyond"] {
+        let output = printed(&directory, command, 0);
+        assert!(output.contains("waived in 1 run") && output.contains(" --beyond-model"), "{output}");
+    }
+    for command in [&format!("{fuzz} --results beyond"), "merge calm beyond"] {
+        assert!(printed(&directory, command, 3).contains("--beyond-model true there, false here"));
+    }
+
+    let run = printed(&directory, &format!("run {seed:#x} --beyond-model --view none"), 0);
+    let line = run.lines().find_map(|line| line.strip_prefix("replay: ")).unwrap().split_once(' ').unwrap().1;
+    let replayed = printed(&directory, line, 0);
+    assert!(line.contains(" --beyond-model") && replayed.contains("waived"), "{replayed}");
+    assert_eq!(replayed, printed(&directory, &line.replace(" --beyond-model", ""), 0));
+
+    printed(&directory, "fuzz example:figure_8 --beyond-model", 2);
+    printed(&directory, "fuzz --check-steps", 2);
+}
+
+#[test]
+#[cfg(feature = "mutations")]
+fn fuzz_prints_the_finding_of_its_capsule() {
+    let directory = directory_with("calm_default/shrunk", &[]);
+    let fuzz = "fuzz --seed 5 --runs 5000 --jobs 1 --mutation lease_never_ends --no-harm --junit r.xml";
+    let output = printed(&directory, fuzz, 1);
+    let read = |name| std::fs::read_to_string(directory.join(name)).unwrap();
+    let path = output.lines().find_map(|line| line.strip_prefix("capsule: ")).unwrap();
+    let capsule = seaworthy::capsule::Capsule::parse(&read(path)).unwrap();
+
+    let shrunk = capsule.story.unwrap().violation.details();
+    for report in [&output, &read("r.xml")] {
+        assert!(report.contains(&shrunk) && !report.contains(&capsule.violation.details()), "{report}");
+    }
+    assert!(printed(&directory, &format!("{fuzz} --no-shrink"), 1).contains(&capsule.violation.details()));
+}

@@ -32,7 +32,7 @@ fn the_number_of_jobs_does_not_change_the_result() {
     assert_eq!(one["runs"], 120);
     assert!(one["judged"]["log_matching"].as_u64() > Some(1_000), "{one}");
     let text = crate::support::text(&fuzz(&["--runs", "120", "--seed", "9", "-v"]).stdout);
-    assert!(text.contains("\nPASS 120 runs, "), "{text}");
+    assert!(text.contains("\nPASS 120 runs on builtin, "), "{text}");
     assert!(text.contains(one["digest"].as_str().expect("a digest is text")), "{text}");
 }
 

@@ -38,11 +38,14 @@ fn only_a_complete_campaign_passes() {
     let directory = directory("complete");
     let (code, out, error, report) = merge(&directory, &["1.ndjson", "0.ndjson"]);
     assert_eq!(code, Some(0), "{error}");
-    assert!(out.starts_with("PASS 600 runs, ") && report.contains("errors=\"0\""), "{out}{report}");
+    assert!(
+        out.starts_with("PASS 600 runs on builtin, ") && report.contains("errors=\"0\""),
+        "{out}{report}"
+    );
 
     let (code, out, error, report) = merge(&directory, &["0.ndjson"]);
     assert_eq!(code, Some(6), "{error}");
-    assert!(out.starts_with("INCOMPLETE: 344 runs, "), "{out}");
+    assert!(out.starts_with("INCOMPLETE: 344 runs on builtin, "), "{out}");
     for text in [error, report] {
         assert!(text.contains("missing runs: 257 to 512"), "{text}");
     }
@@ -67,7 +70,7 @@ fn concatenated_results_are_merged_with_a_warning() {
     fs::write(directory.join("both.ndjson"), &both).expect("it can be written");
     let (code, out, error, _) = merge(&directory, &["both.ndjson", "--output", "clean.ndjson"]);
     assert_eq!(code, Some(0), "{error}");
-    assert!(out.starts_with("PASS 600 runs, "), "{out}");
+    assert!(out.starts_with("PASS 600 runs on builtin, "), "{out}");
     assert!(error.contains("both.ndjson: the same campaign begins again in line 5"), "{error}");
     let (code, _, error, _) = merge(&directory, &["clean.ndjson"]);
     assert!(code == Some(0) && !error.contains("begins again"), "{error}");

@@ -84,7 +84,8 @@ fn a_campaign_goes_on_after_each_printed_entry_is_added() {
         assert_eq!((&same["count"], &same["seed"]), (&kind["count"], &kind["seeds"][0]));
     }
     let output = printed(&directory, fuzz, 0);
-    let verdict = format!("PASS 40 runs, {} with an accepted failure, none with a new one", all["failed"]);
+    let verdict =
+        format!("PASS 40 runs on builtin, {} with an accepted failure, none with a new one", all["failed"]);
     assert!(
         output.contains(&verdict) && output.contains("warning: most runs end in an accepted"),
         "{output}"
@@ -177,8 +178,9 @@ fn run_lists_known_scenarios_and_entries_that_are_not_needed() {
 }
 
 #[test]
-fn only_node_on_the_command_line_starts_a_command() {
-    let directory = project("start", "[node.mock]\ncommand = 'sh node.sh'\ntimeout = '60s'\n");
+fn a_file_does_not_choose_among_the_commands() {
+    let directory =
+        project("start", "[node.mock]\ncommand = 'sh node.sh'\ntimeout = '60s'\n[node.b]\ngo = '.'");
     let below = directory.join("below");
     let started = directory.join("started");
     let fuzz =
@@ -219,7 +221,7 @@ fn a_go_package_needs_the_other_program() {
             "{output}"
         );
     }
-    assert!(printed(&directory, "nodes", 0).contains("mine  (in seaworthy.toml)\n  go        .\n"));
+    assert!(printed(&directory, "nodes", 0).contains("mine  (default, in seaworthy.toml)\n  go        .\n"));
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use crate::support::{assert_has, capsule_path, folder, found, line, runner};
 use proptest::strategy::ValueTree;
 use proptest::test_runner::{FileFailurePersistence, RngAlgorithm, TestRng, TestRunner};
-use seaworthy::fuzz::{LIMITS, draw};
+use seaworthy::fuzz::{LIMITS, draw, within_model};
 use seaworthy::prelude::*;
 use seaworthy::strategy::{HORIZON, check_in, fault_plan, proposals, scenario_of};
 use std::cell::Cell;
@@ -24,7 +24,7 @@ fn the_default_search_is_that_of_fuzz() {
     assert_eq!(distinct_seeds(&scenarios), 50);
     assert_eq!(scenarios, sample(search()));
     for scenario in scenarios {
-        let drawn = draw(scenario.seed.0).seeded(scenario.seed);
+        let drawn = within_model(draw(scenario.seed.0)).seeded(scenario.seed);
         assert_eq!(scenario, Scenario { events_max: Some(LIMITS.events_max), ..drawn });
     }
 }

@@ -3,13 +3,13 @@
 //! A drawn scenario is an ordinary one: it can be saved to a file, and the same runner executes it.
 //!
 //! ```
-//! use seaworthy_fuzz::{LIMITS, Tally, draw, run_seed};
+//! use seaworthy_fuzz::{LIMITS, Tally, draw, run_seed, within_model};
 //! use seaworthy_runner::Run;
 //!
 //! let mut tally = Tally::default();
 //! for index in 0..20 {
 //!     let seed = run_seed(1, index);
-//!     let scenario = draw(seed);
+//!     let scenario = within_model(draw(seed));
 //!     let outcome = Run::new(&scenario).seed(seed).limits(LIMITS).run().expect("no bug is named");
 //!     assert!(outcome.verdict.as_expected(), "seed {seed:#x}: {:?}", outcome.violation());
 //!     tally.add(&outcome, true);
@@ -19,6 +19,8 @@
 //!
 //! [`draw`] mixes all strategies, and [`draw_by`] uses one [`Strategy`]. [`Tally`] counts what the runs have
 //! covered. A [`Scope`] narrows what is drawn.
+//!
+//! A drawn scenario may have faults that Raft need not survive. [`within_model`] removes them.
 
 mod aimed;
 mod canary;
@@ -48,7 +50,7 @@ pub use coverage::{Coverage, States};
 pub use explore::explored;
 pub use plan::step_of;
 pub use portfolio::{Strategy, draw, draw_by, draw_for};
-pub use scope::{FaultKind, OptionsChange, Scope, ScopeError};
+pub use scope::{FaultKind, OptionsChange, Scope, ScopeError, within_model};
 pub use splice::splice;
 pub use spread::spread;
 pub use tally::Tally;

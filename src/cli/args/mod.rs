@@ -149,11 +149,14 @@ pub(crate) enum Command {
 }
 
 /// The options that change a scenario.
-#[derive(Args, Debug, Default)]
+#[derive(Args, Clone, Debug, Default)]
 pub(crate) struct OverrideArgs {
     /// Inject a bug into every node; `seaworthy mutations` lists them
     #[arg(long, value_name = "NAME", value_parser = injected_bug)]
     pub(crate) mutation: Option<String>,
+    /// Let random scenarios lose and corrupt durable data, which Raft need not survive
+    #[arg(long)]
+    pub(crate) beyond_model: bool,
     /// Waive nothing after a fault that Raft need not survive, such as a wiped disk
     #[arg(long)]
     pub(crate) check_anyway: bool,
@@ -167,12 +170,26 @@ pub(crate) struct OverrideArgs {
 
 impl OverrideArgs {
     pub(crate) const fn is_used(&self) -> bool {
-        self.mutation.is_some() || self.check_anyway || self.check_steps || self.strict
+        self.mutation.is_some() || self.beyond_model || self.check_anyway || self.check_steps || self.strict
+    }
+
+    /// Returns why an option cannot apply to a random scenario, or to a written one.
+    pub(crate) const fn misuse(&self, is_drawn: bool) -> Option<&'static str> {
+        match is_drawn {
+            true if self.check_steps => {
+                Some("--check-steps needs a scenario file: random steps often do nothing")
+            }
+            false if self.beyond_model => {
+                Some("--beyond-model needs random scenarios: a file has its own faults")
+            }
+            _ => None,
+        }
     }
 
     pub(crate) fn to_overrides(&self) -> Overrides {
         Overrides {
             mutation: self.mutation.clone(),
+            beyond_model: self.beyond_model,
             check_anyway: self.check_anyway,
             check_steps: self.check_steps,
             strict: self.strict,

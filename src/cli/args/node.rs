@@ -8,8 +8,8 @@ use std::path::PathBuf;
 /// The options that choose a node.
 #[derive(Args, Debug)]
 pub(crate) struct NodeArgs {
-    /// Raft implementation to run; `nodes` lists them [default: the one that the file names, or this
-    /// program's]
+    /// Raft implementation to run; `nodes` lists them [default: the one that the file names, or the
+    /// only one of this program or project]
     #[arg(long, value_name = "NAME", help_heading = "Raft implementation")]
     pub(crate) node: Option<String>,
     /// Shell command that starts a Raft implementation in any language; see `seaworthy manual node-protocol`

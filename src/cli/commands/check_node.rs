@@ -63,7 +63,7 @@ impl Verdict {
 
 pub(crate) fn check_node(args: &CheckNode, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
     let nodes = Nodes::new(&args.node, context, output)?;
-    let node = nodes.declaration();
+    let node = nodes.declaration()?;
     let implementation = named_implementation(&node.label())?;
     let arguments = nodes.arguments(node.label_in_files().as_deref());
     let replay = Replay { program: program(), node: arguments, ..Replay::default() };

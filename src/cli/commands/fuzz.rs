@@ -30,6 +30,9 @@ pub(crate) fn fuzz(args: &Fuzz, context: &Context, output: &mut Output) -> Resul
 }
 
 fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
+    if let Some(why) = args.overrides.misuse(args.scenario.is_none()) {
+        return Err(Failure::new(Exit::Usage, why));
+    }
     let shard = shard(args)?;
     let bound = bound(args)?;
     let nodes = Nodes::new(&args.node, context, output)?;
@@ -152,10 +155,11 @@ fn define(
     };
     let implementation = match &scenario {
         Some(scenario) => scenario.implementation.clone(),
-        None => nodes.declaration().label_in_files(),
+        None => nodes.declaration()?.label_in_files(),
     };
     let campaign = Campaign {
         implementation,
+        within_model: scenario.is_none() && !args.overrides.beyond_model,
         check_anyway: args.overrides.check_anyway,
         check_steps: args.overrides.check_steps,
         strict: args.overrides.strict,

@@ -13,7 +13,7 @@ use crate::cli::{Exit, Failure};
 use crate::execute::{adapt_written, build};
 use crate::fuzz::Strategy;
 use crate::scenario::Scenario;
-use crate::search::StopFlag;
+use crate::search::{Accepted, StopFlag};
 use crate::words::shown;
 
 /// Whether a campaign's scenario is that of a file, as it stands or fitted to the campaign's node.
@@ -54,18 +54,20 @@ fn merge_files(args: &Merge, context: &Context, output: &mut Output) -> Result<E
         campaign.strategy.parse().map_err(|why: String| Failure::new(Exit::BadInput, why))?;
     let nodes = Nodes::new(&args.node, context, output)?;
     nodes.check_recorded(&args.files[0], campaign.implementation.as_deref())?;
-    let accepted = campaign::accepted(campaign, &nodes, &args.report).within_rates(&merged);
-    let has_failed = merged.failed().any(|run| !accepted.accepts(run));
-    if has_failed && campaign.sim_version == crate::SIM_VERSION {
+    let accepted = || campaign::accepted(campaign, &nodes, &args.report).within_rates(&merged);
+    let has_failed = |accepted: &Accepted| merged.failed().any(|run| !accepted.accepts(run));
+    if has_failed(&accepted()) && campaign.sim_version == crate::SIM_VERSION {
         nodes.check_started(&args.files[0], campaign.implementation.as_deref())?;
     }
+    // A node that has started also has the entries for its name in the project file.
+    let accepted = accepted();
 
     match (&campaign.scenario, &args.scenario) {
         (Some(own), Some(path)) if !is_source(files::read(path, output)?, own)? => {
             return Err(Failure::file(path, "the campaign ran another scenario"));
         }
         // A replay line without the file would draw a scenario from the seed.
-        (Some(_), None) if has_failed => {
+        (Some(_), None) if has_failed(&accepted) => {
             let what = "the campaign ran a scenario file; name it with --scenario, for the replay lines";
             return Err(Failure::new(Exit::Usage, what));
         }

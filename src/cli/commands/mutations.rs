@@ -15,9 +15,10 @@ pub(crate) fn mutations(args: &NodeArgs, context: &Context, output: &mut Output)
     use crate::adapter::Mutation;
 
     let nodes = Nodes::new(args, context, output)?;
-    if nodes.declaration().abilities().owns_bugs {
-        let bugs = nodes.declaration().bugs();
-        output.line(&format!("In {} ({}):", nodes.declaration().label(), bugs.len()))?;
+    let node = nodes.declaration()?;
+    if node.abilities().owns_bugs {
+        let bugs = node.bugs();
+        output.line(&format!("In {} ({}):", node.label(), bugs.len()))?;
         for (name, what) in bugs {
             output.line(&escaped(&format!("  {name:<42} {what}")))?;
         }
@@ -26,7 +27,7 @@ pub(crate) fn mutations(args: &NodeArgs, context: &Context, output: &mut Output)
     }
 
     let mut scenario = Scenario::new("any", 1);
-    scenario.implementation = nodes.declaration().label_in_files();
+    scenario.implementation = node.label_in_files();
     let mut groups: IndexMap<&str, Vec<Mutation>> = IndexMap::new();
     for bug in Mutation::every() {
         scenario.mutation = Some(bug.name().to_string());

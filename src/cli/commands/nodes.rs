@@ -3,6 +3,7 @@
 use crate::cli::args::NodeArgs;
 use crate::cli::context::Context;
 use crate::cli::nodes::Nodes;
+use crate::cli::nodes::implied::Implied;
 use crate::cli::nodes::project::{NamedNode, Source};
 use crate::cli::terminal::output::Output;
 use crate::cli::{Exit, Failure};
@@ -35,7 +36,7 @@ pub(crate) fn nodes(args: &NodeArgs, context: &Context, output: &mut Output) -> 
     const LABEL: usize = 12;
 
     let nodes = Nodes::new(args, context, output)?;
-    for (node, is_default) in nodes.listed() {
+    for (node, is_default) in nodes.listed()? {
         let node = node.declaration();
         output.line(&format!("{}{}", node.label(), if is_default { "  (default)" } else { "" }))?;
 
@@ -66,7 +67,8 @@ pub(crate) fn nodes(args: &NodeArgs, context: &Context, output: &mut Output) -> 
             Source::Command { command, .. } => ("  command", command),
             Source::Go(package) => ("  go", package),
         };
-        output.line(&format!("{name}  (in {})", nodes.project.name()))?;
+        let default = if matches!(nodes.implied, Implied::Named(_)) { "default, " } else { "" };
+        output.line(&format!("{name}  ({default}in {})", nodes.project.name()))?;
         output.line(&format!("{label:<LABEL$}{}", escaped(text)))?;
     }
 

@@ -45,8 +45,8 @@ pub(crate) fn replay(args: &Args, context: &Context, output: &mut Output) -> Res
             || args.overrides.is_used() =>
         {
             usage(
-                "--scenario, --strategy, --digest, --mutation, --check-anyway and --strict need a seed: a \
-                 capsule has its own",
+                "--scenario, --strategy, --digest, --beyond-model, --check-steps, --mutation, --check-anyway \
+                 and --strict need a seed: a capsule has its own",
             )
         }
         (_, [path]) if !path.is_dir() && args.junit.is_none() => replay_capsule(path, args, context, output),
@@ -80,9 +80,10 @@ fn prepare<'a>(subject: &'a Subject, args: &'a Args, output: &mut Output) -> Res
 }
 
 fn replay_seed(seed: u64, args: &Args, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
-    let nodes = Nodes::new(&args.node, context, output)?;
-    let subject =
-        subject::of_seed(seed, args.scenario.as_deref(), args.strategy, &args.overrides, &nodes, output)?;
+    let nodes = Nodes::new(&args.node, context, output)?.with_digest(args.digest.is_some());
+    let subject = subject::of_line(args.digest.as_ref(), &args.overrides, |overrides| {
+        subject::of_seed(seed, args.scenario.as_deref(), args.strategy, overrides, &nodes, output)
+    })?;
     let play = prepare(&subject, args, output)?;
     let played = play.play(context, output)?;
     let outcome = &played.outcome;

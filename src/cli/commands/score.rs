@@ -3,11 +3,12 @@
 use crate::cli::args::{Format, ScoreArgs};
 use crate::cli::context::{Context, Started};
 use crate::cli::input::{files, text_file};
+use crate::cli::nodes::implied::{self, Implied};
 use crate::cli::nodes::project::Project;
 use crate::cli::nodes::{self, go};
 use crate::cli::terminal::output::Output;
 use crate::cli::{Exit, Failure};
-use crate::node::{Implementation, registered};
+use crate::node::Implementation;
 use crate::parallel::{Flow, in_order};
 use crate::report::quoted;
 use crate::scenario::SIZE_MAX;
@@ -133,12 +134,23 @@ fn nodes(
     }
 
     let names_none = args.node.is_empty() && args.node_command.is_empty() && args.go.is_empty();
-    let implied = if names_none { go::implied(context.edition, output) } else { None };
-    for directory in args.go.iter().chain(&implied) {
+    let mut packages = args.go.clone();
+    let mut labels = args.node.clone();
+    match names_none.then(|| Implied::find(&project, context.edition)) {
+        None => {}
+        Some(Implied::Usual) => {
+            go::warn_of_builtin(context.edition, output);
+            nodes.push(implied::usual());
+        }
+        Some(Implied::Named(name)) => labels.push(name),
+        Some(Implied::Package) => packages.push(".".into()),
+        Some(Implied::Unclear(text)) => return Err(Failure::new(Exit::Usage, text)),
+    }
+    for directory in &packages {
         started.push(register(nodes::start_go(directory, None, context, output)?)?);
     }
 
-    for label in &args.node {
+    for label in &labels {
         let node = match nodes::start_named(&project, label, args.node_timeout, context, output)? {
             Some(named) => register(named)?,
             None => nodes::named(&project, label, output)?,
@@ -148,10 +160,6 @@ fn nodes(
     }
 
     nodes.extend(started);
-    if nodes.is_empty() {
-        // The first node that the program registered comes after the built-in one.
-        nodes.extend(registered().into_iter().take(2).next_back());
-    }
     Ok(nodes)
 }
 

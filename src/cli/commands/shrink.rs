@@ -114,7 +114,11 @@ fn print_reproduction(
     }
 
     output.info(&format!("minimal reproduction written to {}", shown(path)));
-    let node = context.node_arguments();
+    let node = if scenario.implementation.is_none() && context.has_own_raft() {
+        ["--node", crate::node::BUILTIN].map(String::from).to_vec()
+    } else {
+        context.node_arguments()
+    };
     let saved = Replay { program: program(), scenario: Some(path.clone()), node, ..Replay::default() };
     output.info(&format!("next: {}", saved.command("explain", None)));
     Ok(())

@@ -9,6 +9,7 @@ use crate::cli::nodes::Nodes;
 use crate::cli::terminal::output::Output;
 use crate::cli::{Exit, Failure};
 use crate::execute::Limits;
+use crate::fingerprint::Fingerprint;
 use crate::fuzz::{self, Strategy};
 use crate::replay::Subject;
 use crate::report::Replay;
@@ -59,12 +60,12 @@ impl SubjectArgs {
         context: &Context,
         output: &mut Output,
     ) -> Result<Subject, Failure> {
-        let nodes = Nodes::new(&self.node, context, output)?;
+        let nodes = Nodes::new(&self.node, context, output)?.with_digest(self.digest.is_some());
         let mut subject = match seed_in(argument) {
             Some(_) if self.seed.is_some() => return usage("--seed needs a scenario, but this is a seed"),
-            Some(seed) => {
-                of_seed(seed, self.scenario.as_deref(), self.strategy, &self.overrides, &nodes, output)?
-            }
+            Some(seed) => of_line(self.digest.as_ref(), &self.overrides, |overrides| {
+                of_seed(seed, self.scenario.as_deref(), self.strategy, overrides, &nodes, output)
+            })?,
             None if self.scenario.is_some() || self.strategy.is_some() => {
                 return usage("--scenario and --strategy need a seed, but this is a file");
             }
@@ -92,6 +93,7 @@ impl SubjectArgs {
         {
             return Err(Failure::file(path, format!("there is no such file; for the seed, write {seed}")));
         }
+        self.overrides.misuse(false).map_or(Ok(()), usage)?;
         let text = files::read_text(path)?;
         if Capsule::is_meant_by(&text) {
             let capsule = files::parse_capsule(path, &text, nodes)?;
@@ -115,6 +117,7 @@ pub(crate) fn of_scenario(
         program: program(),
         scenario: path.map(Path::to_path_buf),
         mutation: overrides.mutation.clone(),
+        beyond_model: overrides.beyond_model && path.is_none(),
         check_anyway: overrides.check_anyway,
         check_steps: overrides.check_steps,
         strict: overrides.strict,
@@ -133,16 +136,34 @@ pub(crate) fn of_seed(
     nodes: &Nodes<'_>,
     output: &Output,
 ) -> Result<Subject, Failure> {
+    overrides.misuse(path.is_none()).map_or(Ok(()), usage)?;
     if let Some(path) = path {
         let mut scenario = files::read(path, output)?;
         nodes.fit(path, &mut scenario, overrides.mutation.as_ref())?;
         return Ok(Subject { seed, ..of_scenario(Some(path), scenario, overrides, nodes) });
     }
     let strategy = strategy.unwrap_or_default();
-    let scenario = fuzz::draw_for(strategy, seed, nodes.declaration());
+    let scenario = fuzz::draw_for(strategy, seed, nodes.declaration()?);
     let scenario = overrides.to_overrides().complete(scenario, strategy, seed);
     let drawn = of_scenario(None, scenario, overrides, nodes);
     Ok(Subject { seed, limits: fuzz::LIMITS, replay: Replay { strategy, ..drawn.replay }, ..drawn })
+}
+
+/// Returns the run of a replay line. A line of a version without `--beyond-model` means those faults, and
+/// only its digest shows that.
+pub(crate) fn of_line(
+    digest: Option<&Fingerprint>,
+    overrides: &OverrideArgs,
+    open: impl Fn(&OverrideArgs) -> Result<Subject, Failure>,
+) -> Result<Subject, Failure> {
+    let subject = open(overrides)?;
+    let Some(digest) = digest.filter(|_| subject.replay.scenario.is_none()) else { return Ok(subject) };
+
+    let beyond = open(&OverrideArgs { beyond_model: true, ..overrides.clone() })?;
+    let is_meant = beyond.scenario != subject.scenario
+        && digest.check(&subject.run()?).is_err()
+        && digest.check(&beyond.run()?).is_ok();
+    Ok(if is_meant { beyond } else { subject })
 }
 
 /// Checks a capsule, and makes its violation a failure. A minimal reproduction expects it, and would pass.

@@ -5,7 +5,14 @@ use crate::cli::edition::{Edition, GoNode, Lab};
 use crate::cli::terminal::output::Output;
 use crate::cli::{Exit, Failure};
 use crate::text::escaped;
+use std::collections::VecDeque;
 use std::path::{Path, PathBuf};
+
+/// The most directories in which to look for packages.
+const DIRECTORIES_MAX: usize = 2_000;
+
+/// Directories that hold no package of the user.
+const IGNORED: [&str; 4] = ["vendor", "testdata", "target", "node_modules"];
 
 /// Returns an error about a package. Further lines are indented, so that a compiler cannot forge a line of
 /// the output.
@@ -35,22 +42,46 @@ pub(crate) fn is_package(directory: &Path) -> bool {
     entries().any(|entry| is_go(&entry.file_name().to_string_lossy()))
 }
 
-/// Returns the package that a command line without a node means: the current directory, anywhere in a Go
-/// module, or above the module of the Raft lab.
-pub(crate) fn implied(edition: Edition, output: &mut Output) -> Option<PathBuf> {
-    if !edition.has_go() {
-        return None;
-    }
+/// Returns whether the current directory has an adapter, or belongs to the Raft lab.
+pub(super) fn is_raft_here() -> bool {
+    ["seaworthy.go", "src/labrpc", "labrpc", "../labrpc"].iter().any(|path| Path::new(path).exists())
+}
 
-    let is_in_module = |here: PathBuf| here.ancestors().any(|directory| directory.join("go.mod").is_file());
-    if is_package(Path::new("."))
-        || Path::new("src/labrpc").is_dir()
-        || std::env::current_dir().is_ok_and(is_in_module)
-    {
-        return Some(".".into());
+/// Returns whether the current directory is a package, or anywhere in a Go module.
+pub(super) fn is_in_module() -> bool {
+    let has_module = |here: PathBuf| here.ancestors().any(|directory| directory.join("go.mod").is_file());
+    is_package(Path::new(".")) || std::env::current_dir().is_ok_and(has_module)
+}
+
+/// Returns the directories with Go files below the current one, the nearest first.
+pub(super) fn packages_below() -> Vec<PathBuf> {
+    let mut packages = Vec::new();
+    let mut pending = VecDeque::from([PathBuf::new()]);
+    for _ in 0..DIRECTORIES_MAX {
+        let Some(directory) = pending.pop_front() else { break };
+        let mut entries: Vec<_> =
+            Path::new(".").join(&directory).read_dir().into_iter().flatten().flatten().collect();
+        entries.sort_by_key(std::fs::DirEntry::file_name);
+
+        for entry in &entries {
+            let name = entry.file_name().to_string_lossy().into_owned();
+            let is_ignored = name.starts_with(['.', '_']) || IGNORED.contains(&name.as_str());
+            if !is_ignored && entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+                pending.push_back(directory.join(entry.file_name()));
+            }
+        }
+        if entries.iter().any(|entry| entry.path().extension().is_some_and(|it| it == "go")) {
+            packages.push(directory);
+        }
     }
-    output.warn(
-        "warning: no Go package is here, so the default node is Seaworthy's own; add --go DIR for yours",
-    );
-    None
+    packages
+}
+
+/// Warns a user of `seaworthy-go` that the built-in node runs.
+pub(crate) fn warn_of_builtin(edition: Edition, output: &mut Output) {
+    if edition.has_go() {
+        output.warn(
+            "warning: no Go package is here, so the default node is Seaworthy's own; add --go DIR for yours",
+        );
+    }
 }

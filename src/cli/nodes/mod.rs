@@ -1,11 +1,13 @@
 //! Chooses the Raft implementation that a command runs.
 
 pub(crate) mod go;
+pub(crate) mod implied;
 pub(crate) mod project;
 
 use crate::cli::args::NodeArgs;
 use crate::cli::context::{Context, Started};
 use crate::cli::edition::Lab;
+use crate::cli::nodes::implied::Implied;
 use crate::cli::nodes::project::{NamedNode, Project, Source};
 use crate::cli::terminal::output::Output;
 use crate::cli::{Exit, Failure};
@@ -21,20 +23,10 @@ use crate::words::shown;
 use clap::ValueEnum;
 use seaworthy_process::Program;
 use sim_core::Span;
+use std::cell::OnceCell;
 use std::io::Write;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Duration;
-
-impl NodeArgs {
-    /// Returns the directory of the Go package that the options mean, if any.
-    fn package(&self, context: &Context, output: &mut Output) -> Option<PathBuf> {
-        if self.is_used() {
-            self.go.clone().or_else(|| self.lab.map(|_| ".".into()))
-        } else {
-            go::implied(context.edition, output)
-        }
-    }
-}
 
 /// Builds the package of `--go`.
 pub(super) fn start_go(
@@ -115,44 +107,53 @@ pub(crate) struct Nodes<'a> {
     pub(crate) context: &'a Context,
     /// The node that the command line names.
     chosen: Option<Implementation>,
-    /// The node for scenarios that name none.
+    /// The node of this program.
     usual: Implementation,
+    /// The node for runs that name none.
+    pub(crate) implied: Implied,
+    /// That node, once a run has needed it. A capsule of the built-in node does not.
+    default: OnceCell<Implementation>,
+    /// For the messages of starting it.
+    output: Output,
+    /// Whether the command repeats a replay line, which names every node but the built-in one.
+    is_replay_line: bool,
     pub(crate) project: Project,
     /// `--project` and its value, if the command line has them.
     project_arguments: Vec<String>,
     /// The name by which `--node` started a node of the project file.
-    short_name: Option<String>,
+    short_name: OnceCell<String>,
     /// The name of the node of `--go`.
-    go_name: Option<String>,
+    go_name: OnceCell<String>,
 }
 
 impl<'a> Nodes<'a> {
     /// Looks up the node of the command line.
     pub(crate) fn new(args: &NodeArgs, context: &'a Context, output: &mut Output) -> Result<Self, Failure> {
-        // The first node that the program registered comes after the built-in one.
-        let usual =
-            crate::node::registered().into_iter().take(2).next_back().expect("there is a built-in node");
         let project = Project::open(args.project.as_deref(), output)?;
         let file = args.project.iter().flat_map(|path| ["--project".to_string(), argument(path)]);
+        let implied = Implied::find(&project, context.edition);
+        context
+            .set_has_own_raft(implied != Implied::Usual || implied::usual().declaration().name() != BUILTIN);
         let mut nodes = Self {
             context,
             chosen: None,
-            usual,
+            usual: implied::usual(),
+            implied,
+            default: OnceCell::new(),
+            output: output.for_messages(),
+            is_replay_line: false,
             project,
             project_arguments: file.collect(),
-            short_name: None,
-            go_name: None,
+            short_name: OnceCell::new(),
+            go_name: OnceCell::new(),
         };
 
         let timeout = args.node_timeout;
         let started = if let Some(command) = &args.node_command {
             Some((start(command, timeout)?, "--node-command", command.clone()))
-        } else if let Some(directory) = args.package(context, output) {
-            let started = start_go(&directory, args.lab, context, output).map_err(|failure| {
-                let others = if args.is_used() { String::new() } else { advice(&nodes.project, "") };
-                Failure::new(failure.exit, failure.message + &others)
-            })?;
-            nodes.go_name = Some(started.node.declaration().name().to_string());
+        } else if let Some(directory) = args.go.clone().or_else(|| args.lab.map(|_| ".".into())) {
+            let started = start_go(&directory, args.lab, context, output)?;
+            nodes.go_name = started.node.declaration().name().to_string().into();
             Some((started, "--go", argument(&directory)))
         } else {
             None
@@ -175,7 +176,10 @@ impl<'a> Nodes<'a> {
         }
 
         if let Some(label) = &args.node {
-            nodes.choose(label, timeout, output)?;
+            nodes.chosen = Some(nodes.choose(label, timeout, output)?);
+        }
+        if nodes.chosen.is_none() && (timeout.is_some() || args.previous.is_some()) {
+            nodes.chosen = Some(nodes.default_node(timeout)?.clone());
         }
         if let Some(previous) = &args.previous {
             nodes.add_previous(args, previous, output)?;
@@ -187,6 +191,45 @@ impl<'a> Nodes<'a> {
             return Err(Failure::new(Exit::Usage, message));
         }
         Ok(nodes)
+    }
+
+    /// Says whether the command line has a digest, as every replay line does.
+    pub(crate) fn with_digest(self, has_digest: bool) -> Self {
+        Self { is_replay_line: has_digest, ..self }
+    }
+
+    /// Returns the implied node, and starts it at the first call.
+    fn default_node(&self, timeout: Option<Span>) -> Result<&Implementation, Failure> {
+        if let Some(node) = self.default.get() {
+            return Ok(node);
+        }
+
+        let output = &mut self.output.for_messages();
+        let node = match &self.implied {
+            Implied::Usual => {
+                go::warn_of_builtin(self.context.edition, output);
+                self.usual.clone()
+            }
+            Implied::Named(name) => self.choose(name, timeout, output)?,
+            Implied::Package => {
+                let started = start_go(Path::new("."), None, self.context, output).map_err(|failure| {
+                    Failure::new(failure.exit, failure.message + &advice(&self.project, ""))
+                })?;
+                self.go_name.get_or_init(|| started.node.declaration().name().to_string());
+                self.context.connect(started, ["--go", "."].map(String::from).to_vec(), timeout)
+            }
+            Implied::Unclear(text) => return Err(Failure::new(Exit::Usage, text.clone())),
+        };
+        Ok(self.default.get_or_init(|| node))
+    }
+
+    /// Returns the node for a run that names none.
+    fn node(&self) -> Result<&Implementation, Failure> {
+        match &self.chosen {
+            Some(chosen) => Ok(chosen),
+            None if self.is_replay_line => Ok(&self.usual),
+            None => self.default_node(None),
+        }
     }
 
     /// Starts the node of `--previous` in the same way as the node itself.
@@ -203,7 +246,7 @@ impl<'a> Nodes<'a> {
 
         let previous = if args.node_command.is_some() {
             launch(None, value, args.node_timeout).map_err(|why| refuse(Exit::BadInput, &why))?
-        } else if self.go_name.is_some() {
+        } else if self.go_name.get().is_some() {
             go::load(&what, Path::new(value), args.lab, self.context.edition, output)?
         } else if let Some(started) =
             start_named(&self.project, value, args.node_timeout, self.context, output)?
@@ -222,11 +265,15 @@ impl<'a> Nodes<'a> {
         Ok(())
     }
 
-    /// Chooses the node of `--node`. Nothing else starts a node of the project file.
-    fn choose(&mut self, label: &str, timeout: Option<Span>, output: &mut Output) -> Result<(), Failure> {
+    /// Returns the node with this name, and starts it if it is one of the project file.
+    fn choose(
+        &self,
+        label: &str,
+        timeout: Option<Span>,
+        output: &mut Output,
+    ) -> Result<Implementation, Failure> {
         let Some(started) = start_named(&self.project, label, timeout, self.context, output)? else {
-            self.chosen = Some(named(&self.project, label, output)?);
-            return Ok(());
+            return named(&self.project, label, output);
         };
         let own = started.node.declaration().label();
         let arguments = vec!["--node".to_string(), own.replacen(name(&own), name(label), 1)];
@@ -234,9 +281,8 @@ impl<'a> Nodes<'a> {
             self.context.connect(started, [arguments, self.project_arguments.clone()].concat(), timeout);
         warn_of_version(label, &node, output);
 
-        self.chosen = Some(node);
-        self.short_name = Some(name(label).to_string());
-        Ok(())
+        self.short_name.get_or_init(|| name(label).to_string());
+        Ok(node)
     }
 
     /// Returns the failures that the project file accepts for an implementation; `None` is the built-in one.
@@ -247,17 +293,32 @@ impl<'a> Nodes<'a> {
         has_bug: bool,
     ) -> Accepted {
         let declared = name(implementation.unwrap_or(BUILTIN));
-        let names: Vec<&str> = [declared].into_iter().chain(self.short_name.as_deref()).collect();
+        let short_name = self.short_name.get().filter(|_| declared != BUILTIN);
+        let names: Vec<&str> = [declared].into_iter().chain(short_name.map(String::as_str)).collect();
         self.project.accepted(&names, scenario, has_bug)
     }
 
-    /// Fails if a file needs a node that is not running, and the project file may name it.
+    /// Starts the implied node if a file needs a node that is not running. Fails if it needs another one that
+    /// the project file may name.
     pub(crate) fn check_started(&self, path: &Path, label: Option<&str>) -> Result<(), Failure> {
+        if let Some(label) = label.filter(|label| crate::node::find(label).is_none())
+            && matches!(self.implied, Implied::Named(_) | Implied::Package)
+            && (self.default.get().is_some() || self.context.node_arguments().is_empty())
+        {
+            let own = self.default_node(None)?.declaration().name();
+            if name(label) != own {
+                return Err(Failure::file(
+                    path,
+                    format!("this was recorded with the node {}, not with {own}", escaped(label)),
+                ));
+            }
+        }
+
         let Some(label) = label.filter(|_| !self.project.nodes.is_empty()) else { return Ok(()) };
         let Err(error) = build::named_implementation(label) else { return Ok(()) };
         let message = match self.project.node(label) {
             Some(NamedNode { name, source }) => format!(
-                "this needs the node {label}, and a file never starts a program\nadd `--node {name}` to {} \
+                "this needs the node {label}, and a file never chooses a program\nadd `--node {name}` to {} \
                  in {}",
                 if matches!(source, Source::Go(_)) { "build its package" } else { "run its command" },
                 self.project.name()
@@ -279,15 +340,18 @@ impl<'a> Nodes<'a> {
     }
 
     /// Returns the node of the command line, or else all nodes, each with whether it is the default.
-    pub(crate) fn listed(&self) -> Vec<(Implementation, bool)> {
-        let all = self.chosen.clone().map_or_else(crate::node::registered, |chosen| vec![chosen]);
-        let is_usual = |node: &Implementation| node.declaration() == self.usual.declaration();
-        all.into_iter().map(|node| (node.clone(), is_usual(&node))).collect()
+    pub(crate) fn listed(&self) -> Result<Vec<(Implementation, bool)>, Failure> {
+        let is_single = self.chosen.is_some() || self.implied == Implied::Package;
+        let all = if is_single { vec![self.node()?.clone()] } else { crate::node::registered() };
+        let is_default = |node: &Implementation| {
+            self.implied == Implied::Usual && node.declaration() == self.usual.declaration()
+        };
+        Ok(all.into_iter().map(|node| (node.clone(), is_default(&node))).collect())
     }
 
     /// Returns the node for drawn scenarios.
-    pub(crate) fn declaration(&self) -> &Declaration {
-        self.chosen.as_ref().unwrap_or(&self.usual).declaration()
+    pub(crate) fn declaration(&self) -> Result<&Declaration, Failure> {
+        Ok(self.node()?.declaration())
     }
 
     /// Gives the scenario of a file its node, and the injected bug of the command line. Returns the reason if
@@ -298,11 +362,22 @@ impl<'a> Nodes<'a> {
         scenario: &mut Scenario,
         mutation: Option<&String>,
     ) -> Result<Option<String>, Failure> {
-        if self.chosen.is_none() {
-            self.check_started(path, scenario.implementation.as_deref())?;
-        }
+        let is_unclear = matches!(self.implied, Implied::Unclear(_));
+        let node = match (&self.chosen, scenario.implementation.as_deref()) {
+            (Some(chosen), _) => Some(chosen),
+            (None, None) if is_unclear && self.project.is_for_builtin(&scenario.name) => None,
+            (None, None) => Some(self.node()?),
+            // The current directory stands for `--go .`, which also runs the scenarios of other packages.
+            (None, Some(label)) if self.implied == Implied::Package && name(label) != BUILTIN => {
+                Some(self.default_node(None)?)
+            }
+            (None, label) => {
+                self.check_started(path, label)?;
+                None
+            }
+        };
 
-        match stored::fit(scenario, self.chosen.as_ref(), &self.usual, mutation.map(String::as_str)) {
+        match stored::fit(scenario, node, &self.usual, mutation.map(String::as_str)) {
             Ok(Fitted::Ready) => Ok(None),
             Ok(Fitted::Skipped(reason)) => Ok(Some(reason)),
             Err(error) => Err(Failure::file(path, error)),
@@ -326,7 +401,7 @@ impl<'a> Nodes<'a> {
         let recorded = recorded.unwrap_or(BUILTIN);
         match self.chosen.as_ref().map(|chosen| chosen.declaration().name()) {
             Some(chosen) if name(recorded) != chosen => {
-                let is_go = self.go_name.is_some() && recorded == BUILTIN;
+                let is_go = self.go_name.get().is_some() && recorded == BUILTIN;
                 let advice = if is_go { "\nuse `--node builtin`, without --go" } else { "" };
                 let message =
                     format!("this was recorded with the node {recorded}, not with {chosen}{advice}");
@@ -338,19 +413,20 @@ impl<'a> Nodes<'a> {
 
     /// Returns the arguments that make `replay` run an implementation; `None` is the built-in one.
     pub(crate) fn arguments(&self, implementation: Option<&str>) -> Vec<String> {
-        if self.short_name.is_some() {
+        let Some(implementation) = implementation else {
+            let is_plain = self.chosen.is_none() && !self.context.has_own_raft();
+            let named = ["--node", BUILTIN].map(String::from).into_iter().filter(|_| !is_plain);
+            return named.chain(self.project_arguments.clone()).collect();
+        };
+        if self.short_name.get().is_some() {
             return self.context.node_arguments();
         }
-        if let Some(own) = &self.go_name {
-            let other = ["--node", implementation.unwrap_or(BUILTIN)].map(String::from);
+        if let Some(own) = self.go_name.get() {
+            let other = ["--node", implementation].map(String::from);
             let node = if name(&other[1]) == own { self.context.node_arguments() } else { other.to_vec() };
             return [node, self.project_arguments.clone()].concat();
         }
-        let is_plain = self.chosen.is_none() && self.usual.declaration().name() == BUILTIN;
-        if implementation.is_none() && is_plain {
-            return self.project_arguments.clone();
-        }
-        let named = ["--node", implementation.unwrap_or(BUILTIN)].map(String::from);
+        let named = ["--node", implementation].map(String::from);
         [&named[..], &self.context.node_arguments(), &self.project_arguments].concat()
     }
 }

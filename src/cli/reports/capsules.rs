@@ -75,6 +75,7 @@ pub(crate) fn length(capsule: &Capsule, reproduction: &MinimalReproduction) -> S
 pub(crate) fn about(path: Option<&Path>, capsule: &Capsule) -> Value {
     let reproduction = capsule.story.as_ref().map(|reproduction| {
         let mut about = json!({
+            "violation": reproduction.violation,
             "size": reproduction.size,
             "replays": reproduction.replays,
             "one_minimal": reproduction.one_minimal,

@@ -64,6 +64,11 @@ impl Output {
         }
     }
 
+    /// Returns a second output with the same settings, for messages.
+    pub(crate) fn for_messages(&self) -> Self {
+        Self { out: BufWriter::new(io::stdout()), unwritten: None, ..*self }
+    }
+
     /// Keeps the error of a file besides the result: the program prints its result, and then fails.
     pub(crate) fn not_written(&mut self, failure: Failure) {
         self.unwritten.get_or_insert(failure);

@@ -12,8 +12,14 @@ pub(crate) fn correct_node(job: &Job) -> Result<()> {
     let runs = job.options.runs.unwrap_or(job.size.pick([2_000, 100_000, 10_000_000]));
     let seed = job.size.pick([1, 1, 3]);
     let program = Program::new(job, builds::sized(job)?);
-    let report =
-        program.passes(&format!("--quiet fuzz --seed {seed} --runs {runs} --format json"))?.json()?;
+    let fuzz = |options: String| program.passes(&format!("--quiet fuzz --format json {options}"))?.json();
+
+    // Another seed, because most scenarios are the same with and without the further faults.
+    let calm = fuzz(format!("--seed {} --runs {}", seed + 1, runs.div_ceil(10)))?;
+    let warnings = &calm["warnings"];
+    ensure!(warnings.as_array().is_some_and(Vec::is_empty), "warnings within the fault model: {warnings}");
+
+    let report = fuzz(format!("--seed {seed} --runs {runs} --beyond-model"))?;
     job.say(format!("{:#}", report["tally"]));
     let gaps = gaps(&report["tally"], runs)?;
     ensure!(gaps.is_empty(), "{}", gaps.join("; "));

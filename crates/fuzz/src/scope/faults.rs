@@ -11,6 +11,26 @@ const MESSAGES_PER_TIMEOUT: u64 = 15;
 /// A healthy disk completes this many writes in a row within the shortest election timeout.
 const WRITES_PER_TIMEOUT: u64 = 100;
 
+/// Removes the faults beyond Raft's model from a drawn scenario: all that lose or corrupt durable data.
+///
+/// `seaworthy fuzz` does so unless it has `--beyond-model`. Drills stay: they waive nothing.
+///
+/// # Panics
+///
+/// If the scenario nests steps in a way that no strategy draws.
+#[must_use]
+pub fn within_model(mut drawn: Scenario) -> Scenario {
+    retain_within_model(&mut drawn);
+    drawn
+}
+
+pub(super) fn retain_within_model(scenario: &mut Scenario) {
+    retain_steps(&mut scenario.steps, &mut |step| {
+        let corrupts = matches!(step, Step::Rot(_) | Step::MisdirectWrite(_));
+        !corrupts && !kinds::of_step(step).contains(&FaultKind::DataLoss)
+    });
+}
+
 /// Keeps only the faults of these kinds.
 pub(super) fn retain(scenario: &mut Scenario, allowed: &[FaultKind]) {
     let allows = |needed: &[FaultKind]| needed.iter().all(|kind| allowed.contains(kind));

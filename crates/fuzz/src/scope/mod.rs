@@ -14,6 +14,7 @@ mod tests;
 mod timing;
 
 pub use error::ScopeError;
+pub use faults::within_model;
 pub use kinds::FaultKind;
 
 use crate::portfolio::{draw_sized, draw_sized_for};
@@ -46,7 +47,8 @@ pub struct Scope {
     ///
     /// All drawn times, such as latencies and sleeps, change in proportion to the shortest election timeout.
     pub options: Option<OptionsChange>,
-    /// The only kinds of fault that may occur. An empty list allows none.
+    /// The only kinds of fault that may occur. An empty list allows none, and [`FaultKind::ALL`] those of
+    /// `fuzz --beyond-model`. Without a list, faults stay [`within_model`].
     pub faults: Option<Vec<FaultKind>>,
     /// The most bytes that a command is padded to.
     pub command_bytes_max: Option<u64>,
@@ -156,6 +158,8 @@ impl Scope {
 
         if let Some(kinds) = &self.faults {
             faults::retain(scenario, kinds);
+        } else {
+            faults::retain_within_model(scenario);
         }
 
         if let Some(max) = self.command_bytes_max {

@@ -1,7 +1,7 @@
 //! Checks scopes against what their runs do.
 
 use super::*;
-use crate::{LIMITS, draw_by, draw_for};
+use crate::{LIMITS, draw_by, draw_for, within_model};
 use seaworthy_checker::record::{Cause, MESSAGE_KINDS, Note, Record};
 use seaworthy_node::{Feature, Program};
 use seaworthy_runner::{Done, Outcome, Run};
@@ -164,8 +164,8 @@ fn a_scope_that_excludes_nothing_draws_what_fuzz_draws() {
         let all_faults = Scope { strategy, ..with_faults(&FaultKind::ALL) };
 
         for seed in 0..40 {
-            assert_eq!(default.draw(seed, None), Ok(draw_by(strategy, seed)));
-            assert_eq!(default.draw(seed, Some(&node)), Ok(draw_for(strategy, seed, &node)));
+            assert_eq!(default.draw(seed, None), Ok(within_model(draw_by(strategy, seed))));
+            assert_eq!(default.draw(seed, Some(&node)), Ok(within_model(draw_for(strategy, seed, &node))));
             assert_eq!(all_faults.draw(seed, None), Ok(draw_by(strategy, seed)));
         }
     }

@@ -2,7 +2,7 @@
 //! user accepts.
 //!
 //! Finding and reading the file starts and builds no program. Only [`Nodes`](crate::cli::nodes::Nodes) does,
-//! for `--node NAME`.
+//! for `--node NAME` or for the only node of the file.
 
 mod read;
 #[cfg(test)]
@@ -91,6 +91,22 @@ impl Project {
     pub(crate) fn accepted(&self, names: &[&str], scenario: Option<&str>, has_bug: bool) -> Accepted {
         let node = names.first().copied().filter(|name| *name != BUILTIN || self.path.is_some());
         Accepted::new(self.name(), &self.findings, names, node, scenario, has_bug)
+    }
+
+    pub(super) const fn exists(&self) -> bool {
+        self.path.is_some()
+    }
+
+    /// Returns the node of the first entry, unless an entry is for the built-in node.
+    pub(super) fn other_subject(&self) -> Option<&str> {
+        let has_builtin = self.findings.iter().any(|finding| finding.node == BUILTIN);
+        self.findings.first().filter(|_| !has_builtin).map(|finding| finding.node.as_str())
+    }
+
+    /// Returns whether entries name this scenario, and all of them are for the built-in node.
+    pub(super) fn is_for_builtin(&self, scenario: &str) -> bool {
+        let mut own = self.findings.iter().filter(|it| it.scenario.as_deref() == Some(scenario)).peekable();
+        own.peek().is_some() && own.all(|finding| finding.node == BUILTIN)
     }
 
     /// Returns the node for `name` or `name@version`.

@@ -54,7 +54,8 @@ pub(crate) fn write_campaign<'a>(
         ("accepted_runs", (known.runs > 0).then(|| known.runs.to_string())),
         ("seed", Some(campaign.seeds.clone())),
         ("strategy", Some(campaign.strategy.clone())),
-        ("implementation", campaign.implementation.clone()),
+        ("implementation", Some(campaign.node().to_string())),
+        ("beyond_model", campaign.is_beyond_model().then(|| true.to_string())),
         ("mutation", campaign.mutation.clone()),
     ] {
         if let Some(value) = value {

@@ -3,7 +3,7 @@
 
 use super::{ReportInput, SEEDS_SHOWN, replay_command};
 use crate::campaign_results::{Campaign, CampaignResults, FailedRun, Group};
-use crate::capsule::Capsule;
+use crate::capsule::{Capsule, MinimalReproduction};
 use crate::cli::Failure;
 use crate::cli::args::ReportOptions;
 use crate::cli::context::Context;
@@ -54,11 +54,19 @@ impl<'a> FailureKind<'a> {
         }
     }
 
-    /// Returns the violations of the run that are not accepted, if it was replayed.
+    /// Returns the violations of the run that are not accepted, if it was replayed. The first is that of
+    /// the minimal reproduction, which the capsule and its page show.
     pub(crate) fn violations(&self) -> Vec<&Violation> {
         let all = self.replayed.iter().flat_map(|run| &run.outcome.violations);
+        let shrunk = self.shrunk().map(|reproduction| &reproduction.violation);
+        let all = shrunk.into_iter().chain(all.skip(shrunk.iter().len()));
         all.filter(|violation| !self.accepted.covers(self.group.shortest, Some(&violation.signature())))
             .collect()
+    }
+
+    /// Returns the minimal reproduction, if reports describe it. A failed step is best described by its file.
+    fn shrunk(&self) -> Option<&MinimalReproduction> {
+        self.saved.as_ref()?.capsule.story.as_ref().filter(|it| !it.violation.is_failed_step())
     }
 
     /// Returns the entry that would accept the failure.
@@ -100,18 +108,32 @@ impl<'a> FailureKind<'a> {
         self.accepted.new_signatures(self.group.shortest).first().copied().map(Signature::as_str)
     }
 
-    /// Returns the failure as text.
-    pub(super) fn text(&self, version: u32, output: &Output) -> String {
+    /// Returns the failure as text. With `defers_finding`, only its first line and its replay line.
+    pub(super) fn text(&self, campaign: &Campaign, defers_finding: bool, output: &Output) -> String {
+        let version = campaign.sim_version;
         match &self.replayed {
-            Some(run) => verdict(&run.scenario, &self.replay, &run.outcome, &self.later_violations(), output),
+            Some(run) => {
+                let text =
+                    verdict(&run.scenario, &self.replay, &run.outcome, &self.later_violations(), output);
+                let named =
+                    Scenario { implementation: Some(campaign.node().to_string()), ..run.scenario.clone() };
+                let first = report::verdict_lines(&named, &run.outcome, None).swap_remove(0);
+                let replaced = if defers_finding {
+                    report::verdict_lines(&run.scenario, &run.outcome, None).len()
+                } else {
+                    1
+                };
+                [first.as_str()].into_iter().chain(text.lines().skip(replaced)).collect::<Vec<_>>().join("\n")
+            }
             None => {
                 let FailedRun { seed, record, .. } = self.group.shortest;
                 let note = format!(
                     "this command needs the program that found the failure, with sim_version {version}"
                 );
                 format!(
-                    "FAIL {}\n  seed {seed}, record {record}\n  {note}\nreplay: {}",
+                    "FAIL {}\n  seed {seed}, record {record}, on {}\n  {note}\nreplay: {}",
                     self.what(),
+                    escaped(campaign.node()),
                     self.line
                 )
             }
@@ -242,6 +264,26 @@ fn shrinks(args: &ReportOptions, input: &ReportInput<'_>, one: &FailureKind<'_>)
     !args.no_shrink && !input.stop.is_set() && !one.begins_accepted()
 }
 
+/// Returns whether the finding waits for the minimal reproduction, which has other nodes and indexes.
+pub(super) fn defers_finding(args: &ReportOptions, input: &ReportInput<'_>, one: &FailureKind<'_>) -> bool {
+    let violation = one.replayed.as_ref().and_then(|run| run.outcome.violation());
+    !args.no_capsule && shrinks(args, input, one) && violation.is_some_and(|it| !it.is_failed_step())
+}
+
+/// Prints what is wrong in the minimal reproduction, or without one in the whole run.
+fn print_finding(one: &FailureKind<'_>, output: &mut Output) -> Result<(), Failure> {
+    let Some(run) = &one.replayed else { return Ok(()) };
+    let lines = if let Some(reproduction) = one.shrunk() {
+        let scenario = Scenario { expect: Expect::Pass, ..reproduction.scenario.clone() };
+        let outcome = execute::Run::unchecked(&scenario).limits(run.limits).run()?;
+        report::verdict_lines(&scenario, &outcome, None)
+    } else {
+        output.line("in the whole run, which was not shrunk:")?;
+        report::verdict_lines(&run.scenario, &run.outcome, None)
+    };
+    Ok(output.line(&lines[1..].join("\n"))?)
+}
+
 /// Searches for the harm of a failure that was shrunk and saved, unless `--no-harm` is set.
 pub(super) fn find_harm(
     args: &ReportOptions,
@@ -273,8 +315,12 @@ fn print_stalls(scenario: &Scenario, limits: Limits, output: &mut Output) -> Res
     Ok(())
 }
 
-/// Prints the other seeds of a kind of failure, and its files.
-pub(super) fn print_saved(one: &FailureKind<'_>, output: &mut Output) -> Result<(), Failure> {
+/// Prints the other seeds of a kind of failure, its files, and a finding that was deferred.
+pub(super) fn print_saved(
+    one: &FailureKind<'_>,
+    defers_finding: bool,
+    output: &mut Output,
+) -> Result<(), Failure> {
     let all = &one.group.all;
     if all.len() > 1 {
         let seeds: Vec<String> = all.iter().take(SEEDS_SHOWN).map(|found| found.seed.to_string()).collect();
@@ -291,7 +337,7 @@ pub(super) fn print_saved(one: &FailureKind<'_>, output: &mut Output) -> Result<
         }
         if let Some(reproduction) = &capsule.story {
             output.line(&format!("minimal reproduction: {}", capsules::length(capsule, reproduction)))?;
-            if one.replayed.as_ref().is_some_and(|run| run.outcome.happened.stalls > 0) {
+            if !defers_finding && one.replayed.as_ref().is_some_and(|run| run.outcome.happened.stalls > 0) {
                 print_stalls(&reproduction.scenario, capsule.limits(), output)?;
             }
             if path.is_none() {
@@ -299,7 +345,7 @@ pub(super) fn print_saved(one: &FailureKind<'_>, output: &mut Output) -> Result<
             }
         }
     }
-    Ok(())
+    if defers_finding { print_finding(one, output) } else { Ok(()) }
 }
 
 /// Prints the harm of a kind of failure, and the entry that would accept the failure.

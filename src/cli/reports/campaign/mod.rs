@@ -20,7 +20,7 @@ use crate::scenario::{Expect, Seed};
 use crate::search::{Accepted, AcceptedRuns, StopFlag};
 use crate::text::escaped;
 use crate::words::counted;
-use kind::{FailureKind, find_harm, print_harm_and_entry, print_saved, replay, save};
+use kind::{FailureKind, defers_finding, find_harm, print_harm_and_entry, print_saved, replay, save};
 use serde_json::{Value, json};
 use std::path::Path;
 
@@ -152,14 +152,15 @@ pub(crate) fn print_report(
     let mut failures = Vec::new();
     for group in groups.iter().take(GROUPS_SHOWN) {
         let mut one = replay(results.campaign(), input, group, output)?;
+        let defers_finding = defers_finding(args, input, &one);
         if args.format == Format::Text {
             // Printed first, since shrinking and writing files can fail.
-            print_result(&one.text(version, output), true, output)?;
+            print_result(&one.text(results.campaign(), defers_finding, output), true, output)?;
         }
 
         save(args, input, &mut one, output)?;
         if args.format == Format::Text {
-            print_saved(&one, output)?;
+            print_saved(&one, defers_finding, output)?;
         }
 
         one.harm = find_harm(args, input, &one, output)?;
@@ -235,6 +236,7 @@ fn replay_command(campaign: &Campaign, input: &ReportInput<'_>) -> Replay {
         scenario: input.scenario.map(Path::to_path_buf),
         strategy: input.strategy,
         mutation: campaign.mutation.clone(),
+        beyond_model: campaign.is_beyond_model(),
         check_anyway: campaign.check_anyway,
         check_steps: campaign.check_steps,
         strict: campaign.strict,
@@ -290,7 +292,7 @@ fn print_pass(
 
     let what =
         all_as(campaign.scenario.as_ref().map_or(Expect::Pass, |scenario| scenario.expect), &tally.warnings);
-    let runs = escaped(&report::on_node(&counted(results.runs(), "run"), campaign.implementation.as_deref()));
+    let runs = escaped(&report::on_node(&counted(results.runs(), "run"), Some(campaign.node())));
     let what = match known.runs {
         0 => format!("{} events, {what}", tally.events),
         runs => format!("{runs} with an accepted failure, none with a new one"),
@@ -318,7 +320,10 @@ fn print_pass(
 
     let replay = replay_command(campaign, input);
     let next = look_at_warning(&tally.warnings, &replay);
-    let next = next.unwrap_or_else(|| format!("{} --time 10min", replay.command("fuzz", None)));
+    // Some injected bugs show only on a damaged disk.
+    let beyond_model = replay.beyond_model || (campaign.within_model && campaign.mutation.is_some());
+    let longer = Replay { beyond_model, ..replay };
+    let next = next.unwrap_or_else(|| format!("{} --time 10min", longer.command("fuzz", None)));
     let can_run = campaign.scenario.is_some() == input.scenario.is_some();
     if can_run && matches!(input.extent, Extent::Complete) { output.next(&next) } else { Ok(()) }
 }
@@ -381,6 +386,8 @@ fn about(
         key: campaign.seeds,
         "strategy": campaign.strategy,
         "implementation": campaign.implementation,
+        "node": campaign.node(),
+        "beyond_model": campaign.is_beyond_model(),
         "runs_done": results.runs(),
         "failed": results.failed().count() as u64 - known.runs,
         "accepted_runs": known.runs,

@@ -34,12 +34,13 @@ pub(super) fn write(
         ),
     };
     let name = campaign.scenario.as_ref().map_or("random scenarios", |scenario| &scenario.name);
-    let subject = report::on_node(&format!("a campaign of {name}"), campaign.implementation.as_deref());
+    let subject = report::on_node(&format!("a campaign of {name}"), Some(campaign.node()));
     let mut page = Document::new(verdict, verdict != "PASS", &subject, &headline);
     let seeds = if campaign.seeds.contains("..") { "Seeds" } else { "Campaign seed" };
     let bug = campaign.mutation.as_ref().map(|bug| format!(", injected bug {bug}")).unwrap_or_default();
+    let faults = if campaign.is_beyond_model() { ", faults beyond Raft's model" } else { "" };
     page.paragraph(&Content::Text(format!(
-        "{seeds} {}, strategy {}{bug}.",
+        "{seeds} {}, strategy {}{faults}{bug}.",
         campaign.seeds, campaign.strategy
     )));
     // A search that stops at a failure leaves out the later runs on purpose.
