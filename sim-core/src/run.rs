@@ -81,9 +81,10 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         );
     }
 
-    /// Takes a process down: its memory, timers and backlog are lost. The caller has already applied the
-    /// crash to its disk.
+    /// Takes a process down: its memory, timers, backlog and send queues are lost. The caller has already
+    /// applied the crash to its disk.
     fn stop(&mut self, process: ProcessId) {
+        self.drop_unsent(process);
         let world = &mut self.world;
         self.processes[process.index()] = None;
         let status = &mut world.status[process.index()];

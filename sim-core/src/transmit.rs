@@ -131,11 +131,7 @@ impl<P: Process> World<P> {
         let mut condition = Condition::Intact;
 
         if !quality.bandwidth.is_unlimited() {
-            let link = self.network.link_mut(id.from, id.to);
-            let start = self.now.max(link.clogged_until);
-            let bytes = P::label(message).bytes.into();
-            link.busy_until = link.busy_until.max(start).after(quality.bandwidth.time_for(bytes));
-            extra = link.busy_until.since(start);
+            extra = self.network.enqueue(id, P::label(message).bytes.into(), self.now);
         }
 
         if quality.duplicate.ppm() | quality.reorder.ppm() != 0 {
@@ -236,7 +232,8 @@ impl<P: Process> World<P> {
     pub(crate) fn reschedule(&mut self, (id, message, condition): (MessageId, P::Message, Condition)) -> u32 {
         let quality = self.network.link(id.from, id.to).quality;
         let block = self.chance.message(Domain::Message, &id);
-        let due = self.arrival(&id, quality.latency.sample(block.0), quality.fifo);
+        let latency = quality.latency.sample(block.0).plus(self.network.queue_delay(id, self.now));
+        let due = self.arrival(&id, latency, quality.fifo);
         self.schedule_at(due, (id, message, condition), lower(block.1))
     }
 

@@ -368,6 +368,7 @@ const fn why(reason: DropReason) -> &'static str {
         DropReason::Cut => "link cut",
         DropReason::CutInFlight => "cut in flight",
         DropReason::Down => "receiver down",
+        DropReason::SenderDown => "sender down",
         DropReason::Ordered => "by a step",
         DropReason::Corrupt => "corrupted",
         DropReason::Overtaken => "out of order",

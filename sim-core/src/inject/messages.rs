@@ -28,6 +28,15 @@ pub(crate) fn age<P: Process>(slab: &[Scheduled<P>], slot: u32) -> u64 {
 }
 
 impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
+    /// Drops the messages that a process has queued, but not sent yet.
+    pub(crate) fn drop_unsent(&mut self, process: ProcessId) {
+        let unsent = self.world.network.unsent(process, self.world.now);
+        if !unsent.is_empty() {
+            let is_unsent = |id: &MessageId| unsent.contains(id) || unsent.contains(&id.original());
+            self.drop_pending(DropReason::SenderDown, &[Stage::InFlight], is_unsent);
+        }
+    }
+
     /// Drops the pending messages that match.
     pub(super) fn drop_pending(
         &mut self,
@@ -35,6 +44,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         stages: &[Stage],
         matches: impl Fn(&MessageId) -> bool,
     ) {
+        self.world.network.dequeue(&matches);
         let taken = self.find_messages(stages, matches);
         for &(id, slot) in &taken {
             let link = self.world.network.link_mut(id.from, id.to);
@@ -135,8 +145,9 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
 
     /// Holds the matching messages that are in flight on a link.
     fn capture(&mut self, from: ProcessId, to: ProcessId, matches: impl Fn(&MessageId) -> bool) {
-        let found =
-            self.find_messages(&[Stage::InFlight], |id| id.from == from && id.to == to && matches(id));
+        let is_captured = |id: &MessageId| id.from == from && id.to == to && matches(id);
+        self.world.network.dequeue(is_captured);
+        let found = self.find_messages(&[Stage::InFlight], is_captured);
         for (since, id, message, condition) in self.take_in_flight(found) {
             self.world.hold_message(&mut self.observer, (id, message, condition), Some(since));
         }

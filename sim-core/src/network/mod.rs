@@ -1,9 +1,11 @@
 //! The network: properties of links, and pins that fix what happens to certain messages.
 
 mod connectivity;
+mod send_queues;
 
 use crate::ordinals::Ordinals;
 use crate::{LinkQuality, MessageId, ProcessId, Ratio, Span, VirtualTime};
+use send_queues::SendQueues;
 use std::collections::{BTreeMap, VecDeque};
 
 /// A link in one direction.
@@ -79,6 +81,8 @@ pub enum DropReason {
     /// Its link had delivered it before, or a later message
     /// ([`Process::position`](crate::Process::position)).
     Overtaken,
+    /// The sender went down while the message waited for the bandwidth of its link.
+    SenderDown,
 }
 
 /// What happens to a pinned message.
@@ -143,6 +147,7 @@ pub(crate) struct Network {
     count: u16,
     kinds: usize,
     links: Vec<Link>,
+    send_queues: SendQueues,
     /// The numbers of messages by link and kind, in the order in which the links were first used.
     ordinals: Vec<Ordinals>,
     isolated: Vec<bool>,
@@ -185,6 +190,7 @@ impl Network {
             count,
             kinds,
             links: (0..links).map(link).collect(),
+            send_queues: SendQueues::new(),
             ordinals: Vec::with_capacity(links.min(64) * kinds),
             isolated: vec![false; usize::from(count)],
             group: Vec::new(),

@@ -2,8 +2,8 @@
 
 use crate::common::{BEAT_KIND, P, at, broadcaster, dropped, ms, received, steady};
 use sim_core::{
-    DropReason, Fate, Fault, FaultError, InFlight, Latency, LinkQuality, MessagePin, Ratio, Record, Settings,
-    Span,
+    Bandwidth, DropReason, Fate, Fault, FaultError, InFlight, Latency, LinkQuality, MessagePin, Ratio,
+    Record, Settings, Span,
 };
 
 #[test]
@@ -408,4 +408,40 @@ fn a_fifo_link_does_not_wait_for_removed_messages() {
     sim.inject(&Fault::DropPending { from: Some(from), to: Some(to), kind: Some(9) }).unwrap_err();
     sim.run_until(at(130));
     assert_eq!(received(&sim, 1)[2..5], [(45, 4), (55, 5), (65, 6)]);
+}
+
+/// Returns links on which a beat takes 40 ms to enter, and then 15 ms to arrive.
+fn narrow() -> Settings {
+    let link = LinkQuality { bandwidth: Bandwidth::per_second(400), fifo: true, ..steady(15).link };
+    Settings { link, ..Settings::default() }
+}
+
+#[test]
+fn a_crash_loses_only_what_has_not_entered_the_link_and_frees_it() {
+    let mut sim = broadcaster(&narrow(), 1, 1);
+    sim.run_until(at(55));
+    sim.inject(&Fault::Crash { process: P(0) }).unwrap();
+    assert_eq!(dropped(&sim, DropReason::SenderDown), 4);
+    sim.inject(&Fault::Restart { process: P(0) }).unwrap();
+    sim.run_until(at(125));
+    assert_eq!(received(&sim, 1).iter().map(|(time, _)| *time).collect::<Vec<_>>(), [65, 120]);
+}
+
+#[test]
+fn dropped_messages_use_no_bandwidth() {
+    let mut sim = broadcaster(&narrow(), 1, 1);
+    sim.run_until(at(55));
+    sim.inject(&Fault::Cut { from: P(0), to: P(1), in_flight: InFlight::Drop }).unwrap();
+    sim.inject(&Fault::Restore { from: P(0), to: P(1) }).unwrap();
+    sim.run_until(at(120));
+    assert_eq!(received(&sim, 1), [(115, 6)]);
+}
+
+#[test]
+fn the_copy_of_a_queued_message_is_lost_with_it() {
+    let mut sim = broadcaster(&narrow(), 1, 1);
+    sim.run_until(at(35));
+    sim.inject(&Fault::DuplicatePending { from: None, to: None, kind: None }).unwrap();
+    sim.inject(&Fault::Crash { process: P(0) }).unwrap();
+    assert_eq!(dropped(&sim, DropReason::SenderDown), 6);
 }
