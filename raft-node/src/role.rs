@@ -55,6 +55,8 @@ pub(crate) struct Leader {
     /// Reads that wait for their round to be confirmed, oldest first.
     pub(crate) reads: VecDeque<WaitingRead>,
     pub(crate) transfer: Option<Transfer>,
+    /// The commit index when a transfer last expired or was replaced. The next successor must have it.
+    pub(crate) successor_needs: LogIndex,
     pub(crate) search: Option<Box<SuccessorSearch>>,
     /// At most one for each member.
     pub(crate) doubts: Vec<SuspectedLoss>,
@@ -178,6 +180,7 @@ impl Leader {
             lease_start: None,
             reads: VecDeque::new(),
             transfer: None,
+            successor_needs: LogIndex::ZERO,
             search: None,
             doubts: Vec::new(),
             lease_use: LeaseUse::Allowed,

@@ -36,7 +36,8 @@ pub enum Input {
     Campaign,
     /// Transfers leadership to another voter (thesis §3.10). Refused by a node that does not lead, and if
     /// `to` is not another voter, has not answered for the longest election timeout, or is stuck. Otherwise
-    /// the leader tries for the longest election timeout, and refuses proposals meanwhile.
+    /// the leader tries for the longest election timeout, and refuses proposals meanwhile. After a failed
+    /// transfer, it also refuses a node that still lacks an entry that was committed then.
     Transfer {
         /// The new leader.
         to: NodeId,

@@ -1,7 +1,8 @@
-//! The search for a successor, before a leader is shut down.
+//! The search for a successor, before a leader is shut down or after it is removed.
 //!
 //! An idle follower looks healthy even if its disk or its state machine hangs. So the leader appends an empty
-//! entry, and transfers its leadership to the first voter that has stored and applied it.
+//! entry, and transfers its leadership to the first voter that has stored and applied it. A removed leader
+//! uses its last entry instead.
 
 use super::RaftNode;
 use super::replicate::Content;
@@ -95,7 +96,11 @@ impl RaftNode {
             && match_index >= search.index
             && self.successor_position(from).is_ok()
         {
-            self.on_transfer(from, out);
+            if self.is_leaving() && match_index == self.log.last_index() {
+                self.step_down_for(Some(from), out);
+            } else {
+                self.on_transfer(from, out);
+            }
         }
     }
 }

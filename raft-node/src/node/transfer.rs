@@ -4,8 +4,8 @@ use super::RaftNode;
 use super::replicate::Content;
 use crate::message::Message;
 use crate::progress::ProgressState;
-use crate::role::{Follower, LeaseUse, Role, Transfer};
-use crate::step::{Output, Outputs};
+use crate::role::{Follower, LeaseUse, Role, SuccessorSearch, Transfer};
+use crate::step::{Output, Outputs, Refusal};
 use crate::types::{NodeId, Term};
 
 impl RaftNode {
@@ -20,7 +20,13 @@ impl RaftNode {
         };
 
         let Role::Leader(leader) = &mut self.role else { return };
-        leader.transfer = Some(Transfer { to, deadline });
+        // Each attempt blocks writes, so repeated ones for a node that is far behind would stop the service.
+        if leader.progress[position].matched < leader.successor_needs {
+            return out.push(Output::Refused { reason: Refusal::NoSuccessor });
+        }
+        if leader.transfer.replace(Transfer { to, deadline }).is_some() {
+            leader.successor_needs = self.commit_index;
+        }
         leader.search = None;
 
         let Some((sender, followers)) = self.replication() else { return };
@@ -31,7 +37,11 @@ impl RaftNode {
             ProgressState::Snapshot => {}
         }
 
-        self.hand_over_if_caught_up(to, out);
+        if self.is_leaving() {
+            self.leave(out);
+        } else {
+            self.hand_over_if_caught_up(to, out);
+        }
     }
 
     /// Tells the successor to campaign, if `from` is the successor and has the whole log.
@@ -67,8 +77,10 @@ impl RaftNode {
             Some(Transfer { to, deadline }) if self.now < deadline => self.hand_over_if_caught_up(to, out),
             Some(_) => {
                 leader.transfer = None;
+                leader.successor_needs = self.commit_index;
                 if self.is_leaving() {
-                    self.step_down_for(None, out);
+                    let is_committed = self.commit_index == self.log.last_index();
+                    self.step_down_for(self.best_successor().filter(|_| is_committed), out);
                     return false;
                 }
                 self.append_noop_for_reads(out);
@@ -83,12 +95,36 @@ impl RaftNode {
         !self.is_voter() && self.options.step_down_on_removal && !self.is_change_pending()
     }
 
-    /// Hands over to the voter with the longest log among those that can serve, as soon as everything is
-    /// committed, and takes no commands until then. A removed follower would never learn whether its last
-    /// entries were committed.
+    /// Hands over as soon as everything is committed, and takes no commands until then. A removed follower
+    /// would never learn whether its last entries were committed.
     pub(super) fn leave(&mut self, out: &mut Outputs) {
         bug_hook!(self.leave(out));
+        let Some(to) = self.best_successor() else { return self.step_down_for(None, out) };
         let Role::Leader(leader) = &mut self.role else { return };
+        let index = self.log.last_index();
+        let deadline = self.now.after(self.options.election_timeout_ns.1);
+
+        // A follower reports a state machine that hangs only after an election timeout, so ask for proof.
+        let mut among: Vec<NodeId> = self.members.other_voters(self.id).collect();
+        let has_choice = among.len() > 1 && leader.transfer.is_none_or(|transfer| transfer.to != to);
+        let search = leader.search.take();
+        if self.options.needs_applied() && (has_choice || search.is_some()) {
+            among.retain(|voter| search.as_ref().is_none_or(|search| search.among.contains(voter)));
+            let search = SuccessorSearch { among, index, has_asked: false, deadline };
+            leader.search = (!search.among.is_empty()).then(|| Box::new(search));
+        }
+
+        if self.commit_index < index || leader.search.is_some() {
+            leader.transfer.get_or_insert(Transfer { to, deadline });
+            self.continue_search(false, out);
+        } else {
+            self.step_down_for(Some(to), out);
+        }
+    }
+
+    /// Returns the voter with the longest log among those that can serve.
+    fn best_successor(&self) -> Option<NodeId> {
+        let leader = self.leading().ok()?;
         let asked = leader.transfer.map(|transfer| transfer.to);
         let members = self.members.ids().iter().zip(&leader.progress).enumerate();
         let voters = members.filter(|(position, _)| self.members.is_voter(*position)).map(|(_, voter)| voter);
@@ -96,13 +132,7 @@ impl RaftNode {
             let can_serve = progress.can_serve(self.now, self.options.election_timeout_ns.1);
             (can_serve, progress.matched, Some(**id) == asked, progress.heard_at)
         });
-        match successor.map(|(id, _)| *id) {
-            Some(to) if self.commit_index < self.log.last_index() => {
-                let deadline = self.now.after(self.options.election_timeout_ns.1);
-                leader.transfer.get_or_insert(Transfer { to, deadline });
-            }
-            successor => self.step_down_for(successor, out),
-        }
+        successor.map(|(id, _)| *id)
     }
 
     /// Tells the members what is committed and the successor to campaign, and steps down.
