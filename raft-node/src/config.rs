@@ -46,7 +46,8 @@ pub struct Options {
     /// followers that have needed a snapshot in this term and still answer. Without these entries, each
     /// snapshot can be outdated when it arrives.
     pub catch_up_keep: u64,
-    /// The maximum size of a snapshot chunk in bytes; at least 1 (Raft §7).
+    /// The maximum size of a snapshot chunk in bytes; at least 1 (Raft §7). A follower gets smaller
+    /// chunks after one has taken the shortest election timeout.
     pub snapshot_chunk_bytes: u32,
     /// Whether the node runs a pre-vote before an election, so that a node that was cut off does not disrupt
     /// the cluster when it returns (thesis §9.6).

@@ -74,6 +74,17 @@ pub(crate) struct SnapshotTransfer {
     pub(crate) offset: u64,
     /// Whether the member has answered a heartbeat that left after the current chunk, and not the chunk.
     pub(crate) is_overdue: bool,
+    /// The latest chunk, unless it is too small to be timed.
+    pub(crate) sent: Option<SentChunk>,
+}
+
+/// A chunk whose answer shows how fast its link is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct SentChunk {
+    pub(crate) at: LocalTime,
+    pub(crate) bytes: u64,
+    /// The offset after its last byte.
+    pub(crate) end: u64,
 }
 
 /// The limits for messages in flight to one member; zero for no limit.
@@ -199,7 +210,8 @@ impl Progress {
         self.needed_snapshot = true;
         let snapshot = Arc::clone(snapshot);
         let meta = Arc::new(snapshot.meta());
-        self.snapshot = Some(Box::new(SnapshotTransfer { snapshot, meta, offset: 0, is_overdue: false }));
+        self.snapshot =
+            Some(Box::new(SnapshotTransfer { snapshot, meta, offset: 0, is_overdue: false, sent: None }));
     }
 
     /// Returns to sending entries: the leader's log has those after `matched`.

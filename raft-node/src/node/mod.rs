@@ -5,6 +5,7 @@
 
 pub(crate) mod append;
 mod append_response;
+mod chunk_sizes;
 mod compaction;
 mod election;
 mod health;
@@ -21,6 +22,7 @@ mod transfer;
 mod view;
 
 use append::AppendRequest;
+use chunk_sizes::ChunkSizes;
 use health::Health;
 pub use view::{NodeView, PeerProgress};
 
@@ -61,6 +63,7 @@ pub struct RaftNode {
     /// Compactions that wait for a write, oldest first: the write, and the new base of the log.
     pending_compactions: VecDeque<(PersistId, LogIndex)>,
     pub(crate) incoming_snapshot: Option<IncomingSnapshot>,
+    chunk_sizes: ChunkSizes,
     pub(crate) durability: Durability,
     timers: TimerChanges,
     health: Health,
@@ -327,6 +330,7 @@ impl RaftNode {
         out.push(Output::Event(Event::Role { role: self.role.kind(), term: self.hard_state.term }));
         if let Role::Leader(leader) = before {
             self.timers.batch_ended |= leader.batch.is_some();
+            self.chunk_sizes.end_term(self.members.ids(), &leader.progress);
             self.refuse_waiting_reads(leader.reads, out);
         }
     }

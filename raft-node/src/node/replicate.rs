@@ -3,17 +3,18 @@
 use std::sync::Arc;
 
 use super::RaftNode;
+use super::chunk_sizes::{CHUNK_MIN, ChunkSizes};
 use crate::config::Options;
 use crate::entry::{Entries, Entry, EntryKind};
 use crate::log::Log;
 use crate::membership::MemberIndex;
 use crate::message::{FlaggedRound, Message};
 use crate::payload::Payload;
-use crate::progress::{InFlightMax, Progress, ProgressState};
+use crate::progress::{InFlightMax, Progress, ProgressState, SentChunk};
 use crate::role::{Leader, Role};
 use crate::step::{Output, Outputs, Timer, make_room};
 use crate::storage::Snapshot;
-use crate::types::{LogIndex, NodeId, Term};
+use crate::types::{LocalTime, LogIndex, NodeId, Term};
 
 impl RaftNode {
     /// Starts to lead, after a quorum has voted for this node.
@@ -86,6 +87,8 @@ impl RaftNode {
             log,
             snapshot: snapshot.as_ref(),
             options,
+            chunk_sizes: &self.chunk_sizes,
+            now: self.now,
         };
         Some((sender, &mut leader.progress))
     }
@@ -115,6 +118,8 @@ pub(crate) struct Sender<'a> {
     pub(super) log: &'a Log,
     snapshot: Option<&'a Arc<Snapshot>>,
     options: &'a Options,
+    chunk_sizes: &'a ChunkSizes,
+    now: LocalTime,
 }
 
 impl Sender<'_> {
@@ -262,8 +267,14 @@ impl Sender<'_> {
         bug_hook!(self.send_chunk());
         let data = &transfer.snapshot.data;
         let start = usize::try_from(transfer.offset).unwrap_or(usize::MAX).min(data.len());
-        let len = usize::try_from(self.options.snapshot_chunk_bytes).unwrap_or(usize::MAX);
+        let to = self.members.ids()[position];
+        let size = self.chunk_sizes.of(to, self.options.snapshot_chunk_bytes);
+        let len = usize::try_from(size).unwrap_or(usize::MAX);
         let chunk = &data[start..data.len().min(start.saturating_add(len))];
+        let bytes = chunk.len() as u64;
+        let sent = SentChunk { at: self.now, bytes, end: transfer.offset + bytes };
+        transfer.sent = (bytes >= CHUNK_MIN).then_some(sent);
+
         let message = Message::InstallSnapshot {
             term: self.term,
             round: self.round.bits(),
@@ -272,6 +283,6 @@ impl Sender<'_> {
             total: data.len() as u64,
             chunk: Payload::new(chunk),
         };
-        out.push(Output::Send { to: self.members.ids()[position], message });
+        out.push(Output::Send { to, message });
     }
 }

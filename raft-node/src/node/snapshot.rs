@@ -179,6 +179,7 @@ impl RaftNode {
         done: bool,
         out: &mut Outputs,
     ) {
+        self.time_chunk(from, received, done);
         let Some(position) = self.note_response(from, term, round) else { return };
 
         if done {

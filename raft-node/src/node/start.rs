@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use super::{Health, RaftNode, TimerChanges};
+use super::{ChunkSizes, Health, RaftNode, TimerChanges};
 use crate::config::Config;
 use crate::durability::Durability;
 use crate::entry::EntryKind;
@@ -83,6 +83,7 @@ impl RaftNode {
             snapshot: durable.snapshot.clone(),
             pending_compactions: VecDeque::new(),
             incoming_snapshot: None,
+            chunk_sizes: ChunkSizes::default(),
             timers: TimerChanges { role_changed: true, ..TimerChanges::default() },
             health: Health::default(),
             now,
