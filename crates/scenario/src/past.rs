@@ -72,8 +72,13 @@ impl Past {
         });
         c.under("term", |c| c.between(self.term, 1, NUMBER_MAX));
         c.under("index", |c| c.between(self.index, 1, NUMBER_MAX));
-        c.under("entries", |c| c.between(self.entries.into(), 0, self.index.min(100_000)));
-        c.under("sessions", |c| c.between(self.sessions.into(), 0, scenario.raft.sessions_max.into()));
+        c.under("entries", |c| match self.index {
+            ..100_000 => c.up_to_field(self.entries.into(), 0, "past.index", self.index),
+            _ => c.between(self.entries.into(), 0, 100_000),
+        });
+        c.under("sessions", |c| {
+            c.up_to_field(self.sessions.into(), 0, "raft.sessions_max", scenario.raft.sessions_max.into())
+        });
         c.under("bytes", |c| c.between(self.bytes.into(), 0, 1 << 24));
         c.under("behind", |c| {
             for key in self.behind.keys() {
@@ -83,6 +88,8 @@ impl Past {
         if c.found() > before {
             return;
         }
+
+        c.count_past(self);
 
         let least = self.commands() + u64::from(self.entries);
         c.wrong_if(self.index < least, || {

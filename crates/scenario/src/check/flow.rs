@@ -39,6 +39,7 @@ impl Checker {
         self.wrong_if(total > STEPS_MAX, || {
             format!("{total} steps with every repetition: expected at most {STEPS_MAX}")
         });
+        self.count_commands(steps);
     }
 
     /// Checks that a target does not list several nodes.

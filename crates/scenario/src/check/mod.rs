@@ -2,6 +2,7 @@
 
 mod built;
 mod clients;
+mod data;
 mod ending;
 mod flow;
 mod initial;
@@ -99,6 +100,7 @@ pub(crate) struct Checker {
     given: Vec<Binding>,
     /// The number of steps so far, with every repetition.
     step_count: u64,
+    data: data::StoredData,
     findings: Vec<Finding>,
     /// The number of findings beyond [`SHOWN_MAX`].
     omitted: usize,
@@ -119,6 +121,7 @@ impl Checker {
             has_workload: scenario.workload.is_some(),
             has_machine: scenario.test_code.machine,
             callers: scenario.callers().into_iter().collect(),
+            data: data::StoredData::new(scenario),
             ..Self::default()
         };
         checker.document(scenario);
@@ -313,6 +316,13 @@ impl Checker {
 
     pub(crate) fn longest(&mut self, span: Span) {
         self.wrong_if(span > SPAN_MAX, || format!("{span} is too long: expected at most {SPAN_MAX}"));
+    }
+
+    /// Checks that a whole number is between `least` and the value of another field.
+    pub(crate) fn up_to_field(&mut self, number: u64, least: u64, field: &str, value: u64) {
+        self.wrong_if(number < least || number > value, || {
+            format!("{number} is out of range: expected {least} to {value}, the value of `{field}`")
+        });
     }
 
     /// Checks that a whole number is between two bounds.

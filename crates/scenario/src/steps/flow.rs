@@ -258,7 +258,7 @@ impl StepValue for Bind {
 
 impl StepValue for Pick {
     fn check(&self, c: &mut Checker) {
-        c.under("count", |c| c.between(u64::from(self.count), 1, u64::from(c.nodes).max(1)));
+        c.under("count", |c| c.up_to_field(self.count.into(), 1, "nodes", u64::from(c.nodes).max(1)));
         c.target_at("from", &self.from);
         c.give_nodes(&self.name);
     }

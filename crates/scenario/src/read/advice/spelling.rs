@@ -107,6 +107,7 @@ pub(super) fn of(site: &Site<'_, '_>, flaw: &Flaw) -> Vec<Edit> {
                 (source.parse::<u64>().is_ok() || lower == "true" || lower == "false").then_some(lower),
                 certain(text::duration(source)).as_deref().map(quoted),
                 certain(text::percentage(source)).as_deref().map(quoted),
+                text::bandwidth(source).as_deref().map(quoted),
                 certain(text::node(source)),
                 words::same(source, crate::name::RESERVED).map(quoted),
             ]

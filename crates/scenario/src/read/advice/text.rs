@@ -1,7 +1,7 @@
-//! Spellings of durations, percentages and nodes that people use.
+//! Spellings of durations, bandwidths, percentages and nodes that people use.
 
 use core::str::FromStr;
-use sim_core::{Ratio, Span};
+use sim_core::{Bandwidth, Ratio, Span};
 
 /// The units of time, each with its other names. `m` is missing: it could mean minutes or milliseconds.
 const UNITS: [(&str, &[&str]); 7] = [
@@ -66,6 +66,44 @@ pub(super) fn duration(text: &str) -> Option<(String, bool)> {
         [only] => Some((format!("{sign}{only}"), is_certain)),
         _ => Some((format!("{sign}{}", spans.into_iter().fold(Span::ZERO, Span::plus)), false)),
     }
+}
+
+/// Returns a bandwidth as it should be written, if it has only one meaning. `mb/s` could be bits or bytes.
+pub(super) fn bandwidth(text: &str) -> Option<String> {
+    let text = text.trim();
+    if text.eq_ignore_ascii_case("unlimited") {
+        return Some(Bandwidth::UNLIMITED.to_string());
+    }
+    let (number, unit) = text.split_at(text.find(|c: char| !(c.is_ascii_digit() || "._".contains(c)))?);
+    let unit = unit.replace(' ', "");
+    let lower = unit.to_ascii_lowercase();
+    let size = ["/s", "/sec", "/second", "persecond", "ps"].iter().find_map(|end| lower.strip_suffix(end))?;
+    let (prefix, name) = size.split_at(size.find('b')?);
+
+    let scale: u64 = match prefix {
+        "" => 1,
+        "k" | "kilo" => 1_000,
+        "m" | "mega" => 1_000_000,
+        "g" | "giga" => 1_000_000_000,
+        "ki" => 1 << 10,
+        "mi" => 1 << 20,
+        "gi" => 1 << 30,
+        _ => return None,
+    };
+    let bits = match name {
+        "byte" | "bytes" => 8,
+        "bit" | "bits" => 1,
+        "b" if unit.contains('B') && !unit.ends_with("BPS") => 8,
+        "b" if unit.ends_with("bps") => 1,
+        _ => return None,
+    };
+
+    // Counted in billionths, so that a fraction stays exact.
+    let billionths: u128 = whole(&format!("{}e9", number.replace('_', "")))?.parse().ok()?;
+    let total = billionths.checked_mul(u128::from(scale) * bits)?;
+    let byte = 8_000_000_000;
+    let bytes = u64::try_from(total / byte).ok().filter(|bytes| *bytes > 0 && total.is_multiple_of(byte))?;
+    Some(Bandwidth::per_second(bytes).to_string())
 }
 
 /// Returns the digits of a whole number that is written with a point or an exponent, as JSON Schema allows:
