@@ -20,6 +20,11 @@ fn excuse(causes: impl Iterator<Item = Cause> + Clone) -> &'static str {
     }
 }
 
+/// Returns whether one of the causes of a run has waived a property. A recovery waives none.
+fn has_waived(outcome: &Outcome, because: &str) -> bool {
+    outcome.voided.iter().any(|(_, why)| why == because)
+}
+
 /// The most properties or causes that a sentence names.
 const NAMED_MAX: usize = 3;
 
@@ -128,6 +133,8 @@ impl Warnings {
             let names = some_names(waived.map(|(property, _)| *property));
             if !names.is_empty() {
                 lines.push(format!("waived, because {because}: {names}"));
+            } else if !has_waived(outcome, because) {
+                lines.push(format!("the checks started again, because {because}"));
             }
         }
 
@@ -160,7 +167,8 @@ impl Warnings {
     /// Adds a run.
     pub fn add(&mut self, outcome: &Outcome) {
         let run = |counts: bool| counts.then_some(Runs { runs: 1, seed: Seed(outcome.seed) });
-        let causes: BTreeMap<Cause, u64> = outcome.causes.iter().map(|(cause, _)| (*cause, 1)).collect();
+        let waiving = outcome.causes.iter().filter(|(_, because)| has_waived(outcome, because));
+        let causes: BTreeMap<Cause, u64> = waiving.map(|(cause, _)| (*cause, 1)).collect();
         self.merge(&Self {
             with_waiver: run(!outcome.voided.is_empty()),
             causes,

@@ -268,6 +268,11 @@ impl Machine {
         self.store.get(key)
     }
 
+    /// Iterates over the keys that have a value, in order.
+    pub fn values(&self) -> impl Iterator<Item = (Key, &Value)> {
+        self.store.iter()
+    }
+
     /// Returns a hash of the whole state, the same for equal machines. Each change updates it, so reading it
     /// is cheap.
     #[inline]

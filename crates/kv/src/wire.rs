@@ -164,6 +164,9 @@ pub enum Input {
     },
     /// Finish the operation that was sent, and start no other. One that was called but not sent is refused.
     Stop,
+    /// The cluster was recovered from an earlier state, and may give the id of the session to another client.
+    /// Treat the session as expired.
+    SessionLost,
 }
 
 /// The result of an operation.

@@ -120,7 +120,7 @@ pub struct ReadMix {
     #[serde(default)]
     #[schemars(range(max = 1_000_000))]
     pub follower: u32,
-    /// From any server at once. It may be stale, so a correct cluster can fail the linearizability check.
+    /// From any server at once. It may be stale, so linearizability leaves it out.
     #[serde(default)]
     #[schemars(range(max = 1_000_000))]
     pub local: u32,

@@ -26,6 +26,16 @@ pub(super) struct Damages {
 }
 
 impl Damages {
+    /// Returns whether no file is damaged.
+    pub(super) fn is_empty(&self) -> bool {
+        self.files.is_empty()
+    }
+
+    /// Forgets all that has happened to the disks. Misdirected writes that are still to come stay.
+    pub(super) fn clear(&mut self) {
+        *self = Self { expected: core::mem::take(&mut self.expected), ..Self::default() };
+    }
+
     /// Returns the damaged files of a node.
     pub(super) fn of(&self, node: ProcessId) -> Vec<FileId> {
         self.files.keys().filter(|(damaged, _)| *damaged == node).map(|(_, file)| *file).collect()
@@ -89,8 +99,9 @@ impl Driver<'_> {
         }
     }
 
-    /// Notes that a disk was put back to a backup, in which these files are damaged.
-    pub(super) fn note_restore(&mut self, node: ProcessId, damaged: &[FileId]) {
+    /// Notes that a disk was put back to a backup, in which these files are damaged. An exact backup has
+    /// all that the node has made durable.
+    pub(super) fn note_restore(&mut self, node: ProcessId, damaged: &[FileId], is_exact: bool) {
         self.follow_disks();
         for file in self.damages.of(node) {
             self.note_repair((node, file));
@@ -98,7 +109,13 @@ impl Driver<'_> {
         for file in damaged.iter() {
             self.note_damage(node, *file);
         }
-        self.note_loss(node, Cause::OldBackup);
+
+        if is_exact {
+            self.damages.losses.remove(&node);
+            self.direct(Directive::DataRestored { node });
+        } else {
+            self.note_loss(node, Cause::OldBackup);
+        }
     }
 
     /// Tells the oracles what a node is about to find, if its disk may be back at a state that they have

@@ -32,7 +32,7 @@ use sim_core::{ClockChange, EventKind, ProcessId, Span, VirtualTime};
 ///
 /// `leader_append_only`, `commit_monotonic`, `candidate_is_voter` and `no_panic` are still checked: they hold
 /// between two restarts.
-const NEEDS_DISKS: [Property; 24] = [
+pub(super) const NEEDS_DISKS: [Property; 24] = [
     Property::DurableVote,
     Property::ElectionSafety,
     Property::MonotonicDurableTerm,
@@ -119,8 +119,8 @@ impl Driver<'_> {
         }
     }
 
-    fn waive_for_leases(&mut self, because: String) {
-        self.waive(self.waivable(&NEEDS_LEASES), Cause::Leases, because);
+    fn waive_for_leases(&mut self, cause: Cause, because: String) {
+        self.waive(self.waivable(&NEEDS_LEASES), cause, because);
     }
 
     /// Waives what depends on disks if a node is about to restart from one that has lost durable data, and
@@ -140,10 +140,7 @@ impl Driver<'_> {
 
         let has_late_promises = self.damages.late_promises.remove(&node);
         let Some(cause) = self.damages.losses.remove(&node) else { return };
-        if !has_late_promises
-            && self.sim.observer().judge.has_released(node)
-            && !self.has_promises_in_flight(node)
-        {
+        if !has_late_promises && self.may_forget(node) {
             return self.direct(Directive::Replaced { node });
         }
 
@@ -153,6 +150,12 @@ impl Driver<'_> {
             _ => format!("the disk of node {node} lost writes that it had reported as durable"),
         };
         self.waive(self.needs_disks(), cause, because);
+    }
+
+    /// Returns whether the cluster relies on nothing that a node which is down has promised.
+    pub(super) fn may_forget(&self, node: ProcessId) -> bool {
+        self.sim.observer().judge.has_released_without(node, &self.operated.retired)
+            && !self.has_promises_in_flight(node)
     }
 
     /// Waives `durability` at the end of a run if wiped disks held the only copies of a committed entry.
@@ -198,7 +201,10 @@ impl Driver<'_> {
         {
             self.jumps_show_until = Some(self.jumps_show_until.map_or(until, |earlier| earlier.min(until)));
         } else {
-            self.waive_for_leases(format!("the clock of node {node} exceeds the drift that leases allow"));
+            self.waive_for_leases(
+                Cause::Leases,
+                format!("the clock of node {node} exceeds the drift that leases allow"),
+            );
         }
     }
 
@@ -216,6 +222,7 @@ impl Driver<'_> {
     pub(super) fn waive_for_hidden_jumps(&mut self, time: VirtualTime) {
         if self.jumps_show_until.take_if(|until| time >= *until).is_some() {
             self.waive_for_leases(
+                Cause::Leases,
                 "a clock that was set back may catch up before its node notices".to_string(),
             );
         }
@@ -224,9 +231,10 @@ impl Driver<'_> {
     /// Waives what depends on leases if the options of the nodes do not fit together.
     pub(super) fn waive_for_uneven_leases(&mut self) {
         let Some([longer, shorter]) = uneven_leases(&self.scenario) else { return };
-        self.waive_for_leases(format!(
-            "the lease of node {longer} outlasts the election timeout of node {shorter}"
-        ));
+        self.waive_for_leases(
+            Cause::UnevenLeases,
+            format!("the lease of node {longer} outlasts the election timeout of node {shorter}"),
+        );
     }
 
     /// Waives what depends on leases before a node changes an option that they rest on. It forgets what it
@@ -235,7 +243,10 @@ impl Driver<'_> {
         let basis =
             |raft: &RaftOptions| raft.lease_reads.then_some((raft.election_timeout.0, raft.clock_drift_max));
         if basis(&self.options_of(node.0)) != basis(new) {
-            self.waive_for_leases(format!("node {node} restarted with other options for leases"));
+            self.waive_for_leases(
+                Cause::LeaseOptions,
+                format!("node {node} restarted with other options for leases"),
+            );
         }
     }
 
@@ -243,9 +254,10 @@ impl Driver<'_> {
     /// does not wait for the end of its lease.
     pub(super) fn waive_for_redirect(&mut self, meant: ProcessId, receiver: ProcessId) {
         if self.options_of(meant.0).lease_reads && !self.options_of(receiver.0).lease_reads {
-            self.waive_for_leases(format!(
-                "node {receiver} has no leases, and gets the requests for node {meant}"
-            ));
+            self.waive_for_leases(
+                Cause::UnevenLeases,
+                format!("node {receiver} has no leases, and gets the requests for node {meant}"),
+            );
         }
     }
 

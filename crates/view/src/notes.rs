@@ -202,6 +202,12 @@ fn describe(directive: &Directive) -> String {
         Directive::DataLoss { node, .. } => format!("the disk of node {node} has lost durable data"),
         Directive::Contents { node, .. } => format!("the checks read the disk of node {node}"),
         Directive::NewCluster { node, .. } => format!("a new cluster begins with node {node}"),
+        Directive::DataRestored { node } => format!("the disk of node {node} has all its data again"),
+        Directive::Backup => "the checks save their state with the backup".to_string(),
+        Directive::Restored => "the checks return to the time of the backup".to_string(),
+        Directive::HistoryEnds => "the calls before the recovery are checked".to_string(),
+        Directive::NewHistory { .. } => "a new history of calls begins".to_string(),
+        Directive::WaiversEnd => "the waivers for lost data end".to_string(),
         Directive::Replaced { node } => {
             format!("node {node} has left the cluster, and restarts as a new node")
         }

@@ -36,14 +36,16 @@ pub struct ClusterState {
     pub nodes: Vec<NodeState>,
     /// The first leader of each of the highest terms that had one.
     winners: BTreeMap<u64, ProcessId>,
+    /// The state at the last [`Directive::Backup`].
+    backup: Option<Arc<Self>>,
     version: u64,
 }
 
 /// Leaves out the version, which only counts changes.
 impl Hash for ClusterState {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        let Self { nodes, winners, version: _ } = self;
-        (nodes, winners).hash(state);
+        let Self { nodes, winners, backup, version: _ } = self;
+        (nodes, winners, backup).hash(state);
     }
 }
 
@@ -71,6 +73,7 @@ impl ClusterState {
         Self {
             nodes: vec![NodeState::new(members); usize::from(count)],
             winners: BTreeMap::new(),
+            backup: None,
             version: 0,
         }
     }
@@ -93,6 +96,25 @@ impl ClusterState {
             node.differences = before.differences;
         }
         self.winners.clear();
+        self.version += 1;
+    }
+
+    /// Remembers the state for [`Self::restore`].
+    pub(crate) fn back_up(&mut self) {
+        self.backup = None;
+        self.backup = Some(Arc::new(self.clone()));
+    }
+
+    /// Puts the nodes that are down into the state after a crash at the last backup.
+    pub(crate) fn restore(&mut self) {
+        let Some(backup) = &self.backup else { return };
+        for (node, saved) in self.nodes.iter_mut().zip(&backup.nodes).filter(|(node, _)| !node.up) {
+            let before = core::mem::replace(node, saved.clone());
+            node.forget();
+            node.life = before.life;
+            node.differences = before.differences;
+        }
+        self.winners.clone_from(&backup.winners);
         self.version += 1;
     }
 
@@ -166,6 +188,14 @@ impl ClusterState {
                 Directive::NewCluster { node, disk, .. } if self.node(*node).is_some() => {
                     self.begin_anew(*node);
                     self.begin_with(*node, disk.into());
+                    true
+                }
+                Directive::Backup => {
+                    self.back_up();
+                    false
+                }
+                Directive::Restored => {
+                    self.restore();
                     true
                 }
                 _ => false,

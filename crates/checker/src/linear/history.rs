@@ -103,6 +103,8 @@ pub struct History {
     lacks_times: bool,
     faults: Vec<(u64, String)>,
     is_fault_open: bool,
+    /// The keys that have an initial value of their own.
+    initial: BTreeMap<Value, Value>,
 }
 
 /// What a history leaves open, as Jepsen's do.
@@ -187,6 +189,27 @@ impl fmt::Display for Misfit {
 impl core::error::Error for Misfit {}
 
 impl History {
+    /// Creates an empty history whose keys begin with these values.
+    pub(crate) fn starting_with(initial: BTreeMap<Value, Value>) -> Self {
+        Self { initial, ..Self::default() }
+    }
+
+    /// Returns the initial value of a key, if it has one of its own.
+    pub(crate) fn initial_of(&self, key: &Value) -> Option<&Value> {
+        self.initial.get(key)
+    }
+
+    /// Leaves the outcomes of its own open calls unknown, and adds the calls that are open in `other`.
+    pub(crate) fn take_over_calls(&mut self, other: &Self) {
+        self.processes.clear();
+        let open: BTreeMap<OperationId, &Operation> =
+            other.processes.keys().filter_map(|process| other.open_call(*process)).collect();
+        for Operation { process, key, action, call, .. } in open.into_values() {
+            self.number_next(call.number);
+            self.call(*process, key.clone(), action.clone(), call.at).expect("a process has one open call");
+        }
+    }
+
     /// Sets that there is a register for each key, although the model may be a single register.
     pub(crate) const fn set_by_key(&mut self) {
         self.is_by_key = true;

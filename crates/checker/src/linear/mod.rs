@@ -163,7 +163,7 @@ const fn nothing_checked(parts: usize) -> Checked {
 fn zones_of<'a, 'h>(parts: &'a [Part<'h>], model: &Model) -> (Option<Verdict>, Vec<&'a Part<'h>>) {
     let mut left = Vec::new();
     for part in parts {
-        match zones::judge(part, model.initial.as_ref()) {
+        match zones::judge(part, part.initial.or(model.initial())) {
             Zones::Linearizable => {}
             Zones::NotApplicable => left.push(part),
             Zones::Violation(conflict) => {
@@ -183,7 +183,7 @@ fn search_of(parts: &[&Part<'_>], model: &Model, budget: u64, checked: &mut Chec
     checked.verdict = match found {
         Decision::Linearizable => Verdict::Linearizable,
         Decision::Violation(index) => {
-            let shrunk = search::shrink(&parts[index].items, initial, budget);
+            let shrunk = search::shrink(&parts[index].items, parts[index].initial.or(initial), budget);
             let why = explain::without_order(&shrunk.items);
             violation(parts[index], shrunk.items.into_iter(), why, shrunk.reduced)
         }

@@ -45,6 +45,7 @@ pub fn orders(history: &History, model: &Model, checked: &Checked, keys: usize, 
 
     let initial = checked.assumed.initial.as_ref().or(model.initial.as_ref());
     let order = |part: &Part<'_>| {
+        let initial = part.initial.or(initial);
         let items = relevant(&part.items);
         let id = |item: usize| OperationId(items[item].index);
         let mut search = Search::new(&items, initial);

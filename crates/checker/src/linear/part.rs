@@ -46,6 +46,8 @@ impl<'h> Item<'h> {
 pub(crate) struct Part<'h> {
     /// The key; `None` if the model is a register.
     pub(crate) key: Option<&'h Value>,
+    /// The initial value of the key, if it differs from that of the model.
+    pub(crate) initial: Option<&'h Value>,
     pub(crate) items: Vec<Item<'h>>,
 }
 
@@ -83,7 +85,7 @@ pub(crate) fn parts<'h>(history: &'h History, model: &Model, null: Null) -> Vec<
             Some(key) => *part_of.entry(key).or_insert(parts.len()),
         };
         if part == parts.len() {
-            parts.push(Part { key, items: Vec::new() });
+            parts.push(Part { key, initial: history.initial_of(&operation.key), items: Vec::new() });
         }
 
         let end = operation.end.map_or(NEVER, |end| end.number);

@@ -49,6 +49,14 @@ impl CallOrder {
         self.answers
     }
 
+    /// Replaces its open calls by those of `other`, whose positions mean nothing here.
+    pub(super) fn take_over_calls(&mut self, other: &Self) {
+        self.open.clone_from(&other.open);
+        for made in self.open.values_mut() {
+            made.after = None;
+        }
+    }
+
     pub(super) fn call(&mut self, record: u64, call: &Call) {
         let made = RecordedCall {
             record,

@@ -7,6 +7,8 @@
 //! not, the history is checked by its calls and returns alone, and the report also says how the order of
 //! application differs from what clients saw.
 //!
+//! A recovery that loses data ends the history, and the next one begins with the recovered state.
+//!
 //! Source: Herlihy and Wing 1990; Raft §8, thesis §6.3 and §6.4. If the search runs out of budget, that is
 //! reported as a violation, never as a pass.
 //!
@@ -18,12 +20,12 @@
 use super::Violations;
 use super::call_order::CallOrder;
 use crate::linear::{self, BUDGET_DEFAULT, History, Model, Verdict, check_with_certificate};
-use crate::record::{Action, Bytes, Effect, Hash64, Note, Outcome, ReadKind, Record};
+use crate::record::{Action, Bytes, Directive, Effect, Hash64, Note, Outcome, ReadKind, Record};
 use crate::violation::{Facts, Property};
 use core::hash::{Hash, Hasher};
-use core::ops::RangeInclusive;
 use sim_core::Stamp;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 /// Collects what clients saw, and checks [`Property::Linearizability`] at the end of a run.
 #[derive(Clone, Debug, Default)]
@@ -39,6 +41,10 @@ pub struct Linearizability {
     invalid_history: Option<String>,
     /// The calls to the state machine of a Rust test, which are not in `history`.
     order: CallOrder,
+    /// The state at the last [`Directive::Backup`].
+    backup: Option<Arc<Self>>,
+    /// The number of calls that recoveries have removed from the history.
+    earlier_calls: u64,
 }
 
 fn value(bytes: &Bytes) -> linear::Value {
@@ -75,8 +81,17 @@ fn outcome(outcome: &Outcome) -> linear::Outcome {
 /// Hashes which calls follow each return, and not their record numbers, which depend on unrelated events.
 impl Hash for Linearizability {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        let Self { history, positions, commands, local_readers, invalid_history, order } = self;
-        (positions, commands, local_readers, invalid_history, order).hash(state);
+        let Self {
+            history,
+            positions,
+            commands,
+            local_readers,
+            invalid_history,
+            order,
+            backup,
+            earlier_calls: _,
+        } = self;
+        (positions, commands, local_readers, invalid_history, order, backup).hash(state);
         let operations = history.operations();
         for linear::Operation { process, key, action, call: _, end, outcome } in operations {
             let calls_before =
@@ -87,7 +102,7 @@ impl Hash for Linearizability {
 }
 
 impl Linearizability {
-    /// Returns what clients have called so far.
+    /// Returns what clients have called so far, without the calls that a recovery has undone.
     #[must_use]
     pub const fn history(&self) -> &History {
         &self.history
@@ -96,14 +111,15 @@ impl Linearizability {
     /// Returns the number of calls that the check covers.
     #[must_use]
     pub fn calls(&self) -> u64 {
-        self.history.operations().len() as u64 + self.order.answers()
+        self.history.operations().len() as u64 + self.order.answers() + self.earlier_calls
     }
 
     /// Remembers the calls, returns and applied commands.
     #[inline]
     pub fn observe(&mut self, stamp: Stamp, record: &Record) {
-        let Record::Noted { note, .. } = record else { return };
+        let (Record::Noted { note, .. } | Record::Declared { note }) = record else { return };
         match note {
+            Note::Directive(directive) => self.follow(directive),
             Note::Apply { index, command, effect: Effect::Done, .. } => {
                 self.order.apply(*command);
                 if let Some(operation) = self.commands.remove(command) {
@@ -149,13 +165,48 @@ impl Linearizability {
         }
     }
 
-    /// Returns whether a client was told before `record` that its write, at one of these indexes, is done.
-    pub(super) fn has_acknowledged(&self, indexes: RangeInclusive<u64>, record: u64) -> bool {
-        self.history.operations().iter().zip(&self.positions).any(|(operation, index)| {
-            operation.outcome == linear::Outcome::Done
-                && operation.end.is_some_and(|end| end.number < record)
-                && index.is_some_and(|index| indexes.contains(&index))
-        })
+    /// Follows the directives about backups and recoveries.
+    #[cold]
+    pub(super) fn follow(&mut self, directive: &Directive) {
+        match directive {
+            Directive::Backup => {
+                self.backup = None;
+                self.backup = Some(Arc::new(self.clone()));
+            }
+            Directive::Restored => {
+                if let Some(backup) = self.backup.as_deref() {
+                    self.continue_from(backup.clone());
+                }
+            }
+
+            Directive::NewHistory { values } => {
+                let values = values.iter().map(|(key, held)| (key.as_bytes().into(), value(held)));
+                self.continue_from(Self {
+                    history: History::starting_with(values.collect()),
+                    ..Self::default()
+                });
+            }
+            _ => {}
+        }
+    }
+
+    /// Replaces the history. The calls that are still open have had no effect, and move to the new one.
+    fn continue_from(&mut self, start: Self) {
+        let old = core::mem::replace(self, Self { earlier_calls: 0, ..start });
+        self.history.take_over_calls(&old.history);
+        self.positions.resize(self.history.operations().len(), None);
+        self.order.take_over_calls(&old.order);
+
+        self.earlier_calls = old.calls().saturating_sub(self.calls());
+        self.local_readers = old.local_readers;
+        self.backup = old.backup;
+    }
+
+    /// Returns the highest index up to `end` of a write that its client knows to be done, or 0.
+    pub(super) fn last_acknowledged(&self, end: u64) -> u64 {
+        let calls = self.history.operations().iter().zip(&self.positions);
+        let done = calls.filter(|(operation, _)| operation.outcome == linear::Outcome::Done);
+        done.filter_map(|(_, index)| *index).filter(|index| *index <= end).max().unwrap_or(0)
     }
 
     /// Checks everything that clients saw, unless the property is disabled: a search may take long.

@@ -23,6 +23,8 @@ pub struct Violations {
     closed: u64,
     /// The properties, as bits, whose violations are tolerated.
     waived: u64,
+    /// The properties, as bits, that are ignored for good.
+    disabled: u64,
     /// By property: how often it was checked.
     checks: [u64; Property::ALL.len()],
     /// The number of checks of each waived or disabled property until then. Later checks cannot fail a run.
@@ -41,6 +43,7 @@ impl Default for Violations {
             takes_notes: true,
             closed: 0,
             waived: 0,
+            disabled: 0,
             checks,
             final_counts,
         }
@@ -58,6 +61,7 @@ impl Hash for Violations {
             takes_notes: _,
             closed,
             waived,
+            disabled: _,
             checks: _,
             final_counts: _,
         } = self;
@@ -98,7 +102,7 @@ impl Violations {
         self.checks[property as usize] += 1;
     }
 
-    /// Returns how often `property` was checked before any waiver.
+    /// Returns how often `property` was checked while it was not waived.
     /// A count of 0 means that the run says nothing about it.
     #[must_use]
     pub const fn count(&self, property: Property) -> u64 {
@@ -114,6 +118,25 @@ impl Violations {
 
     /// Ignores `property` from now on. A violation that was found before stays.
     pub fn disable(&mut self, property: Property) {
+        self.suspend(property);
+        self.disabled |= Self::bit(property);
+    }
+
+    /// Checks a waived or suspended property again. The checks in between do not count.
+    pub(super) fn resume(&mut self, property: Property) {
+        if self.disabled & Self::bit(property) != 0 {
+            return;
+        }
+        self.checks[property as usize] = self.count(property);
+        self.final_counts.retain(|(waived, _)| *waived != property);
+        self.waived &= !Self::bit(property);
+        if self.violations.iter().all(|found| found.property != property) {
+            self.closed &= !Self::bit(property);
+        }
+    }
+
+    /// Ignores `property` until it is [resumed](Self::resume).
+    pub(super) fn suspend(&mut self, property: Property) {
         self.waive(property);
         self.closed |= Self::bit(property);
     }

@@ -4,7 +4,7 @@
 use crate::cluster_state::{Differences, DiskState, LogState};
 use crate::external::EventKind;
 use crate::oracles::SendLimits;
-use crate::record::{Hash64, Note, Recognition, Record, SnapshotFacts, StepResult};
+use crate::record::{Bytes, Hash64, Note, Recognition, Record, SnapshotFacts, StepResult};
 use crate::violation::{Facts, Property, RuleId, Violation};
 use serde::{Deserialize, Serialize};
 use sim_core::{Digest, Encode, ProcessId};
@@ -69,6 +69,25 @@ pub enum Directive {
         /// The first committed index that the new cluster lacks, if it lacks any.
         lost: Option<u64>,
     },
+    /// The disk of a node holds all its durable data again, after an exact backup was restored.
+    DataRestored {
+        /// The node.
+        node: ProcessId,
+    },
+    /// A backup is made while every disk is intact, so the cluster may return to this moment.
+    Backup,
+    /// The cluster is as after a power failure at the last [`Self::Backup`]. A node that is up has never
+    /// taken part in it.
+    Restored,
+    /// A recovery is about to undo calls of clients, so their history is checked now.
+    HistoryEnds,
+    /// The history of client calls begins again, with those that are open.
+    NewHistory {
+        /// The keys that have a value, by name.
+        values: Vec<(String, Bytes)>,
+    },
+    /// The cluster is recovered: the waivers for lost data end.
+    WaiversEnd,
     /// An invariant of a Rust test does not hold after the last event.
     Found(Violation),
     /// The runner has found a violation of a waived property.
@@ -106,7 +125,7 @@ pub enum Cause {
     LyingFsync,
     /// A node restarted without data whose two copies were both damaged.
     DoubleDamage,
-    /// The clocks or the timeouts of the nodes do not allow leases.
+    /// The clocks of the nodes do not allow leases.
     Leases,
     /// A node does not report what the checks need.
     MissingReports,
@@ -118,6 +137,10 @@ pub enum Cause {
     ForcedCluster,
     /// The scenario names the only properties that fail the run.
     CheckOnly,
+    /// A node restarted with other options for leases.
+    LeaseOptions,
+    /// The options for leases differ between nodes.
+    UnevenLeases,
 }
 
 impl Cause {
@@ -132,9 +155,25 @@ impl Cause {
             Self::OldBackup => "a restored backup",
             Self::ForcedCluster => "a forced new cluster",
             Self::Leases => "clocks that break leases",
+            Self::LeaseOptions => "other options for leases",
+            Self::UnevenLeases => "leases that differ between nodes",
             Self::MissingReports => "reports that a node lacks",
             Self::CheckOnly => "`check_only`",
         }
+    }
+
+    /// Returns whether the cause breaks only leases.
+    #[must_use]
+    pub const fn is_of_leases(self) -> bool {
+        matches!(self, Self::Leases | Self::LeaseOptions | Self::UnevenLeases)
+    }
+
+    /// Returns whether the cause is a disk that has lost durable data.
+    pub(crate) const fn is_of_disks(self) -> bool {
+        matches!(
+            self,
+            Self::WipedDisk | Self::LyingFsync | Self::DoubleDamage | Self::DamagedFiles | Self::OldBackup
+        )
     }
 
     /// Returns whether the cause is a fault that Raft need not survive.
@@ -260,6 +299,17 @@ impl Encode for Directive {
                 digest.pair(8 | u64::from(node.0) << 8, u64::from(*is_wiped))
             }
             Self::Replaced { node } => digest.pair(9, node.0.into()),
+            Self::DataRestored { node } => digest.pair(20, node.0.into()),
+            Self::Backup => digest.word(21),
+            Self::Restored => digest.word(22),
+            Self::HistoryEnds => digest.word(23),
+            Self::NewHistory { values } => {
+                digest.pair(24, values.len() as u64);
+                for (_, value) in values {
+                    digest.bytes(&value.0);
+                }
+            }
+            Self::WaiversEnd => digest.word(25),
             Self::Tolerated(violation) => digest.pair(10, violation.property as u64),
             Self::Found(violation) => {
                 digest.pair(14, violation.property as u64);

@@ -224,6 +224,7 @@ impl Client {
 
             Input::Reply { id, answer } => self.reply(id, answer, draws, out),
             Input::Stop => self.stop(draws, out),
+            Input::SessionLost => self.lose_session(draws, out),
         }
     }
 

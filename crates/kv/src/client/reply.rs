@@ -105,6 +105,13 @@ impl Client {
         matches!(self.source, Source::Scripted { doubles: true, .. })
     }
 
+    pub(super) fn lose_session(&mut self, draws: &mut impl Draws, out: &mut Vec<Output>) {
+        self.session = None;
+        if matches!(&self.phase, Phase::Asking { script, .. } if script.asked.is_logged()) {
+            self.done(Response::SessionExpired, draws, out);
+        }
+    }
+
     /// Handles the response to an applied command.
     fn done(&mut self, response: Response, draws: &mut impl Draws, out: &mut Vec<Output>) {
         match (core::mem::replace(&mut self.phase, Phase::Idle), response) {

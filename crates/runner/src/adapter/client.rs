@@ -187,6 +187,7 @@ impl ClientProcess {
         match request {
             Request::Start => self.step(Input::Start, fx),
             Request::Stop => self.step(Input::Stop, fx),
+            Request::ForgetSession => self.step(Input::SessionLost, fx),
             Request::Call(script) => {
                 let Call { key, key_name, .. } = scripted_call(script);
                 self.key_names.extend(key_name.map(|name| (key, name)));

@@ -10,7 +10,7 @@ use crate::build::alone;
 use crate::kind::{Files, NodeKind, Recovered, RunningNode, no_previous};
 use core::hash::{Hash, Hasher};
 use raft_node::wal::Wal;
-use seaworthy_checker::cluster_state::NodeState;
+use seaworthy_checker::cluster_state::{DiskState, NodeState};
 use seaworthy_checker::external::EventKind;
 use seaworthy_checker::record::{InitialDisk, Members};
 use seaworthy_kv::Machine;
@@ -102,6 +102,20 @@ impl NodeKind for InServer {
 
     fn contents(&self, files: Files<'_>) -> Option<InitialDisk> {
         contents(&Wal::recover(files(LOG), files(TAIL), files(SNAPSHOT), 0).ok()?.durable)
+    }
+
+    fn holds(&self, files: Files<'_>, state: &DiskState) -> bool {
+        let Ok(found) = Wal::recover(files(LOG), files(TAIL), files(SNAPSHOT), 0) else { return false };
+        let summary = |disk: &DiskState| {
+            (disk.term, disk.vote, disk.log.last_index(), disk.log.last_prefix(), disk.snapshot.clone())
+        };
+        found.durable.base.0.0 == state.log.base()
+            && contents(&found.durable).is_some_and(|disk| summary(&DiskState::from(&disk)) == summary(state))
+    }
+
+    fn has_metadata(&self, files: Files<'_>) -> bool {
+        !Wal::recover(files(LOG), files(TAIL), files(SNAPSHOT), 0)
+            .is_ok_and(|found| found.wal.metadata().is_empty())
     }
 
     fn previous(&self, _: &Scenario) -> Result<Arc<dyn NodeKind>, Unavailable> {

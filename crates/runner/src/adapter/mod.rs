@@ -38,6 +38,7 @@ pub use recovered::{RecoveredState, recover_state};
 #[doc(hidden)]
 pub use replicas::{AppliedAt, Handle, Replicas};
 pub use request::{Reading, Request};
+pub(crate) use service::machine_in;
 pub use service::{ServiceOptions, bytes as snapshot_bytes, facts as snapshot_facts};
 pub use store::{LOG, SNAPSHOT, TAIL, files};
 

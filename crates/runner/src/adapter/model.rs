@@ -20,6 +20,17 @@ pub(crate) struct SharedModel {
 }
 
 impl SharedModel {
+    /// Returns a copy without the replicas, which start again from the disks of their nodes.
+    pub(crate) fn saved(&self) -> Self {
+        Self { model: self.model.clone(), index: self.index, replicas: None }
+    }
+
+    /// Returns to a [saved](Self::saved) state.
+    pub(crate) fn restore(&mut self, saved: &Self) {
+        self.model.clone_from(&saved.model);
+        self.index = saved.index;
+    }
+
     /// Returns a model that begins with the next command.
     pub(crate) fn with(replicas: Option<Box<dyn Replicas>>) -> Self {
         Self { replicas, ..Self::default() }

@@ -348,8 +348,12 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
                 }
             }
             Request::ApplyOne => self.catch_up(1, fx),
-            Request::Call(_) | Request::Start | Request::Stop | Request::EndStalls | Request::ShowThreads => {
-            }
+            Request::Call(_)
+            | Request::Start
+            | Request::Stop
+            | Request::ForgetSession
+            | Request::EndStalls
+            | Request::ShowThreads => {}
         }
     }
 }

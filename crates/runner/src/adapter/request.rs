@@ -64,6 +64,8 @@ pub enum Request {
     EndStalls,
     /// Record what the threads of a program do.
     ShowThreads,
+    /// Let a client give up its session, because a recovery may have lost it.
+    ForgetSession,
 }
 
 /// A read without a log entry.

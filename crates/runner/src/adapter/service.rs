@@ -374,6 +374,11 @@ pub(super) fn read(snapshot: &Snapshot) -> Result<(SnapshotFacts, SnapshotConten
     Ok((facts, SnapshotContents { index: *index, log, machine, replica }))
 }
 
+/// Returns the state machine in a snapshot, if one wrote it.
+pub(crate) fn machine_in(snapshot: &Snapshot) -> Option<Machine> {
+    read(snapshot).ok().map(|(_, contents)| contents.machine)
+}
+
 /// Reads the facts of a snapshot.
 ///
 /// # Errors

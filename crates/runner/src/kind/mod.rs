@@ -8,7 +8,7 @@
 use crate::adapter::{Acknowledgements, Durable, Entry, NodeConfig, ProcessConfig, Replicas};
 use crate::{Cluster, Unavailable};
 use core::ops::Index;
-use seaworthy_checker::cluster_state::NodeState;
+use seaworthy_checker::cluster_state::{DiskState, NodeState};
 use seaworthy_checker::external::EventKind;
 use seaworthy_checker::record::{InitialDisk, Members};
 use seaworthy_kv::Machine;
@@ -60,6 +60,16 @@ pub(crate) trait NodeKind: Send + Sync {
     /// loss of data.
     fn contents(&self, _: Files<'_>) -> Option<InitialDisk> {
         None
+    }
+
+    /// Returns whether these files are known to hold exactly this state.
+    fn holds(&self, _: Files<'_>, _: &DiskState) -> bool {
+        false
+    }
+
+    /// Returns whether these files may hold data of the node's own, which no record shows.
+    fn has_metadata(&self, _: Files<'_>) -> bool {
+        true
     }
 
     /// Returns the kind that runs the previous version of the implementation.

@@ -1,14 +1,12 @@
 //! Steps that an operator takes on stopped nodes, and redirects.
 
 use super::marks::mark_kind;
-use crate::adapter::{Replicas, SharedModel, contents};
+use crate::adapter::{Replicas, SharedModel};
 use crate::build::{disks, machine_options};
-use crate::damage::Damages;
-use crate::operated::Backup;
 use crate::steps::Lazy;
 use crate::{Executor, Halt, all_nodes, state_of};
 use seaworthy_checker::cluster_state::DiskState;
-use seaworthy_checker::record::{Cause, Directive, MESSAGE_KINDS};
+use seaworthy_checker::record::{Directive, MESSAGE_KINDS};
 use seaworthy_checker::violation::{Facts, Property};
 use seaworthy_kv::Machine;
 use seaworthy_scenario::{Nodes, Redirect, RestartWith, Step, Version};
@@ -61,6 +59,11 @@ impl Executor<'_> {
             Lazy(|| format!("redirect the requests from {listed} to node {to} to node {receiver}")),
         );
 
+        if senders.is_empty() {
+            self.driver.result.add_effect(false);
+            return Ok(());
+        }
+
         let kinds = (0..)
             .zip(MESSAGE_KINDS)
             .filter(|(_, name)| REQUESTS.contains(name))
@@ -78,20 +81,10 @@ impl Executor<'_> {
     pub(super) fn restore(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
         for node in self.annotate_step(step, &nodes.nodes, "")? {
             self.require_down(node, "restored")?;
-            let Some(Backup { files, damaged }) = self.driver.operated.backups.get(&node).cloned() else {
-                let since = if self.driver.operated.founder.is_some() { " of the new cluster" } else { "" };
-                let reason = format!("node {node} has no backup{since}: make one with `backup` first");
-                return Err(self.driver.impossible(reason));
-            };
-            let files: Vec<_> = self.driver.kinds[node].files().iter().copied().zip(files).collect();
-            if files.iter().any(|(file, bytes)| self.driver.sim.file(node, *file) != bytes) {
-                for (file, bytes) in files {
-                    self.driver.sim.put_file(node, file, bytes);
-                }
-                self.driver.note_restore(node, &damaged);
-            }
+            let has_changed = self.driver.restore_disk(node)?;
+            self.driver.result.add_effect(has_changed);
         }
-        Ok(())
+        self.driver.follow_restores()
     }
 
     pub(super) fn force_new_cluster(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
@@ -101,10 +94,7 @@ impl Executor<'_> {
         for process in all_nodes(&self.driver.sim) {
             self.driver.inject(&Fault::Crash { process })?;
         }
-        // What had reached a node that has just resumed is no longer pending, and must find it down.
-        self.driver.run_to(self.driver.sim.now(), |_| false)?;
-        self.driver.inject(&Fault::DropPending { from: None, to: None, kind: None })?;
-        self.driver.check()?;
+        self.driver.drop_messages()?;
 
         let mut replicas = self.driver.evaluator().replicas().map(Replicas::duplicate);
         let kind = &self.driver.kinds[node];
@@ -131,30 +121,12 @@ impl Executor<'_> {
         let lost = (log.last_index() < end || !committed.agrees(&log, end)).then(|| {
             committed.first_difference(&log, end).unwrap_or_else(|| log.last_index().min(end - 1) + 1)
         });
-        if lost.is_some() {
-            let because = format!("node {node} lacked committed entries when a new cluster was forced");
-            self.driver.waive(
-                self.driver.waivable(&[Property::Linearizability]),
-                Cause::ForcedCluster,
-                because,
-            );
-        }
+        self.driver.follow_new_cluster(node, &new, lost)?;
 
         all_nodes(&self.driver.sim)
             .try_for_each(|process| self.driver.inject(&Fault::WipeDisk { process }))?;
         disks::put(&mut self.driver.sim, node, &self.driver.kinds[node], &new, self.driver.seed);
-        self.driver.damages = Damages::default();
         *self.driver.sim.notebook_mut() = SharedModel::with(replicas);
-        // A backup of the old cluster would bring back its members.
-        self.driver.operated.backups.clear();
-        self.driver.operated.founder = Some(node);
-
-        self.driver.direct(Directive::NewCluster {
-            node,
-            disk: contents(&new).expect("the snapshot was just written"),
-            lost,
-        });
-        self.driver.declare_changes();
         self.restart(node)?;
         self.driver.check()?;
 

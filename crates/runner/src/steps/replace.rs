@@ -1,13 +1,15 @@
-//! The step `replace`: the procedure by which an operator replaces a member (thesis §4.4). It acts only
-//! through other steps.
+//! The step `replace`: the procedure by which an operator replaces a member (thesis §4.4).
 
-use crate::{Cluster, Executor, Halt, state_of};
+use crate::build::disks;
+use crate::{Cluster, Executor, Halt, all_nodes, state_of};
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::record::{Members, StepResult};
 use seaworthy_node::Feature;
-use seaworthy_scenario::{Change, Crash, MemberChange, MemberChanges, Nodes, Propose, Replace, Step, Target};
+use seaworthy_scenario::{
+    Change, Crash, LieAboutFsync, MemberChange, MemberChanges, Nodes, Propose, Replace, Step, Target,
+};
 use sim_core::record::MarkKind;
-use sim_core::{ProcessId, VirtualTime};
+use sim_core::{Fault, ProcessId, VirtualTime};
 
 /// Why a replacement ends early.
 pub(crate) enum Unfinished {
@@ -54,14 +56,9 @@ impl Executor<'_> {
             ),
         );
 
-        if let Some(why) = leader(&self.driver.sim)
-            .filter(|_| !replace.may_fail)
-            .and_then(|(_, it)| obstacle(&it.members, old, new))
-        {
-            return Err(self.driver.impossible(why));
-        }
-
-        let why = match self.replace_member(old, new, self.driver.sim.now().after(replace.within)) {
+        let replaced = self.try_to_replace(old, new, replace);
+        self.driver.operated.retired.clear();
+        let why = match replaced {
             Ok(()) => return Ok(()),
             Err(Unfinished::Halt(halt)) => return Err(halt),
             Err(Unfinished::Waits(what)) => format!("no leader could {what}"),
@@ -79,6 +76,32 @@ impl Executor<'_> {
         Ok(())
     }
 
+    fn try_to_replace(
+        &mut self,
+        old: ProcessId,
+        new: ProcessId,
+        replace: &Replace,
+    ) -> Result<(), Unfinished> {
+        let deadline = self.driver.sim.now().after(replace.within);
+        self.wait_until(deadline, "be elected", |sim| leader(sim).is_some())?;
+        let sim = &self.driver.sim;
+        let (_, NodeState { members, .. }) = leader(sim).expect("the wait has ended with a leader");
+
+        if !replace.may_fail {
+            if let Some(why) = obstacle(members, old, new) {
+                return Err(self.driver.impossible(why).into());
+            }
+            // No later step can restart these before the new node has caught up.
+            let is_retired = |node: &ProcessId| *node != new && !members.contains(*node) && !sim.is_up(*node);
+            self.driver.operated.retired = all_nodes(sim).filter(is_retired).collect();
+        } else if !members.contains(old) && members.is_voter(new) && !sim.is_up(old) && sim.is_up(new) {
+            self.driver.record_result(StepResult::NoEffect);
+            return Ok(());
+        }
+        self.exchange(old, new, deadline, Self::replace_disk)
+    }
+
+    /// Replaces a member of a healed cluster. A wiped disk stays as fast as it is.
     pub(crate) fn replace_member(
         &mut self,
         old: ProcessId,
@@ -86,6 +109,17 @@ impl Executor<'_> {
         deadline: VirtualTime,
     ) -> Result<(), Unfinished> {
         self.wait_until(deadline, "be elected", |sim| leader(sim).is_some())?;
+        self.exchange(old, new, deadline, Self::wipe_disk)
+    }
+
+    /// Removes `old` and adds `new`. If they are the same node, calls `empty_disk` in between.
+    fn exchange(
+        &mut self,
+        old: ProcessId,
+        new: ProcessId,
+        deadline: VirtualTime,
+        empty_disk: fn(&mut Self, ProcessId) -> Result<(), Halt>,
+    ) -> Result<(), Unfinished> {
         let votes = leader(&self.driver.sim)
             .is_none_or(|(_, it)| !it.members.contains(old) || it.members.is_voter(old));
 
@@ -97,28 +131,59 @@ impl Executor<'_> {
         self.step(&Step::Crash(Crash::of(Target::Node(old.0))))?;
 
         if new == old {
-            while !self.driver.sim.observer().judge.has_released(old)
-                || self.driver.has_promises_in_flight(old)
-            {
+            while !self.driver.may_forget(old) {
                 if !self.pause_before_retry(deadline, |_| false)? {
                     return Err(Unfinished::UnsafeToWipe);
                 }
             }
-            self.step(&Step::Wipe(Nodes { nodes: Target::Node(old.0) }))?;
+            empty_disk(self, old)?;
             self.add_member(new, votes, deadline)?;
+            if !self.driver.operated.retired.is_empty() {
+                self.wait_for_log(new, deadline)?;
+            }
         }
         Ok(())
+    }
+
+    fn wipe_disk(&mut self, node: ProcessId) -> Result<(), Halt> {
+        self.step(&Step::Wipe(Nodes { nodes: Target::Node(node.0) }))
+    }
+
+    /// Gives a node an empty disk, without the faults of its old one.
+    fn replace_disk(&mut self, process: ProcessId) -> Result<(), Halt> {
+        self.wipe_disk(process)?;
+
+        let options = self.driver.scenario.storage.of(process.0);
+        self.driver.inject(&Fault::HealDisk { process })?;
+        if options.capacity.is_some() {
+            self.driver.inject(&Fault::LimitDisk { process, bytes: options.capacity })?;
+        }
+        let quality = disks::quality(&options);
+        if self.driver.sim.disk_quality(process) != quality {
+            self.driver.inject(&Fault::SetDisk { process, quality: Box::new(quality) })?;
+        }
+
+        // The steps that do the same in a reproduction.
+        self.driver
+            .log_action(Step::LieAboutFsync(LieAboutFsync { nodes: Target::Node(process.0), on: false }));
+        for step in [Step::FreeDisk, Step::Disarm, Step::ReleaseWrites] {
+            self.driver.log_action(step(Nodes { nodes: Target::Node(process.0) }));
+        }
+        Ok(())
+    }
+
+    /// Waits until the disk of a node has all that is committed now.
+    fn wait_for_log(&mut self, node: ProcessId, deadline: VirtualTime) -> Result<(), Unfinished> {
+        let committed = self.driver.sim.observer().judge.committed_log().last_index();
+        let what = format!("send its log to node {node}");
+        self.wait_until(deadline, &what, |sim| state_of(sim, node).durable.log.last_index() >= committed)
     }
 
     fn add_member(&mut self, node: ProcessId, votes: bool, deadline: VirtualTime) -> Result<(), Unfinished> {
         self.step(&Step::Restart(Nodes { nodes: Target::Node(node.0) }))?;
         if self.driver.kinds.all_have(Feature::Learners) {
             self.change_until(MemberChange::AddLearner, node, deadline, |members| members.contains(node))?;
-            let committed = self.driver.sim.observer().judge.committed_log().last_index();
-            let what = format!("send its log to node {node}");
-            self.wait_until(deadline, &what, |sim| {
-                state_of(sim, node).durable.log.last_index() >= committed
-            })?;
+            self.wait_for_log(node, deadline)?;
         }
         if votes {
             self.change_until(MemberChange::AddVoter, node, deadline, |members| members.is_voter(node))?;

@@ -34,9 +34,8 @@ const GROWTH: u64 = 4;
 /// Searches all parts in turn, with a growing share of the budget, so that a hard part does not hide a
 /// violation in an easy one. Returns the result and the number of steps.
 pub(crate) fn search(parts: &[&Part<'_>], initial: Option<&Value>, budget: u64) -> (Decision, u64) {
-    let items = parts.iter().map(|part| relevant(&part.items));
-    let mut open: Vec<(usize, Search<'_>)> =
-        items.map(|items| Search::new(&items, initial)).enumerate().collect();
+    let searches = parts.iter().map(|part| Search::new(&relevant(&part.items), part.initial.or(initial)));
+    let mut open: Vec<(usize, Search<'_>)> = searches.enumerate().collect();
 
     let mut steps = 0;
     let mut share = FIRST;

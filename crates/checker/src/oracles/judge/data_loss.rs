@@ -1,10 +1,10 @@
 //! Follows disks that are damaged or have lost durable data, and notices when a committed entry is lost
 //! because of them.
 
-use super::{CommittedLog, Judge, Oracles};
+use super::Judge;
+use super::directives::Until;
 use crate::cluster_state::{Finding, LogState};
-use crate::oracles::flow_control::FlowControl;
-use crate::record::{Cause, Hash64, InitialDisk};
+use crate::record::{Cause, Hash64};
 use crate::violation::{Facts, Property, Quorum};
 use sim_core::{ProcessId, Stamp};
 use std::collections::BTreeMap;
@@ -42,20 +42,20 @@ pub(super) struct Losses {
     /// The logs on the disks of nodes that are about to start, where those may have lost data.
     pub(super) contents: BTreeMap<ProcessId, LogState>,
     /// The nodes whose disks are damaged in a way that they may not detect.
-    damaged_disks: BTreeMap<ProcessId, UndetectableDamage>,
+    pub(super) damaged_disks: BTreeMap<ProcessId, UndetectableDamage>,
     /// Those that lost data because of it, since [`Judge::take_data_losses`] was last called.
-    unreported: Vec<ProcessId>,
+    pub(super) unreported: Vec<ProcessId>,
     /// The nodes that refused their disks at their last start, with the error.
-    refusals: BTreeMap<ProcessId, String>,
+    pub(super) refusals: BTreeMap<ProcessId, String>,
     /// For each node, the highest index of a configuration in any log when it last stopped.
     /// Nodes with 0 are left out.
     pub(super) configuration_at_stop: BTreeMap<ProcessId, u64>,
-    lost_entry: Option<LostEntry>,
+    pub(super) lost_entry: Option<LostEntry>,
 }
 
 /// Damage that a node may not be able to detect.
 #[derive(Clone, Debug, Hash)]
-struct UndetectableDamage {
+pub(super) struct UndetectableDamage {
     /// The properties that Raft cannot guarantee if the node loses data.
     waived: Vec<Property>,
     /// Whether it no longer counts once the node has reported what it found.
@@ -127,6 +127,17 @@ impl Judge {
         self.oracles.durability.set_incomplete(node, true);
     }
 
+    /// Returns whether the disk of a node has lost durable data since the node last ran.
+    #[must_use]
+    pub fn has_lost_data(&self, node: ProcessId) -> bool {
+        self.losses.lost_disks.contains_key(&node)
+    }
+
+    pub(super) fn regain_data(&mut self, node: ProcessId) {
+        self.losses.lost_disks.remove(&node);
+        self.oracles.durability.set_incomplete(node, false);
+    }
+
     /// Takes the state that a node has just found for the state of its disk, if the disk may have lost data.
     /// That loss is the fault itself, so only what follows from it is a violation. `last` is the last index
     /// and the hash of the log.
@@ -156,16 +167,17 @@ impl Judge {
         self.oracles.monotonic_durable_term.forget(node);
         if !self.cluster.nodes[node.index()].accept_found(last, contents) {
             let because = format!("the checks do not know the entries that node {node} restarted with");
-            self.waive(&NEEDS_ENTRIES, Cause::MissingReports, &because);
+            self.add_waivers(&NEEDS_ENTRIES, Cause::MissingReports, &because, Until::Recovery);
             for property in NEEDS_ENTRIES {
-                self.disable(property);
+                self.violations.suspend(property);
             }
         }
     }
 
     /// Notices if a node has just committed other entries than the cluster did before.
     #[cold]
-    pub(super) fn look_for_replaced_entries(&mut self, stamp: Stamp, process: ProcessId) {
+    pub(super) fn look_for_replaced_entries(&mut self, process: ProcessId) {
+        self.compare_with_undone_commits(process);
         let Some(node) = self.cluster.node(process) else { return };
         let shared = node.commit.min(node.log.last_index()).min(self.committed.last_index());
         // Forgotten entries cannot be compared.
@@ -173,7 +185,7 @@ impl Judge {
         let is_other =
             !self.committed.agrees(&node.log, shared) || (node.leads() && shared < self.committed.base());
         if is_other && self.losses.lost_entry.is_none() {
-            self.note_lost(stamp, self.committed.first_difference(&node.log, shared).unwrap_or(shared));
+            self.note_lost(self.committed.first_difference(&node.log, shared).unwrap_or(shared));
         }
     }
 
@@ -207,37 +219,15 @@ impl Judge {
     /// Reports a committed entry that no node has at the end of a run.
     pub(super) fn look_for_missing_entries(&mut self, stamp: Stamp) {
         let Some(index) = self.missing_entry().filter(|_| self.losses.lost_entry.is_none()) else { return };
-        self.note_lost(stamp, index);
+        self.note_lost(index);
         let disks = Quorum::of(self.committed.committed_under(), |_| false);
         self.violations
             .add(Property::Durability, stamp, None, || Facts::CommittedNotOnQuorum { index, disks });
     }
 
-    /// Forgets the old cluster, because a new one begins with this disk.
-    /// What clients saw stays, with all findings and waivers.
-    pub(super) fn begin_anew(
-        &mut self,
-        stamp: Stamp,
-        node: ProcessId,
-        disk: &InitialDisk,
-        lost: Option<u64>,
-    ) {
-        if let Some(index) = lost.filter(|_| self.losses.lost_entry.is_none()) {
-            self.note_lost(stamp, index);
-        }
-        let nodes = u16::try_from(self.cluster.nodes.len()).expect("a judge is created with such a number");
-        self.cluster.begin_anew(node);
-        let Losses { has_left_the_model, compares_commits, lost_entry, .. } = self.losses;
-        self.losses = Losses { has_left_the_model, compares_commits, lost_entry, ..Losses::default() };
-        self.flow_control = FlowControl::default();
-        self.committed = CommittedLog::new(nodes);
-        self.oracles = Oracles::new(nodes);
-        self.begin_with(node, disk.into());
-    }
-
-    fn note_lost(&mut self, stamp: Stamp, index: u64) {
+    fn note_lost(&mut self, index: u64) {
         let was_acknowledged =
-            self.linearizability.has_acknowledged(index..=self.committed.last_index(), stamp.number);
+            index.max(1) <= self.linearizability.last_acknowledged(self.committed.last_index());
         self.losses.lost_entry = Some(LostEntry { index, was_acknowledged });
     }
 }

@@ -14,7 +14,24 @@ use sim_core::{ProcessId, Stamp};
 pub(super) struct Findings {
     waivers: Vec<(Property, String)>,
     causes: Vec<(Cause, String)>,
+    /// At most one for each property and duration.
+    in_force: Vec<Waiver>,
     failure: Option<Violation>,
+}
+
+#[derive(Clone, Debug)]
+struct Waiver {
+    property: Property,
+    cause: Cause,
+    because: String,
+    until: Until,
+}
+
+/// How long a waiver lasts. A recovery repairs neither clocks nor options.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Until {
+    Recovery,
+    End,
 }
 
 /// Hashes nothing: no later check depends on it.
@@ -27,6 +44,8 @@ impl Judge {
     /// One about a node that does not exist is ignored.
     pub fn follow(&mut self, stamp: Stamp, directive: &Directive) {
         let exists = |node: &ProcessId| self.cluster.node(*node).is_some();
+        // Views show a violation at its record, and they do not show directives.
+        let before = Stamp { number: stamp.number.saturating_sub(1), ..stamp };
 
         match directive {
             Directive::Rules(nodes) => self.set_rules(nodes),
@@ -37,10 +56,14 @@ impl Judge {
                 self.losses.contents.insert(*node, DiskState::from(disk).log);
             }
             Directive::Replaced { node } if exists(node) => self.oracles.durable_vote.forget(*node),
-            Directive::NewCluster { node, disk, lost } if exists(node) => {
-                self.begin_anew(stamp, *node, disk, *lost)
-            }
+            Directive::NewCluster { node, disk, lost } if exists(node) => self.begin_anew(*node, disk, *lost),
+            Directive::DataRestored { node } => self.regain_data(*node),
+            Directive::Backup => self.back_up(),
+            Directive::Restored => self.restore(),
+            Directive::HistoryEnds => self.linearizability.conclude(before, &mut self.violations),
+            Directive::WaiversEnd => self.end_waivers(),
             Directive::InitialDisk { .. }
+            | Directive::NewHistory { .. }
             | Directive::NewCluster { .. }
             | Directive::Damage { .. }
             | Directive::DataLoss { .. }
@@ -57,11 +80,13 @@ impl Judge {
             Directive::StepEnded { .. } => {}
             Directive::Checked(property) => self.count_check(*property),
             Directive::End { failure } => {
-                // Views show a violation at its record, and they do not show directives.
-                self.conclude(Stamp { number: stamp.number.saturating_sub(1), ..stamp });
+                self.conclude(before);
                 self.findings.failure.clone_from(failure);
             }
         }
+
+        // Last, because a recovery needs the old history to say what it has lost.
+        self.linearizability.follow(directive);
     }
 
     fn set_rules(&mut self, nodes: &[NodeRules]) {
@@ -98,25 +123,56 @@ impl Judge {
     }
 
     pub(super) fn waive(&mut self, properties: &[Property], cause: Cause, because: &str) {
-        self.losses.has_left_the_model |= matches!(
-            cause,
-            Cause::WipedDisk
-                | Cause::LyingFsync
-                | Cause::DoubleDamage
-                | Cause::DamagedFiles
-                | Cause::OldBackup
-        );
+        self.losses.has_left_the_model |= cause.is_of_disks();
         self.losses.compares_commits |= self.losses.has_left_the_model || cause == Cause::CheckOnly;
+        let until = if cause.is_of_disks() { Until::Recovery } else { Until::End };
+        self.add_waivers(properties, cause, because, until);
+    }
 
-        let before = self.findings.waivers.len();
-        for property in properties {
-            if !self.is_waived(*property) {
-                self.violations.waive(*property);
-                self.findings.waivers.push((*property, because.to_string()));
+    pub(super) fn add_waivers(&mut self, properties: &[Property], cause: Cause, because: &str, until: Until) {
+        for property in properties.iter().copied() {
+            if !self.is_waived(property) {
+                self.violations.waive(property);
+                self.report_waiver(property, cause, because);
+            }
+            let in_force = &mut self.findings.in_force;
+            if !in_force.iter().any(|other| other.property == property && other.until == until) {
+                in_force.push(Waiver { property, cause, because: because.to_string(), until });
             }
         }
-        if self.findings.waivers.len() > before {
-            self.findings.causes.push((cause, because.to_string()));
+    }
+
+    fn report_waiver(&mut self, property: Property, cause: Cause, because: &str) {
+        let waiver = (property, because.to_string());
+        if !self.findings.waivers.contains(&waiver) {
+            self.findings.waivers.push(waiver);
+            self.add_cause(cause, because);
+        }
+    }
+
+    pub(super) fn add_cause(&mut self, cause: Cause, because: &str) {
+        let cause = (cause, because.to_string());
+        if !self.findings.causes.contains(&cause) {
+            self.findings.causes.push(cause);
+        }
+    }
+
+    /// Checks the properties again that only lost data has waived.
+    fn end_waivers(&mut self) {
+        self.losses.has_left_the_model = false;
+        let ended = self.findings.in_force.extract_if(.., |waiver| waiver.until == Until::Recovery);
+
+        for Waiver { property, because, .. } in Vec::from_iter(ended) {
+            let Findings { waivers, causes, in_force, .. } = &mut self.findings;
+            let reasons = waivers.iter_mut().map(|(_, why)| why).chain(causes.iter_mut().map(|(_, why)| why));
+            for reason in reasons.filter(|reason| **reason == because) {
+                reason.push_str(" (until the cluster was recovered)");
+            }
+
+            match in_force.iter().find(|other| other.property == property).cloned() {
+                Some(lasting) => self.report_waiver(property, lasting.cause, &lasting.because),
+                None => self.violations.resume(property),
+            }
         }
     }
 
@@ -133,12 +189,14 @@ impl Judge {
     }
 
     /// Returns the waived properties in the order of their waivers, each with its first reason.
+    /// A property comes again if it is waived after a recovery too.
     #[must_use]
     pub fn waivers(&self) -> &[(Property, String)] {
         &self.findings.waivers
     }
 
     /// Returns the faults that waived a property, in order, each with its sentence in [`Judge::waivers`].
+    /// The recoveries that lost a committed entry are among them, although they waive nothing.
     #[must_use]
     pub fn causes(&self) -> &[(Cause, String)] {
         &self.findings.causes
@@ -150,10 +208,10 @@ impl Judge {
         self.violations.tolerated()
     }
 
-    /// Returns whether the property is among [`Judge::waivers`].
+    /// Returns whether the property is among [`Judge::waivers`], and no recovery has ended its waiver.
     #[must_use]
     pub fn is_waived(&self, property: Property) -> bool {
-        self.waivers().iter().any(|(waived, _)| *waived == property)
+        self.findings.in_force.iter().any(|waiver| waiver.property == property)
     }
 
     /// Returns all violations of a run whose records the judge has seen to the end, in the order of their

@@ -10,6 +10,7 @@ use data_loss::Losses;
 pub use data_loss::LostEntry;
 use directives::Findings;
 use oracles::Oracles;
+use recovery::Recoveries;
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 
 /// Checks every safety property while a run happens.
@@ -26,6 +27,7 @@ pub struct Judge {
     oracles: Oracles,
     linearizability: Linearizability,
     losses: Losses,
+    recoveries: Recoveries,
     /// When the first node stopped on an invalid snapshot, if `snapshot_consistency` was still checked.
     invalid_snapshot: Option<(Stamp, ProcessId)>,
     findings: Findings,
@@ -46,6 +48,7 @@ mod directives;
 mod leniency;
 mod observe;
 mod oracles;
+mod recovery;
 mod replacement;
 mod service;
 
@@ -68,6 +71,7 @@ impl Judge {
             oracles: Oracles::new(nodes),
             linearizability: Linearizability::default(),
             losses: Losses::default(),
+            recoveries: Recoveries::default(),
             invalid_snapshot: None,
             findings: Findings::default(),
             has_inferred_records: false,
@@ -118,7 +122,7 @@ impl Judge {
         Some(Violation::of(Facts::InvalidSnapshot {}, stamp, Some(node)))
     }
 
-    /// Returns how often each property of [`Judge::SAFETY`] was checked before any waiver.
+    /// Returns how often each property of [`Judge::SAFETY`] was checked while it was not waived.
     /// With 0, the run says nothing about it.
     pub fn counts(&self) -> impl Iterator<Item = (Property, u64)> {
         Self::SAFETY.into_iter().map(|property| (property, self.violations.count(property)))
@@ -334,7 +338,7 @@ impl Judge {
         }
         self.cluster.noted(process, note);
         if self.losses.compares_commits {
-            self.look_for_replaced_entries(stamp, process);
+            self.look_for_replaced_entries(process);
         }
         if let Some(node) = self.cluster.node(process) {
             self.committed.extend(node);

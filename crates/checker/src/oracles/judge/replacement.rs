@@ -22,6 +22,12 @@ impl Judge {
     /// its disk. The caller must make sure that none of its promises is still in flight.
     #[must_use]
     pub fn has_released(&self, node: ProcessId) -> bool {
+        self.has_released_without(node, &[])
+    }
+
+    /// Returns the same, if the `absent` nodes stay down until `node` has the committed log again.
+    #[must_use]
+    pub fn has_released_without(&self, node: ProcessId, absent: &[ProcessId]) -> bool {
         let committed = &self.committed;
         let all = || committed.configurations();
         let mut removals = all().filter(|(index, members)| {
@@ -42,7 +48,7 @@ impl Judge {
         let settled = (removal.max(committed.base())..=last).find(is_final).unwrap_or(last);
         let lacks_removal = |other: ProcessId| {
             let is_lost = other == node || self.losses.lost_disks.contains_key(&other);
-            self.cluster.node(other).is_some_and(|state| {
+            self.cluster.node(other).filter(|_| !absent.contains(&other)).is_some_and(|state| {
                 is_lost || state.members_index < removal || !committed.agrees(&state.durable.log, settled)
             })
         };

@@ -1,12 +1,15 @@
 //! What operators have changed about the nodes since the run began: options, versions and the founders of the
 //! cluster.
 
+mod recovery;
+
 use crate::adapter::{Change, Configuration, node_id};
 use crate::kind::NodeKind;
 use crate::{Driver, Halt, all_nodes, build};
+use recovery::{Backup, ClusterBackup};
 use seaworthy_checker::record::Directive;
 use seaworthy_scenario::{RaftOptions, Version};
-use sim_core::{FileId, ProcessId};
+use sim_core::ProcessId;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -23,14 +26,10 @@ pub(crate) struct Operated {
     pub(crate) redirected: BTreeSet<ProcessId>,
     /// The changes that were asked to stay joint until further notice.
     pub(crate) explicit_changes: Vec<Vec<Change>>,
-    pub(crate) backups: BTreeMap<ProcessId, Backup>,
-}
-
-/// A copy of the files of a node.
-#[derive(Clone)]
-pub(crate) struct Backup {
-    pub(crate) files: Vec<Vec<u8>>,
-    pub(crate) damaged: Vec<FileId>,
+    /// The former members that stay down until the replacement in progress is done.
+    pub(crate) retired: Vec<ProcessId>,
+    backups: BTreeMap<ProcessId, Backup>,
+    cluster_backup: Option<ClusterBackup>,
 }
 
 impl Driver<'_> {
@@ -83,12 +82,5 @@ impl Driver<'_> {
             rules.push(own);
         }
         self.direct(Directive::Rules(rules));
-    }
-
-    /// Copies the durable files of a node.
-    pub(crate) fn back_up(&mut self, node: ProcessId) {
-        self.follow_disks();
-        let files = self.kinds[node].files().iter().map(|file| self.sim.durable_file(node, *file)).collect();
-        self.operated.backups.insert(node, Backup { files, damaged: self.damages.of(node) });
     }
 }
