@@ -66,7 +66,7 @@ fn a_backup_waives_what_rests_on_disks_unless_it_equals_the_disk() {
 }
 
 #[test]
-fn a_forced_cluster_waives_only_linearizability_and_only_if_entries_are_lost() {
+fn a_forced_cluster_waives_nothing_and_warns_if_entries_are_lost() {
     let forced = |before: &str| {
         passes(&format!(
             r#""steps": [LED, {before} {PUT}, {{ "sleep": "20ms" }}, {{ "force_new_cluster": "f" }}, {{ "restart": "all" }}, "heal",
@@ -77,7 +77,7 @@ fn a_forced_cluster_waives_only_linearizability_and_only_if_entries_are_lost() {
     let whole = forced("");
     assert_eq!((waived(&whole), whole.lost_entry), (vec![], None));
     let lossy = forced(r#"{ "isolate": "f" },"#);
-    assert_eq!(waived(&lossy), [Property::Linearizability]);
+    assert_eq!(waived(&lossy), []);
     assert!(lossy.lost_entry.is_some_and(|lost| lost.was_acknowledged));
 }
 

@@ -6,6 +6,7 @@ use seaworthy::fuzz::{LIMITS, Warnings, draw, run_seed};
 use seaworthy::parallel::{Flow, in_order};
 use seaworthy::record::{Directive, Hash64, MessageFacts, Note, Record};
 use seaworthy::scenario::{Seed, Step, Target};
+use seaworthy::violation::{RuleId, Violation};
 use seaworthy::{Outcome, Run, Scenario, Verdict};
 use sim_core::{Interest, Observer, RandomStream, RecordKind, Stamp};
 use std::collections::BTreeMap;
@@ -53,6 +54,27 @@ fn with_faults(seed: u64) -> Scenario {
     scenario
 }
 
+/// Adds a backup of all nodes and a recovery to such a scenario.
+fn with_recovery(seed: u64) -> Scenario {
+    let mut scenario = with_faults(seed);
+    let mut draws = RandomStream::new(seed, "recovery", 0);
+    let recovery = draws.pick(&[
+        r#"{ "crash": "all" }, { "restore": "all" }"#,
+        r#"{ "crash": "all" }, { "wipe": "all" }, { "restore": "all" }"#,
+        r#"{ "crash": 0 }, { "wipe": 0 }, { "restore": 0 }"#,
+        r#"{ "force_new_cluster": 0 }"#,
+    ]);
+
+    let mut at = 0;
+    for part in [r#"[{ "backup": "all" }]"#.to_string(), format!(r#"[{recovery}, {{ "restart": "all" }}]"#)] {
+        at += draws.index(scenario.steps.len() + 1 - at);
+        at += scenario.steps[at..].iter().take_while(|step| !matches!(step, Step::Sleep(_))).count();
+        scenario.steps.splice(at..at, serde_json::from_str::<Vec<Step>>(&part).expect("the steps are valid"));
+        at += 1;
+    }
+    scenario
+}
+
 /// Notices by itself, without the oracles, that two nodes have applied different entries at one index.
 #[derive(Default)]
 struct Applied {
@@ -74,23 +96,35 @@ impl Observer<MessageFacts, Note> for Applied {
 }
 
 #[test]
-#[expect(clippy::print_stdout, reason = "`--nocapture` shows what the runs have covered")]
 fn the_correct_node_is_never_accused_and_every_lost_entry_is_reported() {
+    assert_fair(with_faults, bulk(1_000, 200_000), |outcome| outcome.verdict == Verdict::Passed);
+}
+
+#[test]
+fn recoveries_among_faults_accuse_no_correct_node_and_hide_no_loss() {
+    // The faults may leave no backup or no readable disk to recover from.
+    let is_impossible = |found: &Violation| found.rule_id() == Some(RuleId::StepImpossible);
+    assert_fair(with_recovery, bulk(1_000, 50_000), |outcome| outcome.violations.iter().all(is_impossible));
+}
+
+/// Asserts that every drawn run `is_right`, and has a warning if it has applied conflicting entries.
+#[expect(clippy::print_stdout, reason = "`--nocapture` shows what the runs have covered")]
+fn assert_fair(drawn: fn(u64) -> Scenario, runs: u64, is_right: impl Fn(&Outcome) -> bool) {
     let work = |index: u64| {
         let seed = run_seed(40, index);
         let mut applied = Applied::default();
-        let outcome = Run::new(&with_faults(seed)).seed(seed).limits(LIMITS).observer(&mut applied).run();
+        let outcome = Run::new(&drawn(seed)).seed(seed).limits(LIMITS).observer(&mut applied).run();
         Some((outcome.expect("no bug is named"), applied.has_conflict))
     };
 
     let mut warnings = Warnings::default();
     let mut conflicts = 0;
     let mut wrong = Vec::new();
-    in_order(bulk(1_000, 200_000), 2, work, |_, (outcome, has_conflict): (Outcome, bool)| {
+    in_order(runs, 2, work, |_, (outcome, has_conflict): (Outcome, bool)| {
         let says_so = Warnings::of_run(&outcome).first().is_some_and(|line| line.contains(" was lost, "));
-        if outcome.verdict != Verdict::Passed || (has_conflict && !says_so) {
+        if !is_right(&outcome) || (has_conflict && !says_so) {
             let file = format!("{}/waivers-{:x}.json", env!("CARGO_TARGET_TMPDIR"), outcome.seed);
-            std::fs::write(&file, with_faults(outcome.seed).seeded(Seed(outcome.seed)).to_text()).unwrap();
+            std::fs::write(&file, drawn(outcome.seed).seeded(Seed(outcome.seed)).to_text()).unwrap();
             wrong.push(format!(
                 "{file}: {:?}",
                 outcome.violation().map(|found| (found.property, &found.what))
