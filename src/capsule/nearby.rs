@@ -143,6 +143,7 @@ impl Capsule {
         };
 
         scenario.expect = Expect::Pass;
+        scenario.check_steps &= is_fixed;
         scenario.implementation = self.running_label().or(scenario.implementation);
         for step in &mut scenario.steps {
             let Step::Stall(stall) = step else { continue };

@@ -30,6 +30,18 @@ pub fn title(scenario: &Scenario) -> String {
     on_node(&scenario.name, scenario.implementation.as_deref())
 }
 
+/// Returns the node of a scenario, also if that is the built-in one.
+#[must_use]
+pub fn node(scenario: &Scenario) -> &str {
+    scenario.implementation.as_deref().unwrap_or(crate::node::BUILTIN)
+}
+
+/// Returns the name of a scenario with its node, for the verdict of a search.
+#[must_use]
+pub fn search_title(scenario: &Scenario) -> String {
+    on_node(&scenario.name, Some(node(scenario)))
+}
+
 /// Returns "`what` on `node`", or only `what` for the built-in node.
 pub(crate) fn on_node(what: &str, node: Option<&str>) -> String {
     node.map_or_else(|| what.to_string(), |node| format!("{what} on {node}"))

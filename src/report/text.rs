@@ -107,7 +107,7 @@ pub(crate) fn note(note: &Violation) -> String {
 
 /// Returns whether the search has drawn a scenario. Its name then only says how.
 fn is_drawn(scenario: &Scenario) -> bool {
-    scenario.name.strip_prefix("fuzz_").is_some_and(|name| name.parse::<Strategy>().is_ok())
+    Strategy::of_scenario(scenario).is_some()
 }
 
 fn failure(scenario: &Scenario, outcome: &Outcome, violation: &Violation) -> Vec<String> {

@@ -116,8 +116,13 @@ impl<'a> AcceptedRuns<'a> {
         self.kinds().into_iter().map(line).collect()
     }
 
+    /// Says which entries a sweep has had too often, and which may hide other bugs.
+    pub(crate) fn warnings(&self) -> Vec<String> {
+        self.rate_notes.values().cloned().chain(self.wide_warning()).collect()
+    }
+
     /// Returns a warning if an entry without evidence has accepted a run.
-    pub(crate) fn wide_warning(&self) -> Option<String> {
+    fn wide_warning(&self) -> Option<String> {
         let wide = self.kinds().into_iter().filter(|(.., finding)| finding.is_wide());
         let lines: BTreeSet<usize> = wide.map(|(.., finding)| finding.line).collect();
         let lines: Vec<String> = lines.iter().map(usize::to_string).collect();
@@ -130,8 +135,7 @@ impl<'a> AcceptedRuns<'a> {
         })
     }
 
-    /// Returns the remarks on the entries after `runs` runs: which did not occur, which occurred too often,
-    /// and which may hide other bugs.
+    /// Returns a line for each finding that did not occur in `runs` runs.
     pub(crate) fn not_occurred(&self, runs: u64) -> Vec<String> {
         let line = |finding: &Finding| {
             let what = match (&finding.pattern, finding.scenario.as_deref()) {
@@ -151,7 +155,7 @@ impl<'a> AcceptedRuns<'a> {
             ))
         };
 
-        self.absent().map(line).chain(self.rate_notes.values().cloned()).chain(self.wide_warning()).collect()
+        self.absent().map(line).collect()
     }
 
     /// Returns each kind that occurred, and then each finding that did not.

@@ -49,6 +49,25 @@ fn results_and_replay_lines_keep_the_faults_that_they_were_written_for() {
 }
 
 #[test]
+fn a_campaign_reports_the_idle_steps_of_a_file_but_not_those_that_it_draws() {
+    let idle = r#"{ "name": "idle", "nodes": 3, "steps": [{ "restart": 0 }] }"#;
+    let directory = directory_with("calm_default/idle", &[("idle.json", idle)]);
+    let fuzz = "fuzz idle.json --seed 1 --runs 3";
+    for command in [&format!("{fuzz} --results r -q"), "merge r --scenario idle.json --format json"] {
+        let output = printed(&directory, &format!("{command} --junit r.xml --html r.html"), 0);
+        let read = |name| std::fs::read_to_string(directory.join(name)).unwrap();
+        for report in [output, read("r.xml"), read("r.html")] {
+            assert!(report.contains("idle.json:1") && report.contains("(3 of 3 runs"), "{report}");
+        }
+    }
+
+    let failed = printed(&directory, &format!("{fuzz} --check-steps"), 1);
+    assert!(failed.contains(" --check-steps --digest "), "{failed}");
+    printed(&directory, "replay .seaworthy", 1);
+    assert!(!printed(&directory, "fuzz --seed 1 --runs 20 --format json", 0).contains("idle_steps"));
+}
+
+#[test]
 #[cfg(feature = "mutations")]
 fn fuzz_prints_the_finding_of_its_capsule() {
     let directory = directory_with("calm_default/shrunk", &[]);

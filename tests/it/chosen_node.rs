@@ -128,6 +128,10 @@ fn every_verdict_of_a_search_names_the_builtin_node() {
         assert!(text.lines().any(|line| line.starts_with(word) && line.contains(" on builtin")), "{text}");
         assert!(printed(&directory, &format!("{fuzz} --format json"), code).contains(r#""node":"builtin""#));
 
+        for sweep in [format!("run {file} --seeds 0..2"), format!("run {file} example:figure_8")] {
+            assert!(printed(&directory, &sweep, code).contains(" on builtin"), "{sweep}");
+        }
+
         let read = |name| fs::read_to_string(directory.join(name)).unwrap();
         assert!(read("r.xml").contains(r#"name="implementation" value="builtin""#));
         assert!(read("r.html").contains(" on builtin"));

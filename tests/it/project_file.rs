@@ -165,10 +165,13 @@ fn run_lists_known_scenarios_and_entries_that_are_not_needed() {
     let output = printed(&directory, run, 0);
     for line in [
         " of 9 seeds fail: we know\nPASS campaign",
-        "1 scenario passed; 1 failed in an accepted way",
+        "1 scenario passed on builtin; 1 failed in an accepted way",
         "accepted, but did not occur in 9 runs of campaign: a failure (seaworthy.toml:1)",
     ] {
-        assert!(output.starts_with("KNOWN lottery  ") && output.contains(line), "{line}\n{output}");
+        assert!(
+            output.starts_with("KNOWN lottery on builtin  ") && output.contains(line),
+            "{line}\n{output}"
+        );
     }
     let known = json(&directory, run, 0);
     let all = json(&directory, &format!("{run} --no-accept"), 1);

@@ -79,6 +79,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration) -> Scenari
     let nodes = nodes.unwrap_or_else(|| *stream.pick(&[3, 3, 5]));
     let mut scenario = Scenario::new("fuzz_portfolio", nodes);
     scenario.seed = Seed(seed);
+    scenario.attachments.set(seaworthy_scenario::Drawn);
     if let Some((heartbeat, timeout)) = node.fixed_timing() {
         scenario.raft.heartbeat = Span::from_nanos(heartbeat);
         scenario.raft.election_timeout = (Span::from_nanos(timeout.min_ns), Span::from_nanos(timeout.max_ns));

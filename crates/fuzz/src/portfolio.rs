@@ -8,7 +8,7 @@ use crate::{
 use core::fmt;
 use core::str::FromStr;
 use seaworthy_node::{Declaration, Feature};
-use seaworthy_scenario::Scenario;
+use seaworthy_scenario::{Drawn, Scenario};
 
 /// How scenarios are drawn.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -155,6 +155,7 @@ pub(crate) fn draw_sized(strategy: Strategy, seed: u64, nodes: Option<u16>) -> S
         Strategy::Crashes => crashes::draw(seed, nodes),
     };
     scenario.name = format!("fuzz_{strategy}");
+    scenario.attachments.set(Drawn);
     scenario
 }
 

@@ -6,7 +6,7 @@ use crate::Warnings;
 use seaworthy_checker::oracles::Judge;
 use seaworthy_checker::record::Recognition;
 use seaworthy_checker::violation::Property;
-use seaworthy_runner::{DISK_FAULTS, Estimate, Outcome, Situations};
+use seaworthy_runner::{DISK_FAULTS, Estimate, IdleSteps, Outcome, Situations};
 use serde::{Deserialize, Serialize};
 use sim_core::Digest;
 use std::collections::BTreeMap;
@@ -57,6 +57,9 @@ pub struct Tally {
     /// The waivers, and what else went wrong although the runs passed.
     #[serde(default, skip_serializing_if = "Warnings::is_empty")]
     pub warnings: Warnings,
+    /// The steps of a written scenario that did nothing.
+    #[serde(default, skip_serializing_if = "IdleSteps::is_empty")]
+    pub idle_steps: IdleSteps,
     /// For whole programs: what was recognised in them, and which properties are not checked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recognition: Option<Recognition>,
@@ -151,6 +154,7 @@ impl Tally {
 
         let counts = Judge::SAFETY.into_iter().zip(happened.judged);
         self.warnings.add(outcome);
+        self.idle_steps.add(outcome);
         let lives = is_live && outcome.excused.is_none() && !outcome.is_waived(Property::Convergence);
         let ends =
             [(Property::Linearizability, happened.operations_judged), (Property::Convergence, one(lives))];
@@ -185,12 +189,14 @@ impl Tally {
             skipped_drill,
             judged,
             warnings,
+            idle_steps,
             recognition,
             situations,
             digest,
         } = next;
 
         self.warnings.merge(warnings);
+        self.idle_steps.merge(idle_steps);
         if self.recognition.is_none() {
             self.recognition.clone_from(recognition);
         }

@@ -180,7 +180,8 @@ impl ExplorationReport<'_> {
 
     fn text(&self) -> String {
         let Self { subject, starts, bounds, found, .. } = self;
-        let run = format!("{}, seed {}", escaped(&report::title(&subject.scenario)), Seed(subject.seed));
+        let run =
+            format!("{}, seed {}", escaped(&report::search_title(&subject.scenario)), Seed(subject.seed));
         let moment = |start: &Start| format!("  {}  {}", time(start.at.nanos()), start.what);
         let counts =
             format!("distinct states: {}, events tried: {}", grouped(found.states), grouped(found.events));
@@ -279,6 +280,7 @@ impl ExplorationReport<'_> {
         let exploration = json!({
             "name": subject.scenario.name,
             "implementation": subject.scenario.implementation,
+            "node": report::node(&subject.scenario),
             "seed": Seed(subject.seed).to_string(),
             "ending": match found.ending {
                 Ending::Depth => "depth",

@@ -97,6 +97,7 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     let input = ReportInput {
         strategy: args.strategy,
         scenario: args.scenario.as_deref(),
+        written: campaign.scenario.as_deref(),
         canary,
         states: args.coverage.then_some(&summary.states),
         extent: &extent,

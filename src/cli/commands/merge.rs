@@ -62,9 +62,14 @@ fn merge_files(args: &Merge, context: &Context, output: &mut Output) -> Result<E
     // A node that has started also has the entries for its name in the project file.
     let accepted = accepted();
 
-    match (&campaign.scenario, &args.scenario) {
-        (Some(own), Some(path)) if !is_source(files::read(path, output)?, own)? => {
-            return Err(Failure::file(path, "the campaign ran another scenario"));
+    let mut written = campaign.scenario.clone();
+    match (&mut written, &args.scenario) {
+        (Some(own), Some(path)) => {
+            let file = files::read(path, output)?;
+            own.attachments.clone_from(&file.attachments);
+            if !is_source(file, own)? {
+                return Err(Failure::file(path, "the campaign ran another scenario"));
+            }
         }
         // A replay line without the file would draw a scenario from the seed.
         (Some(_), None) if has_failed(&accepted) => {
@@ -96,6 +101,7 @@ fn merge_files(args: &Merge, context: &Context, output: &mut Output) -> Result<E
     let input = ReportInput {
         strategy,
         scenario: args.scenario.as_deref(),
+        written: written.as_deref(),
         canary,
         states: None,
         extent: &extent,

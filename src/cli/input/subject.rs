@@ -142,6 +142,7 @@ pub(crate) fn of_seed(
         nodes.fit(path, &mut scenario, overrides.mutation.as_ref())?;
         return Ok(Subject { seed, ..of_scenario(Some(path), scenario, overrides, nodes) });
     }
+
     let strategy = strategy.unwrap_or_default();
     let scenario = fuzz::draw_for(strategy, seed, nodes.declaration()?);
     let scenario = overrides.to_overrides().complete(scenario, strategy, seed);

@@ -127,6 +127,7 @@ impl Collector<'_> {
             ProgramNote::Printed(line) => self.add(EvidenceKind::Printed, &without_numbers(line), age),
             ProgramNote::Stalled(stall) => self.add_frames(EvidenceKind::Stall, &stall.site.frames, age),
             ProgramNote::Continued(site) => self.add_frames(EvidenceKind::Stall, &site.frames, age),
+
             // An earlier panic was excused.
             ProgramNote::Stack(frames) if age == 0 && self.violation.node == Some(node) => {
                 self.add_frames(EvidenceKind::Stack, frames, age);

@@ -7,7 +7,7 @@ use anyhow::{Context, Result};
 
 pub(crate) fn many_seeds(job: &Job) -> Result<()> {
     let seeds = job.size.pick([2, 100, 1_000]);
-    let ran = Program::new(job, builds::sized(job)?).passes(&format!("run scenarios --seeds 0..{seeds}"))?;
+    let ran = Program::new(job, builds::sized(job)?).passes(&format!("run scenarios --seeds 0..{seeds} --check-steps"))?;
     job.say(format!("{} scenarios pass with {seeds} seeds", ran.lines("PASS").count()));
     Ok(())
 }

@@ -45,6 +45,10 @@ struct Totals {
     accepted: Vec<Value>,
     /// A line for each accepted failure that did not occur.
     not_occurred: Vec<String>,
+    /// The warnings about entries of the project file.
+    entry_warnings: indexmap::IndexSet<String>,
+    /// Whether a scenario ran on another node than the built-in one. Its row names that node.
+    has_other_node: bool,
     skipped: Vec<Value>,
     /// What was recognised in the nodes, if they are programs.
     recognition: Option<Recognition>,
@@ -113,6 +117,7 @@ fn run_files(
         run_one(args, is_list, &mut sweep, observe, &mut totals, context, output)?;
 
         totals.ran += 1;
+        totals.has_other_node |= scenario.implementation.is_some();
         totals.failed += usize::from(!sweep.has_passed());
         totals.known += usize::from(sweep.has_passed() && sweep.known.runs > 0);
         totals.demanding +=
@@ -127,7 +132,8 @@ fn run_files(
             properties.add_known(&sweep.known, runs);
             // The name of a drawn scenario depends on its seed.
             let name = if file.is_none() && subject.capsule.is_none() { "seed" } else { &scenario.name };
-            junit.add_properties(name, file, properties, watch.elapsed());
+            let suite = junit.add_properties(name, file, properties, watch.elapsed());
+            suite.add_property(("implementation", junit::plain(report::node(scenario)).as_str()));
         }
     }
 
@@ -138,6 +144,9 @@ fn run_files(
     } else if is_list && totals.ran > 0 {
         totals.print(context, output)?;
     } else {
+        for line in &totals.entry_warnings {
+            output.line(line)?;
+        }
         for line in &totals.not_occurred {
             output.info(line);
         }
@@ -225,6 +234,7 @@ impl Totals {
     fn add_known(&mut self, known: &AcceptedRuns<'_>, runs: u64) {
         self.accepted.extend(known.json());
         self.not_occurred.extend(known.not_occurred(runs));
+        self.entry_warnings.extend(known.warnings());
     }
 
     /// Prints the first failures of a list of scenarios, and its summary.
@@ -236,7 +246,7 @@ impl Totals {
 
         let all = counted(self.ran, "scenario");
         let lost = context.loss_warning();
-        if output.quiet && self.failed == 0 && lost.is_none() {
+        if output.quiet && self.failed == 0 && lost.is_none() && self.entry_warnings.is_empty() {
             return Ok(());
         }
 
@@ -245,6 +255,7 @@ impl Totals {
         } else {
             format!("{} of {all} failed", self.failed)
         };
+        let verdict = report::on_node(&verdict, (!self.has_other_node).then_some(crate::node::BUILTIN));
         let notes = [
             (self.demanding, "with the violation that they demand"),
             (self.with_warning, "with a waiver or a warning"),
@@ -263,7 +274,7 @@ impl Totals {
         )?;
 
         let recognition = report::recognition(self.recognition.as_ref().filter(|_| !output.quiet));
-        let notes = self.not_occurred.iter().chain(&lost).chain(&recognition);
+        let notes = self.not_occurred.iter().chain(&self.entry_warnings).chain(&lost).chain(&recognition);
         for note in notes {
             output.line(&format!("  {note}"))?;
         }
@@ -294,6 +305,9 @@ fn open(
         return Ok((subject::of_seed(seed, None, None, overrides, nodes, output)?, None));
     }
 
+    if let Some(why) = overrides.misuse(false) {
+        return Err(Failure::new(Exit::Usage, why));
+    }
     if is_capsule && overrides.is_used() {
         let message =
             "--mutation, --check-anyway and --strict need a scenario or a seed: a capsule has its own";

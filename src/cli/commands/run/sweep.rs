@@ -30,10 +30,11 @@ pub(super) fn json(sweep: &Sweep<'_>, seeds: &Range<u64>) -> Vec<Value> {
         .iter()
         .map(|(property, runs)| (property.map_or(NOTHING, Property::name), *runs))
         .collect();
-    let warnings = [sweep.warnings.lines(), sweep.idle_lines()].concat();
+    let warnings = [sweep.warnings.lines(), sweep.idle_lines(), sweep.known.warnings()].concat();
     let sums = json!({
         "name": scenario.name,
         "implementation": scenario.implementation,
+        "node": report::node(scenario),
         "seeds": [Seed(seeds.start).to_string(), Seed(seeds.end).to_string()],
         "as_expected": sweep.passed,
         "failed": sweep.failed(),
@@ -52,7 +53,7 @@ pub(super) fn json(sweep: &Sweep<'_>, seeds: &Range<u64>) -> Vec<Value> {
 fn summary(sweep: &Sweep<'_>) -> String {
     let scenario = &sweep.subject.scenario;
     let runs = sweep.runs();
-    let name = escaped(&report::title(scenario));
+    let name = escaped(&if runs > 1 { report::search_title(scenario) } else { report::title(scenario) });
     let failure = |(property, count): (&Option<Property>, &u64)| {
         let what = property.map_or("without the demanded violation", Property::name);
         if runs == 1 { what.to_string() } else { format!("{count} {what}") }

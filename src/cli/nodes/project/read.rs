@@ -239,6 +239,7 @@ fn evidence_name(kind: EvidenceKind, name: &str) -> Result<String, String> {
         }
         EvidenceKind::Step => ("step", Step::verbs().collect()),
     };
+
     if known.contains(&name) {
         return Ok(name.to_string());
     }

@@ -162,7 +162,8 @@ proptest! {
     fn the_printed_entry_accepts_its_run(text in prop::collection::vec(any::<char>(), 0..30)) {
         let text: String = text.into_iter().collect();
         let run = failure(&[&format!("no_panic: panicked: {text}"), STALE]);
-        let entry = parse("").unwrap().accepted(&["a"], Some(&text), false).entry_for(&run, None, None).unwrap();
+        let accepted = parse("").unwrap().accepted(&["a"], Some(&text), false);
+        let entry = accepted.entry_for(&run, None, None).unwrap();
         prop_assert!(parse(&entry).unwrap_err().contains("the reason is empty"));
         let project = parse(&entry.replace("\nreason = \"\"", "\nreason = 'known'")).unwrap();
         prop_assert!(project.accepted(&["a"], Some(&text), false).accepts(&run));

@@ -23,10 +23,11 @@ pub(crate) fn write_campaign<'a>(
 ) {
     let campaign = results.campaign();
     let tally = results.tally();
-    let scenario = campaign.scenario.as_deref();
+    let scenario = input.written;
 
     let mut properties = Properties::new(scenario);
     properties.add_passes(&tally);
+    properties.idle_steps.merge(&tally.idle_steps);
     properties.add_known(known, results.runs());
     properties.notes.extend(mostly_accepted(results, known));
     for kind in failures {

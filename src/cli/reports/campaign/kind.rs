@@ -117,12 +117,10 @@ impl<'a> FailureKind<'a> {
                     verdict(&run.scenario, &self.replay, &run.outcome, &self.later_violations(), output);
                 let named =
                     Scenario { implementation: Some(campaign.node().to_string()), ..run.scenario.clone() };
-                let first = report::verdict_lines(&named, &run.outcome, None).swap_remove(0);
-                let replaced = if defers_finding {
-                    report::verdict_lines(&run.scenario, &run.outcome, None).len()
-                } else {
-                    1
-                };
+                let first = report::verdict_lines(&named, &run.outcome).swap_remove(0);
+
+                let replaced =
+                    if defers_finding { report::verdict_lines(&run.scenario, &run.outcome).len() } else { 1 };
                 [first.as_str()].into_iter().chain(text.lines().skip(replaced)).collect::<Vec<_>>().join("\n")
             }
             None => {
@@ -276,10 +274,10 @@ fn print_finding(one: &FailureKind<'_>, output: &mut Output) -> Result<(), Failu
     let lines = if let Some(reproduction) = one.shrunk() {
         let scenario = Scenario { expect: Expect::Pass, ..reproduction.scenario.clone() };
         let outcome = execute::Run::unchecked(&scenario).limits(run.limits).run()?;
-        report::verdict_lines(&scenario, &outcome, None)
+        report::verdict_lines(&scenario, &outcome)
     } else {
         output.line("in the whole run, which was not shrunk:")?;
-        report::verdict_lines(&run.scenario, &run.outcome, None)
+        report::verdict_lines(&run.scenario, &run.outcome)
     };
     Ok(output.line(&lines[1..].join("\n"))?)
 }

@@ -16,7 +16,7 @@ use crate::cli::{Exit, Failure};
 use crate::fuzz::{CANARY, CANARY_RUNS, States, Strategy, Tally, canary, has_canary, some_names};
 use crate::record::Recognition;
 use crate::report::{self, Replay};
-use crate::scenario::{Expect, Seed};
+use crate::scenario::{Expect, Scenario, Seed};
 use crate::search::{Accepted, AcceptedRuns, StopFlag};
 use crate::text::escaped;
 use crate::words::counted;
@@ -87,6 +87,8 @@ pub(crate) struct ReportInput<'a> {
     pub(crate) strategy: Strategy,
     /// The scenario file that the campaign runs; none if it draws scenarios.
     pub(crate) scenario: Option<&'a Path>,
+    /// Its scenario, with the positions of the steps if the file was read.
+    pub(crate) written: Option<&'a Scenario>,
     /// The run that found the canary; none if there was none.
     pub(crate) canary: Option<u64>,
     /// The protocol states that were reached, if they were counted.
@@ -133,10 +135,10 @@ pub(crate) fn print_report(
             output.detail(&format!("in the {} that passed:\n{}", counted(tally.runs, "run"), tally.text()));
         }
 
-        let accepted = known.occurred().into_iter().map(|(_, line)| line).chain(known.wide_warning());
+        let accepted = known.occurred().into_iter().map(|(_, line)| line).chain(known.warnings());
         let accepted = accepted.filter(|_| !output.quiet);
         let notes: Vec<String> =
-            accepted.chain(tally.warnings.lines()).chain(input.nodes.context.loss_warning()).collect();
+            accepted.chain(warnings(&tally, input)).chain(input.nodes.context.loss_warning()).collect();
         let recognition = report::recognition(recognition(results).as_ref().filter(|_| !output.quiet));
         for note in recognition.into_iter().chain(notes) {
             output.line(&note)?;
@@ -221,6 +223,12 @@ pub(crate) fn print_report(
     Ok(input.extent.exit())
 }
 
+/// Returns the warnings about the runs that passed, and their idle steps.
+fn warnings(tally: &Tally, input: &ReportInput<'_>) -> Vec<String> {
+    let idle = input.written.iter().flat_map(|scenario| tally.idle_steps.lines(scenario, tally.runs));
+    tally.warnings.lines().into_iter().chain(idle.map(|line| report::clipped(&line))).collect()
+}
+
 /// Returns what was recognised in the nodes, if they are programs. The results have it if any run passed.
 fn recognition(results: &CampaignResults) -> Option<Recognition> {
     results.tally().recognition.or_else(|| {
@@ -277,11 +285,12 @@ fn print_pass(
         return if is_interrupted { output.line("INTERRUPTED before a run had ended") } else { Ok(()) };
     }
 
-    // Random scenarios damage disks on purpose, so a node that stays down is no news.
-    let is_urgent =
-        tally.warnings.worst().is_some() || (campaign.scenario.is_some() && tally.warnings.is_urgent());
+    // `--beyond-model` damages disks on purpose, so a node that stays down is no news.
+    let is_urgent = tally.warnings.worst().is_some()
+        || !tally.idle_steps.is_empty()
+        || (campaign.scenario.is_some() && tally.warnings.is_urgent());
     let mostly = mostly_accepted(results, known);
-    if output.quiet && !is_urgent && lost.is_none() && mostly.is_none() && known.wide_warning().is_none() {
+    if output.quiet && !is_urgent && lost.is_none() && mostly.is_none() && known.warnings().is_empty() {
         return Ok(());
     }
 
@@ -299,7 +308,7 @@ fn print_pass(
     };
     output.line(&format!("{} {runs}, {what}", input.extent.verdict()))?;
     let occurred = known.occurred().into_iter().map(|(_, line)| line);
-    for note in occurred.chain(known.not_occurred(results.runs())).chain(mostly) {
+    for note in occurred.chain(known.not_occurred(results.runs())).chain(known.warnings()).chain(mostly) {
         output.line(&format!("  {note}"))?;
     }
 
@@ -313,7 +322,7 @@ fn print_pass(
         format!("{} protocol states reached, {} of them dangerous", reached.len(), dangerous.len())
     });
     let recognition = report::recognition(recognition(results).as_ref());
-    let warnings = tally.warnings.lines().into_iter().chain(lost).chain(excused);
+    let warnings = warnings(&tally, input).into_iter().chain(lost).chain(excused);
     for note in warnings.chain(recognition).chain(unchecked).chain(states) {
         output.line(&format!("  {note}"))?;
     }
@@ -377,8 +386,8 @@ fn about(
         })
     });
 
-    let mut warnings = results.tally().warnings.lines();
-    warnings.extend(known.wide_warning());
+    let mut warnings = warnings(&results.tally(), input);
+    warnings.extend(known.warnings());
     warnings.extend(mostly_accepted(results, known));
 
     json!({

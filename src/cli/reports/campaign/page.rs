@@ -2,7 +2,7 @@
 //!
 //! It must not depend on the wall clock: resuming or merging a campaign does not change its page.
 
-use super::{Extent, FailureKind, ReportInput, mostly_accepted, ranges, recognition};
+use super::{Extent, FailureKind, ReportInput, mostly_accepted, ranges, recognition, warnings};
 use crate::campaign_results::CampaignResults;
 use crate::fuzz::Tally;
 use crate::report;
@@ -50,8 +50,12 @@ pub(super) fn write(
     let holes = holes.map(|holes| format!("missing runs: {}", ranges(&holes)));
     let reason =
         input.extent.reason().map(ToString::to_string).filter(|reason| Some(reason) != holes.as_ref());
-    let notes =
-        reason.into_iter().chain(holes).chain(mostly_accepted(results, known)).chain(tally.warnings.lines());
+    let notes = reason
+        .into_iter()
+        .chain(holes)
+        .chain(mostly_accepted(results, known))
+        .chain(known.warnings())
+        .chain(warnings(&tally, input));
     page.list(&notes.chain(report::recognition(recognition(results).as_ref())).collect::<Vec<_>>());
 
     if !failures.is_empty() {

@@ -285,7 +285,7 @@ fn one_line(text: &str) -> String {
 }
 
 /// Replaces the characters that XML cannot hold or that control a terminal.
-pub(super) fn plain(text: &str) -> String {
+pub(crate) fn plain(text: &str) -> String {
     let is_plain = |c: char| c == '\n' || !(c.is_control() || matches!(c, '\u{fffe}' | '\u{ffff}'));
     text.chars().map(|c| if is_plain(c) { c } else { '\u{fffd}' }).collect()
 }

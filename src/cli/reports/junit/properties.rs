@@ -118,6 +118,7 @@ impl<'a> Properties<'a> {
             self.evidence.entry(property).or_default().accepted.push(line);
         }
         self.notes.extend(known.not_occurred(runs));
+        self.notes.extend(known.warnings());
     }
 
     pub(crate) fn add_failure(&mut self, property: Property, finding: Finding) {
