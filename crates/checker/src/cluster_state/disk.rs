@@ -47,10 +47,14 @@ pub(super) struct FoundState<'a> {
 
 impl FoundState<'_> {
     fn is(&self, durable: &DiskState) -> bool {
-        (self.term, self.vote) == (durable.term, durable.vote)
-            && self.last_index == durable.log.last_index()
-            && self.last_hash == durable.log.last_prefix()
-            && self.snapshot == durable.snapshot.as_deref()
+        self.distance(durable) == 0
+    }
+
+    /// Counts the parts that differ: the term with its vote, the log, and the snapshot.
+    fn distance(&self, disk: &DiskState) -> u8 {
+        u8::from((self.term, self.vote) != (disk.term, disk.vote))
+            + u8::from((self.last_index, self.last_hash) != (disk.log.last_index(), disk.log.last_prefix()))
+            + u8::from(self.snapshot != disk.snapshot.as_deref())
     }
 
     /// Compares a state that equals none of `disks` with them. Its log may be any log, because removed
@@ -84,6 +88,8 @@ pub(super) struct Survival {
     /// The state that the node found, or the durable state if nothing explains what it found.
     pub(super) disk: DiskState,
     pub(super) finding: Finding,
+    /// If nothing explains it: the earliest of the legal states that differ least.
+    pub(super) nearest_disk: Option<Box<DiskState>>,
 }
 
 #[derive(Clone, Debug, Hash)]
@@ -281,9 +287,12 @@ impl PendingWrites {
         }
 
         let mut finding = Finding::Expected;
+        let mut nearest_disk = None;
         if !is_exact(&disk) {
             if nearest.is_none() {
-                finding = found.compare(others.iter().chain([&disk]));
+                let legal = others.iter().chain([&disk]);
+                finding = found.compare(legal.clone());
+                nearest_disk = legal.min_by_key(|disk| found.distance(disk)).cloned().map(Box::new);
             }
             (disk, kept, cells) = nearest.unwrap_or_else(|| (durable.clone(), 0, 0));
         }
@@ -293,7 +302,7 @@ impl PendingWrites {
         self.writes.truncate(kept);
         self.cells.truncate(cells);
         self.failed = false;
-        Survival { disk, finding }
+        Survival { disk, finding, nearest_disk }
     }
 
     /// Returns the disk after the oldest `count` writes.

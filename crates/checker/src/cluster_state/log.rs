@@ -216,7 +216,14 @@ mod tests {
     fn facts(index: u64, term: u64) -> SnapshotFacts {
         let log = Hash64(7);
         let state = Hash64(8);
-        SnapshotFacts { index, term, log, state, members: crate::record::Members::default() }
+        SnapshotFacts {
+            index,
+            term,
+            log,
+            state,
+            members: crate::record::Members::default(),
+            joint_entry: None,
+        }
     }
 
     #[test]

@@ -45,6 +45,8 @@ pub struct NodeState {
     pub found: Finding,
     /// Whether the node has reported that state since its last start.
     pub has_recovered: bool,
+    /// The legal state of the disk that is nearest to that state, if none equals it.
+    pub(crate) nearest_disk: Option<Box<DiskState>>,
     /// Whether the snapshot came from the leader.
     installed: bool,
     /// The write that repairs the state which the node is about to report.
@@ -76,6 +78,7 @@ impl NodeState {
             durable: DiskState::default(),
             found: Finding::Expected,
             has_recovered: false,
+            nearest_disk: None,
             installed: false,
             repairing_write: None,
             recovered_base: 0,
@@ -270,8 +273,10 @@ impl NodeState {
 
     fn recover(&mut self, found: &FoundState<'_>) {
         let repairing_write = self.repairing_write.take();
-        let Survival { disk, finding } = self.pending.survive(&self.durable, found, repairing_write);
+        let Survival { disk, finding, nearest_disk } =
+            self.pending.survive(&self.durable, found, repairing_write);
         self.found = finding;
+        self.nearest_disk = nearest_disk;
         self.has_recovered = true;
 
         self.term = found.term;

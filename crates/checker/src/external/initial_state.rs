@@ -37,6 +37,7 @@ pub(super) fn facts_of(covered: &Covered, log: Option<Hash64>, members: &Members
         log: log.unwrap_or_else(|| unknown_log(*index, *term)),
         state: state.as_deref().map(hash).unwrap_or_default(),
         members: given.as_deref().unwrap_or(members).clone(),
+        joint_entry: None,
     }
 }
 

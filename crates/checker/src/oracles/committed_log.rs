@@ -43,6 +43,8 @@ struct Configuration {
     index: u64,
     /// The hash of the log up to and including the entry.
     prefix: Hash64,
+    /// The hash of the entry's command.
+    command: Hash64,
     members: Arc<Members>,
 }
 
@@ -189,12 +191,21 @@ impl CommittedLog {
         if !is_any_known || index > self.last_index() || index < self.base() {
             return None;
         }
+        Some(self.last_change(index).map_or(&*self.initial, |configuration| &configuration.members))
+    }
+
+    /// Returns the index and the command of the entry that holds [that configuration](Self::members_at).
+    pub(super) fn change_at(&self, index: u64) -> Option<(u64, Hash64)> {
+        self.members_at(index)?;
+        self.last_change(index).map(|configuration| (configuration.index, configuration.command))
+    }
+
+    fn last_change(&self, index: u64) -> Option<&Configuration> {
         let is_committed = |configuration: &&Configuration| {
             configuration.index < self.base()
                 || self.prefix_at(configuration.index) == Some(configuration.prefix)
         };
-        let last = self.up_to(index).iter().rev().find(is_committed);
-        Some(last.map_or(&*self.initial, |configuration| &configuration.members))
+        self.up_to(index).iter().rev().find(is_committed)
     }
 
     /// Returns the initial configuration, and those that any log has or had, by index.
@@ -252,17 +263,20 @@ impl CommittedLog {
         // The configuration of a snapshot is in some entry below the snapshot's end. Which one is unknown,
         // even if the log reaches further back.
         let covered = node.snapshot.as_ref().map_or(0, |snapshot| snapshot.index).max(node.log.base());
-        let Some(prefix) = node.log.prefix_at(index).filter(|_| index > covered) else { return };
+        let Some(&LogCell { prefix, command, .. }) = node.log.get(index).filter(|_| index > covered) else {
+            return;
+        };
         if self.configuration(index, prefix).is_none() {
             let position = self.configurations.partition_point(|c| c.index <= index);
-            self.configurations.insert(position, Configuration { index, prefix, members: members.clone() });
+            self.configurations
+                .insert(position, Configuration { index, prefix, command, members: members.clone() });
         }
     }
 
     /// Counts everything that a snapshot covers as committed before the first record, under the snapshot's
     /// configuration.
     pub(super) fn begin_behind(&mut self, facts: &SnapshotFacts, by: ProcessId) {
-        let SnapshotFacts { index, term, log, state, ref members } = *facts;
+        let SnapshotFacts { index, term, log, state, ref members, .. } = *facts;
         // A node that will join later has an empty configuration.
         if !self.is_initial_known && !members.voters.is_empty() {
             self.is_initial_known = true;
@@ -397,6 +411,7 @@ mod tests {
             log: Hash64(index),
             state: Hash64(10 * index),
             members: voters(ids),
+            joint_entry: None,
         };
 
         let mut committed = CommittedLog::new(5);

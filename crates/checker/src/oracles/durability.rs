@@ -6,6 +6,7 @@
 //! - A node can start from every undamaged disk, whatever a crash left incomplete there.
 //! - A node that has restarted does not remove a committed entry from its log. It no longer knows its commit
 //!   index, so no other property covers this. Only a leader of a term before the commit could ask for it.
+//!   After a truncation or an overwrite, its log is compared with all committed entries that it held.
 //! - At every crash, recovery and durable truncation, the whole committed log is on the disks of a quorum of
 //!   the configuration under which its last entry was committed. A snapshot on disk counts for the entries
 //!   that it covers.
@@ -40,11 +41,19 @@ pub struct Durability {
     damaged: BTreeSet<ProcessId>,
     /// The nodes whose disks have lost durable data since they last started.
     incomplete: BTreeSet<ProcessId>,
-    /// The committed entry that each node has just removed, and whether that is harmless. The node may append
-    /// the entry again before it acts.
-    removed: BTreeMap<ProcessId, (u64, bool)>,
+    /// The committed entries that each node has just removed. The node may append them again before it acts.
+    removed: BTreeMap<ProcessId, Removal>,
     /// Whether a truncation may be only the first part of a write that restores the entries.
     pub(super) has_split_writes: bool,
+}
+
+/// Committed entries that a restarted node has removed.
+#[derive(Clone, Copy, Debug, Hash)]
+struct Removal {
+    first: u64,
+    last: u64,
+    /// The index from which on their loss is harmless.
+    harmless_from: u64,
 }
 
 impl Durability {
@@ -68,20 +77,32 @@ impl Durability {
         }
     }
 
-    /// Remembers if a restarted node is about to remove a committed entry without knowing of the commit.
-    fn note_truncation(&mut self, process: ProcessId, index: u64, seen: Seen<'_>) {
+    /// Remembers if a restarted node is about to remove committed entries without knowing of the commit.
+    #[cold]
+    pub(super) fn note_truncation(&mut self, process: ProcessId, first: u64, seen: Seen<'_>) {
         let Some(node) = seen.cluster().node(process) else { return };
-        let is_settled = seen.committed_log().committed_in(index).is_some_and(|term| term <= node.term);
-        if node.life > 1 && index > node.commit && is_settled && seen.committed_log().agrees(&node.log, index)
-        {
-            // Other nodes have committed what conflicts with this log, so a quorum of them stores all before
-            // it too.
-            let conflicts = !seen
-                .committed_log()
-                .agrees(&node.log, node.log.last_index().min(seen.committed_log().last_index()));
-            self.removed
-                .insert(process, (index, conflicts || late_truncation::may_be_gone(process, index, seen)));
+        if node.life <= 1 || first <= node.commit {
+            return;
         }
+
+        let committed = seen.committed_log();
+        let is_settled = |index: &u64| {
+            committed.committed_in(*index).is_some_and(|term| term <= node.term)
+                && committed.agrees(&node.log, *index)
+        };
+        let Some(last) = (first..=node.log.last_index()).take_while(is_settled).last() else { return };
+
+        // Other nodes have committed what conflicts with this log, so a quorum of them stores all before it
+        // too.
+        let conflicts = !committed.agrees(&node.log, node.log.last_index().min(committed.last_index()));
+        let harmless_from = (first..=last)
+            .find(|index| conflicts || late_truncation::may_be_gone(process, *index, seen))
+            .unwrap_or(u64::MAX);
+
+        let removal = self.removed.entry(process).or_insert(Removal { first, last, harmless_from });
+        removal.first = removal.first.min(first);
+        removal.last = removal.last.max(last);
+        removal.harmless_from = removal.harmless_from.min(harmless_from);
     }
 
     /// Checks that a node which acts has appended again what it removed.
@@ -93,15 +114,18 @@ impl Durability {
         seen: Seen<'_>,
         violations: &mut Violations,
     ) {
-        if let Some((index, is_harmless)) = self.removed.remove(&process)
-            && seen.cluster().node(process).is_some_and(|node| !seen.committed_log().agrees(&node.log, index))
-        {
-            violations.add_case(stamp, process, Facts::DroppedAfterRestart { index }, is_harmless);
+        let Some(Removal { first, last, harmless_from }) = self.removed.remove(&process) else { return };
+        let Some(node) = seen.cluster().node(process) else { return };
+
+        // A snapshot may have replaced the whole log.
+        let last = if node.log.base() >= first { first } else { last };
+        if let Some(index) = (first..=last).find(|index| !seen.committed_log().agrees(&node.log, *index)) {
+            violations.add_case(stamp, process, Facts::DroppedAfterRestart { index }, index >= harmless_from);
         }
     }
 }
 
-/// Returns the first difference between what a node found and what its disk held.
+/// Returns the first difference between what a node found and a state that its disk may have held.
 #[cold]
 fn difference(note: &Note, durable: &DiskState) -> Facts {
     let Note::Recovered { term, vote, last_index, last_hash, snapshot } = note else {
@@ -187,7 +211,8 @@ impl Durability {
         if let Record::Noted { note, .. } = record
             && node.found != Finding::Expected
         {
-            violations.add(Self::PROPERTY, stamp, process, || difference(note, &node.durable));
+            let nearest = node.nearest_disk.as_deref().unwrap_or(&node.durable);
+            violations.add(Self::PROPERTY, stamp, process, || difference(note, nearest));
             return;
         }
 
@@ -366,6 +391,35 @@ mod tests {
         // The second entry is not committed, and an entry that is appended again is not lost.
         acts(restarted().truncate(1, 2)).holds();
         acts(restarted().truncate(1, 1).receive(0, 1, 2)).holds();
+    }
+
+    #[test]
+    fn a_restarted_node_must_restore_every_committed_entry_with_or_without_a_note_of_the_truncation() {
+        let restarted = || one_committed().replicate(0, 2, 2).commit(0, 2).restart(1);
+        let acts = |run: Run| run.send(1, 0, MessageFacts::PreVoteResponse { term: 1, granted: false });
+        for run in [restarted(), restarted().truncate(1, 1), restarted().truncate(1, 2).truncate(1, 1)] {
+            let run = run.append_at(1, 1, 1, "a");
+            acts(run.clone().append(1, 1, "b")).holds();
+            let violation = acts(run).breaks_only(Durability);
+            assert_eq!(violation.facts.as_deref(), Some(&Facts::DroppedAfterRestart { index: 2 }));
+        }
+
+        let run = restarted().apply(0).snapshot(0);
+        let facts = run.facts(0);
+        acts(run.truncate(1, 1).installs(1, facts)).holds();
+    }
+
+    #[test]
+    fn a_snapshot_that_is_recovered_without_its_term_blames_the_term() {
+        let run = one_committed().apply(0).snapshot(0);
+        let facts = run.facts(0);
+        let run = run.term(2, 1).persist_hard(2).install(2, facts.clone()).crash(2);
+        let finds = |term| run.clone().boot_finding(2, term, None, (1, facts.log), Some(facts.clone()));
+        finds(1).holds();
+        assert_eq!(
+            finds(0).breaks_only(Durability).what,
+            "node 2 recovered term 0, but its disk held term 1"
+        );
     }
 
     #[test]

@@ -122,7 +122,8 @@ mod tests {
     fn a_leader_with_an_empty_log_may_install_a_snapshot() {
         let log = Hash64(7);
         let state = Hash64(8);
-        let facts = SnapshotFacts { index: 1, term: 1, log, state, members: voters(&[0, 1, 2]) };
+        let facts =
+            SnapshotFacts { index: 1, term: 1, log, state, members: voters(&[0, 1, 2]), joint_entry: None };
         run(3).boot_all().elect(0, 1, &[1]).installs(0, facts).keeps(LeaderAppendOnly);
     }
 

@@ -412,7 +412,8 @@ mod tests {
     fn the_log_of_an_unknown_snapshot_is_remembered() {
         let log = Hash64(7);
         let state = Hash64(8);
-        let facts = SnapshotFacts { index: 3, term: 1, log, state, members: voters(&[0, 1, 2]) };
+        let facts =
+            SnapshotFacts { index: 3, term: 1, log, state, members: voters(&[0, 1, 2]), joint_entry: None };
         let run = two_equal_logs().follows(2, 1).installs(2, facts).keeps(LogMatching);
         let violation = run.append(0, 1, "c").breaks(LogMatching);
         assert_eq!(
@@ -442,7 +443,8 @@ mod tests {
         let run = two_equal_logs().crash(2);
         let log = Hash64(7);
         let state = Hash64(8);
-        let facts = SnapshotFacts { index: 2, term: 1, log, state, members: voters(&[0, 1, 2]) };
+        let facts =
+            SnapshotFacts { index: 2, term: 1, log, state, members: voters(&[0, 1, 2]), joint_entry: None };
         let first = run.node(0).log.prefix_at(1).unwrap();
         run.boot_finding(2, 1, None, (1, first), Some(facts)).keeps(LogMatching);
     }

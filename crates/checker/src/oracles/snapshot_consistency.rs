@@ -4,7 +4,7 @@
 //! - It covers only committed entries.
 //! - Its term and the hash of its log are those of the committed log at its index.
 //! - Its state machine equals that of the first node that applied the log up to there.
-//! - Its configuration is the one in force there.
+//! - Its configuration is the one in force there, including whether a joint one is left automatically.
 //!
 //! Source: Raft §7; TigerBeetle's state checker. The configuration is part of
 //! the snapshot (Raft §7).
@@ -32,7 +32,7 @@ impl SnapshotConsistency {
 
 fn check(source: SnapshotSource, facts: &SnapshotFacts, seen: Seen<'_>) -> Check {
     let committed = seen.committed_log();
-    let SnapshotFacts { index, term, log, state, ref members } = *facts;
+    let SnapshotFacts { index, term, log, state, ref members, joint_entry } = *facts;
 
     if index > committed.last_index() {
         return Err(Facts::SnapshotUncommitted { source, index, committed: committed.last_index() }.into());
@@ -51,6 +51,11 @@ fn check(source: SnapshotSource, facts: &SnapshotFacts, seen: Seen<'_>) -> Check
     if let Some(other) = committed.members_at(index).filter(|other| *other != members) {
         let mismatch = Some(Mismatch::of_configurations(members, other));
         return Err(Facts::SnapshotConfig { source, index, mismatch }.into());
+    }
+    if let Some((entry, command)) = committed.change_at(index)
+        && joint_entry.is_some_and(|own| own != command)
+    {
+        return Err(Facts::SnapshotAutoLeave { source, index, entry }.into());
     }
 
     Ok(())
@@ -79,7 +84,7 @@ impl Oracle for SnapshotConsistency {
 
 #[cfg(test)]
 mod tests {
-    use crate::oracles::testing::{Run, run, voters};
+    use crate::oracles::testing::{Run, joint, run, voters};
     use crate::record::{Hash64, Note, SnapshotFacts};
     use crate::violation::Property::SnapshotConsistency;
 
@@ -148,6 +153,19 @@ mod tests {
                 )
             );
         }
+    }
+
+    #[test]
+    fn a_joint_configuration_that_is_left_in_another_way_is_a_violation() {
+        let run = covered().configure(0, joint(&[0, 1], &[0, 1, 2, 3]));
+        let run = run.replicate(0, 1, 3).replicate(0, 3, 3).commit(0, 3).apply(0).snapshot(0).holds();
+        let takes = |joint_entry| run.clone().takes(0, SnapshotFacts { joint_entry, ..run.facts(0) });
+        takes(run.node(0).log.get(3).map(|cell| cell.command)).holds();
+        assert_eq!(
+            takes(Some(Hash64(7))).breaks_only(SnapshotConsistency).what,
+            "node 0 took a snapshot up to index 3 whose joint configuration has another `auto_leave` than \
+             the committed one at index 3"
+        );
     }
 
     #[test]

@@ -248,6 +248,10 @@ pub struct SnapshotFacts {
     pub state: Hash64,
     /// The configuration at that index.
     pub members: Members,
+    /// If that configuration is joint: the hash of a command that holds it. Unlike `members`, it includes
+    /// whether a leader leaves the configuration by itself.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub joint_entry: Option<Hash64>,
 }
 
 /// The effect of an entry on the state machine.
@@ -293,6 +297,9 @@ impl Encode for SnapshotFacts {
         digest.pair(self.index, self.term);
         digest.pair(self.log.0, self.state.0);
         self.members.encode(digest);
+        if let Some(command) = self.joint_entry {
+            digest.word(command.0);
+        }
     }
 }
 

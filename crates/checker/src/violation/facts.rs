@@ -274,6 +274,8 @@ rules! {
         SnapshotConfig "snapshot_config" Safety {
             source: SnapshotSource, index: u64, mismatch: Option<Mismatch>
         }
+        /// The joint configuration of the snapshot at `index` has another `auto_leave` than its `entry`.
+        SnapshotAutoLeave "snapshot_auto_leave" UNUSED_FLAG { source: SnapshotSource, index: u64, entry: u64 }
         /// The node received a snapshot that no state machine wrote.
         InvalidSnapshot "invalid_snapshot" Safety {}
     }

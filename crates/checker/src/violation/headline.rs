@@ -114,7 +114,7 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
             "A snapshot covers only committed entries (Raft §7)."),
         SnapshotTerm | SnapshotLog | SnapshotState =>
             ("has a snapshot that differs from the committed log", ""),
-        SnapshotConfig => ("has a snapshot with the wrong configuration",
+        SnapshotConfig | SnapshotAutoLeave => ("has a snapshot with the wrong configuration",
             "A snapshot holds the configuration that is in force at its index (Raft §7)."),
         InvalidSnapshot => ("received an invalid snapshot",
             "A follower assembles the chunks of a snapshot exactly as the leader sent them (Raft Figure \

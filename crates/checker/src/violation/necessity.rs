@@ -156,6 +156,11 @@ pub(super) const NOT_VOTER: Necessity = Necessity::Custom {
     reason: "Such a node still needs the votes of a quorum of voters, and a log as up to date as theirs.",
 };
 
+pub(super) const UNUSED_FLAG: Necessity = Necessity::Custom {
+    reason: "The quorums are the same. A Raft that leaves all joint configurations in one way need not store \
+        the flag.",
+};
+
 pub(super) const NOT_IDLE: Necessity = Necessity::Partly {
     case: "The cluster commits and agrees, but keeps sending more than heartbeats.",
     reason: "Extra messages waste only bandwidth.",

@@ -57,6 +57,8 @@ stored! {
         States { own: Hash64, other: Hash64 },
         /// These are the configurations.
         Configurations { own: Box<Members>, other: Box<Members> },
+        /// Only one of two joint configurations is left automatically.
+        AutoLeave,
     }
 
     /// What is known about a failed predicate besides its reason, which is fixed: signatures quote it.
@@ -243,6 +245,8 @@ impl Mismatch {
             Some(Self::Terms { index: own.index, own: own.term, other: other.term })
         } else if own.members != other.members {
             Some(Self::of_configurations(&own.members, &other.members))
+        } else if own.joint_entry != other.joint_entry {
+            Some(Self::AutoLeave)
         } else if own.state != other.state {
             Some(Self::States { own: own.state, other: other.state })
         } else {

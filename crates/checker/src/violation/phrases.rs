@@ -78,6 +78,7 @@ impl Mismatch {
             }
             Self::Commands { index } => format!("index {index} has one command {here}, but another {there}"),
             Self::Entries => format!("a compacted entry has one term or command {here}, but another {there}"),
+            Self::AutoLeave => format!("the configuration has one `auto_leave` {here}, but another {there}"),
             Self::States { own, other } => {
                 format!("the state has hash {own} {here}, but hash {other} {there}")
             }

@@ -238,6 +238,10 @@ impl Facts {
             SnapshotConfig { source, index, mismatch } => format!(
                 "{} with the wrong configuration{}",
                 snapshot(source, index), how(mismatch, "in the snapshot", "in the committed log")),
+            SnapshotAutoLeave { source, index, entry } => format!(
+                "{} whose joint configuration has another `auto_leave` than the committed one at index \
+                 {entry}",
+                snapshot(source, index)),
             InvalidSnapshot {} => format!("{node} received a snapshot that no state machine wrote"),
 
             IndexesOutOfOrder { lower, low, upper, up } =>

@@ -174,6 +174,7 @@ fn words(facts: &Facts) -> Vec<String> {
         | Facts::SnapshotTerm { source, .. }
         | Facts::SnapshotLog { source, .. }
         | Facts::SnapshotState { source, .. }
+        | Facts::SnapshotAutoLeave { source, .. }
         | Facts::SnapshotConfig { source, .. } => vec![word(source)],
         Facts::IndexesOutOfOrder { lower, upper, .. } => vec![word(lower), word(upper)],
         Facts::EffectsDiffer { effect, first, .. } => vec![word(effect), word(first)],

@@ -3,8 +3,8 @@
 mod facts;
 
 use crate::{
-    Configuration, Declaration, Event, Feature, Host, Implementation, MessageFacts, Node, NodeId, Report,
-    Start, Term,
+    Configuration, Declaration, Durable, Entry, Event, Feature, Host, Implementation, LogIndex, MessageFacts,
+    Node, NodeId, Report, Start, Term,
 };
 use raft_node::{AppendResult, Config, Entries, EntryKind, Input, Message, Output, Outputs, RaftNode, Write};
 
@@ -65,6 +65,13 @@ fn send(to: NodeId, message: &mut Message, host: &mut impl Host<Message>) {
 
         _ => host.send(to, core::mem::replace(message, SENT)),
     }
+}
+
+/// Returns the first entry of a disk that is missing or different in a log that begins after `base`.
+fn first_dropped(disk: &Durable, base: LogIndex, log: &[Entry]) -> Option<LogIndex> {
+    let mut in_memory = log.iter();
+    let mut on_disk = (disk.base.0.0 + 1..).map(LogIndex).zip(&disk.log).filter(|(index, _)| *index > base);
+    on_disk.find(|(_, entry)| in_memory.next() != Some(*entry)).map(|(index, _)| index)
 }
 
 impl Builtin {
@@ -158,6 +165,12 @@ impl Node for Builtin {
         let raft = begin(config, &start.durable, host.now(), &mut outputs);
         // The state machine has the snapshot from the disk already.
         outputs.retain(|output| !matches!(output, Output::Install { .. }));
+        // The checks take the log in memory for that of the disk, unless they learn of a difference.
+        let view = raft.view();
+        if let Some(from) = first_dropped(&start.durable, view.base.0, view.log) {
+            host.report(&Report::Truncated { from });
+        }
+
         let mut node = Self { raft, outputs };
         node.perform(host);
         node
@@ -210,5 +223,19 @@ impl Node for Builtin {
 
     fn duplicate(&self) -> Option<Self> {
         Some(self.clone())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_log_of_a_node_that_starts_is_compared_with_its_disk() {
+        let log = [1, 2, 3].map(|term| Entry { term: Term(term), kind: EntryKind::Noop });
+        let disk = Durable { base: (LogIndex(4), Term(1)), log: log.to_vec(), ..Durable::default() };
+        let dropped = |base, log: &[Entry]| first_dropped(&disk, LogIndex(base), log).map(|index| index.0);
+        assert_eq!([dropped(4, &log), dropped(5, &log[1..]), dropped(9, &[])], [None; 3]);
+        assert_eq!([dropped(4, &log[1..]), dropped(5, &[]), dropped(4, &log[..2])], [5, 6, 7].map(Some));
     }
 }

@@ -31,7 +31,7 @@ pub fn members(membership: &Configuration) -> Members {
 /// Returns the hash of a configuration in a log.
 #[cold]
 #[inline(never)]
-fn change_hash(membership: &Configuration) -> Hash64 {
+pub(super) fn change_hash(membership: &Configuration) -> Hash64 {
     let mut bytes = Vec::with_capacity(membership.encoded_len());
     membership.encode(&mut bytes);
     Hash64::of_command(&bytes)

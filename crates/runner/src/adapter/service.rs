@@ -370,7 +370,9 @@ pub(super) fn read(snapshot: &Snapshot) -> Result<(SnapshotFacts, SnapshotConten
     let machine = Machine::restore(machine).map_err(|error| error.to_string())?;
 
     let state = Hash64(machine.hash());
-    let facts = SnapshotFacts { index: index.0, term: term.0, log, state, members: members(membership) };
+    let joint_entry = membership.is_joint().then(|| super::notes::change_hash(membership));
+    let facts =
+        SnapshotFacts { index: index.0, term: term.0, log, state, members: members(membership), joint_entry };
     Ok((facts, SnapshotContents { index: *index, log, machine, replica }))
 }
 

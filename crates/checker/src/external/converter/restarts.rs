@@ -103,7 +103,8 @@ impl<O: Observer<MessageFacts, Note>> Converter<'_, O> {
         }
         let state = committed.applied(applied).map(|applied| applied.state).unwrap_or_default();
         let members = committed.members_at(applied).unwrap_or(&known.members).clone();
-        let snapshot = Some(Arc::new(SnapshotFacts { index: applied, term, log, state, members }));
+        let snapshot =
+            Some(Arc::new(SnapshotFacts { index: applied, term, log, state, members, joint_entry: None }));
         let disk = DiskState { snapshot, ..known.durable.clone() };
         self.judge.begin_with(node, disk);
     }

@@ -143,6 +143,7 @@ impl NodeInference<'_> {
             log: committed.prefix_at(index).unwrap_or_default(),
             state,
             members: members.clone(),
+            joint_entry: None,
         })
     }
 

@@ -172,6 +172,8 @@ impl Judge {
                 Oracles::pass::<{ Moment::BeforeOverwrite as u8 }>(&mut self.violations);
             } else {
                 show!(self, stamp, record, BeforeOverwrite);
+                let seen = Seen::new(&self.cluster, &self.committed);
+                self.oracles.durability.note_truncation(process, (*index).max(1), seen);
             }
 
             self.cluster.noted(process, note);

@@ -4,7 +4,7 @@
 use super::Judge;
 use crate::cluster_state::Differences;
 use crate::oracles::testing::{Run, accepted, grant, heartbeat, joint, request_vote, run, voters};
-use crate::record::{Members, MessageFacts, Note, Reply, Role};
+use crate::record::{Hash64, Members, MessageFacts, Note, Reply, Role, SnapshotFacts};
 use crate::violation::{Necessity, RuleId, RuleId::*, Violation};
 use sim_core::{Observer, ProcessId};
 use std::collections::BTreeSet;
@@ -223,6 +223,11 @@ fn changes(cases: &mut Cases) {
     let same = || settled().configure(0, voters(&[0, 1, 2]));
     cases.legal(uses(same(), 0, 0, voters(&[0, 1, 2])), &[ConfigNotLatest]);
     cases.illegal(uses(same(), 0, 1, voters(&[0, 1, 2])), ConfigNotLatest);
+
+    let covered = settled().configure(0, joint(&[0, 1], &[0, 1, 2])).replicate(0, 1, 2).commit(0, 2).cover(0);
+    let other = SnapshotFacts { joint_entry: Some(Hash64(7)), ..covered.facts(0) };
+    let taken = cases.legal(covered.takes(0, other.clone()), &[SnapshotAutoLeave]);
+    cases.illegal(taken.takes(0, SnapshotFacts { members: voters(&[0, 1]), ..other }), SnapshotConfig);
 
     let pair =
         || run(4).boot_all().begin(&[0, 1]).elect(0, 1, &[1]).lead(0, "a").replicate(0, 1, 1).commit(0, 1);

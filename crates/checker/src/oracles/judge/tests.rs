@@ -178,7 +178,8 @@ fn damage_is_excused_until_the_node_has_reported_what_it_found() {
 #[test]
 fn initial_disks_are_found_and_their_snapshots_are_committed() {
     let members = Members::voters(3);
-    let facts = SnapshotFacts { index: 4, term: 2, log: Hash64(7), state: Hash64(8), members };
+    let facts =
+        SnapshotFacts { index: 4, term: 2, log: Hash64(7), state: Hash64(8), members, joint_entry: None };
     let mut disk = DiskState { term: 2, snapshot: Some(Arc::new(facts.clone())), ..Default::default() };
     disk.log.install(&facts);
     let finds = |run: Run, node| run.boot_finding(node, 2, None, (4, Hash64(7)), Some(facts.clone()));

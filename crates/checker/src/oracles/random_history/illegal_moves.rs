@@ -210,6 +210,7 @@ pub(super) fn go(run: Run, kind: IllegalMove, a: u16, b: u16, x: u64, y: u64) ->
             match x {
                 0 => facts.index += 1,
                 1 => facts.term += 1,
+                2 if y == 2 => facts.joint_entry = Some(Hash64(y)),
                 2 => facts.log = Hash64(y),
                 _ => facts.members = Members::voters(1 + u16::try_from(y).unwrap()),
             }

@@ -66,8 +66,10 @@ impl Moment<'_> {
             return false;
         };
 
-        let has_dropped =
-            self.past.removed.get(&process).is_some_and(|index| !self.after.agrees(&after.log, *index));
+        let lacks = |index| !self.after.agrees(&after.log, index);
+        let has_dropped = self.past.removed.get(&process).is_some_and(|(first, last)| {
+            lacks(*first) || (after.log.base.0 < *first && (*first..=*last).any(lacks))
+        });
         match self.record {
             Record::Noted { note, .. } => self.note_breaks(property, process, before, after, note),
             Record::Sent { facts, .. } => match property {
@@ -201,6 +203,7 @@ impl Moment<'_> {
         });
         index > world.committed.length()
             || world.members_at(index).is_some_and(|members| members != facts.members)
+            || world.change_at(index).zip(facts.joint_entry).is_some_and(|(committed, own)| committed != own)
             || index >= world.floor
                 && (world.committed.term_at(index) != Some(facts.term)
                     || world.committed.hash_at(index) != Some(facts.log)

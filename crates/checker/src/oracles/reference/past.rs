@@ -22,8 +22,8 @@ pub(super) struct Past {
     pub(super) effects: BTreeMap<u64, (Hash64, Effect)>,
     /// The pending reads: node, name, and the length of the committed log when the read was requested.
     pub(super) reads: Vec<(ProcessId, u64, u64)>,
-    /// The committed entry that a restarted node has removed since it last acted.
-    pub(super) removed: BTreeMap<ProcessId, u64>,
+    /// The first and the last committed entry that a restarted node has removed since it last acted.
+    pub(super) removed: BTreeMap<ProcessId, (u64, u64)>,
 }
 
 impl Past {
@@ -56,12 +56,20 @@ impl Past {
         };
 
         match record {
-            Record::Noted { note: Note::Truncate { from }, .. } => {
-                let index = (*from).max(1);
-                let is_settled =
-                    (1..).zip(&before.committed_in).any(|(at, term)| at == index && *term <= node.term);
-                if node.life > 1 && index > node.commit && is_settled && before.agrees(&node.log, index) {
-                    self.removed.insert(*process, index);
+            Record::Noted { note: Note::Truncate { from } | Note::Append { index: from, .. }, .. } => {
+                for index in (*from).max(1)..=node.log.length() {
+                    let is_settled =
+                        (1..).zip(&before.committed_in).any(|(at, term)| at == index && *term <= node.term);
+                    if node.life <= 1
+                        || index <= node.commit
+                        || !is_settled
+                        || !before.agrees(&node.log, index)
+                    {
+                        break;
+                    }
+                    let (first, last) = self.removed.entry(*process).or_insert((index, index));
+                    *first = index.min(*first);
+                    *last = index.max(*last);
                 }
             }
             Record::WriteDurable { .. } if !after.nodes[process].disk.log.lacks_end_of(&node.disk.log) => {}

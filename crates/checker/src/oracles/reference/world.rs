@@ -403,6 +403,14 @@ impl World {
         last.or_else(initial)
     }
 
+    /// Returns the command of the last committed entry up to `index` that holds a configuration.
+    pub(super) fn change_at(&self, index: u64) -> Option<Hash64> {
+        self.members_at(index)?;
+        let is_change =
+            |i: &u64| self.committed.hash_at(*i).is_some_and(|hash| self.configuration(*i, hash).is_some());
+        self.committed.entry_at((1..=index).rev().find(is_change)?).map(|(_, command)| command)
+    }
+
     /// Returns whether the nodes are a majority of each list of voters.
     pub(super) fn is_quorum(&self, members: &Members, holds: impl Fn(&Node) -> bool) -> bool {
         let majority = |list: &Vec<ProcessId>| {

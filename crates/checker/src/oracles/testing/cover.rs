@@ -61,7 +61,7 @@ impl Run {
         let log = of.log.prefix_at(index).unwrap_or_default();
         let members =
             self.members_in(node, index).map_or_else(|| (*of.members).clone(), |(_, members)| members);
-        self.takes(node, SnapshotFacts { index, term, log, state, members })
+        self.takes(node, SnapshotFacts { index, term, log, state, members, joint_entry: None })
     }
 
     pub fn takes(self, node: u16, facts: SnapshotFacts) -> Self {
