@@ -1,5 +1,6 @@
 //! Resets the settings of a scenario to their defaults: whole groups first, then single settings.
 
+use super::numbers;
 use super::plan::Plan;
 use super::reducer::Reducer;
 use crate::scenario::{Core, Drill, End, NetworkOptions, RaftOptions, Scenario, StorageOptions, document};
@@ -94,12 +95,12 @@ pub(super) fn fine(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     changed |= reset_own_settings(reducer, plan);
     changed |= reset_options(reducer, plan, |file| &mut file.raft, &[]);
     for key in changed_fields(&plan.header.raft, &RaftOptions::default()) {
-        for by in [8, 4, 2] {
-            while attempt(reducer, plan, |file| lower(&mut file.raft, &key, by)) {
-                changed = true;
-            }
-        }
+        let Some(current) = value(&plan.header.raft)[&key].as_u64() else { continue };
+        changed |= numbers::lower(reducer, plan, current, |plan, number| {
+            set_field(&mut plan.header.raft, &key, number)
+        });
     }
+    changed |= numbers::lower_settings(reducer, plan);
     changed |= reset_options(reducer, plan, |file| &mut file.storage, &["write"]);
     changed | reset_options(reducer, plan, |file| &mut file.network, &[])
 }
@@ -216,11 +217,10 @@ fn changed_fields<O: Serialize>(options: &O, default: &O) -> Vec<String> {
     fields.filter(|(key, field)| default.get(key) != Some(field)).map(|(key, _)| key.clone()).collect()
 }
 
-/// Divides the number in a field.
-fn lower<O: Serialize + DeserializeOwned>(options: &mut O, key: &str, by: u64) {
+/// Sets the number in a field.
+fn set_field<O: Serialize + DeserializeOwned>(options: &mut O, key: &str, number: u64) {
     let mut own = value(options);
     let Some(field) = own.get_mut(key) else { return };
-    let Some(number) = field.as_u64().map(|number| number / by).filter(|number| *number > 0) else { return };
     *field = number.into();
     if let Ok(lower) = document(&own.to_string()) {
         *options = lower;

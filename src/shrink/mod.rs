@@ -24,6 +24,7 @@ mod lead_up;
 mod members;
 mod network;
 mod nodes;
+mod numbers;
 mod passes;
 mod phases;
 mod plan;

@@ -9,7 +9,7 @@
 use super::plan::{Form, Plan};
 use super::reducer::{Reducer, Simplify};
 use super::stalls::{self, RecordedStall};
-use super::{clients, groups, header, network, nodes, times, values};
+use super::{clients, groups, header, network, nodes, numbers, times, values};
 use crate::scenario::{End, Scenario};
 
 /// The most events of a reproduction in which every delivery is a step. A longer one is harder to read than
@@ -38,8 +38,14 @@ const REMOVE: &[Simplify] = &[
 const REMOVE_BY_LUCK: &[Simplify] = &[header::coarse, header::reset, nodes::fewer, Reducer::minimise];
 
 /// What makes the rest easier to read.
-const POLISH: &[Simplify] =
-    &[stalls::earlier, times::rounded, values::simpler, network::simpler_pins, Reducer::minimise];
+const POLISH: &[Simplify] = &[
+    stalls::earlier,
+    times::rounded,
+    values::simpler,
+    numbers::lower_counts,
+    network::simpler_pins,
+    Reducer::minimise,
+];
 
 /// Simplifies a plan with the budget that is allowed now, and leaves a part of it for checking the result.
 pub(super) fn shrink(reducer: &mut Reducer, plan: &mut Plan, stalls: &[RecordedStall]) {

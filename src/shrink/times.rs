@@ -1,5 +1,6 @@
 //! Makes times short and round.
 
+use super::numbers;
 use super::plan::{Form, Plan, TimedStep};
 use super::reducer::Reducer;
 use crate::scenario::End;
@@ -57,6 +58,21 @@ pub(super) fn shorter(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     changed
 }
 
+/// Lowers each pause to the fewest milliseconds that fail.
+pub(super) fn shortest(reducer: &mut Reducer, plan: &mut Plan) -> bool {
+    let mut changed = false;
+    let mut index = 0;
+    while let Some(pause) = pauses(plan).get(index).copied() {
+        changed |= numbers::lower(reducer, plan, numbers::millis(pause), |plan, millis| {
+            let mut all = pauses(plan);
+            all[index] = Span::from_millis(millis);
+            *plan = with_pauses(plan, &all);
+        });
+        index += 1;
+    }
+    changed
+}
+
 /// Removes or rounds each pause, with few attempts for each: first with all later events moved too, and then
 /// without them.
 pub(super) fn rounded(reducer: &mut Reducer, plan: &mut Plan) -> bool {
@@ -105,8 +121,8 @@ fn pauses(plan: &Plan) -> Vec<Span> {
     plan.events.iter().map(pause).collect()
 }
 
-/// Tries the plan with these pauses. The time after the last event stays the same.
-fn accept(reducer: &mut Reducer, plan: &mut Plan, pauses: &[Span]) -> bool {
+/// Returns the plan with these pauses. The time after the last event stays the same.
+fn with_pauses(plan: &Plan, pauses: &[Span]) -> Plan {
     let last = plan.events.last().map_or(Span::ZERO, |event| event.at);
     let rest = Span::from_nanos(plan.over.nanos().saturating_sub(last.nanos()));
     let mut candidate = plan.clone();
@@ -116,6 +132,12 @@ fn accept(reducer: &mut Reducer, plan: &mut Plan, pauses: &[Span]) -> bool {
         *at = now;
     }
     candidate.over = now.plus(rest);
+    candidate
+}
+
+/// Tries the plan with these pauses.
+fn accept(reducer: &mut Reducer, plan: &mut Plan, pauses: &[Span]) -> bool {
+    let candidate = with_pauses(plan, pauses);
     if candidate.events == plan.events {
         return false;
     }

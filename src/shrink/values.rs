@@ -112,8 +112,6 @@ fn simpler_than(step: &Step) -> Vec<Step> {
             let less = [
                 Propose { count: None, bytes: None, ..propose.clone() },
                 Propose { bytes: None, ..propose.clone() },
-                Propose { count: propose.count.map(|count| count.div_ceil(2)), ..propose.clone() },
-                Propose { count: propose.count.map(|count| count.max(2) - 1), ..propose.clone() },
             ];
             less.into_iter().filter(|less| less != propose).map(Step::Propose).collect()
         }

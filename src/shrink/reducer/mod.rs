@@ -5,7 +5,9 @@ use super::cause::Cause;
 use super::floor::Floor;
 use super::lead_up::LeadUp;
 use super::plan::{Form, Plan, since_begin};
-use super::{Progress, Recorded, Size, clients, disks, groups, header, members, nodes, times, values};
+use super::{
+    Progress, Recorded, Size, clients, disks, groups, header, members, nodes, numbers, times, values,
+};
 use crate::execute::build::{abilities, node_of};
 use crate::execute::{Done, Limits, Manner, Nearest, Outcome, Run, adapt_written};
 use crate::node::{Abilities, Declaration};
@@ -42,6 +44,7 @@ const FINE: &[Simplify] = &[
     Reducer::minimise,
     values::together,
     values::simpler,
+    numbers::lower_counts,
     times::shorter,
 ];
 
@@ -336,6 +339,8 @@ impl Reducer {
     pub(super) fn shrink(&mut self, plan: &mut Plan) {
         self.try_each(COARSE, plan);
         self.repeat(FINE, plan);
+        // Times come last, because `times::shorter` would round them up again.
+        self.try_each(&[numbers::lower_times, times::shortest], plan);
         self.finish(plan);
     }
 
