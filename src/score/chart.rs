@@ -3,6 +3,7 @@
 use super::Scorecard;
 use super::figures::{Cell, HEADINGS};
 use crate::text::{escaped, wrap};
+use core::ops::Range;
 
 /// The palette of Okabe and Ito, which readers with colour blindness can tell apart.
 const COLOURS: [&str; 8] =
@@ -31,24 +32,82 @@ const LEFT: usize = 170;
 const PANEL: usize = 104;
 const BAR: usize = 56;
 const LINE: usize = 15;
-const WIDTH: usize = LEFT + PANEL * TITLES.len() + MARGIN;
+
+/// How many figures stand side by side on a narrow screen.
+const NARROW_COLUMNS: usize = 2;
 
 /// The elements so far, and the baseline of the next line.
 struct Canvas {
     body: String,
     y: usize,
+    width: usize,
+}
+
+/// Wraps a text to about this many pixels.
+fn lines(text: &str, width: usize) -> Vec<String> {
+    wrap(&[escaped(text)], width * 2 / 15)
 }
 
 impl Canvas {
+    /// Draws the scorecard with `columns` figures side by side, and the others below them.
+    fn of(card: &Scorecard, columns: usize) -> Self {
+        let width = LEFT + PANEL * columns + MARGIN;
+        let mut canvas = Self { body: String::new(), y: MARGIN + 10, width };
+        let title = format!(
+            "Seeds {}, virtual time. Shorter is better, except for calls served. \
+             Each column has one scale from 0.",
+            card.seed_range()
+        );
+        canvas.paragraph(MARGIN, "soft", &title);
+        canvas.y += 6;
+
+        for (contender, colour) in card.contenders.iter().zip(COLOURS.iter().cycle()) {
+            canvas.bar(MARGIN, 11, colour);
+            canvas.paragraph(MARGIN + 16, "", contender.caveat().as_ref().unwrap_or(&contender.label));
+        }
+
+        let scales = scales(card);
+        for first in (0..TITLES.len()).step_by(columns) {
+            let shown = first..TITLES.len().min(first + columns);
+            canvas.titles(&TITLES[shown.clone()]);
+            for situation in &card.situations {
+                canvas.situation(card, &situation.name, scales, shown.clone());
+            }
+        }
+        canvas
+    }
+
+    fn titles(&mut self, titles: &[[&str; 2]]) {
+        self.y += 8;
+        for (line, class) in ["head", "soft"].into_iter().enumerate() {
+            for (index, title) in titles.iter().enumerate() {
+                self.text((LEFT + index * PANEL, self.width), class, title[line]);
+            }
+            self.y += LINE;
+        }
+    }
+
+    /// Writes a text on as many lines as it needs.
+    fn paragraph(&mut self, x: usize, class: &str, text: &str) {
+        for line in lines(text, self.width - x) {
+            self.line(x, class, &line);
+            self.y += LINE;
+        }
+    }
+
     /// Writes a text, cut to about the width that is left before `right`.
     fn text(&mut self, (x, right): (usize, usize), class: &str, text: &str) {
-        let lines = wrap(&[escaped(text)], (right - x) * 2 / 15);
+        let lines = lines(text, right - x);
         let text = lines.first().map_or("", String::as_str);
+        let more = if lines.len() > 1 { "…" } else { "" };
+        self.line(x, class, &format!("{text}{more}"));
+    }
+
+    fn line(&mut self, x: usize, class: &str, text: &str) {
         let text = text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
         // XML does not allow these two characters.
         let text = text.replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}");
-        let more = if lines.len() > 1 { "…" } else { "" };
-        self.body += &format!("<text x=\"{x}\" y=\"{}\" class=\"{class}\">{text}{more}</text>\n", self.y);
+        self.body += &format!("<text x=\"{x}\" y=\"{}\" class=\"{class}\">{text}</text>\n", self.y);
     }
 
     fn bar(&mut self, x: usize, width: usize, colour: &str) {
@@ -57,15 +116,17 @@ impl Canvas {
             &format!("<rect x=\"{x}\" y=\"{y}\" width=\"{width}\" height=\"11\" fill=\"{colour}\"/>\n");
     }
 
-    fn situation(&mut self, card: &Scorecard, name: &str, scales: [u64; TITLES.len()]) {
-        self.body += &format!("<path d=\"M{MARGIN} {}H{}\"/>\n", self.y - 7, WIDTH - MARGIN);
+    fn situation(&mut self, card: &Scorecard, name: &str, scales: [u64; TITLES.len()], shown: Range<usize>) {
+        self.body += &format!("<path d=\"M{MARGIN} {}H{}\"/>\n", self.y - 7, self.width - MARGIN);
         self.y += 10;
         self.text((MARGIN, LEFT), "head", name);
 
         for (contender, colour) in card.contenders.iter().zip(COLOURS.iter().cycle()) {
             match contender.figures(name) {
                 Ok(figures) => {
-                    for (index, cell) in figures.cells().into_iter().enumerate() {
+                    for (index, cell) in
+                        figures.cells().into_iter().enumerate().take(shown.end).skip(shown.start)
+                    {
                         let (length, class) = match cell {
                             Cell::Number(number) => {
                                 let length = u128::from(number) * BAR as u128 / u128::from(scales[index]);
@@ -75,12 +136,12 @@ impl Canvas {
                             Cell::Absent => (0, "soft"),
                         };
 
-                        let x = LEFT + index * PANEL;
+                        let x = LEFT + (index - shown.start) * PANEL;
                         self.bar(x, length, colour);
-                        self.text((x + length + 4, WIDTH), class, &cell.text());
+                        self.text((x + length + 4, self.width), class, &cell.text());
                     }
                 }
-                Err(why) => self.text((LEFT, WIDTH), "bad", &format!("{}: {why}", contender.label)),
+                Err(why) => self.text((LEFT, self.width), "bad", &format!("{}: {why}", contender.label)),
             }
             self.y += LINE;
         }
@@ -106,42 +167,29 @@ fn scales(card: &Scorecard) -> [u64; TITLES.len()] {
     core::array::from_fn(|index| largest[index].saturating_mul(factors[index]))
 }
 
-/// Returns the scorecard as an SVG image.
+/// Returns the scorecard as an SVG image. A narrow window shows a second layout with fewer columns.
 #[must_use]
 pub fn chart(card: &Scorecard) -> String {
-    let mut canvas = Canvas { body: String::new(), y: MARGIN + 10 };
-    let title = format!(
-        "Seeds {}, virtual time. Shorter is better, except for calls served. \
-         Each column has one scale from 0.",
-        card.seed_range()
+    let Canvas { body, y: height, width } = Canvas::of(card, TITLES.len());
+    let Canvas { body: narrow_body, y: narrow_height, width: narrow_width } =
+        Canvas::of(card, NARROW_COLUMNS);
+
+    // An image in a page keeps its proportions, so only a window that is much taller gets the narrow layout.
+    let tall = width.max(height + height / 8);
+    let layouts = format!(
+        "svg:root{{max-width:100%}}\
+         @media(max-width:1000px) and (max-aspect-ratio:{width}/{tall}){{\
+         svg:root{{height:calc(100vw*{narrow_height}/{narrow_width})}}:root>.wide{{display:none}}\
+         :root>.narrow{{display:inline;transform:scale(calc({width}/{narrow_width}))}}}}"
     );
-    canvas.text((MARGIN, WIDTH), "soft", &title);
-    canvas.y += LINE + 6;
-
-    for (contender, colour) in card.contenders.iter().zip(COLOURS.iter().cycle()) {
-        canvas.bar(MARGIN, 11, colour);
-        canvas.text((MARGIN + 16, WIDTH), "", contender.caveat().as_ref().unwrap_or(&contender.label));
-        canvas.y += LINE;
-    }
-
-    canvas.y += 8;
-    for (line, class) in ["head", "soft"].into_iter().enumerate() {
-        for (index, title) in TITLES.iter().enumerate() {
-            canvas.text((LEFT + index * PANEL, WIDTH), class, title[line]);
-        }
-        canvas.y += LINE;
-    }
-
-    let scales = scales(card);
-    for situation in &card.situations {
-        canvas.situation(card, &situation.name, scales);
-    }
-
-    let Canvas { body, y: height } = canvas;
+    let paper = |width, height| format!("<rect width=\"{width}\" height=\"{height}\" class=\"paper\"/>\n");
     format!(
-        "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{WIDTH}\" height=\"{height}\" \
-         viewBox=\"0 0 {WIDTH} {height}\">\n\
-         <title>Seaworthy scorecard</title>\n<style>{STYLE}</style>\n\
-         <rect width=\"100%\" height=\"100%\" class=\"paper\"/>\n{body}</svg>\n"
+        "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{width}\" height=\"{height}\" \
+         viewBox=\"0 0 {width} {height}\" preserveAspectRatio=\"xMinYMin\">\n\
+         <title>Seaworthy scorecard</title>\n<style>{STYLE}{layouts}</style>\n\
+         <g class=\"wide\">\n{}{body}</g>\n<g class=\"narrow\" display=\"none\">\n{}{narrow_body}</g>\n\
+         </svg>\n",
+        paper(width, height),
+        paper(narrow_width, narrow_height)
     )
 }
