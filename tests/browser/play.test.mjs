@@ -32,6 +32,21 @@ const FAULTS = scenario("faults", {
 const clock = async (page) => parseFloat(await page.textContent("#ring > text"));
 const linkTitle = (page, link) => page.textContent(`[data-link="${link}"] title`);
 
+/** Returns the delay of a node's election timer after these records, and when it is due. */
+function electionTimer(records, node) {
+  let [term, delay, due] = [0, 0, 0];
+  const isElection = (timer) => timer?.process === node && timer.timer === 0;
+  for (const { t, record } of records) {
+    const note = record.noted?.process === node ? record.noted.note : {};
+    term = note.term?.term ?? term;
+    const isFromLeader = record.delivered?.id.to === node && record.delivered.facts.append_entries?.term >= term;
+    if (isElection(record.timer_set)) delay = record.timer_set.due - t;
+    if (isElection(record.timer_set) || isFromLeader || (note.vote && note.vote.candidate !== node)) due = t + delay;
+    if (isElection(record.timer_fired)) assert.equal(t, due, "the timer fires when its arc is empty");
+  }
+  return { delay, due };
+}
+
 async function goTo(page, number) {
   await page.evaluate((number) => (location.hash = `#e=${number}`), number);
   assert.equal(await selectedEvent(page), number);
@@ -67,6 +82,31 @@ test("play moves the diagram and the cluster together, in both directions", { sk
   await page.close();
 });
 
+const arcs = (page) => page.$$eval(".timer", (all) => all.map((arc) => parseFloat(arc.getAttribute("stroke-dasharray"))));
+
+test("a run that passes plays from its beginning, and heartbeats refill the timers", { skip }, async () => {
+  const steps = [{ sleep: "400ms" }, { propose: "x" }];
+  const { page: path, records } = run("calm", scenario("calm", { name: "calm", nodes: 5, steps }));
+  const { page, seen } = await open(path);
+  assert.equal(await clock(page), 400);
+  await page.$eval("#toggle", (toggle) => [toggle.click(), toggle.click()]);
+  assert.equal(await selectedEvent(page), 1);
+  await goTo(page, records.length);
+  assert.equal((await arcs(page)).filter((share) => share > 0.6).length, 4);
+  assertQuiet(seen);
+  await page.close();
+});
+
+test("heartbeats that a node ignores do not refill its timer", { skip }, async () => {
+  const deaf = { name: "deaf", nodes: 3, mutation: "leader_not_heard", steps: [{ sleep: "1s" }], end: { stop: "no check" } };
+  const { page: path, records } = run("deaf", scenario("deaf", deaf));
+  const fired = records.findLast(({ record }) => record.timer_fired?.timer === 0);
+  const { page } = await open(path);
+  await goTo(page, fired.n - 1);
+  assert.ok(fired.t > 5e8 && (await arcs(page))[fired.record.timer_fired.process] < 0.34);
+  await page.close();
+});
+
 test("the cluster shows the roles, timers and messages of the trace at forty moments", { skip }, async () => {
   const { page: path, trace, records } = run("moments", FAULTS);
   const { page, seen } = await open(path);
@@ -86,10 +126,8 @@ test("the cluster shows the roles, timers and messages of the trace at forty mom
     for (const state of JSON.parse(seaworthy(["show", trace, "--format", "state", "--to", `${number}`])).nodes) {
       const words = state.up ? `${state.role}, term ${state.term}` : "down";
       assert.equal(await page.textContent(`#ring [data-node="${state.node}"] title`), `node ${state.node}: ${words}`);
-      const timerOf = ({ record }) => record.timer_set ?? record.timer_fired;
-      const last = past.findLast((line) => timerOf(line)?.process === state.node && timerOf(line).timer === 0);
-      const due = state.up && state.role !== "leader" && last.record.timer_set?.due;
-      const left = due ? Math.max(due - past.at(-1).t, 0) / (due - last.t) : 0;
+      const timer = state.up && state.role !== "leader" && electionTimer(past, state.node);
+      const left = timer ? Math.max(timer.due - past.at(-1).t, 0) / timer.delay : 0;
       const share = parseFloat(await page.locator(".timer").nth(state.node).getAttribute("stroke-dasharray"));
       assert.ok(Math.abs(share - left) < 0.001, `timer after ${number}`);
       timed += share;

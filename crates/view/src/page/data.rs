@@ -12,11 +12,11 @@ use super::kinds::kind;
 use super::messages::Messages;
 use super::programs::Program;
 use super::states::States;
+use super::timers;
 use crate::marks::begins_check;
 use crate::records::Records;
 use crate::selection::is_timer_of_node;
 use indexmap::IndexSet;
-use seaworthy_checker::record::timers::ELECTION;
 use seaworthy_checker::record::{MESSAGE_KINDS, Note, Record};
 use serde::Serialize;
 use sim_core::ProcessId;
@@ -117,8 +117,7 @@ pub(super) struct Data<'a> {
     changes: Vec<i64>,
     /// Five per call, see `calls.rs`.
     calls: Vec<i64>,
-    /// Two each time an election timer is set or fires: records since the last time, and the nanoseconds
-    /// until it is due or -1.
+    /// Two per change of an election timer, see `timers.rs`.
     timers: Vec<i64>,
     /// Five per partition or cut, see `bands.rs`.
     bands: Vec<i64>,
@@ -147,8 +146,6 @@ impl<'a> Data<'a> {
         let mut calls = Calls::default();
         let mut clients = BTreeSet::new();
         let mut before = 0;
-        let mut timers = Vec::new();
-        let mut timed = 0;
 
         for (index, (stamp, record)) in lines.iter().enumerate() {
             words.learn(record);
@@ -173,18 +170,6 @@ impl<'a> Data<'a> {
                 text,
             ]);
             before = stamp.at.nanos();
-
-            let left = match record {
-                Record::TimerSet { timer: ELECTION, due, .. } => {
-                    Some(number(due.nanos().saturating_sub(before)))
-                }
-                Record::TimerFired { timer: ELECTION, .. } => Some(-1),
-                _ => None,
-            };
-            if let Some(left) = left {
-                timers.extend([number((index - timed) as u64), left]);
-                timed = index;
-            }
 
             states.take(index, *stamp, record, &words, &mut texts);
             bands.take(index, record, &words, &mut texts);
@@ -232,7 +217,7 @@ impl<'a> Data<'a> {
             messages: messages.rows,
             changes: states.changes,
             calls: calls.rows,
-            timers,
+            timers: timers::rows(lines),
             bands: bands.finish(),
             captions: captions.rows,
             program: Program::of(run, about.violations.first(), &mut texts),

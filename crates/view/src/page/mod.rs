@@ -21,6 +21,7 @@ mod state;
 mod states;
 #[cfg(test)]
 mod tests;
+mod timers;
 
 pub use state::state;
 pub use state::state_of;

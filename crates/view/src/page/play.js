@@ -46,8 +46,10 @@ function setPlay(direction) {
   if (direction === 0) return redraw();
   if (!isEmbedded) byId("ring").scrollIntoView({ block: "nearest" });
   const [first, last] = seen();
+  // A run that passes opens after its last step.
+  const isAfterSteps = broken.length === 0 && data.check !== null && chosen.record === recordOf(data.check);
   // From the end of the run, or of the part that is shown, play begins again.
-  if (direction > 0 && chosen.record >= Math.min(lastPlayed(), count - 1) && headUnits() === unit(chosen.record))
+  if (direction > 0 && (isAfterSteps || chosen.record >= Math.min(lastPlayed(), count - 1)) && headUnits() === unit(chosen.record))
     choose(last - first < PLAYED_MAX ? first : 0);
   if (last - first > PLAYED_MAX)
     lookAround(Math.max(chosen.record - (PLAYED_MAX >> 3), 0), Math.min(chosen.record + (PLAYED_MAX >> 3), count - 1), 0);
