@@ -4,6 +4,7 @@ use super::decisive::{self, QuorumMessages};
 use super::listing::{ListedEvent, Listing, rows};
 use super::loops::Loop;
 use super::obstacles::FailedWait;
+use super::progress::Progress;
 use super::sentences::{Sentence, sentences};
 use super::{Evidence, ExplainOptions};
 use crate::likelihood::{PointOfNoReturn, course};
@@ -34,7 +35,7 @@ pub(crate) struct Account {
 pub(crate) struct Finding {
     headline: String,
     details: Vec<String>,
-    /// Its cause, and the messages that the node had to count.
+    /// Its cause, and the messages that the node had to count or the calls that clients have completed.
     pub(crate) reasons: Vec<String>,
     /// The stack with which a program ended.
     pub(crate) stack: Vec<String>,
@@ -51,12 +52,7 @@ impl Account {
         let evidence = violation.map(|violation| Evidence::new(run, violation, &decisive, options));
         let stalls = evidence.iter().flat_map(|evidence| &evidence.stalls);
         let stalls = stalls.flat_map(|(stall, _)| [Some(stall.begin), stall.end]).flatten();
-        for record in decisive.iter().copied().chain(stalls.map(|stamp| stamp.number)) {
-            let after = up_to(&sentences, record);
-            if let Some(sentence) = sentences[..after].last_mut() {
-                sentence.decide();
-            }
-        }
+        decide(&mut sentences, decisive.iter().copied().chain(stalls.map(|stamp| stamp.number)));
         let point = options.point.and_then(PointOfNoReturn::clear_step).and_then(|(before, since)| {
             let after = up_to(&sentences, since.after.number);
             // That the last event makes the failure certain is no news.
@@ -69,8 +65,12 @@ impl Account {
 
         let waited = violation.filter(|it| it.property.needs_live_end() || it.is_failed_step());
         let repeated = waited.and_then(|violation| Loop::find(&sentences, violation.at));
-        let since = repeated.as_ref().map(|repeated| repeated.second_half);
-        let wait = waited.map(|violation| FailedWait::of(run, violation, since)).unwrap_or_default();
+        let wait =
+            waited.map(|violation| FailedWait::of(run, violation, repeated.as_ref())).unwrap_or_default();
+        decide(&mut sentences, wait.refusals.iter().copied());
+        let progress = waited.map(|violation| Progress::of(run, violation)).unwrap_or_default();
+        let heading = repeated.as_ref().map(|repeated| progress.heading(repeated.second_half));
+
         let likelihood = match (options.point.filter(|_| options.is_verbose), point) {
             (Some(point), _) => {
                 course(run.nodes, run.lines, point).lines().map(ToString::to_string).collect()
@@ -86,8 +86,8 @@ impl Account {
             )],
             (None, None) => Vec::new(),
         };
-        let mut finding =
-            violation.map(|violation| Finding::of(run, violation, counted.map(|it| it.describe(&words))));
+        let counted = counted.map(|it| it.describe(&words)).or_else(|| progress.describe());
+        let mut finding = violation.map(|violation| Finding::of(run, violation, counted));
         let others = [
             wait.lines(),
             likelihood.clone(),
@@ -95,7 +95,7 @@ impl Account {
         ];
         let used: usize = others.iter().flatten().map(|line| rows(line, 0, 4)).sum();
         let room = if options.is_verbose { ROWS_VERBOSE } else { ROWS }.saturating_sub(used);
-        let listing = Listing { words: &words, sentences: &sentences, repeated: repeated.as_ref() };
+        let listing = Listing { words: &words, sentences: &sentences, repeated: repeated.as_ref(), heading };
         let (caveats, events) = listing.choose(run.dropped(), room, options.is_minimal);
         // The evidence of a program takes no room from its events.
         if let Some((finding, evidence)) = finding.as_mut().zip(evidence.as_ref()) {
@@ -104,6 +104,16 @@ impl Account {
         let evidence =
             evidence.map(|it| it.lines(|record| up_to(&sentences, record) as u64)).unwrap_or_default();
         Self { caveats, events, wait, likelihood, evidence, finding }
+    }
+}
+
+/// Marks the events of these records as decisive.
+fn decide(sentences: &mut [Sentence], records: impl Iterator<Item = u64>) {
+    for record in records {
+        let after = up_to(sentences, record);
+        if let Some(sentence) = sentences[..after].last_mut() {
+            sentence.decide();
+        }
     }
 }
 

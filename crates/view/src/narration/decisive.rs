@@ -1,5 +1,6 @@
 //! Finds the records that a violation is about. An explanation lists their events, however long the run is.
 
+use super::requests;
 use crate::describe::Words;
 use crate::records::Records;
 use core::cmp::Reverse;
@@ -161,6 +162,14 @@ pub(super) fn records(
     for (number, id, _) in counted.iter().flat_map(|counted| &counted.messages) {
         found.insert(*number);
         messages.insert(id.original());
+    }
+
+    for answer in messages.clone() {
+        if let Some(request) = requests::behind(run.up_to(violation.record), answer) {
+            found.insert(request.number);
+            // A request of an earlier term makes no sense without the event that sent it.
+            messages.extend(request.is_stale.then(|| request.id.original()));
+        }
     }
 
     let sends = run

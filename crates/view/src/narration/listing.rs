@@ -27,9 +27,6 @@ const ROUTINE_MIN: usize = 8;
 /// A minimal reproduction with more events than this has random ones that it does not need.
 const MINIMAL_MAX: usize = 80;
 
-/// The line before the events of a loop.
-pub(crate) const LOOP: &str = "From here on, the cluster repeats itself, with events like these:";
-
 /// An event that is listed.
 pub(crate) struct ListedEvent {
     /// Its number among all events, from 1.
@@ -39,7 +36,8 @@ pub(crate) struct ListedEvent {
     pub(crate) text: String,
     /// How much it says, from 0 to 3. The violation depends on the events with 3.
     pub(crate) weight: u8,
-    pub(crate) begins_loop: bool,
+    /// The line before it, if it begins a loop.
+    pub(crate) heading: Option<&'static str>,
 }
 
 /// Returns events with their numbers and times in columns.
@@ -47,7 +45,7 @@ pub(super) fn lines(events: &[ListedEvent]) -> Vec<String> {
     let digits = events.last().map_or(0, |last| last.number.to_string().len()).max(3) + 1;
     let mut lines = Vec::new();
     for (event, at) in events.iter().zip(aligned(events.iter().map(|event| event.at))) {
-        lines.extend(event.begins_loop.then(|| LOOP.to_string()));
+        lines.extend(event.heading.map(String::from));
         lines.push(format!("{:>digits$}. {at}  {}", event.number, event.text));
     }
     lines
@@ -58,6 +56,8 @@ pub(super) struct Listing<'a> {
     pub(super) words: &'a Words,
     pub(super) sentences: &'a [Sentence],
     pub(super) repeated: Option<&'a Loop>,
+    /// The line before the events of that loop.
+    pub(super) heading: Option<&'static str>,
 }
 
 impl Listing<'_> {
@@ -100,15 +100,8 @@ impl Listing<'_> {
             let Sentence { number, last, at, weight, .. } = self.sentences[index];
             let weight =
                 if round.iter().take(ROUND_MIN).any(|it| *it == index) { Weight::Decisive } else { weight };
-            let begins_loop = round.first() == Some(&index);
-            ListedEvent {
-                number: index + 1,
-                records: number..=last,
-                at,
-                text,
-                weight: weight as u8,
-                begins_loop,
-            }
+            let heading = self.heading.filter(|_| round.first() == Some(&index));
+            ListedEvent { number: index + 1, records: number..=last, at, text, weight: weight as u8, heading }
         };
         (lines, chosen.into_iter().map(event).collect())
     }

@@ -21,6 +21,8 @@ const RARER_MAX: usize = 4;
 pub(super) struct Loop {
     /// The indexes of the sentences of one round; at least one.
     pub(super) round: Vec<usize>,
+    /// The first record of that round.
+    pub(super) begin: u64,
     /// The first record of the second half of the wait.
     pub(super) second_half: u64,
 }
@@ -58,7 +60,7 @@ impl Loop {
                 break;
             }
         }
-        (!round.is_empty()).then(|| Self { round, second_half: wait[half].number })
+        (!round.is_empty()).then(|| Self { round, begin: wait[first].number, second_half: wait[half].number })
     }
 }
 

@@ -12,12 +12,14 @@ mod evidence;
 mod listing;
 mod loops;
 mod obstacles;
+mod progress;
+mod requests;
 mod sentences;
 mod votes;
 
 pub(crate) use account::Account;
 pub(crate) use evidence::Evidence;
-pub(crate) use listing::{LOOP, ListedEvent};
+pub(crate) use listing::ListedEvent;
 
 use crate::describe::Words;
 use crate::likelihood::PointOfNoReturn;

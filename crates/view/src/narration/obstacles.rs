@@ -1,6 +1,7 @@
 //! Describes a cluster that a check has waited for in vain: the state of its nodes, and what keeps failing
 //! between them.
 
+use super::loops::Loop;
 use super::votes::Votes;
 use crate::cluster::{Cluster, Reach};
 use crate::describe::many;
@@ -17,6 +18,17 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The most nodes, and the most obstacles, that are listed.
 const LINES_MAX: usize = 7;
+
+/// The most refusals that are decisive.
+const REFUSALS_MAX: usize = 2;
+
+/// What a node refuses, the most suspicious first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Refused {
+    Entries,
+    AllowedVote,
+    OtherVote,
+}
 
 /// What a node has asked of another one, and how that one answered.
 #[derive(Default)]
@@ -54,6 +66,8 @@ struct Traffic {
     leaders: u64,
     /// In which record nodes have stopped by themselves, at any time, and why.
     stopped: BTreeMap<ProcessId, (u64, String)>,
+    /// The first record of the loop with each kind of refusal, by the link of the request.
+    first_refusals: BTreeMap<(Refused, (ProcessId, ProcessId)), u64>,
 }
 
 /// The state of a cluster when a wait failed.
@@ -67,11 +81,13 @@ pub(crate) struct FailedWait {
     pub(crate) obstacles: Vec<String>,
     /// The first record in which a healed node has stopped for good.
     pub(crate) stop: Option<u64>,
+    /// The records that show the refusals among the obstacles.
+    pub(super) refusals: Vec<u64>,
 }
 
 impl FailedWait {
-    /// Describes the nodes at the violation, and the obstacles from the record `since` on.
-    pub(super) fn of(run: Records<'_>, violation: &Violation, since: Option<u64>) -> Self {
+    /// Describes the nodes at the violation, and the obstacles in the second half of a loop.
+    pub(super) fn of(run: Records<'_>, violation: &Violation, repeated: Option<&Loop>) -> Self {
         let mut votes = Votes::new(run);
         let mut cluster = run.cluster();
         let mut traffic = Traffic::default();
@@ -80,7 +96,10 @@ impl FailedWait {
             let reason = votes.observe(*stamp, record);
             cluster.apply(record);
             traffic.note_stops(stamp.number, record);
-            if since.is_some_and(|since| stamp.number >= since) {
+            if repeated.is_some_and(|repeated| stamp.number >= repeated.begin) {
+                traffic.note_refusal(stamp.number, record, &votes);
+            }
+            if repeated.is_some_and(|repeated| stamp.number >= repeated.second_half) {
                 began.get_or_insert(stamp.at);
                 traffic.count(record, reason);
             }
@@ -113,6 +132,7 @@ impl FailedWait {
         // A scenario may wait for anything, so its obstacle may be another one.
         let what = if is_stuck { "Why the cluster is stuck" } else { "What keeps failing" };
         let heading = format!("{what} (counted from {} on):", time(began.nanos()));
+        wait.refusals = traffic.lasting_refusals();
         wait.obstacles = listed(&heading, traffic.obstacles(&votes.state, run.shows_disks()));
         wait
     }
@@ -208,6 +228,36 @@ impl Traffic {
             }
             _ => {}
         }
+    }
+
+    fn note_refusal(&mut self, number: u64, record: &Record, votes: &Votes) {
+        let Record::Sent { id, facts, .. } = record else { return };
+        let refused = match facts {
+            _ if votes.unexplained == Some(number) => Refused::AllowedVote,
+            MessageFacts::RequestVoteResponse { granted: false, .. }
+            | MessageFacts::PreVoteResponse { granted: false, .. } => Refused::OtherVote,
+            MessageFacts::AppendEntriesRefused { .. } => Refused::Entries,
+            _ => return,
+        };
+        self.first_refusals.entry((refused, (id.to, id.from))).or_insert(number);
+    }
+
+    /// Returns the first refusals of the most suspicious kind, from nodes that never agree.
+    fn lasting_refusals(&self) -> Vec<u64> {
+        let lasts = |refused: Refused, link: &Link| match refused {
+            Refused::Entries => link.rejects_all_entries(),
+            Refused::AllowedVote | Refused::OtherVote => link.refuses_all_votes(),
+        };
+        let lasting: BTreeSet<(Refused, u64)> = self
+            .first_refusals
+            .iter()
+            .filter(|((refused, link), _)| self.links.get(link).is_some_and(|link| lasts(*refused, link)))
+            .map(|((refused, _), number)| (*refused, *number))
+            .collect();
+
+        let worst = lasting.first().map(|(refused, _)| refused);
+        let alike = lasting.iter().filter(|(refused, _)| Some(refused) == worst);
+        alike.take(REFUSALS_MAX).map(|(_, number)| *number).collect()
     }
 
     fn count(&mut self, record: &Record, reason: Option<String>) {
@@ -308,6 +358,14 @@ impl Traffic {
 
 /// A single message proves nothing: it or its answer may still be on its way.
 impl Link {
+    const fn refuses_all_votes(&self) -> bool {
+        self.grants == 0 && self.refusals > 1
+    }
+
+    const fn rejects_all_entries(&self) -> bool {
+        self.acknowledgements == 0 && self.rejections > 1
+    }
+
     fn unreachable(&self, from: ProcessId, to: ProcessId) -> Option<String> {
         let sent = self.sent;
         (self.arrived == 0 && sent > 1)
@@ -321,7 +379,7 @@ impl Link {
             all if all == requests => "pre-vote",
             _ => "vote or pre-vote",
         };
-        if self.grants == 0 && refusals > 1 {
+        if self.refuses_all_votes() {
             let reason =
                 self.reason.as_ref().map(|reason| format!(", the last time {reason}")).unwrap_or_default();
             return Some(format!("node {to} refuses node {from} its {vote} {refusals} times{reason}"));
@@ -333,7 +391,7 @@ impl Link {
     fn obstacles(&self, from: ProcessId, to: ProcessId, lacks_entries: bool) -> Vec<String> {
         let Self { appends, rejections, rejected, chunks, .. } = *self;
         let mut found = Vec::new();
-        if self.acknowledgements == 0 && rejections > 1 {
+        if self.rejects_all_entries() {
             found.push(format!(
                 "node {to} rejects {rejections} AppendEntries of node {from} and accepts none (last at \
                  prevLogIndex {rejected})"

@@ -20,7 +20,15 @@ type Poll = (ProcessId, ProcessId, bool);
 struct Request {
     /// The term that a refusal has.
     term: u64,
-    reason: Option<String>,
+    reason: Option<Reason>,
+}
+
+/// What to say about a refusal.
+#[derive(PartialEq, Eq)]
+struct Reason {
+    clause: String,
+    /// Whether a rule of Raft forbids the vote.
+    is_by_rule: bool,
 }
 
 /// Follows the requests for votes in a run.
@@ -33,6 +41,8 @@ pub(super) struct Votes {
     heard: BTreeMap<ProcessId, (VirtualTime, u64)>,
     /// The nodes that started with a log that the records do not show.
     pub(super) unknown_logs: BTreeSet<ProcessId>,
+    /// The last record that sends a refusal which no rule of Raft asks for.
+    pub(super) unexplained: Option<u64>,
     /// Whether records are inferred. A node may then handle a request long after it has arrived.
     has_inferred_records: bool,
     shows_disks: bool,
@@ -48,6 +58,7 @@ impl Votes {
             current: None,
             heard: BTreeMap::new(),
             unknown_logs: BTreeSet::new(),
+            unexplained: None,
             has_inferred_records,
             shows_disks,
         }
@@ -63,11 +74,19 @@ impl Votes {
 
         match record {
             Record::Delivered { id, facts } => self.delivered(stamp.at, *id, facts),
-            Record::Sent { id, facts: MessageFacts::RequestVoteResponse { term, granted }, .. } => {
-                return self.answered((id.from, id.to, false), *term).filter(|_| !granted);
-            }
-            Record::Sent { id, facts: MessageFacts::PreVoteResponse { term, granted }, .. } => {
-                return self.answered((id.from, id.to, true), *term).filter(|_| !granted);
+            Record::Sent {
+                id,
+                facts:
+                    facts @ (MessageFacts::RequestVoteResponse { term, granted }
+                    | MessageFacts::PreVoteResponse { term, granted }),
+                ..
+            } => {
+                let is_pre_vote = matches!(facts, MessageFacts::PreVoteResponse { .. });
+                let reason = self.answered((id.from, id.to, is_pre_vote), *term).filter(|_| !granted)?;
+                if !reason.is_by_rule {
+                    self.unexplained = Some(stamp.number);
+                }
+                return Some(reason.clause);
             }
             Record::Noted { process, note: Note::Recovered { last_index, .. } } => {
                 self.waiting.retain(|(voter, ..), _| voter != process);
@@ -108,13 +127,13 @@ impl Votes {
 
     /// Returns what to say if this request is refused. `last` is the term and index of the candidate's last
     /// entry.
-    fn reason(&self, at: VirtualTime, id: MessageId, term: u64, last: (u64, u64)) -> Option<String> {
+    fn reason(&self, at: VirtualTime, id: MessageId, term: u64, last: (u64, u64)) -> Option<Reason> {
         let voter = self.state.node(id.to)?;
         let own = (voter.log.last_term(), voter.log.last_index());
 
         // A program may have had another reason, and may print it.
         let because = if self.has_inferred_records { "while" } else { "because" };
-        Some(match voter.vote.filter(|vote| voter.term == term && *vote != id.from) {
+        let clause = match voter.vote.filter(|vote| voter.term == term && *vote != id.from) {
             _ if voter.term > term => format!("{because} it is already in term {}", voter.term),
             Some(vote) if vote == id.to => format!("{because} it has voted for itself in this term"),
             Some(vote) => format!("{because} it has voted for node {vote} in this term"),
@@ -138,13 +157,15 @@ impl Votes {
                     }
                     None => String::new(),
                 };
-                format!("although its term, its vote and its log allow it{circumstance}")
+                let clause = format!("although its term, its vote and its log allow it{circumstance}");
+                return Some(Reason { clause, is_by_rule: false });
             }
-        })
+        };
+        Some(Reason { clause, is_by_rule: true })
     }
 
     /// Removes the request that a response answers, and returns its reason unless other requests fit too.
-    fn answered(&mut self, poll: Poll, term: u64) -> Option<String> {
+    fn answered(&mut self, poll: Poll, term: u64) -> Option<Reason> {
         let waiting = self.waiting.get_mut(&poll)?;
         if self.current.take_if(|current| *current == poll).is_some() {
             return waiting.pop_back()?.reason;

@@ -1,6 +1,6 @@
 //! The explanation of the first violation, as the script of the report needs it.
 
-use crate::narration::{Account, ExplainOptions, LOOP, ListedEvent};
+use crate::narration::{Account, ExplainOptions, ListedEvent};
 use crate::records::Records;
 use seaworthy_checker::violation::Violation;
 use serde::Serialize;
@@ -39,7 +39,7 @@ impl ExplanationData {
         let Account { caveats, events, wait, evidence, finding, .. } =
             Account::of(run, Some(violation), options);
         let (reasons, stack) = finding.map(|finding| (finding.reasons, finding.stack)).unwrap_or_default();
-        let repeats = events.iter().find(|event| event.begins_loop).map(|event| *event.records.start());
+        let repeats = events.iter().find(|event| event.heading.is_some()).map(|event| *event.records.start());
 
         let line = |event: ListedEvent| Line {
             number: event.number,
@@ -47,7 +47,7 @@ impl ExplanationData {
             last: *event.records.end(),
             text: event.text,
             weight: event.weight,
-            heading: event.begins_loop.then_some(LOOP),
+            heading: event.heading,
         };
 
         Self {
