@@ -45,7 +45,7 @@ pub(crate) use recorded::{
 };
 
 use crate::execute::{Limits, Outcome, Run, Unavailable};
-use crate::scenario::{End, Expect, Scenario, Seed};
+use crate::scenario::{Drawn, End, Expect, Scenario, Seed};
 use crate::violation::Property;
 use budget::Budget;
 use cause::Cause;
@@ -131,6 +131,12 @@ pub(crate) fn shrink_within(
     let mut scenario = Scenario { seed: Seed(seed), expect: Expect::Pass, ..scenario.clone() };
     let run = Recorded::run(&scenario, seed, limits)?;
     let Some(violation) = run.outcome.violation() else { return Ok(None) };
+
+    // The steps of a candidate are generated, and need not have an effect.
+    scenario.check_steps &= violation.is_failed_step();
+    if !scenario.check_steps {
+        scenario.attachments.set(Drawn);
+    }
 
     let limits = Limits { events_max: limits.within(&scenario).events_max.max(1) };
     let mut original = Original { limits, size: run.size(), ended: run.outcome.at, replays: 0 };

@@ -256,7 +256,7 @@ pub(super) fn header_by_hand(scenario: &Scenario, property: Property) -> Scenari
     let steps = Vec::new();
     let pins = Vec::new();
     let expect = Expect::Pass;
-    let header = Scenario { steps, pins, expect, ..scenario.clone() };
+    let header = Scenario { steps, pins, expect, check_steps: false, ..scenario.clone() };
     match header.end {
         End::Live(_) if property.needs_live_end() => header,
         _ => Scenario { network: NetworkOptions::default(), end: over(), ..header },

@@ -197,6 +197,7 @@ pub(super) fn kind_of_signature(signature: &str) -> Option<Kind> {
     if property == Property::Expectation && step.is_none() {
         return None;
     }
+
     TEXTS.iter().filter(|(rule, ..)| rule.property() == property).find_map(|(rule, words, pattern)| {
         let (taken, quoted) = matches(pattern, text)?;
         let words = [*words].into_iter().chain(taken).flat_map(str::split_whitespace).map(str::to_string);

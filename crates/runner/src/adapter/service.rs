@@ -4,7 +4,7 @@
 //! elections, logs or disks.
 
 use super::hooks::{BugState, bug_hook};
-use super::notes::{command_hash, effect, members};
+use super::notes::{change_hash, command_hash, effect, members};
 use super::{APPLY, Answered, AnyProcess, AppliedAt, Handle, Message, Replicas, model, replicas};
 use raft_node::{Durable, Entry, LogIndex, Snapshot};
 use seaworthy_checker::record::{Hash64, Note, SnapshotFacts};
@@ -370,7 +370,7 @@ pub(super) fn read(snapshot: &Snapshot) -> Result<(SnapshotFacts, SnapshotConten
     let machine = Machine::restore(machine).map_err(|error| error.to_string())?;
 
     let state = Hash64(machine.hash());
-    let joint_entry = membership.is_joint().then(|| super::notes::change_hash(membership));
+    let joint_entry = membership.is_joint().then(|| change_hash(membership));
     let facts =
         SnapshotFacts { index: index.0, term: term.0, log, state, members: members(membership), joint_entry };
     Ok((facts, SnapshotContents { index: *index, log, machine, replica }))

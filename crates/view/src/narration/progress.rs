@@ -24,6 +24,7 @@ impl Progress {
     pub(super) fn of(run: Records<'_>, violation: &Violation) -> Self {
         let mut progress = Self { is_partial: run.dropped().number > 0, ..Self::default() };
         let mut applied = 0;
+
         for (stamp, record) in run.up_to(violation.record) {
             let Record::Noted { note, .. } = record else { continue };
             match note {

@@ -62,6 +62,7 @@ impl Timer {
                 self.starts.clear();
                 return self.delay;
             }
+
             Record::Delivered {
                 facts: MessageFacts::AppendEntries { term, .. } | MessageFacts::InstallSnapshot { term, .. },
                 ..
@@ -69,6 +70,7 @@ impl Timer {
             Record::Noted { process, note: Note::Vote { candidate, .. } } if candidate != process => {
                 return self.delay;
             }
+
             Record::Noted { note: Note::Term { term } | Note::Recovered { term, .. }, .. } => {
                 self.term = *term
             }

@@ -103,6 +103,7 @@ impl<O: Observer<MessageFacts, Note>> Converter<'_, O> {
         }
         let state = committed.applied(applied).map(|applied| applied.state).unwrap_or_default();
         let members = committed.members_at(applied).unwrap_or(&known.members).clone();
+
         let snapshot =
             Some(Arc::new(SnapshotFacts { index: applied, term, log, state, members, joint_entry: None }));
         let disk = DiskState { snapshot, ..known.durable.clone() };
