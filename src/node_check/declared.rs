@@ -208,6 +208,9 @@ pub(super) const STEPS: &[Step] = &[
     feature(Feature::Refill, "a follower that has lost its disk gets the log again")
         .with(r#""end": { "live": { "drills": ["refill"] } },"#)
         .run("LEADER"),
+    feature(Feature::RoundTrips, "each operation takes only the messages that it needs")
+        .with(r#""end": { "live": { "drills": ["round_trips"] } },"#)
+        .run("LEADER"),
     feature(Feature::Operations, "a node restarts with other options, and after a read has failed")
         .run(r#"LEADER, COMMIT_X, { "fail_read": "f" }, { "reboot": "f" },
         { "restart_with": { "nodes": "f", "raft": {} } }, SYNCED"#),

@@ -29,8 +29,9 @@ fn the_slowest_cluster_that_drills_accept_passes_them() {
     let world = r#""network": { "latency": { "constant": "5ms" } },
         "storage": { "write": { "constant": "1ms" }, "notice": { "constant": "1ms" } },"#;
     let skipped = passes(&drill("all", options, world)).skipped_drills;
-    // That drill has a limit of its own: here every follower looks stuck.
-    assert!(matches!(&skipped[..], [only] if only.contains("`stuck_follower`")), "{skipped:?}");
+    // These drills have limits of their own for the state machine.
+    let names: Vec<&str> = skipped.iter().filter_map(|line| line.split('`').nth(1)).collect();
+    assert_eq!(names, ["stuck_follower", "round_trips"]);
 }
 
 #[test]
@@ -125,4 +126,35 @@ fn a_short_pinned_timeout_does_not_depose_the_leader_of_a_drill() {
         let (outcome, ()) = seaworthy::execute::run(&scenario, seed, Default::default(), ()).unwrap();
         assert_eq!(outcome.violations, [], "seed {seed}");
     }
+}
+
+#[test]
+fn repeated_transfers_to_followers_that_are_far_behind_block_writes_only_once() {
+    for second in [3, 4] {
+        let fields = format!(
+            r#""nodes": 5, "raft": {{ "preset": "production", "snapshot_chunk": 4 }},
+            "past": {{ "bytes": 2000, "behind": {{ "3": 500, "4": 500 }} }}, "steps": [{{ "elect": 0 }},
+            {{ "repeat": {{ "times": 5, "steps": [{{ "transfer": 3 }}, {{ "transfer": {second} }}, {{ "sleep": "80ms" }}] }} }},
+            {{ "transfer": {{ "to": 3, "expect": "refused" }} }}, {{ "propose": {{ "command": "x", "expect": "accepted" }} }},
+            {{ "until": {{ "that": "synced", "within": "20s" }} }}, {{ "sleep": "20ms" }},
+            {{ "transfer": {{ "to": 3, "expect": "accepted" }} }}, {{ "until": {{ "that": {{ "leader_is": 3 }} }} }}]"#
+        );
+        assert_eq!(passes(&fields), passes(&fields));
+    }
+}
+
+#[test]
+fn a_removed_leader_hands_over_to_the_follower_whose_state_machine_works() {
+    always_passes(
+        r#""raft": { "preset": "production" }, "steps": [LED, { "hold_applies": "f" }, { "change": "-l" },
+        { "until": { "that": { "leader_is": "g" }, "within": "100ms" } }]"#,
+    );
+}
+
+#[test]
+fn a_removed_leader_steps_down_even_if_all_state_machines_hang() {
+    passes(
+        r#""raft": { "preset": "production" }, "steps": [LED, { "hold_applies": ["f", "g"] }, { "change": "-l" },
+        { "until": { "that": { "role": { "of": "l", "is": "follower" } }, "within": "400ms" } }]"#,
+    );
 }

@@ -141,6 +141,8 @@ table! {
         Operations "operations" "sizes and operations in random scenarios";
         /// Implements [`Node::set_term`](crate::Node::set_term).
         SetTerm "set_term" "a way to change the term in a message";
+        /// Never lets an operation wait for a timer or a needless message. The drill of this name checks it.
+        RoundTrips "round_trips" "counted round trips";
     }
 }
 

@@ -8,17 +8,26 @@ use seaworthy::node::{
 };
 use seaworthy::violation::Property;
 
-/// The built-in node, which exceeds `snapshot_keep` and `in_flight_messages` by a given number.
+/// The built-in node, with other options than those that it is given.
 struct OverLimitNode(Builtin);
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Excess {
+    /// Added to `snapshot_keep` and `in_flight_messages`.
+    count: u32,
+    /// Added to `batch_delay`.
+    delay_ns: u64,
+}
 
 impl Node for OverLimitNode {
     type Message = <Builtin as Node>::Message;
-    type Settings = u32;
+    type Settings = Excess;
 
-    fn start(excess: &u32, start: &Start, host: &mut impl Host<Self::Message>) -> Self {
+    fn start(excess: &Excess, start: &Start, host: &mut impl Host<Self::Message>) -> Self {
         let mut start = start.clone();
-        start.options.snapshot_keep += u64::from(*excess);
-        start.options.in_flight_messages_max += excess;
+        start.options.snapshot_keep += u64::from(excess.count);
+        start.options.in_flight_messages_max += excess.count;
+        start.options.batch_delay_ns += excess.delay_ns;
         Self(Builtin::start(&BuiltinSettings::default(), &start, host))
     }
 
@@ -47,7 +56,7 @@ fn written_drills_always_run_and_the_other_checks_only_for_a_node_that_declares_
     ] {
         let features = [&[Feature::Snapshots, Feature::InFlightMessages], declared].concat();
         let node = Declaration::new(name, "1").with_features(features);
-        register(Implementation::new::<OverLimitNode>(node.clone(), excess));
+        register(Implementation::new::<OverLimitNode>(node.clone(), Excess { count: excess, delay_ns: 0 }));
         let mut scenario = scenario(
             r#""nodes": 3, "raft": { "snapshot_keep": 2, "in_flight_messages": 2 }, "end": { "live": { "drills": ["idle"] } },
             "steps": [{ "sleep": "2s" }, { "propose": { "command": "x", "count": 5, "expect": "accepted" } }]"#,
@@ -61,9 +70,24 @@ fn written_drills_always_run_and_the_other_checks_only_for_a_node_that_declares_
 #[test]
 fn a_skipped_drill_names_the_feature_that_the_node_lacks() {
     let node = Declaration::new("generous-plain", "1");
-    register(Implementation::new::<OverLimitNode>(node.clone(), 0));
+    register(Implementation::new::<OverLimitNode>(node.clone(), Excess::default()));
     let mut scenario = scenario(r#""end": { "live": { "drills": ["growth"] } }"#);
     adapt_written(&mut scenario, &node);
     let skipped = "the drill `growth` was skipped: it needs a node with the feature `operations`";
     assert_eq!(play(&scenario).skipped_drills, [skipped]);
+}
+
+#[test]
+fn a_wait_of_one_message_fails_only_a_node_that_declares_round_trips() {
+    for (name, delay_ns, feature, expected) in [
+        ("prompt", 0, Feature::RoundTrips, None),
+        ("hesitant", 500_000, Feature::Drills, None),
+        ("hesitant-counted", 500_000, Feature::RoundTrips, Some(Property::Availability)),
+    ] {
+        let node = Declaration::new(name, "1").with_features([feature]);
+        register(Implementation::new::<OverLimitNode>(node.clone(), Excess { count: 0, delay_ns }));
+        let mut scenario = scenario(r#""end": { "live": { "drills": ["requests", "round_trips"] } }"#);
+        adapt_written(&mut scenario, &node);
+        assert_eq!(play(&scenario).violation().map(|violation| violation.property), expected, "{name}");
+    }
 }

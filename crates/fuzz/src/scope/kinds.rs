@@ -171,6 +171,7 @@ pub(super) const fn of_drill(drill: Drill) -> &'static [FaultKind] {
         Drill::Outage => &[Messages, Crashes, Disks],
         Drill::Refill => &[Messages, Crashes, DataLoss],
         Drill::ChangeMembers => &[Messages, Membership],
+        Drill::RoundTrips => &[Messages, Partitions, Disks, Pauses, Membership],
         Drill::RemoveLeader => &[Messages, Crashes, Membership],
         Drill::ReplaceNode => &[Messages, Crashes, Membership, Operations],
         Drill::RollingUpgrade => &[Messages, Crashes, Operations],

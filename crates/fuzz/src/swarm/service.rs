@@ -8,7 +8,7 @@ use sim_core::RandomStream;
 const DRILL_RARITY: u64 = 8;
 
 /// The drills that few nodes have the features for. The strategy `operations` draws them.
-pub(crate) const RARE_DRILLS: [Drill; 10] = [
+pub(crate) const RARE_DRILLS: [Drill; 11] = [
     Drill::SteadyLoad,
     Drill::Growth,
     Drill::Outage,
@@ -19,6 +19,7 @@ pub(crate) const RARE_DRILLS: [Drill; 10] = [
     Drill::ReplaceNode,
     Drill::RollingUpgrade,
     Drill::StuckFollower,
+    Drill::RoundTrips,
 ];
 
 pub(super) fn draw(stream: &mut RandomStream, scenario: &mut Scenario) {

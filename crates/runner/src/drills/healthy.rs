@@ -21,7 +21,7 @@ pub(super) struct Times {
     pub(super) heartbeat: Span,
     /// Two messages and four syncs.
     pub(super) round_trip: Span,
-    batch: Span,
+    pub(super) batch: Span,
     /// What an entry may wait for besides round trips: a batch, the state machine, and the heartbeat that
     /// ends back pressure.
     pub(super) waiting: Span,
@@ -47,6 +47,17 @@ impl Times {
     /// Returns this part of the shortest election timeout.
     const fn part(self, divisor: u64) -> Span {
         Span::from_nanos(self.election.0.nanos() / divisor)
+    }
+
+    /// Returns a link that is fast enough for these times.
+    pub(super) fn link(self, healed: LinkQuality) -> LinkQuality {
+        LinkQuality { latency: fast_enough(healed.latency, self.part(30)), ..healed }
+    }
+
+    /// Returns a disk that is fast enough for these times.
+    pub(super) fn disk(self, healed: DiskQuality) -> DiskQuality {
+        let [write, notice] = [healed.write, healed.notice].map(|usual| fast_enough(usual, self.part(150)));
+        DiskQuality { write, notice, ..healed }
     }
 
     /// Returns the time for a request at the leader: one round trip, and three for a probe and for messages
@@ -108,7 +119,7 @@ impl<'r, 's> HealthyCluster<'r, 's> {
         let Self { executor, members, times, .. } = self;
         let driver = &mut executor.driver;
         let link = healed_link(driver);
-        let quality = LinkQuality { latency: fast_enough(link.latency, times.part(30)), ..link };
+        let quality = times.link(link);
 
         for process in all_nodes(&driver.sim) {
             if !members.contains(&process) {
@@ -121,8 +132,7 @@ impl<'r, 's> HealthyCluster<'r, 's> {
             driver.sim.timer(process, crate::adapter::ELECTION).lengthen_pinned(times.election.0);
 
             let disk = healed_disk(driver, process);
-            let [write, notice] = [disk.write, disk.notice].map(|usual| fast_enough(usual, times.part(150)));
-            let quality = Box::new(DiskQuality { write, notice, ..disk });
+            let quality = Box::new(times.disk(disk));
             if *quality != disk {
                 driver.inject(&Fault::SetDisk { process, quality })?;
             }
@@ -177,10 +187,14 @@ impl<'r, 's> HealthyCluster<'r, 's> {
         suits: impl Fn(&Self, ProcessId) -> bool,
         need: &str,
     ) -> Result<ProcessId, Abort> {
+        self.any_follower(suits).ok_or_else(|| Abort::lacks(need))
+    }
+
+    /// Draws a follower that suits, if there is one.
+    pub(super) fn any_follower(&mut self, suits: impl Fn(&Self, ProcessId) -> bool) -> Option<ProcessId> {
         let mut followers = self.followers();
         followers.retain(|node| suits(self, *node));
-        require(!followers.is_empty(), need)?;
-        Ok(*self.executor.driver.draws(&"drill").pick(&followers))
+        (!followers.is_empty()).then(|| *self.executor.driver.draws(&"drill").pick(&followers))
     }
 
     /// Executes a step on one node.

@@ -32,10 +32,7 @@ impl HealthyCluster<'_, '_> {
             self.await_members("stay in a joint configuration", |members| {
                 members.is_joint() && members.voters == with.voters
             })?;
-            self.executor.step(&Step::LeaveJoint(LeaveJoint {
-                to: Target::Node(self.leader.0),
-                expect: Answer::Any,
-            }))?;
+            self.leave_joint()?;
         } else {
             self.change(MemberChange::AddVoter(Target::Node(node.0)), Transition::Auto)?;
         }
@@ -64,18 +61,25 @@ impl HealthyCluster<'_, '_> {
         self.require_feature(Feature::Operations)?;
         let members = Members::clone(&self.state(self.leader).members);
         require(!members.is_joint(), "a configuration that is not joint")?;
-        let suits = |cluster: &Self, node| {
-            let running =
-                members.voters.iter().filter(|voter| **voter != node && cluster.members.contains(voter));
-            cluster.is_voter(node) && 2 * running.count() >= members.voters.len()
-        };
-        Ok((self.follower(suits, SPARE)?, members))
+        Ok((self.follower(Self::can_leave, SPARE)?, members))
     }
 
-    fn change(&mut self, change: MemberChange, transition: Transition) -> Result<(), Abort> {
+    /// Returns whether a node is a voter, and a majority of the other voters run.
+    pub(super) fn can_leave(&self, node: ProcessId) -> bool {
+        let voters = &self.state(self.leader).members.voters;
+        let running = voters.iter().filter(|voter| **voter != node && self.members.contains(voter));
+        self.is_voter(node) && 2 * running.count() >= voters.len()
+    }
+
+    pub(super) fn change(&mut self, change: MemberChange, transition: Transition) -> Result<(), Abort> {
         let to = Target::Node(self.leader.0);
         let changes = MemberChanges(vec![change]);
         Ok(self.executor.step(&Step::Change(Change { to, changes, transition, expect: Answer::Any }))?)
+    }
+
+    pub(super) fn leave_joint(&mut self) -> Result<(), Abort> {
+        let to = Target::Node(self.leader.0);
+        Ok(self.executor.step(&Step::LeaveJoint(LeaveJoint { to, expect: Answer::Any }))?)
     }
 
     /// Waits until the leader has committed a configuration that `is_asked`.

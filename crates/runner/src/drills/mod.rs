@@ -10,6 +10,7 @@ mod healthy;
 mod members;
 mod planned;
 mod requests;
+mod round_trips;
 
 use crate::liveness::Core;
 use crate::step_path::StepPath;
@@ -26,6 +27,12 @@ enum Abort {
     Halt(Halt),
 }
 
+impl Abort {
+    fn lacks(need: &str) -> Self {
+        Self::Skip(format!("it needs {need}"))
+    }
+}
+
 impl From<Halt> for Abort {
     fn from(halt: Halt) -> Self {
         Self::Halt(halt)
@@ -34,7 +41,7 @@ impl From<Halt> for Abort {
 
 /// Skips the drill unless the cluster has what it needs.
 fn require(is_met: bool, need: &str) -> Result<(), Abort> {
-    if is_met { Ok(()) } else { Err(Abort::Skip(format!("it needs {need}"))) }
+    if is_met { Ok(()) } else { Err(Abort::lacks(need)) }
 }
 
 /// The progress of the drills of a run.
@@ -131,6 +138,7 @@ impl HealthyCluster<'_, '_> {
             Drill::RollingRestart => self.rolling_restart(),
             Drill::RollingUpgrade => self.rolling_upgrade(),
             Drill::StuckFollower => self.stuck_follower(),
+            Drill::RoundTrips => self.round_trips(),
             Drill::RemoveLeader => self.remove_leader(),
         }
         .or_else(|abort| match abort {

@@ -130,10 +130,13 @@ impl HealthyCluster<'_, '_> {
         require(self.all_have(|raft| raft.transfer_on_shutdown), "`transfer_on_shutdown`")
     }
 
+    /// Returns when a hand-over begins. A leader that chooses its successor waits for an entry to be applied.
+    fn after_choice(&self) -> VirtualTime {
+        self.sim().now().after(self.times.waiting.times(2 * u64::from(self.has(Feature::HandOver))))
+    }
+
     fn shut_down(&mut self, node: ProcessId) -> Result<(), Abort> {
-        // A leader that chooses its successor first waits for an entry to be applied, and serves meanwhile.
-        let began =
-            self.sim().now().after(self.times.waiting.times(2 * u64::from(self.has(Feature::HandOver))));
+        let began = self.after_choice();
         self.on(node, Step::Shutdown)?;
         self.members.retain(|member| *member != node);
         if node == self.leader { self.await_successor(began) } else { Ok(()) }
@@ -166,18 +169,18 @@ impl HealthyCluster<'_, '_> {
             self.propose()?;
         }
 
-        self.await_successor(self.sim().now())?;
+        self.await_successor(self.after_choice())?;
         self.crash(old)?;
         self.all_requests()
     }
 
     /// Voters refuse a successor of lower priority, by design.
-    fn require_equal_priorities(&self) -> Result<(), Abort> {
+    pub(super) fn require_equal_priorities(&self) -> Result<(), Abort> {
         let priority = self.options(self.leader).priority;
         require(self.all_have(|raft| raft.priority == priority), "equal priorities")
     }
 
-    fn ask_for_transfer(&mut self, successor: ProcessId) -> Result<(), Abort> {
+    pub(super) fn ask_for_transfer(&mut self, successor: ProcessId) -> Result<(), Abort> {
         let from = Target::Node(self.leader.0);
         let to = Target::Node(successor.0);
         Ok(self.executor.step(&Step::Transfer(Transfer { from, to, expect: Answer::Any }))?)
@@ -185,13 +188,17 @@ impl HealthyCluster<'_, '_> {
 
     /// Waits until another node leads, at most for the shortest election timeout since the change `began`.
     fn await_successor(&mut self, began: VirtualTime) -> Result<(), Abort> {
-        let old = self.leader;
         let within = self.times.election.0;
+        self.await_successor_until(began.after(within), Facts::NoSuccessor { within })
+    }
+
+    /// Waits until another node leads, and fails with the facts `late` at the deadline.
+    pub(super) fn await_successor_until(&mut self, deadline: VirtualTime, late: Facts) -> Result<(), Abort> {
+        let old = self.leader;
         let followers = self.followers();
         let successor =
             |sim: &Cluster<'_>| followers.iter().copied().find(|node| state_of(sim, *node).leads());
 
-        let deadline = began.after(within);
         if successor(self.sim()).is_none() && self.sim().now() < deadline {
             self.executor.driver.run_to(deadline, |sim| successor(sim).is_some())?;
         }
@@ -200,7 +207,7 @@ impl HealthyCluster<'_, '_> {
             self.leader = new;
             self.term = self.state(new).term;
         }
-        self.demand(new.is_some(), old, Facts::NoSuccessor { within })?;
+        self.demand(new.is_some(), old, late)?;
 
         // With a small `snapshot_keep`, a follower that lacks one entry may need a whole snapshot before it
         // can help to commit.
