@@ -154,7 +154,8 @@ impl Driver<'_> {
 
     /// Returns whether the cluster relies on nothing that a node which is down has promised.
     pub(super) fn may_forget(&self, node: ProcessId) -> bool {
-        self.sim.observer().judge.has_released_without(node, &self.operated.retired)
+        let is_blank = self.operated.blank == Some(node);
+        self.sim.observer().judge.has_released_without(node, &self.operated.retired, is_blank)
             && !self.has_promises_in_flight(node)
     }
 

@@ -1,5 +1,6 @@
 //! The step `replace`, after other operations and faults.
 
+use super::by_the_book::join;
 use super::{PRODUCTION, checked_in_full, put};
 use crate::support::{bulk, fails};
 
@@ -13,6 +14,15 @@ fn a_retired_node_does_not_block_a_second_replacement() {
         for seed in 0..bulk(5, 30) {
             checked_in_full(&fields, seed);
         }
+    }
+}
+
+#[test]
+fn the_founder_of_a_forced_cluster_can_be_replaced() {
+    let forced = format!(r#"{}, {{ "force_new_cluster": 0 }}, {}"#, put("v"), join([1, 2]));
+    let fields = format!(r#"{PRODUCTION}, "steps": [{forced}, {{ "replace": 0 }}, {{ "replace": 0 }}]"#);
+    for seed in 0..bulk(5, 100) {
+        checked_in_full(&fields, seed);
     }
 }
 

@@ -104,6 +104,11 @@ impl NodeKind for InServer {
         contents(&Wal::recover(files(LOG), files(TAIL), files(SNAPSHOT), 0).ok()?.durable)
     }
 
+    /// A guest may number its entries by the founders, or compute its configuration from them.
+    fn can_start_blank(&self) -> bool {
+        matches!(self, Self::Builtin)
+    }
+
     fn holds(&self, files: Files<'_>, state: &DiskState) -> bool {
         let Ok(found) = Wal::recover(files(LOG), files(TAIL), files(SNAPSHOT), 0) else { return false };
         let summary = |disk: &DiskState| {

@@ -62,6 +62,11 @@ pub(crate) trait NodeKind: Send + Sync {
         None
     }
 
+    /// Returns whether a node can start without knowing the founders of its cluster.
+    fn can_start_blank(&self) -> bool {
+        false
+    }
+
     /// Returns whether these files are known to hold exactly this state.
     fn holds(&self, _: Files<'_>, _: &DiskState) -> bool {
         false

@@ -28,6 +28,8 @@ pub(crate) struct Operated {
     pub(crate) explicit_changes: Vec<Vec<Change>>,
     /// The former members that stay down until the replacement in progress is done.
     pub(crate) retired: Vec<ProcessId>,
+    /// The node that starts without a configuration until then.
+    pub(crate) blank: Option<ProcessId>,
     backups: BTreeMap<ProcessId, Backup>,
     cluster_backup: Option<ClusterBackup>,
 }
@@ -71,10 +73,11 @@ impl Driver<'_> {
     /// Makes all changes take effect when a node starts next, and tells the oracles its rules.
     pub(crate) fn declare_changes(&mut self) {
         let bug = build::mutation(&self.scenario).expect("the run has started with it");
-        let founders = self.founders();
         let mut rules = Vec::new();
         for node in all_nodes(&self.sim) {
             let kind = &self.kinds[node];
+            let founders =
+                if self.operated.blank == Some(node) { Configuration::default() } else { self.founders() };
             let options = self.options_of(node.0);
             self.sim.set_config(node, kind.process(build::node_config(node, &founders, &options, bug), true));
             let mut own = build::rules(kind, &options, self.scenario.strict);

@@ -6,10 +6,10 @@ use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::record::{Members, StepResult};
 use seaworthy_node::Feature;
 use seaworthy_scenario::{
-    Change, Crash, LieAboutFsync, MemberChange, MemberChanges, Nodes, Propose, Replace, Step, Target,
+    Change, Compact, Crash, LieAboutFsync, MemberChange, MemberChanges, Nodes, Propose, Replace, Step, Target,
 };
 use sim_core::record::MarkKind;
-use sim_core::{Fault, ProcessId, VirtualTime};
+use sim_core::{EventKind, Fault, ProcessId, VirtualTime};
 
 /// Why a replacement ends early.
 pub(crate) enum Unfinished {
@@ -24,6 +24,16 @@ impl From<Halt> for Unfinished {
     fn from(halt: Halt) -> Self {
         Self::Halt(halt)
     }
+}
+
+/// What a replacement belongs to.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Occasion {
+    /// A step that ends the run unless it finishes.
+    Step,
+    StepThatMayFail,
+    /// A drill. The disks are healed already, and must stay as fast as they are.
+    Drill,
 }
 
 /// Returns the running leader of the highest term.
@@ -58,10 +68,17 @@ impl Executor<'_> {
 
         let replaced = self.try_to_replace(old, new, replace);
         self.driver.operated.retired.clear();
+        if self.driver.operated.blank.take().is_some() {
+            self.driver.declare_changes();
+        }
+
         let why = match replaced {
             Ok(()) => return Ok(()),
             Err(Unfinished::Halt(halt)) => return Err(halt),
             Err(Unfinished::Waits(what)) => format!("no leader could {what}"),
+            Err(Unfinished::UnsafeToWipe) if self.could_lead_alone(old) => {
+                format!("node {old} was once the only voter, and could elect itself: name another in `with`")
+            }
             Err(Unfinished::UnsafeToWipe) => {
                 format!("too many nodes lack the removal of node {old} to wipe its disk")
             }
@@ -98,10 +115,16 @@ impl Executor<'_> {
             self.driver.record_result(StepResult::NoEffect);
             return Ok(());
         }
-        self.exchange(old, new, deadline, Self::replace_disk)
+
+        self.exchange(
+            old,
+            new,
+            deadline,
+            if replace.may_fail { Occasion::StepThatMayFail } else { Occasion::Step },
+        )
     }
 
-    /// Replaces a member of a healed cluster. A wiped disk stays as fast as it is.
+    /// Replaces a member of a healed cluster, in a drill.
     pub(crate) fn replace_member(
         &mut self,
         old: ProcessId,
@@ -109,16 +132,16 @@ impl Executor<'_> {
         deadline: VirtualTime,
     ) -> Result<(), Unfinished> {
         self.wait_until(deadline, "be elected", |sim| leader(sim).is_some())?;
-        self.exchange(old, new, deadline, Self::wipe_disk)
+        self.exchange(old, new, deadline, Occasion::Drill)
     }
 
-    /// Removes `old` and adds `new`. If they are the same node, calls `empty_disk` in between.
+    /// Removes `old` and adds `new`. If they are the same node, wipes its disk in between.
     fn exchange(
         &mut self,
         old: ProcessId,
         new: ProcessId,
         deadline: VirtualTime,
-        empty_disk: fn(&mut Self, ProcessId) -> Result<(), Halt>,
+        occasion: Occasion,
     ) -> Result<(), Unfinished> {
         let votes = leader(&self.driver.sim)
             .is_none_or(|(_, it)| !it.members.contains(old) || it.members.is_voter(old));
@@ -130,29 +153,69 @@ impl Executor<'_> {
         self.change_until(MemberChange::Remove, old, deadline, |members| !members.contains(old))?;
         self.step(&Step::Crash(Crash::of(Target::Node(old.0))))?;
 
-        if new == old {
-            while !self.driver.may_forget(old) {
-                if !self.pause_before_retry(deadline, |_| false)? {
-                    return Err(Unfinished::UnsafeToWipe);
-                }
+        if new != old {
+            return Ok(());
+        }
+
+        while !self.driver.may_forget(old) {
+            if occasion == Occasion::Step && self.could_lead_alone(old) {
+                self.prepare_blank_start(old)?;
             }
-            empty_disk(self, old)?;
-            self.add_member(new, votes, deadline)?;
-            if !self.driver.operated.retired.is_empty() {
-                self.wait_for_log(new, deadline)?;
+            if !self.pause_before_retry(deadline, |_| false)? {
+                return Err(Unfinished::UnsafeToWipe);
             }
+        }
+
+        self.step(&Step::Wipe(Nodes { nodes: Target::Node(old.0) }))?;
+        if occasion != Occasion::Drill {
+            self.renew_disk(old)?;
+        }
+        self.add_member(new, votes, deadline)?;
+        if !self.driver.operated.retired.is_empty() || self.driver.operated.blank.is_some() {
+            self.wait_for_log(new, deadline)?;
         }
         Ok(())
     }
 
-    fn wipe_disk(&mut self, node: ProcessId) -> Result<(), Halt> {
-        self.step(&Step::Wipe(Nodes { nodes: Target::Node(node.0) }))
+    /// Returns whether all that forbids the wipe of a removed node is that it was once the only voter.
+    fn could_lead_alone(&self, node: ProcessId) -> bool {
+        let judge = &self.driver.sim.observer().judge;
+        let is_released =
+            |is_blank| judge.has_released_without(node, &self.driver.operated.retired, is_blank);
+        is_released(true) && !is_released(false)
     }
 
-    /// Gives a node an empty disk, without the faults of its old one.
-    fn replace_disk(&mut self, process: ProcessId) -> Result<(), Halt> {
-        self.wipe_disk(process)?;
+    /// Compacts the logs of the members. Once none can send a removed node a configuration from before its
+    /// removal, lets it start without one.
+    fn prepare_blank_start(&mut self, node: ProcessId) -> Result<(), Halt> {
+        let sim = &self.driver.sim;
+        let Some((_, led)) = leader(sim).filter(|_| self.driver.kinds[node].can_start_blank()) else {
+            return Ok(());
+        };
+        let has_old_entries = |other: &ProcessId| {
+            led.members.contains(*other)
+                && sim.is_up(*other)
+                && state_of(sim, *other).log.base() < led.members_index
+        };
+        let uncompacted = Vec::from_iter(all_nodes(sim).filter(has_old_entries));
+        let awaits_message = sim.pending_events().iter().any(|event| match event.what {
+            EventKind::Message { id, .. } => id.to == node && id.from.0 < self.driver.scenario.nodes,
+            _ => false,
+        });
 
+        if uncompacted.is_empty() && !awaits_message {
+            self.driver.operated.blank = Some(node);
+            self.driver.declare_changes();
+        }
+        for ProcessId(member) in uncompacted {
+            self.step(&Step::Snapshot(Nodes { nodes: Target::Node(member) }))?;
+            self.step(&Step::Compact(Compact { nodes: Target::Node(member), keep: 0 }))?;
+        }
+        Ok(())
+    }
+
+    /// Ends the faults of a disk, because a new one has taken its place.
+    fn renew_disk(&mut self, process: ProcessId) -> Result<(), Halt> {
         let options = self.driver.scenario.storage.of(process.0);
         self.driver.inject(&Fault::HealDisk { process })?;
         if options.capacity.is_some() {

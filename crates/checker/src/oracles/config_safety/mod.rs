@@ -78,6 +78,11 @@ impl ConfigSafety {
         Self { starting_points: vec![StartingPoint::default(); usize::from(nodes)] }
     }
 
+    /// Forgets the configuration that a node began with, because it begins again.
+    pub(super) fn forget(&mut self, process: ProcessId) {
+        self.starting_points[process.index()].initial = None;
+    }
+
     fn check_report(
         &mut self,
         process: ProcessId,

@@ -55,7 +55,10 @@ impl Judge {
             Directive::Contents { node, disk } => {
                 self.losses.contents.insert(*node, DiskState::from(disk).log);
             }
-            Directive::Replaced { node } if exists(node) => self.oracles.durable_vote.forget(*node),
+            Directive::Replaced { node } if exists(node) => {
+                self.oracles.durable_vote.forget(*node);
+                self.oracles.config_safety.forget(*node);
+            }
             Directive::NewCluster { node, disk, lost } if exists(node) => self.begin_anew(*node, disk, *lost),
             Directive::DataRestored { node } => self.regain_data(*node),
             Directive::Backup => self.back_up(),

@@ -22,12 +22,13 @@ impl Judge {
     /// its disk. The caller must make sure that none of its promises is still in flight.
     #[must_use]
     pub fn has_released(&self, node: ProcessId) -> bool {
-        self.has_released_without(node, &[])
+        self.has_released_without(node, &[], false)
     }
 
     /// Returns the same, if the `absent` nodes stay down until `node` has the committed log again.
+    /// `is_blank` says that it starts without a configuration, and receives none from before its removal.
     #[must_use]
-    pub fn has_released_without(&self, node: ProcessId, absent: &[ProcessId]) -> bool {
+    pub fn has_released_without(&self, node: ProcessId, absent: &[ProcessId], is_blank: bool) -> bool {
         let committed = &self.committed;
         let all = || committed.configurations();
         let mut removals = all().filter(|(index, members)| {
@@ -65,7 +66,12 @@ impl Judge {
         }
 
         !all().any(|(index, members)| {
-            index <= removal.max(stopped) && members.is_voter(node) && members.is_quorum(lacks_removal)
+            // A configuration with one voter matters only to that voter.
+            let is_unused = is_blank && members.is_quorum(|voter| voter == node);
+            index <= removal.max(stopped)
+                && !is_unused
+                && members.is_voter(node)
+                && members.is_quorum(lacks_removal)
         })
     }
 
