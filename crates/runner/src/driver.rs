@@ -241,6 +241,9 @@ impl<'s> Driver<'s> {
         {
             self.waive_for_restart(process);
         }
+        if let Fault::SetHonesty { process, .. } = *fault {
+            self.operated.may_have_lied.insert(process);
+        }
 
         self.add_fault_to_result(fault);
         self.sim.inject(fault).map_err(|why| self.impossible(why.to_string()))

@@ -30,6 +30,8 @@ pub(crate) struct Operated {
     pub(crate) retired: Vec<ProcessId>,
     /// The node that starts without a configuration until then.
     pub(crate) blank: Option<ProcessId>,
+    /// The nodes whose backups may lack data that an fsync has reported as durable.
+    pub(crate) may_have_lied: BTreeSet<ProcessId>,
     backups: BTreeMap<ProcessId, Backup>,
     cluster_backup: Option<ClusterBackup>,
 }

@@ -88,7 +88,9 @@ impl Driver<'_> {
         let mut disks = Vec::new();
         for node in all_nodes(&self.sim) {
             let files = self.durable_files(node);
-            let is_honest = self.has_files(node, &files) || self.is_durable_state(node, &files);
+            let is_honest = !self.operated.may_have_lied.contains(&node)
+                || self.has_files(node, &files)
+                || self.is_durable_state(node, &files);
             if !is_honest || judge.has_lost_data(node) {
                 return;
             }
