@@ -155,7 +155,10 @@ impl Walker {
         let stacks = cursors.into_values().map(|cursor| self.stack(memory, cursor, FRAMES_MAX));
         let own = stacks.filter(|stack| !stack.frames.is_empty());
         let thread = |mut stack: Stack| {
-            stack.hide_adapter();
+            // A lock of the adapter's own, such as that of its state machine, may be why the node is stuck.
+            if !matches!(stack.call().as_str(), "Lock" | "RLock") {
+                stack.hide_adapter();
+            }
             Thread { waits_in: stack.call(), frames: stack.frames }
         };
         own.map(thread).collect()
