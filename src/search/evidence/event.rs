@@ -1,9 +1,10 @@
 //! The events that an entry can demand before a violation, and the records that show them.
 
-use crate::record::{MessageFacts, Note, ProgramNote, ReadKind, Record, Refusal, Role};
+use crate::record::{Members, MessageFacts, Note, ProgramNote, ReadKind, Record, Refusal, Role};
 use sim_core::ProcessId;
 use sim_core::record::MarkKind;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 
 macro_rules! events {
     ($($event:ident $name:literal)*) => {
@@ -31,6 +32,8 @@ events! {
     NeedlessTruncation "needless_truncation"
     CommitBeyondMessage "commit_beyond_message"
     OldSnapshotInstalled "old_snapshot_installed"
+    EntryWithoutLeader "entry_without_leader"
+    NonVoterCampaign "non_voter_campaign"
     LeaderRemoved "leader_removed"
     LeaseRead "lease_read"
     Transfer "transfer"
@@ -63,12 +66,18 @@ impl Event {
 #[derive(Default)]
 struct NodeState {
     is_leader: bool,
-    is_voter: bool,
+    /// `None` until it reports a configuration.
+    is_voter: Option<bool>,
     applied: u64,
+    /// The last term in which it was a candidate or the leader.
+    own_term: u64,
     /// The term of the entries from each index on.
     terms: BTreeMap<u64, u64>,
     /// The sender and the last index of the last message, if that was an `AppendEntries`.
     append: Option<(ProcessId, u64)>,
+    /// The indexes that a message has announced as committed beyond its last entry. A program may receive
+    /// other messages before it handles that one.
+    unchecked: Option<RangeInclusive<u64>>,
     /// The lease reads that have no answer yet.
     lease_reads: BTreeSet<u64>,
 }
@@ -83,6 +92,11 @@ impl NodeState {
 #[derive(Default)]
 pub(super) struct EventFinder {
     nodes: BTreeMap<ProcessId, NodeState>,
+    /// The highest index that any node has appended, for each term that had a candidate.
+    last_indexes: BTreeMap<u64, u64>,
+    /// The first configuration with voters. Some Rafts have it in their logs.
+    founders: Option<Members>,
+    has_config_changed: bool,
     /// Whether a step has asked for an election that has not begun.
     is_campaign_forced: bool,
 }
@@ -110,8 +124,12 @@ impl EventFinder {
             }
             Record::Delivered { id, facts } => {
                 node.append = match *facts {
-                    MessageFacts::AppendEntries { prev_index, entries, .. } => {
-                        Some((id.from, prev_index.saturating_add(entries.into())))
+                    MessageFacts::AppendEntries { prev_index, entries, commit, .. } => {
+                        let last = prev_index.saturating_add(entries.into());
+                        if commit > last {
+                            node.unchecked = Some(last + 1..=commit);
+                        }
+                        Some((id.from, last))
                     }
                     _ => None,
                 };
@@ -129,21 +147,32 @@ impl EventFinder {
     fn events_of_note(&mut self, process: ProcessId, note: &Note) -> Vec<Event> {
         let node = self.nodes.entry(process).or_default();
         match note {
-            Note::Role { role, .. } => {
+            Note::Role { role, term } => {
+                if matches!(role, Role::Candidate | Role::Leader) {
+                    node.own_term = *term;
+                    self.last_indexes.entry(*term).or_default();
+                }
                 let was_leader = core::mem::replace(&mut node.is_leader, *role == Role::Leader);
                 let campaigns = matches!(role, Role::Candidate | Role::PreCandidate);
                 those([
                     (Event::Elected, node.is_leader),
                     (Event::Deposed, was_leader && !node.is_leader),
                     (Event::Campaign, campaigns),
+                    (Event::NonVoterCampaign, campaigns && node.is_voter == Some(false)),
                     (Event::ForcedCampaign, campaigns && core::mem::take(&mut self.is_campaign_forced)),
                 ])
             }
-            Note::Members { index, members } => {
-                let was_voter = core::mem::replace(&mut node.is_voter, members.is_voter(process));
+            Note::Members { members, .. } => {
+                if !members.voters.is_empty() {
+                    let members: &Members = members;
+                    self.has_config_changed |=
+                        self.founders.get_or_insert_with(|| members.clone()) != members;
+                }
+                let is_voter = members.is_voter(process);
+                let was_voter = node.is_voter.replace(is_voter) == Some(true);
                 those([
-                    (Event::ConfigChange, *index > 0),
-                    (Event::Removed, (was_voter || node.is_leader) && !node.is_voter),
+                    (Event::ConfigChange, self.has_config_changed),
+                    (Event::Removed, (was_voter || node.is_leader) && !is_voter),
                     (Event::LeaderRemoved, node.is_leader && !members.voters.contains(&process)),
                     (Event::SoleVoter, members.voters == [process]),
                 ])
@@ -154,7 +183,13 @@ impl EventFinder {
                 if node.term_at(*index) != Some(*term) {
                     node.terms.insert(*index, *term);
                 }
-                Vec::new()
+                node.unchecked.take_if(|range| range.contains(index));
+
+                let Some(last) = self.last_indexes.get_mut(term).filter(|last| **last < *index) else {
+                    return Vec::new();
+                };
+                *last = *index;
+                those([(Event::EntryWithoutLeader, node.own_term != *term)])
             }
             Note::Truncate { from } => {
                 let own = node.term_at(*from);
@@ -165,7 +200,7 @@ impl EventFinder {
                 those([(Event::Truncation, true), (Event::NeedlessTruncation, is_needless)])
             }
             Note::Commit { index } => {
-                let is_beyond = !node.is_leader && node.append.is_some_and(|(_, last)| *index > last);
+                let is_beyond = node.unchecked.as_ref().is_some_and(|range| range.contains(index));
                 those([(Event::CommitBeyondMessage, is_beyond)])
             }
             Note::Apply { index, .. } => {
