@@ -29,15 +29,21 @@ impl Program<'_> {
         let ran = self.run(&format!("fuzz --seed 1 --runs {runs} --no-capsule --format json"))?;
         let report = ran.json()?;
         let new = &report["failures"][0]["new_signatures"];
+        let why = &report["failures"][0]["not_accepted"];
         let replay = &report["runs"][0]["replay"];
-        ensure!(ran.code == Some(0), "the campaign has a failure of a new kind: {new}\nreplay: {replay}");
+        ensure!(ran.code == Some(0), "the campaign has a new failure: {new} {why}\nreplay: {replay}");
         ran.check(number(&report, "runs_done")? == runs, &format!("the campaign did not make {runs} runs"))?;
+        let is_narrow = |entry: &Value| entry["may_hide_others"] == false && !entry["rate"].is_null();
+        ran.check(
+            array(&report, "accepted")?.iter().all(is_narrow),
+            "an entry lacks its evidence or its rate",
+        )?;
         self.job.say(format!("{runs} random runs: {} fail in accepted ways", report["accepted_runs"]));
         Ok(report)
     }
 
     /// Checks that the search finds each `tamper_` bug that fits the node, of which there are `count`. The
-    /// gate tries only one.
+    /// project file is in force. The gate tries only one.
     pub(super) fn finds_tamperings(&self, runs: u64, count: usize) -> Result<()> {
         let listed = self.passes("mutations")?;
         let mut bugs: Vec<&str> =

@@ -28,5 +28,5 @@ pub(crate) fn check(job: &Job) -> Result<()> {
 
     let report = unguarded(job)?.campaign(job.size.pick([100, 500, 20_000]))?;
     ensure!(number(&report, "accepted_runs")? > 0, "the search finds nothing without the guards");
-    Ok(())
+    unguarded(job)?.finds_tamperings(20_000, 11)
 }

@@ -75,7 +75,9 @@ fn nodes_and_mutations_describe_a_program() {
 fn the_built_in_node_is_never_the_default_without_notice() {
     let package = idle();
     let module = package.path().join("my raft");
-    go(package.path(), "run short.json").ends(0, &["the default node is Seaworthy's own; add --go DIR"]);
+    for command in ["run short.json", "fuzz --runs 1"] {
+        go(package.path(), command).ends(2, &["cannot tell which Raft", "my raft'\n", "--node builtin"]);
+    }
     go(&module, "run ../short.json --mutation dies").ends(1, &["on idle@3", " --go . "]);
     go(&module, "score --seeds 0..1 --jobs 1").ends(1, &["skipped: idle lacks snapshots"]);
     go(module.join("docs"), "fuzz").ends(3, &["--go .: there are no Go files"]);
@@ -84,6 +86,14 @@ fn the_built_in_node_is_never_the_default_without_notice() {
     assert_eq!(ran.stderr, "");
     go(&module, "run ../short.json --go . --node other").ends(2, &["--go starts the node idle"]);
     go(&module, "run ../short.json --go . --node-command true").ends(2, &["cannot be used with"]);
+}
+
+#[test]
+fn the_only_package_of_a_project_is_the_default() {
+    let package = idle();
+    package.write("seaworthy.toml", "[node.idle]\ngo = \"my raft\"\n");
+    go(package.path(), "fuzz --seed 1 --runs 1 --no-capsule").ends(1, &["on idle@3"]);
+    go(package.path(), "fuzz --seed 1 --runs 1 --node builtin").ends(0, &["PASS"]);
 }
 
 #[cfg(unix)]

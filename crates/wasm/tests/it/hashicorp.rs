@@ -34,6 +34,13 @@ fn module(more: &str, files: &[(&str, &str)]) -> Package {
     package
 }
 
+/// Returns a scenario of the example without its demand for a violation.
+fn without_expectation(directory: &str, name: &str) -> String {
+    let text =
+        fs::read_to_string(root().join(format!("{EXAMPLE}/{directory}/{name}.json"))).expect("it exists");
+    text.split_inclusive('\n').filter(|line| !line.starts_with("  \"expect\"")).collect()
+}
+
 #[test]
 fn each_finding_fails_and_is_explained() {
     let files = fs::read_dir(root().join(EXAMPLE).join("findings")).unwrap().count();
@@ -42,6 +49,21 @@ fn each_finding_fails_and_is_explained() {
     for (name, text) in FINDINGS {
         go(EXAMPLE, &format!("explain findings/{name}.json --quick --width 300")).ends(0, &[text]);
     }
+}
+
+#[test]
+fn each_finding_has_the_evidence_of_its_own_entry() {
+    let package = Package::new(&[]);
+    for (name, _) in FINDINGS {
+        package.write(&format!("{name}.json"), &without_expectation("findings", name));
+    }
+
+    let run = || CommandOutput::of(program(EXAMPLE, "run").arg(package.path())).ends(0, &[]).stdout;
+    let output = run();
+    for (name, _) in FINDINGS {
+        assert!(output.contains(&format!("KNOWN {name} on hashicorp-raft@1.7.3  `{name}`")), "{output}");
+    }
+    assert_eq!(output, run());
 }
 
 #[test]
@@ -88,6 +110,8 @@ fn the_search_finds_the_reported_bugs_and_nothing_unknown() {
         let arguments = format!("fuzz --seed {seed} --runs {} --no-capsule --format json", bulk(60, 3_000));
         let report: Value = serde_json::from_str(&go(EXAMPLE, &arguments).ends(0, &[]).stdout).unwrap();
         assert!(report["accepted_runs"].as_u64().unwrap() > 0);
+        let accepted = report["accepted"].as_array().unwrap();
+        assert!(accepted.iter().all(|one| one["may_hide_others"] == false && !one["rate"].is_null()));
         // The configuration with which a cluster begins is no change.
         let tally = |name: &str| report["tally"][name].as_u64().unwrap();
         assert!((1..tally("runs")).contains(&tally("changed_members")), "{}", report["tally"]);
@@ -95,7 +119,6 @@ fn the_search_finds_the_reported_bugs_and_nothing_unknown() {
         if skips_until_night("the search finds the reported bugs of hashicorp/raft") {
             continue;
         }
-        let accepted = report["accepted"].as_array().unwrap();
         for signature in REPORTED {
             let is_it = |one: &&Value| one["signature"].as_str().unwrap().contains(signature);
             assert!(
@@ -142,13 +165,46 @@ fn with_our_fixes_the_findings_and_the_search_pass() {
         for (directory, name, node) in
             findings.into_iter().chain([("filestore", "pipeline_deadlock", "filestore")])
         {
-            let text = fs::read_to_string(root().join(format!("{EXAMPLE}/{directory}/{name}.json"))).unwrap();
-            let lines = text.lines().filter(|line| !line.starts_with("  \"expect\""));
-            package.write("fixed.json", &lines.collect::<Vec<_>>().join("\n"));
+            package.write("fixed.json", &without_expectation(directory, name));
             let ran = go(package.path(), &format!("run fixed.json --go {node}")).ends(0, &["PASS"]);
             assert!(!ran.stdout.contains("never reached"), "{ran:?}");
         }
         go(package.path(), "fuzz --seed 1 --runs 10000").ends(0, &["10000 runs"]);
+    }
+}
+
+/// Runs a campaign with the project file of the example.
+fn campaign(package: &Package, seed: u64, runs: u64) -> CommandOutput {
+    let mut fuzz =
+        program(package.path(), &format!("fuzz --seed {seed} --runs {runs} --no-capsule --project"));
+    CommandOutput::of(fuzz.arg(root().join(EXAMPLE).join("seaworthy.toml")))
+}
+
+#[test]
+fn the_project_file_does_not_hide_a_library_that_commits_with_half_of_its_voters() {
+    if skips_until_night("a hashicorp/raft that commits with half of its voters fails") {
+        return;
+    }
+    let package = module_with_library();
+    let source = fs::read_to_string(package.path().join("raft/commitment.go")).unwrap();
+    package.write("raft/commitment.go", &source.replace("(len(matched)-1)/2", "len(matched)/2"));
+
+    for seed in 1..4 {
+        campaign(&package, seed, 3_000).ends(1, &["FAIL leader_completeness"]);
+    }
+}
+
+#[test]
+fn the_project_file_does_not_hide_a_state_machine_that_never_unlocks() {
+    let source = include_str!("../locked/seaworthy.go");
+    let package = module("", &[("seaworthy.go", source)]);
+    for seed in bulk(1..2, 1..11) {
+        campaign(&package, seed, 150).ends(1, &["FAIL convergence", "for a lock at seaworthy.go:"]);
+    }
+
+    if !skips_until_night("the same state machine passes if it unlocks") {
+        package.write("seaworthy.go", &source.replace("// The bug: no Unlock.", "defer c.Unlock()"));
+        campaign(&package, 1, 150).ends(0, &["PASS"]);
     }
 }
 
