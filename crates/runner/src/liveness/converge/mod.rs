@@ -258,7 +258,11 @@ impl Liveness<'_, '_> {
 
     /// Returns whether a leader has no vote, although its options say that it steps down then.
     fn should_have_left(&self, leader: ProcessId) -> bool {
-        !state_of(&self.driver.sim, leader).members.is_voter(leader)
+        let members = &state_of(&self.driver.sim, leader).members;
+        // Another Raft may let a learner lead, as openraft does.
+        let is_lenient = self.driver.sim.observer().judge.is_lenient(leader);
+        let may_lead = if is_lenient { members.contains(leader) } else { members.is_voter(leader) };
+        !may_lead
             && self.driver.options_of(leader.0).step_down_on_removal
             && self.driver.kinds[leader].declaration().has(Feature::LeadAfterRemoval)
     }
