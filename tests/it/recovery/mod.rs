@@ -82,8 +82,9 @@ fn a_restore_warns_of_entries_on_a_single_backup_only_if_they_are_replaced() {
     for (first, is_lost) in [("[0, 1]", false), ("[1, 2]", true)] {
         let fields = format!(
             r#"{PRODUCTION}, "steps": [{{ "elect": 0 }}, {SYNCED}, {{ "hold_writes": [1, 2] }},
-            {{ "propose": "x" }}, {{ "sleep": "20ms" }}, {{ "backup": "all" }}, {{ "release_writes": [1, 2] }},
-            {SYNCED}, {{ "crash": "all" }}, {{ "restore": "all" }}, {{ "restart": {first} }}, {{ "sleep": "2s" }}]"#
+            {{ "propose": {{ "command": "x", "count": 9 }} }}, {{ "sleep": "20ms" }}, {{ "backup": "all" }},
+            {{ "release_writes": [1, 2] }}, {SYNCED}, {{ "snapshot": "all" }}, {{ "compact": "all" }}, {{ "sleep": "50ms" }},
+            {{ "crash": "all" }}, {{ "restore": "all" }}, {{ "restart": {first} }}, {{ "sleep": "2s" }}]"#
         );
         assert_eq!(checked_in_full(&fields, 1).lost_entry.is_some(), is_lost);
     }

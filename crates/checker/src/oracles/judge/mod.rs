@@ -138,6 +138,7 @@ impl Judge {
     pub fn conclude(&mut self, stamp: Stamp) {
         self.linearizability.conclude(stamp, &mut self.violations);
         self.look_for_missing_entries(stamp);
+        self.look_for_undone_commits();
     }
 
     /// Checks durability only at crashes and recoveries.

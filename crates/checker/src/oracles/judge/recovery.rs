@@ -66,13 +66,15 @@ impl Judge {
         else {
             return;
         };
+        self.cluster.restore();
         let log = core::mem::replace(&mut self.committed, committed);
         let acknowledged = self.linearizability.last_acknowledged(log.last_index());
         if log.last_index() > self.committed.last_index() {
-            self.recoveries.undone.push(UndoneCommits { log, acknowledged });
+            self.recoveries
+                .undone
+                .push(UndoneCommits { log: self.read_from_disks(&log).unwrap_or(log), acknowledged });
         }
 
-        self.cluster.restore();
         self.oracles = oracles;
         self.flow_control = FlowControl::default();
         self.losses = Losses { compares_commits: true, lost_entry: self.losses.lost_entry, ..losses };
@@ -80,6 +82,18 @@ impl Judge {
             self.note_stop(node);
         }
         self.look_for_undone_commits();
+    }
+
+    /// Returns an undone log with the entries that it has forgotten since the backup, if a disk has it all.
+    fn read_from_disks(&self, undone: &CommittedLog) -> Option<CommittedLog> {
+        let end = undone.last_index();
+        let mut holder =
+            self.cluster.nodes.iter().find(|node| undone.agrees(&node.durable.log, end))?.clone();
+        holder.log.copy_from(&holder.durable.log);
+
+        let mut log = self.committed.clone();
+        log.extend_to(&holder, end);
+        Some(log)
     }
 
     /// Forgets the old cluster, because a new one begins with this disk. All findings stay.
@@ -102,7 +116,7 @@ impl Judge {
     }
 
     /// Reports the entries that were committed before a restore, and that no disk has.
-    fn look_for_undone_commits(&mut self) {
+    pub(super) fn look_for_undone_commits(&mut self) {
         for undone in core::mem::take(&mut self.recoveries.undone) {
             let end = undone.log.last_index();
             let mut missing =
