@@ -2,7 +2,7 @@
 
 use crate::support::{bulk, directory_with, printed};
 use seaworthy::Run;
-use seaworthy::fuzz::{LIMITS, Strategy, Warnings, draw, draw_by, within_model};
+use seaworthy::fuzz::{LIMITS, Strategy, Warnings, draw, draw_by, run_seed, within_model};
 
 #[test]
 fn the_correct_node_has_no_warning_within_the_model() {
@@ -13,6 +13,17 @@ fn the_correct_node_has_no_warning_within_the_model() {
             let warnings = Warnings::of_run(&outcome);
             assert!(outcome.verdict.as_expected() && warnings.is_empty(), "{strategy} {seed}: {warnings:?}");
         }
+    }
+}
+
+#[test]
+fn a_splice_has_leases_only_if_its_clocks_and_timeouts_allow_them() {
+    for scenario in
+        (0..5_000).map(|index| draw_by(Strategy::Splice, run_seed(1, index))).filter(|it| it.raft.lease_reads)
+    {
+        let timeout = |node| scenario.options_of(node).election_timeout.0;
+        assert!((0..scenario.nodes).all(|node| timeout(node) == timeout(0)), "{}", scenario.seed);
+        assert!(!scenario.steps.iter().any(|step| step.verb() == "set_clock"), "{}", scenario.seed);
     }
 }
 

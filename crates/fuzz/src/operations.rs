@@ -81,6 +81,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
             let fail = Step::FailRead(FailRead { nodes: Target::node(node), after: stream.below(3) });
             vec![stopped(node, fail), vec![Step::Restart(one(node))]]
         }
+        Procedure::Redirect if nodes == 1 => Vec::new(),
         Procedure::Redirect => {
             let to = Target::node(node);
             let reaches = Target::node(other_node(stream, node, nodes));

@@ -175,6 +175,11 @@ const fn can_move(step: &Step) -> bool {
 
 /// Changes one option, or none.
 fn switch(stream: &mut RandomStream, scenario: &mut Scenario) {
+    // Clocks and timeouts that were drawn without leases may break them.
+    let allows_leases = scenario.clocks.is_empty()
+        && scenario.node_options.values().all(|options| options.election_timeout.is_none())
+        && !scenario.steps.iter().any(|step| matches!(step, Step::SetClock(_)));
+
     let raft = &mut scenario.raft;
     let own_quorums = scenario.node_options.values().any(|change| change.check_quorum.is_some());
 
@@ -183,7 +188,7 @@ fn switch(stream: &mut RandomStream, scenario: &mut Scenario) {
         1 => raft.pre_vote = !raft.pre_vote,
         2 if !own_quorums => {
             raft.check_quorum = !raft.check_quorum;
-            raft.lease_reads = raft.check_quorum && stream.coin();
+            raft.lease_reads = raft.check_quorum && stream.coin() && allows_leases;
         }
         3 => raft.entries_per_append = if raft.entries_per_append == 1 { 64 } else { 1 },
         4 => raft.snapshot_after = if raft.snapshot_after.is_none() { Some(2) } else { None },

@@ -7,9 +7,6 @@ use crate::program::Program;
 use anyhow::{Result, ensure};
 use std::sync::Mutex;
 
-/// The bugs that need a damaged disk.
-const BEYOND_MODEL: &[&str] = &[];
-
 pub(crate) fn run(job: &Job) -> Result<()> {
     let programs = [builds::sized(job)?, builds::debug(job)?].map(|path| Program::new(job, path));
     let listed = programs[0].passes("mutations")?;
@@ -40,9 +37,8 @@ pub(crate) fn run(job: &Job) -> Result<()> {
 /// seed 0.
 fn find(programs: &[Program; 2], bug: &str) -> Result<()> {
     let search = |seed: u32, options: &str| {
-let faults = if BEYOND_MODEL.contains(&bug) { " --beyond-model" } else { "" };
-let fuzz = format!("--quiet fuzz --seed {seed} --runs 20000 --jobs 1 --mutation {bug}{faults}");
-programs[0].fails(&format!("{fuzz} {options}"))
+        programs[0]
+            .fails(&format!("--quiet fuzz --seed {seed} --runs 20000 --jobs 1 --mutation {bug} {options}"))
     };
     let found = search(1, "--capsules $TMP/capsules")?;
     for seed in 2..=5 {

@@ -329,10 +329,7 @@ fn print_pass(
 
     let replay = replay_command(campaign, input);
     let next = look_at_warning(&tally.warnings, &replay);
-    // Some injected bugs show only on a damaged disk.
-    let beyond_model = replay.beyond_model || (campaign.within_model && campaign.mutation.is_some());
-    let longer = Replay { beyond_model, ..replay };
-    let next = next.unwrap_or_else(|| format!("{} --time 10min", longer.command("fuzz", None)));
+    let next = next.unwrap_or_else(|| format!("{} --time 10min", replay.command("fuzz", None)));
     let can_run = campaign.scenario.is_some() == input.scenario.is_some();
     if can_run && matches!(input.extent, Extent::Complete) { output.next(&next) } else { Ok(()) }
 }
