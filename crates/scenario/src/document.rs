@@ -115,7 +115,7 @@ pub struct Scenario {
     pub check_steps: bool,
     /// The verbs of steps that may do nothing, such as a `restart` of a random node. They get no such line.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schemars(with = "Vec<String>", extend("examples" = [["restart"]]))]
+    #[schemars(extend("examples" = [["restart"]]))]
     pub may_do_nothing: Vec<Verb>,
     /// Whether another Raft must keep every rule, as the built-in node must.
     /// Default: a breach that is harmless is only a note.

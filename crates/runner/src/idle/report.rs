@@ -125,7 +125,6 @@ pub struct IdleSteps(Vec<IdleRuns>);
 /// The runs in which one step was idle, with the lowest of their seeds and the reason in that run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct IdleRuns {
-    #[serde(flatten)]
     idle: IdleStep,
     runs: u64,
     seed: Seed,

@@ -14,7 +14,7 @@ struct Progress {
     is_done: bool,
     /// The first reason why a round or a part did nothing. It counts unless the step is done.
     doubt: Option<IdleReason>,
-    /// The first request that nobody took. It counts even if other requests were taken.
+    /// The first request that no node took. It counts even if other requests were taken.
     refusal: Option<IdleReason>,
 }
 
@@ -46,7 +46,7 @@ impl IdleTracker {
     pub(crate) fn new(scenario: &Scenario, is_open: bool) -> Self {
         use RecordKind::{Crashed, Dropped, Injected, Noted, OperationFailed, Resumed};
 
-        // Nobody has asked for a certain step of a drawn scenario.
+        // No user has asked for a certain step of a drawn scenario.
         if scenario.attachments.get::<Drawn>().is_some() {
             return Self::default();
         }
@@ -166,7 +166,7 @@ impl IdleTracker {
         }
 
         core::mem::take(&mut self.steps).into_iter().filter_map(|(step, progress)| {
-            let reason = progress.refusal.or(progress.doubt.filter(|_| !progress.is_done))?;
+            let reason = progress.refusal.or_else(|| progress.doubt.filter(|_| !progress.is_done))?;
             Some(IdleStep { step, verb: progress.verb.to_string(), reason })
         })
     }

@@ -40,3 +40,17 @@ impl<'de> Deserialize<'de> for Verb {
         deserializer.deserialize_str(Name)
     }
 }
+
+impl schemars::JsonSchema for Verb {
+    fn inline_schema() -> bool {
+        true
+    }
+
+    fn schema_name() -> std::borrow::Cow<'static, str> {
+        "Verb".into()
+    }
+
+    fn json_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
+        schemars::json_schema!({ "type": "string", "pattern": format!("^({})$", VERBS.join("|")) })
+    }
+}
