@@ -6,7 +6,9 @@ use seaworthy::Scenario;
 /// Returns the error about a scenario with these fields.
 #[track_caller]
 fn refusal(fields: &str) -> String {
-    Scenario::parse("x.json", &format!(r#"{{ "name": "x", {fields} }}"#)).unwrap_err().render(false, 200)
+    Scenario::parse("x.json", &format!(r#"{{ "name": "x", {fields} }}"#))
+        .expect_err("the scenario is refused")
+        .render(false, 200)
 }
 
 #[test]

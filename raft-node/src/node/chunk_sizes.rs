@@ -25,7 +25,7 @@ pub(super) struct ChunkSizes {
 impl ChunkSizes {
     /// Returns the size for a member in bytes, given the one in the options.
     pub(super) fn of(&self, member: NodeId, max: u32) -> u64 {
-        self.reduced.get(&member).copied().unwrap_or(max.into())
+        self.reduced.get(&member).copied().unwrap_or_else(|| max.into())
     }
 
     /// Takes over the chunks in flight of a leader that steps down, and forgets former members.
