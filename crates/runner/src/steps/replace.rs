@@ -151,6 +151,7 @@ impl Executor<'_> {
         }
 
         self.change_until(MemberChange::Remove, old, deadline, |members| !members.contains(old))?;
+        self.wait_for_successor(old, deadline)?;
         self.step(&Step::Crash(Crash::of(Target::Node(old.0))))?;
 
         if new != old {
@@ -173,6 +174,17 @@ impl Executor<'_> {
         self.add_member(new, votes, deadline)?;
         if !self.driver.operated.retired.is_empty() || self.driver.operated.blank.is_some() {
             self.wait_for_log(new, deadline)?;
+        }
+        Ok(())
+    }
+
+    /// Gives a removed node that still leads the time to hand over, if its options say that it steps down.
+    fn wait_for_successor(&mut self, old: ProcessId, deadline: VirtualTime) -> Result<(), Halt> {
+        let options = self.driver.options_of(old.0);
+        let has_successor = |sim: &Cluster<'_>| leader(sim).is_some_and(|(node, _)| node != old);
+        if options.step_down_on_removal && !has_successor(&self.driver.sim) {
+            let until = self.driver.sim.now().after(options.election_timeout.1.times(2));
+            self.driver.run_to(until.min(deadline), has_successor)?;
         }
         Ok(())
     }
