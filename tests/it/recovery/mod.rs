@@ -5,7 +5,7 @@ mod bugs;
 mod by_the_book;
 mod replacements;
 
-use crate::support::{bulk, fails, scenario};
+use crate::support::{bulk, directory_with, fails, printed, scenario};
 use seaworthy::fuzz::Warnings;
 use seaworthy::oracles::Judge;
 use seaworthy::record::{Cause, Directive, Record};
@@ -34,7 +34,8 @@ fn outdated_backup() -> String {
 
 fn recorded(fields: &str, seed: u64) -> (Outcome, Vec<(Stamp, Record)>) {
     let mut records = Vec::new();
-    let outcome = Run::new(&scenario(fields)).seed(seed).observer(&mut records).run().unwrap();
+    let outcome =
+        Run::new(&scenario(fields)).seed(seed).observer(&mut records).run().expect("this build has the bug");
     (outcome, records)
 }
 
@@ -42,7 +43,8 @@ fn recorded(fields: &str, seed: u64) -> (Outcome, Vec<(Stamp, Record)>) {
 fn judged(records: &[(Stamp, Record)]) -> Judge {
     let mut judge = Judge::new(3);
     for (stamp, record) in records {
-        let read: Record = serde_json::from_str(&serde_json::to_string(record).unwrap()).unwrap();
+        let line = serde_json::to_string(record).expect("a record can be written");
+        let read: Record = serde_json::from_str(&line).expect("the line was just written");
         judge.observe(*stamp, &read);
     }
     judge
@@ -51,7 +53,7 @@ fn judged(records: &[(Stamp, Record)]) -> Judge {
 /// Runs a scenario that must pass every check, without a waiver.
 #[track_caller]
 fn checked_in_full(fields: &str, seed: u64) -> Outcome {
-    let outcome = Run::new(&scenario(fields)).seed(seed).run().unwrap();
+    let outcome = Run::new(&scenario(fields)).seed(seed).run().expect("this build has the bug");
     assert_eq!(outcome.verdict, Verdict::Passed, "{outcome}: {fields}");
     assert_eq!((&outcome.voided[..], &outcome.excused), (&[][..], &None), "seed {seed}: {fields}");
     outcome
@@ -87,6 +89,16 @@ fn a_restore_warns_of_entries_on_a_single_backup_only_if_they_are_replaced() {
             {{ "crash": "all" }}, {{ "restore": "all" }}, {{ "restart": {first} }}, {{ "sleep": "2s" }}]"#
         );
         assert_eq!(checked_in_full(&fields, 1).lost_entry.is_some(), is_lost);
+    }
+}
+
+#[test]
+fn the_overview_shows_an_index_that_is_committed_again() {
+    for recovery in [RESTORE_ALL, FORCE_BACKUP] {
+        let steps = format!(r#""steps": [{}, {recovery}, {}]"#, outdated_backup(), get("old"));
+        let directory = directory_with("committed_again", &[("x.json", &scenario(&steps).to_text())]);
+        let text = printed(&directory, "run x.json", 0);
+        assert_eq!(text.matches("open session").count(), 2, "{text}");
     }
 }
 

@@ -124,7 +124,8 @@ fn assert_fair(drawn: fn(u64) -> Scenario, runs: u64, is_right: impl Fn(&Outcome
         let says_so = Warnings::of_run(&outcome).first().is_some_and(|line| line.contains(" was lost, "));
         if !is_right(&outcome) || (has_conflict && !says_so) {
             let file = format!("{}/waivers-{:x}.json", env!("CARGO_TARGET_TMPDIR"), outcome.seed);
-            std::fs::write(&file, drawn(outcome.seed).seeded(Seed(outcome.seed)).to_text()).unwrap();
+            std::fs::write(&file, drawn(outcome.seed).seeded(Seed(outcome.seed)).to_text())
+                .expect("the directory exists");
             wrong.push(format!(
                 "{file}: {:?}",
                 outcome.violation().map(|found| (found.property, &found.what))

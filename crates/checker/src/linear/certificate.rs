@@ -167,7 +167,7 @@ fn carry_out(
             Kind::Register | Kind::Kv => *cell_of.entry(&operation.key).or_insert(cells.len()),
         };
         if cell == cells.len() {
-            cells.push(history.initial_of(&operation.key).or(model.initial()).cloned());
+            cells.push(history.initial_of(&operation.key).or(model.initial.as_ref()).cloned());
         }
         let cell = &mut cells[cell];
         if !step(cell, &operation.action, &operation.outcome) {

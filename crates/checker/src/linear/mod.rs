@@ -163,7 +163,7 @@ const fn nothing_checked(parts: usize) -> Checked {
 fn zones_of<'a, 'h>(parts: &'a [Part<'h>], model: &Model) -> (Option<Verdict>, Vec<&'a Part<'h>>) {
     let mut left = Vec::new();
     for part in parts {
-        match zones::judge(part, part.initial.or(model.initial())) {
+        match zones::judge(part, part.initial.or(model.initial.as_ref())) {
             Zones::Linearizable => {}
             Zones::NotApplicable => left.push(part),
             Zones::Violation(conflict) => {

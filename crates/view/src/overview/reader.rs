@@ -10,7 +10,7 @@ use crate::program::stalls;
 use crate::records::Records;
 use crate::selection::{Class, Rank, is_stall, levels};
 use seaworthy_checker::cluster_state::ClusterState;
-use seaworthy_checker::record::{Members, MessageFacts, Note, Record, Role};
+use seaworthy_checker::record::{Directive, Members, MessageFacts, Note, Record, Role};
 use seaworthy_text::inert;
 use sim_core::record::MarkKind;
 use sim_core::{Fault, ProcessId, Stamp};
@@ -28,6 +28,7 @@ pub(super) fn read(run: Records<'_>, ascii: bool, violation: Option<u64>) -> (Wo
         words: run.words(false, ascii),
         cluster: run.cluster(),
         committed: state.nodes.iter().map(|node| node.commit).max().unwrap_or(0),
+        committed_at_backup: 0,
         state,
         votes: BTreeMap::new(),
         delivered: None,
@@ -100,6 +101,7 @@ struct RowCollector<'a> {
     state: ClusterState,
     /// The highest index that any node has committed.
     committed: u64,
+    committed_at_backup: u64,
     /// The nodes whose votes each candidate has received in its term.
     votes: BTreeMap<ProcessId, BTreeSet<ProcessId>>,
     /// The message that the current event delivers: sender, receiver and term.
@@ -146,6 +148,7 @@ impl RowCollector<'_> {
         let (stamp, record) = &self.lines[position];
         self.words.learn(record);
         self.follow(position);
+        self.follow_recovery(record);
 
         if let Some(rank) = levels(record).overview
             && let Some(what) = self.describe(position)
@@ -161,6 +164,18 @@ impl RowCollector<'_> {
 
         self.cluster.apply(record);
         self.state.apply(*stamp, record);
+    }
+
+    /// Lowers the committed index after a recovery, which uses the later indexes again.
+    fn follow_recovery(&mut self, record: &Record) {
+        match Directive::of(record) {
+            Some(Directive::Backup) => self.committed_at_backup = self.committed,
+            Some(Directive::Restored) => self.committed = self.committed_at_backup,
+            Some(Directive::NewCluster { disk, .. }) => {
+                self.committed = disk.snapshot.as_ref().map_or(0, |facts| facts.index);
+            }
+            _ => {}
+        }
     }
 
     /// Remembers what rows need from a record, whether or not it gets one itself.
