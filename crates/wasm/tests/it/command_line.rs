@@ -109,7 +109,7 @@ fn printed_commands_build_the_package_again_and_a_file_never_does() {
     without_go("explain").ends(3, &["has no node `idle@3`", "--go"]);
     package.write("conf/seaworthy.toml", "[node.idle]\ngo = \"../my raft\"\n");
     without_go("nodes --project conf/seaworthy.toml")
-        .ends(0, &["idle  (in conf/seaworthy.toml)\n  go        ../my raft\n"]);
+        .ends(0, &["idle  (default, in conf/seaworthy.toml)\n  go        ../my raft\n"]);
     without_go("explain --project conf/seaworthy.toml").ends(3, &["add `--node idle` to build its package"]);
     let named =
         go(package.path(), "run short.json --mutation dies --node idle --project conf/seaworthy.toml");

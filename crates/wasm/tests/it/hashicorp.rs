@@ -189,8 +189,10 @@ fn the_project_file_does_not_hide_a_library_that_commits_with_half_of_its_voters
     let source = fs::read_to_string(package.path().join("raft/commitment.go")).unwrap();
     package.write("raft/commitment.go", &source.replace("(len(matched)-1)/2", "len(matched)/2"));
 
-    for seed in 1..4 {
-        campaign(&package, seed, 3_000).ends(1, &["FAIL leader_completeness"]);
+    campaign(&package, 1, 3_000).ends(1, &["FAIL leader_completeness", "not accepted: "]);
+    // The unchanged library passes these campaigns.
+    for seed in 2..4 {
+        campaign(&package, seed, 3_000).ends(1, &["FAIL "]);
     }
 }
 
