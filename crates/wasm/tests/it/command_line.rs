@@ -98,7 +98,7 @@ fn the_only_package_of_a_project_is_the_default() {
 
 #[cfg(unix)]
 #[test]
-fn printed_commands_build_the_package_again_and_a_file_never_does() {
+fn printed_commands_build_the_package_again_and_a_file_never_chooses_one() {
     let package = idle();
     let mut fuzz = program(package.path(), "fuzz --mutation dies --seed 1 --runs 5 --jobs 1 --go");
     let found = CommandOutput::of(fuzz.arg("my raft")).ends(1, &["as requested", " --go './my raft'"]);
@@ -110,6 +110,9 @@ fn printed_commands_build_the_package_again_and_a_file_never_does() {
     package.write("conf/seaworthy.toml", "[node.idle]\ngo = \"../my raft\"\n");
     without_go("nodes --project conf/seaworthy.toml")
         .ends(0, &["idle  (default, in conf/seaworthy.toml)\n  go        ../my raft\n"]);
+    go(package.path(), "explain --project conf/seaworthy.toml").ends(0, &["as requested"]);
+
+    package.write("conf/seaworthy.toml", "[node.idle]\ngo = \"../my raft\"\n[node.other]\ngo = \".\"\n");
     without_go("explain --project conf/seaworthy.toml").ends(3, &["add `--node idle` to build its package"]);
     let named =
         go(package.path(), "run short.json --mutation dies --node idle --project conf/seaworthy.toml");
