@@ -113,7 +113,7 @@ fn a_request_to_a_paused_node_counts_by_its_later_answer() {
 fn one_refused_request_counts_but_one_round_without_effect_does_not() {
     let twice = |step| idle(&format!(r#"{WRITE}, {{ "repeat": {{ "times": 2, "steps": [{step}] }} }}"#));
     assert_eq!(twice(r#"{ "crash": 1 }"#), NONE);
-    assert_eq!(twice(r#"{ "restart": 1 }"#), ["`restart` had no effect"]);
+    assert_eq!(twice(r#"{ "resume": 1 }"#), ["`resume` had no effect"]);
     assert_eq!(
         twice(r#"{ "change": "-2" }"#),
         ["`change` was refused by node 0: another change is in progress"]
@@ -168,6 +168,18 @@ fn a_predicate_about_nothing_is_named() {
     assert_eq!(nobody, ["`assert` is about `crashed`, which matched no node"]);
     let key = asserting(r#"{ "value": { "of": 0, "key": "k", "absent": true } }"#);
     assert_eq!(key, [r#"`assert` names the key "k", which no call uses"#]);
+}
+
+#[test]
+fn a_replacement_that_may_fail_says_what_it_has_not_done() {
+    let by_voter = r#"{ "replace": { "node": 1, "with": 2, "may_fail": true } }"#;
+    let expected = ["`replace` added no node: node 2 is a voter already", "`replace` had no effect"];
+    assert_eq!(idle(&format!("{by_voter}, {by_voter}")), expected);
+
+    let within =
+        |span| idle(&format!(r#"{{ "replace": {{ "node": 1, "within": "{span}", "may_fail": true }} }}"#));
+    assert_eq!(within("1ms"), ["`replace` gave up before its end"]);
+    assert_eq!(within("5s"), NONE);
 }
 
 #[test]

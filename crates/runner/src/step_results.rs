@@ -1,7 +1,7 @@
 //! Finds the result of a step from those of its parts: its targets, faults and requests.
 
 use crate::schedule::is_flow;
-use crate::{Driver, Executor, Halt, IdleReason};
+use crate::{Driver, Executor, Halt};
 use seaworthy_checker::record::{Directive, StepRefusal, StepResult};
 use seaworthy_scenario::Step;
 use sim_core::{Fault, ProcessId};
@@ -35,10 +35,6 @@ impl PartialResult {
 impl Driver<'_> {
     /// Records the result of the current step, unless it is done.
     pub(crate) fn record_result(&mut self, result: StepResult) {
-        if result == StepResult::Unfinished {
-            let path = self.path.in_file();
-            self.idle().add(path, "replace", Some(IdleReason::Unfinished));
-        }
         if result != StepResult::Done {
             let step = self.path.text();
             self.direct(Directive::StepEnded { step, result });

@@ -28,12 +28,17 @@ impl Driver<'_> {
         }
     }
 
+    /// Tracks a step that waits or checks, and so gets no result from its faults and requests.
+    pub(crate) fn track_step(&mut self, verb: &'static str, reason: Option<IdleReason>) {
+        let path = self.path.in_file();
+        self.idle().add(path, verb, reason);
+    }
+
     /// Tracks a step whose predicate holds, perhaps only because it is about no node.
     pub(crate) fn track_predicate(&mut self, verb: &'static str, predicate: &Predicate) {
         if self.sim.observer().idle.is_on() {
             let reason = self.empty_target(predicate).map(IdleReason::NoNode);
-            let path = self.path.in_file();
-            self.idle().add(path, verb, reason);
+            self.track_step(verb, reason);
         }
     }
 

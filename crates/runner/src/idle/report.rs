@@ -39,6 +39,8 @@ pub enum IdleReason {
     NoEffect,
     /// It gave up before its end.
     Unfinished,
+    /// It replaces a node by this one, which is a voter already.
+    VoterAlready(ProcessId),
     /// The operation or message that it waited for did not come.
     NeverFired,
     /// Its predicate names this command, which no step proposes.
@@ -70,8 +72,12 @@ impl fmt::Display for IdleStep {
                 }
             },
             IdleReason::NotServed => f.write_str("was refused or got no answer"),
+            IdleReason::NoEffect if self.verb == "restart" => {
+                f.write_str("had no effect: it starts only nodes that are down, unlike `reboot`")
+            }
             IdleReason::NoEffect => f.write_str("had no effect"),
             IdleReason::Unfinished => f.write_str("gave up before its end"),
+            IdleReason::VoterAlready(node) => write!(f, "added no node: node {node} is a voter already"),
             IdleReason::NeverFired => f.write_str("never fired"),
 
             IdleReason::UnknownCommand(command) => write!(f, "names {command:?}, which no step proposes"),

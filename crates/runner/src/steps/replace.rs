@@ -1,7 +1,7 @@
 //! The step `replace`: the procedure by which an operator replaces a member (thesis §4.4).
 
 use crate::build::disks;
-use crate::{Cluster, Executor, Halt, all_nodes, state_of};
+use crate::{Cluster, Executor, Halt, IdleReason, all_nodes, state_of};
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::record::{Members, StepResult};
 use seaworthy_node::Feature;
@@ -90,6 +90,7 @@ impl Executor<'_> {
         }
         self.driver.annotate(MarkKind::Action, format_args!("the replacement is left half done: {why}"));
         self.driver.record_result(StepResult::Unfinished);
+        self.driver.track_step("replace", Some(IdleReason::Unfinished));
         Ok(())
     }
 
@@ -103,6 +104,8 @@ impl Executor<'_> {
         self.wait_until(deadline, "be elected", |sim| leader(sim).is_some())?;
         let sim = &self.driver.sim;
         let (_, NodeState { members, .. }) = leader(sim).expect("the wait has ended with a leader");
+        // With `may_fail`, that may be the rest of an earlier replacement.
+        let only_removes = new != old && members.is_voter(new);
 
         if !replace.may_fail {
             if let Some(why) = obstacle(members, old, new) {
@@ -113,8 +116,10 @@ impl Executor<'_> {
             self.driver.operated.retired = all_nodes(sim).filter(is_retired).collect();
         } else if !members.contains(old) && members.is_voter(new) && !sim.is_up(old) && sim.is_up(new) {
             self.driver.record_result(StepResult::NoEffect);
+            self.driver.track_step("replace", Some(IdleReason::NoEffect));
             return Ok(());
         }
+        self.driver.track_step("replace", only_removes.then_some(IdleReason::VoterAlready(new)));
 
         self.exchange(
             old,
