@@ -32,7 +32,7 @@ use sim_core::{ClockChange, EventKind, ProcessId, Span, VirtualTime};
 ///
 /// `leader_append_only`, `commit_monotonic`, `candidate_is_voter` and `no_panic` are still checked: they hold
 /// between two restarts.
-pub(super) const NEEDS_DISKS: [Property; 24] = [
+const NEEDS_DISKS: [Property; 24] = [
     Property::DurableVote,
     Property::ElectionSafety,
     Property::MonotonicDurableTerm,

@@ -76,6 +76,7 @@ fn a_recovery_from_an_old_backup_waives_nothing_and_warns_of_the_lost_write() {
 
         let anyway = fails(&format!(r#""check_anyway": ["linearizability"], {fields}"#), "");
         assert_eq!(anyway.violations[0].property, Property::Linearizability);
+        checked_in_full(&format!(r#""check_anyway": ["election_safety"], {fields}"#), 1);
     }
 }
 

@@ -1,7 +1,6 @@
 //! Makes and restores backups, and starts the checks again after a recovery of the whole cluster.
 
 use crate::adapter::{Durable, Request, SharedModel, contents, machine_in};
-use crate::fault_model::NEEDS_DISKS;
 use crate::{Driver, Halt, all_nodes, state_of};
 use seaworthy_checker::record::{Bytes, Directive};
 use seaworthy_checker::violation::Property;
@@ -145,7 +144,9 @@ impl Driver<'_> {
     /// Returns the checks to the last backup if all nodes have gone back to it.
     pub(crate) fn follow_restores(&mut self) -> Result<(), Halt> {
         // Such a scenario asks to fail for what the restore has lost.
-        let checks_anyway = self.scenario.check_anyway.iter().any(|property| NEEDS_DISKS.contains(property));
+        let checks_anyway = [Property::Durability, Property::Linearizability]
+            .iter()
+            .any(|it| self.scenario.check_anyway.contains(it));
         if checks_anyway || self.restored_backup().is_none() {
             return Ok(());
         }
