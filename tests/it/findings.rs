@@ -86,7 +86,8 @@ fn a_slow_cluster_is_explained_with_the_calls_that_it_has_completed() {
 
 /// Returns the minimal reproduction, which is the same for two shrinks.
 fn shrunk(fields: &str) -> Scenario {
-    let [once, again] = [(); 2].map(|()| shrink(&scenario(fields), 1, Limits::default()).unwrap());
+    let [once, again] =
+        [(); 2].map(|()| shrink(&scenario(fields), 1, Limits::default()).expect("the node is built in"));
     assert_eq!(once, again);
     let result = once.expect("the run fails");
     assert!(result.is_minimal, "{}", result.scenario.to_text());

@@ -49,7 +49,8 @@ function setPlay(direction) {
   // A run that passes opens after its last step.
   const isAfterSteps = broken.length === 0 && data.check !== null && chosen.record === recordOf(data.check);
   // From the end of the run, or of the part that is shown, play begins again.
-  if (direction > 0 && (isAfterSteps || chosen.record >= Math.min(lastPlayed(), count - 1)) && headUnits() === unit(chosen.record))
+  const isAtEnd = isAfterSteps || chosen.record >= Math.min(lastPlayed(), count - 1);
+  if (direction > 0 && isAtEnd && headUnits() === unit(chosen.record))
     choose(last - first < PLAYED_MAX ? first : 0);
   if (last - first > PLAYED_MAX)
     lookAround(Math.max(chosen.record - (PLAYED_MAX >> 3), 0), Math.min(chosen.record + (PLAYED_MAX >> 3), count - 1), 0);
