@@ -164,9 +164,13 @@ fn a_predicate_about_nothing_is_named() {
         );
     }
 
-    let nobody = asserting(r#"{ "committed": { "command": "lost", "among": "crashed" } }"#);
-    assert_eq!(nobody, ["`assert` is about `crashed`, which matched no node"]);
-    let key = asserting(r#"{ "value": { "of": 0, "key": "k", "absent": true } }"#);
+    let no_node = asserting(r#"{ "committed": { "command": "lost", "among": "crashed" } }"#);
+    assert_eq!(no_node, ["`assert` is about `crashed`, which matched no node"]);
+    let early = idle(r#"{ "assert": { "not_committed": "x" } }, { "propose": "x" }"#);
+    assert_eq!(early, [r#"`assert` names "x", which was not proposed before"#]);
+
+    let fields = r#""workload": { "clients": 1 }, "may_do_nothing": ["assert"],"#;
+    let key = idle_with(fields, r#"{ "assert": { "value": { "of": 0, "key": "k", "absent": true } } }"#);
     assert_eq!(key, [r#"`assert` names the key "k", which no call uses"#]);
 }
 
@@ -189,9 +193,10 @@ fn stop_says_what_it_leaves_out() {
         assert_eq!(found, ["`stop` ends the run and stops no node: use `shutdown` or `crash`"]);
     }
     assert_eq!(idle(r#"{ "stop": "enough" }, { "crash": 1 }"#), ["`crash` never runs: it follows a `stop`"]);
+    assert_eq!(idle(r#"{ "repeat": { "times": 2, "steps": ["stop"] } }, { "crash": 1 }"#).len(), 1);
 
     let scenario = scenario(r#""steps": [{ "stop": "enough" }]"#);
-    let caveat = "liveness was not checked: the `stop` at steps[0] ended the run".to_string();
+    let caveat = "the `stop` at steps[0] ended the run: no later step or liveness check ran".to_string();
     assert!(play(&scenario).caveats(&scenario).contains(&caveat));
 }
 

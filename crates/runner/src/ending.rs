@@ -18,7 +18,7 @@ pub(crate) fn finish(
 ) -> (Outcome, Vec<Done>) {
     let mut ending = Ending::default();
     let ended = ending.run(&mut executor, &scenario.end, played);
-    ending.stopped_at = executor.stopped_at.take().filter(|_| matches!(scenario.end, End::Live(_)));
+    ending.stopped_at = executor.stopped_at.take();
 
     let driver = &mut executor.driver;
     let ended = driver.tolerate(ended);

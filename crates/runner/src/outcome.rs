@@ -105,7 +105,7 @@ pub struct Outcome {
     pub program_caveats: Vec<String>,
     /// The steps that did not do what they say. A drawn scenario has none.
     pub idle_steps: Vec<IdleStep>,
-    /// The path of the `stop` step that has ended the run before its liveness check.
+    /// The path of the `stop` step that has ended the run.
     pub stopped_at: Option<String>,
     /// How often each property of [`Property::SERVICE`] was checked.
     pub service_checks: [u64; Property::SERVICE.len()],
@@ -166,7 +166,7 @@ impl Outcome {
 
         let reads_locally = scenario.workload.as_ref().is_some_and(|it| it.mix.get > 0 && it.reads.local > 0);
         let local = reads_locally.then_some("local reads were not checked: they may be stale");
-        let stop = |path| format!("liveness was not checked: the `stop` at {path} ended the run");
+        let stop = |path| format!("the `stop` at {path} ended the run: no later step or liveness check ran");
         unserved
             .or(local)
             .map(str::to_string)

@@ -34,10 +34,15 @@ impl Driver<'_> {
         self.idle().add(path, verb, reason);
     }
 
-    /// Tracks a step whose predicate holds, perhaps only because it is about no node.
+    /// Tracks a step whose predicate holds, perhaps only because it is about no node or no command.
     pub(crate) fn track_predicate(&mut self, verb: &'static str, predicate: &Predicate) {
         if self.sim.observer().idle.is_on() {
-            let reason = self.empty_target(predicate).map(IdleReason::NoNode);
+            let reason = match predicate {
+                Predicate::NotCommitted(it) if self.idle().unproposed.contains(&it.command) => {
+                    Some(IdleReason::NotProposed(it.command.clone()))
+                }
+                _ => self.empty_target(predicate).map(IdleReason::NoNode),
+            };
             self.track_step(verb, reason);
         }
     }
@@ -69,7 +74,11 @@ impl Driver<'_> {
         let mut steps = written::idle_steps(scenario);
         steps.extend(self.idle().finish(is_complete));
 
-        steps.retain(|step| !scenario.may_do_nothing.iter().any(|verb| verb.as_str() == step.verb));
+        steps.retain(|step| {
+            let is_misspelt =
+                matches!(step.reason, IdleReason::UnknownCommand(_) | IdleReason::UnknownKey(_));
+            is_misspelt || !scenario.may_do_nothing.iter().any(|verb| verb.as_str() == step.verb)
+        });
         steps.sort_by_cached_key(IdleStep::position);
         steps.dedup_by(|later, first| later.step == first.step);
         steps

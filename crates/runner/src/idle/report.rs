@@ -45,6 +45,8 @@ pub enum IdleReason {
     NeverFired,
     /// Its predicate names this command, which no step proposes.
     UnknownCommand(String),
+    /// It says that this command is not committed, before any step has proposed it.
+    NotProposed(String),
     /// Its predicate names this key, which no call uses.
     UnknownKey(String),
     /// Its predicate has this target, which matched no node.
@@ -81,6 +83,7 @@ impl fmt::Display for IdleStep {
             IdleReason::NeverFired => f.write_str("never fired"),
 
             IdleReason::UnknownCommand(command) => write!(f, "names {command:?}, which no step proposes"),
+            IdleReason::NotProposed(command) => write!(f, "names {command:?}, which was not proposed before"),
             IdleReason::UnknownKey(key) => write!(f, "names the key {key:?}, which no call uses"),
             IdleReason::NoNode(target) => write!(f, "is about `{target}`, which matched no node"),
             IdleReason::UncheckedRead => {

@@ -4,7 +4,7 @@ use super::{IdleReason, IdleStep, Trigger};
 use seaworthy_checker::record::{MessageFacts, Note, Record, StepRefusal, StepResult};
 use seaworthy_scenario::{Drawn, Scenario, Step};
 use sim_core::{Interest, Observer, ProcessId, RecordKind, Stamp};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// What a step of the file has done so far.
 #[derive(Clone, Debug)]
@@ -39,6 +39,8 @@ pub struct IdleTracker {
     current: Option<CurrentStep>,
     /// The triggers that can still fire, each with the path of its step.
     waiting: Vec<(String, Trigger)>,
+    /// The commands of `not_committed` that no step has proposed yet.
+    pub(crate) unproposed: BTreeSet<String>,
 }
 
 impl IdleTracker {
@@ -55,7 +57,14 @@ impl IdleTracker {
         if is_open || scenario.has_step(&|step| matches!(step, Step::Pin(_) | Step::Redirect(_))) {
             interest = interest.union(Interest::of(&[RecordKind::Sent, RecordKind::TimerSet]));
         }
-        Self { interest: Some(interest), ..Self::default() }
+
+        let mut unproposed = BTreeSet::new();
+        super::written::denied_commands(&scenario.steps, &mut unproposed);
+        for command in scenario.initial.values().flat_map(|state| &state.log).flat_map(|entry| &entry.command)
+        {
+            unproposed.remove(command);
+        }
+        Self { interest: Some(interest), unproposed, ..Self::default() }
     }
 
     pub(crate) const fn is_on(&self) -> bool {

@@ -2,7 +2,7 @@
 
 use super::{IdleReason, IdleStep};
 use crate::fit::predicate_of;
-use seaworthy_scenario::{Call, Predicate, ReadKind, Scenario, Step, Target};
+use seaworthy_scenario::{Call, Key, Predicate, ReadKind, Scenario, Step, Target};
 use std::collections::BTreeSet;
 
 /// Returns the idle steps that the text of a scenario shows.
@@ -12,7 +12,7 @@ pub(super) fn idle_steps(scenario: &Scenario) -> Vec<IdleStep> {
     for entry in scenario.initial.values().flat_map(|state| &state.log) {
         finder.commands.extend(entry.command.clone(), 0);
     }
-    finder.has_other_keys = scenario.workload.is_some() || scenario.past.is_some();
+    finder.has_numbered_keys = scenario.workload.is_some() || scenario.past.is_some();
 
     finder.check(&scenario.steps, "steps");
     finder.found
@@ -55,12 +55,19 @@ fn is_in_a_round(text: &str, pattern: &str, rounds: u32) -> bool {
     numbers.any(|round| (1..=rounds).contains(&round) && pattern.replace(ROUND, &round.to_string()) == text)
 }
 
+/// Returns whether every way through a step ends the run.
+fn always_stops(step: &Step) -> bool {
+    let blocks = step.blocks();
+    matches!(step, Step::Stop(_))
+        || !blocks.is_empty() && blocks.iter().all(|steps| steps.iter().any(always_stops))
+}
+
 #[derive(Default)]
 struct Finder {
     commands: Texts,
     keys: Texts,
-    /// Whether the store has keys that no call uses.
-    has_other_keys: bool,
+    /// Whether the store may have keys such as `k7` that no call uses.
+    has_numbered_keys: bool,
     /// The names that steps give to nodes.
     names: BTreeSet<String>,
     found: Vec<IdleStep>,
@@ -92,7 +99,7 @@ impl Finder {
 
     fn check(&mut self, steps: &[Step], list: &str) {
         for (index, step) in steps.iter().enumerate() {
-            let follows_stop = matches!(steps[..index].last(), Some(Step::Stop(_)));
+            let follows_stop = steps[..index].last().is_some_and(always_stops);
             let reason = if follows_stop { Some(IdleReason::Unreachable) } else { self.reason(step) };
             if let Some(reason) = reason {
                 self.found.push(IdleStep {
@@ -123,6 +130,11 @@ impl Finder {
         }
     }
 
+    fn has_key(&self, key: &Key) -> bool {
+        let is_numbered = key.number().is_some() || key.as_str() == "k{round}";
+        self.keys.contains(key.as_str()) || self.has_numbered_keys && is_numbered
+    }
+
     fn means_nodes(&self, text: &str) -> bool {
         let text = text.trim().to_lowercase();
         match text.parse() {
@@ -139,7 +151,7 @@ impl Finder {
             Predicate::NotCommitted(it) => core::slice::from_ref(&it.command),
             Predicate::CommittedAt(it) => it.command.as_slice(),
             Predicate::Entries(it) => it.are.as_ref().unwrap_or(&it.end_with),
-            Predicate::Value(it) if !self.has_other_keys && !self.keys.contains(it.key.as_str()) => {
+            Predicate::Value(it) if !self.has_key(&it.key) => {
                 return Some(IdleReason::UnknownKey(it.key.to_string()));
             }
             _ => return predicate.parts().iter().find_map(|part| self.unknown_in(part)),
@@ -149,5 +161,15 @@ impl Finder {
             .find(|command| !self.commands.contains(command))
             .cloned()
             .map(IdleReason::UnknownCommand)
+    }
+}
+
+/// Adds the commands of which steps say that they are not committed.
+pub(super) fn denied_commands(steps: &[Step], commands: &mut BTreeSet<String>) {
+    for step in steps {
+        if let Some(Predicate::NotCommitted(it)) = predicate_of(step) {
+            commands.insert(it.command.clone());
+        }
+        step.for_each_block(|steps| denied_commands(steps, commands));
     }
 }

@@ -48,6 +48,8 @@ impl Executor<'_> {
 
     /// Proposes a command to a node.
     fn propose_to(&mut self, node: ProcessId, command: &str, propose: &Propose) -> Result<Response, Halt> {
+        self.driver.idle().unproposed.remove(command);
+
         let mut bytes = command.as_bytes().to_vec();
         if let Some(length) = propose.bytes.and_then(|length| usize::try_from(length).ok()) {
             bytes.resize(length.max(bytes.len()), b'.');
