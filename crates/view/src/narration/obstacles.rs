@@ -133,6 +133,8 @@ impl FailedWait {
         let what = if is_stuck { "Why the cluster is stuck" } else { "What keeps failing" };
         let heading = format!("{what} (counted from {} on):", time(began.nanos()));
         wait.refusals = traffic.lasting_refusals();
+        // A diagram labels a message if its arrival is decisive.
+        wait.refusals.extend(wait.refusals.first().and_then(|sent| delivery(run, violation, *sent)));
         wait.obstacles = listed(&heading, traffic.obstacles(&votes.state, run.shows_disks()));
         wait
     }
@@ -140,6 +142,13 @@ impl FailedWait {
     pub(super) fn lines(&self) -> Vec<String> {
         self.healing.iter().chain(&self.nodes).chain(&self.obstacles).cloned().collect()
     }
+}
+
+/// Returns the record that delivers the message which the record `sent` sends.
+fn delivery(run: Records<'_>, violation: &Violation, sent: u64) -> Option<u64> {
+    let (_, Record::Sent { id: message, .. }) = run.up_to(sent).last()? else { return None };
+    let delivers = |record: &Record| matches!(record, Record::Delivered { id, .. } if id == message);
+    run.up_to(violation.record).iter().find(|(_, record)| delivers(record)).map(|(stamp, _)| stamp.number)
 }
 
 /// Returns the nodes that the liveness check has healed, in order.
