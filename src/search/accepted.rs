@@ -131,7 +131,8 @@ impl Accepted {
         let mut counts = BTreeMap::new();
         for run in results.failed().filter(|_| has_usual_rates(results)) {
             for line in self.lines_of(run) {
-                counts.entry(line).or_insert(Rate { failures: 0, runs: results.runs() }).failures += 1;
+                counts.entry(line).or_insert_with(|| Rate { failures: 0, runs: results.runs() }).failures +=
+                    1;
             }
         }
         counts.retain(|line, found| self.exceeded_rate(*line, *found).is_some());

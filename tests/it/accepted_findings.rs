@@ -145,7 +145,7 @@ fn the_entry_from_a_capsule_names_the_cause_and_accepts_its_run() {
 
     let directory = project("proposal");
     let mut scenario =
-        Scenario::read(&root().join("scenarios/mutations/truncate_on_any_append.json")).unwrap();
+        Scenario::read(root().join("scenarios/mutations/truncate_on_any_append.json")).unwrap();
     scenario.mutation = Some("truncate_on_any_append".to_string());
     scenario.expect = Expect::Pass;
     fs::write(directory.join("bug.json"), scenario.to_json()).unwrap();

@@ -99,6 +99,33 @@ fn a_command_lists_the_choices_if_the_raft_is_unclear() {
 }
 
 #[test]
+fn a_project_file_above_is_used_or_named() {
+    let outside = tempfile::tempdir().unwrap();
+    let below = outside.path().join("below");
+    fs::create_dir(&below).unwrap();
+    fs::write(outside.path().join("seaworthy.toml"), BROKEN).unwrap();
+
+    if !below.ancestors().any(|directory| directory.join(".git").exists()) {
+        assert!(printed(&below, "fuzz --runs 1", 2).contains("--project ../seaworthy.toml"));
+    }
+    printed(&below, "fuzz --runs 1 --project ../seaworthy.toml", 3);
+}
+
+#[test]
+fn a_command_that_runs_nothing_says_why() {
+    let skipped = PASSES.replacen('{', r#"{ "not_for": ["always_noop"],"#, 1);
+    let mock = r#"read -r line; echo '{"protocol":1,"name":"mock","version":"1","differences":["always_noop"]}'; read -r line"#;
+    let project = "[node.mock]\ncommand = 'sh node.sh'\ntimeout = '60s'\n";
+    let directory =
+        folder("nothing", &[("skipped.json", &skipped), ("node.sh", mock), ("seaworthy.toml", project)]);
+
+    assert!(printed(&directory, "replay passes.json --check-steps", 2).contains("is a scenario: use `run`"));
+    if cfg!(unix) {
+        assert!(printed(&directory, "run skipped.json --quiet", 4).contains("passes: "));
+    }
+}
+
+#[test]
 fn replay_lines_capsules_and_results_of_the_builtin_node_run_it_in_any_project() {
     let directory = folder("recorded", &[]);
     let found = printed(&directory, "fuzz fails.json --seed 1 --runs 1 --results r", 1);

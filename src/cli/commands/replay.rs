@@ -3,6 +3,7 @@
 use crate::capsule::Answer;
 use crate::cli::args::{Format, NearbyOptions, Replay as Args, SeedOrCapsule};
 use crate::cli::context::Context;
+use crate::cli::input::file_kind::FileKind;
 use crate::cli::input::{files, subject};
 use crate::cli::nodes::Nodes;
 use crate::cli::reports::capsules;
@@ -38,6 +39,9 @@ pub(crate) fn replay(args: &Args, context: &Context, output: &mut Output) -> Res
         ([SeedOrCapsule::Seed(seed)], _) => replay_seed(seed.0, args, context, output),
         (all, paths) if all.len() > paths.len() => {
             usage("a seed must be the only argument; `fuzz --seeds A..B` runs many")
+        }
+        (_, [path]) if args.overrides.is_used() && FileKind::of(path) == Some(FileKind::Scenario) => {
+            usage(&format!("{} is a scenario: use `run`, with the same options", shown(path)))
         }
         _ if args.scenario.is_some()
             || args.strategy.is_some()

@@ -1,7 +1,7 @@
 //! Finds the node that a command line without one means. It starts and builds nothing.
 
 use super::go;
-use super::project::Project;
+use super::project::{Project, unread_above};
 use crate::cli::edition::Edition;
 use crate::node::{BUILTIN, Implementation};
 use crate::report::{argument, quoted};
@@ -56,6 +56,11 @@ impl Implied {
                 "this directory has a Raft in Go",
                 ["the program `seaworthy-go`".to_string()],
             );
+        }
+
+        if let Some(path) = unread_above().filter(|_| !project.exists()) {
+            let why = "outside a repository, a project file above this directory is not read";
+            return Self::unclear(why, [format!("--project {}", shown(&path))]);
         }
 
         let own_program = "`cargo run --release --` in place of this program, for a node in Rust";

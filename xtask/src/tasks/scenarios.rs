@@ -7,7 +7,8 @@ use anyhow::{Context, Result};
 
 pub(crate) fn many_seeds(job: &Job) -> Result<()> {
     let seeds = job.size.pick([2, 100, 1_000]);
-    let ran = Program::new(job, builds::sized(job)?).passes(&format!("run scenarios --seeds 0..{seeds} --check-steps"))?;
+    let arguments = format!("run scenarios --seeds 0..{seeds} --check-steps");
+    let ran = Program::new(job, builds::sized(job)?).passes(&arguments)?;
     job.say(format!("{} scenarios pass with {seeds} seeds", ran.lines("PASS").count()));
     Ok(())
 }

@@ -153,7 +153,13 @@ fn run_files(
     }
 
     if totals.ran == 0 {
-        return Err(Failure::new(Exit::NothingSelected, "nothing was run: every scenario was skipped"));
+        // Otherwise each scenario has its line.
+        let first =
+            subjects.iter().find_map(|(subject, reason)| Some((&subject.scenario.name, reason.as_ref()?)));
+        let why =
+            first.filter(|_| output.quiet).map(|(name, reason)| format!("\n{}: {reason}", escaped(name)));
+        let message = format!("nothing was run: every scenario was skipped{}", why.unwrap_or_default());
+        return Err(Failure::new(Exit::NothingSelected, message));
     }
     Ok(if totals.failed == 0 { Exit::Clean } else { Exit::Violation })
 }

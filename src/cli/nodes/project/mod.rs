@@ -61,9 +61,19 @@ pub(crate) fn locate(named: Option<&Path>) -> Option<PathBuf> {
         return Some(path.to_path_buf());
     }
     let exists = |path: &PathBuf| path.symlink_metadata().is_ok();
-    let is_root = |directory: &Path| ROOT_MARKS.iter().any(|mark| exists(&directory.join(mark)));
     let depth = std::env::current_dir().ok()?.ancestors().position(is_root).unwrap_or(0);
     (0..=depth).map(|up| core::iter::repeat_n("..", up).chain([NAME]).collect()).find(exists)
+}
+
+/// Returns the nearest file above this directory that [`locate`] leaves alone for lack of a repository.
+pub(super) fn unread_above() -> Option<PathBuf> {
+    let here = std::env::current_dir().ok()?;
+    let depth = here.ancestors().position(|directory| directory.join(NAME).is_file())?;
+    (!here.ancestors().any(is_root)).then(|| core::iter::repeat_n("..", depth).chain([NAME]).collect())
+}
+
+fn is_root(directory: &Path) -> bool {
+    ROOT_MARKS.iter().any(|mark| directory.join(mark).symlink_metadata().is_ok())
 }
 
 impl Project {

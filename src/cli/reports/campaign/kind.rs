@@ -214,6 +214,10 @@ pub(super) fn replay<'a>(
         return Ok(FailureKind::recorded(group, &replay, input.accepted));
     };
 
+    // Results do not hold the positions of the steps.
+    if let Some(written) = input.written {
+        run.scenario.attachments.clone_from(&written.attachments);
+    }
     if campaign.scenario.as_ref().is_none_or(|file| file.mutation.is_none()) && run.drop_needless_bug() {
         output.warn(
             "warning: this run fails in the same way without the injected bug: the failure is the node's own",
