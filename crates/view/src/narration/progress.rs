@@ -3,7 +3,7 @@
 use crate::describe::many;
 use crate::records::Records;
 use seaworthy_checker::record::{Hash64, Note, Outcome, Record};
-use seaworthy_checker::violation::Violation;
+use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_text::time;
 use sim_core::Stamp;
 
@@ -39,6 +39,11 @@ impl Progress {
                 }
                 _ => {}
             }
+        }
+
+        // The liveness check proposes a command to each new leader, which is part of the loop.
+        if violation.property == Property::Convergence {
+            progress.last_command = None;
         }
         progress
     }
