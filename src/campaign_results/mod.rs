@@ -17,6 +17,7 @@ pub use evidence::{Evidence, EvidenceKind};
 pub use read::{Reader, ResultsError};
 
 use crate::SIM_VERSION;
+use crate::execute::IdleSteps;
 use crate::fingerprint::Fingerprint;
 use crate::fuzz::Tally;
 use crate::scenario::{Scenario, Seed};
@@ -188,9 +189,15 @@ pub struct FailedRun {
     /// Whether it fails in the same way without the campaign's injected bug. False if the campaign has none.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     pub fails_without_bug: bool,
-    /// What led up to its first violation. Empty if it needs the injected bug.
+    /// What led up to its first violation. Empty if it needs the injected bug, and in older results.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub evidence: Evidence,
+    /// Its steps that did nothing.
+    #[serde(default, skip_serializing_if = "IdleSteps::is_empty")]
+    pub idle_steps: IdleSteps,
+    /// Whether it has such steps although `check_steps` forbids them. No entry accepts it then.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub fails_check_steps: bool,
     /// The number of the record at which it failed.
     pub record: u64,
     /// The digest of the run, as `replay` takes it.

@@ -25,6 +25,8 @@ fn chunk(number: u64, runs: u64) -> Chunk {
         signature: None,
         other_signatures: Vec::new(),
         fails_without_bug: false,
+        idle_steps: crate::execute::IdleSteps::default(),
+        fails_check_steps: false,
         evidence: super::Evidence::new(),
         record: 1_000 - number,
         digest,

@@ -40,7 +40,7 @@ impl Finding {
 
     /// Returns whether it accepts its signatures whatever their cause.
     pub(super) fn is_wide(&self) -> bool {
-        self.demands.names.is_empty() && self.pattern != Pattern::Expectations
+        self.demands.are_trivial() && self.pattern != Pattern::Expectations
     }
 }
 
@@ -158,7 +158,9 @@ impl Accepted {
 
     /// Returns the index of the first finding that a violation of a run is.
     pub(super) fn finding_of(&self, run: &FailedRun, signature: Option<&Signature>) -> Option<usize> {
-        self.findings.iter().position(|finding| !self.blames_bug(run) && finding.matches(run, signature))
+        self.findings.iter().position(|finding| {
+            !self.blames_bug(run) && !run.fails_check_steps && finding.matches(run, signature)
+        })
     }
 
     /// Returns the lines of the entries that a run counts for: none, unless each violation has one.
@@ -177,6 +179,8 @@ impl Accepted {
         let new = self.new_signatures(run);
         let objection = |Finding { demands, line, .. }: &Finding| {
             let why = match demands.mismatch(&run.evidence) {
+                _ if run.fails_check_steps => "a step did nothing, and steps are checked".to_string(),
+                Some(_) if lacks_evidence(run) => "these results hold no evidence: search again".to_string(),
                 None => return self.rate_note(*line, *self.too_frequent.get(line)?),
                 Some(Mismatch::Stuck(function)) => format!("a goroutine hangs in {function}"),
                 Some(Mismatch::Lacks(kind, name)) => {
@@ -241,6 +245,9 @@ impl Accepted {
         minimal: Option<&FailedRun>,
         results: Option<&CampaignResults>,
     ) -> Option<String> {
+        if run.fails_check_steps || lacks_evidence(run) {
+            return None;
+        }
         let node = self.node.as_ref().filter(|_| !self.blames_bug(run) && self.lines_of(run).is_empty())?;
         let mut lines = vec!["[[accept]]".to_string(), format!("node = {}", toml_string(node))];
         lines.extend(self.scenario.iter().map(|name| format!("scenario = {}", toml_string(name))));
@@ -272,6 +279,11 @@ impl Accepted {
     pub(crate) fn file(&self) -> &str {
         &self.file
     }
+}
+
+/// Returns whether a violation was recorded without its evidence, as in older results.
+fn lacks_evidence(run: &FailedRun) -> bool {
+    run.signature.is_some() && run.evidence.is_empty()
 }
 
 /// Returns whether rates apply to a campaign. A single strategy finds some failures far more often.

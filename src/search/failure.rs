@@ -2,7 +2,7 @@
 
 use crate::SIM_VERSION;
 use crate::campaign_results::{Campaign, Evidence, FailedRun};
-use crate::execute::{Limits, Outcome, Run, Unavailable};
+use crate::execute::{IdleSteps, Limits, Outcome, Run, Unavailable};
 use crate::fingerprint::Fingerprint;
 use crate::fuzz::Strategy;
 use crate::replay::ReplayError;
@@ -10,7 +10,7 @@ use crate::scenario::{Scenario, Seed};
 use crate::search::{StopFlag, evidence, scenario_of};
 use crate::violation::Violation;
 
-/// Describes a failed run. It makes the run again for the evidence, and with `has_bug` also without the
+/// Describes a failed run. It repeats the run for the evidence, and with `has_bug` also without the
 /// injected bug.
 pub(crate) fn failed_run(
     run: u64,
@@ -33,6 +33,9 @@ pub(crate) fn failed_run(
         None => Evidence::new(),
     };
 
+    let mut idle_steps = IdleSteps::default();
+    idle_steps.add(outcome);
+
     let mut signatures = signatures(outcome).into_iter();
     Ok(FailedRun {
         run,
@@ -42,6 +45,8 @@ pub(crate) fn failed_run(
         other_signatures: signatures.collect(),
         fails_without_bug,
         evidence,
+        fails_check_steps: scenario.check_steps && !idle_steps.is_empty(),
+        idle_steps,
         record: violation.map_or(outcome.records, |violation| violation.record),
         digest: Fingerprint::of(outcome),
     })

@@ -89,6 +89,7 @@ impl<'a> Sweep<'a> {
             let run =
                 failed_run(self.runs(), scenario, *limits, &outcome, self.known.accepted.needs_plain_run())?;
             if self.known.add(&run) {
+                self.idle_steps.add(&outcome);
                 return Ok(());
             }
         }

@@ -189,3 +189,33 @@ fn evidence_that_cannot_be_meant_is_refused() {
         assert!(output.contains(message) && output.contains("seaworthy.toml:6:"), "{output}");
     }
 }
+
+#[test]
+fn an_entry_hides_no_idle_step() {
+    let idle = TWO_CAUSES.replace(r#""steps": ["#, r#""steps": [{ "restart": 0 },"#);
+    let entry = "[[accept]]\nnode = 'builtin'\nscenario = 'two'\nreason = 'known'";
+    let directory =
+        directory_with("accepted_findings/idle", &[("two.json", &idle), ("seaworthy.toml", entry)]);
+    for command in [FUZZ, "run two.json --seeds 0..30"] {
+        assert!(printed(&directory, &format!("{command} --junit r.xml"), 0).contains("(30 of 30 runs"));
+        assert!(fs::read_to_string(directory.join("r.xml")).unwrap().contains("(30 of 30 runs"));
+        assert!(printed(&directory, &format!("{command} --check-steps"), 1).contains("30 of 30"));
+    }
+}
+
+#[test]
+fn evidence_of_every_run_and_results_without_evidence_prove_nothing() {
+    let directory = project("nothing");
+    accept(&directory, &["after_anywhere = 'elected'"]);
+    assert!(printed(&directory, &format!("{FUZZ} --results r"), 0).contains("may hide other bugs"));
+
+    let results = fs::read_to_string(directory.join("r")).unwrap();
+    let (head, chunk) = results.trim_end().rsplit_once('\n').unwrap();
+    let mut chunk: Value = serde_json::from_str(chunk).unwrap();
+    for run in chunk["chunk"]["failed"].as_array_mut().unwrap() {
+        run.as_object_mut().unwrap().remove("evidence");
+    }
+    fs::write(directory.join("r"), format!("{head}\n{chunk}\n")).unwrap();
+    let output = printed(&directory, "merge r --scenario two.json --no-capsule", 1);
+    assert!(output.contains("hold no evidence") && !output.contains("[[accept]]"), "{output}");
+}

@@ -87,8 +87,11 @@ fn a_command_lists_the_choices_if_the_raft_is_unclear() {
     }
 
     printed(&directory, "init --adapter rust", 0);
+    let above = folder("above", &[]);
+    printed(&above, "init --adapter python", 0);
     let entry = "[[accept]]\nnode = 'theirs'\nrule = 'stale_read'\nreason = 'known'";
     for (directory, choice) in [
+        (above, "cd ./my-raft"),
         (directory.join("my-raft"), "cargo run"),
         (folder("go", &[("seaworthy.go", "")]), "seaworthy-go"),
         (folder("entries", &[("seaworthy.toml", entry)]), "--node-command"),

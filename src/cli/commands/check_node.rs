@@ -4,6 +4,7 @@ use crate::cli::args::{CheckNode, Format};
 use crate::cli::context::Context;
 use crate::cli::edition::program;
 use crate::cli::nodes::Nodes;
+use crate::cli::nodes::implied::Implied;
 use crate::cli::terminal::output::{Output, print_result};
 use crate::cli::{Exit, Failure};
 use crate::execute::build::named_implementation;
@@ -62,7 +63,9 @@ impl Verdict {
 }
 
 pub(crate) fn check_node(args: &CheckNode, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
-    let nodes = Nodes::new(&args.node, context, output)?;
+    let mut nodes = Nodes::new(&args.node, context, output)?;
+    // Above a project, a released command line checks the built-in node. It gets a warning.
+    nodes.implied = Implied::find_here(&nodes.project, context.edition);
     let node = nodes.declaration()?;
     let implementation = named_implementation(&node.label())?;
     let arguments = nodes.arguments(node.label_in_files().as_deref());

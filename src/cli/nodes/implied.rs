@@ -1,7 +1,7 @@
 //! Finds the node that a command line without one means. It starts and builds nothing.
 
 use super::go;
-use super::project::{Project, unread_above};
+use super::project::{Project, projects_below, unread_above};
 use crate::cli::edition::Edition;
 use crate::node::{BUILTIN, Implementation};
 use crate::report::{argument, quoted};
@@ -31,6 +31,19 @@ pub(crate) fn usual() -> Implementation {
 
 impl Implied {
     pub(crate) fn find(project: &Project, edition: Edition) -> Self {
+        let here = Self::find_here(project, edition);
+        let is_open = here == Self::Usual && !project.exists() && usual().declaration().name() == BUILTIN;
+        let below = if is_open { projects_below() } else { Vec::new() };
+        if below.is_empty() {
+            return here;
+        }
+
+        let choices = below.iter().map(|directory| format!("cd {}", quoted(&argument(directory))));
+        Self::unclear("there is a project below this directory", choices)
+    }
+
+    /// Does the same, but ignores the projects below the current directory.
+    pub(crate) fn find_here(project: &Project, edition: Edition) -> Self {
         let file = project.name();
         match &project.nodes[..] {
             _ if usual().declaration().name() != BUILTIN => Self::Usual,

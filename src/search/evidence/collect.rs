@@ -1,4 +1,4 @@
-//! Makes a failed run again, and collects what led up to its first violation.
+//! Replays a failed run, and collects what led up to its first violation.
 
 use super::event::{Event, EventFinder};
 use crate::campaign_results::{Evidence, EvidenceKind};
@@ -65,6 +65,9 @@ pub(crate) fn collect(
             collector.add(EvidenceKind::Option, &format!("{}={value}", setting.name), 0);
         }
     }
+
+    // Never empty, unlike the evidence in older results.
+    collector.evidence.entry(EvidenceKind::After).or_default();
     Ok(collector.evidence)
 }
 

@@ -58,6 +58,18 @@ pub(super) enum Mismatch<'a> {
 }
 
 impl Demands {
+    /// Returns whether nearly every run meets the demands.
+    pub(super) fn are_trivial(&self) -> bool {
+        self.names.iter().all(|(kind, name)| match kind {
+            EvidenceKind::After | EvidenceKind::AfterAnywhere => {
+                self.within.is_none()
+                    && [Event::Elected, Event::Campaign].iter().any(|event| event.name() == name)
+            }
+            EvidenceKind::Step => ["sleep", "if", "propose"].contains(&name.as_str()),
+            _ => false,
+        })
+    }
+
     /// Returns `None` if a run with this evidence meets the demands.
     pub(super) fn mismatch<'a>(&'a self, evidence: &'a Evidence) -> Option<Mismatch<'a>> {
         // A thread that hangs blocks others, and so produces the evidence of unrelated causes.

@@ -3,7 +3,7 @@
 use super::{ScopeError, for_each_step, retain_drills};
 use seaworthy_scenario::{Drill, Propose, RaftOptions, Scenario, Step};
 
-/// The size of the commands with which the drills `growth` and `restarts` fill logs.
+/// The size of the commands with which the drills `growth`, `restarts` and `round_trips` fill logs.
 const DRILL_COMMAND_BYTES: u64 = 30_000;
 
 /// The most messages that an old log or snapshot may need. More would use up the events of a run.
@@ -16,7 +16,7 @@ const ITEM_BYTES: u64 = 8;
 pub(super) fn limit_commands(scenario: &mut Scenario, max: u64) {
     let overload_bytes = scenario.raft.uncommitted_bytes.map_or(0, |bytes| (bytes / 4).max(32));
     retain_drills(scenario, |drill| match drill {
-        Drill::Growth | Drill::Restarts => DRILL_COMMAND_BYTES <= max,
+        Drill::Growth | Drill::Restarts | Drill::RoundTrips => DRILL_COMMAND_BYTES <= max,
         Drill::Overload => overload_bytes <= max,
         _ => true,
     });

@@ -72,6 +72,23 @@ pub(super) fn unread_above() -> Option<PathBuf> {
     (!here.ancestors().any(is_root)).then(|| core::iter::repeat_n("..", depth).chain([NAME]).collect())
 }
 
+/// Returns the directories directly below this one whose project has a node or an adapter.
+pub(super) fn projects_below() -> Vec<PathBuf> {
+    let has_raft = |directory: &PathBuf| {
+        let path = directory.join(NAME);
+        let has_node = |text: String| read::project(&path, &text).is_ok_and(|it| !it.nodes.is_empty());
+        path.is_file()
+            && (directory.join("src/adapter.rs").is_file()
+                || file::read_text(&path, SIZE_MAX).is_ok_and(has_node))
+    };
+
+    let entries = Path::new(".").read_dir().into_iter().flatten().flatten();
+    let mut directories: Vec<PathBuf> =
+        entries.map(|entry| entry.file_name().into()).filter(has_raft).collect();
+    directories.sort();
+    directories
+}
+
 fn is_root(directory: &Path) -> bool {
     ROOT_MARKS.iter().any(|mark| directory.join(mark).symlink_metadata().is_ok())
 }

@@ -1,7 +1,7 @@
 //! Tests of reading a project file, and of what it accepts.
 
 use super::{Project, read};
-use crate::campaign_results::{Evidence, FailedRun};
+use crate::campaign_results::{Evidence, EvidenceKind, FailedRun};
 use crate::scenario::Seed;
 use crate::search::accepted::toml_string;
 use crate::search::{Accepted, AcceptedRuns};
@@ -38,7 +38,9 @@ fn failure(signatures: &[&str]) -> FailedRun {
         signature: signatures.next(),
         other_signatures: signatures.collect(),
         fails_without_bug: false,
-        evidence: Evidence::new(),
+        idle_steps: crate::execute::IdleSteps::default(),
+        fails_check_steps: false,
+        evidence: Evidence::from([(EvidenceKind::After, [].into())]),
         record: 1,
         digest: "0123456789abcdef".parse().expect("it is a digest"),
     }

@@ -137,8 +137,10 @@ pub(crate) fn print_report(
 
         let accepted = known.occurred().into_iter().map(|(_, line)| line).chain(known.warnings());
         let accepted = accepted.filter(|_| !output.quiet);
-        let notes: Vec<String> =
-            accepted.chain(warnings(&tally, input)).chain(input.nodes.context.loss_warning()).collect();
+        let notes: Vec<String> = accepted
+            .chain(warnings(&tally, &known, input))
+            .chain(input.nodes.context.loss_warning())
+            .collect();
         let recognition = report::recognition(recognition(results).as_ref().filter(|_| !output.quiet));
         for note in recognition.into_iter().chain(notes) {
             output.line(&note)?;
@@ -223,9 +225,11 @@ pub(crate) fn print_report(
     Ok(input.extent.exit())
 }
 
-/// Returns the warnings about the runs that passed, and their idle steps.
-fn warnings(tally: &Tally, input: &ReportInput<'_>) -> Vec<String> {
-    let idle = input.written.iter().flat_map(|scenario| tally.idle_steps.lines(scenario, tally.runs));
+/// Returns the warnings about the runs that passed, and the idle steps of those and of accepted runs.
+fn warnings(tally: &Tally, known: &AcceptedRuns<'_>, input: &ReportInput<'_>) -> Vec<String> {
+    let mut steps = tally.idle_steps.clone();
+    steps.merge(&known.idle_steps);
+    let idle = input.written.iter().flat_map(|scenario| steps.lines(scenario, tally.runs + known.runs));
     tally.warnings.lines().into_iter().chain(idle.map(|line| report::clipped(&line))).collect()
 }
 
@@ -288,6 +292,7 @@ fn print_pass(
     // `--beyond-model` damages disks on purpose, so a node that stays down is no news.
     let is_urgent = tally.warnings.worst().is_some()
         || !tally.idle_steps.is_empty()
+        || !known.idle_steps.is_empty()
         || (campaign.scenario.is_some() && tally.warnings.is_urgent());
     let mostly = mostly_accepted(results, known);
     if output.quiet && !is_urgent && lost.is_none() && mostly.is_none() && known.warnings().is_empty() {
@@ -322,7 +327,7 @@ fn print_pass(
         format!("{} protocol states reached, {} of them dangerous", reached.len(), dangerous.len())
     });
     let recognition = report::recognition(recognition(results).as_ref());
-    let warnings = warnings(&tally, input).into_iter().chain(lost).chain(excused);
+    let warnings = warnings(&tally, known, input).into_iter().chain(lost).chain(excused);
     for note in warnings.chain(recognition).chain(unchecked).chain(states) {
         output.line(&format!("  {note}"))?;
     }
@@ -383,7 +388,7 @@ fn about(
         })
     });
 
-    let mut warnings = warnings(&results.tally(), input);
+    let mut warnings = warnings(&results.tally(), known, input);
     warnings.extend(known.warnings());
     warnings.extend(mostly_accepted(results, known));
 

@@ -55,7 +55,7 @@ pub(super) fn write(
         .chain(holes)
         .chain(mostly_accepted(results, known))
         .chain(known.warnings())
-        .chain(warnings(&tally, input));
+        .chain(warnings(&tally, known, input));
     page.list(&notes.chain(report::recognition(recognition(results).as_ref())).collect::<Vec<_>>());
 
     if !failures.is_empty() {

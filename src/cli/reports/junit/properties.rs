@@ -37,6 +37,8 @@ pub(crate) struct Properties<'a> {
     scenario: Option<&'a Scenario>,
     /// The number of runs that were as expected.
     passes: u64,
+    /// The runs that failed in an accepted way.
+    accepted_runs: u64,
     /// The warnings about them.
     pub(super) warnings: Warnings,
     /// The steps that did nothing in them.
@@ -51,6 +53,7 @@ impl<'a> Properties<'a> {
         Self {
             scenario,
             passes: 0,
+            accepted_runs: 0,
             warnings: Warnings::default(),
             idle_steps: IdleSteps::default(),
             notes: Vec::new(),
@@ -119,6 +122,8 @@ impl<'a> Properties<'a> {
         }
         self.notes.extend(known.not_occurred(runs));
         self.notes.extend(known.warnings());
+        self.accepted_runs += known.runs;
+        self.idle_steps.merge(&known.idle_steps);
     }
 
     pub(crate) fn add_failure(&mut self, property: Property, finding: Finding) {
@@ -140,7 +145,9 @@ impl<'a> Properties<'a> {
 
     /// Returns a sentence for each step that did nothing.
     pub(super) fn idle_lines(&self) -> Vec<String> {
-        self.scenario.map(|scenario| self.idle_steps.lines(scenario, self.passes)).unwrap_or_default()
+        self.scenario
+            .map(|scenario| self.idle_steps.lines(scenario, self.passes + self.accepted_runs))
+            .unwrap_or_default()
     }
 
     /// Returns a test for every property.
