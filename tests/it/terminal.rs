@@ -230,9 +230,10 @@ fn a_stuck_cluster_is_explained_by_its_cause_and_its_loop() {
         };
         let text = explain();
         let (_, why) = text.split_once("Why the cluster is stuck").unwrap_or_else(|| panic!("{text}"));
-        // Each of the many leaders commits the test command.
-        let course = if bug == "leader_not_heard" { "keeps applying commands" } else { "repeats itself" };
-        assert!(text.lines().count() < 60 && text.contains(course) && why.contains(cause), "{text}");
+        assert!(
+            text.lines().count() < 60 && text.contains("repeats itself") && why.contains(cause),
+            "{text}"
+        );
         assert_eq!(explain(), text);
     }
 }
