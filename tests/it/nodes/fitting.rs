@@ -69,6 +69,12 @@ fn an_expectation_of_the_built_in_node_neither_fails_nor_skips_another() {
     let unmet = with(r#"{ "propose": "x" },"#, &marked);
     assert!(!play(&unmet).verdict.as_expected());
     assert!(play(&on("small", unmet)).verdict.as_expected());
+
+    let negated = format!(r#"{{ "not": {marked} }}"#);
+    let lasting = |that| format!(r#"{{ "always": {{ "that": {that}, "during": "1ms" }} }},"#);
+    let denied = with(&(lasting(&marked) + &lasting(&negated)), &negated);
+    assert!(!play(&denied).verdict.as_expected());
+    assert!(play(&on("small", denied)).verdict.as_expected());
 }
 
 #[test]
