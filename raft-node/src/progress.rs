@@ -85,6 +85,8 @@ pub(crate) struct SentChunk {
     pub(crate) bytes: u64,
     /// The offset after its last byte.
     pub(crate) end: u64,
+    /// Whether it was sent before, so that a quick answer may be that to the earlier copy.
+    pub(crate) is_repeat: bool,
 }
 
 /// The limits for messages in flight to one member; zero for no limit.

@@ -30,6 +30,13 @@ fn a_snapshot_arrives_although_a_full_chunk_outlasts_an_election() {
             {{ "assert": {{ "leaders_elected": {{ "at_most": 3 }} }} }}]"#
         );
         assert_eq!(passes(&fields), passes(&fields));
+
+        // With some seeds, a chunk is repeated just before its answer arrives.
+        let scenario = scenario(&fields);
+        for seed in 0..30 {
+            let outcome = seaworthy::Run::new(&scenario).seed(seed).run().unwrap();
+            assert_eq!(outcome.violation(), None, "seed {seed} with {raft}");
+        }
     }
 }
 

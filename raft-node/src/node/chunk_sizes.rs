@@ -50,7 +50,7 @@ impl RaftNode {
         let max = self.options.snapshot_chunk_bytes;
         let size = if elapsed >= timeout {
             fitting.max(CHUNK_MIN)
-        } else if received == sent.end {
+        } else if received == sent.end && !sent.is_repeat {
             // A distant follower answers late whatever the size is, so this must not reduce it.
             fitting.max(self.chunk_sizes.of(from, max))
         } else {

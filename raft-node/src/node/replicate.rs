@@ -272,7 +272,8 @@ impl Sender<'_> {
         let len = usize::try_from(size).unwrap_or(usize::MAX);
         let chunk = &data[start..data.len().min(start.saturating_add(len))];
         let bytes = chunk.len() as u64;
-        let sent = SentChunk { at: self.now, bytes, end: transfer.offset + bytes };
+        let is_repeat = transfer.sent.is_some_and(|earlier| earlier.end > transfer.offset);
+        let sent = SentChunk { at: self.now, bytes, end: transfer.offset + bytes, is_repeat };
         transfer.sent = (bytes >= CHUNK_MIN).then_some(sent);
 
         let message = Message::InstallSnapshot {
