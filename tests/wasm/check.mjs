@@ -43,7 +43,7 @@ for (const [file, ...digests] of committed.filter((line) => !line.startsWith('mu
   digests.slice(0, long ? 3 : 1).forEach((digest, seed) => compare(`${file} ${seed}`, inWasm(`scenarios/${file}`, seed), digest));
 }
 for (let seed = 0; seed < (long ? 50 : 10); seed += 1) {
-  compare(`fuzz ${seed}`, hex(digest_of_seed(BigInt(seed))), native('replay', `${seed}`));
+  compare(`fuzz ${seed}`, hex(digest_of_seed(BigInt(seed))), native('replay', `${seed}`, '--beyond-model'));
 }
 // `regress` checks that the native program reproduces them.
 const capsules = files('tests/capsules');
