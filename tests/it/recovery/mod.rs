@@ -148,15 +148,17 @@ fn an_old_trace_keeps_its_waiver_for_a_forced_cluster() {
 
 #[test]
 fn no_client_shares_a_session_with_one_from_before_a_recovery() {
-    for recovery in [RESTORE_ALL, FORCE_BACKUP] {
-        let fields = r#""nodes": 1, "steps": [{ "backup": 0 },
+    // With one node, the restore before a forced cluster already ends the sessions.
+    for (nodes, recovery) in [(1, RESTORE_ALL), (1, FORCE_BACKUP), (3, FORCE_BACKUP)] {
+        let fields = r#""steps": [{ "backup": 0 },
             { "call": { "client": "alice", "op": { "put": { "key": "a", "value": "1" } }, "expect": "ok" } }, RECOVERY,
             { "call": { "client": "bob", "op": { "put": { "key": "b", "value": "1" } }, "expect": "ok" } },
             { "call": { "client": "alice", "op": { "put": { "key": "a", "value": "2" } }, "expect": "ok" } },
             { "call": { "client": "bob", "op": { "put": { "key": "b", "value": "2" } }, "expect": "ok" } },
             { "call": { "client": "bob", "op": { "get": "b" }, "expect": { "value": "2" } } }]"#;
+        let fields = format!(r#""nodes": {nodes}, {}"#, fields.replace("RECOVERY", recovery));
         for seed in 0..bulk(3, 30) {
-            checked_in_full(&fields.replace("RECOVERY", recovery), seed);
+            checked_in_full(&fields, seed);
         }
     }
 }
