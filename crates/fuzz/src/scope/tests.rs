@@ -127,11 +127,7 @@ fn kinds_in(run: &ObservedRun) -> BTreeSet<FaultKind> {
             if stamp.number > ending && was_outsider(run, *process));
         kinds.extend(if stops_outsider { Some(FaultKind::Membership) } else { kind_of(record, run.nodes) });
     }
-
-    // `replace` logs the healthy disk that it gives a wiped node as repairs.
-    let has_wipe = run.steps.iter().any(|done| matches!(done.step, Step::Wipe(_)));
-    let is_new_disk = |step: &Step| has_wipe && matches!(step, Step::FreeDisk(_) | Step::ReleaseWrites(_));
-    for done in run.steps.iter().filter(|done| !is_new_disk(&done.step)) {
+    for done in &run.steps {
         kinds.extend(kinds::of_step(&done.step).iter().filter(|_| done.after.number < ending));
     }
 

@@ -234,6 +234,9 @@ impl Executor<'_> {
     /// Ends the faults of a disk, because a new one has taken its place.
     fn renew_disk(&mut self, process: ProcessId) -> Result<(), Halt> {
         let options = self.driver.scenario.storage.of(process.0);
+        let was_filled = self.driver.sim.has_effect(&Fault::LimitDisk { process, bytes: options.capacity });
+        let was_held = self.driver.sim.is_stalled(process);
+
         self.driver.inject(&Fault::HealDisk { process })?;
         if options.capacity.is_some() {
             self.driver.inject(&Fault::LimitDisk { process, bytes: options.capacity })?;
@@ -246,8 +249,13 @@ impl Executor<'_> {
         // The steps that do the same in a reproduction.
         self.driver
             .log_action(Step::LieAboutFsync(LieAboutFsync { nodes: Target::Node(process.0), on: false }));
-        for step in [Step::FreeDisk, Step::Disarm, Step::ReleaseWrites] {
-            self.driver.log_action(step(Nodes { nodes: Target::Node(process.0) }));
+        let nodes = || Nodes { nodes: Target::Node(process.0) };
+        self.driver.log_action(Step::Disarm(nodes()));
+        if was_filled {
+            self.driver.log_action(Step::FreeDisk(nodes()));
+        }
+        if was_held {
+            self.driver.log_action(Step::ReleaseWrites(nodes()));
         }
         Ok(())
     }
