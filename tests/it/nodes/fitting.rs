@@ -55,6 +55,15 @@ fn a_scenario_can_be_for_the_built_in_node_only_or_need_a_feature() {
 }
 
 #[test]
+fn a_negated_promise_of_the_built_in_node_takes_the_else_branch_on_another() {
+    let branching = scenario(
+        r#""steps": [LED, { "if": { "that": { "not": { "builtin_only": { "that": "synced", "why": "timing" } } },
+        "then": [{ "assert": "no_leader" }] } }]"#,
+    );
+    assert_eq!(play(&on("small", branching)).violation(), None);
+}
+
+#[test]
 fn an_expectation_of_the_built_in_node_neither_fails_nor_skips_another() {
     let index = r#"{ "last_index": { "of": "l", "equals": 0 } }"#;
     let marked = format!(r#"{{ "builtin_only": {{ "that": {index}, "why": "it has no empty entry" }} }}"#);

@@ -135,15 +135,25 @@ pub(crate) fn leave_out_builtin_only(predicate: &mut Predicate, wanted: bool) {
     }
 }
 
+/// Makes each `builtin_only` of a condition true, so that a `not` around it swaps the branches.
+fn assume_builtin_only(predicate: &mut Predicate) {
+    match predicate {
+        Predicate::BuiltinOnly(_) => *predicate = Predicate::All(Vec::new()),
+        Predicate::All(parts) | Predicate::Any(parts) => parts.iter_mut().for_each(assume_builtin_only),
+        Predicate::Not(inner) => assume_builtin_only(inner),
+        _ => {}
+    }
+}
+
 /// Leaves out each `builtin_only` of these steps.
 pub(super) fn waive_builtin_only(steps: &mut [Step]) {
     for step in steps {
-        if let Step::Until(Until { that, .. })
-        | Step::Assert(Assert { that, .. })
-        | Step::Always(Always { that, .. })
-        | Step::If(If { that, .. }) = step
-        {
-            leave_out_builtin_only(that, true);
+        match step {
+            Step::Until(Until { that, .. })
+            | Step::Assert(Assert { that, .. })
+            | Step::Always(Always { that, .. }) => leave_out_builtin_only(that, true),
+            Step::If(If { that, .. }) => assume_builtin_only(that),
+            _ => {}
         }
         for_each_block(step, |steps| waive_builtin_only(steps));
     }

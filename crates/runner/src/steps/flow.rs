@@ -22,7 +22,7 @@ const NOT_ABOUT_ONE: &str = "the predicate is not about one node";
 
 impl Executor<'_> {
     pub(super) fn branch(&mut self, condition: &If) -> Result<(), Halt> {
-        if self.driver.evaluator().holds(&self.demanded(&condition.that)) {
+        if self.driver.evaluator().holds(&condition.that) {
             self.all(&condition.then, "then")
         } else {
             self.all(&condition.otherwise, "else")

@@ -110,7 +110,8 @@ pub enum Predicate {
     /// This does not hold.
     Not(Box<Self>),
     /// A promise of the built-in node that Raft does not make.
-    /// It is not checked on other nodes: there it counts as true, and so does a `not` around it.
+    /// It is not checked on other nodes: there it counts as true, and so does a `not` around it, except in
+    /// the condition of an `if`.
     BuiltinOnly(BuiltinOnly),
 }
 
