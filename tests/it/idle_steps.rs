@@ -110,6 +110,42 @@ fn a_request_to_a_paused_node_counts_by_its_later_answer() {
 }
 
 #[test]
+fn a_transfer_from_a_paused_node_counts_by_its_later_answer() {
+    let from = |node: u16, rest: &str| {
+        idle(&format!(r#"{{ "pause": {node} }}, {{ "transfer": {{ "from": {node}, "to": 2 }} }}, {rest}"#))
+    };
+
+    assert_eq!(from(0, r#"{ "resume": 0 }"#), NONE);
+    assert_eq!(from(1, r#"{ "resume": 1 }"#), ["`transfer` was refused by node 1: it does not lead"]);
+    assert_eq!(from(0, r#"{ "crash": 0 }"#), ["`transfer` got no answer from node 0"]);
+
+    let later = r#"{ "resume": 0 }, { "sleep": "100ms" }, { "propose": { "to": 0, "command": "x" } }"#;
+    assert_eq!(from(0, later), ["`propose` was refused by node 0: it does not lead"]);
+}
+
+#[test]
+fn a_late_refusal_counts_unless_another_node_takes_that_round() {
+    let round = r#"{ "pause": 0 }, { "propose": { "to": 0, "command": "x" } }, { "resume": 0 }, { "sleep": "50ms" },
+        { "elect": 1 }, { "sleep": "50ms" }"#;
+    let twice = idle(&format!(r#"{{ "repeat": {{ "times": 2, "steps": [{round}] }} }}"#));
+    assert_eq!(twice, ["`propose` was refused by node 0: it does not lead"]);
+
+    let to_all = r#"{ "propose": { "to": "all", "command": "x" } }"#;
+    assert_eq!(idle(&format!(r#"{{ "pause": 1 }}, {to_all}, {{ "resume": 1 }}"#)), NONE);
+    assert_eq!(
+        idle(&format!(r#"{{ "pause": [0, 1] }}, {to_all}, {{ "resume": 1 }}, {{ "resume": 0 }}"#)),
+        NONE
+    );
+}
+
+#[test]
+fn a_call_is_served_while_the_run_waits_for_another() {
+    let first = r#"{ "call": { "op": { "get": "k" }, "wait": false } }"#;
+    let second = r#"{ "call": { "op": { "get": "k" }, "wait": false, "expect": "not_found" } }"#;
+    assert_eq!(idle(&format!("{first}, {second}")), NONE);
+}
+
+#[test]
 fn one_refused_request_counts_but_one_round_without_effect_does_not() {
     let twice = |step| idle(&format!(r#"{WRITE}, {{ "repeat": {{ "times": 2, "steps": [{step}] }} }}"#));
     assert_eq!(twice(r#"{ "crash": 1 }"#), NONE);
@@ -247,6 +283,7 @@ fn every_report_has_the_line_and_only_the_switch_changes_the_exit_code() {
         assert!(std::fs::read_to_string(directory.join(file)).unwrap().contains(LINE), "{file}");
     }
 
+    assert!(printed(&directory, "explain a.json", 3).contains(LINE));
     assert!(printed(&directory, "show a.ndjson", 0).contains(LINE));
     assert!(printed(&directory, "run a.json", 0).contains("steps[1] is refused by node 0"));
 }

@@ -103,11 +103,10 @@ impl Driver<'_> {
 
     /// Waits for the open calls with an expected result, at the end of the run.
     pub(crate) fn finish_calls(&mut self) -> Result<(), Halt> {
-        for open in self.open_calls.calls.clone().values() {
-            self.track_call(open);
-        }
+        let calls = core::mem::take(&mut self.open_calls.calls).into_iter();
+        let (expected, others): (BTreeMap<_, _>, _) = calls.partition(|(_, open)| open.expect.is_some());
+        self.open_calls.calls = expected;
 
-        self.open_calls.calls.retain(|_, open| open.expect.is_some());
         let open = self.open_calls.calls.values();
         let longest = open.fold(Span::ZERO, |sum, open| sum.plus(open.within));
         while let Some(open) = self.open_calls.calls.values().next().cloned() {
@@ -116,6 +115,10 @@ impl Driver<'_> {
             if self.sim.observer().requests.call_result(open.client, open.number).is_none() {
                 self.checked_result(&open)?;
             }
+        }
+
+        for open in others.values() {
+            self.track_call(open);
         }
         Ok(())
     }

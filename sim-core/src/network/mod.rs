@@ -116,7 +116,9 @@ pub struct MessagePin {
 }
 
 impl MessagePin {
-    fn matches(&self, id: &MessageId) -> bool {
+    /// Returns whether the pin names a message. Does not look at `only_data`.
+    #[must_use]
+    pub fn matches(&self, id: &MessageId) -> bool {
         self.from == id.from
             && self.to == id.to
             && self.kind == id.kind

@@ -57,10 +57,9 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
             ));
         }
         (None, _) => {
-            return Err(Failure::file(
-                path,
-                format!("nothing to explain: {}", no_violation(path, subject.seed)),
-            ));
+            let mut lines = vec![format!("nothing to explain: {}", no_violation(path, subject.seed))];
+            lines.extend(report::idle_lines(&scenario, &outcome).iter().map(|line| report::clipped(line)));
+            return Err(Failure::file(path, lines.join("\n")));
         }
         (Some(violation), _) => violation,
     };

@@ -3,7 +3,7 @@
 use super::{IdleReason, IdleStep, Trigger};
 use seaworthy_checker::record::{MessageFacts, Note, Record, StepRefusal, StepResult};
 use seaworthy_scenario::{Drawn, Scenario, Step};
-use sim_core::{Interest, Observer, ProcessId, RecordKind, Stamp};
+use sim_core::{Interest, Observer, ProcessId, RecordKind, Stamp, VirtualTime};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What a step of the file has done so far.
@@ -26,6 +26,8 @@ struct CurrentStep {
     /// Whether it undoes a fault by setting a limit, which need not be reached.
     is_repair: bool,
     has_trigger: bool,
+    /// The requests of this round that wait for their nodes.
+    requests: Vec<Trigger>,
     /// Whether a node has answered as the step demands.
     is_as_expected: bool,
 }
@@ -97,12 +99,24 @@ impl IdleTracker {
         let verb = step.verb();
         let is_repair = matches!(step, Step::FreeDisk(_));
         self.progress(path.clone(), verb);
-        self.current = Some(CurrentStep { path, verb, is_repair, has_trigger: false, is_as_expected: false });
+        self.current = Some(CurrentStep {
+            path,
+            verb,
+            is_repair,
+            has_trigger: false,
+            requests: Vec::new(),
+            is_as_expected: false,
+        });
     }
 
     /// Ends the current step. One that fails the run has no result.
     pub(crate) fn end_step(&mut self, result: Option<StepResult>) {
         let Some((step, result)) = self.current.take().zip(result) else { return };
+        if step.is_as_expected {
+            // One node has taken the request, so the others may refuse it.
+            self.waiting.retain(|(path, trigger)| *path != step.path || !step.requests.contains(trigger));
+        }
+
         let reason = match result {
             _ if step.is_as_expected => None,
             StepResult::Done if step.has_trigger => return,
@@ -133,9 +147,12 @@ impl IdleTracker {
         let Some(step) = self.current.as_mut().filter(|step| !step.is_repair) else { return };
         step.has_trigger = true;
 
-        // Rounds and commands repeat their triggers, and the first one settles the step.
+        // Rounds and commands repeat their triggers. The first effect settles a step, but any round can be
+        // refused.
+        let is_request = trigger.asked_node().is_some();
         let entry = (step.path.clone(), trigger);
-        if !self.steps[&entry.0].is_done && !self.waiting.contains(&entry) {
+        if (is_request || !self.steps[&entry.0].is_done) && !self.waiting.contains(&entry) {
+            step.requests.extend(is_request.then(|| entry.1.clone()));
             self.waiting.push(entry);
         }
     }
@@ -152,12 +169,16 @@ impl IdleTracker {
 
     /// Gives up the triggers that match. Requests among them have failed for the reason `why`.
     fn give_up(&mut self, matches: impl Fn(&Trigger) -> bool, why: StepRefusal) {
-        for (path, trigger) in self.waiting.extract_if(.., |(_, trigger)| matches(trigger)) {
-            let reason = match trigger {
-                Trigger::Answer(node) | Trigger::Resume(node) => IdleReason::Refused { node, why },
-                _ => IdleReason::NeverFired,
+        while let Some(index) = self.position(&matches) {
+            let (path, trigger) = self.waiting.remove(index);
+            let reason = match trigger.asked_node() {
+                // Another node may still take the request.
+                Some(_) if self.waiting.iter().any(|(other, _)| *other == path) => continue,
+                Some(node) => IdleReason::Refused { node, why },
+                None => IdleReason::NeverFired,
             };
-            self.steps.get_mut(&path).expect("a trigger has a step").doubt.get_or_insert(reason);
+            let verb = self.steps[&path].verb;
+            self.add(path, verb, Some(reason));
         }
     }
 
@@ -169,7 +190,10 @@ impl IdleTracker {
 
     /// Returns the idle steps. Unless the run `is_complete`, a trigger might still have fired.
     pub(super) fn finish(&mut self, is_complete: bool) -> impl Iterator<Item = IdleStep> {
-        self.give_up(|_| is_complete, StepRefusal::Unanswered);
+        self.give_up(
+            |trigger| is_complete && !matches!(trigger, Trigger::NoRefusal(..)),
+            StepRefusal::Unanswered,
+        );
         while !self.waiting.is_empty() {
             self.fire(0);
         }
@@ -181,15 +205,22 @@ impl IdleTracker {
     }
 
     #[cold]
-    fn follow(&mut self, record: &Record) {
-        while let Some(index) = self.position(|trigger| trigger.is_fired_by(record)) {
+    fn follow(&mut self, record: &Record, now: VirtualTime) {
+        while let Some(index) = self.position(|trigger| trigger.is_fired_by(record, now)) {
             self.fire(index);
         }
         self.give_up(|trigger| trigger.is_ended_by(record), StepRefusal::Unanswered);
 
         match record {
             Record::Noted { process, note: Note::Refused { why, .. } } => {
-                self.give_up(|trigger| *trigger == Trigger::Answer(*process), StepRefusal::Answered(*why));
+                self.give_up(|trigger| trigger.is_refused_by(*process, *why), StepRefusal::Answered(*why));
+            }
+            Record::Resumed { process } => {
+                for (_, trigger) in &mut self.waiting {
+                    if *trigger == Trigger::Transfer(*process) {
+                        *trigger = Trigger::NoRefusal(*process, now);
+                    }
+                }
             }
             Record::Injected { fault } => {
                 if let Some(trigger) = Trigger::of(fault) {
@@ -207,9 +238,9 @@ impl Observer<MessageFacts, Note> for IdleTracker {
     }
 
     #[inline]
-    fn observe(&mut self, _: Stamp, record: &Record) {
+    fn observe(&mut self, stamp: Stamp, record: &Record) {
         if self.is_on() && (!self.waiting.is_empty() || matches!(record, Record::Injected { .. })) {
-            self.follow(record);
+            self.follow(record, stamp.at);
         }
     }
 }

@@ -117,7 +117,7 @@ impl Executor<'_> {
             Response::Silent => Response::Replied(NodeReply::Accepted),
             Response::Paused if expected == Answer::Any => {
                 self.driver.result.add_request(node, None);
-                self.driver.idle().wait_for(Trigger::Resume(node));
+                self.driver.idle().wait_for(Trigger::Transfer(node));
                 return Ok(());
             }
             response => response,

@@ -38,8 +38,10 @@ fn a_stall_that_no_thread_reaches_is_named() {
     write(&directory, &steps(r#""before": "Lock", "at": "raft.go:99999""#));
     on("threaded", &directory, "run s.json")
         .ends(0, &["node 1 never reached its stall before `Lock` at raft.go:99999"]);
+    on("threaded", &directory, "run s.json --check-steps").ends(1, &["`stall` never fired"]);
     write(&directory, &steps(r#""before": "Lock""#));
-    assert!(!on("threaded", &directory, "run s.json").ends(0, &["PASS"]).stdout.contains("never reached"));
+    let reached = on("threaded", &directory, "run s.json --check-steps");
+    assert!(!reached.ends(0, &["PASS"]).stdout.contains("never reached"));
 }
 
 #[test]
