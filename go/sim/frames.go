@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"seaworthy/internal/host"
+	"seaworthy/internal/linux"
 )
 
 // The kinds of frame from the simulator. Its file frames.rs has their fields.
@@ -35,6 +36,7 @@ const (
 	fromReadReady
 	fromStatus
 	fromFile
+	fromSocket
 )
 
 // No lock guards the variables of this package: goroutines switch only where they block.
@@ -97,8 +99,9 @@ func receive(frames []byte) {
 		case toDescribe:
 			describe()
 		case toStart:
-			host.ServeFiles(callFile)
-			go start(readNode(r))
+			node := readNode(r)
+			linux.Start(node.ID, node.Count, askSystem)
+			go start(node)
 		case toRequest:
 			go serve(r.number(), r.number(), r.bytes())
 		case toReply:

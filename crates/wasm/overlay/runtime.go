@@ -93,6 +93,7 @@ const (
 	simOwnPanic
 	simRuntimeError
 	simFailedTester
+	simUnsupported
 )
 
 var simPanicKind uint32 = simOwnPanic

@@ -63,6 +63,9 @@ pub fn load(directory: &Path, part: Option<Lab>, progress: Progress<'_>) -> Resu
         engine::load(cache.store(&code, &engine::compile(&guest.wasm)?)?, guest.own.clone())
     })?;
     cache.trim(cache::SIZE_MAX);
+    for package in &guest.without_cgo {
+        progress(&format!("{package} is built without its cgo, so code that needs that part cannot work"));
+    }
     if !guest.has_adapter {
         progress("this package has no adapter, so hashicorp/raft runs with Seaworthy's state machine");
     }

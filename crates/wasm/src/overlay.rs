@@ -16,41 +16,13 @@ enum Patch {
     Body(&'static str, &'static str),
     /// Lets the compiler inline all functions that write no pointer.
     Inline,
-    /// Gives a body to each of the [`FILE_CALLS`] that the file imports. The text is the name of the package
-    /// `syscall` there.
-    FileCalls(&'static str),
 }
-use Patch::{After, Body, FileCalls, Inline, Replace};
+use Patch::{After, Body, Inline, Replace};
 
 const ADDED: &[(&str, &str)] = &[
     ("runtime/seaworthy.go", include_str!("../overlay/runtime.go")),
     ("sync/seaworthy.go", include_str!("../overlay/sync.go")),
-    ("syscall/seaworthy.go", include_str!("../overlay/syscall.go")),
-];
-
-/// The system calls for files, each with its result. `$` stands for the package `syscall`.
-const FILE_CALLS: &[(&str, &str)] = &[
-    (
-        "fd_prestat_get",
-        "func() Errno { if fd != simRoot { return EBADF }; prestat.dir.prNameLen = 1; return 0 }()",
-    ),
-    ("fd_prestat_dir_name", "func() Errno { *path = '/'; return 0 }()"),
-    ("fd_close", "simDo(simClose, fd, 0)"),
-    ("fd_sync", "simDo(simSync, fd, 0)"),
-    ("fd_filestat_set_size", "simDo(simResize, fd, int64(set_size))"),
-    ("fd_seek", "simSeekTo(fd, offset, whence, newoffset)"),
-    ("fd_readdir", "simListAt(fd, buf, bufLen, cookie, nwritten)"),
-    ("fd_filestat_get", "SimStatus(fd, nil, 0, buf)"),
-    ("path_open", "simOpenAt(rootFD, path, pathLen, oflags, fsRightsBase, fsFlags, fd)"),
-    ("path_filestat_get", "$SimStatus(fd, path, pathLen, buf)"),
-    ("path_create_directory", "$SimAt($SimMakeDirectory, fd, path, pathLen)"),
-    ("path_unlink_file", "$SimAt($SimRemoveFile, fd, path, pathLen)"),
-    ("path_remove_directory", "$SimAt($SimRemoveDirectory, fd, path, pathLen)"),
-    ("path_rename", "$SimBetween($SimRename, oldFd, oldPath, oldPathLen, newFd, newPath, newPathLen)"),
-    ("path_link", "$SimBetween($SimLink, oldFd, oldPath, oldPathLen, newFd, newPath, newPathLen)"),
-    ("path_symlink", "$ENOSYS"),
-    ("path_readlink", "$EINVAL"),
-    ("path_filestat_set_times", "$ENOSYS"),
+    ("runtime/seaworthy_system.go", include_str!("../overlay/system.go")),
 ];
 
 const NEEDED: &[(&str, &[Patch])] = &[
@@ -85,7 +57,16 @@ const NEEDED: &[(&str, &[Patch])] = &[
             After("func write1(fd uintptr, p unsafe.Pointer, n int32) int32 {", "if simMutes() { return n }"),
         ],
     ),
-    ("runtime/netpoll_wasip1.go", &[Body("func netpoll(delay int64) (gList, int32) {", "return gList{}, 0")]),
+    (
+        "runtime/netpoll_wasip1.go",
+        &[
+            Body("func netpoll(delay int64) (gList, int32) {", "return gList{}, 0"),
+            Body("func netpollinit() {", ""),
+            Body("func netpollopen(fd uintptr, pd *pollDesc) int32 {", "return simOpenPolled(fd, pd)"),
+            Body("func netpollarm(pd *pollDesc, mode int) {", ""),
+            Body("func netpollclose(fd uintptr) int32 {", "simPolled[fd] = nil; return 0"),
+        ],
+    ),
     (
         "runtime/panic.go",
         &[
@@ -141,30 +122,21 @@ const NEEDED: &[(&str, &[Patch])] = &[
             After("\t\trw.rUnlockSlow(r)\n\t}", "simPoint(simAfterUnlock)"),
         ],
     ),
+    ("runtime/runtime.go", &[Replace("return int(physPageSize)", "return 4096")]),
     (
-        "syscall/fs_wasip1.go",
+        "syscall/syscall_linux.go",
         &[
-            FileCalls(""),
-            // Their system calls take an address as a number, which is wrong once the stack has moved.
-            After(
-                "func Read(fd int, b []byte) (int, error) {",
-                "if fd >= simRoot { return simReadAt(fd, b, -1) }",
-            ),
-            After(
-                "func Write(fd int, b []byte) (int, error) {",
-                "if fd >= simRoot { return simWriteAt(fd, b, -1) }",
-            ),
-            Body(
-                "func Pread(fd int, b []byte, offset int64) (int, error) {",
-                "return simReadAt(fd, b, offset)",
-            ),
-            Body(
-                "func Pwrite(fd int, b []byte, offset int64) (int, error) {",
-                "return simWriteAt(fd, b, offset)",
-            ),
+            Replace("runtime_entersyscall runtime.entersyscall", "runtime_entersyscall runtime.simNothing"),
+            Replace("runtime_exitsyscall runtime.exitsyscall", "runtime_exitsyscall runtime.simNothing"),
         ],
     ),
-    ("internal/syscall/unix/at_wasip1.go", &[FileCalls("syscall.")]),
+    (
+        "syscall/exec_unix.go",
+        &[After(
+            "func forkExec(argv0 string, argv []string, attr *ProcAttr) (pid int, err error) {",
+            "RawSyscall(SYS_CLONE, 0, 0, 0)",
+        )],
+    ),
 ];
 
 /// Patches that only save time, most of them because there is one thread. A Go that lacks an anchor does
@@ -212,18 +184,6 @@ impl Patch {
             Body(anchor, body) => {
                 let (_, signature) = anchor.split_once('(').expect("a function has parameters");
                 (anchor, format!("{anchor} {body} }}\n\nfunc _({signature}"))
-            }
-            // The import stays, without a name that is used.
-            FileCalls(package) => {
-                let divert = |line: &str| {
-                    let (name, rest) = line.strip_prefix("func ")?.split_once('(')?;
-                    let result = FILE_CALLS.iter().find(|(call, _)| *call == name)?.1.replace('$', package);
-                    Some(format!("func unused_{name}({rest}\n\n{line} {{ return {result} }}\n"))
-                };
-                return Ok(text
-                    .lines()
-                    .map(|line| divert(line).unwrap_or_else(|| format!("{line}\n")))
-                    .collect());
             }
             Inline => {
                 let inline = |item: &str| match item.contains("new unsafe.Pointer") {

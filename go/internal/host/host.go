@@ -34,8 +34,22 @@ func Continue(id uint32) { resume(id) }
 // Position tells the simulator the line of the program's own code that causes the next frame.
 func Position() { point(4) }
 
-// FileCall makes a system call for a file. changes says that it may change the disk, and syncs that it waits for the disk.
-type FileCall = func(call int, numbers [3]int64, text, other string, changes, syncs bool) (errno int, result int64, data []byte)
+// Print writes to the standard output (1) or the standard error (2).
+func Print(stream int, text []byte) { printTo(stream, text) }
 
-// ServeFiles makes the package os use this function. Until then, there are no files.
-func ServeFiles(serve FileCall) { files = serve }
+// Random fills a buffer with bytes that the seed decides.
+func Random(to []byte) { fillRandomly(to) }
+
+// Monotonic reads the clock that never goes back, in nanoseconds.
+func Monotonic() int64 { return monotonic() }
+
+// Ready wakes the goroutines that wait in Go's poller to read from a descriptor, or to write to it.
+func Ready(fd int, readers, writers bool) { ready(fd, readers, writers) }
+
+// Unsupported ends the run with an error of the tool. The message says what the simulator lacks.
+func Unsupported(message string) { unsupported(message) }
+
+// StackBounds returns the addresses at which the goroutine's stack begins and ends. It does not move the stack.
+//
+//go:nosplit
+func StackBounds() (low, high uintptr) { return stackBounds() }

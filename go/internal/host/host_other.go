@@ -2,8 +2,12 @@
 
 package host
 
-func emit([]byte)   {}
-func point(uint32)  {}
-func resume(uint32) {}
-
-var files FileCall
+func emit([]byte)                      {}
+func point(uint32)                     {}
+func resume(uint32)                    {}
+func printTo(int, []byte)              {}
+func fillRandomly([]byte)              {}
+func monotonic() int64                 { return 0 }
+func ready(int, bool, bool)            {}
+func unsupported(message string)       { panic(message) }
+func stackBounds() (low, high uintptr) { return 0, 0 }

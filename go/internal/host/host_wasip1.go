@@ -2,7 +2,7 @@ package host
 
 import "unsafe"
 
-// Seaworthy adds what this file names of the packages runtime and syscall when it builds the program.
+// Seaworthy adds what this file names of the package runtime when it builds the program.
 
 //go:linkname begin runtime.simBegin
 func begin(now int64, random uint64)
@@ -19,8 +19,23 @@ func point(kind uint32)
 //go:linkname resume runtime.simContinue
 func resume(id uint32)
 
-//go:linkname files syscall.simFiles
-var files FileCall
+//go:linkname printTo runtime.simPrint
+func printTo(stream int, text []byte)
+
+//go:linkname fillRandomly runtime.simRandom
+func fillRandomly(to []byte)
+
+//go:linkname monotonic runtime.nanotime
+func monotonic() int64
+
+//go:linkname ready runtime.simReady
+func ready(fd int, readers, writers bool)
+
+//go:linkname unsupported runtime.simRefuse
+func unsupported(message string)
+
+//go:linkname stackBounds runtime.simStackBounds
+func stackBounds() (low, high uintptr)
 
 //go:wasmimport seaworthy receive
 //go:noescape

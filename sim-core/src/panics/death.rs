@@ -28,6 +28,8 @@ pub enum DeathKind {
     NoAnswer,
     /// It runs outside the simulator, and ended or broke the protocol.
     Disconnected,
+    /// It needs more than the simulator or this machine offers. That is an error of the tool.
+    Unsupported,
 }
 
 impl DeathKind {

@@ -46,6 +46,7 @@ pub(super) fn reported(code: u32, text: &str, stack: Stack) -> Death {
         1 => DeathKind::Panic,
         2 => DeathKind::RuntimeError,
         3 => DeathKind::FailedTester,
+        4 => DeathKind::Unsupported,
         _ => return fatal(text, stack),
     };
     Death { kind, ..fatal(text, stack) }

@@ -171,7 +171,7 @@ impl Symbols {
 
         Some(Frame {
             function: without_package(name),
-            file: file.into(),
+            file: crate::guest::original_name(file),
             line: self.value(layout, lines, at)?,
         })
     }

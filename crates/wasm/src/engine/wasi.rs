@@ -2,7 +2,7 @@
 //! randomness.
 //!
 //! It has no environment, and no descriptor besides the standard ones. So it cannot name a file or a socket
-//! of this machine. Calls for its simulated files never come here: see `overlay/syscall.go`.
+//! of this machine. Only Go's runtime calls these; the calls of Linux end in `go/internal/linux`.
 
 use super::host::{Host, Stop, serve};
 use super::memory::{bytes, bytes_mut, half, write};

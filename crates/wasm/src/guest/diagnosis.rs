@@ -1,6 +1,7 @@
 //! Turns the errors of Go into messages that say what to do.
 
-use super::{Build, HASHICORP, HASHICORP_ADAPTER, Package};
+use super::toolchain::Platform;
+use super::{Build, HASHICORP, HASHICORP_ADAPTER, Package, original_name};
 use std::path::Path;
 
 /// The most lines of Go's output in a message.
@@ -8,6 +9,9 @@ const LINES_MAX: usize = 20;
 
 /// How to keep code out of the build.
 const EXCLUDE: &str = "a file that begins with `//go:build !seaworthy`";
+
+const PLATFORM: &str =
+    "it is built from the files for linux/arm64 with the tag `seaworthy`, without cgo or assembly";
 
 /// Returns Go's errors, with paths that start where the user does: Go's start in `directory`.
 fn shown(errors: &str, directory: &Path) -> String {
@@ -46,13 +50,7 @@ pub(super) fn of_modules(errors: &str, directory: &Path) -> String {
 
 /// Returns the message for errors in the user's code.
 pub(super) fn of_own_code(errors: &str, directory: &Path) -> String {
-    let may_be_platform = errors.contains("undefined") || errors.contains("build constraints");
-    let advice = may_be_platform.then(|| format!("\nmove code that needs an operating system to {EXCLUDE}"));
-    format!(
-        "your code does not compile\n{}\nit is built for GOOS=wasip1 with the tag `seaworthy`{}",
-        shown(errors, directory),
-        advice.unwrap_or_default()
-    )
+    format!("your code does not compile\n{}\n{PLATFORM}", shown(errors, directory))
 }
 
 /// Returns the shortest chain of imports from the user's package to `culprit`. Each package follows its
@@ -70,8 +68,7 @@ fn chain<'a>(packages: &'a [Package], culprit: &'a str) -> Vec<&'a str> {
 
 /// Returns the message for a failed `go build`.
 pub(super) fn of_build(build: &Build<'_>, target: &str, errors: &str) -> String {
-    let list = |has_cgo| build.list(target, has_cgo, &mut || ()).unwrap_or_default();
-    let packages = list(false);
+    let packages = build.list(target, Platform::Wasm, &mut || ()).unwrap_or_default();
     let is_named =
         |package: &&Package| errors.lines().any(|line| line.strip_prefix("# ") == Some(&package.import_path));
     let unloaded = packages.iter().find(|package| package.error.is_some());
@@ -83,30 +80,24 @@ pub(super) fn of_build(build: &Build<'_>, target: &str, errors: &str) -> String 
         return of_modules(errors, build.named);
     }
 
-    let importers = chain(&packages, path);
-    let chain = format!("it is imported like this: {}", importers.join("\n  imports "));
-    let with_cgo = list(true);
-    if let Some(file) =
-        with_cgo.iter().find(|one| one.import_path == *path).and_then(|one| one.cgo_files.first())
-    {
+    let errors = &with_original_paths(build, errors);
+    let output = shown(errors, if module.path == "seaworthy" { Path::new(".") } else { build.named });
+    let imported =
+        |path| format!("it is imported like this: {}", chain(&packages, path).join("\n  imports "));
+
+    // Without cgo, a package may still compile, and lack what its importers use.
+    let is_cause = |one: &&Package| {
+        let is_missed = errors.contains("undefined") && errors.contains(&format!("{}.", one.name));
+        one.import_path == *path || is_missed && culprit.imports.contains(&one.import_path)
+    };
+    if let Some(Package { import_path, cgo_files, .. }) = build.with_cgo.iter().find(is_cause) {
         return format!(
-            "{path} uses cgo in {file}, and WebAssembly has no cgo\n{chain}\n\
-             move the code that needs it to {EXCLUDE}"
+            "{import_path} uses cgo in {}, and WebAssembly has no cgo\n{output}\n{}\n\
+             move the code that needs it to {EXCLUDE}",
+            cgo_files[0],
+            imported(import_path)
         );
     }
-
-    // The files of the overlay are gone when the user reads this.
-    let rename = |line: &str| {
-        let renamed = build.overlay.iter().find_map(|(path, copy)| {
-            // Go makes a path relative if that is shorter.
-            let (_, rest) = line.split_once(&*Path::new(copy).file_name()?.to_string_lossy())?;
-            let is_copy = line.contains(&*build.scratch.path().file_name()?.to_string_lossy());
-            is_copy.then(|| format!("{}{rest}", path.rsplit(['/', '\\']).next().unwrap_or(path)))
-        });
-        renamed.unwrap_or_else(|| line.to_string())
-    };
-    let renamed: String = errors.split_inclusive('\n').map(rename).collect();
-    let output = shown(&renamed, if module.path == "seaworthy" { Path::new(".") } else { build.named });
 
     // The standard library has no module. It fails if the changes of the engine do not fit it.
     if matches!(&*module.path, "seaworthy" | "") {
@@ -127,17 +118,30 @@ pub(super) fn of_build(build: &Build<'_>, target: &str, errors: &str) -> String 
     let why = culprit.error.as_ref().map_or(output, |error| error.err.clone());
     // The user knows the dependency that they import, but hardly the package that fails in it.
     let is_foreign = |path: &&str| packages.iter().any(|one| one.import_path == *path && !one.module.main);
-    let dependency = importers.iter().copied().find(is_foreign).unwrap_or(path);
-    let stores = if importers.iter().any(|path| path.contains("bolt")) {
-        "\nSeaworthy brings its own stores, so a simulated node needs no Bolt"
-    } else {
-        ""
-    };
+    let dependency = chain(&packages, path).into_iter().find(is_foreign).unwrap_or(path);
     format!(
-        "the dependency {dependency} does not compile for WebAssembly\n{why}\n{chain}\n\
+        "the dependency {dependency} does not compile for WebAssembly\n{why}\n{}\n{PLATFORM}\n\
          move the code that needs it to {EXCLUDE},\n\
-         or move the adapter to a package that does not import it{stores}"
+         or move the adapter to a package that does not import it",
+        imported(path)
     )
+}
+
+/// Replaces the paths of the overlay's files, which are gone when the user reads the errors.
+fn with_original_paths(build: &Build<'_>, errors: &str) -> String {
+    let scratch = build.scratch.path();
+    let rename = |line: &str| {
+        // Go makes a path relative if that is shorter.
+        let (_, rest) = line.split_once(&*scratch.file_name()?.to_string_lossy())?;
+        let (name, rest) = rest.get(1..)?.split_once(':')?;
+        let (path, _) = build.overlay.iter().find(|(_, copy)| **copy == scratch.join(name))?;
+
+        let name = original_name(&path.file_name()?.to_string_lossy());
+        let below = path.parent()?.strip_prefix(&build.directory).ok();
+        let folder = below.filter(|folder| !folder.to_string_lossy().starts_with('.'));
+        Some(format!("{}:{rest}", folder.unwrap_or_else(|| Path::new("")).join(name).display()))
+    };
+    errors.split_inclusive('\n').map(|line| rename(line).unwrap_or_else(|| line.to_string())).collect()
 }
 
 #[cfg(test)]

@@ -4,17 +4,20 @@
 
 pub(crate) mod adapter;
 mod diagnosis;
+mod files;
 pub(crate) mod lab;
+mod linux;
 mod modules;
 #[cfg(test)]
 mod tests;
 mod toolchain;
 
+pub(crate) use linux::original_name;
 pub(crate) use modules::MODULE;
 
 use crate::cache::Cache;
 use lab::Solution;
-use modules::{Module, Overlay};
+use modules::Module;
 use serde::Deserialize;
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,7 +25,7 @@ use std::fs;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use toolchain::{Busy, Toolchain};
+use toolchain::{Busy, Platform, Toolchain};
 
 /// Where the user learns to write an adapter.
 pub(crate) const SEE_MANUAL: &str = "see `seaworthy-go manual go`";
@@ -48,10 +51,12 @@ pub(crate) struct Guest {
     pub(crate) own: Vec<String>,
     /// Whether any of the user's code is in it.
     pub(crate) has_adapter: bool,
+    /// The packages that have lost their files with cgo, and compile without them.
+    pub(crate) without_cgo: Vec<String>,
 }
 
 /// A package, as `go list` describes it.
-#[derive(Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 struct Package {
     dir: PathBuf,
@@ -59,7 +64,10 @@ struct Package {
     name: String,
     module: Module,
     imports: Vec<String>,
+    standard: bool,
     go_files: Vec<String>,
+    s_files: Vec<String>,
+    embed_files: Vec<String>,
     cgo_files: Vec<String>,
     ignored_go_files: Vec<String>,
     invalid_go_files: Vec<String>,
@@ -80,10 +88,10 @@ fn has_adapter(imported: &[Package]) -> bool {
     imported.iter().any(|package| package.import_path == HOST)
 }
 
-const FIELDS: &str =
-    "-json=Dir,ImportPath,Name,Module,Imports,GoFiles,CgoFiles,IgnoredGoFiles,InvalidGoFiles,Error";
+const FIELDS: &str = "-json=Dir,ImportPath,Name,Module,Imports,Standard,GoFiles,SFiles,EmbedFiles,\
+    CgoFiles,IgnoredGoFiles,InvalidGoFiles,Error";
 
-#[derive(Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 struct LoadError {
     pos: String,
@@ -113,8 +121,12 @@ struct Build<'a> {
     directory: PathBuf,
     cache: &'a Cache,
     scratch: tempfile::TempDir,
-    /// For each path in the overlay, the file with its text.
-    overlay: BTreeMap<String, String>,
+    /// For each path in the overlay, the file with its text, or an empty path to leave it out.
+    overlay: BTreeMap<PathBuf, PathBuf>,
+    /// The number of such files in `scratch`.
+    copies: usize,
+    /// The packages outside the standard library that would use cgo on Linux.
+    with_cgo: Vec<Package>,
 }
 
 impl<'a> Build<'a> {
@@ -125,52 +137,70 @@ impl<'a> Build<'a> {
         go.leave_module_cache(scratch.path()).map_err(|error| cache.unusable(&error))?;
         let modules = modules::add(&mut go, &directory, scratch.path(), busy);
         let modules = modules.map_err(|errors| diagnosis::of_modules(&errors, named))?;
-        let mut build = Self { go, named, directory, cache, scratch, overlay: BTreeMap::new() };
+        let mut build = Self {
+            go,
+            named,
+            directory,
+            cache,
+            scratch,
+            overlay: BTreeMap::new(),
+            copies: 0,
+            with_cgo: Vec::new(),
+        };
         build.add(modules)?;
         Ok(build)
     }
 
-    /// Adds files to the overlay.
-    fn add(&mut self, files: Overlay) -> Result<(), String> {
-        let write = || {
-            for (path, text) in files {
-                let name = path.file_name().unwrap_or_default().to_string_lossy();
-                let copy = self.scratch.path().join(format!("{}-{name}", self.overlay.len()));
-                fs::write(&copy, text)?;
-                self.overlay.insert(path.to_string_lossy().into(), copy.to_string_lossy().into());
-            }
-            fs::write(
-                self.scratch.path().join("overlay.json"),
-                json!({ "Replace": self.overlay }).to_string(),
-            )
-        };
-        write().map_err(|error| self.cache.unusable(&error))
-    }
-
     fn command(&self, arguments: &[&str]) -> Command {
-        let tags = self.go.environment.flag("tags").unwrap_or_default();
+        let tags = self.go.environment.tags();
         let mut command = self.go.command(arguments);
         command.args([
             "-mod=readonly",
             "-buildvcs=false",
             "-pgo=off",
-            &format!("-tags=seaworthy,{tags}"),
+            &format!("-tags=seaworthy,seaworthy_linux,{tags}"),
             "-overlay",
         ]);
-        command.arg(self.scratch.path().join("overlay.json"));
+        command.arg(self.overlay_file());
         command
     }
 
     /// Returns a package and all that it imports, each after its imports.
-    fn list(&self, target: &str, has_cgo: bool, busy: Busy<'_>) -> Result<Vec<Package>, String> {
-        let mut command = self.command(&["list", "-e", "-deps", FIELDS]);
-        command.arg(target).env("CGO_ENABLED", if has_cgo { "1" } else { "0" });
-        toolchain::values(&mut command, busy).map_err(|errors| diagnosis::of_modules(&errors, self.named))
+    fn list(&self, target: &str, platform: Platform, busy: Busy<'_>) -> Result<Vec<Package>, String> {
+        self.list_all(platform, &["-deps"], &[target.into()], busy)
+    }
+
+    fn list_all(
+        &self,
+        platform: Platform,
+        flags: &[&str],
+        targets: &[String],
+        busy: Busy<'_>,
+    ) -> Result<Vec<Package>, String> {
+        // Windows limits the length of a command.
+        const TARGETS_MAX: usize = if cfg!(windows) { 300 } else { 3_000 };
+
+        let mut packages = Vec::new();
+        for some in targets.chunks(TARGETS_MAX) {
+            let mut command = self.command(&["list", "-e", FIELDS]);
+            command.args(flags).arg("--").args(some).envs(platform.variables());
+            let listed = toolchain::values(&mut command, busy);
+            packages.extend(listed.map_err(|errors| diagnosis::of_modules(&errors, self.named))?);
+        }
+        Ok(packages)
     }
 
     /// Returns the user's package and, before it, all that it imports.
     fn survey(&self, busy: Busy<'_>) -> Result<(Vec<Package>, Package), String> {
-        let mut imported = self.list(".", false, busy)?;
+        let mut imported = self.list(".", Platform::Linux, busy)?;
+        if !has_adapter(&imported) && imported.last().is_some_and(|own| !own.ignored_go_files.is_empty()) {
+            // An adapter may be written for `wasip1` only.
+            let for_wasm = self.list(".", Platform::Wasm, busy)?;
+            if has_adapter(&for_wasm) {
+                imported = for_wasm;
+            }
+        }
+
         let package = imported.pop().unwrap_or_default();
         if let Some(LoadError { pos, err }) =
             package.error.as_ref().filter(|_| !package.invalid_go_files.is_empty())
@@ -215,8 +245,11 @@ impl<'a> Build<'a> {
         }
         let language = format!("-gcflags=seaworthy/...=-lang=go{}", modules::language());
         // A solution of the lab has its state in a `Persister`, and uses files only for its debugging log.
-        let link = if is_lab { "-ldflags=-s -X syscall.simPrints=yes" } else { "-ldflags=-s" };
-        let mut command = self.command(&["build", "-v", "-trimpath", "-buildmode=c-shared", link, &language]);
+        let lab = if is_lab { "-X seaworthy/internal/linux.printsFiles=yes" } else { "" };
+        let link = format!("-ldflags=-s {lab} {}", self.go.environment.linker_flags());
+
+        let mut command =
+            self.command(&["build", "-v", "-trimpath", "-buildmode=c-shared", &link, &language]);
         toolchain::run(command.arg("-o").arg(&output).arg(target), busy)
             .map_err(|errors| diagnosis::of_build(self, target, &errors))?;
         let wasm = fs::read(output).map_err(unusable)?;
@@ -261,6 +294,11 @@ pub(crate) fn build(
         build.add(solution.overlay(&build.directory, (&package.name, &package.import_path))?)?;
     }
     let target = build.generate(&package, has_adapter)?;
+    if lab.is_none() {
+        build.with_cgo = build.list(target, Platform::LinuxWithCgo, busy)?;
+        build.with_cgo.retain(|one| !one.standard && !one.cgo_files.is_empty());
+    }
+    build.use_linux_files(target, busy)?;
     let wasm = build.compile(target, name, lab.is_some(), busy)?;
 
     // What the adapter's package imports may be the user's store.
@@ -272,5 +310,6 @@ pub(crate) fn build(
     let own = imported.iter().chain([&package]).filter(|_| has_adapter).filter(is_own).map(|one| &one.module);
     let own: BTreeSet<&str> =
         own.map(|module| &*module.path).filter(|path| *path != "seaworthy").chain([HASHICORP]).collect();
-    Ok(Guest { wasm, own: own.into_iter().map(String::from).collect(), has_adapter })
+    let without_cgo = build.with_cgo.into_iter().map(|one| one.import_path).collect();
+    Ok(Guest { wasm, without_cgo, own: own.into_iter().map(String::from).collect(), has_adapter })
 }

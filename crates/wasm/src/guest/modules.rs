@@ -4,6 +4,7 @@
 //! The module exists only in an overlay, below the user's. Go writes the path of a replacement into the
 //! program, so a path in the cache would give each user another program.
 
+use super::Build;
 use super::toolchain::{Busy, Toolchain, values};
 use serde::Deserialize;
 use std::fmt::Write;
@@ -30,7 +31,15 @@ pub(super) struct Module {
     pub(super) version: String,
     /// Whether it is the user's module, or another one of their workspace.
     pub(super) main: bool,
-    dir: String,
+    pub(super) dir: PathBuf,
+    go_mod: PathBuf,
+    replace: Option<Box<Self>>,
+}
+
+impl Module {
+    pub(super) fn is_replaced_by_directory(&self) -> bool {
+        self.replace.as_ref().is_some_and(|other| other.version.is_empty())
+    }
 }
 
 /// What `go work edit -json` prints.
@@ -91,7 +100,7 @@ pub(super) fn manifest(go: &Toolchain, package: &Path) -> Result<(PathBuf, Strin
     Ok((path, text))
 }
 
-fn read(path: &Path) -> Result<String, String> {
+pub(super) fn read(path: &Path) -> Result<String, String> {
     let bytes = fs::read(path).map_err(|error| format!("{}: {error}", path.display()))?;
     Ok(String::from_utf8_lossy(&bytes).into_owned())
 }
@@ -171,7 +180,7 @@ pub(super) fn add(
         return Ok(overlay);
     };
     let mut text = without(&read(&workspace)?, |line| matches!(line.verb, "use" | "replace"));
-    let members = members.iter().filter(|member| member.path != NAME).map(|member| Path::new(&member.dir));
+    let members = members.iter().filter(|member| member.path != NAME).map(|member| &*member.dir);
     for directory in members.chain([&*ours]) {
         let _ = writeln!(text, "use {}", quoted(directory));
     }
@@ -196,6 +205,33 @@ pub(super) fn add(
     }
     go.set("GOWORK", scratch.join("go.work"));
     Ok(overlay)
+}
+
+impl Build<'_> {
+    /// Replaces a module by a directory of the overlay, which has only its `go.mod` so far, and returns that.
+    pub(super) fn relocate(&mut self, module: &Module) -> Result<PathBuf, String> {
+        let (manifest, mut root) = match self.go.environment.workspace() {
+            Some(_) => (self.scratch.path().join("go.work"), self.scratch.path().to_path_buf()),
+            None => (manifest(&self.go, &self.directory)?.0, self.go.environment.gomod.with_file_name("")),
+        };
+
+        // `seaworthy/hashicorp` learns from the path whether the library is the original.
+        let is_original = |other: &Module| other.path.ends_with(&format!("/vendor/{}", module.path));
+        let kind = if module.replace.as_deref().is_none_or(is_original) { "vendor" } else { "replaced" };
+        let below = format!("{DIRECTORY}/{kind}/{}", module.path);
+        root.extend(below.split('/'));
+        self.link(&root.join("go.mod"), &module.go_mod);
+
+        // A replacement of one version comes before one of all versions, but may not stand twice.
+        let is_same = |line: &Line<'_>| {
+            let old = line.text.split("=>").next().unwrap_or_default();
+            line.verb == "replace" && line.subject == module.path && old.trim_end().ends_with(&module.version)
+        };
+        let mut text = without(&self.read(&manifest)?, is_same);
+        let target = quoted(format!("./{below}"));
+        let _ = writeln!(text, "replace {} {} => {target}", quoted(&module.path), module.version);
+        self.write(&manifest, &text).map(|()| root)
+    }
 }
 
 #[cfg(test)]

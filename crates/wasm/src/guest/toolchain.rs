@@ -36,10 +36,64 @@ impl Environment {
         Some(&*self.gowork).filter(|path| path.is_absolute())
     }
 
+    /// Returns whether a path is in the module cache.
+    pub(super) fn is_cached(&self, path: &Path) -> bool {
+        self.gomodcache.is_absolute() && path.starts_with(&self.gomodcache)
+    }
+
     /// Returns the value that `GOFLAGS` gives to a flag.
     pub(super) fn flag(&self, name: &str) -> Option<&str> {
-        let mut flags = self.goflags.split_whitespace().rev();
+        let mut flags = words(&self.goflags).into_iter().rev();
         flags.find_map(|flag| flag.trim_start_matches('-').strip_prefix(name)?.strip_prefix('='))
+    }
+
+    /// Returns the build tags of `GOFLAGS`, with commas between them.
+    pub(super) fn tags(&self) -> String {
+        words(self.flag("tags").unwrap_or_default()).join(",")
+    }
+
+    /// Returns the linker's flags in `GOFLAGS`, without a pattern of packages before them.
+    pub(super) fn linker_flags(&self) -> &str {
+        let flags = self.flag("ldflags").unwrap_or_default().trim();
+        flags.split_once('=').filter(|_| !flags.starts_with('-')).map_or(flags, |(_, rest)| rest)
+    }
+}
+
+/// Splits a text as Go does: at spaces, except in a word that begins with a quote.
+fn words(text: &str) -> Vec<&str> {
+    let mut words = Vec::new();
+    let mut rest = text.trim_start();
+    while let Some(first) = rest.chars().next() {
+        let split = match first {
+            '"' | '\'' => rest[1..].split_once(first),
+            _ => rest.split_once(char::is_whitespace),
+        };
+        let (word, after) = split.unwrap_or((rest, ""));
+        words.push(word);
+        rest = after.trim_start();
+    }
+    words
+}
+
+/// What Go selects files for.
+#[derive(Clone, Copy)]
+pub(super) enum Platform {
+    Wasm,
+    Linux,
+    LinuxWithCgo,
+    /// Linux on a processor with the same system calls, for which few libraries have assembly.
+    PortableLinux,
+}
+
+impl Platform {
+    pub(super) const fn variables(self) -> [(&'static str, &'static str); 3] {
+        let (system, processor, cgo) = match self {
+            Self::Wasm => ("wasip1", "wasm", "0"),
+            Self::Linux => ("linux", "arm64", "0"),
+            Self::LinuxWithCgo => ("linux", "arm64", "1"),
+            Self::PortableLinux => ("linux", "riscv64", "0"),
+        };
+        [("GOOS", system), ("GOARCH", processor), ("CGO_ENABLED", cgo)]
     }
 }
 
@@ -75,10 +129,11 @@ impl Toolchain {
     /// Lets overlays reach the standard library. They do not apply to the module cache, where Go keeps the
     /// versions of itself that it downloads, so such a version gets a second path in `scratch`.
     pub(super) fn leave_module_cache(&mut self, scratch: &Path) -> io::Result<()> {
-        let Environment { goroot, gomodcache, .. } = &mut self.environment;
-        if !gomodcache.is_absolute() || !goroot.starts_with(gomodcache) {
+        if !self.environment.is_cached(&self.environment.goroot) {
             return Ok(());
         }
+
+        let goroot = &mut self.environment.goroot;
         let link = scratch.join("goroot");
         #[cfg(unix)]
         std::os::unix::fs::symlink(&goroot, &link)?;
@@ -98,7 +153,7 @@ impl Toolchain {
     pub(super) fn command(&self, arguments: &[&str]) -> Command {
         let mut command = Command::new(&self.program);
         command.args(arguments).current_dir(&self.directory).env("PWD", &self.directory).stdin(Stdio::null());
-        command.envs([("GOOS", "wasip1"), ("GOARCH", "wasm"), ("CGO_ENABLED", "0"), ("GO111MODULE", "on")]);
+        command.envs(Platform::Wasm.variables()).env("GO111MODULE", "on");
         command.envs(self.variables.iter().cloned());
         command
     }
@@ -169,6 +224,15 @@ mod tests {
         let versions =
             ["go1.26.8", "go1.24", "go1.27rc1", "devel go1.28-5f3a Mon", "go1.25.1 X:nodwarf5", ""];
         assert_eq!(versions.map(minor), [Some(26), Some(24), Some(27), Some(28), Some(25), None]);
+    }
+
+    #[test]
+    fn a_quoted_flag_may_have_spaces() {
+        let with = |flags: &str| Environment { goflags: flags.into(), ..Environment::default() };
+        let quoted = with(r#" '-tags=a b'  "-ldflags=all=-X 'main.v=1 2'" -mod=mod"#);
+        assert_eq!([&quoted.tags(), quoted.linker_flags()], ["a,b", "-X 'main.v=1 2'"]);
+        assert_eq!(with("-ldflags=-X=main.v=1").linker_flags(), "-X=main.v=1");
+        assert_eq!(with("'-tags=a").tags(), "");
     }
 
     #[test]

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"seaworthy/internal/host"
+	_ "seaworthy/internal/linux"
 )
 
 var commands = map[string]func(){}

@@ -5,7 +5,6 @@ mod stalls;
 mod steps;
 
 use seaworthy_program::{Death, Frame, Input, Instance, Module, Output, Stalls};
-use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -15,44 +14,15 @@ fn folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/engine")
 }
 
-fn go(arguments: &[&str]) -> String {
-    let settings =
-        [("GOOS", "wasip1"), ("GOARCH", "wasm"), ("GOWORK", "off"), ("GOFLAGS", "-buildvcs=false")];
-    let output = Command::new("go")
-        .args(arguments)
-        .envs(settings)
-        .current_dir(folder())
-        .output()
-        .expect("Go is there");
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    String::from_utf8_lossy(&output.stdout).trim().to_string()
-}
-
 pub(crate) fn goroot() -> PathBuf {
-    go(&["env", "GOROOT"]).into()
+    let output = Command::new("go").args(["env", "GOROOT"]).output().expect("Go is there");
+    String::from_utf8_lossy(&output.stdout).trim().into()
 }
 
 static WASM: LazyLock<Vec<u8>> = LazyLock::new(|| {
     let scratch = tempfile::tempdir().expect("there is a temporary folder");
-    let path = |name: &str| scratch.path().join(name).display().to_string();
-    let write = |name: &str, text: String| {
-        std::fs::write(path(name), text).map(|()| path(name)).expect("it is writable")
-    };
-    let files = crate::overlay::files(&goroot()).expect("this Go is supported").into_iter().enumerate();
-    let files: BTreeMap<_, _> =
-        files.map(|(index, (file, text))| (file, write(&index.to_string(), text))).collect();
-    let overlay = write("overlay.json", serde_json::json!({ "Replace": files }).to_string());
-    go(&[
-        "build",
-        "-buildmode=c-shared",
-        "-trimpath",
-        "-ldflags=-s",
-        "-overlay",
-        &overlay,
-        "-o",
-        &path("wasm"),
-    ]);
-    std::fs::read(path("wasm")).expect("Go has written it")
+    let cache = crate::Cache::open_in(scratch.path()).expect("the folder is ours");
+    crate::guest::build(&folder(), None, &cache, "engine.wasm", &mut || ()).expect("it builds").wasm
 });
 
 /// Loads the program, without the machines and caches of other tests.
