@@ -10,6 +10,9 @@ use std::collections::BTreeMap;
 /// The index and the term of an entry.
 pub(super) type Position = (u64, u64);
 
+/// The most entries with which a log may begin before any election.
+const FIRST_ENTRIES_MAX: u64 = 4_096;
+
 #[derive(Clone, Copy, Debug)]
 struct Entry {
     command: Hash64,
@@ -25,6 +28,8 @@ pub(super) struct SentEntries {
     /// Whether any of them has a text, and whether any has a command.
     has_text: bool,
     has_commands: bool,
+    /// The lowest term in which a node has asked for votes or has led.
+    first_election: Option<u64>,
 }
 
 impl SentEntries {
@@ -39,6 +44,27 @@ impl SentEntries {
             self.all.entry((index, term)).or_insert(Entry { command, previous_term });
             self.has_commands |= command != Hash64::NOOP;
             previous_term = term;
+        }
+    }
+
+    pub(super) fn note_election(&mut self, term: u64) {
+        self.first_election = Some(self.first_election.map_or(term, |first| first.min(term)));
+    }
+
+    /// A log has the entry at a position. If that is older than every election, the log began with it and with
+    /// those before it. They have no command, and no call need ever carry them.
+    pub(super) fn add_first_entries(&mut self, (last, term): Position) {
+        let is_before_elections = self.first_election.is_some_and(|first| term < first);
+        if !is_before_elections
+            || last > FIRST_ENTRIES_MAX
+            || self.all.range(..(last + 1, 0)).next().is_some()
+        {
+            return;
+        }
+
+        for index in 1..=last {
+            let previous_term = if index == 1 { 0 } else { term };
+            self.all.insert((index, term), Entry { command: Hash64::NOOP, previous_term });
         }
     }
 

@@ -62,6 +62,7 @@ impl NodeInference<'_> {
             && let MessageFacts::AppendEntriesAccepted { term, match_index } = reply
             && let Some((last_term, _)) = call.entries.last().filter(|_| self.reads_entries())
         {
+            self.all.sent.add_first_entries((prev_index, prev_term));
             self.all.sent.accept(term, (match_index, *last_term));
             if term == self.node().term && self.follows_calls() {
                 self.adopt_entries((prev_index, prev_term), &call.entries);
@@ -103,6 +104,11 @@ impl NodeInference<'_> {
         self.uses_term(term);
         self.votes(term, self.id);
 
+        self.all.sent.note_election(term);
+        if let Some(last) = last {
+            self.all.sent.add_first_entries(last);
+        }
+
         // A request that has stalled says nothing about the node as it is now.
         let is_late = term != self.node().term || self.all.leader_of(self.id).is_some();
         if is_late || self.history().asked_in == term {
@@ -130,6 +136,7 @@ impl NodeInference<'_> {
     }
 
     fn sends_entries(&mut self, term: u64, before: Position, call: &ObservedCall) {
+        self.all.sent.note_election(term);
         self.all.sent.add(before, call);
         if !self.node().leads() || self.node().term != term {
             return;

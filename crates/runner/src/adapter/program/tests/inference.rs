@@ -56,6 +56,19 @@ fn a_request_for_votes_after_a_vote_is_harmless_unless_the_node_restarts_or_lead
 }
 
 #[test]
+fn every_log_may_begin_with_entries_that_no_call_carries() {
+    let without_position = Script::of(&[["RequestVote", "Term", VOTE[2]], APPEND]);
+    for (script, term) in [(Script::raft(), 1), (Script::raft(), 0), (without_position, 1)] {
+        let first = (2, term);
+        let script = script.vote((0, 1), 2, first).append((0, 1), 2, first, &[(2, A), (2, B)]);
+
+        let run = script.clone().apply(0, 3, A).apply(1, 3, A).passes();
+        assert_eq!(applied(&run, 1).last(), Some(&(3, 2)));
+        assert!(script.apply(0, 4, B).run_on(3).outcome.violation().is_some(), "it skips a command");
+    }
+}
+
+#[test]
 fn entries_with_two_indexes_show_no_log() {
     let arguments = "Term PrevLogIndex PrevLogTerm Entries[Term,Command$,LogIndex,CommandIndex] LeaderCommit";
     // The program does not count its empty entry when it applies.
