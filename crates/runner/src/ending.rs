@@ -3,7 +3,7 @@
 use crate::drills::Drills;
 use crate::liveness::{Caveats, Liveness};
 use crate::step_path::StepPath;
-use crate::{Done, Driver, Executor, Halt, IdleStep, Observers, Outcome, Verdict, all_nodes};
+use crate::{Done, Driver, Executor, Halt, IdleStep, Observers, Outcome, Unavailable, Verdict, all_nodes};
 use seaworthy_checker::record::Directive;
 use seaworthy_checker::violation::Property;
 use seaworthy_scenario::{End, Expect, Live, Scenario};
@@ -11,11 +11,12 @@ use sim_core::Stamp;
 use sim_core::record::MarkKind;
 
 /// Ends a run whose steps had the result `played`. Returns the outcome, and the log of steps if there is one.
+/// An error in its place says that the outcome is no verdict.
 pub(crate) fn finish(
     mut executor: Executor<'_>,
     scenario: &Scenario,
     played: Result<(), Halt>,
-) -> (Outcome, Vec<Done>) {
+) -> (Outcome, Result<Vec<Done>, Unavailable>) {
     let mut ending = Ending::default();
     let ended = ending.run(&mut executor, &scenario.end, played);
     ending.stopped_at = executor.stopped_at.take();
@@ -45,6 +46,7 @@ pub(crate) fn finish(
     driver.direct(Directive::End { failure });
 
     let done = driver.log.take().map(|log| log.done).unwrap_or_default();
+    let done = driver.check_supported().map(|()| done);
     (ending.outcome(executor.driver), done)
 }
 

@@ -2,7 +2,7 @@
 
 use crate::adapter::Request;
 use crate::adapter::program::{Installs, Notebook};
-use crate::{Cluster, Driver, all_nodes};
+use crate::{Cluster, Driver, Unavailable, all_nodes};
 use seaworthy_program::{PlannedStall, Stalls};
 use sim_core::ProcessId;
 
@@ -45,6 +45,22 @@ pub(crate) fn caveats(sim: &Cluster<'_>) -> Vec<String> {
 }
 
 impl Driver<'_> {
+    /// Fails if a node has met a limit of the simulator or of the machine. No waiver hides that.
+    pub(crate) fn check_supported(&self) -> Result<(), Unavailable> {
+        let Some((node, what)) = self.sim.notebook::<Notebook>().and_then(|it| it.unsupported.as_ref())
+        else {
+            return Ok(());
+        };
+
+        let message = format!(
+            "cannot simulate node {node} in the run with seed {:#x}: {}\n\
+             this is a limit of Seaworthy or of this machine, and no failure of the Raft",
+            self.seed,
+            seaworthy_text::escaped(what)
+        );
+        Err(Unavailable { name: self.kinds[*node].declaration().label(), message })
+    }
+
     /// Returns the stalls that are still to come on a node.
     pub(crate) fn stalls(&mut self, node: ProcessId) -> &mut Stalls {
         self.sim.notebook_mut::<Notebook>().stalls(node)

@@ -147,6 +147,8 @@ impl<'a> Run<'a> {
     ///
     /// If the scenario names a node or an injected bug that this build does not have, if the node's program
     /// does not start, or if an [`implementation`](Self::implementation) does not fit the cluster.
+    ///
+    /// If a program needs more than the simulator or this machine offers.
     pub fn run(self) -> Result<Outcome, Unavailable> {
         if let Some(error) = self.invalid {
             return Err(Unavailable { name: self.scenario.name.clone(), message: error.to_string() });
@@ -176,6 +178,7 @@ impl<'a> Run<'a> {
         let (outcome, done) = ending::finish(executor, scenario, played);
 
         kinds.check_available()?;
+        let done = done?;
         if let Some(steps) = steps {
             steps.extend(done);
         }

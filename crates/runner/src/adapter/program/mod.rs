@@ -51,6 +51,8 @@ pub fn has_run_away(violation: &Violation) -> bool {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Notebook {
     inference: ClusterInference,
+    /// The first node that needed more than the simulator offers, with what it needed and where.
+    pub(crate) unsupported: Option<(ProcessId, String)>,
     stalls: Vec<Stalls>,
     installs: BTreeMap<ProcessId, Installs>,
     file_operations: BTreeMap<ProcessId, files::Operations>,

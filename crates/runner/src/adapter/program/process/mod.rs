@@ -86,6 +86,12 @@ impl fmt::Debug for CloneableInstance {
 /// Ends the process with a panic in the program's code.
 fn die(Death { kind, message, stack }: Death, fx: Fx<'_, '_>) -> ! {
     let place = stack.first().map_or_else(|| "unknown location".to_string(), ToString::to_string);
+    if kind == DeathKind::Unsupported {
+        let id = fx.id();
+        let what = if stack.is_empty() { message.clone() } else { format!("{message} (at {place})") };
+        fx.notebook::<Notebook>().unsupported.get_or_insert((id, what));
+    }
+
     if !stack.is_empty() {
         fx.note(ProgramNote::Stack(stack).into());
     }
@@ -249,6 +255,7 @@ impl ProgramProcess {
         match result {
             Ok(timer) => self.timer = timer,
             Err(_) if fx.has_stopped() => {}
+            Err(death) if death.kind == DeathKind::Unsupported => die(death, fx),
             // That is the right answer to a disk that fails.
             Err(Death { kind, message, .. })
                 if fx.tree().is_damaged() || (self.files.has_failed && kind.is_on_purpose()) =>

@@ -173,6 +173,19 @@ fn a_death_or_an_invalid_action_fails_the_run_with_its_cause() {
 }
 
 #[test]
+fn a_limit_of_the_simulator_is_an_error_even_if_panics_are_waived() {
+    let wiped = Script::raft().step(r#"{ "crash": 1 }, { "wipe": 1 }, { "restart": 1 }"#).wait(1);
+    for script in [Script::raft(), wiped] {
+        let mut script = script.panic(1);
+        script.death = Some((DeathKind::Unsupported, "it needs \u{1b}mount"));
+
+        let message = script.try_on(3).err().expect("the run has no verdict").message;
+        assert!(message.starts_with("cannot simulate node 1") && message.contains("mount (at raft.go:7)"));
+        assert!(!message.contains('\u{1b}'));
+    }
+}
+
+#[test]
 fn the_text_of_a_death_does_not_decide_its_kind() {
     for kind in [DeathKind::Panic, DeathKind::RuntimeError, DeathKind::Hang, DeathKind::OutOfMemory] {
         for message in ["x", "panic: runtime error: x", seaworthy_program::Death::ENDLESS_LOOP] {

@@ -2,7 +2,7 @@
 
 use crate::adapter::program::value::Value;
 use crate::adapter::program::{ConnectError, implementation};
-use crate::{Outcome, Run};
+use crate::{Outcome, Run, Unavailable};
 use seaworthy_checker::record::{Note, ProgramNote, Record};
 use seaworthy_checker::violation::RuleId;
 use seaworthy_node::Implementation;
@@ -199,6 +199,10 @@ impl Script {
 
     /// Runs the script on this many nodes.
     pub(super) fn run_on(&self, nodes: u16) -> ScriptRun {
+        self.try_on(nodes).expect("the program fits the scenario")
+    }
+
+    pub(super) fn try_on(&self, nodes: u16) -> Result<ScriptRun, Unavailable> {
         let text = format!(
             r#"{{ "name": "script", "nodes": {nodes}, "network": {{ "latency": {{ "constant": "1ms" }} }},
                 "end": {{ "stop": "the script ends" }}, "steps": [{}] }}"#,
@@ -210,14 +214,14 @@ impl Script {
         let mut records = Vec::new();
         let run = Run::new(&scenario).observer(&mut records);
         let run = (0..nodes).fold(run, |run, node| run.implementation(node, program.clone()));
-        let outcome = run.run().expect("the program fits the scenario");
+        let outcome = run.run()?;
 
         let notes = records.into_iter().filter_map(|(_, record)| match record {
             Record::Noted { process, note } => Some((process.0, note)),
             Record::Declared { note } => Some((0, note)),
             _ => None,
         });
-        ScriptRun { outcome, notes: notes.collect() }
+        Ok(ScriptRun { outcome, notes: notes.collect() })
     }
 
     /// Runs the script on three nodes, and asserts that it passes.
