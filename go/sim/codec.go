@@ -1,14 +1,16 @@
 package sim
 
 import (
-	"encoding"
 	"math"
 	"reflect"
+	"slices"
 	"time"
 	"unsafe"
+
+	"seaworthy/internal/host"
 )
 
-// codec copies the values of one type between nodes. As with encoding/gob, only exported fields travel.
+// codec copies the values of one type between nodes. Only exported fields travel, also those of an embedded struct.
 type codec struct {
 	encode func(writer, reflect.Value) writer
 	decode func(*reader, reflect.Value)
@@ -41,16 +43,21 @@ func isBytes(t reflect.Type) bool {
 	return t.Kind() == reflect.Slice && t.Elem().Kind() == reflect.Uint8
 }
 
-func isMarshaler(t reflect.Type) bool {
-	pointer := reflect.PointerTo(t)
-	return pointer.Implements(reflect.TypeFor[encoding.BinaryMarshaler]()) &&
-		pointer.Implements(reflect.TypeFor[encoding.BinaryUnmarshaler]())
+// promotesFields reports whether a field is an embedded struct with exported fields, or a pointer to one.
+func promotesFields(field reflect.StructField) bool {
+	t := field.Type
+	if t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	isEmbedded := field.Anonymous && t.Kind() == reflect.Struct
+	return isEmbedded && slices.ContainsFunc(reflect.VisibleFields(t), reflect.StructField.IsExported)
 }
 
 // exported returns the positions of the fields that travel.
 func exported(t reflect.Type) (fields []int) {
 	for i := range t.NumField() {
-		if field := t.Field(i); field.IsExported() && field.Type.Kind() != reflect.Func && field.Type.Kind() != reflect.Chan {
+		field := t.Field(i)
+		if field.IsExported() && field.Type.Kind() != reflect.Func && field.Type.Kind() != reflect.Chan || promotesFields(field) {
 			fields = append(fields, i)
 		}
 	}
@@ -90,10 +97,7 @@ func newCodec(t reflect.Type) codec {
 			func(r *reader, v reflect.Value) { v.SetBytes(r.bytes()) },
 		})
 	case t == reflect.TypeFor[time.Time]():
-		return nilable(codec{
-			func(w writer, v reflect.Value) writer { return w.number(int(v.Interface().(time.Time).UnixNano())) },
-			func(r *reader, v reflect.Value) { *v.Addr().Interface().(*time.Time) = time.Unix(0, int64(r.number())) },
-		})
+		return nilable(timeCodec())
 	case t.Kind() == reflect.Struct && len(exported(t)) == 0 && isMarshaler(t):
 		return marshalerCodec(t)
 	case t.Kind() == reflect.Struct:
@@ -113,7 +117,8 @@ func newCodec(t reflect.Type) codec {
 	case t.Kind() == reflect.Interface:
 		return nilable(codec{encodeDynamic, decodeDynamic})
 	}
-	panic("sim: a call cannot carry a value of the type " + t.String())
+	host.Unsupported("a call cannot carry a value of the type " + t.String())
+	return codec{}
 }
 
 // nilable writes the zero of a type as nil.
@@ -151,7 +156,11 @@ func structCodec(t reflect.Type) codec {
 		},
 		func(r *reader, v reflect.Value) {
 			for i := range r.list() {
-				inner[i].decode(r, v.Field(fields[i]))
+				field := v.Field(fields[i])
+				if !field.CanSet() {
+					field = reflect.NewAt(field.Type(), field.Addr().UnsafePointer()).Elem()
+				}
+				inner[i].decode(r, field)
 			}
 		},
 	}
@@ -196,25 +205,6 @@ func mapCodec(t reflect.Type) codec {
 				keys.decode(r, key)
 				values.decode(r, value)
 				v.SetMapIndex(key, value)
-			}
-		},
-	}
-}
-
-func marshalerCodec(t reflect.Type) codec {
-	return codec{
-		func(w writer, v reflect.Value) writer {
-			pointer := reflect.New(t)
-			pointer.Elem().Set(v)
-			data, err := pointer.Interface().(encoding.BinaryMarshaler).MarshalBinary()
-			if err != nil {
-				panic(err)
-			}
-			return w.bytes(data)
-		},
-		func(r *reader, v reflect.Value) {
-			if err := v.Addr().Interface().(encoding.BinaryUnmarshaler).UnmarshalBinary(r.bytes()); err != nil {
-				panic(err)
 			}
 		},
 	}

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"math"
+	"math/big"
 	"math/rand"
 	"net/netip"
 	"reflect"
@@ -50,13 +51,29 @@ func TestAnInterfaceKeepsTheTypeOfItsValue(t *testing.T) {
 }
 
 func TestTimesTravelAndPrivateFieldsDoNot(t *testing.T) {
-	for _, sent := range []time.Time{{}, time.Unix(17, 5)} {
-		if got := roundTrip(sent); !got.Equal(sent) {
+	far, east := time.Date(9999, 1, 1, 0, 0, 0, 0, time.Local), time.Unix(17, 5).In(time.FixedZone("", 3600))
+	for _, sent := range []time.Time{{}, time.Unix(17, 5), far, east} {
+		if got := roundTrip(sent); got.Format(time.RFC3339Nano) != sent.Format(time.RFC3339Nano) {
 			t.Errorf("sent %v, got %v", sent, got)
 		}
 	}
 	if roundTrip(entry{hidden: 1}).hidden != 0 {
 		t.Error("a private field arrived")
+	}
+}
+
+func TestLargeNumbersAndEmbeddedFieldsTravel(t *testing.T) {
+	type header struct{ Sent time.Time }
+	type message struct {
+		header
+		*entry
+		Sum *big.Int
+	}
+
+	for _, sent := range []message{{}, {header{time.Unix(1, 0)}, &entry{Term: 2, Command: "x"}, big.NewInt(-3)}} {
+		if got := roundTrip(sent); !reflect.DeepEqual(got, sent) {
+			t.Errorf("sent %#v, got %#v", sent, got)
+		}
 	}
 }
 
