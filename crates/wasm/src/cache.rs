@@ -1,13 +1,14 @@
 //! The cache of compiled packages: one private directory of files that appear completely or not at all.
 //!
 //! Any file may be removed at any time. Some hold machine code, so only files that no other user can have
-//! written are opened.
+//! written are opened. Each ends with a checksum, and a damaged one counts as missing. The directory may also
+//! have files of others, which stay.
 
 #![expect(clippy::disallowed_types, reason = "the ages of files decide only what is compiled again")]
 
 use sha2::{Digest, Sha256};
 use std::fs::{self, File, Metadata};
-use std::io::{self, Write};
+use std::io::{self, Read, Seek, Write};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 use tempfile::{NamedTempFile, TempDir};
@@ -19,7 +20,7 @@ pub(crate) const SIZE_MAX: u64 = 1 << 30;
 const VARIABLE: &str = "SEAWORTHY_CACHE";
 
 /// What the names of temporary files and directories begin with.
-const TEMPORARY: &str = "tmp";
+const TEMPORARY: &str = "seaworthy-temporary-";
 
 /// The age at which they are taken for the remains of a process that was killed.
 const TEMPORARY_AGE_MAX: Duration = Duration::from_secs(6 * 3600);
@@ -32,6 +33,17 @@ pub(crate) fn name(inputs: &[&[u8]]) -> String {
         digest.update(input);
     }
     format!("{:x}", digest.finalize())
+}
+
+/// Returns whether a file is named as those that the cache stores.
+fn is_stored(name: &str) -> bool {
+    let digest = name.strip_suffix(".wasm").or_else(|| name.strip_suffix(".code")).unwrap_or_default();
+    digest.len() == 2 * Sha256::output_size() && digest.bytes().all(|byte| byte.is_ascii_hexdigit())
+}
+
+/// Returns the end of a file with these contents. That of a file of zeros is not zero.
+fn checksum(contents: &[u8]) -> [u8; 4] {
+    (!crc32c::crc32c(contents)).to_le_bytes()
 }
 
 /// Returns the directory in which this system keeps the caches of a user.
@@ -89,7 +101,8 @@ impl Cache {
     /// removed.
     pub(crate) fn in_turn<T>(&self, name: &str, work: impl FnOnce() -> T) -> T {
         let path = self.directory.join(format!("{}.lock", &name[..2]));
-        let _turn = File::create(path).and_then(|file| file.lock().map(|()| file));
+        let file = File::options().write(true).create(true).truncate(false).open(path);
+        let _turn = file.and_then(|file| file.lock().map(|()| file));
         work()
     }
 
@@ -98,14 +111,27 @@ impl Cache {
         TempDir::with_prefix_in(TEMPORARY, &self.directory).map_err(|error| self.unusable(&error))
     }
 
-    /// Opens a file that this user stored, and marks it as used.
+    /// Opens a file that this user stored, and marks it as used. It still ends with its checksum.
     pub(crate) fn find(&self, name: &str) -> Option<File> {
+        self.checked(name).map(|(file, _)| file)
+    }
+
+    /// Returns what this user stored, and marks it as used.
+    pub(crate) fn read(&self, name: &str) -> Option<Vec<u8>> {
+        self.checked(name).map(|(_, contents)| contents)
+    }
+
+    fn checked(&self, name: &str) -> Option<(File, Vec<u8>)> {
         let path = self.directory.join(name);
         path.symlink_metadata().ok().filter(Metadata::is_file)?;
-        let file = File::options().read(true).write(cfg!(windows)).open(path).ok()?;
+        let mut file = File::options().read(true).write(cfg!(windows)).open(path).ok()?;
         file.metadata().ok().filter(|own| is_private(own, &self.ours))?;
         let _ = file.set_modified(SystemTime::now());
-        Some(file)
+
+        let mut contents = Vec::new();
+        file.read_to_end(&mut contents).and_then(|_| file.rewind()).ok()?;
+        let stored = contents.split_off(contents.len().checked_sub(size_of::<u32>())?);
+        (stored == checksum(&contents)).then_some((file, contents))
     }
 
     /// Stores a file in place of any other of that name, and returns it.
@@ -113,6 +139,7 @@ impl Cache {
         let write = || {
             let mut file = NamedTempFile::with_prefix_in(TEMPORARY, &self.directory)?;
             file.write_all(bytes)?;
+            file.write_all(&checksum(bytes))?;
             // Otherwise a power failure could leave the name with a part of the bytes.
             file.as_file().sync_all()?;
             let written = file.reopen()?;
@@ -134,7 +161,7 @@ impl Cache {
                 if used.elapsed().is_ok_and(|age| age > TEMPORARY_AGE_MAX) {
                     let _ = if metadata.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) };
                 }
-            } else if path.extension().is_some_and(|ending| ending == "wasm" || ending == "code") {
+            } else if is_stored(&entry.file_name().to_string_lossy()) {
                 files.push((used, metadata.len(), path));
             }
         }
@@ -187,23 +214,56 @@ mod tests {
     fn an_open_file_keeps_its_bytes_when_it_is_replaced() {
         let (_parent, cache) = cache();
         assert!(cache.find("a.code").is_none());
-        let old = cache.store("a.code", b"old").unwrap();
+        let mut old = cache.store("a.code", b"old").unwrap();
         cache.store("a.code", b"new").unwrap();
-        assert_eq!(io::read_to_string(old).unwrap(), "old");
-        assert_eq!(io::read_to_string(cache.find("a.code").unwrap()).unwrap(), "new");
+
+        let mut kept = [0; 3];
+        old.read_exact(&mut kept).unwrap();
+        assert_eq!(&kept, b"old");
+        assert_eq!(cache.read("a.code").unwrap(), b"new");
+    }
+
+    #[test]
+    fn a_damaged_file_counts_as_missing() {
+        let (_parent, cache) = cache();
+        cache.store("a.code", &[7; 100]).unwrap();
+        let path = cache.directory.join("a.code");
+        let whole = fs::read(&path).unwrap();
+
+        for damaged in [&whole[..50], &[], &[0; 4], &[&whole[..9], &[0], &whole[10..]].concat()] {
+            fs::write(&path, damaged).unwrap();
+            assert!(cache.find("a.code").is_none() && cache.read("a.code").is_none());
+        }
     }
 
     #[test]
     fn the_least_recently_used_files_go_first() {
         let (_parent, cache) = cache();
-        for (name, hours) in [("a.code", 3), ("b.wasm", 2), ("c.code", 1)] {
+        let names = [name(&[b"a"]) + ".code", name(&[b"b"]) + ".wasm", name(&[b"c"]) + ".code"];
+        for (name, hours) in names.iter().zip([3, 2, 1]) {
             cache.store(name, &[0; 100]).unwrap();
             age(&cache.directory.join(name), hours);
         }
-        cache.find("a.code").unwrap();
+
+        cache.find(&names[0]).unwrap();
         cache.trim(299);
-        let kept = ["a.code", "b.wasm", "c.code"].map(|name| cache.find(name).is_some());
-        assert_eq!(kept, [true, false, true]);
+        assert_eq!(names.map(|name| cache.find(&name).is_some()), [true, false, true]);
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn the_files_of_others_stay() {
+        let (_parent, cache) = cache();
+        let others = ["tmpl/page", "tmp.txt", "game.wasm", "ab.lock"].map(|name| cache.directory.join(name));
+        fs::create_dir(cache.directory.join("tmpl")).unwrap();
+        for path in &others {
+            fs::write(path, "theirs").unwrap();
+            age(path, 48);
+            age(path.parent().unwrap(), 48);
+        }
+
+        cache.in_turn("ab", || cache.trim(0));
+        assert_eq!(others.map(|path| fs::read_to_string(path).unwrap()), ["theirs"; 4]);
     }
 
     #[cfg(unix)]

@@ -22,7 +22,7 @@ use serde::Deserialize;
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::io::{self, Read};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use toolchain::{Busy, Platform, Toolchain};
@@ -239,8 +239,8 @@ impl<'a> Build<'a> {
     fn compile(&self, target: &str, name: &str, is_lab: bool, busy: Busy<'_>) -> Result<Vec<u8>, String> {
         let unusable = |error: io::Error| self.cache.unusable(&error);
         let output = self.scratch.path().join("program.wasm");
-        let mut previous = Vec::new();
-        if self.cache.find(name).is_some_and(|mut file| file.read_to_end(&mut previous).is_ok()) {
+        let previous = self.cache.read(name).unwrap_or_default();
+        if !previous.is_empty() {
             fs::write(&output, &previous).map_err(unusable)?;
         }
         let language = format!("-gcflags=seaworthy/...=-lang=go{}", modules::language());

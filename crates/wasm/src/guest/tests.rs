@@ -125,6 +125,42 @@ fn a_workspace_gives_its_modules_replacements_settings_and_vendor_directory() {
 }
 
 #[test]
+fn the_place_of_a_workspace_does_not_matter() {
+    let [one, other] = [(); 2].map(|()| {
+        let files = with_library("\nreplace example.com/libraft => ../lib\n");
+        files.write("go.work", "go 1.23\n\nuse app\n");
+        files.write("lib/data/text", "embedded text");
+        files.write(
+            "lib/text_linux.go",
+            "package libraft\n\nimport _ \"embed\"\n\n//go:embed data/text\nvar text string\n\n\
+             func init() { println(text) }\n",
+        );
+        built(&files, "app", None).unwrap()
+    });
+    assert!(one.wasm == other.wasm && holds(&one, "embedded text"));
+}
+
+#[test]
+fn each_package_gets_its_files_for_linux_unless_they_need_assembly() {
+    let tagged = |tag, package, text| format!("//go:build {tag}\n\n{}", marking(package, text));
+    let files = Files::new(&[
+        ("go.mod", "module example.com/app\n\ngo 1.21\n"),
+        ("seaworthy.go", ADAPTER),
+        ("app_linux_arm64.go", "package app\n\nimport _ \"example.com/app/sum\"\n"),
+        ("unix.go", &tagged("unix", "app", "chosen for unix")),
+        ("other.go", &tagged("!linux", "app", "wrongly chosen")),
+        ("sum/sum_arm64.s", "TEXT ·sum(SB),$0\n\tRET\n"),
+        ("sum/sum_arm64.go", &marking("sum", "wrongly chosen")),
+        ("sum/plain_linux.go", "//go:build !arm64\n\npackage sum\n\nimport _ \"example.com/app/table\"\n"),
+        ("table/table_linux.go", &marking("table", "chosen for a portable file")),
+    ]);
+
+    let guest = built(&files, "", None).unwrap();
+    assert!(holds(&guest, "chosen for unix") && holds(&guest, "chosen for a portable file"));
+    assert!(!holds(&guest, "wrongly chosen"));
+}
+
+#[test]
 fn a_copy_of_our_module_for_an_editor_is_not_built() {
     let files = Files::new(&[
         (

@@ -93,7 +93,7 @@ fn a_broken_adapter_is_not_replaced_by_the_default() {
 }
 
 #[test]
-fn a_dependency_that_needs_an_operating_system_or_cgo_is_named_with_its_importers() {
+fn a_dependency_that_needs_another_system_assembly_or_cgo_is_named_with_its_importers() {
     let manifest =
         format!("{}\nrequire example.com/bolt v1.0.0\n\nreplace example.com/bolt => ./bolt\n", MANIFEST.1);
     let package = Package::new(&[
@@ -102,18 +102,15 @@ fn a_dependency_that_needs_an_operating_system_or_cgo_is_named_with_its_importer
         ("app.go", "package app\n\nimport _ \"example.com/app/store\"\n"),
         ("store/store.go", "package store\n\nimport _ \"example.com/bolt\"\n"),
         ("bolt/go.mod", "module example.com/bolt\n"),
-        ("bolt/unix/unix.go", "//go:build linux\n\npackage unix\n"),
+        ("bolt/unix/unix.go", "//go:build darwin\n\npackage unix\n"),
     ]);
     let chain = "example.com/app\n    imports example.com/app/store\n    imports example.com/bolt\n";
     let unfit = "the dependency example.com/bolt does not compile for WebAssembly";
     for (source, texts) in [
-        (
-            "package bolt\n\nimport \"syscall\"\n\nvar _ = syscall.Mmap\n",
-            [unfit, "undefined: syscall.Mmap", "needs no Bolt"],
-        ),
+        ("package bolt\n\nfunc inAssembly()\n", [unfit, "missing function body", "without cgo or assembly"]),
         (
             "package bolt\n\nimport _ \"example.com/bolt/unix\"\n",
-            [unfit, "build constraints exclude", "needs no Bolt"],
+            [unfit, "build constraints exclude", "linux/arm64"],
         ),
         ("package bolt\n\nimport \"C\"\n", ["example.com/bolt uses cgo", "in bolt.go", "has no cgo"]),
     ] {
@@ -143,6 +140,18 @@ fn cgo_in_a_part_of_the_users_package_is_named() {
     let native = ("fast.go", "package app\n\nimport \"C\"\n\nfunc fast() {}\n");
     let package = Package::new(&[MANIFEST, ADAPTER, native, ("app.go", "package app\n\nvar _ = fast\n")]);
     refused(&package, &["example.com/app uses cgo in fast.go", "`//go:build !seaworthy`"]);
+}
+
+#[test]
+fn cgo_is_named_if_only_its_importer_fails() {
+    let package = Package::new(&[
+        MANIFEST,
+        ADAPTER,
+        ("app_linux.go", "package app\n\nimport \"example.com/app/sqlite\"\n\nvar _ sqlite.Backup\n"),
+        ("sqlite/real.go", "package sqlite\n\nimport \"C\"\n\ntype Backup int\n"),
+        ("sqlite/stub.go", "//go:build !cgo\n\npackage sqlite\n"),
+    ]);
+    refused(&package, &["example.com/app/sqlite uses cgo in real.go", "\n  app_linux.go:5:14: undefined"]);
 }
 
 #[test]
