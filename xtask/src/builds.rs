@@ -132,7 +132,7 @@ fn built(job: &Job, name: &str) -> Option<PathBuf> {
     Some(job.options.built.as_ref()?.join(format!("{name}{EXE_SUFFIX}")))
 }
 
-/// Returns the program that runs the examples in other languages.
+/// Returns the program `seaworthy` of `--built`, or else that for the job's size.
 pub(crate) fn seaworthy(job: &Job) -> Result<PathBuf> {
     built(job, "seaworthy").map_or_else(|| sized(job).cloned(), Ok)
 }

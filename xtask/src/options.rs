@@ -12,7 +12,7 @@ Options:
                    or of `figures` for each node
   --output PATH    the file of `playground`, or the directory of `dist`
   --only NODE      a node that `figures` measures; repeatable [default: all]
-  --built DIR      take the programs of the examples, and `seaworthy` for them, from this directory
+  --built DIR      take the programs for the examples, the scorecard and the browser from this directory
   --install        install missing tools with apt-get, rustup or micromamba
   --online         let `deny` fetch the database of security advisories
   --allow-missing  pass even if a task is skipped because a tool is missing

@@ -53,7 +53,7 @@ fn test_runner(job: &Job) -> Result<Command> {
         job.run(&mut job.command(npm, "ci --prefix tests/browser --prefer-offline --no-audit --no-fund"))
     })?;
     let mut command = job.command("node", "--test --test-concurrency=1 --test-reporter=tap");
-    command.env("SEAWORTHY_BROWSER", browser).env("SEAWORTHY", builds::sized(job)?);
+    command.env("SEAWORTHY_BROWSER", browser).env("SEAWORTHY", builds::seaworthy(job)?);
     // The tests leave their pages behind.
     command.env("TMPDIR", job.temporary(""));
     Ok(command)

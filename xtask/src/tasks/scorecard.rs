@@ -15,7 +15,7 @@ pub(crate) fn run(job: &Job) -> Result<()> {
         let example = Program::new(job, &builds::example(job, &format!("seaworthy-{node}"))?);
         write(format!("docs/scorecard/{node}.json"), score(&example, "--format json")?)?;
     }
-    let program = Program::new(job, builds::sized(job)?);
+    let program = Program::new(job, &builds::seaworthy(job)?);
     write(job.temporary("own.json"), score(&program, "--format json")?)?;
     let situations = "src/score/situations/leader_crash.json src/score/situations/flapping_link.json";
     let cards = "--load $TMP/own.json --load docs/scorecard/raft-rs.json --load docs/scorecard/openraft.json";
