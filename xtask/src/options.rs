@@ -10,6 +10,7 @@ Options:
   --size SIZE      gate, night or full: how many runs the checks make [default: the smallest of the tasks]
   --runs N         the number of runs of `campaign` [default: 100,000; full: 10,000,000],
                    or of `figures` for each node
+  --seeds N        the most seeds with which `figures` runs each example scenario
   --output PATH    the file of `playground`, or the directory of `dist`
   --only NODE      a node that `figures` measures; repeatable [default: all]
   --built DIR      take the programs for the examples, the scorecard and the browser from this directory
@@ -42,6 +43,7 @@ pub(crate) struct Options {
     pub(crate) tasks: Vec<String>,
     pub(crate) size: Option<Size>,
     pub(crate) runs: Option<u64>,
+    pub(crate) seeds: Option<u64>,
     pub(crate) output: Option<PathBuf>,
     pub(crate) only: Vec<String>,
     pub(crate) built: Option<PathBuf>,
@@ -66,6 +68,7 @@ impl Options {
                     });
                 }
                 "--runs" => options.runs = Some(value()?.parse().context("--runs needs a number")?),
+                "--seeds" => options.seeds = Some(value()?.parse().context("--seeds needs a number")?),
                 "--output" => options.output = Some(std::path::absolute(value()?)?),
                 "--only" => options.only.push(value()?.to_string()),
                 "--built" => options.built = Some(std::path::absolute(value()?)?),

@@ -56,7 +56,7 @@ fn page_of(name: &str) -> Result<PathBuf> {
 /// Returns the block of a node. Fails for a failure that the project file does not accept.
 fn measure(job: &Job, node: &Node) -> Result<String> {
     let program = (node.program)(job)?;
-    let seeds = node.seeds;
+    let seeds = node.seeds.min(job.options.seeds.unwrap_or(u64::MAX));
     let report = program.campaign(job.options.runs.unwrap_or(node.runs))?;
     let label = report["implementation"].as_str().context("the report names no node")?;
     let mut block = format!("Measured on `{label}` by `cargo xtask figures`:\n\n");
