@@ -9,7 +9,7 @@ use std::process::Command;
 const EXAMPLE: &str = "examples/hashicorp";
 
 /// Each finding, and what `explain` must say about it.
-const FINDINGS: [(&str, &str); 8] = [
+const FINDINGS: [(&str, &str); 9] = [
     ("heartbeat_makes_second_leader", "stalled for 300 ms before `Info` at raft.go:469"),
     ("heartbeat_lowers_term", "wrote an older term"),
     ("transfer_never_ends", "raft.go:1002"),
@@ -18,6 +18,7 @@ const FINDINGS: [(&str, &str); 8] = [
     ("snapshot_loop_after_compaction", "50 times in a row"),
     ("old_snapshot_installed", "log not found (raft.go:1329)"),
     ("removed_leader_never_campaigns", "no node acts as the leader"),
+    ("sole_voter_ignores_term", "no leader stays"),
 ];
 
 /// The signatures of the issues 695, 696 and 697.
@@ -45,7 +46,7 @@ fn without_expectation(directory: &str, name: &str) -> String {
 fn each_finding_fails_and_is_explained() {
     let files = fs::read_dir(root().join(EXAMPLE).join("findings")).unwrap().count();
     assert_eq!(files, FINDINGS.len());
-    go(EXAMPLE, "run findings").ends(0, &["8 scenarios passed"]);
+    go(EXAMPLE, "run findings").ends(0, &["9 scenarios passed"]);
     for (name, text) in FINDINGS {
         go(EXAMPLE, &format!("explain findings/{name}.json --quick --width 300")).ends(0, &[text]);
     }
