@@ -259,6 +259,8 @@ impl Inference {
             self.infer(hard_state(term, vote), None, host);
         }
 
+        // A snapshot may clear the log and move its base. Only the compaction then shortens the file.
+        let old_base = self.writes.state.base.0;
         if let Some(snapshot) = &write.snapshot {
             if self.contract.installed.take_if(|index| *index == snapshot.index).is_none() {
                 host.report(&Report::SnapshotTaken { index: snapshot.index, term: snapshot.term });
@@ -283,9 +285,9 @@ impl Inference {
             host.set_metadata(&bytes);
         }
 
-        if write.compact <= self.writes.state.base.0 {
+        if write.compact <= old_base {
             write.compact = LogIndex::ZERO;
-        } else {
+        } else if write.compact > self.writes.state.base.0 {
             // The checks take the entries of a write from the log in memory, so they must still be there.
             if write.log.as_ref().is_some_and(|log| log.first <= write.compact) {
                 let first = Write { hard: write.hard.take(), log: write.log.take(), ..Write::default() };

@@ -183,6 +183,17 @@ fn writes_are_durable_in_order_and_only_with_all_their_parts() {
 }
 
 #[test]
+fn a_write_that_installs_a_snapshot_still_compacts_the_file() {
+    let both = Write { snapshot: Some(snapshot(5)), compact: LogIndex(5), ..Write::default() };
+    let script =
+        vec![vec![Action::Persist(log(1, &[1]))], vec![Action::Install(snapshot(5)), Action::Persist(both)]];
+
+    let compacts =
+        |action: &Action<_>| matches!(action, Action::Persist(write) if write.compact == LogIndex(5));
+    assert!(Rig::new(script, false).handle(Event::Campaign).iter().any(compacts));
+}
+
+#[test]
 fn a_node_starts_only_when_its_log_is_repaired() {
     let mut rig = Rig::new(vec![vec![Action::Send(NodeId(1), ())]], true);
     assert!(!rig.host.list.iter().any(|action| matches!(action, Action::Send(..))));
