@@ -39,6 +39,7 @@ func describe() {
 		field{"settings", records(p.Settings, describeSetting)},
 		field{"bugs", records(p.Bugs, describeBug)},
 		field{"files", writer{}.text(nameOfFiles(p.Files))},
+		field{"real_parts", writer{}.text(p.RealParts)},
 		field{"lacks", writer{}.texts(p.Lacks)},
 		field{"has_course_faults", writer{}.flag(p.CourseFaults)},
 		field{"is_lab", writer{}.flag(p.IsLab)},

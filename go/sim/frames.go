@@ -37,6 +37,8 @@ const (
 	fromStatus
 	fromFile
 	fromSocket
+	fromWrote
+	fromWatch
 )
 
 // No lock guards the variables of this package: goroutines switch only where they block.
@@ -134,6 +136,7 @@ func readNode(r *reader) Node {
 	n.Timing = Timing{time.Duration(r.number()), time.Duration(r.number()), time.Duration(r.number())}
 	n.PreVote, n.CheckQuorum, n.NoopOnElection = r.flag(), r.flag(), r.flag()
 	n.EntriesPerAppend, n.SnapshotAfter, n.SnapshotKeep = r.number(), r.number(), r.number()
+	n.CallTimeout = time.Duration(r.number())
 	n.Voters, n.Learners = r.numbers(), r.numbers()
 	for i := range r.list() {
 		n.Settings[program.Settings[i].Name] = string(r.bytes())

@@ -6,6 +6,10 @@ import (
 	"seaworthy/internal/host"
 )
 
+// UnknownState is the result of [Program.State] for a command within a batch, after which nodes are not compared. A program that
+// uses it returns it for [Restored] too, unless the state differs from that of the snapshot's author.
+const UnknownState = "\x00unknown"
+
 // Applied reports the next committed command, as [Program.Propose] got it. The simulator applies it to its key-value store, and
 // answers the client. Entries without such a command may be left out, or reported with any other text.
 //
@@ -13,7 +17,7 @@ import (
 func Applied(index int, command string) {
 	host.Point()
 	state := ownState()
-	frame(fromApplied, 3).number(index).text(command).number(state).emit()
+	frame(fromApplied, 3).number(index).text(command).state(state).emit()
 }
 
 // Snapshot returns the state after the last call of [Applied] or [Restored].
@@ -27,15 +31,28 @@ func Snapshot() []byte {
 func Restored(index int, snapshot []byte) {
 	host.Point()
 	state := ownState()
-	frame(fromRestored, 3).number(index).bytes(snapshot).number(state).emit()
+	frame(fromRestored, 3).number(index).bytes(snapshot).state(state).emit()
 }
 
-// ownState returns the hash of [Program.State].
+// state writes the result of [ownState].
+func (w writer) state(hash int) writer {
+	if hash < 0 {
+		return w.none()
+	}
+	return w.number(hash)
+}
+
+// ownState returns the hash of [Program.State], or -1 if that is unknown.
 func ownState() int {
 	if program.State == nil {
 		return 0
 	}
+	state := program.State()
+	if state == UnknownState {
+		return -1
+	}
+
 	hash := fnv.New64a()
-	hash.Write([]byte(program.State()))
+	hash.Write([]byte(state))
 	return int(hash.Sum64() >> 1)
 }

@@ -14,6 +14,7 @@ package sim
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"seaworthy/internal/host"
@@ -45,7 +46,7 @@ type Program struct {
 	// Without it, roles are inferred from calls and replies.
 	Status func() Status
 	// State returns the state of your own state machine, or a hash of it. All nodes must have the same one after the same index.
-	// It is called by [Applied] and [Restored].
+	// It is called by [Applied] and [Restored], and may return [UnknownState].
 	State func() string
 	// DescribesWrites says that every [Write] of a term, a vote, an entry or a snapshot has its meaning with it, such as [Term].
 	DescribesWrites bool
@@ -54,6 +55,9 @@ type Program struct {
 
 	// Files says that the Raft keeps its state in files, so that the search tests them with more faults.
 	Files Files
+	// RealParts names a transport and stores for which the adapter also has stand-ins. It adds the setting "parts", which is
+	// "stand_ins" by default and "real" in the search. See [Node.HasRealParts].
+	RealParts string
 	// Lacks names what a Raft that is half done cannot do yet: "commands" or "persistence". No scenario then needs that.
 	Lacks []string
 	// IsLab says that Timing is only a guess, so that the expectations of scenarios wait as long as a course's tester does.
@@ -140,12 +144,17 @@ type Node struct {
 	EntriesPerAppend                     int
 	// SnapshotAfter is the number of applied entries between two snapshots, or 0 for none. SnapshotKeep entries stay in the log.
 	SnapshotAfter, SnapshotKeep int
+	// CallTimeout is the time after which a [Call] fails, for a transport of your own.
+	CallTimeout time.Duration
 
 	// Settings has the value of each of [Program.Settings].
 	Settings map[string]string
 	// Bug is the name of the injected bug, or empty.
 	Bug string
 }
+
+// HasRealParts returns whether the node must use [Program.RealParts].
+func (n Node) HasRealParts() bool { return n.Settings["parts"] == "real" }
 
 // Peers returns the voters other than this node.
 func (n Node) Peers() []int {
@@ -174,9 +183,23 @@ func Register(p Program) {
 	if p.Version == "" {
 		p.Version = "0"
 	}
+	if p.RealParts != "" {
+		p.Settings = append(slices.Clip(p.Settings), Setting{Name: "parts", Values: []string{"stand_ins", "real"}})
+	}
+
 	program = p
 	host.Handle(receive, reportStatus)
 }
 
 // Stall marks a point at which the simulator may stall the goroutine. Locks, calls, writes and applies are such points already.
 func Stall() { host.Point() }
+
+// Watch begins a call that must return, and returns the function that ends it. The run fails with the name and the stack of the
+// call if that takes longer than limit. Time does not count while the node is paused, waits for its disk or has a stall.
+func Watch(name string, limit time.Duration) (end func()) {
+	lastNumber++
+	number := lastNumber
+	host.Position()
+	frame(fromWatch, 3).number(number).text(name).number(int(limit)).emit()
+	return func() { frame(fromWatch, 1).number(number).emit() }
+}

@@ -57,14 +57,29 @@ func SnapshotAt(index int) Part { return Part{meaning: meaning(5, 1).number(inde
 // Write changes keys, and blocks until that is durable. A crash keeps all of its changes or none. Only then does [Read] see them.
 func Write(parts ...Part) {
 	host.Point()
+	number, waiter := await()
+	emitWrite(fromWrite, number, parts)
+	writes[number] = parts
+	<-waiter
+	host.PointAfter()
+}
+
+// Wrote reports what the Raft has made durable in its own files. It is a [Write] that takes no time and meets no fault: its keys
+// are the adapter's notes, and last until the disk is wiped. Use each key with only one of the two functions.
+func Wrote(parts ...Part) {
+	emitWrite(fromWrote, 0, parts)
+	store(parts)
+}
+
+func emitWrite(kind, number int, parts []Part) {
 	changes := 0
 	for _, part := range parts {
 		if part.meaning == nil {
 			changes++
 		}
 	}
-	number, waiter := await()
-	w := frame(fromWrite, 3).number(number).list(changes)
+
+	w := frame(kind, 3).number(number).list(changes)
 	for _, part := range parts {
 		if part.value != nil {
 			w = w.list(2).text(part.key).bytes(part.value)
@@ -77,9 +92,6 @@ func Write(parts ...Part) {
 		w = append(w, part.meaning...)
 	}
 	w.emit()
-	writes[number] = parts
-	<-waiter
-	host.PointAfter()
 }
 
 // writes has the writes in progress, by number.
@@ -87,14 +99,18 @@ var writes = map[int][]Part{}
 
 // finishWrite makes a write visible, if the number is that of one. Goroutines may wake in another order than their writes ended.
 func finishWrite(number int) {
-	for _, part := range writes[number] {
+	store(writes[number])
+	delete(writes, number)
+}
+
+func store(parts []Part) {
+	for _, part := range parts {
 		if part.value != nil {
 			stored[part.key] = part.value
 		} else if part.meaning == nil {
 			delete(stored, part.key)
 		}
 	}
-	delete(writes, number)
 }
 
 // Read returns a copy of the value of a key, or nil if there is none.

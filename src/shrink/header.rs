@@ -3,6 +3,7 @@
 use super::numbers;
 use super::plan::Plan;
 use super::reducer::Reducer;
+use crate::node::Program;
 use crate::scenario::{Core, Drill, End, NetworkOptions, RaftOptions, Scenario, StorageOptions, document};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -128,7 +129,10 @@ fn reset_own_settings(reducer: &mut Reducer, plan: &mut Plan) -> bool {
             file.program.settings.remove(&name);
         }
     };
-    let ways: Vec<_> = plan.header.program.settings.keys().cloned().map(without).collect();
+    // A failure on stand-ins would say less.
+    let settings = plan.header.program.settings.iter();
+    let others = settings.filter(|(name, value)| (name.as_str(), value.as_str()) != Program::REAL_PARTS);
+    let ways: Vec<_> = others.map(|(name, _)| without(name.clone())).collect();
     several(reducer, plan, &ways) | attempt(reducer, plan, |file| file.program.call_timeout = None)
 }
 

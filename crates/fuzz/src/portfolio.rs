@@ -184,6 +184,11 @@ pub(crate) fn draw_sized_for(
     if node.previous().is_some() && stream_for(seed, "versions").below(4) > 0 {
         operations::add_upgrade(seed, &mut scenario);
     }
+
+    if node.real_parts().is_some() {
+        let (name, value) = seaworthy_node::Program::REAL_PARTS;
+        scenario.program.settings.insert(name.into(), value.into());
+    }
     seaworthy_runner::adapt(&mut scenario, node);
     scenario
 }

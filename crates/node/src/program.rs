@@ -1,10 +1,12 @@
 //! What a Raft that runs as a whole program declares besides its features.
 
-use crate::{Abilities, Storage, TimeoutRange};
+use crate::{Abilities, Declaration, Storage, TimeoutRange};
 pub use seaworthy_checker::record::Recognition;
 use seaworthy_checker::violation::Property;
+use std::borrow::Cow;
+use std::collections::BTreeMap;
 
-/// The part of a [`Declaration`](crate::Declaration) that only a whole program has.
+/// The part of a [`Declaration`] that only a whole program has.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Program {
@@ -18,6 +20,8 @@ pub struct Program {
     pub recognition: Recognition,
     /// Whether it keeps its state in files.
     pub has_files: bool,
+    /// The parts, with files, that replace its stand-ins if a scenario has [`Program::REAL_PARTS`].
+    pub real_parts: Option<String>,
     /// Whether it is half done, and only elects leaders.
     pub lacks_commands: bool,
     /// Whether it is half done, and loses its state in a crash.
@@ -31,6 +35,9 @@ pub struct Program {
 }
 
 impl Program {
+    /// The setting and the value that choose the real parts. The search sets it, and shrinking keeps it.
+    pub const REAL_PARTS: (&str, &str) = ("parts", "real");
+
     /// Returns how the program is run. Only this function derives abilities from a kind of node.
     pub(crate) const fn abilities(&self) -> Abilities {
         Abilities {
@@ -43,7 +50,11 @@ impl Program {
             owns_bugs: true,
             owns_state_machine: true,
             owns_timers: true,
-            storage: if self.has_files { Storage::OwnFiles } else { Storage::OwnKeys },
+            storage: if self.has_files || self.real_parts.is_some() {
+                Storage::OwnFiles
+            } else {
+                Storage::OwnKeys
+            },
         }
     }
 
@@ -51,6 +62,30 @@ impl Program {
     #[must_use]
     pub fn checks(&self, property: Property) -> bool {
         !self.recognition.unchecked.iter().any(|(properties, _)| properties.contains(&property))
+    }
+}
+
+impl Declaration {
+    /// Returns the [real parts](Program::real_parts) of a program that also has stand-ins.
+    #[must_use]
+    pub fn real_parts(&self) -> Option<&str> {
+        self.program.as_ref()?.real_parts.as_deref()
+    }
+
+    /// Returns the declaration for the parts that a scenario's settings choose. Its recognition names them.
+    #[must_use]
+    pub fn with_settings(&self, settings: &BTreeMap<String, String>) -> Cow<'_, Self> {
+        let Some((program, parts)) = self.program.as_ref().zip(self.real_parts()) else {
+            return Cow::Borrowed(self);
+        };
+        let (name, real) = Program::REAL_PARTS;
+        let is_real = settings.get(name).is_some_and(|value| value == real);
+
+        let mut program = Program { real_parts: None, ..program.clone() };
+        program.has_files |= is_real;
+        let which = if is_real { "the real" } else { "stand-ins for" };
+        program.recognition.recognised.insert(0, format!("it runs on {which} {parts}"));
+        Cow::Owned(self.clone().with_program(program))
     }
 }
 

@@ -46,6 +46,7 @@ pub fn adapt_written(scenario: &mut Scenario, node: &Declaration) {
 }
 
 fn remove_lacking(scenario: &mut Scenario, node: &Declaration) {
+    let node = &*node.with_settings(&scenario.program.settings);
     scenario.implementation = node.label_in_files();
     for feature in lacking(node) {
         options::remove(scenario, feature, node);
@@ -62,6 +63,7 @@ fn remove_lacking(scenario: &mut Scenario, node: &Declaration) {
 /// the node always appends. It is then skipped only if the built-in node fails it after the same change.
 #[must_use]
 pub fn skip_reason(scenario: &Scenario, node: &Declaration) -> Option<String> {
+    let node = &*node.with_settings(&scenario.program.settings);
     let name = node.name();
     if name == BUILTIN {
         return steps::first_lacking(&scenario.steps, node).map(|lack| in_words(lack, node));

@@ -36,6 +36,12 @@ const HASHICORP: &str = "github.com/hashicorp/raft";
 /// Our adapter for it.
 const HASHICORP_ADAPTER: &str = "seaworthy/hashicorp";
 
+/// The versions of its usual store, the preferred one first, each with the tag that makes our adapter use it.
+const BOLT_STORES: [(&str, &str); 2] = [
+    ("github.com/hashicorp/raft-boltdb/v2", "seaworthy_bolt_v2"),
+    ("github.com/hashicorp/raft-boltdb", "seaworthy_bolt_v1"),
+];
+
 /// The package that every adapter imports, directly or not.
 const HOST: &str = "seaworthy/internal/host";
 
@@ -127,6 +133,8 @@ struct Build<'a> {
     copies: usize,
     /// The packages outside the standard library that would use cgo on Linux.
     with_cgo: Vec<Package>,
+    /// One of the tags in [`BOLT_STORES`], or empty.
+    bolt_tag: &'static str,
 }
 
 impl<'a> Build<'a> {
@@ -146,6 +154,7 @@ impl<'a> Build<'a> {
             overlay: BTreeMap::new(),
             copies: 0,
             with_cgo: Vec::new(),
+            bolt_tag: "",
         };
         build.add(modules)?;
         Ok(build)
@@ -158,7 +167,7 @@ impl<'a> Build<'a> {
             "-mod=readonly",
             "-buildvcs=false",
             "-pgo=off",
-            &format!("-tags=seaworthy,seaworthy_linux,{tags}"),
+            &format!("-tags=seaworthy,seaworthy_linux,{},{tags}", self.bolt_tag),
             "-overlay",
         ]);
         command.arg(self.overlay_file());
@@ -213,6 +222,25 @@ impl<'a> Build<'a> {
     fn uses_hashicorp(&self, imported: &[Package]) -> Result<bool, String> {
         let (_, manifest) = modules::manifest(&self.go, &self.directory)?;
         Ok(modules::uses(&manifest, HASHICORP) || imported.iter().any(|one| one.import_path == HASHICORP))
+    }
+
+    /// Returns the tag for the raft-boltdb that the module can build without a further dependency, if any.
+    fn find_bolt(&self, imported: &[Package], busy: Busy<'_>) -> Result<&'static str, String> {
+        if let Some((_, tag)) =
+            BOLT_STORES.iter().find(|(path, _)| imported.iter().any(|one| one.import_path == *path))
+        {
+            return Ok(tag);
+        }
+
+        let (_, manifest) = modules::manifest(&self.go, &self.directory)?;
+        let is_complete = |all: Vec<Package>| all.iter().all(|one| one.error.is_none());
+        for (path, tag) in BOLT_STORES {
+            if modules::uses(&manifest, path) && self.list(path, Platform::Linux, busy).is_ok_and(is_complete)
+            {
+                return Ok(tag);
+            }
+        }
+        Ok("")
     }
 
     /// Generates what makes a program of the package. Returns the argument that names its main package.
@@ -288,6 +316,9 @@ pub(crate) fn build(
                  `seaworthy-go init` in this directory writes one; {SEE_MANUAL}"
             ));
         }
+    }
+    if !has_adapter || imported.iter().any(|one| one.import_path == HASHICORP_ADAPTER) {
+        build.bolt_tag = build.find_bolt(&imported, busy)?;
     }
     build.add(runtime)?;
     if let Some(solution) = lab {

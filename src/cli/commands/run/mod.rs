@@ -124,6 +124,10 @@ fn run_files(
             usize::from(sweep.has_passed() && sweep.known.runs == 0 && scenario.expect != Expect::Pass);
         totals.with_warning += usize::from(sweep.warnings.brief().is_some());
         totals.with_idle_step += usize::from(!sweep.idle_steps.is_empty());
+        if let Some((all, one)) = totals.recognition.as_mut().zip(sweep.recognition.as_ref()) {
+            // Scenarios can choose different parts.
+            all.recognised.retain(|what| one.recognised.contains(what));
+        }
         totals.recognition = totals.recognition.or_else(|| sweep.recognition.take());
 
         let runs = sweep.runs();

@@ -11,6 +11,14 @@ impl NodeInference<'_> {
             return;
         }
         self.history().written = number;
+        self.stored(meanings);
+    }
+
+    /// A write with these meanings is durable.
+    pub fn stored(&mut self, meanings: &[ObservedWrite]) {
+        if !self.shows.stores {
+            return;
+        }
 
         for meaning in meanings {
             match *meaning {

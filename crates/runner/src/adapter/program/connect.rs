@@ -139,6 +139,7 @@ fn program(description: &Description<'_>) -> Result<Program, ConnectError> {
     program.bugs.clone_from(&description.bugs);
     program.has_files = description.files != FileSystem::None;
     program.has_course_faults = description.has_course_faults;
+    program.real_parts = Some(escaped(&description.real_parts)).filter(|parts| !parts.is_empty());
     program.is_lab = description.is_lab;
 
     if let Some(empty) = description.settings.iter().find(|setting| setting.values.is_empty()) {

@@ -23,6 +23,7 @@ pub(super) struct Description<'a> {
     /// The name and the description of each injected bug.
     pub(super) bugs: Vec<(String, String)>,
     pub(super) files: FileSystem,
+    pub(super) real_parts: String,
     pub(super) lacks: Vec<String>,
     pub(super) has_course_faults: bool,
     pub(super) is_lab: bool,
@@ -103,6 +104,7 @@ impl<'a> Description<'a> {
                 settings: fields.records("settings", read_setting)?,
                 bugs: fields.records("bugs", |bug| Ok((bug.text("name")?, bug.text("description")?)))?,
                 files: fields.file_system("files")?,
+                real_parts: fields.text("real_parts")?,
                 lacks: fields.texts("lacks")?,
                 has_course_faults: fields.flag("has_course_faults")?,
                 is_lab: fields.flag("is_lab")?,

@@ -65,11 +65,22 @@ pub(super) enum FromProgram<'a> {
         pairs: &'a [Value<'a>],
         meanings: Vec<ObservedWrite>,
     },
-    /// `state` is the hash of the program's own state machine.
+    /// The same for what the program has made durable by itself.
+    Wrote {
+        pairs: &'a [Value<'a>],
+        meanings: Vec<ObservedWrite>,
+    },
+    /// A call begins that must return within `limit` nanoseconds. With the limit 0, it has returned.
+    Watch {
+        number: u64,
+        name: String,
+        limit: u64,
+    },
+    /// `state` is the hash of the program's own state machine, unless it does not know that.
     Applied {
         index: u64,
         command: Option<Vec<u8>>,
-        state: u64,
+        state: Option<u64>,
     },
     WantsSnapshot {
         number: u64,
@@ -77,7 +88,7 @@ pub(super) enum FromProgram<'a> {
     Restored {
         index: u64,
         snapshot: &'a [u8],
-        state: u64,
+        state: Option<u64>,
     },
     Refused {
         number: u64,
@@ -106,6 +117,8 @@ impl<'a> FromProgram<'a> {
         let field = |position: usize| frame.at(&[position]);
         let number = field(1).number();
         let index = field(1).shifted(shift);
+        let state = || (!matches!(field(3), Value::Nil)).then(|| field(3).number());
+        let meanings = || field(3).items().iter().map(|one| read_meaning(one, shift)).collect::<Option<_>>();
 
         Some(match field(0).number() {
             0 => Self::Description(field(1)),
@@ -117,13 +130,10 @@ impl<'a> FromProgram<'a> {
                 arguments: field(5).bytes(),
             },
             2 => Self::Reply { number, is_ok: field(2).is_true(), reply: field(3).bytes() },
-            3 => {
-                let meanings = field(3).items().iter().map(|meaning| read_meaning(meaning, shift));
-                Self::Write { number, pairs: field(2).items(), meanings: meanings.collect::<Option<_>>()? }
-            }
-            4 => Self::Applied { index, command: command_in(field(2).bytes()), state: field(3).number() },
+            3 => Self::Write { number, pairs: field(2).items(), meanings: meanings()? },
+            4 => Self::Applied { index, command: command_in(field(2).bytes()), state: state() },
             5 => Self::WantsSnapshot { number },
-            6 => Self::Restored { index, snapshot: field(2).bytes(), state: field(3).number() },
+            6 => Self::Restored { index, snapshot: field(2).bytes(), state: state() },
             7 => Self::Refused { number, is_not_leader: field(2).is_true() },
             8 => Self::ReadReady { number, index: field(2).shifted(shift) },
             9 => Self::Status(Status {
@@ -136,6 +146,8 @@ impl<'a> FromProgram<'a> {
                 let (descriptor, call) = Call::read(frame.items().get(2..)?)?;
                 Self::File { number, descriptor, call }
             }
+            12 => Self::Wrote { pairs: field(2).items(), meanings: meanings()? },
+            13 => Self::Watch { number, name: field(2).text(), limit: field(3).number() },
             _ => return None,
         })
     }

@@ -46,6 +46,16 @@ pub(super) struct Contents {
     length: usize,
 }
 
+/// Applies the changes of a write: each is a key with a value, or with `Nil` to remove it.
+pub(super) fn change(pairs: &mut Pairs, changes: &[Value<'_>]) {
+    for pair in changes {
+        match (pair.at(&[0]).bytes(), pair.at(&[1])) {
+            (key, Value::Nil) => pairs.remove(key),
+            (key, value) => pairs.insert(key.to_vec(), value.bytes().to_vec()),
+        };
+    }
+}
+
 fn checksum(number: u64, frame: &[u8]) -> u64 {
     let mut digest = Digest::new();
     digest.word(number);
@@ -83,12 +93,7 @@ impl Contents {
             return None;
         }
 
-        for pair in pairs {
-            match (pair.at(&[0]).bytes(), pair.at(&[1])) {
-                (key, Value::Nil) => self.pairs.remove(key),
-                (key, value) => self.pairs.insert(key.to_vec(), value.bytes().to_vec()),
-            };
-        }
+        change(&mut self.pairs, pairs);
         self.writes.push((number, meanings));
         self.length += 24 + frame.len();
         Some(())

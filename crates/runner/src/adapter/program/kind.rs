@@ -24,6 +24,8 @@ use std::sync::Arc;
 #[derive(Clone)]
 pub(crate) struct ProgramKind {
     implementation: Implementation,
+    /// The declaration for the parts that the scenario chooses.
+    declaration: Arc<Declaration>,
     pub(super) program: Arc<ConnectedProgram>,
     pub(super) nodes: u16,
     /// The value of each setting, in the order of the declaration.
@@ -71,6 +73,7 @@ impl ProgramKind {
             node.settings().iter().map(|one| chosen.get(&one.name).unwrap_or(&one.values[0]).clone());
         Ok(Some(Self {
             implementation: implementation.clone(),
+            declaration: Arc::new(node.with_settings(chosen).into_owned()),
             program,
             nodes: scenario.nodes,
             settings: settings.collect(),
@@ -120,6 +123,7 @@ impl ProgramConfig {
             options.entries_per_append_max.into(),
             self.node.service.snapshot_after.unwrap_or(0),
             options.snapshot_keep,
+            self.call_timeout(),
         ];
         let rest = [
             Value::list(founders.voters),
@@ -135,7 +139,7 @@ impl ProgramConfig {
 
 impl NodeKind for ProgramKind {
     fn declaration(&self) -> &Declaration {
-        self.implementation.declaration()
+        &self.declaration
     }
 
     fn unreported(&self) -> &[EventKind] {

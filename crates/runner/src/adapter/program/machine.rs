@@ -9,6 +9,13 @@ use crate::adapter::{Answered, AnyProcess};
 use seaworthy_checker::record::{Effect, Hash64};
 use seaworthy_kv::{Answer, Config, Machine, RequestId, Response};
 use sim_core::{Effects, ProcessId};
+use std::collections::BTreeMap;
+
+/// For each hash of the store, the hash of the program's own state machine on the first node that got there.
+///
+/// The checks compare every node with that one. A node does not know its state within a batch, so a command
+/// is compared only if it ends a batch on both.
+pub(super) type FirstStates = BTreeMap<u64, Option<u64>>;
 
 #[derive(Clone, Debug)]
 pub(super) struct StateMachine {
@@ -36,17 +43,27 @@ impl StateMachine {
     }
 
     /// Applies a command. `own` is the hash of the program's state machine after it.
-    pub(super) fn apply(&mut self, index: u64, command: &[u8], own: u64) -> (Effect, Response) {
-        self.own = own;
+    pub(super) fn apply(
+        &mut self,
+        index: u64,
+        command: &[u8],
+        own: Option<u64>,
+        first: &mut FirstStates,
+    ) -> (Effect, Response) {
         let applied = self.store.apply(index, command);
+        self.own = match own {
+            // The program has no state machine of its own.
+            Some(0) => 0,
+            _ => first.entry(self.store.hash()).or_insert(own).map_or(0, |first| own.unwrap_or(first)),
+        };
         (effect(applied.effect), applied.response)
     }
 
     /// Replaces the store by a snapshot. Returns false if no store wrote these bytes.
-    pub(super) fn restore(&mut self, snapshot: &[u8], own: u64) -> bool {
+    pub(super) fn restore(&mut self, snapshot: &[u8], own: Option<u64>, first: &FirstStates) -> bool {
         let Ok(store) = Machine::restore(snapshot) else { return false };
         self.store = store;
-        self.own = own;
+        self.own = own.or_else(|| *first.get(&self.store.hash())?).unwrap_or(0);
         true
     }
 

@@ -54,6 +54,9 @@ pub(crate) struct Notebook {
     /// The first node that needed more than the simulator offers, with what it needed and where.
     pub(crate) unsupported: Option<(ProcessId, String)>,
     stalls: Vec<Stalls>,
+    first_states: machine::FirstStates,
+    /// The keys of `sim.Wrote`, which are on no disk.
+    reported_keys: BTreeMap<ProcessId, journal::Pairs>,
     installs: BTreeMap<ProcessId, Installs>,
     file_operations: BTreeMap<ProcessId, files::Operations>,
 }

@@ -2,11 +2,12 @@
 //! and records.
 
 mod network;
+mod watches;
 
 use super::calls::Calls;
 use super::files::Files;
 use super::frames::{FromProgram, ToProgram};
-use super::journal::Journal;
+use super::journal::{self, Journal};
 use super::machine::StateMachine;
 use super::requests::OpenRequests;
 use super::value::Value;
@@ -48,6 +49,9 @@ pub struct ProgramProcess {
     wake: Option<u64>,
     /// The threads that stall: until when, their numbers, and where.
     stalled: Vec<(u64, u32, Site)>,
+    watches: Vec<watches::Watch>,
+    /// The time of its last step, unless that has left a stall or a write in progress.
+    undelayed_since: Option<u64>,
     /// The number of requests for votes that it has sent.
     campaigns: u64,
     /// Whether it was asked to campaign during a write, and does so after it.
@@ -121,7 +125,7 @@ impl ProgramProcess {
         // Nodes must not share what their initialisers draw.
         let variant = (u32::from(fx.id().0) + life) % u32::from(<dyn Module>::VARIANTS);
         let instance = program.module.start(variant.to_le_bytes()[0]).unwrap_or_else(|death| die(death, fx));
-        let (journal, contents) = Journal::open(disk.read(LOG), program.shift);
+        let (journal, mut contents) = Journal::open(disk.read(LOG), program.shift);
         let (files, is_wiped) = Files::mount(program.has_strict_files, fx);
 
         let mut node = Self {
@@ -134,6 +138,8 @@ impl ProgramProcess {
             timer: None,
             wake: None,
             stalled: Vec::new(),
+            watches: Vec::new(),
+            undelayed_since: None,
             campaigns: 0,
             is_to_campaign: false,
             frames: Vec::new(),
@@ -154,6 +160,13 @@ impl ProgramProcess {
             node.lead_if_alone();
         });
         Files::report_crash(fx);
+
+        let id = fx.id();
+        let reported = fx.notebook::<Notebook>().reported_keys.entry(id).or_default();
+        if is_wiped {
+            reported.clear();
+        }
+        contents.pairs.extend(reported.clone());
 
         config.start(&contents.pairs, &mut node.frames);
         node.run(fx);
@@ -195,6 +208,7 @@ impl ProgramProcess {
     /// Runs the program until it waits, and sets the timer for its next deadline.
     pub(super) fn run(&mut self, fx: Fx<'_, '_>) {
         let now = self.read_clock(fx);
+        self.check_watches(now, fx);
         while let Some(number) = self.calls.expire(now) {
             ToProgram::Reply.write(&mut self.frames, [number.into(), false.into(), Value::Nil]);
         }
@@ -213,6 +227,7 @@ impl ProgramProcess {
             }
         }
         self.machine.serve(known(fx).applied, fx);
+        self.undelayed_since = (!self.is_delayed()).then_some(self.now);
 
         let next = self.next_deadline();
         if next != self.wake {
@@ -288,6 +303,12 @@ impl ProgramProcess {
             FromProgram::Write { number, meanings, .. } => {
                 self.journal.write((number, bytes), meanings, known(fx).term, fx)
             }
+            FromProgram::Wrote { pairs, meanings } => {
+                let id = fx.id();
+                journal::change(fx.notebook::<Notebook>().reported_keys.entry(id).or_default(), pairs);
+                self.observe(fx, |node| node.stored(&meanings));
+            }
+            FromProgram::Watch { number, name, limit } => self.watch(number, &name, limit, fx),
             FromProgram::Applied { index, command: None, .. } => {
                 self.observe(fx, |node| {
                     node.applies((index, Hash64::NOOP), (before, before), Effect::Carried, leader_term)
@@ -297,7 +318,8 @@ impl ProgramProcess {
                 invalid("the node applies a command before the first index: set `Program.CountsFromZero`", fx)
             }
             FromProgram::Applied { index, command: Some(command), state } => {
-                let (effect, response) = self.machine.apply(index, &command, state);
+                let first = &mut fx.notebook::<Notebook>().first_states;
+                let (effect, response) = self.machine.apply(index, &command, state, first);
                 let hash = Hash64::of_command(&command);
                 let after = self.machine.state();
                 self.observe(fx, |node| node.applies((index, hash), (before, after), effect, leader_term));
@@ -311,7 +333,7 @@ impl ProgramProcess {
                 }
             }
             FromProgram::Restored { index, snapshot, state } => {
-                if !self.machine.restore(snapshot, state) {
+                if !self.machine.restore(snapshot, state, &fx.notebook::<Notebook>().first_states) {
                     invalid("the node restores a snapshot that no state machine wrote", fx);
                 }
 

@@ -183,6 +183,7 @@ impl Script {
             ("settings", empty()),
             ("bugs", empty()),
             ("files", "none".into()),
+            ("real_parts", "".into()),
             ("lacks", empty()),
             ("has_course_faults", false.into()),
             ("is_lab", false.into()),

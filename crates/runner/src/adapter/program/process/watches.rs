@@ -1,0 +1,60 @@
+//! The calls that a program expects to return, such as those of its state machine.
+
+use super::{Fx, ProgramProcess, die, invalid};
+use seaworthy_program::{Death, DeathKind, Frame};
+use sim_core::Span;
+
+/// The most calls at a time.
+const WATCHES_MAX: usize = 1_024;
+
+/// The most characters of a name.
+const NAME_MAX: usize = 100;
+
+/// A call that has not returned.
+#[derive(Clone, Debug)]
+pub(super) struct Watch {
+    number: u64,
+    name: String,
+    /// The line that makes it.
+    at: Option<Frame>,
+    limit: u64,
+    /// The nanoseconds that it has taken without an excuse.
+    taken: u64,
+}
+
+impl ProgramProcess {
+    /// Begins to watch a call, or ends that if `limit` is 0.
+    pub(super) fn watch(&mut self, number: u64, name: &str, limit: u64, fx: Fx<'_, '_>) {
+        if limit == 0 {
+            self.watches.retain(|watch| watch.number != number);
+        } else if self.watches.len() == WATCHES_MAX {
+            invalid("too many calls of `sim.Watch` have not ended", fx);
+        } else {
+            let name = name.chars().take(NAME_MAX).collect();
+            self.watches.push(Watch { number, name, at: self.files.at.take(), limit, taken: 0 });
+        }
+    }
+
+    /// Returns whether a call may be waiting for the simulator, also through a lock.
+    pub(super) fn is_delayed(&self) -> bool {
+        !self.stalled.is_empty() || self.is_writing()
+    }
+
+    /// Counts the time since the last step, and ends the process if a call has reached its limit.
+    pub(super) fn check_watches(&mut self, now: u64, fx: Fx<'_, '_>) {
+        let Some(since) = self.undelayed_since else { return };
+        // A node that wakes later than it asked for was paused, or its clock has jumped.
+        let longest = self.config.node.raft.options.election_timeout_ns.1;
+        let elapsed = now.min(self.timer.unwrap_or(since.saturating_add(longest))).saturating_sub(since);
+        for watch in &mut self.watches {
+            watch.taken = watch.taken.saturating_add(elapsed);
+        }
+
+        let Some(watch) = self.watches.iter().find(|watch| watch.taken > watch.limit) else { return };
+        let mut stacks = self.threads().into_iter().map(|thread| thread.frames);
+        let stack = watch.at.as_ref().and_then(|at| stacks.find(|frames| frames.contains(at)));
+        let message = format!("{} has not returned after {}", watch.name, Span::from_nanos(watch.limit));
+        self.show_threads(fx);
+        die(Death { kind: DeathKind::Fatal, message, stack: stack.unwrap_or_default() }, fx);
+    }
+}
