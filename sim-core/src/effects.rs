@@ -1,7 +1,7 @@
 //! What a process can do: the only way in which a protocol affects the simulated world.
 
 use crate::disk::WriteKind;
-use crate::disk::tree::{Change, Inode, Scope, Tree};
+use crate::disk::tree::{Attributes, Change, Inode, Scope, Tree};
 use crate::storage::MOUNTED;
 use crate::world::{DynObserver, World};
 use crate::{DiskError, FileId, Latency, LocalTime, Process, ProcessId, Span, TimerId, VirtualTime, WriteId};
@@ -215,6 +215,24 @@ impl<P: Process> Effects<'_, P> {
         self.world.change_tree(self.observer, self.process, inode, change)
     }
 
+    /// Sets the attributes of an inode, or of the next one. That is durable at once, and no storage operation.
+    pub fn set_attributes(&mut self, inode: Inode, attributes: Attributes) {
+        if self.world.halted.is_none() {
+            self.tree_mut().set_attributes(inode, attributes);
+        }
+    }
+
+    /// Returns the number of bytes that still fit on the disk.
+    #[must_use]
+    pub fn room(&self) -> u64 {
+        self.world.disks[self.process.index()].room()
+    }
+
+    /// Announces that the next change and a sync after it are one system call, which a kill cannot divide.
+    pub fn bind_sync(&mut self, scope: Scope) {
+        self.tree_mut().bound_sync = Some((self.next_operation() + 1, scope));
+    }
+
     /// Starts a sync as [`Self::sync`] does, for one file or directory.
     pub fn sync_only(&mut self, scope: Scope, epoch: u64) -> WriteId {
         self.world.sync_tree(self.observer, self.process, scope, epoch)
@@ -222,7 +240,11 @@ impl<P: Process> Effects<'_, P> {
 
     /// Frees the files that were removed, except those that are still open.
     pub fn keep_only_open(&mut self, open: impl IntoIterator<Item = Inode>) {
-        self.world.disks[self.process.index()].tree.as_mut().expect(MOUNTED).keep_only(open);
+        self.tree_mut().keep_only(open);
+    }
+
+    fn tree_mut(&mut self) -> &mut Tree {
+        self.world.disks[self.process.index()].tree.as_mut().expect(MOUNTED)
     }
 }
 

@@ -248,9 +248,7 @@ impl Disk {
 
     /// Returns the number of bytes that still fit.
     pub(crate) fn room(&self) -> u64 {
-        let room =
-            self.faults.capacity.map_or(u64::MAX, |capacity| capacity.saturating_sub(self.bytes_used()));
-        self.tree.as_ref().map_or(room, |tree| room.min(tree.room()))
+        self.faults.capacity.map_or(u64::MAX, |capacity| capacity.saturating_sub(self.bytes_used()))
     }
 
     /// Changes the faults that will affect future operations.

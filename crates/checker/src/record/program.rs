@@ -77,6 +77,8 @@ pub enum FileAction {
     Remove,
     /// Syncs it.
     Sync,
+    /// Reserves room for this many bytes.
+    Allocate(u64),
 }
 
 /// An operation that was not durable when its node crashed.
@@ -139,6 +141,7 @@ impl Encode for ProgramNote {
                         Survival::Lost => 0,
                         Survival::Kept => 1,
                         Survival::Torn { bytes, is_padded } => 2 + 2 * bytes + u64::from(is_padded),
+                        Survival::Sectors { bytes } => !bytes,
                     };
                     digest.pair(operation.number, left);
                 }

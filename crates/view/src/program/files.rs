@@ -28,24 +28,30 @@ pub(crate) fn in_words(FileOperation { action, path, .. }: &FileOperation) -> St
         FileAction::Link(to) => format!("links {path} to {to}"),
         FileAction::Remove => format!("removes {path}"),
         FileAction::Sync => format!("syncs {path}"),
+        FileAction::Allocate(bytes) => format!("allocates {} for {path}", many(*bytes, "byte")),
     }
 }
 
 /// Returns what a crash did to some operations: "lost 2 file operations and tore 1".
 pub(crate) fn losses(all: &[UnsyncedOperation]) -> String {
     let lost = all.iter().filter(|one| one.survival == Survival::Lost).count() as u64;
-    let is_torn = all.iter().any(|one| matches!(one.survival, Survival::Torn { .. }));
+
     let parts = [
         (lost > 0).then(|| format!("lost {}", many(lost, "file operation"))),
-        is_torn.then(|| "tore a write".into()),
+        all.iter().any(is_torn).then(|| "tore a write".into()),
     ];
     joined(&Vec::<String>::from_iter(parts.into_iter().flatten()))
+}
+
+const fn is_torn(one: &UnsyncedOperation) -> bool {
+    matches!(one.survival, Survival::Torn { .. } | Survival::Sectors { .. })
 }
 
 fn fate(one: &UnsyncedOperation) -> String {
     let what = match one.survival {
         Survival::Lost => "lost".to_string(),
         Survival::Kept => "kept".to_string(),
+        Survival::Sectors { bytes } => format!("torn: {} kept with later writes", many(bytes, "byte")),
         Survival::Torn { bytes, is_padded } => {
             format!("torn: {} kept{}", many(bytes, "byte"), if is_padded { ", then zeros" } else { "" })
         }
@@ -115,8 +121,8 @@ impl<'a> LossyCrash<'a> {
 
     /// Returns whether such an operation was torn, or lost without a sync.
     fn may_matter(&self, one: &UnsyncedOperation) -> bool {
-        let is_torn = matches!(one.survival, Survival::Torn { .. });
-        self.is_lasting(one) && (is_torn || (one.survival, one.why) == (Survival::Lost, Unsynced::NoSync))
+        self.is_lasting(one)
+            && (is_torn(one) || (one.survival, one.why) == (Survival::Lost, Unsynced::NoSync))
     }
 
     /// Returns whether it may have done harm.

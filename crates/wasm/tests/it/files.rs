@@ -1,51 +1,9 @@
 //! The package `os` on the simulated disk, the faults of that disk, and the user's stores for hashicorp/raft.
 
+use crate::linux::{command, on_one_node, printed};
 use crate::support::{CommandOutput, Package, bulk, go, program, root, skips_until_night};
-use serde_json::Value;
 
-const FILES: &str = "crates/wasm/tests/files";
 const STORES: &str = "examples/hashicorp/filestore";
-
-/// Runs a command on a scenario with these steps for one node.
-fn on_one_node(command: &str, steps: &str) -> CommandOutput {
-    let text = format!(
-        r#"{{ "name": "s", "nodes": 1, "steps": [{steps}, {{ "sleep": "9ms" }}], "end": {{ "stop": "done" }} }}"#
-    );
-    let package = Package::new(&[("s.json", &text)]);
-    CommandOutput::of(program(package.path(), &format!("{command} --go")).arg(root().join(FILES)))
-}
-
-fn command(text: &str) -> String {
-    format!(r#"{{ "propose": {{ "to": 0, "command": "{text}" }} }}, {{ "sleep": "5s" }}"#)
-}
-
-/// Returns the lines that the node prints.
-fn printed(steps: &str) -> Vec<String> {
-    let trace = tempfile::NamedTempFile::new().expect("there is a temporary file");
-    on_one_node(&format!("run s.json --trace {}", trace.path().display()), steps).ends(0, &[]);
-    fn find(value: &Value) -> Option<String> {
-        value["printed"].as_str().map(String::from).or_else(|| value.as_object()?.values().find_map(find))
-    }
-    let text = std::fs::read_to_string(trace.path()).expect("the trace is written");
-    text.lines().filter_map(|line| find(&serde_json::from_str(line).expect("it is JSON"))).collect()
-}
-
-#[test]
-#[cfg(target_os = "linux")]
-fn random_calls_give_the_same_results_as_on_linux() {
-    let directory = tempfile::tempdir().unwrap();
-    let mut native = std::process::Command::new("go");
-    let native = CommandOutput::of(
-        native.args(["run", "./native"]).arg(directory.path()).current_dir(root().join(FILES)),
-    );
-    let expected = native.ends(0, &["ENOTEMPTY", "EISDIR", "EOF"]).stdout;
-    let found = printed(&command("calls"));
-    assert_eq!(found[0], "found [] after stat /: No such device");
-    for (expected, found) in expected.lines().zip(&found[1..]) {
-        assert_eq!(found, expected);
-    }
-    assert_eq!(found.len(), 1 + expected.lines().count());
-}
 
 #[test]
 fn each_fault_of_a_disk_reaches_the_files() {

@@ -4,6 +4,7 @@ mod command_line;
 mod files;
 mod hashicorp;
 mod labs;
+mod linux;
 mod messages;
 mod package;
 mod released;

@@ -3,13 +3,15 @@
 //! It follows POSIX, with three promises that every common file system makes:
 //!
 //! - A rename is atomic, also between directories, and the changes of one name reach the disk in order.
-//! - A write within a file tears only between two sectors.
-//! - The sync of a new file or directory also stores its first name, unless the sync [is
+//! - A write within a file tears only between two sectors, and a sector has all writes to it up to some time.
+//! - The sync of a file or a directory also stores its new names, unless the sync [is
 //!   strict](Scope::is_strict).
 
+use super::contents::{position, split, within};
 use super::{Change, Entry, Inode, PendingChange, Tree};
 use crate::disk::crash::{Crash, Losses, SurvivingPart};
 use crate::disk::{CrashMode, Durability, Operation, SyncOutcome, Unsynced, WriteKind};
+use core::ops::Range;
 use std::collections::BTreeSet;
 
 /// The bytes that a disk overwrites at once.
@@ -20,7 +22,7 @@ const SECTOR: u64 = 512;
 pub struct Scope {
     /// The file whose bytes, or the directory whose entries, become durable.
     pub inode: Inode,
-    /// Whether the name of a new file needs a sync of its directory too.
+    /// Whether a new name of the file needs a sync of its directory too.
     pub is_strict: bool,
 }
 
@@ -38,6 +40,11 @@ pub enum Survival {
         bytes: u64,
         /// Whether the file has grown by the whole write, with zeros for the rest.
         is_padded: bool,
+    },
+    /// The bytes of a write that share their sectors with later writes, which have survived.
+    Sectors {
+        /// How many.
+        bytes: u64,
     },
 }
 
@@ -86,7 +93,12 @@ impl Tree {
         // The inode, and the new directories that lead to it.
         let mut new = BTreeSet::from_iter((!is_strict).then_some(inode));
         let mut covers = |one: &PendingChange| match &one.change {
-            Change::Write { .. } | Change::Resize(_) => one.inode == inode,
+            _ if inode == Inode::ALL => true,
+            Change::Write { .. } | Change::Resize(_) | Change::Allocate { .. } => one.inode == inode,
+            Change::Move { to: Some(entry), .. } if one.inode == inode && !is_strict => {
+                new.insert(entry.directory);
+                true
+            }
             Change::Create { entry, .. } if new.contains(&one.inode) => {
                 new.insert(entry.directory);
                 true
@@ -117,7 +129,7 @@ impl Tree {
         let Some(scope) = self.syncs.remove(&number) else { return false };
         let covered = self.covered(number, scope);
         for (mut one, is_covered) in core::mem::take(&mut self.pending).into_iter().zip(covered) {
-            let is_data = matches!(one.change, Change::Write { .. } | Change::Resize(_));
+            let is_data = one.change.entries() == [None, None];
             match outcome {
                 SyncOutcome::Honest if is_covered => self.store(&one),
                 SyncOutcome::Failure(Unsynced::Gone) if is_covered && is_data && !one.is_claimed => {}
@@ -149,6 +161,47 @@ impl Tree {
         if bytes == 0 && !is_padded { Survival::Lost } else { Survival::Torn { bytes, is_padded } }
     }
 
+    /// Returns for each pending write its parts in the sectors that later survivors take to the disk.
+    fn carried_parts(&self, drawn: &[SurvivingPart]) -> Vec<Vec<Range<u64>>> {
+        let mut stored: BTreeSet<(Inode, u64)> = BTreeSet::new();
+        let mut carried = vec![Vec::new(); drawn.len()];
+
+        for (index, one) in self.pending.iter().enumerate().rev() {
+            match &one.change {
+                Change::Resize(size) => stored.retain(|(inode, sector)| *inode != one.inode || sector < size),
+                Change::Write { offset, bytes } if one.landed.is_none() => {
+                    let sectors = |count: usize| split(*offset, count as u64, SECTOR);
+                    let shared =
+                        sectors(bytes.len()).filter(|(sector, _)| stored.contains(&(one.inode, *sector)));
+                    carried[index].extend(shared.map(|(_, part)| part));
+
+                    let surviving = match drawn[index] {
+                        SurvivingPart::Nothing => 0,
+                        SurvivingPart::All => bytes.len(),
+                        SurvivingPart::Prefix(count) => count,
+                    };
+                    stored.extend(sectors(surviving).map(|(sector, _)| (one.inode, sector)));
+                }
+                _ => {}
+            }
+        }
+        carried
+    }
+
+    /// Stores these parts of a change that is otherwise lost.
+    fn store_parts(&mut self, one: &PendingChange, parts: &[Range<u64>]) -> Survival {
+        let Change::Write { offset, bytes: all } = &one.change else { return Survival::Lost };
+        for part in parts {
+            self.durable.file(one.inode).write(part.start, &all[within(part, *offset)]);
+        }
+
+        match parts.iter().map(|part| part.end - part.start).sum() {
+            0 => Survival::Lost,
+            bytes if position(bytes) == all.len() => Survival::Kept,
+            bytes => Survival::Sectors { bytes },
+        }
+    }
+
     /// Decides what a crash keeps of the pending changes, as it does for appends and replacements.
     pub(in crate::disk) fn crash(&mut self, crash: &Crash<'_>, mode: CrashMode) -> Losses {
         let operation = |one: &PendingChange| Operation {
@@ -162,6 +215,7 @@ impl Tree {
         };
         let drawn = crash.survivors(mode, &self.pending.iter().map(operation).collect());
         let kept = self.with_earlier(drawn.iter().map(|survives| *survives == SurvivingPart::All).collect());
+        let carried = self.carried_parts(&drawn);
 
         let syncs = core::mem::take(&mut self.syncs);
         let covered: Vec<Vec<bool>> =
@@ -176,7 +230,7 @@ impl Tree {
                     Survival::Kept
                 }
                 SurvivingPart::Prefix(bytes) => self.tear(one, bytes, crash.pads(one.number)),
-                SurvivingPart::All | SurvivingPart::Nothing => Survival::Lost,
+                SurvivingPart::All | SurvivingPart::Nothing => self.store_parts(one, &carried[index]),
             };
 
             let count = if one.is_claimed { &mut losses.synced } else { &mut losses.unsynced };

@@ -8,7 +8,7 @@ mod durability;
 #[cfg(test)]
 mod tests;
 
-pub use contents::{Bytes, Contents, Entry, Inode};
+pub use contents::{Attributes, Bytes, Contents, Entry, Inode};
 pub use durability::{Fate, Scope, Survival};
 
 use crate::FileId;
@@ -47,15 +47,23 @@ pub enum Change {
     },
     /// Sets the size of a file.
     Resize(u64),
+    /// Reserves room for a file, so that later writes need none.
+    Allocate {
+        /// The offset up to which the file has room.
+        end: u64,
+        /// Whether a shorter file stays as short.
+        keeps_size: bool,
+    },
 }
 
 impl Change {
     /// Returns the entry that it removes, and the one that it sets.
-    const fn entries(&self) -> [Option<&Entry>; 2] {
+    #[must_use]
+    pub const fn entries(&self) -> [Option<&Entry>; 2] {
         match self {
             Self::Create { entry, .. } => [None, Some(entry)],
             Self::Move { from, to } => [from.as_ref(), to.as_ref()],
-            Self::Write { .. } | Self::Resize(_) => [None, None],
+            Self::Write { .. } | Self::Resize(_) | Self::Allocate { .. } => [None, None],
         }
     }
 
@@ -98,6 +106,7 @@ impl Image {
         match change {
             Change::Write { offset, bytes } => self.file(inode).write(*offset, bytes),
             Change::Resize(length) => self.file(inode).resize(*length),
+            Change::Allocate { end, keeps_size } => self.file(inode).allocate(*end, *keeps_size),
             Change::Create { .. } | Change::Move { .. } => {
                 let [from, to] = change.entries();
                 if let Some(from) = from {
@@ -132,11 +141,14 @@ pub struct Tree {
     pub(crate) file: FileId,
     current: Image,
     durable: Image,
+    attributes: BTreeMap<Inode, Attributes>,
     last_inode: Inode,
     /// Oldest first.
     pending: Vec<PendingChange>,
     /// The syncs in progress, by the numbers of their operations.
     pub(crate) syncs: BTreeMap<u64, Scope>,
+    /// The last sync that is one system call with the write before it, and the number of its operation.
+    pub(crate) bound_sync: Option<(u64, Scope)>,
     last_crash: Vec<Fate>,
     is_damaged: bool,
     /// The number of misdirected writes that have reached the disk.
@@ -154,9 +166,11 @@ impl Tree {
             file,
             current: image.clone(),
             durable: image,
+            attributes: BTreeMap::new(),
             last_inode: inodes().last().unwrap_or(Inode::ROOT),
             pending: Vec::new(),
             syncs: BTreeMap::new(),
+            bound_sync: None,
             last_crash: Vec::new(),
             is_damaged: false,
             misdirected: 0,
@@ -171,6 +185,27 @@ impl Tree {
     #[must_use]
     pub fn contents(&self, inode: Inode) -> &Contents {
         &self.current.0[&inode]
+    }
+
+    /// Returns the attributes of an inode.
+    #[must_use]
+    pub fn attributes(&self, inode: Inode) -> &Attributes {
+        static INITIAL: Attributes = Attributes::new(0o755, 0);
+        self.attributes.get(&inode).unwrap_or(&INITIAL)
+    }
+
+    pub(crate) fn set_attributes(&mut self, inode: Inode, attributes: Attributes) {
+        self.attributes.insert(inode, attributes);
+    }
+
+    /// Returns the number of entries that lead to an inode.
+    #[must_use]
+    pub fn name_count(&self, inode: Inode) -> usize {
+        let count = |contents: &Contents| match contents {
+            Contents::Directory(names) => names.values().filter(|other| **other == inode).count(),
+            Contents::File(_) => 0,
+        };
+        self.current.0.values().map(count).sum()
     }
 
     /// Returns the inode that [`Change::Create`] needs.
@@ -207,21 +242,32 @@ impl Tree {
         self.is_damaged
     }
 
-    /// Returns the bytes in the files that have a name.
-    pub(super) fn bytes_used(&self) -> u64 {
+    /// Returns the room that the files with a name take.
+    #[must_use]
+    pub fn bytes_used(&self) -> u64 {
         let named = self.current.reachable([Inode::ROOT]);
-        named.iter().map(|inode| self.contents(*inode).written().len() as u64).sum()
+        named
+            .iter()
+            .filter_map(|inode| self.contents(*inode).file())
+            .map(Bytes::room_used)
+            .fold(0, u64::saturating_add)
     }
 
     /// Returns the room that a change takes.
     pub(crate) fn growth(&self, inode: Inode, change: &Change) -> u64 {
-        let Change::Write { offset, bytes } = change else { return 0 };
-        offset.saturating_add(bytes.len() as u64).saturating_sub(self.contents(inode).written().len() as u64)
+        match (self.current.0.get(&inode).and_then(Contents::file), change) {
+            (Some(file), Change::Write { offset, bytes }) => file.growth(*offset, bytes.len() as u64),
+            (Some(file), Change::Allocate { end, .. }) => file.room_with(*end) - file.room_used(),
+            _ => 0,
+        }
     }
 
-    /// Returns the room that is left on a disk without a capacity.
-    pub(super) fn room(&self) -> u64 {
-        BYTES_MAX.saturating_sub(self.current.0.values().map(|one| one.written().len() as u64).sum())
+    /// Returns whether the tree has at most 64 MiB of data after a write. The caller keeps this limit of the
+    /// simulator, which must not look like a full disk.
+    #[must_use]
+    pub fn can_hold(&self, inode: Inode, offset: u64, count: u64) -> bool {
+        let held: usize = self.current.0.values().flat_map(Contents::written).map(Vec::len).sum();
+        held as u64 + self.contents(inode).file().map_or(0, |file| file.added(offset, count, 0)) <= BYTES_MAX
     }
 
     /// Makes the change of the operation `number`. `landed` is where it lands if it is misdirected.
@@ -261,21 +307,25 @@ impl Tree {
         for image in [&mut self.current, &mut self.durable] {
             image.0.retain(|inode, _| kept.contains(inode));
         }
+        self.attributes.retain(|inode, _| kept.contains(inode));
     }
 
     /// Returns the durable bytes of all files, from the oldest file to the newest.
     pub(super) fn durable_bytes(&self) -> Vec<u8> {
         let named = self.durable.reachable([Inode::ROOT]);
-        named.iter().flat_map(|inode| self.durable.0[inode].written()).copied().collect()
+        named.iter().flat_map(|inode| self.durable.0[inode].written()).flatten().copied().collect()
     }
 
     /// Flips bits of one of the [durable bytes](Self::durable_bytes).
     pub(super) fn flip(&mut self, mut offset: usize, bits: u8) {
         self.is_damaged = true;
         for inode in self.durable.reachable([Inode::ROOT]) {
-            match offset.checked_sub(self.durable.0[&inode].written().len()) {
-                Some(rest) => offset = rest,
-                None => return self.durable.file(inode).written[offset] ^= bits,
+            let Some(Contents::File(file)) = self.durable.0.get_mut(&inode) else { continue };
+            for chunk in file.chunks.values_mut() {
+                match offset.checked_sub(chunk.len()) {
+                    Some(rest) => offset = rest,
+                    None => return chunk[offset] ^= bits,
+                }
             }
         }
     }

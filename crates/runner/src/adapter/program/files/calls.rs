@@ -1,78 +1,167 @@
-//! The system calls for files, as `crates/wasm/overlay/syscall.go` makes them. Errors and results have the
-//! forms of WASI.
+//! The system calls for files, as `go/internal/linux/files.go` makes them. Flags and errors have the numbers
+//! of Linux on arm64.
 
 use super::super::value::Value;
 use sim_core::DiskError;
-use sim_core::disk::tree::{Contents, Inode};
 
-/// A system call. Each also has a descriptor: of its file, or of the directory at which its path begins.
+/// A system call. Each also has a descriptor: of its file, or of the directory at which its path begins. An
+/// empty path means the descriptor itself.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::adapter::program) enum Call<'a> {
     Close,
+    Query(Query<'a>),
+    /// A call that can change something, with the time on the program's wall clock.
+    Update(Update<'a>, i64),
+    Sync {
+        is_whole_disk: bool,
+    },
+}
+
+/// A call that leaves the disk as it is.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::adapter::program) enum Query<'a> {
     /// Without an offset, a read or a write uses the position of the descriptor.
     Read {
         offset: Option<u64>,
+        count: u64,
+    },
+    /// Returns the size of the file, and bytes for a mapping without the zeros after the last write.
+    Load {
+        offset: u64,
         count: u64,
     },
     Seek {
         by: i64,
         whence: u64,
     },
-    /// An empty path means the descriptor itself.
-    Status(&'a [u8]),
-    /// Lists a directory from its entry `first` on, in at most `count` bytes.
-    List {
-        first: u64,
-        count: u64,
+    Status {
+        path: &'a [u8],
+        follows: bool,
     },
-    Open(&'a [u8], Flags),
+    /// Returns the size of the disk, and its free bytes.
+    Space(&'a [u8]),
+    /// Returns the next entries of a directory, in at most this many bytes.
+    List(u64),
+    Path,
+    ReadLink(&'a [u8]),
+}
+
+/// A call that can change a file or a directory.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::adapter::program) enum Update<'a> {
+    /// Returns the descriptor, the inode, and whether it is a directory.
+    Open {
+        path: &'a [u8],
+        flags: Flags,
+        mode: u16,
+    },
+    /// Returns the number of bytes that fitted, and their offset.
     Write {
         offset: Option<u64>,
+        appends: bool,
         bytes: &'a [u8],
     },
-    Resize(i64),
-    MakeDirectory(&'a [u8]),
+    /// A negative size is `None`.
+    Resize(Option<u64>),
+    Allocate {
+        end: u64,
+        keeps_size: bool,
+    },
+    MakeDirectory {
+        path: &'a [u8],
+        mode: u16,
+    },
     Remove {
         path: &'a [u8],
         is_directory: bool,
     },
-    /// A rename or a link. `to` begins at the descriptor `base`.
-    Move {
+    /// `to` begins at the descriptor `base`, also for a link.
+    Rename {
         from: &'a [u8],
         base: u64,
         to: &'a [u8],
-        is_link: bool,
+        replaces: bool,
     },
-    Sync,
+    Link {
+        from: &'a [u8],
+        base: u64,
+        to: &'a [u8],
+        follows: bool,
+    },
+    SymbolicLink {
+        path: &'a [u8],
+        target: &'a [u8],
+    },
+    SetMode {
+        path: &'a [u8],
+        mode: u16,
+    },
+    SetTimes {
+        path: &'a [u8],
+        accessed: Option<i64>,
+        modified: Option<i64>,
+    },
 }
 
 impl<'a> Call<'a> {
-    /// Reads the number of the call, the descriptor, two numbers and two texts.
+    /// Reads the number of the call, the descriptor, two numbers and two texts. The second text of an update
+    /// begins with the time.
     pub(in crate::adapter::program) fn read(fields: &[Value<'a>]) -> Option<(u64, Self)> {
-        let [call, descriptor, Value::Number(signed), second, text, other] = fields else { return None };
-        let offset = u64::try_from(*signed).ok();
-        let second = second.number();
-        let text = text.bytes();
-        let first = offset.unwrap_or(0);
+        let [call, descriptor, Value::Number(first), Value::Number(second), text, other] = fields else {
+            return None;
+        };
+        let numbers = [*first, *second];
 
         let call = match call.number() {
             0 => Self::Close,
-            1 => Self::Read { offset, count: second },
-            2 => Self::Seek { by: *signed, whence: second },
-            3 => Self::Status(text),
-            4 => Self::List { first, count: second },
-            5 => Self::Open(text, Flags(first)),
-            6 => Self::Write { offset, bytes: text },
-            7 => Self::Resize(*signed),
-            8 => Self::MakeDirectory(text),
-            call @ (9 | 10) => Self::Remove { path: text, is_directory: call == 10 },
-            call @ (11 | 12) => {
-                Self::Move { from: text, base: first, to: other.bytes(), is_link: call == 12 }
+            call @ 1..=8 => Self::Query(Query::read(call, numbers, text.bytes())),
+            20 => Self::Sync { is_whole_disk: *first != 0 },
+            call => {
+                let (time, other) = other.bytes().split_first_chunk()?;
+                Self::Update(Update::read(call, numbers, text.bytes(), other)?, i64::from_le_bytes(*time))
             }
-            13 => Self::Sync,
-            _ => return None,
         };
         Some((descriptor.number(), call))
+    }
+}
+
+impl<'a> Query<'a> {
+    fn read(call: u64, signed: [i64; 2], path: &'a [u8]) -> Self {
+        let [first, second] = signed.map(i64::cast_unsigned);
+        match call {
+            1 => Self::Read { offset: signed[0].try_into().ok(), count: second },
+            2 => Self::Load { offset: first, count: second },
+            3 => Self::Seek { by: signed[0], whence: second },
+            4 => Self::Status { path, follows: first == 0 },
+            5 => Self::Space(path),
+            6 => Self::List(first),
+            7 => Self::Path,
+            _ => Self::ReadLink(path),
+        }
+    }
+}
+
+impl<'a> Update<'a> {
+    fn read(call: u64, signed: [i64; 2], path: &'a [u8], other: &'a [u8]) -> Option<Self> {
+        let [first, second] = signed.map(i64::cast_unsigned);
+        let offset = signed[0].try_into().ok();
+        let mode = |number: u64| (number & 0o7777) as u16;
+        let [accessed, modified] = signed.map(|time| (time != i64::MAX).then_some(time));
+
+        Some(match call {
+            9 => Self::Open { path, flags: Flags(first), mode: mode(second) },
+            10 => Self::Write { offset, appends: second != 0, bytes: path },
+            11 => Self::Resize(offset),
+            12 => Self::Allocate { end: first, keeps_size: second != 0 },
+            13 => Self::MakeDirectory { path, mode: mode(first) },
+            14 => Self::Remove { path, is_directory: first != 0 },
+            15 => Self::Rename { from: path, base: first, to: other, replaces: second == 0 },
+            16 => Self::Link { from: path, base: first, to: other, follows: second != 0 },
+            17 => Self::SymbolicLink { path, target: other },
+            18 => Self::SetMode { path, mode: mode(first) },
+            19 => Self::SetTimes { path, accessed, modified },
+            _ => return None,
+        })
     }
 }
 
@@ -81,14 +170,14 @@ impl<'a> Call<'a> {
 pub(in crate::adapter::program) struct Flags(pub(super) u64);
 
 impl Flags {
-    pub(super) const CREATES: u64 = 1;
-    pub(super) const DIRECTORY: u64 = 2;
-    pub(super) const EXCLUSIVE: u64 = 4;
-    pub(super) const TRUNCATES: u64 = 8;
-    pub(super) const READS: u64 = 16;
-    pub(super) const WRITES: u64 = 32;
-    pub(super) const APPENDS: u64 = 64;
-    pub(super) const SYNCS: u64 = 128;
+    pub(super) const ONLY_WRITES: u64 = 1;
+    pub(super) const WRITES: u64 = 3;
+    pub(super) const CREATES: u64 = 0x40;
+    pub(super) const EXCLUSIVE: u64 = 0x80;
+    pub(super) const TRUNCATES: u64 = 0x200;
+    pub(super) const SYNCS: u64 = 0x1000;
+    pub(super) const DIRECTORY: u64 = 0x4000;
+    pub(super) const NO_FOLLOW: u64 = 0x8000;
 
     /// Returns whether any of these flags is set.
     pub(super) const fn has(self, flags: u64) -> bool {
@@ -99,18 +188,31 @@ impl Flags {
 /// Why a call fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Errno {
-    BadDescriptor = 8,
-    Exists = 20,
-    Invalid = 28,
-    Device = 29,
-    IsDirectory = 31,
-    TooManyOpen = 33,
-    NameTooLong = 37,
-    NotFound = 44,
-    NoSpace = 51,
-    NotDirectory = 54,
-    NotEmpty = 55,
-    NotPermitted = 63,
+    NotPermitted = 1,
+    NotFound = 2,
+    Device = 5,
+    BeyondEnd = 6,
+    BadDescriptor = 9,
+    Busy = 16,
+    Exists = 17,
+    NotDirectory = 20,
+    IsDirectory = 21,
+    Invalid = 22,
+    TooManyOpen = 24,
+    TooLarge = 27,
+    NoSpace = 28,
+    NameTooLong = 36,
+    NotEmpty = 39,
+    TooManyLinks = 40,
+    /// The simulator cannot hold the data. No program sees this: its run ends with an error of the tool.
+    BeyondLimit = 4096,
+}
+
+impl Errno {
+    /// Fails with this error if a condition holds.
+    pub(super) const fn when(self, condition: bool) -> Result<(), Self> {
+        if condition { Err(self) } else { Ok(()) }
+    }
 }
 
 impl From<DiskError> for Errno {
@@ -125,6 +227,14 @@ impl From<DiskError> for Errno {
 /// The number and the bytes that a call returns.
 pub(super) type CallResult = Result<(u64, Vec<u8>), Errno>;
 
+/// The result of a call that returns nothing.
+pub(super) const DONE: CallResult = Ok((0, Vec::new()));
+
+/// Returns numbers as the bytes of a result.
+pub(super) fn words<const COUNT: usize>(numbers: [u64; COUNT]) -> Vec<u8> {
+    numbers.map(u64::to_le_bytes).concat()
+}
+
 /// Returns the answer to a call, as the program reads it.
 pub(super) fn answer(returned: CallResult) -> Vec<u8> {
     let (errno, number, bytes) = match returned {
@@ -134,23 +244,4 @@ pub(super) fn answer(returned: CallResult) -> Vec<u8> {
     let mut answer = Vec::new();
     Value::list([errno.into(), number.into(), Value::Bytes(&bytes)]).write(&mut answer);
     answer
-}
-
-const fn kind(contents: &Contents) -> u8 {
-    if matches!(contents, Contents::Directory(_)) { 3 } else { 4 }
-}
-
-pub(super) const fn size(contents: &Contents) -> u64 {
-    if let Contents::File(bytes) = contents { bytes.size() } else { 0 }
-}
-
-/// Returns the status of a file. All its times are 0, and it counts as having one name.
-pub(super) fn status(inode: Inode, contents: &Contents) -> Vec<u8> {
-    [1, inode.0, kind(contents).into(), 1, size(contents), 0, 0, 0].map(u64::to_le_bytes).concat()
-}
-
-/// Returns an entry of a directory, which is at `position` in its list.
-pub(super) fn listed(position: u64, name: &[u8], inode: Inode, contents: &Contents) -> Vec<u8> {
-    let head = [position + 1, inode.0, name.len() as u64 | u64::from(kind(contents)) << 32];
-    [head.map(u64::to_le_bytes).as_flattened(), name].concat()
 }

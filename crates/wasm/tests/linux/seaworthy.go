@@ -1,25 +1,34 @@
 //go:build seaworthy
 
-package files
+package linux
 
 import (
 	"fmt"
 	"os"
+	"strings"
 	"time"
 
 	"seaworthy/sim"
 )
 
+// commands has the commands that other files add, by their first word. Each gets the other words.
+var commands = map[string]func(words []string){}
+
 // do runs a command of a scenario, and prints its results.
 func do(command string) {
+	words := strings.Split(command[4:], " ")
+	if run := commands[words[0]]; run != nil {
+		run(words[1:])
+		return
+	}
+
 	switch command {
-	case "cmd:calls":
-		root, _ := os.MkdirTemp("", "")
-		for _, line := range Calls(root, 1, 3000) {
+	case "cmd:cases":
+		RunCases("/tmp", func(line string) {
 			fmt.Println(line)
 			// The lines of one step are limited.
 			time.Sleep(time.Microsecond)
-		}
+		})
 	case "cmd:spin":
 		for {
 			os.Stat("/")
@@ -41,7 +50,7 @@ func do(command string) {
 func init() {
 	_, early := os.Stat("/")
 	sim.Register(sim.Program{
-		Name: "files", Files: sim.CommonFiles,
+		Name: "linux", Files: sim.CommonFiles,
 		Status:  func() sim.Status { return sim.Status{} },
 		Propose: func(command string) error { do(command); return sim.ErrNotLeader },
 		Start: func(sim.Node) {

@@ -1,0 +1,50 @@
+//! Compares the simulator with Linux, and runs the other commands of the Go program that does so.
+
+use crate::support::{CommandOutput, Package, program, root};
+use serde_json::Value;
+
+pub(crate) const PROGRAM: &str = "crates/wasm/tests/linux";
+
+/// Runs a command on a scenario with these steps for one node.
+pub(crate) fn on_one_node(command: &str, steps: &str) -> CommandOutput {
+    let text = format!(
+        r#"{{ "name": "s", "nodes": 1, "steps": [{steps}, {{ "sleep": "9ms" }}], "end": {{ "stop": "done" }} }}"#
+    );
+    let package = Package::new(&[("s.json", &text)]);
+    CommandOutput::of(program(package.path(), &format!("{command} --go")).arg(root().join(PROGRAM)))
+}
+
+pub(crate) fn command(text: &str) -> String {
+    format!(r#"{{ "propose": {{ "to": 0, "command": "{text}" }} }}, {{ "sleep": "5s" }}"#)
+}
+
+/// Returns the lines that the node prints.
+pub(crate) fn printed(steps: &str) -> Vec<String> {
+    let trace = tempfile::NamedTempFile::new().expect("there is a temporary file");
+    on_one_node(&format!("run s.json --trace {}", trace.path().display()), steps).ends(0, &[]);
+    fn find(value: &Value) -> Option<String> {
+        value["printed"].as_str().map(String::from).or_else(|| value.as_object()?.values().find_map(find))
+    }
+    let text = std::fs::read_to_string(trace.path()).expect("the trace is written");
+    text.lines().filter_map(|line| find(&serde_json::from_str(line).expect("it is JSON"))).collect()
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn each_case_gives_the_same_result_as_on_linux() {
+    let directory = tempfile::tempdir().unwrap();
+    let mut native = std::process::Command::new("go");
+    native.args(["run", "./native"]).arg(directory.path()).current_dir(root().join(PROGRAM));
+    let expected = CommandOutput::of(&mut native).ends(0, &["directory not empty", "EOF"]).stdout;
+
+    let steps = format!(r#"{}, {{ "sleep": "60s" }}"#, command("cases"));
+    let found = printed(&steps);
+    assert_eq!(found[0], "found [] after stat /: no such device");
+
+    let pairs = expected.lines().zip(&found[1..]).filter(|(expected, found)| expected != found);
+    let differences: Vec<String> =
+        pairs.take(20).map(|(expected, found)| format!("Linux     {expected}\nsimulator {found}")).collect();
+    assert!(differences.is_empty(), "{}", differences.join("\n"));
+    assert_eq!(found.len(), 1 + expected.lines().count(), "the last line is {:?}", found.last());
+    assert!(found == printed(&steps), "a second run differs");
+}
