@@ -86,6 +86,13 @@ impl Chance {
         self.block(domain, link | kind, phase(id.epoch, id.ordinal))
     }
 
+    /// Returns the draw for the length of a segment of TCP, by its connection and its position there.
+    pub(crate) fn split(&self, from: ProcessId, to: ProcessId, connection: u64, position: u64) -> u64 {
+        // No message has bit 16.
+        let who = u64::from(from.0) << 48 | u64::from(to.0) << 32 | 1 << 16;
+        self.block(Domain::MessageFault, who, connection.rotate_left(32) ^ position).0
+    }
+
     /// Returns the sort key of a message in a shuffle at this time.
     pub(crate) fn shuffle(&self, id: &MessageId, now: VirtualTime) -> u64 {
         let Block(who, which) = self.message(Domain::Shuffle, id);

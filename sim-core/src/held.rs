@@ -38,7 +38,9 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         let others = self.queued().filter(|(_, scheduled)| match scheduled {
             Scheduled::Vacant | Scheduled::Cancelled => false,
             Scheduled::Message { id, .. } => id.to.0 < count,
-            Scheduled::Synced { process, .. } | Scheduled::Request { process, .. } => process.0 < count,
+            Scheduled::Synced { process, .. }
+            | Scheduled::Request { process, .. }
+            | Scheduled::Sockets { process } => process.0 < count,
         });
         timers.chain(others.map(|(due, _)| due)).min()
     }

@@ -8,7 +8,8 @@
 //!   run.
 //! - [`Observer`] sees every [`Record`] of a run as it happens. Use one to check invariants or to write a
 //!   trace (module `trace`, feature `serde`).
-//! - The other types are in the modules [`network`], [`disk`], [`clock`], [`record`] and [`inspect`].
+//! - The other types are in the modules [`network`], [`tcp`], [`disk`], [`clock`], [`record`] and
+//!   [`inspect`].
 //!
 //! # Randomness
 //!
@@ -51,6 +52,7 @@ mod simulation;
 mod stats;
 mod storage;
 mod stream;
+pub mod tcp;
 #[cfg(feature = "serde")]
 #[doc(hidden)]
 pub mod text;

@@ -122,7 +122,7 @@ impl<P: Process> World<P> {
     /// Returns what a slab entry stands for, or `None` if it will not happen.
     fn event_kind(&self, slot: u32) -> Option<EventKind<P::Facts>> {
         match &self.slab[slot as usize] {
-            Scheduled::Vacant | Scheduled::Cancelled => None,
+            Scheduled::Vacant | Scheduled::Cancelled | Scheduled::Sockets { .. } => None,
             Scheduled::Message { id, message, .. } => {
                 Some(EventKind::Message { id: *id, facts: P::facts(message) })
             }

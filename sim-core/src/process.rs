@@ -1,5 +1,6 @@
 //! The interface between a protocol and the simulator.
 
+use crate::tcp::{Event, Header, SocketId};
 use crate::{DiskError, DiskView, Effects, Encode, ProcessId, TimerId, WriteId};
 use core::fmt::Debug;
 
@@ -66,6 +67,25 @@ pub trait Process: Clone + Debug + Sized {
         true
     }
 
+    /// Returns the message that stands for a segment of [TCP](crate::tcp) on its link and in records. It need
+    /// not hold the bytes. `tag` is that of [`Effects::write`].
+    ///
+    /// # Panics
+    ///
+    /// By default. A process with sockets implements this, [`Self::is_segment`] and [`Self::on_socket`].
+    fn segment(header: Header, tag: Option<&Self::Message>) -> Self::Message {
+        let _ = header;
+        let _ = tag;
+        panic!("a process with sockets must implement `Process::segment`")
+    }
+
+    /// Returns whether [`Self::segment`] has made a message. [`Self::on_message`] never gets such a one.
+    #[inline(always)]
+    fn is_segment(message: &Self::Message) -> bool {
+        let _ = message;
+        false
+    }
+
     /// Starts the process from the files on its disk. `life` counts its starts, from 1.
     fn boot(
         id: ProcessId,
@@ -77,6 +97,13 @@ pub trait Process: Clone + Debug + Sized {
 
     /// Handles a message.
     fn on_message(&mut self, from: ProcessId, message: Self::Message, fx: &mut Effects<'_, Self>);
+
+    /// Handles an event of a socket. By default, nothing happens.
+    fn on_socket(&mut self, socket: SocketId, event: Event<Self::Message>, fx: &mut Effects<'_, Self>) {
+        let _ = socket;
+        let _ = event;
+        let _ = fx;
+    }
 
     /// Handles a timer that fired. It is no longer set. By default, nothing happens.
     fn on_timer(&mut self, timer: TimerId, fx: &mut Effects<'_, Self>) {

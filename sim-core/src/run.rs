@@ -21,6 +21,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         let report = Box::new(report);
         self.world.emit(&mut self.observer, Record::Panicked { process, report, synced_lost });
         self.stop(process);
+        self.world.end_sockets(&mut self.observer, process, false);
     }
 
     /// Runs a handler of a process.
@@ -79,6 +80,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             &mut self.observer,
             Record::Crashed { process, writes_lost: writes, synced_lost: synced, operation },
         );
+        self.world.end_sockets(&mut self.observer, process, false);
     }
 
     /// Takes a process down: its memory, timers, backlog and send queues are lost. The caller has already
@@ -171,12 +173,13 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         let world = &mut self.world;
         // Most events are messages to a running process, so check for them first and leave the rest to a jump
         // table.
-        if let Scheduled::Message { id, condition: Condition::Undecided | Condition::Intact, .. } =
-            &world.slab[slot as usize]
+        if let Scheduled::Message {
+            id, message, condition: Condition::Undecided | Condition::Intact, ..
+        } = &world.slab[slot as usize]
         {
             let to = id.to;
             let Status { up, paused, .. } = world.status[to.index()];
-            if up && !paused {
+            if up && !paused && !P::is_segment(message) {
                 world.now = key.due();
                 let Scheduled::Message { id, message, .. } = world.take(slot) else {
                     unreachable!("the entry is a message")
@@ -216,6 +219,18 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
                 return false;
             }
             Scheduled::Message { condition: Condition::Corrupt, .. } => return self.corrupt_due(key, slot),
+            Scheduled::Message { id, message, .. } if P::is_segment(message) && world.takes_segment(id) => {
+                world.now = key.due();
+                self.segment_due(slot);
+                return true;
+            }
+            &Scheduled::Sockets { process } => {
+                world.now = key.due();
+                world.take(slot);
+                self.sockets_due(process);
+                return true;
+            }
+
             Scheduled::Message { id, .. } => (id.to, world.has_backlog_room(id.to)),
             Scheduled::Synced { process, .. } | Scheduled::Request { process, .. } => (*process, true),
         };
@@ -243,7 +258,9 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
                 self.run_handler(process, |p, fx| p.on_request(request, fx))
             }
             Scheduled::Synced { .. } | Scheduled::Request { .. } => {}
-            Scheduled::Vacant | Scheduled::Cancelled => unreachable!("both are handled above"),
+            Scheduled::Vacant | Scheduled::Cancelled | Scheduled::Sockets { .. } => {
+                unreachable!("they are handled above")
+            }
         }
         true
     }

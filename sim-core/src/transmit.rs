@@ -5,7 +5,7 @@ use crate::latency::between;
 use crate::network::Fate;
 use crate::queue::Key;
 use crate::world::{Condition, DynObserver, SLAB, Scheduled, Stage, World};
-use crate::{DropReason, LinkQuality, MessageId, Process, ProcessId, Record, Span, VirtualTime};
+use crate::{DropReason, Label, LinkQuality, MessageId, Process, ProcessId, Record, Span, VirtualTime};
 
 /// Fills a vacant entry. An assignment would first check what it must drop, and copy the event once more.
 #[inline(always)]
@@ -37,18 +37,35 @@ impl<P: Process> World<P> {
         }
 
         let label = P::label(&message);
+        let id = self.next_message_id(from, to, label);
+        self.send_as(observer, id, label.bytes, message);
+    }
+
+    /// Numbers a message, and finds the process that it reaches.
+    #[inline(always)]
+    pub(crate) fn next_message_id(&mut self, from: ProcessId, to: ProcessId, label: Label) -> MessageId {
         assert!(usize::from(label.kind) < P::KINDS.len(), "message kind {} has no name", label.kind);
         let to =
             if self.network.redirects.is_empty() { to } else { self.network.receiver(from, to, label.kind) };
         let ordinal = self.network.ordinal(from, to, label.kind, label.epoch);
-        let id = MessageId { from, to, kind: label.kind, copy: 0, ordinal, epoch: label.epoch };
+        MessageId { from, to, kind: label.kind, copy: 0, ordinal, epoch: label.epoch }
+    }
 
+    /// Sends a message that has its ID.
+    #[inline(always)]
+    pub(crate) fn send_as(
+        &mut self,
+        observer: DynObserver<'_, P>,
+        id: MessageId,
+        bytes: u32,
+        message: P::Message,
+    ) {
         // Drawn first, so that the processor computes it while it hashes the record.
         let block = self.chance.message(Domain::Message, &id);
-        self.stats.sent(&id, label.bytes);
-        self.emit_sent(observer, id, P::facts(&message), label.bytes);
+        self.stats.sent(&id, bytes);
+        self.emit_sent(observer, id, P::facts(&message), bytes);
 
-        if !self.network.may_send(from) {
+        if !self.network.may_send(id.from) {
             return self.drop_message(observer, id, DropReason::Ordered);
         }
         if let Some(Route { slot, stage, condition }) = self.route(observer, id, &message, block) {
@@ -255,6 +272,7 @@ impl<P: Process> World<P> {
         // A copy may go missing. An original that a copy has overtaken counts as lost, to be safe.
         if id.copy == 0 {
             self.network.note_loss(id.from, id.to);
+            self.lose_segment(id);
         }
         self.emit(observer, Record::Dropped { id, reason });
     }

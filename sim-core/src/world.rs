@@ -11,6 +11,7 @@ use crate::queue::Queue;
 use crate::record::{encode_message_record, encode_noted, encode_sent};
 use crate::simulation::Settings;
 use crate::stats::Stats;
+use crate::tcp::Tcp;
 use crate::timers::Timer;
 use crate::{
     Checkpoint, Checkpoints, Digest, DiskError, Encode, Interest, MessageId, Observer, Process, ProcessId,
@@ -54,6 +55,10 @@ pub(crate) enum Scheduled<P: Process> {
     Request {
         process: ProcessId,
         request: P::Request,
+    },
+    /// A deadline of a machine's sockets, or their events that wait for a paused process.
+    Sockets {
+        process: ProcessId,
     },
 }
 
@@ -104,6 +109,7 @@ pub(crate) struct World<P: Process> {
     free: Vec<u32>,
     pub(crate) chance: Chance,
     pub(crate) network: Network,
+    pub(crate) tcp: Tcp<P::Message>,
     pub(crate) disks: Vec<Disk>,
     pub(crate) clocks: Clocks,
     pub(crate) timers: Vec<Timer>,
@@ -135,6 +141,7 @@ impl<P: Process> World<P> {
             free: Vec::with_capacity(32),
             chance: Chance::new(seed),
             network: Network::new((count, settings.bystanders), P::KINDS.len(), settings.link),
+            tcp: Tcp::new(),
             disks: (0..count).map(|_| Disk::new(P::FILES.len(), settings.disk, settings.crash)).collect(),
             clocks: Clocks::default(),
             timers: (0..processes * P::TIMERS.len()).map(|_| Timer::default()).collect(),

@@ -369,6 +369,7 @@ const fn why(reason: DropReason) -> &'static str {
         DropReason::CutInFlight => "cut in flight",
         DropReason::Down => "receiver down",
         DropReason::SenderDown => "sender down",
+        DropReason::NoSocket => "no open socket",
         DropReason::Ordered => "by a step",
         DropReason::Corrupt => "corrupted",
         DropReason::Overtaken => "out of order",

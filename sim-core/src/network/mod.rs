@@ -83,6 +83,8 @@ pub enum DropReason {
     Overtaken,
     /// The sender went down while the message waited for the bandwidth of its link.
     SenderDown,
+    /// It carried a segment of [TCP](crate::tcp) for which the receiver had no open socket.
+    NoSocket,
 }
 
 /// What happens to a pinned message.

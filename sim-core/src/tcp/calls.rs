@@ -1,0 +1,155 @@
+//! What a process can do with sockets.
+
+use super::state::{Body, Phase, Socket};
+use super::{FIRST_ADDRESS, KeepAlive, SocketId, WINDOW};
+use crate::latency::multiply_high;
+use crate::{Effects, Process, ProcessId, Span};
+use core::net::SocketAddrV4;
+
+/// The bytes in a packet on Ethernet. A write is split only at multiples of it.
+const PACKET_BYTES: usize = 1_448;
+
+/// The most packets that arrive as one segment: 64 KiB.
+const PACKETS_MAX: usize = 45;
+
+/// # Sockets
+///
+/// See [`tcp`](crate::tcp). The process chooses its own ports. A call for a socket that has failed or is
+/// closed does nothing.
+impl<P: Process> Effects<'_, P> {
+    /// Takes connections to an address of this machine, or with 0.0.0.0 to any of them. While `backlog`
+    /// connections wait for [`Self::accept`], further clients get no answer.
+    pub fn listen(&mut self, address: SocketAddrV4, backlog: usize) {
+        self.world.tcp.machine(self.process).listeners.insert(address, backlog);
+    }
+
+    /// Removes a listener, and resets the connections in its backlog.
+    pub fn stop_listening(&mut self, address: SocketAddrV4) {
+        let machine = self.world.tcp.machine(self.process);
+        machine.listeners.remove(&address);
+        for id in Vec::from_iter(machine.backlog(address)) {
+            self.abort(id);
+        }
+    }
+
+    /// Takes an [incoming](super::Event::Incoming) socket out of the backlog.
+    pub fn accept(&mut self, id: SocketId) {
+        if let Some(socket) = self.socket(id).filter(|socket| matches!(socket.phase, Phase::Queued(_))) {
+            socket.phase = Phase::Open;
+        }
+    }
+
+    /// Begins to connect. Returns `None` if no machine has the server's address, or this process has stopped.
+    pub fn connect(&mut self, client: SocketAddrV4, server: SocketAddrV4) -> Option<SocketId> {
+        let peer = if server.ip().is_loopback() {
+            self.process
+        } else {
+            ProcessId(server.ip().to_bits().wrapping_sub(FIRST_ADDRESS).try_into().ok()?)
+        };
+        if peer.0 >= self.world.count || self.has_stopped() {
+            return None;
+        }
+
+        let machine = self.world.tcp.machine(self.process);
+        let opened = machine.opened.entry(peer).or_default();
+        let id = SocketId { owner: self.process, peer, number: *opened, is_client: true };
+        *opened += 1;
+        machine.sockets.insert(id, Socket::new(Phase::Connecting, self.world.now));
+
+        self.world.send_next(self.observer, id, Body::Connect { client, server });
+        self.world.watch_socket(id);
+        Some(id)
+    }
+
+    /// Sends as many bytes as the window has room for, and returns their number. `tag` says what they mean:
+    /// it goes to [`Process::segment`], and to the receiver with the first of them.
+    pub fn write(&mut self, id: SocketId, bytes: &[u8], mut tag: Option<P::Message>) -> usize {
+        let is_writable = |socket: &&mut Socket<_>| socket.phase == Phase::Open && !socket.has_sent_close;
+        let Some(socket) = self.socket(id).filter(is_writable) else { return 0 };
+        let count = bytes.len().min(socket.room);
+        socket.room -= count;
+
+        let mut position = socket.sent;
+        let mut rest = &bytes[..count];
+        while !rest.is_empty() {
+            let (part, later) = rest.split_at(self.segment_length(id, position, rest.len()));
+            self.world.send_next(self.observer, id, Body::Data { bytes: part.to_vec(), tag: tag.take() });
+            position += 1;
+            rest = later;
+        }
+        self.world.watch_socket(id);
+        count
+    }
+
+    /// Draws how many of `length` bytes arrive together. Up to 32 KiB, that is all of them in half the draws.
+    fn segment_length(&self, id: SocketId, position: u64, length: usize) -> usize {
+        if length <= PACKET_BYTES || id.peer == id.owner {
+            return length;
+        }
+        let bits = self.world.chance.split(id.owner, id.peer, id.number, position);
+        let bound = (length / PACKET_BYTES * 2).min(PACKETS_MAX);
+        let packets = usize::try_from(multiply_high(bits, bound as u64)).expect("it is below the bound") + 1;
+        length.min(packets * PACKET_BYTES)
+    }
+
+    /// Notes that the process has read `count` more of the bytes that have arrived.
+    pub fn consume(&mut self, id: SocketId, count: usize) {
+        let Some(socket) = self.socket(id) else { return };
+        let count = count.min(socket.unread);
+        socket.unread -= count;
+        socket.freed += count;
+
+        if socket.freed >= WINDOW / 4 && !socket.has_received_close {
+            let freed = core::mem::take(&mut socket.freed);
+            self.world.send_next(self.observer, id, Body::Window(freed));
+        }
+    }
+
+    /// Ends the bytes of this end. It can still receive.
+    pub fn shut_down(&mut self, id: SocketId) {
+        if self.socket(id).is_some_and(|socket| socket.phase == Phase::Open) {
+            self.world.send_close(self.observer, id);
+        }
+    }
+
+    /// Closes a socket. Its bytes still arrive, unless it has unread ones or gets more: that is an abort.
+    pub fn close(&mut self, id: SocketId) {
+        self.forget_events(id);
+        if self.socket(id).is_some() {
+            self.world.close_socket(self.observer, id);
+        }
+    }
+
+    /// Closes a socket, and resets its connection.
+    pub fn abort(&mut self, id: SocketId) {
+        self.forget_events(id);
+        if self.socket(id).is_some() {
+            self.world.abort_socket(self.observer, id);
+        }
+    }
+
+    /// Switches keep-alive on or off. It is off at first.
+    pub fn set_keep_alive(&mut self, id: SocketId, keep_alive: Option<KeepAlive>) {
+        if let Some(socket) = self.socket(id) {
+            socket.keep_alive = keep_alive;
+            self.world.watch_socket(id);
+        }
+    }
+
+    /// Sets how long a socket sends lost segments again before it fails, as `TCP_USER_TIMEOUT` does.
+    pub fn set_patience(&mut self, id: SocketId, patience: Option<Span>) {
+        if let Some(socket) = self.socket(id) {
+            socket.patience = patience;
+        }
+    }
+
+    fn forget_events(&mut self, id: SocketId) {
+        self.world.tcp.machine(self.process).events.retain(|(other, _)| *other != id);
+    }
+
+    /// Returns a socket that this process can use.
+    fn socket(&mut self, id: SocketId) -> Option<&mut Socket<P::Message>> {
+        let may_act = id.owner == self.process && !self.has_stopped();
+        self.world.tcp.socket_mut(id).filter(|socket| may_act && socket.phase != Phase::Closed)
+    }
+}

@@ -1,0 +1,167 @@
+//! What a machine does when time passes: retransmissions, probes and timeouts.
+//!
+//! An attempt that changes nothing leaves no record: a retransmission into a cut link or to a machine without
+//! power, and a probe.
+
+use super::state::{Arrival, Phase, Socket};
+use super::{Failure, KeepAlive, RETRANSMISSION, SocketId};
+use crate::queue::Key;
+use crate::world::{DynObserver, SLAB, Scheduled, TAG, World};
+use crate::{Observer, Process, ProcessId, Simulation, Span, VirtualTime};
+
+/// The seconds for which Linux tries to connect (`tcp_syn_retries`), and to send (`tcp_retries2`).
+const CONNECT_SECONDS: u32 = 127;
+const SEND_SECONDS: u32 = 925;
+
+/// The shortest time between two probes.
+const SECOND: Span = Span::from_secs(1);
+
+impl<M> Socket<M> {
+    fn default_patience_seconds(&self) -> u32 {
+        if self.phase == Phase::Connecting { CONNECT_SECONDS } else { SEND_SECONDS }
+    }
+
+    /// Returns how it probes. One that waits for the server or for room does so without keep-alive.
+    fn probing(&self) -> Option<KeepAlive> {
+        if self.phase == Phase::Connecting || self.room == 0 {
+            return Some(KeepAlive {
+                idle: SECOND,
+                interval: SECOND,
+                probes: self.default_patience_seconds(),
+            });
+        }
+        let KeepAlive { idle, interval, probes } = self.keep_alive?;
+        Some(KeepAlive { idle: idle.max(SECOND), interval: interval.max(SECOND), probes })
+    }
+
+    fn next_probe(&self) -> Option<VirtualTime> {
+        let probing = self.probing().filter(|_| self.outstanding == 0)?;
+        Some(self.heard_at.after(probing.idle).after(probing.interval.times(self.probes.into())))
+    }
+}
+
+impl<P: Process> World<P> {
+    /// Makes sure that a socket is looked at by its next retransmission or probe.
+    pub(super) fn watch_socket(&mut self, id: SocketId) {
+        let machine = self.tcp.machine(id.owner);
+        let Some(socket) = machine.sockets.get_mut(&id) else { return };
+        let Some(due) = socket.retransmits_at.or_else(|| socket.next_probe()) else { return };
+        if socket.deadline.is_some_and(|deadline| deadline <= due) {
+            return;
+        }
+
+        if let Some(old) = socket.deadline.replace(due) {
+            machine.deadlines.remove(&(old, id));
+        }
+        machine.deadlines.insert((due, id));
+        self.set_alarm(id.owner);
+    }
+
+    /// Makes sure that the queue has an event for a machine by its next deadline.
+    pub(super) fn set_alarm(&mut self, process: ProcessId) {
+        let machine = self.tcp.machine(process);
+        let Some(due) = machine.next_deadline().map(|due| due.max(self.now)) else { return };
+        if machine.alarms.first().is_none_or(|alarm| *alarm > due) {
+            machine.alarms.insert(due);
+            let slot = self.store(Scheduled::Sockets { process });
+            self.queue.push(Key::new(due, self.chance.tie(process, TAG, due), SLAB | slot));
+        }
+    }
+
+    fn retransmit(&mut self, observer: DynObserver<'_, P>, id: SocketId) {
+        let can_arrive = self.can_reach(id.owner, id.peer);
+        let Some(socket) = self.tcp.socket_mut(id) else { return };
+        let default = Span::from_secs(socket.default_patience_seconds().into());
+        let stuck_for = self.now.since(*socket.stuck_since.get_or_insert(self.now));
+
+        if stuck_for >= socket.patience.unwrap_or(default) {
+            self.fail_socket(observer, id, Failure::TimedOut);
+        } else if can_arrive {
+            socket.retransmits_at = None;
+            socket.lost.sort_by_key(|segment| segment.position);
+            for segment in core::mem::take(&mut socket.lost) {
+                self.send_segment(observer, segment);
+            }
+        } else {
+            socket.retransmits_at = Some(self.now.after(RETRANSMISSION));
+        }
+    }
+
+    fn probe(&mut self, observer: DynObserver<'_, P>, id: SocketId) {
+        let is_answered = self.can_reach(id.owner, id.peer) && self.can_reach(id.peer, id.owner);
+        let is_known = self.tcp.socket(id.other_end()).is_some();
+        let Some(socket) = self.tcp.socket_mut(id) else { return };
+
+        if socket.probing().is_some_and(|probing| socket.probes >= probing.probes) {
+            self.fail_socket(observer, id, Failure::TimedOut);
+        } else if is_answered && is_known {
+            socket.hear(self.now);
+        } else {
+            socket.probes += 1;
+            if is_answered {
+                self.send_reset(observer, id.other_end());
+            }
+        }
+    }
+
+    fn can_reach(&self, from: ProcessId, to: ProcessId) -> bool {
+        from == to || (self.network.link(from, to).open && self.has_power(to))
+    }
+
+    fn serve_deadlines(&mut self, observer: DynObserver<'_, P>, process: ProcessId) {
+        let now = self.now;
+        while let Some(&(_, id)) = self.tcp.machine(process).deadlines.first().filter(|(due, _)| *due <= now)
+        {
+            self.tcp.machine(process).deadlines.pop_first();
+            let socket = self.tcp.socket_mut(id).expect("a deadline is removed with its socket");
+            socket.deadline = None;
+
+            if socket.retransmits_at.is_some_and(|due| due <= now) {
+                self.retransmit(observer, id);
+            } else if socket.next_probe().is_some_and(|due| due <= now) {
+                self.probe(observer, id);
+            }
+            self.watch_socket(id);
+        }
+    }
+}
+
+impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
+    /// Does what is due at a machine.
+    pub(crate) fn sockets_due(&mut self, process: ProcessId) {
+        let now = self.world.now;
+        self.world.serve_deadlines(&mut self.observer, process);
+
+        let machine = self.world.tcp.machine(process);
+        machine.alarms.remove(&now);
+        let is_due = machine.loopback.front().is_some_and(|(due, _)| *due <= now);
+        let local = if is_due { machine.loopback.pop_front() } else { None };
+        // The process may panic below.
+        self.world.set_alarm(process);
+
+        if let Some((_, segment)) = local {
+            self.arrive(Arrival { segment, carrier: None });
+        }
+        self.pass_events(process);
+    }
+
+    /// Returns how long [TCP](crate::tcp) can take, after all is healed, to send lost segments again and to
+    /// find the half-open connections that it probes. It is zero in a run without sockets.
+    #[must_use]
+    pub fn socket_recovery(&self) -> Span {
+        let tcp = &self.world.tcp;
+        let sockets = tcp.machines.iter().flat_map(|machine| &machine.sockets);
+        let delays = sockets.map(|(id, socket)| {
+            let probing = socket.probing().filter(|_| tcp.socket(id.other_end()).is_none());
+            probing.map_or(RETRANSMISSION, |probing| probing.idle.max(probing.interval).plus(RETRANSMISSION))
+        });
+        delays.max().unwrap_or_default()
+    }
+
+    /// Returns whether the machine of a process has segments that have not arrived, on a link or lost.
+    #[must_use]
+    pub fn has_outstanding_segments(&self, process: ProcessId) -> bool {
+        let machine = self.world.tcp.machines.get(process.index());
+        machine.is_some_and(|machine| machine.sockets.values().any(|socket| socket.outstanding > 0))
+    }
+}
