@@ -21,6 +21,7 @@ const (
 	toChange
 	toSnapshot
 	toContinue
+	toSocket
 )
 
 // The kinds of frame to the simulator.
@@ -103,6 +104,7 @@ func receive(frames []byte) {
 		case toStart:
 			node := readNode(r)
 			linux.Start(node.ID, node.Count, askSystem)
+			linux.StartNetwork(writeSocketFrame)
 			go start(node)
 		case toRequest:
 			go serve(r.number(), r.number(), r.bytes())
@@ -125,6 +127,8 @@ func receive(frames []byte) {
 			go ask(number, func() error { return change(kind, node) })
 		case toSnapshot:
 			go takeSnapshot()
+		case toSocket:
+			linux.OnSocket(readSocketFrame(r))
 		case toContinue:
 			host.Continue(uint32(r.number()))
 		}

@@ -177,6 +177,9 @@ impl Driver<'_> {
 
     /// Whether a vote or an acknowledgement of a node, or a vote for it, may still arrive.
     pub(super) fn has_promises_in_flight(&self, node: ProcessId) -> bool {
+        if self.sim.has_outstanding_segments(node) {
+            return true;
+        }
         self.sim.pending_events().iter().any(|event| {
             let EventKind::Message { id, facts } = &event.what else { return false };
             match facts {

@@ -53,6 +53,7 @@ fn rare_label(message: &Message) -> Label {
         Message::Program(packet) => {
             Label { kind: packet.facts().kind(), epoch: packet.facts().term(), bytes: packet.size() }
         }
+        Message::Segment(segment) => segment.label,
         Message::Asked(request) => {
             let bytes = match &request.body {
                 Body::Log(command) => u32::try_from(command.encode().len()).unwrap_or(u32::MAX),
@@ -78,6 +79,7 @@ fn rare_facts(message: &Message) -> MessageFacts {
         Message::Raft(message) => Builtin::describe(message),
         Message::Guest(envelope) => envelope.facts,
         Message::Program(packet) => packet.facts(),
+        Message::Segment(segment) => segment.facts,
         Message::Asked(request) => MessageFacts::ClientRequest {
             number: request.id.request,
             read: matches!(request.body, Body::Read { .. } | Body::Query { .. }),

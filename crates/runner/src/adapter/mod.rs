@@ -54,12 +54,13 @@ pub use raft_node::{
 pub use crate::compat::adapter::*;
 
 use crate::kind::RunningNode;
-use program::{Packet, ProgramConfig, ProgramProcess};
+use program::{Packet, ProgramConfig, ProgramProcess, Segment};
 use raft_node::{Entries, Message as Raft};
 pub use seaworthy_checker::record::timers::{APPLY, BATCH, ELECTION, GIVE_UP, HEARTBEAT, THINK, TIMEOUT};
 use seaworthy_checker::record::{MESSAGE_KINDS, MessageFacts, Note};
 use seaworthy_kv as kv;
 use seaworthy_node::{BuiltinSettings, Envelope, Guest, GuestSettings};
+use sim_core::tcp::{Event, Header, SocketId};
 use sim_core::{DiskError, DiskView, Effects, Label, Process, ProcessId, TimerId, WriteId};
 use std::sync::Arc;
 
@@ -76,6 +77,8 @@ pub enum Message {
     Guest(Envelope),
     /// A call between programs, or its reply.
     Program(Arc<Packet>),
+    /// A segment of TCP between programs.
+    Segment(Arc<Segment>),
 }
 
 impl From<raft_node::Message> for Message {
@@ -204,6 +207,15 @@ impl Process for AnyProcess {
         matches!(facts::facts(message), MessageFacts::AppendEntries { entries: 1.., .. })
     }
 
+    fn segment(header: Header, tag: Option<&Message>) -> Message {
+        Message::Segment(Arc::new(Segment::new(header, tag)))
+    }
+
+    #[inline(always)]
+    fn is_segment(message: &Message) -> bool {
+        matches!(message, Message::Segment(_))
+    }
+
     fn boot(
         _: ProcessId,
         life: u32,
@@ -248,7 +260,7 @@ impl Process for AnyProcess {
         }
 
         match message {
-            Message::Raft(_) => {}
+            Message::Raft(_) | Message::Segment(_) => {}
             Message::Guest(message) => {
                 if let Self::Guest(node) = self {
                     node.server.acknowledgements.note(from, message.facts);
@@ -272,6 +284,12 @@ impl Process for AnyProcess {
                     client.on_answer(*answered, fx);
                 }
             }
+        }
+    }
+
+    fn on_socket(&mut self, socket: SocketId, event: Event<Message>, fx: &mut Effects<'_, Self>) {
+        if let Self::Program(node) = self {
+            node.on_socket(socket, &event, fx);
         }
     }
 

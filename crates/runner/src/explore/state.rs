@@ -73,7 +73,9 @@ impl PartHashes {
                     Message::Raft(message) => hash(message),
                     Message::Asked(request) => hash(request),
                     Message::Answered(answer) => hash(answer),
-                    Message::Guest(_) | Message::Program(_) => hash((*own, id.epoch, id.ordinal)),
+                    Message::Guest(_) | Message::Program(_) | Message::Segment(_) => {
+                        hash((*own, id.epoch, id.ordinal))
+                    }
                 };
                 self.messages.push((id, hash((process, to, id.kind, contents))));
             }

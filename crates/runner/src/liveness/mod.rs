@@ -111,6 +111,7 @@ impl<'r, 's> Liveness<'r, 's> {
         // Messages and writes that are slow now are still in progress after healing.
         let stragglers = self.longest_delay();
         self.heal(core)?;
+        let stragglers = stragglers.plus(self.driver.sim.socket_recovery());
 
         let refused: Vec<ProcessId> =
             core.nodes.iter().copied().filter(|node| !self.driver.sim.is_up(*node)).collect();

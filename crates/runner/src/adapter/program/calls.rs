@@ -145,15 +145,9 @@ impl Calls {
         Some((self.serve(from, request.clone()), request))
     }
 
-    /// Returns the highest term of a leader whose request the program handles.
-    pub(super) fn leader_term(&self) -> u64 {
-        let terms = self.serving.values().filter_map(|(_, request)| match request.facts() {
-            MessageFacts::AppendEntries { term, .. } | MessageFacts::InstallSnapshot { term, .. } => {
-                Some(term)
-            }
-            _ => None,
-        });
-        terms.max().unwrap_or(0)
+    /// Returns the requests that the program handles.
+    pub(super) fn unanswered(&self) -> impl Iterator<Item = &Arc<Packet>> {
+        self.serving.values().map(|(_, request)| request)
     }
 }
 

@@ -3,6 +3,7 @@
 //! The program carries the other end, `go/sim/frames.go`, so the two never differ in version.
 
 use super::files::Call;
+use super::sockets::SocketCall;
 use super::value::Value;
 use seaworthy_checker::inference::cluster::{ObservedWrite, Status};
 use seaworthy_checker::record::{Hash64, Members};
@@ -33,6 +34,8 @@ pub(super) enum ToProgram {
     Snapshot,
     /// The number of a stall.
     Continue,
+    /// See [`SocketEvent`](super::sockets::SocketEvent).
+    Socket,
 }
 
 impl ToProgram {
@@ -99,6 +102,8 @@ pub(super) enum FromProgram<'a> {
         index: u64,
     },
     Status(Status),
+    /// A call for the socket with this number.
+    Socket(u64, SocketCall<'a>),
     File {
         number: u64,
         descriptor: u64,
@@ -148,6 +153,10 @@ impl<'a> FromProgram<'a> {
             }
             12 => Self::Wrote { pairs: field(2).items(), meanings: meanings()? },
             13 => Self::Watch { number, name: field(2).text(), limit: field(3).number() },
+            11 => {
+                let (socket, call) = SocketCall::read(frame.items().get(1..)?)?;
+                Self::Socket(socket, call)
+            }
             _ => return None,
         })
     }

@@ -9,7 +9,7 @@
 //! | `description.rs`, `connect.rs`, `methods.rs` | what a program declares, and what is recognised in it |
 //! | `process/`, `requests.rs` | turn events into frames, and frames into effects |
 //! | `calls.rs`, `journal.rs`, `machine.rs` | calls between nodes, storage, and the state machine with its clients |
-//! | `files/` | the system calls for its files |
+//! | `files/`, `sockets/` | the system calls for its files and its TCP |
 
 mod calls;
 mod connect;
@@ -22,6 +22,7 @@ mod machine;
 mod methods;
 mod process;
 mod requests;
+mod sockets;
 #[cfg(test)]
 mod tests;
 mod value;
@@ -34,6 +35,7 @@ pub(crate) use kind::ProgramKind;
 pub use process::ProgramProcess;
 #[cfg(doc)]
 use seaworthy_program::Module;
+pub use sockets::Segment;
 
 use seaworthy_checker::inference::cluster::ClusterInference;
 use seaworthy_checker::violation::Violation;

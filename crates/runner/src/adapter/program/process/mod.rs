@@ -2,6 +2,7 @@
 //! and records.
 
 mod network;
+mod tcp;
 mod watches;
 
 use super::calls::Calls;
@@ -10,6 +11,7 @@ use super::frames::{FromProgram, ToProgram};
 use super::journal::{self, Journal};
 use super::machine::StateMachine;
 use super::requests::OpenRequests;
+use super::sockets::Sockets;
 use super::value::Value;
 use super::{Notebook, ProgramConfig};
 use crate::adapter::{Acknowledgements, AnyProcess, LOG};
@@ -52,13 +54,14 @@ pub struct ProgramProcess {
     watches: Vec<watches::Watch>,
     /// The time of its last step, unless that has left a stall or a write in progress.
     undelayed_since: Option<u64>,
-    /// The number of requests for votes that it has sent.
+    /// The number of requests for votes that it may have sent.
     campaigns: u64,
     /// Whether it was asked to campaign during a write, and does so after it.
     is_to_campaign: bool,
     /// The frames for its next step.
     pub(super) frames: Vec<u8>,
     calls: Calls,
+    sockets: Sockets,
     pub(super) acknowledgements: Acknowledgements,
     journal: Journal,
     pub(super) files: Files,
@@ -144,6 +147,7 @@ impl ProgramProcess {
             is_to_campaign: false,
             frames: Vec::new(),
             calls: Calls::default(),
+            sockets: Sockets::default(),
             acknowledgements: Acknowledgements::default(),
             journal,
             files,
@@ -293,13 +297,15 @@ impl ProgramProcess {
         };
 
         let before = self.machine.state();
-        let leader_term = self.calls.leader_term();
+        let applies = matches!(frame, FromProgram::Applied { .. } | FromProgram::Restored { .. });
+        let leader_term = if applies { self.leader_term() } else { 0 };
         match frame {
             FromProgram::Description(_) => {}
             FromProgram::Call { number, to, method, after, arguments } => {
                 self.call(number, to, (method, after), arguments, fx)
             }
             FromProgram::Reply { number, is_ok, reply } => self.reply(number, is_ok, reply, fx),
+            FromProgram::Socket(socket, call) => self.call_socket(socket, call, fx),
             FromProgram::Write { number, meanings, .. } => {
                 self.journal.write((number, bytes), meanings, known(fx).term, fx)
             }

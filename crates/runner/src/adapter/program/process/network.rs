@@ -10,11 +10,16 @@ use seaworthy_checker::record::MessageFacts;
 use sim_core::ProcessId;
 use std::sync::Arc;
 
-fn send(to: ProcessId, packet: Packet, fx: Fx<'_, '_>) {
+/// Notes among the node's file operations that it sends something.
+pub(super) fn note_message(fx: Fx<'_, '_>) {
     let id = fx.id();
     if let Some(operations) = fx.notebook::<Notebook>().file_operations.get_mut(&id) {
         operations.note_message();
     }
+}
+
+fn send(to: ProcessId, packet: Packet, fx: Fx<'_, '_>) {
+    note_message(fx);
     fx.send(to, Message::Program(Arc::new(packet)));
 }
 
@@ -27,14 +32,27 @@ impl ProgramProcess {
         arguments: &[u8],
         fx: Fx<'_, '_>,
     ) {
+        if to.0 >= self.config.kind.nodes || to == fx.id() {
+            invalid(&format!("a call to node {to}, which is not another node"), fx);
+        }
+
+        let kind = self.observe_request((method, after), arguments, fx);
+        self.calls.begin(number, self.now.saturating_add(self.config.call_timeout()));
+        send(to, Packet { call: (self.life, number), kind, bytes: arguments.to_vec() }, fx);
+    }
+
+    /// Records what a request shows that the node is about to send.
+    pub(super) fn observe_request(
+        &mut self,
+        (method, after): (u64, u64),
+        arguments: &[u8],
+        fx: Fx<'_, '_>,
+    ) -> PacketKind {
         let program = self.config.kind.program.clone();
         let method = usize::try_from(method).ok().filter(|method| *method < program.methods.len());
         let Some((method, value)) = method.zip(Value::parse(arguments)) else {
             invalid("a call cannot be read", fx)
         };
-        if to.0 >= self.config.kind.nodes || to == fx.id() {
-            invalid(&format!("a call to node {to}, which is not another node"), fx);
-        }
 
         let observed = program.methods[method].call(&value, program.shift);
         self.campaigns += u64::from(matches!(
@@ -53,13 +71,27 @@ impl ProgramProcess {
             self.observe(fx, |node| node.calls(&observed));
         }
 
-        self.calls.begin(number, self.now.saturating_add(self.config.call_timeout()));
-        let kind = PacketKind::Request { method, after, observed, shown };
-        send(to, Packet { call: (self.life, number), kind, bytes: arguments.to_vec() }, fx);
+        PacketKind::Request { method, after, observed, shown }
     }
 
     pub(super) fn reply(&mut self, number: u64, is_ok: bool, reply: &[u8], fx: Fx<'_, '_>) {
         let Some((caller, request)) = self.calls.answer(number) else { invalid("a reply to no call", fx) };
+        let kind = self.observe_reply(caller, &request, is_ok, reply, fx);
+        send(caller, Packet { call: request.call, kind, bytes: reply.to_vec() }, fx);
+        if let Some((number, next)) = self.calls.next_after(caller, request.call) {
+            self.pass_on(number, &next);
+        }
+    }
+
+    /// Records what a reply shows that the node is about to send.
+    pub(super) fn observe_reply(
+        &mut self,
+        caller: ProcessId,
+        request: &Packet,
+        is_ok: bool,
+        reply: &[u8],
+        fx: Fx<'_, '_>,
+    ) -> PacketKind {
         let PacketKind::Request { method, observed, .. } = &request.kind else {
             unreachable!("only requests are served")
         };
@@ -73,11 +105,19 @@ impl ProgramProcess {
             self.observe(fx, |node| node.replies(caller, observed, facts));
         }
 
-        let kind = PacketKind::Reply { is_ok, facts };
-        send(caller, Packet { call: request.call, kind, bytes: reply.to_vec() }, fx);
-        if let Some((number, next)) = self.calls.next_after(caller, request.call) {
-            self.pass_on(number, &next);
-        }
+        PacketKind::Reply { is_ok, facts }
+    }
+
+    /// Returns the highest term of a leader whose request the program handles.
+    pub(super) fn leader_term(&self) -> u64 {
+        let requests = self.calls.unanswered().chain(self.sockets.unanswered());
+        let terms = requests.filter_map(|request| match request.facts() {
+            MessageFacts::AppendEntries { term, .. } | MessageFacts::InstallSnapshot { term, .. } => {
+                Some(term)
+            }
+            _ => None,
+        });
+        terms.max().unwrap_or(0)
     }
 
     fn pass_on(&mut self, number: u64, request: &Packet) {
