@@ -11,8 +11,12 @@ import (
 	"slices"
 	"time"
 
+	"seaworthy/internal/host"
 	"seaworthy/sim"
 )
+
+// In the course's tests all peers draw from one generator, so the same seed does not give them the same timeouts.
+func init() { host.IgnoreSeed() }
 
 // Part is a part of the lab. Each includes the earlier ones.
 type Part int

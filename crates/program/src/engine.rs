@@ -15,7 +15,7 @@ pub trait Module: Send + Sync {
 }
 
 impl dyn Module {
-    /// The number of variants that [`Module::start`] is asked for.
+    /// The number of variants that [`Module::start`] is usually asked for.
     pub const VARIANTS: u8 = 8;
 }
 
@@ -23,7 +23,7 @@ impl dyn Module {
 pub trait Instance: Send {
     /// Runs all threads until none can run, and adds what they do to `outputs`, in order. Each thread that
     /// reaches a stall point [visits](Stalls::visit) `stalls`. Returns the time of the program's next timer,
-    /// if it has one.
+    /// if it has one. A thread that polls or computes for long pauses, and has a timer too.
     ///
     /// # Errors
     ///
@@ -45,8 +45,10 @@ pub trait Instance: Send {
 /// What a program gets in one step.
 #[derive(Clone, Copy, Debug)]
 pub struct Input<'a> {
-    /// Its clock, in nanoseconds. It never goes back, and stands still during the step.
+    /// Its clock, in nanoseconds. It never goes back. Its timers go by this time.
     pub now: u64,
+    /// What its wall clock adds to that, in nanoseconds.
+    pub wall_offset: u64,
     /// The source of all its randomness in this step. Earlier steps have no influence on what it draws.
     pub random: u64,
     /// The frames for it, one after the other. There are none if only a timer is due.

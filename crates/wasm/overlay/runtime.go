@@ -14,9 +14,6 @@ const (
 	simInitSleepMax = 10e9
 )
 
-// simNow is both the wall clock and the monotonic clock. The runtime does not start at time 0.
-var simNow int64 = 1
-
 var sim struct {
 	// Each use of randomness has its own stream, so that one more draw of one kind leaves the others alone.
 	selects, numbers, maps, order simStream
@@ -32,6 +29,9 @@ var sim struct {
 	stalled   *simStall
 	started   int64
 	dying     bool
+	// Whether rand.Seed has no effect, and what undoes it before the first step.
+	ignoresSeed bool
+	forgetSeed  func()
 }
 
 // A simStream is the state of a SplitMix64 generator.
@@ -61,6 +61,21 @@ func simSeed(seed simStream) {
 //
 //go:linkname simNumber
 func simNumber() uint64 { return sim.numbers.next() }
+
+// simAcceptsSeed reports whether rand.Seed takes effect. Many runs share the work of the init functions. So a seed from there
+// that is as large as a time or a random number lasts only until the node starts, or all those runs would draw the same.
+//
+//go:linkname simAcceptsSeed
+func simAcceptsSeed(seed int64, forget func()) bool {
+	sim.forgetSeed = nil
+	if sim.stepper == 0 && uint64(seed) >= 1<<30 {
+		sim.forgetSeed = forget
+	}
+	return !sim.ignoresSeed
+}
+
+//go:linkname simIgnoreSeed
+func simIgnoreSeed() { sim.ignoresSeed = true }
 
 //go:wasmimport seaworthy describe
 //go:noescape
@@ -128,6 +143,9 @@ func simInit() {
 		unsafe.Offsetof(g0.sched) + unsafe.Offsetof(g0.sched.pc),
 		unsafe.Offsetof(g0.sched) + unsafe.Offsetof(g0.sched.sp),
 		_Gwaiting,
+		uintptr(unsafe.Pointer(&simShared)),
+		unsafe.Offsetof(g0.sim) + unsafe.Offsetof(g0.sim.locks),
+		abi.FuncPCABIInternal(simInterrupted),
 	}
 	simDescribe(unsafe.Pointer(&layout))
 	// Without a call the linker would drop the import.
@@ -135,17 +153,22 @@ func simInit() {
 
 	var now timestamp
 	clock_time_get(clockRealtime, 0, &now)
-	simNow, sim.started = int64(now), int64(now)
+	simShared.now, sim.started = int64(now), int64(now)
 	simSeed(simStream(bootstrapRand()))
 	maxstacksize, maxstackceiling = simStackMax, simStackMax
 	MemProfileRate = 0
 }
 
 //go:linkname simBegin
-func simBegin(now int64, random uint64) {
+func simBegin(now, wallOffset int64, random uint64) {
 	gp := getg()
 	sim.stepper.set(gp)
-	simNow = max(simNow, now)
+	simSetClock(now, wallOffset)
+	if sim.forgetSeed != nil {
+		sim.forgetSeed()
+		sim.forgetSeed = nil
+	}
+
 	simSeed(simStream(random))
 	// Most steps keep the order, so that a failure seldom depends on it and shrinks well.
 	sim.shuffles = sim.order.below(4) == 0
@@ -199,28 +222,37 @@ func simCanPark(gp *g) bool {
 //
 //go:yeswritebarrierrec
 func simIdle() (gp *g, again bool) {
+	if !simClock.paused.empty() && sim.collector == 0 {
+		if gp = simEndPause(); gp != nil {
+			return gp, false
+		}
+	}
 	if gp = sim.settler.ptr(); gp != nil {
 		sim.settler = 0
 		return gp, false
 	}
 	if sim.stepper != 0 {
-		simBlocked(sim.stepper.ptr(), "the simulator's own goroutine is blocked")
+		simBlocked(sim.stepper.ptr(), "the simulator's own goroutine is blocked", simFatalError)
 	}
+
 	next := simNextTimer()
-	if next == 0 || next > sim.started+simInitSleepMax {
-		simBlocked(allgs[0], "an init function waits for more than 10 s")
+	if next == 0 {
+		simBlocked(allgs[0], "an init function waits for ever", simFatalError)
 	}
-	simNow = max(simNow, next)
+	if next > sim.started+simInitSleepMax {
+		simBlocked(allgs[0], "the init functions wait for longer than the simulator's 10 s", simUnsupported)
+	}
+	simShared.now = max(simShared.now, next)
 	return nil, true
 }
 
-func simBlocked(gp *g, message string) {
+func simBlocked(gp *g, message string, kind uint32) {
 	simDying()
 	print(message)
-	simDie(uint64(gp.sched.pc), uint32(gp.sched.sp), simFatalError)
+	simDie(uint64(gp.sched.pc), uint32(gp.sched.sp), kind)
 }
 
-// simNextTimer returns the time of the next timer that has an effect, or 0.
+// simNextTimer returns the time of the next timer that has an effect or of the next end of a pause, or 0.
 //
 //go:linkname simNextTimer
 func simNextTimer() int64 {
@@ -230,7 +262,7 @@ func simNextTimer() int64 {
 	timers.cleanHead()
 	timers.updateMinWhenHeap()
 	timers.unlock()
-	return timers.wakeTime()
+	return simNextWakeUp(timers.wakeTime())
 }
 
 // simShuffle moves a random goroutine to the head of the run queue.
@@ -254,10 +286,24 @@ type simStall struct {
 //go:linkname simPoint
 //go:noinline
 func simPoint(kind uint32) {
+	const beforeLock, afterUnlock = 2, 3
+
 	gp := getg()
+	simShared.contact = 1
+	if kind == beforeLock {
+		gp.sim.locks++
+	} else if kind == afterUnlock && gp.sim.locks > 0 {
+		gp.sim.locks--
+	}
 	if sim.stepper == 0 || gp == sim.stepper.ptr() || !simCanPark(gp) {
 		return
 	}
+
+	// A loop may hold the lock again at its next pause, so goroutines that wait for the lock run now.
+	if gp == simClock.resumed.ptr() && kind == afterUnlock && !runqempty(gp.m.p.ptr()) {
+		Gosched()
+	}
+
 	sp := sys.GetCallerSP()
 	if id := simVisit(uint64(sys.GetCallerPC()), uint32(sp), uint32(gp.stack.hi-sp), kind); id != 0 {
 		sim.stalled = &simStall{id, gp, sim.stalled}

@@ -50,9 +50,14 @@ func simReady(fd int, readers, writers bool) {
 	}
 }
 
+// simStackBounds is called at the start of each system call.
+//
 //go:linkname simStackBounds
 //go:nosplit
-func simStackBounds() (low, high uintptr) { return getg().stack.lo, getg().stack.hi }
+func simStackBounds() (low, high uintptr) {
+	simShared.contact = 1
+	return getg().stack.lo, getg().stack.hi
+}
 
 // simPrint passes an address as a number, so the stack must not move.
 //

@@ -23,7 +23,14 @@ const ADDED: &[(&str, &str)] = &[
     ("runtime/seaworthy.go", include_str!("../overlay/runtime.go")),
     ("sync/seaworthy.go", include_str!("../overlay/sync.go")),
     ("runtime/seaworthy_system.go", include_str!("../overlay/system.go")),
+    ("runtime/seaworthy_clock.go", include_str!("../overlay/clock.go")),
+    ("time/seaworthy.go", include_str!("../overlay/time.go")),
+    ("math/rand/seaworthy.go", include_str!("../overlay/rand.go")),
 ];
+
+/// Notes that a loop may be waiting for another goroutine, in Go and in assembly.
+const CONTACT: &str = "simShared.contact = 1";
+const ASSEMBLY_CONTACT: &str = "MOVD $1, runtime·simShared(SB)";
 
 const NEEDED: &[(&str, &[Patch])] = &[
     (
@@ -38,6 +45,8 @@ const NEEDED: &[(&str, &[Patch])] = &[
                  !schedEnabled(gp) {",
             ),
             After("func runqget(pp *p) (gp *g, inheritTime bool) {", "if sim.shuffles { simShuffle(pp) }"),
+            After("func Gosched() {", "simShared.contact = 1; if simShared.isProbed != 0 { return }"),
+            After("func gdestroy(gp *g) {", "gp.sim.locks = 0"),
         ],
     ),
     (
@@ -47,13 +56,19 @@ const NEEDED: &[(&str, &[Patch])] = &[
             // With one thread, a lock of the runtime only has to prevent a switch of goroutines.
             Body("func lock2(l *mutex) {", "getg().m.locks++"),
             Body("func unlock2(l *mutex) {", "getg().m.locks--"),
+            Replace("sched_yield() != 0", "false"),
         ],
     ),
     (
         "runtime/os_wasip1.go",
         &[
-            Body("func nanotime1() int64 {", "return simNow"),
-            Body("func walltime1() (sec int64, nsec int32) {", "return simNow / 1e9, int32(simNow % 1e9)"),
+            Body("func nanotime1() int64 {", "return simShared.now"),
+            Body(
+                "func walltime1() (sec int64, nsec int32) {",
+                "wall := simShared.now + simClock.wallOffset; return wall / 1e9, int32(wall % 1e9)",
+            ),
+            Body("func usleep(usec uint32) {", ""),
+            Body("func goenvs() {", "argslice = []string{\"node\"}; envs = []string{}"),
             After("func write1(fd uintptr, p unsafe.Pointer, n int32) int32 {", "if simMutes() { return n }"),
         ],
     ),
@@ -85,7 +100,64 @@ const NEEDED: &[(&str, &[Patch])] = &[
         )],
     ),
     ("runtime/rand.go", &[Body("func rand() uint64 {", "return sim.maps.next()")]),
-    ("runtime/select.go", &[Replace("cheaprandn(", "sim.selects.below(")]),
+    ("runtime/select.go", &[Replace("cheaprandn(", "simSelect(")]),
+    ("runtime/runtime2.go", &[After("\tgcAssistBytes int64", "sim simGoroutine")]),
+    (
+        "runtime/chan.go",
+        &[
+            After("func chansend(c *hchan, ep unsafe.Pointer, block bool, callerpc uintptr) bool {", CONTACT),
+            After(
+                "func chanrecv(c *hchan, ep unsafe.Pointer, block bool) (selected, received bool) {",
+                CONTACT,
+            ),
+        ],
+    ),
+    (
+        "sync/atomic/asm.s",
+        &[
+            After("TEXT ·LoadInt32(SB),NOSPLIT,$0", ASSEMBLY_CONTACT),
+            After("TEXT ·LoadUint32(SB),NOSPLIT,$0", ASSEMBLY_CONTACT),
+            After("TEXT ·LoadInt64(SB),NOSPLIT,$0", ASSEMBLY_CONTACT),
+            After("TEXT ·LoadUint64(SB),NOSPLIT,$0", ASSEMBLY_CONTACT),
+            After("TEXT ·LoadPointer(SB),NOSPLIT,$0", ASSEMBLY_CONTACT),
+            After("TEXT ·CompareAndSwapInt32(SB),NOSPLIT,$0", ASSEMBLY_CONTACT),
+            After("TEXT ·CompareAndSwapUint32(SB),NOSPLIT,$0", ASSEMBLY_CONTACT),
+            After("TEXT ·CompareAndSwapInt64(SB),NOSPLIT,$0", ASSEMBLY_CONTACT),
+            After("TEXT ·CompareAndSwapUint64(SB),NOSPLIT,$0", ASSEMBLY_CONTACT),
+        ],
+    ),
+    (
+        "runtime/mgcmark.go",
+        &[Replace(
+            "isAsyncPreempt := ",
+            "isAsyncPreempt := frame.fn.valid() && \
+             frame.fn.entry() == abi.FuncPCABIInternal(simInterrupted) || ",
+        )],
+    ),
+    (
+        "runtime/mcache.go",
+        &[After("allocLarge(size uintptr, noscan bool) *mspan {", "simShared.request = int64(size)")],
+    ),
+    // The runtime's own readings, as in a collection, leave the program's clock alone.
+    (
+        "runtime/time.go",
+        &[
+            Replace("return time_now()", "return simRead()"),
+            After("func timeSleep(ns int64) {", "ns = simDelay(ns)"),
+        ],
+    ),
+    ("time/sleep.go", &[After("func when(d Duration) int64 {", "d = simDelay(d)")]),
+    (
+        "time/time.go",
+        &[
+            Body("func Since(t Time) Duration {", "return Now().Sub(t)"),
+            Body("func Until(t Time) Duration {", "return t.Sub(Now())"),
+            Replace(
+                "return subMono(t.ext, u.ext)",
+                "simSubtracted(t.ext-u.ext, t.UnixNano()-u.UnixNano()); return subMono(t.ext, u.ext)",
+            ),
+        ],
+    ),
     (
         "runtime/mgc.go",
         &[After(
@@ -101,9 +173,7 @@ const NEEDED: &[(&str, &[Patch])] = &[
         "math/rand/rand.go",
         &[
             Replace("runtime_rand runtime.rand", "runtime_rand runtime.simNumber"),
-            // A seeded source would carry randomness from one step to the next.
-            Body("func Seed(seed int64) {", ""),
-            Replace("randautoseed.Value() == \"0\"", "false"),
+            After("func Seed(seed int64) {", "if !simAcceptsSeed(seed, simForgetSeed) { return }"),
         ],
     ),
     ("math/rand/v2/rand.go", &[Replace("runtime_rand runtime.rand", "runtime_rand runtime.simNumber")]),

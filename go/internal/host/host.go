@@ -1,6 +1,6 @@
 // Package host connects a program to the engine that runs it as WebAssembly.
 //
-// The program runs in steps. In a step the clock stands still, and all goroutines run until none can. Goroutines that are
+// The program runs in steps. In a step all goroutines run until they block, or pause in a long loop. Goroutines that are
 // ready at the same time may run in any order. In Seaworthy's packages, a goroutine runs on until it blocks or reaches a Point.
 //
 // For other targets the package compiles, so that editors and go vet work, but no step ever comes.
@@ -39,6 +39,9 @@ func Print(stream int, text []byte) { printTo(stream, text) }
 
 // Random fills a buffer with bytes that the seed decides.
 func Random(to []byte) { fillRandomly(to) }
+
+// IgnoreSeed makes the function Seed of math/rand do nothing.
+func IgnoreSeed() { ignoreSeed() }
 
 // Monotonic reads the clock that never goes back, in nanoseconds.
 func Monotonic() int64 { return monotonic() }

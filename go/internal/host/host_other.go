@@ -7,6 +7,7 @@ func point(uint32)                     {}
 func resume(uint32)                    {}
 func printTo(int, []byte)              {}
 func fillRandomly([]byte)              {}
+func ignoreSeed()                      {}
 func monotonic() int64                 { return 0 }
 func ready(int, bool, bool)            {}
 func unsupported(message string)       { panic(message) }

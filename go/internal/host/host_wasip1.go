@@ -5,7 +5,7 @@ import "unsafe"
 // Seaworthy adds what this file names of the package runtime when it builds the program.
 
 //go:linkname begin runtime.simBegin
-func begin(now int64, random uint64)
+func begin(now, wallOffset int64, random uint64)
 
 //go:linkname settle runtime.simSettle
 func settle()
@@ -25,8 +25,11 @@ func printTo(stream int, text []byte)
 //go:linkname fillRandomly runtime.simRandom
 func fillRandomly(to []byte)
 
-//go:linkname monotonic runtime.nanotime
+//go:linkname monotonic runtime.simMonotonic
 func monotonic() int64
+
+//go:linkname ignoreSeed runtime.simIgnoreSeed
+func ignoreSeed()
 
 //go:linkname ready runtime.simReady
 func ready(fd int, readers, writers bool)
@@ -52,8 +55,8 @@ func emit(frame []byte) {
 // step runs one step with size bytes of frames. It returns the time of the next timer, or 0.
 //
 //go:wasmexport step
-func step(now int64, random uint64, size uint32) int64 {
-	begin(now, random)
+func step(now, wallOffset int64, random uint64, size uint32) int64 {
+	begin(now, wallOffset, random)
 	if size > 0 {
 		frames := make([]byte, size)
 		receive(unsafe.Pointer(&frames[0]))

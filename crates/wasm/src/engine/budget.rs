@@ -10,10 +10,12 @@ use super::stack::{Cursor, FRAMES_MAX, Walker};
 use seaworthy_program::{Death, DeathKind, Frame};
 use std::collections::BTreeMap;
 
-/// The units of a step. They take a few tenths of a second.
-const UNITS: u64 = 40_000_000;
+/// The units of a step, and of the longest computation. They take about a second.
+const UNITS: u64 = 250_000_000;
+/// The units that the engine works for a program in a step. They bound the size of its outputs.
+const SERVED_UNITS: u64 = 80_000_000;
 /// The further units for each byte of memory, because collections and snapshots grow with it.
-const UNITS_PER_BYTE: u64 = 1;
+const UNITS_PER_BYTE: u64 = 2;
 /// The units of one portion.
 pub(super) const PORTION: i64 = 1_000;
 
@@ -38,23 +40,41 @@ pub(super) struct Overdrawn;
 pub(super) struct Budget {
     /// The units that are spent or handed out, without the first portion.
     spent: u64,
+    /// The part of them that the engine has worked.
+    served: u64,
     samples: i64,
     /// What the samples have in common, outermost frame first, for each function in which a goroutine began.
     loops: BTreeMap<String, Vec<Frame>>,
 }
 
 impl Budget {
-    fn limit(memory: &[u8]) -> u64 {
+    pub(super) fn limit(memory: &[u8]) -> u64 {
         UNITS + UNITS_PER_BYTE * memory.len() as u64
     }
 
     /// Counts work that the engine does for the program.
     pub(super) fn spend(&mut self, units: usize, memory: &[u8]) -> Result<(), Overdrawn> {
         self.spent = self.spent.saturating_add(units as u64);
-        if self.spent > 2 * Self::limit(memory) { Err(Overdrawn) } else { Ok(()) }
+        self.served = self.served.saturating_add(units as u64);
+        let limit = SERVED_UNITS + UNITS_PER_BYTE * memory.len() as u64;
+        if self.served > limit { Err(Overdrawn) } else { Ok(()) }
     }
 
-    /// Returns the next portion for a goroutine that has `left` units, which is less than none.
+    /// Spends all units, because a loop is endless.
+    pub(super) const fn exhaust(&mut self) {
+        self.spent = u64::MAX;
+    }
+
+    pub(super) fn is_exhausted(&self, memory: &[u8]) -> bool {
+        self.spent > Self::limit(memory)
+    }
+
+    /// Returns a whole portion. Their sizes vary, or all could end at the same point of a loop.
+    pub(super) const fn portion(&self) -> i64 {
+        PORTION - (self.spent.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 57).cast_signed()
+    }
+
+    /// Hands out at most `portion` to a goroutine that has `left` units, which is less than none.
     pub(super) fn refuel(
         &mut self,
         walker: &mut Walker,
@@ -62,6 +82,7 @@ impl Budget {
         cursor: Cursor,
         goroutine: u64,
         left: i64,
+        mut portion: i64,
     ) -> Result<i64, Death> {
         // A goroutine begins with the bounds of its stack, and the guard that each function compares with.
         let [low, high, guard] = words(memory, goroutine).unwrap_or_default();
@@ -76,11 +97,10 @@ impl Budget {
         }
 
         self.spent = self.spent.saturating_add(left.unsigned_abs());
-        let mut portion = PORTION;
-        if self.spent > Self::limit(memory) {
+        if self.is_exhausted(memory) {
             self.sample(walker.stack(memory, cursor, SAMPLED_FRAMES_MAX).frames);
             // Portions of one size could always end at the same place.
-            portion = if self.samples < CLOSE_SAMPLES { 0 } else { self.samples };
+            portion = if self.samples < CLOSE_SAMPLES { 0 } else { self.samples.min(portion) };
         }
 
         self.spent = self.spent.saturating_add(portion.unsigned_abs());

@@ -4,32 +4,49 @@
 use super::budget::{Budget, Overdrawn};
 use super::console::Console;
 use super::death;
+use super::limits::{self, Growth};
+use super::loops::shared::Field;
+use super::loops::{Checkpoint, Loops, Next};
 use super::memory::{bytes, words, write};
+use super::rewrite::{IN_LOOP, INTERRUPT, REGISTERS_SIZE};
 use super::sites::{Point, Sites, Visit};
 use super::stack::{Cursor, FRAMES_MAX, Stack, Walker};
 use super::symbols::Symbols;
-use seaworthy_program::{Death, Output, Stalls};
+use seaworthy_program::{Death, DeathKind, Output, Stalls};
 use std::sync::Arc;
-use wasmtime::{Caller, Global, Linker, Memory};
+use wasmtime::{Caller, Global, Linker, Memory, Val};
 
 pub(super) const MODULE: &str = "seaworthy";
 /// The functions that [`define`] adds.
-pub(super) const FUNCTIONS: [&str; 7] = ["describe", "refuel", "visit", "dying", "die", "receive", "send"];
+pub(super) const FUNCTIONS: [&str; 8] =
+    ["describe", "refuel", "resume", "visit", "dying", "die", "receive", "send"];
 
 /// The units of work that a frame counts as, since the simulator handles it. Two bytes count as one more.
 const FRAME_UNITS: usize = 500;
+/// The units of time that it takes in a loop, like a system call.
+const FRAME_TIME: u64 = 2_000;
 
 /// What belongs to an instance besides its memory and its globals.
 #[derive(Clone, Default)]
 pub(super) struct InstanceState {
     /// The number of stalls so far.
     stalls: u32,
+    /// Whether it has reported its layout. It must not matter that another instance has done so.
+    is_described: bool,
+    pub(super) loops: Loops,
+    /// The time of the last step.
+    pub(super) instant: Option<u64>,
+    /// The size of the memory when the program last waited.
+    pub(super) size_at_rest: Option<usize>,
 }
 
 /// The engine's side of one machine.
 pub(super) struct Host {
     /// The memory and Go's stack pointer, once the machine exists.
     pub(super) exports: Option<(Memory, Global)>,
+    /// The units that are left of its portion.
+    pub(super) fuel: Option<Global>,
+    pub(super) growth: Growth,
     pub(super) kept: InstanceState,
     pub(super) walker: Walker,
     sites: Arc<Sites>,
@@ -49,6 +66,8 @@ impl Host {
     pub(super) fn new(symbols: Arc<Symbols>, sites: Arc<Sites>) -> Self {
         Self {
             exports: None,
+            fuel: None,
+            growth: Growth::default(),
             kept: InstanceState::default(),
             walker: Walker::new(symbols),
             sites,
@@ -60,6 +79,49 @@ impl Host {
             console: Console::default(),
             budget: Budget::default(),
             death: None,
+        }
+    }
+
+    /// Returns the next portion of a goroutine that has `left` units, or [`INTERRUPT`].
+    fn refuel(&mut self, memory: &mut [u8], cursor: Cursor, goroutine: u64, left: i64) -> Result<i64, Death> {
+        let loops = &mut self.kept.loops;
+        let mut next = Next::Run;
+        if let Some(layout) = self.walker.symbols.layout().copied().filter(|_| self.kept.is_described) {
+            let is_exhausted = self.budget.is_exhausted(memory);
+            let mut at = Checkpoint::new(memory, &mut self.walker, &layout, cursor, goroutine);
+            loops.charge(left.unsigned_abs());
+            match loops.restore(&mut at) {
+                Some(restored) => next = restored,
+                None if is_exhausted => {}
+                None => next = loops.pass(&mut at, self.random),
+            }
+        }
+
+        let portion = match next {
+            Next::Run => self.budget.portion(),
+            Next::Step => 0,
+            Next::Pause => return Ok(INTERRUPT),
+            Next::Hang => {
+                self.budget.exhaust();
+                0
+            }
+        };
+        loops.charge(portion.unsigned_abs());
+        let cursor = Cursor { pc: cursor.pc & !IN_LOOP, ..cursor };
+        self.budget.refuel(&mut self.walker, memory, cursor, goroutine, left, portion)
+    }
+
+    /// Returns the death that Go's runtime reports, or the limit of the simulator that has caused it.
+    fn reported_death(&mut self, memory: &[u8], cursor: Cursor, code: u32) -> Death {
+        let stack = self.walker.stack(memory, cursor, FRAMES_MAX);
+        let death = death::reported(code, &self.console.last_words(), stack);
+        if death.kind == DeathKind::OutOfMemory {
+            let request = self.walker.symbols.layout().map_or(0, |layout| Field::Request.get(layout, memory));
+            limits::of_memory(death, memory.len(), self.kept.size_at_rest, request)
+        } else if death.message == death::STACK_OVERFLOW && !self.walker.is_deep(memory, cursor) {
+            limits::of_stack(death)
+        } else {
+            death
         }
     }
 
@@ -134,6 +196,7 @@ pub(super) fn define(linker: &mut Linker<Host>) -> wasmtime::Result<()> {
     linker.func_wrap(MODULE, "describe", |mut caller: Caller<'_, Host>, address: u32| {
         serve(&mut caller, |memory, host| {
             let report = words(memory, address.into()).ok_or(Stop::BadAddress)?;
+            host.kept.is_described = true;
             let unknown = "this version of Go is not supported: its symbol table has an unknown format";
             host.walker.symbols.describe(report).ok_or_else(|| death::fatal(unknown, Stack::default()).into())
         })
@@ -144,11 +207,20 @@ pub(super) fn define(linker: &mut Linker<Host>) -> wasmtime::Result<()> {
         "refuel",
         |mut caller: Caller<'_, Host>, pc: u64, sp: u32, goroutine: u32, left: i64| {
             let cursor = Cursor { pc, sp: sp.into(), is_return: false };
-            serve(&mut caller, |memory, host| {
-                Ok(host.budget.refuel(&mut host.walker, memory, cursor, goroutine.into(), left)?)
-            })
+            serve(&mut caller, |memory, host| Ok(host.refuel(memory, cursor, goroutine.into(), left)?))
         },
     )?;
+
+    linker.func_wrap(MODULE, "resume", |mut caller: Caller<'_, Host>, address: u32, sp: u32| {
+        serve(&mut caller, |memory, host| {
+            let registers = bytes(memory, address, REGISTERS_SIZE).ok_or(Stop::BadAddress)?;
+            host.kept.loops.resume(sp.into(), registers);
+            Ok(())
+        })?;
+        // The interrupted function loads its registers only after it has asked for a portion.
+        let fuel = caller.data().fuel.expect("a machine runs only when it is complete");
+        fuel.set(&mut caller, Val::I64(0))
+    })?;
 
     let visit = |mut caller: Caller<'_, Host>, pc: u64, sp: u32, depth: u32, kind: u32| {
         let matters = |point: &&Point| **point == Point::Position || !caller.data().stalls.is_idle();
@@ -165,8 +237,7 @@ pub(super) fn define(linker: &mut Linker<Host>) -> wasmtime::Result<()> {
     })?;
     linker.func_wrap(MODULE, "die", |mut caller: Caller<'_, Host>, pc: u64, sp: u32, kind: u32| {
         serve::<()>(&mut caller, |memory, host| {
-            let stack = host.walker.stack(memory, Cursor::calling(pc, sp), FRAMES_MAX);
-            Err(death::reported(kind, &host.console.last_words(), stack).into())
+            Err(host.reported_death(memory, Cursor::calling(pc, sp), kind).into())
         })
     })?;
 
@@ -177,6 +248,7 @@ pub(super) fn define(linker: &mut Linker<Host>) -> wasmtime::Result<()> {
         serve(&mut caller, |memory, host| {
             let frame = bytes(memory, address, length).ok_or(Stop::BadAddress)?;
             host.budget.spend(FRAME_UNITS + frame.len() / 2, memory)?;
+            host.kept.loops.charge(FRAME_TIME);
             host.outputs.push(Output::Frame(frame.to_vec()));
             Ok(())
         })

@@ -1,6 +1,7 @@
 //! The program and its instances. An instance is a snapshot, and borrows a machine from its first step on.
 
 use super::host::{self, Host};
+use super::limits;
 use super::machine::{Machine, Snapshot};
 use super::memory::SPARE;
 use super::pages::Tracker;
@@ -29,18 +30,16 @@ struct Pool {
 }
 
 impl Pool {
-    const HAS_MEMORY: &str = "the system has memory for another node";
-
-    fn create(&self) -> Machine {
+    fn create(&self) -> Result<Machine, Death> {
         Machine::new(&self.linked, Host::new(self.symbols.clone(), self.sites.clone()))
-            .expect(Self::HAS_MEMORY)
+            .map_err(|error| limits::of_machine(&error))
     }
 
-    fn take(&self, snapshot: &Snapshot) -> Machine {
+    fn take(&self, snapshot: &Snapshot) -> Result<Machine, Death> {
         let idle = lock(&self.idle).pop();
-        let mut machine = idle.unwrap_or_else(|| self.create());
-        machine.restore(&self.tracker, snapshot).expect(Self::HAS_MEMORY);
-        machine
+        let mut machine = idle.map_or_else(|| self.create(), Ok)?;
+        machine.restore(&self.tracker, snapshot).map_err(|error| limits::of_machine(&error))?;
+        Ok(machine)
     }
 
     fn give_back(&self, machine: Machine) {
@@ -66,11 +65,12 @@ impl Program {
     pub(super) fn new(module: &wasmtime::Module, own: Vec<String>) -> wasmtime::Result<Self> {
         let mut linker = Linker::new(module.engine());
         host::define(&mut linker)?;
-        wasi::define(&mut linker, module)?;
+        wasi::define(&mut linker)?;
         let linked = linker.instantiate_pre(module)?;
         let no_symbols = Symbols::new(Box::default(), Vec::new());
         let sites = Arc::new(Sites::new());
-        let unused = Machine::new(&linked, Host::new(Arc::new(no_symbols), sites.clone()))?;
+        let unused = Machine::new(&linked, Host::new(Arc::new(no_symbols), sites.clone()))
+            .map_err(|error| wasmtime::Error::msg(limits::of_machine(&error).message))?;
         let data = &unused.memory()[..unused.memory().len().saturating_sub(SPARE)];
         let symbols = Arc::new(Symbols::new(data.into(), own));
         let pool = Pool { linked, symbols, sites, tracker: Tracker::new(), idle: Mutex::default() };
@@ -78,7 +78,7 @@ impl Program {
     }
 
     fn image(&self, variant: u8) -> Result<Image, Death> {
-        let mut machine = self.pool.create();
+        let mut machine = self.pool.create()?;
         let outputs = machine.initialise(variant)?;
         Ok((Arc::new(machine.save(&self.pool.tracker, &Snapshot::default())), outputs))
     }
@@ -125,7 +125,11 @@ impl Instance for Process {
     ) -> Result<Option<u64>, Death> {
         outputs.append(&mut self.unreported);
         let State { snapshot, machine } = self.state.get_mut().unwrap_or_else(PoisonError::into_inner);
-        machine.get_or_insert_with(|| self.pool.take(snapshot)).step(input, stalls, outputs)
+        let machine = match machine {
+            Some(machine) => machine,
+            None => machine.insert(self.pool.take(snapshot)?),
+        };
+        machine.step(input, stalls, outputs)
     }
 
     fn copy(&self) -> Box<dyn Instance> {
@@ -141,7 +145,7 @@ impl Instance for Process {
         if let Some(machine) = machine {
             return machine.threads();
         }
-        let mut machine = self.pool.take(snapshot);
+        let Ok(mut machine) = self.pool.take(snapshot) else { return Vec::new() };
         let threads = machine.threads();
         self.pool.give_back(machine);
         threads

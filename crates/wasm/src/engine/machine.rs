@@ -30,11 +30,11 @@ pub(super) struct Snapshot {
 pub(super) struct Machine {
     store: Store<Host>,
     memory: Memory,
-    /// Go's registers, the first of which is the stack pointer.
+    /// Go's registers, the first of which is the stack pointer, and then the fuel.
     globals: Vec<Global>,
     fuel: Global,
     initialise: TypedFunc<(), ()>,
-    step: TypedFunc<(u64, u64, u32), u64>,
+    step: TypedFunc<(u64, u64, u64, u32), u64>,
     imports: u32,
 }
 
@@ -44,12 +44,15 @@ impl Machine {
         let instance = linked.instantiate(&mut store)?;
         let memory =
             instance.get_memory(&mut store, "memory").ok_or_else(|| format_err!("it has no memory"))?;
-        let mut globals: Vec<_> =
+        let globals: Vec<_> =
             (0..).map_while(|index| instance.get_global(&mut store, &rewrite::global_name(index))).collect();
-        let (Some(fuel), Some(sp)) = (globals.pop(), globals.first()) else {
+        let (Some(&fuel), Some(sp)) = (globals.last(), globals.first()) else {
             wasmtime::bail!("it has no globals")
         };
         store.data_mut().exports = Some((memory, *sp));
+        store.data_mut().fuel = Some(fuel);
+        store.limiter(|host| &mut host.growth);
+
         let initialise = instance.get_typed_func(&mut store, "_initialize")?;
         let step = instance.get_typed_func(&mut store, "step")?;
         let imports = linked.module().imports().len() as u32;
@@ -64,6 +67,7 @@ impl Machine {
     pub(super) fn initialise(&mut self, variant: u8) -> Result<Vec<Output>, Death> {
         // Programs seed their generators with the time, so it differs in its lowest digits too.
         self.begin(EPOCH - INITIALISATION + u64::from(variant) * 1_001_001, variant.into());
+        self.refill();
         let result = self.initialise.call(&mut self.store, ());
         self.finish(result).map(|()| std::mem::take(&mut self.store.data_mut().outputs))
     }
@@ -76,13 +80,15 @@ impl Machine {
     ) -> Result<Option<u64>, Death> {
         let clock = EPOCH.saturating_add(input.now).min(NEVER - 1);
         self.begin(clock, input.random);
+        self.advance(clock, !input.frames.is_empty());
+
         let host = self.store.data_mut();
         host.frames.extend_from_slice(input.frames);
         swap(&mut host.stalls, stalls);
         swap(&mut host.outputs, outputs);
 
         let size = u32::try_from(input.frames.len()).unwrap_or(u32::MAX);
-        let result = self.step.call(&mut self.store, (clock, input.random, size));
+        let result = self.step.call(&mut self.store, (clock, input.wall_offset, input.random, size));
         let result = self.finish(result);
 
         let host = self.store.data_mut();
@@ -91,8 +97,27 @@ impl Machine {
         result.map(|timer| (timer != 0 && timer < NEVER).then(|| timer.saturating_sub(EPOCH).max(input.now)))
     }
 
-    fn begin(&mut self, clock: u64, random: u64) {
+    /// Sets the time. Steps at one instant share their portions, so that a loop of system calls asks too.
+    fn advance(&mut self, clock: u64, has_frames: bool) {
+        let size = self.memory().len();
+        let kept = &mut self.store.data_mut().kept;
+        let last = kept.instant.replace(clock);
+        if last == Some(clock) {
+            return;
+        }
+
+        kept.loops.advance(clock, has_frames);
+        if last.is_some() && !kept.loops.is_computing() {
+            kept.size_at_rest = Some(size);
+        }
+        self.refill();
+    }
+
+    fn refill(&mut self) {
         self.fuel.set(&mut self.store, Val::I64(PORTION)).expect("the fuel is a mutable number");
+    }
+
+    fn begin(&mut self, clock: u64, random: u64) {
         let host = self.store.data_mut();
         host.clock = clock;
         host.random = random;
@@ -104,7 +129,10 @@ impl Machine {
     fn finish<T>(&mut self, result: wasmtime::Result<T>) -> Result<T, Death> {
         let host = self.store.data_mut();
         host.console.finish(&mut host.outputs);
-        result.map_err(|error| self.store.data_mut().death.take().unwrap_or_else(|| self.trapped(&error)))
+        result.map_err(|error| {
+            let host = self.store.data_mut();
+            host.death.take().or(host.growth.refusal.take()).unwrap_or_else(|| self.trapped(&error))
+        })
     }
 
     /// Describes a fault that Go has not noticed, which takes the package `unsafe`.

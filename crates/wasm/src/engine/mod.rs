@@ -10,6 +10,8 @@ mod console;
 mod death;
 mod host;
 mod instance;
+mod limits;
+mod loops;
 mod machine;
 mod memory;
 mod pages;
@@ -36,6 +38,11 @@ fn engine() -> Result<&'static Engine, String> {
         config.cranelift_nan_canonicalization(true);
         config.max_wasm_stack(budget::NATIVE_STACK).wasm_branch_hinting(true).table_lazy_init(false);
         config.memory_guaranteed_dense_image_size(memory::SIZE_MAX as u64).memory_may_move(false);
+        if limits::has_little_address_space() {
+            // A node otherwise reserves 4 GiB, which saves a check at each access. Runs are the same.
+            config.memory_reservation(memory::SIZE_MAX as u64).memory_guard_size(1 << 16);
+        }
+
         // Stacks come from Go's own tables. A trap needs only its function.
         config.wasm_backtrace_max_frames(Some(NonZeroUsize::MIN)).generate_address_map(false);
         config.native_unwind_info(cfg!(windows));

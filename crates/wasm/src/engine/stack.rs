@@ -14,6 +14,9 @@ pub(super) const FRAMES_MAX: usize = 32;
 /// The file with the user's adapter. Where the Raft calls it, users want to see the line of the Raft.
 const ADAPTER: &str = "seaworthy.go";
 
+/// The function in which a loop pauses. It returns to the start of a round, not to the end of a call.
+const INTERRUPTED: &str = "runtime.simInterrupted";
+
 /// A function that is running or waits for a call.
 #[derive(Clone, Copy)]
 pub(super) struct Cursor {
@@ -87,6 +90,7 @@ impl Stack {
             "runtime.selectgo" | "runtime.block" => "select".into(),
             "runtime.chanrecv1" | "runtime.chanrecv2" => "receive".into(),
             "runtime.chansend1" => "send".into(),
+            INTERRUPTED => "for".into(),
             "runtime.gopanic" => "panic".into(),
             name => short_name(name),
         }
@@ -126,8 +130,19 @@ impl Walker {
             }
             let Some(frame_size) = place.frame_size else { break };
             cursor = cursor.caller(memory, frame_size)?;
+            cursor.is_return = place.calls.last().is_none_or(|call| call.name != INTERRUPTED);
         }
         Some(())
+    }
+
+    /// Returns whether a stack has more functions than a walk visits.
+    pub(super) fn is_deep(&mut self, memory: &[u8], start: Cursor) -> bool {
+        let mut depth = 0;
+        self.walk(memory, start, |_, _| {
+            depth += 1;
+            true
+        });
+        depth == DEPTH_MAX
     }
 
     /// Returns a stack with its `frames_max` innermost own frames.
@@ -150,6 +165,7 @@ impl Walker {
             let cursor = Cursor::calling(word(memory, pc)?, word(memory, sp)?);
             (u64::from(half(memory, status)?) == layout.waiting).then_some((word(memory, id)?, cursor))
         };
+
         let goroutines = (0..count).map_while(|index| word(memory, list.checked_add(8 * index)?));
         let cursors: BTreeMap<u64, Cursor> = goroutines.filter_map(parked).collect();
         let stacks = cursors.into_values().map(|cursor| self.stack(memory, cursor, FRAMES_MAX));

@@ -32,6 +32,12 @@ pub(super) struct Layout {
     pub(super) fields: [u64; 4],
     /// The status of a parked goroutine.
     pub(super) waiting: u64,
+    /// The address of `simShared`.
+    pub(super) shared: u64,
+    /// The offset of the number of its locks in a goroutine.
+    pub(super) locks: u64,
+    /// The program counter of `simInterrupted`.
+    pub(super) interrupted: u64,
 }
 
 /// A function on a stack.
@@ -65,8 +71,9 @@ impl Symbols {
 
     /// Accepts the report of `simInit`, which comes before any code of the user runs. Returns `None` if the
     /// format is unknown.
-    pub(super) fn describe(&self, report: [u64; 11]) -> Option<()> {
+    pub(super) fn describe(&self, report: [u64; 14]) -> Option<()> {
         let narrow = |word: u64| u64::from(word as u32);
+        let [report @ .., shared, locks, interrupted] = report;
         let [header, function_data, text, text_unit, wrapper, goroutines, fields @ .., waiting] =
             report.map(narrow);
         let [magic, function_count, _, _, offsets @ ..] = words::<9>(&self.data, header)?.map(narrow);
@@ -86,6 +93,9 @@ impl Symbols {
             goroutines,
             fields,
             waiting,
+            shared: narrow(shared),
+            locks: narrow(locks),
+            interrupted,
         };
 
         if magic != u64::from(MAGIC) || text_unit == 0 {

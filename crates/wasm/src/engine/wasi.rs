@@ -6,22 +6,18 @@
 
 use super::host::{Host, Stop, serve};
 use super::memory::{bytes, bytes_mut, half, write};
-use wasmtime::{Caller, Linker, Module, Val, ValType};
+use wasmtime::{Caller, Linker};
 
 pub(super) const MODULE: &str = "wasi_snapshot_preview1";
+/// The functions that [`define`] adds.
+pub(super) const FUNCTIONS: [&str; 4] = ["clock_time_get", "random_get", "proc_exit", "fd_write"];
 
 const SUCCESS: u32 = 0;
 const BAD_DESCRIPTOR: u32 = 8;
-const NOT_IMPLEMENTED: u32 = 52;
-const CHARACTER_DEVICE: u8 = 2;
-const ARGUMENT: &[u8] = b"node\0";
 
-/// Writes the results of a call, each to its address.
-fn answer(caller: &mut Caller<'_, Host>, results: &[(u32, &[u8])]) -> wasmtime::Result<u32> {
-    serve(caller, |memory, _| {
-        let written = results.iter().try_for_each(|(address, bytes)| write(memory, *address, bytes));
-        written.map(|()| SUCCESS).ok_or(Stop::BadAddress)
-    })
+/// Writes the result of a call to its address.
+fn answer(caller: &mut Caller<'_, Host>, address: u32, result: &[u8]) -> wasmtime::Result<u32> {
+    serve(caller, |memory, _| write(memory, address, result).map(|()| SUCCESS).ok_or(Stop::BadAddress))
 }
 
 /// Prints the buffers of a list, and returns the number of bytes.
@@ -50,75 +46,31 @@ fn fill_randomly(memory: &mut [u8], host: &mut Host, address: u32, length: u32) 
     Ok(SUCCESS)
 }
 
-/// Adds all system calls that a module imports.
-pub(super) fn define(linker: &mut Linker<Host>, module: &Module) -> wasmtime::Result<()> {
-    linker.allow_shadowing(true);
-    for import in module.imports().filter(|import| import.module() == MODULE) {
-        let Some(signature) = import.ty().func().cloned() else { continue };
-        let has_descriptor = ["fd_", "path_", "sock_"].iter().any(|prefix| import.name().starts_with(prefix));
-        let error = if has_descriptor { BAD_DESCRIPTOR } else { NOT_IMPLEMENTED };
-        if signature.results().all(|result| matches!(result, ValType::I32)) {
-            linker.func_new(MODULE, import.name(), signature, move |_, _, results| {
-                results.fill(Val::I32(error.cast_signed()));
-                Ok(())
-            })?;
-        }
-    }
-
-    linker.func_wrap(MODULE, "args_sizes_get", |mut caller: Caller<'_, Host>, count: u32, size: u32| {
-        answer(&mut caller, &[(count, &1_u32.to_le_bytes()), (size, &(ARGUMENT.len() as u32).to_le_bytes())])
-    })?;
-    linker.func_wrap(MODULE, "args_get", |mut caller: Caller<'_, Host>, list: u32, text: u32| {
-        answer(&mut caller, &[(list, &text.to_le_bytes()), (text, ARGUMENT)])
-    })?;
-    linker.func_wrap(
-        MODULE,
-        "environ_sizes_get",
-        |mut caller: Caller<'_, Host>, count: u32, size: u32| {
-            answer(&mut caller, &[(count, &[0; 4]), (size, &[0; 4])])
-        },
-    )?;
-
+/// Adds the system calls of Go's runtime.
+pub(super) fn define(linker: &mut Linker<Host>) -> wasmtime::Result<()> {
     linker.func_wrap(
         MODULE,
         "clock_time_get",
         |mut caller: Caller<'_, Host>, _: u32, _: u64, time: u32| {
             let clock = caller.data().clock;
-            answer(&mut caller, &[(time, &clock.to_le_bytes())])
+            answer(&mut caller, time, &clock.to_le_bytes())
         },
     )?;
     linker.func_wrap(MODULE, "random_get", |mut caller: Caller<'_, Host>, address: u32, length: u32| {
         serve(&mut caller, |memory, host| fill_randomly(memory, host, address, length))
     })?;
 
-    linker.func_wrap(MODULE, "sched_yield", || SUCCESS)?;
     linker.func_wrap(MODULE, "proc_exit", |mut caller: Caller<'_, Host>, status: u32| {
         serve::<()>(&mut caller, |_, _| Err(Stop::Exit(status)))
     })?;
 
-    linker.func_wrap(
-        MODULE,
-        "fd_fdstat_get",
-        |mut caller: Caller<'_, Host>, descriptor: u32, status: u32| {
-            let mut device = [0; 24];
-            device[0] = CHARACTER_DEVICE;
-            if descriptor <= 2 { answer(&mut caller, &[(status, &device)]) } else { Ok(BAD_DESCRIPTOR) }
-        },
-    )?;
-    linker.func_wrap(
-        MODULE,
-        "fd_read",
-        |mut caller: Caller<'_, Host>, descriptor: u32, _: u32, _: u32, read: u32| {
-            if descriptor == 0 { answer(&mut caller, &[(read, &[0; 4])]) } else { Ok(BAD_DESCRIPTOR) }
-        },
-    )?;
     let fd_write = |mut caller: Caller<'_, Host>, descriptor: u32, list: u32, count: u32, written: u32| {
         if !matches!(descriptor, 1 | 2) {
             return Ok(BAD_DESCRIPTOR);
         }
         let total =
             serve(&mut caller, |memory, host| print(memory, host, descriptor as usize - 1, list, count))?;
-        answer(&mut caller, &[(written, &total.to_le_bytes())])
+        answer(&mut caller, written, &total.to_le_bytes())
     };
     linker.func_wrap(MODULE, "fd_write", fd_write)?;
     Ok(())

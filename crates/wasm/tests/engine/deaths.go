@@ -8,6 +8,7 @@ import (
 	"log"
 	"os"
 	"runtime"
+	"time"
 	"unsafe"
 
 	"seaworthy/internal/host"
@@ -23,6 +24,14 @@ func descend(depth int) int { return descend(depth+1) + 1 } // line descends
 
 //go:noinline
 func frameless() { frameless() } // line frameless
+
+func wide(depth int) byte {
+	var block [100_000]byte
+	if depth > 0 {
+		block[depth] = wide(depth - 1)
+	}
+	return block[counter]
+}
 
 func fibonacci(n int) int {
 	if n < 2 {
@@ -40,7 +49,7 @@ func isLeader() bool {
 func poll() {
 	for !isLeader() { // line polls
 		for range 100 {
-			counter++
+			counter ^= 1
 		}
 	}
 }
@@ -80,6 +89,13 @@ func init() {
 	commands["hoard"] = func() {
 		for {
 			kept = append(kept, make([]byte, 1<<20)) // line hoards
+		}
+	}
+	commands["wide"] = func() { wide(100) }
+	commands["large"] = func() { garbage = make([]byte, 300<<20) }
+	commands["grow"] = func() {
+		for range time.Tick(time.Second) {
+			kept = append(kept, make([]byte, 30<<20))
 		}
 	}
 	commands["chatter"] = func() {

@@ -7,6 +7,7 @@ package main
 import (
 	"fmt"
 	"math/rand"
+	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -24,6 +25,12 @@ var (
 )
 
 func say(values ...any) { host.Emit([]byte(fmt.Sprint(values...))) }
+
+// seed seeds as in a module for Go 1.23.
+func seed(value int64) {
+	os.Setenv("GODEBUG", "randseednop=0")
+	rand.Seed(value)
+}
 
 func receive(frames []byte) {
 	for _, word := range strings.Fields(string(frames)) {
@@ -48,6 +55,18 @@ func init() {
 		panic("no start") // line init panics
 	case 7:
 		time.Sleep(time.Hour) // line init sleeps
+	case 8:
+		select {} // line init blocks
+	case 9:
+		for time.Since(started) < time.Second {
+		}
+	case 10:
+		seed(7)
+	case 11:
+		seed(started.Unix())
+	case 12:
+		host.IgnoreSeed()
+		seed(7)
 	}
 }
 

@@ -126,7 +126,8 @@ fn a_failed_sync_excuses_no_runtime_error_whatever_its_text() {
 
 #[test]
 fn a_loop_that_only_asks_for_files_is_a_busy_loop() {
-    on_one_node("run s.json", &command("spin")).ends(1, &["busy loop", "seaworthy.go:"]);
+    on_one_node("run s.json", &(command("spin") + r#", { "sleep": "26s" }"#))
+        .ends(1, &["busy loop", "seaworthy.go:"]);
 }
 
 #[test]

@@ -125,14 +125,18 @@ fn the_skeleton_has_nothing_to_test() {
 }
 
 #[test]
-fn a_busy_loop_is_named_with_its_line() {
-    let spin =
+fn a_solution_may_poll_and_a_loop_that_keeps_its_lock_is_named_with_its_line() {
+    let polls =
         "go func() { for rf.history.Index == 0 { rf.persister.mu.Lock(); rf.persister.mu.Unlock() } }()";
-    let package = lab(2023, |solution| solution.replace("\treturn rf\n", &format!("{spin}\nreturn rf\n")));
+    let spins = "go func() { if me == 8 { rf.persister.mu.Lock(); for rf.history.Index == 0 {} } }()";
+    let package =
+        lab(2023, |solution| solution.replace("\treturn rf\n", &format!("{polls}\n{spins}\nreturn rf\n")));
+    go(package.path(), "fuzz --seed 1 --runs 5 --no-shrink --no-capsule").ends(0, &["PASS"]);
+
     let text = std::fs::read_to_string(package.path().join("src/raft/raft.go")).unwrap();
-    let line = 1 + text.lines().position(|line| line == spin).unwrap();
-    go(package.path(), "fuzz --seed 1 --no-shrink --no-capsule")
-        .ends(1, &["busy loop", &format!("(raft.go:{line})")]);
+    let line = 1 + text.lines().position(|line| line == spins).unwrap();
+    package.write("s.json", r#"{ "name": "s", "nodes": 9, "steps": [{ "sleep": "1s" }] }"#);
+    go(package.path(), "run s.json").ends(1, &["busy loop", &format!("(raft.go:{line})")]);
 }
 
 #[test]

@@ -190,7 +190,7 @@ fn describe(module: &dyn Module) -> Result<Vec<Output>, Death> {
     let mut outputs = Vec::new();
     ToProgram::Describe.write(&mut frames, []);
     module.start(0)?.step(
-        Input { now: 0, random: 0, frames: &frames },
+        Input { now: 0, wall_offset: 0, random: 0, frames: &frames },
         &mut Stalls::default(),
         &mut outputs,
     )?;

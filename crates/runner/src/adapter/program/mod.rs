@@ -10,8 +10,10 @@
 //! | `process/`, `requests.rs` | turn events into frames, and frames into effects |
 //! | `calls.rs`, `journal.rs`, `machine.rs` | calls between nodes, storage, and the state machine with its clients |
 //! | `files/`, `sockets/` | the system calls for its files and its TCP |
+//! | `clocks.rs` | its wall clock, and the time that its initialisers see |
 
 mod calls;
+mod clocks;
 mod connect;
 mod description;
 mod files;
@@ -56,6 +58,7 @@ pub(crate) struct Notebook {
     /// The first node that needed more than the simulator offers, with what it needed and where.
     pub(crate) unsupported: Option<(ProcessId, String)>,
     stalls: Vec<Stalls>,
+    clocks: clocks::Clocks,
     first_states: machine::FirstStates,
     /// The keys of `sim.Wrote`, which are on no disk.
     reported_keys: BTreeMap<ProcessId, journal::Pairs>,

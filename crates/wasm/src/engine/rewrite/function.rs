@@ -15,9 +15,9 @@
 //! Every jump sets the position and goes through the table. Here a forward jump becomes a branch, and the
 //! table keeps only the segments that still need it. Cranelift then sees the real flow of control, and
 //! compiles faster code in less time. Only calls and backward jumps pass the top of the loop, so that is
-//! where a function counts.
+//! where a function counts, and where the engine can interrupt it.
 
-use super::{Error, STACK_POINTER};
+use super::{Error, IN_LOOP, REGISTERS, STACK_POINTER, registers};
 use wasm_encoder::reencode::{Reencode, RoundtripReencoder};
 use wasm_encoder::{BlockType, BranchHint, Function, InstructionSink, MemArg, ValType};
 use wasmparser::FunctionBody;
@@ -25,7 +25,7 @@ use wasmparser::Operator::{self, *};
 
 /// The locals with the position at which a function continues, and with its copy of the stack pointer.
 const POSITION: u32 = 0;
-const LOCAL_STACK_POINTER: u32 = 1;
+pub(super) const LOCAL_STACK_POINTER: u32 = 1;
 
 /// The units of work for a call of the engine.
 const IMPORT_UNITS: i64 = 32;
@@ -46,7 +46,7 @@ pub(super) struct Context {
 }
 
 /// The table at the start of a function.
-struct Table {
+pub(super) struct Table {
     /// The index of its first instruction, which reads the position.
     start: usize,
     /// The segment of each position. The last one is for all further positions, and is the last segment.
@@ -77,7 +77,7 @@ impl Table {
         Ok(Some(Self { start: 2 + blocks, segments }))
     }
 
-    fn last(&self) -> u32 {
+    pub(super) fn last(&self) -> u32 {
         self.segments[self.segments.len() - 1]
     }
 
@@ -86,7 +86,7 @@ impl Table {
     }
 
     /// Returns the segment that the code begins to jump to.
-    fn jump(&self, code: &[Operator<'_>]) -> Option<u32> {
+    pub(super) fn jump(&self, code: &[Operator<'_>]) -> Option<u32> {
         match code {
             [I32Const { value }, LocalSet { local_index: POSITION }, Br { .. }, ..] => {
                 Some(self.segment(*value))
@@ -98,14 +98,14 @@ impl Table {
 
 /// Where an instruction is.
 #[derive(Clone, Copy, Default)]
-struct Nesting {
-    segment: u32,
+pub(super) struct Nesting {
+    pub(super) segment: u32,
     /// The blocks that are open inside the segment.
-    depth: u32,
+    pub(super) depth: u32,
 }
 
 impl Nesting {
-    fn pass(&mut self, operator: &Operator<'_>) {
+    pub(super) fn pass(&mut self, operator: &Operator<'_>) {
         match operator {
             Block { .. } | Loop { .. } | If { .. } => self.depth += 1,
             End if self.depth == 0 => self.segment += 1,
@@ -192,6 +192,8 @@ struct Writer<'a> {
     /// The offset of each instruction in the module, and the end of the last one.
     offsets: Vec<usize>,
     context: Context,
+    /// The locals after the parameters, as runs of one type.
+    locals: Vec<(u32, ValType)>,
     /// An added local.
     length: u32,
     function: Function,
@@ -223,7 +225,8 @@ pub(super) fn rewrite(
         offsets,
         context,
         length,
-        function: Function::new(locals),
+        function: Function::new(locals.iter().copied()),
+        locals,
         unlikely: Vec::new(),
     };
     match table {
@@ -284,8 +287,52 @@ impl Writer<'_> {
         self.copy(index..index + 1);
     }
 
-    fn segmented(&mut self, table: &Table) {
+    /// Counts a unit, and asks for more if none is left. A function with a loop has `carried` locals.
+    fn checkpoint(&mut self, carried: Option<&[u32]>) {
         let Context { number, fuel, ask, .. } = self.context;
+        self.count(1);
+        self.add().global_get(fuel).i64_const(0).i64_lt_s();
+        self.seldom().if_(BlockType::Empty);
+        let Some(carried) = carried else {
+            self.add().i32_const(number.cast_signed()).local_get(POSITION).call(ask).drop().end();
+            return;
+        };
+
+        let slot = |index: u64| MemArg { offset: REGISTERS + 8 * index, align: 2, memory_index: 0 };
+        let slots: Vec<_> =
+            (0..).zip(carried).map(|(index, local)| (slot(index), *local, self.kind(*local))).collect();
+        let mut code = self.add();
+        for &(slot, local, kind) in &slots {
+            code.i32_const(0).local_get(local);
+            match kind {
+                Some(ValType::F32) => code.f32_store(slot),
+                Some(ValType::F64) => code.f64_store(slot),
+                _ => code.i64_store(slot),
+            };
+        }
+
+        // The result 1 unwinds the native stack, as at any switch of goroutines.
+        code.i32_const((number | (IN_LOOP >> 16) as u32).cast_signed()).local_get(POSITION).call(ask);
+        code.if_(BlockType::Empty).i32_const(1).return_().end();
+
+        for &(slot, local, kind) in &slots {
+            code.i32_const(0);
+            match kind {
+                Some(ValType::F32) => code.f32_load(slot),
+                Some(ValType::F64) => code.f64_load(slot),
+                _ => code.i64_load(slot),
+            };
+            code.local_set(local);
+        }
+        code.end();
+    }
+
+    fn kind(&self, local: u32) -> Option<ValType> {
+        let mut kinds = self.locals.iter().flat_map(|(count, kind)| (0..*count).map(|_| *kind));
+        kinds.nth(local.checked_sub(self.context.parameters)? as usize)
+    }
+
+    fn segmented(&mut self, table: &Table) {
         let first = table.start + 3;
         let (is_entry, repeats) = entries(&self.code[first..], table);
         // These blocks are around all others, so their labels stay the same. The inner one is left for a nil
@@ -293,15 +340,9 @@ impl Writer<'_> {
         self.add().block(BlockType::Empty).block(BlockType::Empty);
         self.copy(0..table.start);
         if repeats {
-            self.count(1);
-            self.add().global_get(fuel).i64_const(0).i64_lt_s();
-            self.seldom()
-                .if_(BlockType::Empty)
-                .i32_const(number.cast_signed())
-                .local_get(POSITION)
-                .call(ask)
-                .end();
+            self.checkpoint(registers::carried(&self.code[first..], table).as_deref());
         }
+
         let outer_blocks = table.start as u32 - 3;
         let kept = |segment: &u32| if is_entry[*segment as usize] { *segment } else { outer_blocks + 2 };
         self.add().local_get(POSITION).i32_eqz().br_if(0);

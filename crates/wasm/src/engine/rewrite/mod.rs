@@ -2,14 +2,15 @@
 //! its globals.
 
 mod function;
+mod registers;
 
 use super::memory::{SIZE_MAX, SPARE};
 use super::{host, wasi};
 use function::Context;
 use wasm_encoder::reencode::{Reencode, RoundtripReencoder};
 use wasm_encoder::{
-    BranchHints, CodeSection, ConstExpr, ExportKind, ExportSection, Function, FunctionSection, GlobalSection,
-    GlobalType, MemorySection, MemoryType, RawSection, TypeSection, ValType,
+    BlockType, BranchHints, CodeSection, ConstExpr, ExportKind, ExportSection, Function, FunctionSection,
+    GlobalSection, GlobalType, MemorySection, MemoryType, RawSection, TypeSection, ValType,
 };
 use wasmparser::{FunctionBody, Parser, Payload, TypeRef};
 
@@ -18,6 +19,15 @@ pub(super) const FIRST_FUNCTION: u32 = 0x1000;
 /// The globals with Go's stack pointer and its current goroutine.
 const STACK_POINTER: u32 = 0;
 const GOROUTINE: u32 = 2;
+
+/// Where a function with a loop keeps its registers while it asks for a portion. Go has this space for the
+/// arguments of a program in a browser.
+pub(super) const REGISTERS: u64 = 4096;
+pub(super) const REGISTERS_SIZE: u64 = 48 * 8;
+/// The bit that such a function sets in its program counter when it asks.
+pub(super) const IN_LOOP: u64 = 1 << 47;
+/// The portion that makes it call the function whose address is below its return address.
+pub(super) const INTERRUPT: i64 = -1;
 
 type Error = Box<dyn std::error::Error>;
 
@@ -66,8 +76,8 @@ fn survey<'a>(payloads: &[Payload<'a>]) -> Result<Survey<'a>, Error> {
             Payload::ImportSection(imports) => {
                 for import in imports.clone().into_imports() {
                     let wasmparser::Import { module, name, ty } = import?;
-                    let is_offered =
-                        module == wasi::MODULE || module == host::MODULE && host::FUNCTIONS.contains(&name);
+                    let is_offered = module == wasi::MODULE && wasi::FUNCTIONS.contains(&name)
+                        || module == host::MODULE && host::FUNCTIONS.contains(&name);
                     if !is_offered || !matches!(ty, TypeRef::Func(_)) {
                         return Err(unknown_import(module, name).into());
                     }
@@ -107,7 +117,7 @@ fn rewrite(wasm: &[u8]) -> Result<Vec<u8>, Error> {
             Payload::TypeSection(old) => {
                 let mut types = TypeSection::new();
                 copier.parse_type_section(&mut types, old)?;
-                types.ty().function([ValType::I32, ValType::I32], []);
+                types.ty().function([ValType::I32, ValType::I32], [ValType::I32]);
                 module.section(&types);
             }
             Payload::FunctionSection(old) => {
@@ -177,12 +187,14 @@ fn code(wasm: &[u8], survey: &Survey<'_>, refuel: u32) -> Result<(BranchHints, C
     }
 
     // The function `ask` gets the next portion. Its parameters are the two halves of the caller's program
-    // counter.
+    // counter. It returns whether the caller is interrupted.
     let mut ask = Function::new([]);
     let mut body = ask.instructions();
     body.local_get(0).i64_extend_i32_u().i64_const(16).i64_shl().local_get(1).i64_extend_i32_u().i64_or();
     body.global_get(STACK_POINTER).global_get(GOROUTINE).i32_wrap_i64().global_get(fuel);
-    body.call(refuel).global_set(fuel).end();
+    body.call(refuel).global_set(fuel);
+    body.global_get(fuel).i64_const(INTERRUPT).i64_ne().if_(BlockType::Empty).i32_const(0).return_().end();
+    body.global_get(STACK_POINTER).i32_const(8).i32_sub().global_set(STACK_POINTER).i32_const(1).end();
     code.function(&ask);
     Ok((hints, code))
 }

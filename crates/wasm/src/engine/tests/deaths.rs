@@ -9,10 +9,10 @@ use seaworthy_program::{DeathKind, Output};
 fn check(deaths: &[(&str, &str, &[&str])]) {
     let module = load();
     for (command, message, names) in deaths {
-        let death = Node::of(&module).step(command).expect_err(command);
+        let death = Node::rested(&module).finish(command).expect_err(command);
         let stack = names.iter().map(|name| line(name)).collect();
         assert_eq!((&*death.message, lines(&death.stack)), (*message, stack), "{command}");
-        assert_eq!(Node::of(&module).step(command), Err(death));
+        assert_eq!(Node::rested(&module).finish(command), Err(death));
     }
 }
 
@@ -41,7 +41,7 @@ fn each_death_has_its_kind() {
         ("spin", DeathKind::Hang),
         ("huge", DeathKind::OutOfMemory),
     ] {
-        assert_eq!(Node::of(&module).step(command).expect_err(command).kind, kind, "{command}");
+        assert_eq!(Node::rested(&module).finish(command).expect_err(command).kind, kind, "{command}");
     }
 }
 
@@ -77,7 +77,7 @@ fn an_endless_loop_is_named_by_its_first_line() {
     ]);
     let module = load();
     // Other work in the same step does not move it.
-    assert_eq!(lines(&Node::of(&module).step("map print poll").unwrap_err().stack), [line("polls")]);
+    assert_eq!(lines(&Node::of(&module).finish("map print poll").unwrap_err().stack), [line("polls")]);
     let death = Node::of(&module).step("fibonacci").unwrap_err();
     assert_eq!((&*death.message, &*death.stack[0].function), (ENDLESS_LOOP, "fibonacci"));
 }
@@ -94,13 +94,30 @@ fn runaway_recursion_and_memory_are_deaths() {
 }
 
 #[test]
+fn a_limit_of_the_simulator_is_not_the_fault_of_the_program() {
+    let module = load();
+    for (mut node, command, limit) in [
+        (Node::of(&module), "huge", "256 MiB"),
+        (Node::rested(&module), "large", "256 MiB"),
+        (Node::rested(&module), "grow", "256 MiB"),
+        (Node::rested(&module), "wide", "4 MiB"),
+    ] {
+        let death = node.finish(command).expect_err(command);
+        assert_eq!(death.kind, DeathKind::Unsupported, "{command}");
+        assert!(death.message.contains(limit) && !death.stack.is_empty(), "{death:?}");
+    }
+}
+
+#[test]
 fn a_program_can_die_in_an_initialiser() {
     let module = load();
     for (variant, message, name) in [
         (6, "panic: no start", "init panics"),
-        (7, "an init function waits for more than 10 s", "init sleeps"),
+        (7, "the init functions wait for longer than the simulator's 10 s", "init sleeps"),
+        (8, "an init function waits for ever", "init blocks"),
     ] {
         let death = module.start(variant).err().unwrap();
         assert_eq!((&*death.message, lines(&death.stack)), (message, vec![line(name)]));
+        assert_eq!(death.kind == DeathKind::Unsupported, variant == 7);
     }
 }

@@ -1,6 +1,7 @@
 //! Tests of the engine with the Go program in `tests/engine`, which is built once.
 
 mod deaths;
+mod loops;
 mod stalls;
 mod steps;
 
@@ -9,6 +10,9 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::{Arc, LazyLock};
+
+const MILLISECOND: u64 = 1_000_000;
+const SECOND: u64 = 1_000 * MILLISECOND;
 
 fn folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/engine")
@@ -41,7 +45,7 @@ fn line(name: &str) -> String {
             .position(|line| line.ends_with(&format!("// line {name}")))
             .map(|index| format!("{file}:{}", index + 1))
     };
-    ["main.go", "stalls.go", "deaths.go", "seaworthy.go"]
+    ["main.go", "stalls.go", "deaths.go", "loops.go", "seaworthy.go"]
         .into_iter()
         .find_map(find)
         .expect("the comment is there")
@@ -70,19 +74,43 @@ impl Node {
         Self::new(module.start(0).expect("it starts"))
     }
 
+    /// Returns a node that has started and waited.
+    fn rested(module: &Arc<dyn Module>) -> Self {
+        let mut node = Self::of(module);
+        node.ask("");
+        Self { now: 1, ..node }
+    }
+
     fn copy(&self) -> Self {
         Self { instance: self.instance.copy(), stalls: self.stalls.clone(), outputs: Vec::new(), ..*self }
     }
 
     fn step(&mut self, commands: &str) -> Result<(), Death> {
         self.outputs.clear();
-        let input = Input { now: self.now, random: self.random, frames: commands.as_bytes() };
+        let input = Input { now: self.now, wall_offset: 0, random: self.random, frames: commands.as_bytes() };
         self.instance.step(input, &mut self.stalls, &mut self.outputs).map(|timer| self.timer = timer)
     }
 
     /// Runs a step, and returns its frames.
     fn ask(&mut self, commands: &str) -> Vec<String> {
         self.step(commands).expect("it survives");
+        self.frames()
+    }
+
+    /// Runs a step, and further ones until there is no timer or a minute has passed. Returns their frames.
+    fn finish(&mut self, commands: &str) -> Result<Vec<String>, Death> {
+        let end = self.now + 60 * SECOND;
+        self.step(commands)?;
+        let mut frames = self.frames();
+        while let Some(timer) = self.timer.filter(|timer| *timer < end) {
+            self.now = timer;
+            self.step("")?;
+            frames.extend(self.frames());
+        }
+        Ok(frames)
+    }
+
+    fn frames(&self) -> Vec<String> {
         let text = |output: &Output| match output {
             Output::Frame(frame) => Some(String::from_utf8_lossy(frame).into_owned()),
             _ => None,

@@ -1,18 +1,19 @@
 //! Time, randomness, output, copies, and what a program cannot reach.
 
-use super::{Node, load};
+use super::{Node, SECOND, load};
 use crate::engine::console::{LINE_MAX, LINES_MAX};
 use seaworthy_program::Output;
 use std::collections::BTreeSet;
 
-const SECOND: u64 = 1_000_000_000;
-
 #[test]
 fn the_clock_and_the_timers_follow_the_input() {
     let mut node = Node::of(&load());
-    assert_eq!((node.ask("clock signal"), node.timer), (vec!["2024-01-01T00:00:00Z true".into()], None));
+    assert_eq!(
+        (node.ask("clock signal"), node.timer),
+        (vec!["2024-01-01T00:00:00.000000004Z true".into()], None)
+    );
     node.now = 5 * SECOND + 7;
-    assert_eq!(node.ask("clock sleep cancel"), ["2024-01-01T00:00:05.000000007Z true"]);
+    assert_eq!(node.ask("clock sleep cancel"), ["2024-01-01T00:00:05.000000015Z true"]);
     assert_eq!(node.timer, Some(6 * SECOND + 7));
     node.now += SECOND - 1;
     assert!(node.ask("").is_empty());
@@ -33,14 +34,14 @@ fn a_variant_decides_what_the_initialisers_see() {
     assert_eq!((&first[0], &first), (&first[3], &seen()));
     let mut sleeper = Node::new(load().start(5).unwrap()).copy();
     sleeper.ask("");
-    assert_eq!(sleeper.outputs, [Output::Line("slept for 3s".into())]);
+    assert_eq!(sleeper.outputs, [Output::Line("slept for 3.000000001s".into())]);
 }
 
 #[test]
 fn the_randomness_of_a_step_comes_from_its_input_alone() {
     let module = load();
     let mut used = Node::of(&module);
-    used.ask("heavy rand seeded rand2 crypto map select order");
+    used.finish("heavy rand seeded rand2 crypto map select order").unwrap();
     for command in ["rand", "seeded", "rand2", "crypto", "map", "select", "order"] {
         let mut answers = BTreeSet::new();
         for random in 0..24 {
@@ -56,6 +57,13 @@ fn the_randomness_of_a_step_comes_from_its_input_alone() {
             "{answers:?}"
         );
     }
+}
+
+#[test]
+fn only_a_constant_seed_of_an_initialiser_gives_all_runs_the_same_numbers() {
+    let module = load();
+    let draw = |variant, random| Node { random, ..Node::new(module.start(variant).unwrap()) }.ask("rand");
+    assert_eq!([10, 11, 12].map(|variant| draw(variant, 1) == draw(variant, 2)), [true, false, false]);
 }
 
 #[test]
@@ -125,7 +133,7 @@ fn heavy_steps_and_recovered_panics_are_no_deaths() {
         ["runtime error: invalid memory address or nil pointer dereference", "twice", "-1"]
     );
     node.ask("forest");
-    assert_eq!(node.ask("heavy"), ["299999 33554432 1250025000 1250025000"]);
+    assert_eq!(node.finish("heavy").unwrap(), ["299999 33554432 1250025000 1250025000"]);
     assert_eq!(node.ask("count"), ["1048575"]);
 }
 

@@ -13,7 +13,7 @@ use super::machine::StateMachine;
 use super::requests::OpenRequests;
 use super::sockets::Sockets;
 use super::value::Value;
-use super::{Notebook, ProgramConfig};
+use super::{Notebook, ProgramConfig, clocks};
 use crate::adapter::{Acknowledgements, AnyProcess, LOG};
 use core::fmt;
 use seaworthy_checker::cluster_state::NodeState;
@@ -21,7 +21,7 @@ use seaworthy_checker::inference::cluster::NodeInference;
 use seaworthy_checker::record::timers::WAKE;
 use seaworthy_checker::record::{Effect, Hash64, Note, ProgramNote, Site};
 use seaworthy_kv::Answer;
-use seaworthy_program::{Death, DeathKind, Input, Instance, Module, Output};
+use seaworthy_program::{Death, DeathKind, Input, Instance, Output};
 use sim_core::{DiskError, DiskView, Effects, PanicReport, Span, WriteId};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -43,6 +43,7 @@ pub struct ProgramProcess {
     now: u64,
     /// How far it is ahead of the clock of the process.
     ahead: u64,
+    wall_offset: u64,
     /// The number of steps at that instant.
     steps: u64,
     /// The program's next timer.
@@ -125,9 +126,7 @@ impl ProgramProcess {
         fx: Fx<'_, '_>,
     ) -> Self {
         let program = &config.kind.program;
-        // Nodes must not share what their initialisers draw.
-        let variant = (u32::from(fx.id().0) + life) % u32::from(<dyn Module>::VARIANTS);
-        let instance = program.module.start(variant.to_le_bytes()[0]).unwrap_or_else(|death| die(death, fx));
+        let instance = program.module.start(clocks::variant(life, fx)).unwrap_or_else(|death| die(death, fx));
         let (journal, mut contents) = Journal::open(disk.read(LOG), program.shift);
         let (files, is_wiped) = Files::mount(program.has_strict_files, fx);
 
@@ -137,6 +136,7 @@ impl ProgramProcess {
             life,
             now: 0,
             ahead: 0,
+            wall_offset: clocks::wall_offset(life, fx),
             steps: 0,
             timer: None,
             wake: None,
@@ -253,7 +253,7 @@ impl ProgramProcess {
         let mut outputs = Vec::new();
         let stalls = fx.notebook::<Notebook>().stalls(id);
         stalls.set_time(true_time);
-        let input = Input { now: self.now, random, frames: &self.frames };
+        let input = Input { now: self.now, wall_offset: self.wall_offset, random, frames: &self.frames };
         let result = self.instance.get().step(input, stalls, &mut outputs);
         self.frames.clear();
 

@@ -1,0 +1,140 @@
+//! How much time the work of one goroutine takes, and when its loop counts as endless.
+//!
+//! Work is in the units of the [budget](crate::engine::budget), and times are in nanoseconds.
+
+use super::watch::Purpose;
+
+/// The work after which a goroutine is first probed. Each further probe comes after twice as much.
+const FIRST_PROBE: u64 = 100_000;
+/// The work between two pauses of a computation. A unit takes a nanosecond, as on a fast processor.
+const SLICE: u64 = 2_000_000;
+/// The work between two pauses of a goroutine that has passed the limit for computations.
+const SHORT_SLICE: u64 = 30_000;
+
+/// A goroutine that polls pauses for a sixteenth of its wait so far, within these bounds.
+const PAUSE_MIN: u64 = 50_000;
+const PAUSE_MAX: u64 = 8_000_000;
+
+/// How long a goroutine that has blocked is expected to poll again.
+const MEMORY: u64 = 1_000_000_000;
+/// How long a loop may go on without contact, if it holds a lock or changes something.
+const WITHOUT_CONTACT_MAX: u64 = 5_000_000_000;
+/// How long a loop may go on in a program that has no input, no timer and no look at the clock.
+const WITHOUT_NEWS_MAX: u64 = 30_000_000_000;
+
+/// What is known of a goroutine that has not blocked for some time.
+#[derive(Clone, Default)]
+pub(super) struct Pace {
+    /// Its work since it last blocked or polled.
+    work: Work,
+    /// Whether its last pause was in a loop that changes nothing.
+    polls: bool,
+    is_over_limit: bool,
+    paused_at: u64,
+    /// The length of its current pause.
+    pause: Option<u64>,
+    /// The time that it has paused for: in all, since its last contact, and since the last news.
+    waited: u64,
+    without_contact: u64,
+    without_news: u64,
+}
+
+/// An amount of work, and what it was at the last event of each kind.
+#[derive(Clone, Default)]
+struct Work {
+    done: u64,
+    at_contact: u64,
+    at_pause: u64,
+    at_probe: u64,
+    at_catch: u64,
+    at_preempt: u64,
+}
+
+impl Pace {
+    pub(super) const fn add(&mut self, units: u64, has_contact: bool) {
+        self.work.done = self.work.done.saturating_add(units);
+        if has_contact {
+            self.work.at_contact = self.work.done;
+            self.without_contact = 0;
+        }
+    }
+
+    pub(super) const fn note_news(&mut self) {
+        self.without_news = 0;
+    }
+
+    pub(super) const fn is_computing(&self) -> bool {
+        self.pause.is_some() && !self.polls
+    }
+
+    /// Returns the watch that is due.
+    pub(super) fn next_watch(&mut self, holds_lock: bool) -> Option<Purpose> {
+        let work = &mut self.work;
+        let slice = if self.is_over_limit { SHORT_SLICE } else { SLICE };
+        // No other goroutine can end such a loop without a data race, and a pause would keep them waiting.
+        let is_secluded = holds_lock && work.done - work.at_contact > SLICE / 2;
+
+        if self.pause.is_some() {
+            None
+        } else if work.done >= FIRST_PROBE && work.done / 2 >= work.at_probe {
+            work.at_probe = work.done;
+            Some(Purpose::Probe)
+        } else if work.done - work.at_preempt >= slice && !is_secluded {
+            work.at_preempt = work.done;
+            Some(Purpose::Preempt)
+        } else if self.polls && work.done / 2 >= work.at_catch {
+            work.at_catch = work.done;
+            Some(Purpose::Catch)
+        } else {
+            None
+        }
+    }
+
+    /// Begins a pause, and returns its length. `limit` is the work of the longest computation.
+    pub(super) fn begin_pause(&mut self, polls: bool, now: u64, limit: u64, random: u64) -> u64 {
+        if polls {
+            self.work = Work::default();
+        }
+        self.polls = polls;
+        self.is_over_limit = self.work.done > limit;
+
+        let length = if polls || self.is_over_limit {
+            // Nodes that looked at the same instants would time out together too often.
+            let longest = (self.waited / 16).clamp(PAUSE_MIN, PAUSE_MAX);
+            longest - random % (longest / 2)
+        } else {
+            (self.work.done - self.work.at_pause).min(SLICE)
+        };
+
+        self.work.at_pause = self.work.done;
+        self.paused_at = now;
+        self.pause = Some(length);
+        length
+    }
+
+    pub(super) fn end_pause(&mut self, now: u64) {
+        // A jump of the clock, or a pause of the whole node, is not the fault of the loop.
+        let passed = now.saturating_sub(self.paused_at).min(self.pause.take().unwrap_or_default());
+        self.waited += passed;
+        self.without_contact += passed;
+        self.without_news += passed;
+    }
+
+    pub(super) const fn is_endless(&self, holds_lock: bool) -> bool {
+        self.without_news > WITHOUT_NEWS_MAX
+            || self.without_contact > WITHOUT_CONTACT_MAX && (holds_lock || self.is_over_limit)
+    }
+
+    /// Notes that time has passed. Returns false if there is nothing left to know of the goroutine.
+    pub(super) fn advance(&mut self, now: u64) -> bool {
+        if self.pause.is_some() {
+            return true;
+        }
+
+        self.without_contact = 0;
+        if self.polls {
+            self.work = Work::default();
+        }
+        (self.polls || self.is_over_limit) && now.saturating_sub(self.paused_at) < MEMORY
+    }
+}

@@ -1,0 +1,133 @@
+//! Follows a goroutine call by call, to find its loop and to see whether a round of it changes anything.
+
+use super::Checkpoint;
+use super::shared::Field;
+use crate::engine::memory::bytes;
+use crate::engine::rewrite::{REGISTERS, REGISTERS_SIZE};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The checkpoints in which a watch looks for the loop. No loop with longer rounds counts as polling.
+const WINDOW: u32 = 1_000;
+
+/// What a watch is for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Purpose {
+    /// To find out whether the goroutine polls.
+    Probe,
+    /// To stop it in a loop that is known to poll.
+    Catch,
+    /// To stop it in its outermost loop, where it most likely holds no lock.
+    Preempt,
+}
+
+/// What a watch has seen so far.
+pub(super) enum Progress {
+    Undecided,
+    Failed,
+    /// The goroutine can pause at this checkpoint.
+    Arrived,
+}
+
+/// The start of a loop: the bytes on the stack, and the program counter. Outer loops are less.
+type Start = (u64, u64);
+
+/// The state at the start of a round.
+#[derive(Clone)]
+struct Round {
+    lead: u64,
+    /// The registers and the stack.
+    local: Vec<u8>,
+    /// All memory. That takes long to copy, so an earlier round must have left `local` alone.
+    memory: Option<Vec<u8>>,
+}
+
+#[derive(Clone)]
+pub(super) struct Watch {
+    pub(super) goroutine: u64,
+    pub(super) purpose: Purpose,
+    checkpoints: u32,
+    /// The loops that it has passed, and whether it has passed them again.
+    seen: BTreeMap<Start, bool>,
+    round: Option<Round>,
+}
+
+/// Returns whether two states differ only in times, after readings of the clock have taken `lead`.
+fn differ_only_in_times(old: &[u8], new: &[u8], lead: u64) -> bool {
+    let is_time = |(old, new): (&[u8; 8], &[u8; 8])| {
+        let distance = i64::from_le_bytes(*old).abs_diff(i64::from_le_bytes(*new));
+        [0, lead, lead.wrapping_mul(2)].contains(&distance)
+    };
+    let is_alike = |(old, new): (&[u8], &[u8])| {
+        old == new || old.as_chunks().0.iter().zip(new.as_chunks().0).all(is_time)
+    };
+    old.len() == new.len() && old.chunks(4096).zip(new.chunks(4096)).all(is_alike)
+}
+
+impl Watch {
+    pub(super) const fn new(goroutine: u64, purpose: Purpose) -> Self {
+        Self { goroutine, purpose, checkpoints: 0, seen: BTreeMap::new(), round: None }
+    }
+
+    /// Looks at a checkpoint of any goroutine. `polling` has the loops that are known to poll.
+    pub(super) fn pass(&mut self, at: &mut Checkpoint<'_>, polling: &BTreeSet<u64>) -> Progress {
+        self.checkpoints += 1;
+        let windows = if self.purpose == Purpose::Catch { 1 } else { 3 };
+        let has_switched = at.id != self.goroutine && at.id != 0;
+        if self.checkpoints > windows * WINDOW || has_switched && self.purpose == Purpose::Probe {
+            return Progress::Failed;
+        }
+        if at.id != self.goroutine || !at.is_in_loop {
+            return Progress::Undecided;
+        }
+
+        let start = (at.stack.end.saturating_sub(at.cursor.sp), at.cursor.pc);
+        let is_known = polling.contains(&at.cursor.pc);
+        let outermost = self.seen.iter().find(|(_, repeats)| **repeats).map(|(start, _)| *start);
+        let is_wanted = match self.purpose {
+            Purpose::Catch => is_known,
+            _ if self.checkpoints <= WINDOW => {
+                if self.seen.contains_key(&start) || at.can_pause() {
+                    self.seen.entry(start).and_modify(|repeats| *repeats = true).or_default();
+                }
+                false
+            }
+            Purpose::Probe => outermost == Some(start),
+            Purpose::Preempt => outermost == Some(start) || self.checkpoints > 2 * WINDOW,
+        };
+
+        if !is_wanted || !at.can_pause() {
+            Progress::Undecided
+        } else if self.purpose == Purpose::Probe {
+            self.compare(at, is_known).unwrap_or(Progress::Failed)
+        } else {
+            Progress::Arrived
+        }
+    }
+
+    /// Compares this round with the last one. Returns `None` if they differ.
+    fn compare(&mut self, at: &Checkpoint<'_>, is_known: bool) -> Option<Progress> {
+        let stack = bytes(at.memory, at.cursor.sp, at.stack.end.checked_sub(at.cursor.sp)?)?;
+        let local = [bytes(at.memory, REGISTERS, REGISTERS_SIZE)?, stack].concat();
+        let mut round = Round { lead: Field::Lead.get(at.layout, at.memory), local, memory: None };
+
+        if let Some(last) = self.round.take() {
+            let lead = round.lead.wrapping_sub(last.lead);
+            if !differ_only_in_times(&last.local, &round.local, lead) {
+                return None;
+            }
+            if is_known {
+                return Some(Progress::Arrived);
+            }
+
+            if let Some(mut memory) = last.memory {
+                let unused = at.stack.start as usize..at.cursor.sp as usize;
+                memory.get_mut(unused.clone())?.copy_from_slice(at.memory.get(unused)?);
+                return differ_only_in_times(&memory, at.memory, lead).then_some(Progress::Arrived);
+            }
+            round.memory = Some(at.memory.to_vec());
+        }
+
+        self.round = Some(round);
+        Some(Progress::Undecided)
+    }
+}
