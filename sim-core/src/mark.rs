@@ -143,6 +143,7 @@ pub enum FaultKind {
     DisarmCrash,
     HealDisk,
     SetClock,
+    Kill,
 }
 
 impl Fault {
@@ -173,6 +174,7 @@ impl Fault {
             | Self::CrashAt { .. }
             | Self::CrashAtComing { .. }
             | Self::KeepAtCrash { .. } => FaultKind::Crash,
+            Self::Kill { .. } | Self::KillInstead { .. } => FaultKind::Kill,
             Self::Restart { .. } => FaultKind::Restart,
             Self::Pause { .. } => FaultKind::Pause,
             Self::Resume { .. } => FaultKind::Resume,

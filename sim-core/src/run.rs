@@ -50,6 +50,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         status.paused = false;
         status.life += 1;
         let life = status.life;
+        self.world.disks[process.index()].is_owner_killed = false;
         self.world.emit(&mut self.observer, Record::Booted { process, life });
 
         let Self { world, processes, configs, observer } = self;
@@ -73,6 +74,10 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
 
     /// Crashes a process, at a storage operation or not.
     pub(crate) fn crash_process(&mut self, process: ProcessId, halt: Halt) {
+        if halt.operation.is_some() && self.world.disks[process.index()].faults.is_kill {
+            return self.kill_process(process, halt);
+        }
+
         let Losses { writes, synced, .. } = self.world.crash_disk(process, Some(halt));
         self.stop(process);
         let operation = halt.operation;
@@ -85,7 +90,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
 
     /// Takes a process down: its memory, timers, backlog and send queues are lost. The caller has already
     /// applied the crash to its disk.
-    fn stop(&mut self, process: ProcessId) {
+    pub(crate) fn stop(&mut self, process: ProcessId) {
         self.drop_unsent(process);
         let world = &mut self.world;
         self.processes[process.index()] = None;

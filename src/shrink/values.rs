@@ -2,7 +2,7 @@
 
 use super::plan::{Plan, TimedStep};
 use super::reducer::Reducer;
-use crate::scenario::{Crash, CrashAt, DeliverOne, MemberChanges, Propose, Step, Target};
+use crate::scenario::{Crash, CrashAt, DeliverOne, MemberChanges, Nodes, Propose, Step, Target};
 
 /// Replaces each step with a simpler one if the scenario still fails.
 pub(super) fn simpler(reducer: &mut Reducer, plan: &mut Plan) -> bool {
@@ -121,6 +121,7 @@ fn simpler_than(step: &Step) -> Vec<Step> {
         }
         Step::Stall(stall) => [super::stalls::simpler(stall), fewer_targets(step)].concat(),
         Step::CrashAt(CrashAt { node, .. }) => vec![Step::Crash(Crash::of(node.clone()))],
+        Step::KillAt(kill) => vec![Step::Kill(Nodes { nodes: kill.node.clone() })],
         Step::Shutdown(nodes) => vec![Step::Crash(Crash::of(nodes.nodes.clone()))],
         Step::Change(change) => (0..change.changes.0.len())
             .filter(|_| change.changes.0.len() > 1)

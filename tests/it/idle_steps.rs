@@ -26,6 +26,7 @@ const WRITE: &str = r#"{ "propose": "x" }, { "sleep": "100ms" }"#;
 #[test]
 fn a_fault_that_waits_for_an_operation_or_a_message_must_get_one() {
     let cases = [
+        ("kill_at", r#"{ "node": 1, "operation": "next" }"#, WRITE),
         ("crash_at", r#"{ "node": 1, "operation": "next" }"#, WRITE),
         ("fail_write", r#"{ "nodes": 1, "what": "append" }"#, WRITE),
         ("fail_write", r#"{ "nodes": 1, "what": "fsync" }"#, WRITE),

@@ -11,8 +11,9 @@ use crate::timeline::Timeline;
 use crate::{random_node, step_of, stream_for};
 use seaworthy_node::{Declaration, Feature, Storage};
 use seaworthy_scenario::{
-    Answer, Change, Crash, DiskOperation, End, FailWrite, Isolate, Keep, Live, MemberChange, MemberChanges,
-    NetworkOptions, Nodes, Propose, Scenario, Seed, StallRandomly, Step, StorageOptions, Target, Transfer,
+    Answer, Change, Crash, CrashAt, DiskOperation, End, FailWrite, Isolate, Keep, KillAt, Live, MemberChange,
+    MemberChanges, NetworkOptions, Nodes, Propose, Scenario, Seed, StallRandomly, Step, StorageOptions,
+    Target, Transfer,
 };
 use sim_core::{Fault, InFlight, Latency, ProcessId, RandomStream, Ratio, Span};
 
@@ -67,10 +68,17 @@ impl Happening {
     }
 }
 
+/// Returns whether a kill can leave a node or its peers in a state that no crash does.
+fn has_kills(node: &Declaration) -> bool {
+    node.abilities().storage == Storage::OwnFiles
+}
+
 struct Drawing {
     stream: RandomStream,
     scenario: Scenario,
     timeline: Timeline,
+    /// Decides which crashes are only kills, in a run that has any.
+    kills: Option<RandomStream>,
 }
 
 /// Draws the scenario of a seed.
@@ -85,7 +93,10 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration) -> Scenari
         scenario.raft.election_timeout = (Span::from_nanos(timeout.min_ns), Span::from_nanos(timeout.max_ns));
     }
 
-    let mut drawing = Drawing { stream, scenario, timeline: Timeline::default() };
+    let mut kills = stream_for(seed, "kills");
+    let kills = (has_kills(node) && kills.coin()).then_some(kills);
+
+    let mut drawing = Drawing { stream, scenario, timeline: Timeline::default(), kills };
     let horizon = drawing.between(1_500, 3_500);
     drawing.options(node);
     drawing.environment(node);
@@ -237,6 +248,30 @@ impl Drawing {
         }
     }
 
+    fn is_kill(&mut self) -> bool {
+        self.kills.as_mut().is_some_and(|kills| kills.below(3) > 0)
+    }
+
+    fn crash_or_kill(&mut self, nodes: Target) -> Step {
+        if self.is_kill() { Step::Kill(Nodes { nodes }) } else { Step::Crash(Crash::of(nodes)) }
+    }
+
+    /// Returns the step for a crash point. What a kill there leaves unsynced is at stake only until the next
+    /// sync, so in some cases the power fails soon after the restart.
+    fn crash_or_kill_at(&mut self, crash: CrashAt, restart: Span, horizon: Span) -> Step {
+        if !self.is_kill() {
+            return Step::CrashAt(crash);
+        }
+        let CrashAt { node, operation, when, .. } = crash;
+
+        let delay = self.kills.as_mut().and_then(|kills| kills.coin().then(|| kills.between(1, 60)));
+        if let Some(at) = delay.map(|delay| restart.plus(self.percent(delay))).filter(|at| *at < horizon) {
+            let nodes = if node == Target::Leader { Target::All } else { node.clone() };
+            self.timeline.at(at, Step::Reboot(Nodes { nodes }));
+        }
+        Step::KillAt(KillAt { node, operation, when })
+    }
+
     fn happen(&mut self, happening: Happening, at: Span, horizon: Span) {
         let node = self.node();
         let hits_leader = self.stream.coin();
@@ -263,15 +298,16 @@ impl Drawing {
             }
             Happening::Heal => (Some(Step::Heal), None),
             Happening::Crash => {
-                (Some(aimed(Step::Crash(Crash::of(victim)))), Some(Step::Restart(nodes(Target::Crashed))))
+                (Some(aimed(self.crash_or_kill(victim))), Some(Step::Restart(nodes(Target::Crashed))))
             }
             Happening::CrashInWrite => {
                 later = later.plus(self.percent(100));
                 let crash = faults::crash_at(victim.clone(), self.stream.between(1, 8), &mut self.stream);
-                (Some(aimed(Step::CrashAt(crash))), Some(Step::Restart(nodes(Target::Crashed))))
+                let step = self.crash_or_kill_at(crash, later, horizon);
+                (Some(aimed(step)), Some(Step::Restart(nodes(Target::Crashed))))
             }
             Happening::PowerLoss => {
-                (Some(Step::Crash(Crash::of(Target::All))), Some(Step::Restart(nodes(Target::Crashed))))
+                (Some(self.crash_or_kill(Target::All)), Some(Step::Restart(nodes(Target::Crashed))))
             }
             Happening::DiskError => {
                 later = later.plus(self.percent(100));
@@ -347,7 +383,18 @@ mod tests {
 
     #[test]
     fn a_program_gets_the_faults_that_it_has_to_survive() {
-        let steps = ["propose", "crash", "crash_at", "pause", "campaign", "cut", "fail_write", "isolate"];
+        let steps = [
+            "propose",
+            "crash",
+            "crash_at",
+            "kill",
+            "kill_at",
+            "pause",
+            "campaign",
+            "cut",
+            "fail_write",
+            "isolate",
+        ];
         let drawn = |declare: fn(&mut Program)| {
             let mut program = Program::default();
             declare(&mut program);
@@ -363,7 +410,7 @@ mod tests {
         assert_eq!(drawn(|_| ()), "propose crash crash_at pause campaign cut isolate clients");
         assert_eq!(
             drawn(|it| it.has_files = true),
-            "propose crash crash_at pause campaign cut fail_write isolate torn clients"
+            "propose crash crash_at kill kill_at pause campaign cut fail_write isolate torn clients"
         );
         assert_eq!(drawn(|it| it.has_course_faults = true), "propose crash crash_at isolate clients");
         assert_eq!(

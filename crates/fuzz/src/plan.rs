@@ -63,6 +63,7 @@ pub fn step_of(fault: &Fault) -> Option<Step> {
             bandwidth: Some(quality.bandwidth).filter(|it| !it.is_unlimited()),
             ..LinkRule::new(node(from), node(to))
         }),
+        Fault::Kill { process } => Step::Kill(nodes(process)),
         Fault::Crash { process } => Step::Crash(Crash::of(node(process))),
         Fault::Restart { process } => Step::Restart(nodes(process)),
         Fault::Pause { process } => Step::Pause(nodes(process)),
@@ -121,6 +122,7 @@ pub fn step_of(fault: &Fault) -> Option<Step> {
         | Fault::SetHonesty { .. }
         | Fault::Redirect { .. }
         | Fault::KeepAtCrash { .. }
+        | Fault::KillInstead { .. }
         | Fault::FailRead { .. }
         | Fault::LoseFile { .. }
         | Fault::HealDisk { .. } => return None,

@@ -38,6 +38,7 @@ pub(super) struct Words {
     pub(super) shows_disks: bool,
     /// See [`past_leaders`](crate::program::past_leaders).
     pub(super) past_leaders: BTreeSet<u64>,
+    pub(super) kills: crate::kills::Kills,
     /// The commands in words, by their hashes.
     commands: BTreeMap<Hash64, String>,
     /// The heartbeats that were not delivered. The record of a loss has only the id of its message.
@@ -62,6 +63,7 @@ impl Words {
             has_inferred_records: false,
             shows_disks: true,
             past_leaders: BTreeSet::new(),
+            kills: crate::kills::Kills::default(),
             commands: BTreeMap::new(),
             heartbeats: BTreeSet::new(),
             writes: BTreeMap::new(),
@@ -251,7 +253,7 @@ impl Words {
             Record::Booted { life: 1, .. } => "starts".to_string(),
             Record::Booted { .. } => "restarts".to_string(),
             Record::Crashed { writes_lost, synced_lost, operation, .. } => {
-                crashed(*writes_lost, *synced_lost, *operation)
+                crashed(self.kills.verb(stamp), *writes_lost, *synced_lost, *operation)
             }
             Record::Paused { .. } => "is paused".to_string(),
             Record::Resumed { .. } => "resumes".to_string(),
@@ -347,8 +349,8 @@ pub(super) struct HeartbeatCounts {
     pub(super) until: VirtualTime,
 }
 
-fn crashed(writes_lost: u32, synced_lost: u32, operation: Option<u64>) -> String {
-    let mut text = "crashes".to_string();
+fn crashed(verb: &str, writes_lost: u32, synced_lost: u32, operation: Option<u64>) -> String {
+    let mut text = verb.to_string();
     if let Some(operation) = operation {
         let _ = write!(text, " at storage operation {operation}");
     }

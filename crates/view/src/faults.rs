@@ -56,7 +56,9 @@ impl Words {
             Fault::Clog { from, to, span } => format!("{verb} the link {} for {span}", link(from, to)),
             Fault::SetQuality { from, to, .. } => format!("{verb} the link {}", link(from, to)),
 
+            Fault::KillInstead { process } => format!("{verb} {} there instead", name(process)),
             Fault::Crash { process }
+            | Fault::Kill { process }
             | Fault::Restart { process }
             | Fault::Pause { process }
             | Fault::Resume { process }
@@ -147,6 +149,7 @@ const fn verb(fault: &Fault) -> &'static str {
         Fault::Clog { .. } => "clog",
         Fault::SetQuality { .. } => "set the quality of",
         Fault::Crash { .. } => "crash",
+        Fault::Kill { .. } | Fault::KillInstead { .. } => "kill",
         Fault::Restart { .. } => "restart",
         Fault::Pause { .. } => "pause",
         Fault::Resume { .. } => "resume",

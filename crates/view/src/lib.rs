@@ -29,6 +29,7 @@ mod faults;
 mod history;
 mod json;
 mod keeper;
+mod kills;
 mod layout;
 mod likelihood;
 mod logs;

@@ -155,6 +155,9 @@ fn counts(run: Records<'_>) -> String {
         }
     }
 
+    let kills = crate::kills::Kills::among(run.lines).count();
+    crashes -= kills;
+
     let parts = [
         Some(if commit == 0 {
             "nothing committed".to_string()
@@ -163,6 +166,7 @@ fn counts(run: Records<'_>) -> String {
         }),
         (calls > 0).then(|| format!("{}, {served} served", many(calls, "client call"))),
         (crashes > 0).then(|| format!("{crashes} {}", if crashes == 1 { "crash" } else { "crashes" })),
+        (kills > 0).then(|| many(kills, "kill")),
         (stalls > 0).then(|| many(stalls, "stall")),
         Some(format!("{}, {lost} lost", many(sent, "message"))),
     ];

@@ -120,9 +120,13 @@ impl Crash<'_> {
         if operation.length == 0 {
             return SurvivingPart::All;
         }
-        let draw = self.chance.crash(self.process, self.life, operation.number).1 << 1;
-        let length = multiply_high(draw, operation.length as u64);
-        SurvivingPart::Prefix(usize::try_from(length).expect("it is less than a length"))
+        SurvivingPart::Prefix(self.part_of(operation.number, operation.length))
+    }
+
+    /// Returns how many of its bytes an operation has written when it is interrupted.
+    pub(super) fn part_of(&self, operation: u64, length: usize) -> usize {
+        let draw = self.chance.crash(self.process, self.life, operation).1 << 1;
+        usize::try_from(multiply_high(draw, length as u64)).expect("it is less than a length")
     }
 }
 
@@ -130,21 +134,57 @@ impl Disk {
     /// Applies a crash to the disk. Syncs in progress and the crash point are removed. Other faults stay.
     pub(crate) fn crash(&mut self, crash: &Crash<'_>) -> Losses {
         let writes = u32::try_from(self.syncs.len()).unwrap_or(u32::MAX);
-        self.syncs.clear();
-        self.released = 0;
-        self.last_due = VirtualTime::ZERO;
-        self.new_bytes = 0;
-        self.set_faults(|faults| (faults.crash, faults.kept) = (None, None));
-        let losses = if self.volatile.is_empty() { Losses::default() } else { self.undo_and_redo(crash) };
+        self.forget_process();
+        self.is_owner_killed = false;
+
+        let losses = if self.volatile.is_empty() {
+            Losses::default()
+        } else {
+            self.undo_and_redo(crash.survivors(self.mode, &self.volatile))
+        };
         let more = self.tree.as_mut().map(|tree| tree.crash(crash, self.mode)).unwrap_or_default();
         self.apply_damage();
         Losses { writes, synced: losses.synced + more.synced, unsynced: losses.unsynced + more.unsynced }
     }
 
+    /// Applies a [kill](crate::Fault::Kill) to the disk.
+    pub(crate) fn kill(&mut self, kill: &Crash<'_>) -> Losses {
+        if let Some(tree) = &mut self.tree {
+            // Linux does not interrupt a sync.
+            for sync in &self.syncs {
+                tree.end_sync(sync.number, sync.outcome);
+            }
+            tree.kill(kill, self.operations);
+        }
+        self.forget_process();
+        self.is_owner_killed = true;
+
+        let survivors = self.volatile.iter().map(|operation| match operation.kind {
+            _ if operation.durability == Durability::Gone => SurvivingPart::Nothing,
+            _ if kill.torn != Some(operation.number) => SurvivingPart::All,
+            WriteKind::Append => kill.prefix(operation),
+            WriteKind::Replace => SurvivingPart::Nothing,
+        });
+        let losses = self.undo_and_redo(survivors.collect());
+        self.apply_damage();
+        losses
+    }
+
+    fn forget_process(&mut self) {
+        self.syncs.clear();
+        self.released = 0;
+        self.last_due = VirtualTime::ZERO;
+        self.new_bytes = 0;
+        self.set_faults(|faults| {
+            faults.crash = None;
+            faults.kept = None;
+            faults.is_kill = false;
+        });
+    }
+
     /// Undoes the operations that are not durable and redoes the survivors. Returns how many were lost.
-    fn undo_and_redo(&mut self, crash: &Crash<'_>) -> Losses {
+    fn undo_and_redo(&mut self, survivors: Vec<SurvivingPart>) -> Losses {
         let mut operations = core::mem::take(&mut self.volatile);
-        let survivors = crash.survivors(self.mode, &operations);
 
         // The data needed to redo each operation, newest first.
         let mut redo = Vec::new();

@@ -16,6 +16,7 @@ impl Disk {
             mode,
             fsync,
             stalled,
+            is_owner_killed,
             released,
             operations,
             has_faults,
@@ -34,6 +35,7 @@ impl Disk {
 
         (mode, fsync, stalled, released, operations, has_faults, faults, last_id, tree).hash(state);
         (files, volatile, generations, has_anomalies, damage, flips, misdirected, syncs.len()).hash(state);
+        is_owner_killed.hash(state);
         for Sync { id, key: _, number, outcome, notice } in syncs {
             (id, number, outcome, notice).hash(state);
         }

@@ -119,6 +119,8 @@ pub(crate) struct DiskFaults {
     pub(crate) crash: Option<(u64, CrashPoint)>,
     /// Which operations that are not durable survive that crash, the oldest in the lowest bit.
     pub(crate) kept: Option<u64>,
+    /// Whether that crash is only a kill.
+    pub(crate) is_kill: bool,
     /// The number of reads until one fails, or 0 if none will.
     pub(crate) fail_read_in: u32,
     /// The number of appends and replacements until one fails, or 0 if none will.
@@ -134,7 +136,8 @@ pub(crate) struct DiskFaults {
 impl DiskFaults {
     fn is_empty(&self) -> bool {
         // Writes need not look at the fields that are left out.
-        let Self { crash, kept: _, fail_read_in: _, fail_in, fail_sync, capacity, misdirect } = self;
+        let Self { crash, kept: _, is_kill: _, fail_read_in: _, fail_in, fail_sync, capacity, misdirect } =
+            self;
         crash.is_none() && *fail_in == 0 && fail_sync.is_none() && capacity.is_none() && misdirect.is_empty()
     }
 }
@@ -149,6 +152,8 @@ pub(crate) struct Disk {
     pub(crate) mode: CrashMode,
     pub(crate) fsync: FsyncMode,
     pub(crate) stalled: bool,
+    /// Whether its process is down, while its machine has power.
+    pub(crate) is_owner_killed: bool,
     /// The number of oldest syncs that can complete although the disk is stalled.
     pub(crate) released: usize,
     /// The number of storage operations so far.
@@ -186,6 +191,7 @@ impl Disk {
             mode,
             fsync: FsyncMode::Honest,
             stalled: false,
+            is_owner_killed: false,
             released: 0,
             operations: 0,
             has_faults: false,

@@ -118,6 +118,8 @@ impl Encode for Fault {
             Self::LoseFile { process, file } => {
                 digest.pair(44 | u64::from(file.0) << 8, u64::from(process.0))
             }
+            Self::Kill { process } => digest.pair(45, u64::from(process.0)),
+            Self::KillInstead { process } => digest.pair(46, u64::from(process.0)),
             Self::DeliverThis { id, copy } => {
                 digest.word(39 | u64::from(*copy) << 8);
                 id.encode(digest);

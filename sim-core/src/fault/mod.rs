@@ -382,4 +382,18 @@ pub enum Fault {
         /// The file.
         file: FileId,
     },
+    /// Ends a process, but not its machine. Syncs in progress end, and other changes of its
+    /// [tree](crate::disk::tree) stay pending, so that a later [`Fault::Crash`] can lose them, also while the
+    /// process is down. Its appends and replacements become durable.
+    ///
+    /// The records of every kill are this fault and then a [`Record::Crashed`](crate::Record::Crashed).
+    Kill {
+        /// The process.
+        process: ProcessId,
+    },
+    /// Turns the crash at the armed crash point into a [`Fault::Kill`].
+    KillInstead {
+        /// The process.
+        process: ProcessId,
+    },
 }

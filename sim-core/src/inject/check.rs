@@ -153,6 +153,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             | Fault::DropAfter { process, .. }
             | Fault::StopDropping { process }
             | Fault::Crash { process }
+            | Fault::Kill { process }
+            | Fault::KillInstead { process }
             | Fault::Restart { process }
             | Fault::Pause { process }
             | Fault::Resume { process }

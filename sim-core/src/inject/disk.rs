@@ -26,6 +26,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         self.world.disks[process.index()].set_faults(|faults| {
             faults.crash = crash;
             faults.kept = None;
+            faults.is_kill = false;
         });
     }
 

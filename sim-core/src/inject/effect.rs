@@ -20,7 +20,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
 
     /// Returns whether a fault would have an effect now. An invalid one has none.
     ///
-    /// A crash of a process that is down has none, nor has a drop of messages if none is pending, or a
+    /// A kill of a process that is down has none, nor has a drop of messages if none is pending, or a
     /// quality that a link has already. A fault that changes a clock, damages a disk or waits for an
     /// operation always has one.
     pub fn has_effect(&self, fault: &Fault) -> bool {
@@ -38,7 +38,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         };
 
         match *fault {
-            Fault::Crash { process } => self.is_up(process),
+            Fault::Crash { process } => self.is_up(process) || self.is_killed(process),
+            Fault::Kill { process } => self.is_up(process),
             Fault::Restart { process } => !self.is_up(process),
             Fault::Pause { process } => self.is_up(process) && !self.is_paused(process),
             Fault::Resume { process } => self.is_paused(process),

@@ -3,6 +3,7 @@
 mod check;
 mod disk;
 mod effect;
+mod kill;
 mod messages;
 
 pub use check::FaultError;
@@ -68,8 +69,13 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
                 link.begin_stream(records);
             }
 
-            Fault::Crash { process } => {
+            Fault::Kill { process } => {
                 if self.is_up(*process) {
+                    self.kill_process(*process, Halt { operation: None, is_torn: false });
+                }
+            }
+            Fault::Crash { process } => {
+                if self.has_effect(fault) {
                     self.crash_process(*process, Halt { operation: None, is_torn: false });
                 }
             }
@@ -113,6 +119,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
                 let operation = self.storage_operations(*process).saturating_add(*coming);
                 self.arm_crash(*process, Some((operation, *when)));
             }
+            Fault::KillInstead { process } => self.disk(*process).set_faults(|faults| faults.is_kill = true),
             Fault::DisarmCrash { process } => self.arm_crash(*process, None),
             Fault::HealDisk { process } => {
                 self.disk(*process).heal();

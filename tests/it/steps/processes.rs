@@ -26,6 +26,16 @@ pub(crate) const EXAMPLES: &[Example] = &[
         { "crash": "l" }, { "restart": "l" },
         { "assert": { "index": { "of": "l", "which": "last", "at_least": 1 } } }]"#,
     ),
+    (
+        "kill",
+        r#""steps": [LED, { "hold_writes": "l" }, { "propose": "x" }, { "kill": "l" }, { "assert": { "up": 2 } },
+        { "restart": "l" }, { "assert": { "index": { "of": "l", "which": "last", "equals": 1 } } }]"#,
+    ),
+    (
+        "kill_at",
+        r#""steps": [LED, { "kill_at": { "node": "l", "operation": "+2" } }, { "propose": "x" }, { "assert": { "up": 2 } },
+        { "restart": "l" }, { "assert": { "index": { "of": "l", "which": "last", "equals": 1 } } }]"#,
+    ),
     ("restart", r#""steps": [LED, { "crash": "f" }, { "restart": "f" }, { "assert": { "up": 3 } }]"#),
     (
         "reboot",

@@ -92,7 +92,7 @@ pub struct UnsyncedOperation {
     pub why: Unsynced,
 }
 
-/// Why an operation was not durable at a crash. Only the last one is suspect.
+/// Why an operation was not durable at a crash. Only the last two are suspect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Unsynced {
@@ -102,6 +102,8 @@ pub enum Unsynced {
     BeforeSync,
     /// The program had gone on without a sync, and sent a message.
     NoSync,
+    /// The program was killed before a sync, and has started again with what it had written.
+    AfterKill,
 }
 
 /// What is known about a program before a run.

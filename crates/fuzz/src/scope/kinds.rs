@@ -70,6 +70,8 @@ pub(super) const fn of_step(step: &Step) -> &'static [FaultKind] {
         | Step::Shutdown(_)
         | Step::Reboot(_)
         | Step::CrashAt(_)
+        | Step::Kill(_)
+        | Step::KillAt(_)
         | Step::Disarm(_)
         | Step::SetCrashMode(_) => &[Crashes],
         Step::Pause(_)

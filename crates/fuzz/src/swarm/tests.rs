@@ -27,7 +27,8 @@ fn each_step(steps: &[Step], see: &mut impl FnMut(&Step)) {
 }
 
 /// Verbs that are never drawn, and why.
-const NOT_DRAWN: [(&str, &[&str]); 10] = [
+const NOT_DRAWN: [(&str, &[&str]); 11] = [
+    ("adds something to a crash only for a program with files or sockets", &["kill", "kill_at"]),
     ("needs a whole program", &["stall", "stall_randomly"]),
     ("belongs to the strategy `reactive`", &["provoke", "hold_pending"]),
     (

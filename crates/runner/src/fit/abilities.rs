@@ -42,6 +42,8 @@ pub(super) fn against_step(step: &Step, node: &Declaration) -> Option<&'static s
         Step::Propose(_) | Step::Call(_) | Step::Read(_) if node.lacks_commands() => Some(COMMANDS),
         Step::Crash(_)
         | Step::CrashAt(_)
+        | Step::Kill(_)
+        | Step::KillAt(_)
         | Step::Reboot(_)
         | Step::RestartWith(_)
         | Step::Shutdown(_)

@@ -88,6 +88,8 @@ impl Executor<'_> {
             Step::Pause(nodes) => self.each(step, &nodes.nodes, "", |process| Fault::Pause { process }),
             Step::Resume(nodes) => self.each(step, &nodes.nodes, "", |process| Fault::Resume { process }),
             Step::CrashAt(crash) => self.crash_at(step, crash),
+            Step::Kill(nodes) => self.each(step, &nodes.nodes, "", |process| Fault::Kill { process }),
+            Step::KillAt(kill) => self.kill_at(step, kill),
             Step::Disarm(nodes) => self.disarm(step, nodes),
             Step::SetCrashMode(set) => self.set_crash_mode(step, set),
             Step::HoldTimers(nodes) => self.for_each_node(step, nodes, Driver::hold_timers),

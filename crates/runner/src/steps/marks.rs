@@ -22,6 +22,8 @@ pub(super) const fn mark_kind(step: &Step) -> MarkKind {
         Step::Resume(_) => MarkKind::Lifecycle(FaultKind::Resume),
         Step::Reboot(_) => MarkKind::Reboot,
         Step::RestartWith(_) => MarkKind::RestartWithChanges,
+        Step::Kill(_) => MarkKind::Lifecycle(FaultKind::Kill),
+        Step::KillAt(_) => MarkKind::Fault(FaultKind::Kill),
         Step::CrashAt(_) => MarkKind::Fault(FaultKind::Crash),
         Step::SetCrashMode(_) => MarkKind::Fault(FaultKind::SetCrashMode),
         Step::SetClock(_) => MarkKind::Fault(FaultKind::SetClock),

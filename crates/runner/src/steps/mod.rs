@@ -324,6 +324,7 @@ fn before_nodes(step: &Step) -> String {
         Step::Isolate(_)
         | Step::Reconnect(_)
         | Step::Crash(_)
+        | Step::Kill(_)
         | Step::Restart(_)
         | Step::Reboot(_)
         | Step::Replace(_)

@@ -6,8 +6,8 @@ use crate::build::{clocks, disks};
 use crate::request_tracker::NodeReply;
 use crate::{Executor, Halt, state_of};
 use seaworthy_scenario::{
-    Answer, Crash, CrashAt, CrashPoint, HandOver, Keep, Nodes, OperationRef, SetClock, SetCrashMode, Step,
-    Target, Tick, TimerKind,
+    Answer, Crash, CrashAt, CrashPoint, HandOver, Keep, KillAt, Nodes, OperationRef, SetClock, SetCrashMode,
+    Step, Target, Tick, TimerKind,
 };
 use sim_core::{ClockChange, CrashMode, Fault, ProcessId, Span, Unsynced};
 
@@ -55,32 +55,51 @@ impl Executor<'_> {
 
     pub(super) fn crash_at(&mut self, step: &Step, crash: &CrashAt) -> Result<(), Halt> {
         let process = self.one(step, &crash.node)?;
-        let when = match crash.when {
+        self.arm(step, "crash", process, crash.operation, crash.when)?;
+
+        let kept =
+            crash.keep.as_ref().map(|keep| keep.iter().fold(0, |bits, position| bits | 1 << (position - 1)));
+        kept.map_or(Ok(()), |kept| self.driver.inject(&Fault::KeepAtCrash { process, kept }))
+    }
+
+    pub(super) fn kill_at(&mut self, step: &Step, kill: &KillAt) -> Result<(), Halt> {
+        let process = self.one(step, &kill.node)?;
+        self.arm(step, "kill", process, kill.operation, kill.when)?;
+        self.driver.inject(&Fault::KillInstead { process })
+    }
+
+    /// Sets the crash point of a node.
+    fn arm(
+        &mut self,
+        step: &Step,
+        verb: &str,
+        process: ProcessId,
+        operation: OperationRef,
+        when: CrashPoint,
+    ) -> Result<(), Halt> {
+        let when = match when {
             CrashPoint::Before => sim_core::CrashPoint::Before,
             CrashPoint::Torn => sim_core::CrashPoint::Torn,
             CrashPoint::After => sim_core::CrashPoint::After,
         };
 
-        match crash.operation {
+        match operation {
             OperationRef::Number(operation) => {
                 self.driver.annotate(
                     mark_kind(step),
-                    format_args!("crash node {process} at its storage operation {operation}"),
+                    format_args!("{verb} node {process} at its storage operation {operation}"),
                 );
                 self.driver.inject(&Fault::CrashAt { process, operation, when })?;
             }
             OperationRef::Coming(coming) => {
                 self.driver.annotate(
                     mark_kind(step),
-                    format_args!("crash node {process} at its storage operation {coming} from now"),
+                    format_args!("{verb} node {process} at its storage operation {coming} from now"),
                 );
                 self.driver.inject(&Fault::CrashAtComing { process, coming, when })?;
             }
         }
-
-        let kept =
-            crash.keep.as_ref().map(|keep| keep.iter().fold(0, |bits, position| bits | 1 << (position - 1)));
-        kept.map_or(Ok(()), |kept| self.driver.inject(&Fault::KeepAtCrash { process, kept }))
+        Ok(())
     }
 
     /// Cancels crash points and failures of the disk that have not happened yet.

@@ -227,11 +227,14 @@ steps! {
     Processes "Crashes and pauses" {
         /// Crashes nodes: they lose their memory and, by default, writes that are not durable.
         "crash" Crash(Crash);
+        /// Ends the processes of nodes, but not their machines: they keep what they wrote. A later `crash`
+        /// can still lose what a Go program has not synced. Killed nodes count as `crashed`.
+        "kill" Kill(Nodes);
         /// Starts crashed nodes from their durable state.
         "restart" Restart(Nodes);
         /// Shuts nodes down cleanly: pending writes become durable first. See also `transfer_on_shutdown`.
         "shutdown" Shutdown(Nodes);
-        /// Crashes nodes and restarts them at once. Nodes that are down only start.
+        /// Crashes nodes and restarts them at once. Nodes that have crashed only start.
         "reboot" Reboot(Nodes);
         /// Restarts nodes with other options or another version.
         "restart_with" RestartWith(RestartWith);
@@ -241,7 +244,9 @@ steps! {
         "resume" Resume(Nodes);
         /// Crashes a node at one of its file operations.
         "crash_at" CrashAt(CrashAt);
-        /// Cancels every pending `crash_at`, `fail_write` and `fail_read` of the nodes.
+        /// Kills a node at one of its file operations.
+        "kill_at" KillAt(KillAt);
+        /// Cancels every pending `crash_at`, `kill_at`, `fail_write` and `fail_read` of the nodes.
         "disarm" Disarm(Nodes);
         /// Changes which writes that are not durable survive a crash.
         "set_crash_mode" SetCrashMode(SetCrashMode);

@@ -1,5 +1,6 @@
 //! Steps that crash nodes and set clocks.
 
+use crate::check::Checker;
 use crate::clocks::SetClock;
 use crate::form::{read_forms, schema};
 use crate::shorthand::shorthand;
@@ -124,6 +125,19 @@ pub struct CrashAt {
     pub keep: Option<Vec<u8>>,
 }
 
+/// Kills a node at one of its file operations. It replaces a pending `crash_at`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct KillAt {
+    /// The node. Must be one node.
+    pub node: Target,
+    /// The operation.
+    pub operation: OperationRef,
+    /// When: `before`, `torn` or `after` the operation (default).
+    #[serde(default, skip_serializing_if = "CrashPoint::is_after")]
+    pub when: CrashPoint,
+}
+
 /// Changes which writes that are not durable survive crashes from now on.
 /// At least one of the two fields is required.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -145,12 +159,7 @@ on_nodes!(SetCrashMode, nodes, |set, c| c.wrong_if(set.keep.is_none() && set.tor
     "this changes nothing: expected `keep` or `torn`".to_owned()
 }));
 on_nodes!(CrashAt, node, |crash, c| {
-    let many = crash.node.literal().filter(|nodes| nodes.len() > 1);
-    c.under("node", |c| {
-        c.wrong_if(many.is_some(), || "operations are counted for each node: expected one node".to_owned());
-    });
-    let (OperationRef::Number(number) | OperationRef::Coming(number)) = crash.operation;
-    c.under("operation", |c| c.between(number, 1, 1 << 53));
+    check_operation(&crash.node, crash.operation, c);
     c.under("keep", |c| {
         let Some(keep) = &crash.keep else { return };
         c.each(keep, |c, position| c.between((*position).into(), 1, 64));
@@ -160,3 +169,13 @@ on_nodes!(CrashAt, node, |crash, c| {
         });
     });
 });
+on_nodes!(KillAt, node, |kill, c| check_operation(&kill.node, kill.operation, c));
+
+fn check_operation(node: &Target, operation: OperationRef, c: &mut Checker) {
+    let many = node.literal().filter(|nodes| nodes.len() > 1);
+    c.under("node", |c| {
+        c.wrong_if(many.is_some(), || "operations are counted for each node: expected one node".to_owned());
+    });
+    let (OperationRef::Number(number) | OperationRef::Coming(number)) = operation;
+    c.under("operation", |c| c.between(number, 1, 1 << 53));
+}

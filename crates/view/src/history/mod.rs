@@ -72,6 +72,7 @@ impl Records<'_> {
         let mut clients = BTreeMap::new();
         let mut faults = Vec::new();
         let words = crate::describe::Words::new(self.nodes, false, false);
+        let kills = crate::kills::Kills::among(self.lines);
 
         for (stamp, record) in self.lines {
             oracle.observe(*stamp, record);
@@ -84,7 +85,7 @@ impl Records<'_> {
                     format!("node {process} leads term {term}")
                 }
                 Record::Crashed { process, .. } | Record::Panicked { process, .. } => {
-                    format!("{} crashes", words.name(*process))
+                    format!("{} {}", words.name(*process), kills.verb(*stamp))
                 }
                 Record::Booted { process, life: 2.. } => format!("{} restarts", words.name(*process)),
                 Record::Paused { process } => format!("{} is paused", words.name(*process)),

@@ -203,7 +203,9 @@ pub(super) fn describe(
         Record::Booted { process, .. } => {
             begin(format!("{} restarts", name(process)), Some(*process), true);
         }
-        Record::Crashed { process, .. } => begin(format!("{} crashes", name(process)), None, true),
+        Record::Crashed { process, .. } => {
+            begin(format!("{} {}", name(process), words.kills.verb(stamp)), None, true)
+        }
         Record::Panicked { process, report, .. } => {
             let death = death_phrase(report.kind, &inert(&report.message, words.ascii), Tense::Present);
             begin(format!("{} {death}", name(process)), None, true);

@@ -124,6 +124,7 @@ const fn has_sentence(fault: &Fault) -> bool {
             | Fault::Partition { .. }
             | Fault::Heal
             | Fault::Crash { .. }
+            | Fault::Kill { .. }
             | Fault::Restart { .. }
             | Fault::Pause { .. }
             | Fault::Resume { .. }
@@ -230,6 +231,7 @@ impl RowCollector<'_> {
         let verb = match record {
             Record::Booted { life: 1, .. } => ["starts", "start"],
             Record::Booted { .. } => RESTARTS,
+            Record::Crashed { .. } if self.words.kills.has(stamp) => ["is killed", "are killed"],
             Record::Crashed { synced_lost: 0, .. } => CRASHES,
             Record::Paused { .. } => ["is paused", "are paused"],
             Record::Resumed { .. } => ["resumes", "resume"],

@@ -60,6 +60,7 @@ fn fate(one: &UnsyncedOperation) -> String {
         Unsynced::DuringSync => "its sync had not ended",
         Unsynced::BeforeSync => "the crash came before any sync",
         Unsynced::NoSync => "the node sent messages without a sync",
+        Unsynced::AfterKill => "the node was killed, and restarted with it still unsynced",
     };
     format!("{what}; {why}")
 }
@@ -122,7 +123,7 @@ impl<'a> LossyCrash<'a> {
     /// Returns whether such an operation was torn, or lost without a sync.
     fn may_matter(&self, one: &UnsyncedOperation) -> bool {
         self.is_lasting(one)
-            && (is_torn(one) || (one.survival, one.why) == (Survival::Lost, Unsynced::NoSync))
+            && (is_torn(one) || (one.survival == Survival::Lost && one.why >= Unsynced::NoSync))
     }
 
     /// Returns whether it may have done harm.

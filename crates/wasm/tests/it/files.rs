@@ -35,6 +35,33 @@ fn each_fault_of_a_disk_reaches_the_files() {
 }
 
 #[test]
+fn a_full_disk_takes_a_part_of_a_write_and_all_that_was_allocated() {
+    let after = |words: &str| {
+        printed(&format!(r#"{{ "fill_disk": {{ "nodes": 0, "free": 8192 }} }}, {}"#, command(words)))
+    };
+    assert_eq!(
+        after("file 10000 write size")[1..],
+        ["write [8192 write /data: no space left on device]", "size 8192"]
+    );
+    assert_eq!(
+        after("file 8193 allocate 8192 allocate write")[1..],
+        ["allocate no space left on device", "allocate <nil>", "write [8192 <nil>]"]
+    );
+}
+
+#[test]
+fn a_limit_of_the_simulator_is_an_error_of_the_tool() {
+    for (words, text) in [
+        ("file 1025 scatter", "more than 64 MiB of data"),
+        ("file 4096 map-writable", "a shared writable mapping"),
+        ("file 10000000000 map 30000000 allocate", "grows beyond 20 MiB"),
+        ("file 200000000 allocate map", "more than 128 MiB of mapped memory"),
+    ] {
+        on_one_node("run s.json", &command(words)).ends(3, &["example.com/linux", text]);
+    }
+}
+
+#[test]
 fn an_explanation_shows_what_a_crash_kept_and_is_the_same_twice() {
     let crash = r#"{ "crash_at": { "node": 0, "operation": "+2", "when": "torn" } }"#;
     let steps = format!(

@@ -3,6 +3,7 @@
 mod command_line;
 mod files;
 mod hashicorp;
+mod kills;
 mod labs;
 mod linux;
 mod messages;

@@ -17,6 +17,9 @@ use std::collections::BTreeSet;
 /// The bytes that a disk overwrites at once.
 const SECTOR: u64 = 512;
 
+/// The bytes that the operating system copies at once.
+const PAGE: u64 = 4_096;
+
 /// What a sync is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Scope {
@@ -140,6 +143,31 @@ impl Tree {
             }
         }
         true
+    }
+
+    /// Ends the system call in which the process is killed. `last` is the number of its last operation.
+    pub(in crate::disk) fn kill(&mut self, kill: &Crash<'_>, last: u64) {
+        if let Some(PendingChange { number, change: Change::Write { offset, bytes }, .. }) =
+            self.pending.last_mut()
+            && kill.torn == Some(*number)
+        {
+            let end = *offset + kill.part_of(*number, bytes.len()) as u64;
+            bytes.truncate(position((end - end % PAGE).saturating_sub(*offset)));
+            if bytes.is_empty() {
+                self.pending.pop();
+            }
+        }
+
+        // A sync that is still listed has not begun.
+        if let Some((number, scope)) = self.bound_sync.take()
+            && (last < number || self.syncs.contains_key(&number))
+            && self.pending.last().is_some_and(|write| write.number + 1 == number)
+        {
+            self.syncs.insert(number, scope);
+            self.end_sync(number, SyncOutcome::Honest);
+        }
+        self.syncs.clear();
+        self.last_crash.clear();
     }
 
     /// Stores what a crash leaves of a write whose first `bytes` survive.

@@ -330,9 +330,13 @@ impl Tree {
         }
     }
 
-    /// Lets the process read what is durable. Nothing is pending.
+    /// Lets the process read what is durable or pending. The data of a failed sync are neither: after a kill,
+    /// no program could find out that it must not rely on them.
     pub(super) fn reload(&mut self) {
         self.current.clone_from(&self.durable);
+        for one in &self.pending {
+            self.current.apply(one.inode, &one.change);
+        }
         self.keep_only([]);
     }
 }

@@ -133,15 +133,20 @@ fn a_new_file_needs_a_sync_of_its_directory_only_if_syncs_are_strict() {
 }
 
 #[test]
-fn a_rename_is_atomic_and_needs_both_syncs() {
+fn a_rename_is_atomic_and_needs_both_syncs_if_they_are_strict() {
     let mut fixture = TestTree::new();
     fixture.stored("log", "old");
     let new = fixture.create(Inode::ROOT, "new", false);
     fixture.write(new, 0, "new");
     fixture.rename(new, "new", Some("log"));
     assert_eq!(fixture.outcomes(ANY), ["log=", "log=new", "log=old", "log=old new=", "log=old new=new"]);
-    fixture.sync(new);
-    assert_eq!(fixture.outcomes(ANY), ["log=new", "log=old new=new"]);
+
+    let mut common = fixture.clone();
+    common.sync(new);
+    assert_eq!(common.outcomes(ANY), ["log=new"]);
+
+    fixture.sync_with(new, true, SyncOutcome::Honest);
+    assert_eq!(fixture.outcomes(ANY), ["log=new", "log=old", "log=old new=new"]);
     fixture.sync(Inode::ROOT);
     assert_eq!(fixture.outcomes(ANY), ["log=new"]);
 }
@@ -190,6 +195,48 @@ fn an_append_tears_anywhere_and_an_overwrite_between_sectors() {
     fixture.write(file, 100, &"n".repeat(1_000));
     let new: BTreeSet<usize> = fixture.outcomes(TORN).iter().map(|text| text.matches('n').count()).collect();
     assert_eq!(new, BTreeSet::from([0, 412, 924, 1_000]));
+}
+
+#[test]
+fn a_sector_keeps_its_writes_in_order_and_two_sectors_need_not() {
+    let mut fixture = TestTree::new();
+    let file = fixture.stored("a", &".".repeat(1_024));
+    fixture.write(file, 510, "AAAA");
+    fixture.write(file, 514, "BB");
+    fixture.write(file, 1_024, "C");
+
+    let outcomes = BTreeSet::from_iter(fixture.outcomes(ANY).iter().map(|text| text[2..].replace('.', "")));
+    assert_eq!(Vec::from_iter(outcomes), ["", "AAAA", "AAAABB", "AAAABBC", "AAAAC", "AABB", "AABBC", "C"]);
+}
+
+#[test]
+fn a_sparse_file_reads_like_a_dense_one_and_takes_the_room_that_it_announces() {
+    let stream = &mut RandomStream::new(1, "sparse", 0);
+    let mut sparse = super::Bytes::default();
+    let mut dense = Vec::new();
+
+    for round in 1..=u8::MAX {
+        let [offset, count, room] = [400_000, 100_000, 100_000].map(|bound| stream.below(bound));
+        let [start, length] = [offset, count].map(super::contents::position);
+        let fitting = sparse.fitting(offset, length, room);
+        let growth = sparse.growth(offset, fitting as u64);
+        assert!(growth <= room && (fitting == length || sparse.growth(offset, fitting as u64 + 1) > room));
+
+        let before = sparse.room_used();
+        sparse.write(offset, &vec![round; fitting]);
+        assert_eq!(sparse.room_used(), before + growth);
+        if fitting > 0 {
+            dense.resize(dense.len().max(start + fitting), 0);
+            dense[start..start + fitting].fill(round);
+        }
+
+        if round % 4 == 0 {
+            sparse.resize(2 * count);
+            sparse.allocate(room, true);
+            dense.resize(2 * length, 0);
+        }
+        assert!(sparse.read(0, u64::MAX) == dense, "round {round}");
+    }
 }
 
 #[test]

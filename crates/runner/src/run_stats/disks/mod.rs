@@ -237,6 +237,8 @@ impl Disks {
             | Fault::Clog { .. }
             | Fault::SetQuality { .. }
             | Fault::Crash { .. }
+            | Fault::Kill { .. }
+            | Fault::KillInstead { .. }
             | Fault::Restart { .. }
             | Fault::Pause { .. }
             | Fault::Resume { .. }

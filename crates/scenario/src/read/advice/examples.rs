@@ -40,6 +40,8 @@ const STEPS: &[(&str, &str)] = &[
     ("pin", "{ \"election_timeout\": { \"node\": 0, \"delays\": [\"150ms\"] } }"),
     ("unpin", "0"),
     ("crash", "\"leader\""),
+    ("kill", "\"leader\""),
+    ("kill_at", "{ \"node\": 0, \"operation\": \"next\" }"),
     ("restart", "\"crashed\""),
     ("shutdown", "0"),
     ("reboot", "0"),

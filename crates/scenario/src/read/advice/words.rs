@@ -9,11 +9,8 @@ const OTHERS: &[(&str, &str)] = &[
     ("until", "waituntil waitfor await eventually rununtil wait awaituntil"),
     ("assert", "check verify ensure expect require assertthat"),
     ("always", "never invariant holds during throughout"),
-    (
-        "crash",
-        "kill killnode crashnode die terminate fail failnode sigkill poweroff replicacrash startkill \
-         stopnode",
-    ),
+    ("crash", "crashnode die terminate fail failnode poweroff replicacrash stopnode"),
+    ("kill", "killnode sigkill startkill"),
     ("restart", "start startnode boot recover revive up restartnode replicarestart startdb"),
     ("reboot", "bounce bouncenode killandrestart crashandrestart"),
     ("shutdown", "stopnode gracefulstop close exit terminate sigterm"),
@@ -227,7 +224,7 @@ mod tests {
     fn words_of_other_tools_lead_to_ours() {
         let verbs: Vec<&str> = Step::verbs().collect();
         for (word, our) in [
-            ("kill", "crash"),
+            ("sigkill", "kill"),
             ("wait", "sleep"),
             ("start-partition", "partition"),
             ("clog_node", "isolate"),
@@ -242,6 +239,6 @@ mod tests {
         }
         assert_eq!(best("frobnicate", &verbs), None);
         assert_eq!(same("drop-pending", &verbs), Some("drop_pending"));
-        assert_eq!(same("kill", &verbs), None);
+        assert_eq!(same("sigkill", &verbs), None);
     }
 }

@@ -64,6 +64,10 @@ impl Files {
     /// Records what the last crash has left of the operations that were not durable, unless it has kept all.
     pub(super) fn report_crash(fx: Fx<'_, '_>) {
         let id = fx.id();
+        if fx.tree().oldest_pending().is_some() {
+            return fx.notebook::<Notebook>().file_operations.entry(id).or_default().note_kill();
+        }
+
         let operations = fx.notebook::<Notebook>().file_operations.remove(&id).unwrap_or_default();
         let unsynced = operations.after_crash(fx.tree().last_crash());
         if !unsynced.is_empty() {

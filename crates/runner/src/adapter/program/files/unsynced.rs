@@ -15,6 +15,8 @@ pub(in crate::adapter::program) struct Operations {
     synced: u64,
     /// The number of the last operation before the last message.
     sent: u64,
+    /// The number of the last operation before the last kill.
+    killed: u64,
 }
 
 impl Operations {
@@ -37,11 +39,17 @@ impl Operations {
         self.sent = self.pending.last_key_value().map_or(self.sent, |(last, _)| *last);
     }
 
+    /// Notes that the node starts after a kill, with operations that are still not durable.
+    pub(super) fn note_kill(&mut self) {
+        self.killed = self.pending.last_key_value().map_or(self.killed, |(last, _)| *last);
+    }
+
     /// Returns the operations from the first that a crash has lost or torn.
     pub(super) fn after_crash(mut self, fates: &[Fate]) -> Vec<UnsyncedOperation> {
         let unsynced = fates.iter().skip_while(|fate| fate.survival == Survival::Kept).filter_map(|fate| {
             let (operation, has_sent) = self.pending.remove(&fate.operation)?;
             let why = match fate.had_sync {
+                _ if operation.number <= self.killed => Unsynced::AfterKill,
                 true if !has_sent => Unsynced::DuringSync,
                 false if operation.number > self.sent => Unsynced::BeforeSync,
                 _ => Unsynced::NoSync,

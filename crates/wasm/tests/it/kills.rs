@@ -1,0 +1,79 @@
+//! What a kill keeps of a program's files, and Bolt under kills and power losses.
+
+use crate::linux::{command, on_one_node, printed};
+use crate::support::{bulk, go};
+
+const BOLT: &str = "crates/wasm/tests/bolt";
+const RESTART: &str = r#"{ "restart": 0 }"#;
+const REBOOT: &str = r#"{ "reboot": 0 }"#;
+
+fn kill_at(operation: u32, when: &str) -> String {
+    format!(r#"{{ "kill_at": {{ "node": 0, "operation": "+{operation}", "when": "{when}" }} }}"#)
+}
+
+/// Returns what the node finds in its file at each restart. The file begins with a durable `a`.
+fn found(steps: &[&str]) -> Vec<String> {
+    let lines = printed(&format!("{}, {}", command("a"), steps.join(", ")));
+    lines[1..]
+        .iter()
+        .filter_map(|line| Some(line.strip_prefix("found [")?.split_once(']')?.0.into()))
+        .collect()
+}
+
+#[test]
+fn a_kill_keeps_a_write_which_a_crash_loses_until_it_is_synced() {
+    let killed = format!("{}, {}", kill_at(2, "before"), command("b"));
+    assert_eq!(found(&[&killed, RESTART, r#"{ "kill": 0 }"#, RESTART, REBOOT]), ["ab", "ab", "a"]);
+    assert_eq!(found(&[&killed, r#"{ "crash": 0 }"#, RESTART]), ["a"]);
+
+    for (sync, left) in [("file sync", "ab"), ("file sync-all", "ab"), ("file sync-range", "a")] {
+        assert_eq!(found(&[&killed, RESTART, &command(sync), REBOOT]), ["ab", left], "{sync}");
+    }
+}
+
+#[test]
+fn a_kill_interrupts_neither_a_sync_nor_a_synchronous_write() {
+    assert_eq!(found(&[r#"{ "hold_writes": 0 }"#, &command("b"), r#"{ "kill": 0 }"#, REBOOT]), ["ab"]);
+
+    for (operation, when, left) in
+        [(1, "before", "a"), (1, "after", "as"), (2, "before", "as"), (3, "torn", "as")]
+    {
+        let steps = [&kill_at(operation, when), &command("file write-through"), RESTART, REBOOT];
+        assert_eq!(found(&steps), [left, left], "{when} {operation}");
+    }
+}
+
+#[test]
+fn nothing_can_be_read_after_a_kill_that_no_sync_would_store() {
+    let fail = r#"{ "fail_write": { "nodes": 0, "what": "fsync" } }"#;
+    assert_eq!(found(&[fail, &kill_at(3, "after"), &command("b"), RESTART]), ["a"]);
+}
+
+#[test]
+fn a_kill_cuts_a_write_between_two_pages() {
+    let steps = [&kill_at(2, "torn"), &command("file 400000 write"), RESTART, &command("file size")];
+    let size: u32 =
+        printed(&steps.join(", ")).last().unwrap().strip_prefix("size ").unwrap().parse().unwrap();
+    assert!(size > 0 && size.is_multiple_of(4_096), "{size}");
+}
+
+#[test]
+fn views_tell_a_kill_from_a_crash_and_are_the_same_twice() {
+    let steps =
+        [&kill_at(2, "after"), &command("b"), RESTART, REBOOT, r#"{ "assert": "single_leader" }"#].join(", ");
+    let texts = ["node 0 is killed", "node 0 crashes", "lost; the node was killed, and restarted"];
+
+    on_one_node("run s.json --width 200", &steps).ends(1, &texts);
+    let explain = || on_one_node("explain s.json --quick", &steps).ends(0, &texts).stdout;
+    assert_eq!(explain(), explain());
+}
+
+#[test]
+fn bolt_loses_no_committed_transaction_unless_it_does_not_sync() {
+    go(BOLT, &format!("run faults.json --seeds 0..{}", bulk(50, 10_000))).ends(0, &["PASS"]);
+    go(BOLT, "run faults.json --seeds 0..20 --mutation no_sync").ends(1, &["no_panic"]);
+
+    go(BOLT, "run power_loss.json").ends(0, &["PASS"]);
+    go(BOLT, "run power_loss.json --mutation no_sync")
+        .ends(1, &["node 0 crashes", "Bolt has lost a transaction"]);
+}
