@@ -140,7 +140,7 @@ pub(super) fn messages_match_logs(evidence: &Evidence) -> Option<Finding> {
         let Record::Sent { id, facts, .. } = record else { continue };
         match *facts {
             // Messages of the node's own kinds may carry entries or acknowledge them.
-            MessageFacts::Other { .. } => return None,
+            MessageFacts::Other { .. } | MessageFacts::Tcp(_) => return None,
             MessageFacts::AppendEntries { prev_index, prev_term, entries, .. }
                 if id.to == follower && entries > 0 =>
             {

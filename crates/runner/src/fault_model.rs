@@ -184,9 +184,9 @@ impl Driver<'_> {
             let EventKind::Message { id, facts } = &event.what else { return false };
             match facts {
                 // A message of the node's own kind may be either.
-                MessageFacts::RequestVoteResponse { granted: true, .. } | MessageFacts::Other { .. } => {
-                    id.from == node || id.to == node
-                }
+                MessageFacts::RequestVoteResponse { granted: true, .. }
+                | MessageFacts::Other { .. }
+                | MessageFacts::Tcp(_) => id.from == node || id.to == node,
                 MessageFacts::RequestVote { .. }
                 | MessageFacts::AppendEntriesAccepted { .. }
                 | MessageFacts::InstallSnapshotResponse { .. } => id.from == node,

@@ -43,6 +43,8 @@ pub(super) struct Words {
     commands: BTreeMap<Hash64, String>,
     /// The heartbeats that were not delivered. The record of a loss has only the id of its message.
     heartbeats: BTreeSet<MessageId>,
+    /// The segments of TCP, for the same reason. A copy can be lost after the delivery.
+    segments: BTreeMap<MessageId, MessageFacts>,
     /// The content of writes, for the record that reports them as durable.
     writes: BTreeMap<(ProcessId, WriteId), Vec<String>>,
 }
@@ -66,6 +68,7 @@ impl Words {
             kills: crate::kills::Kills::default(),
             commands: BTreeMap::new(),
             heartbeats: BTreeSet::new(),
+            segments: BTreeMap::new(),
             writes: BTreeMap::new(),
         }
     }
@@ -101,6 +104,9 @@ impl Words {
         match record {
             Record::Sent { id, facts: MessageFacts::AppendEntries { entries: 0, .. }, .. } => {
                 self.heartbeats.insert(*id);
+            }
+            Record::Sent { id, facts: facts @ MessageFacts::Tcp(_), .. } => {
+                self.segments.insert(*id, *facts);
             }
             Record::Sent { id, .. } | Record::Delivered { id, .. } => {
                 self.heartbeats.remove(id);
@@ -230,6 +236,9 @@ impl Words {
 
     /// Returns the name of a message of which only the id is known.
     fn named(&self, id: &MessageId) -> String {
+        if let Some(segment) = self.segments.get(&id.original()) {
+            return self.facts(segment);
+        }
         let is_heartbeat = self.heartbeats.contains(&id.original());
         let kind = if is_heartbeat { "heartbeat".to_string() } else { named_kind(id.kind) };
         let has_term = self.full && !self.is_client(id.from) && !self.is_client(id.to);

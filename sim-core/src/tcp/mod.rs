@@ -124,6 +124,7 @@ pub struct Header {
 
 /// What a segment does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 pub enum SegmentKind {
     /// It asks for a connection (SYN).
     Connect,

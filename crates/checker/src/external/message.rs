@@ -108,6 +108,7 @@ pub(super) fn write(facts: &MessageFacts, line: &mut Map<String, Value>) {
         | MessageFacts::ReadIndexResponse { .. }
         | MessageFacts::Forward { .. }
         | MessageFacts::Other { .. }
+        | MessageFacts::Tcp(_)
         | MessageFacts::ClientRequest { .. }
         | MessageFacts::ClientReply { .. } => json!({}),
     };

@@ -176,7 +176,7 @@ impl FlowControl {
                 }
             }
             // It may be a rejection, or acknowledge everything.
-            MessageFacts::Other { .. } => {
+            MessageFacts::Other { .. } | MessageFacts::Tcp(_) => {
                 if let Some(stream) = self.streams.get_mut(id.from.index()) {
                     stream.reasons += 1;
                     stream.forget_in_flight();

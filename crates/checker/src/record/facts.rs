@@ -2,6 +2,7 @@
 
 use super::KindName;
 use serde::{Deserialize, Serialize};
+use sim_core::tcp::SegmentKind;
 use sim_core::{Digest, Encode, ProcessId};
 
 /// The facts about a message.
@@ -149,6 +150,8 @@ pub enum MessageFacts {
         /// The sender's term; 0 if the message has none.
         term: u64,
     },
+    /// A segment of TCP that begins no reported call. Its kind of message is `Other`.
+    Tcp(SegmentKind),
 }
 
 /// A node's answer to a client.
@@ -213,11 +216,11 @@ impl MessageFacts {
             Self::Forward { .. } => 11,
             Self::ClientRequest { .. } => 12,
             Self::ClientReply { .. } => 13,
-            Self::Other { .. } => 14,
+            Self::Other { .. } | Self::Tcp(_) => 14,
         }
     }
 
-    /// Returns the term in the message, or 0 for messages between clients and nodes.
+    /// Returns the term in the message, or 0 if it has none.
     #[must_use]
     pub const fn term(&self) -> u64 {
         match *self {
@@ -235,7 +238,7 @@ impl MessageFacts {
             | Self::ReadIndexResponse { term, .. }
             | Self::Forward { term, .. }
             | Self::Other { term, .. } => term,
-            Self::ClientRequest { .. } | Self::ClientReply { .. } => 0,
+            Self::ClientRequest { .. } | Self::ClientReply { .. } | Self::Tcp(_) => 0,
         }
     }
 }
@@ -303,6 +306,7 @@ impl MessageFacts {
                 digest.pair(15, term);
                 digest.text(kind.as_str());
             }
+            Self::Tcp(kind) => digest.pair(16, kind as u64),
             Self::ClientReply { number, reply } => {
                 digest.pair(14, number);
                 match reply {

@@ -7,6 +7,7 @@ use crate::record::{Action, Bytes, Call, MESSAGE_KINDS, MessageFacts, Outcome, R
 use crate::violation::node_list;
 use crate::violation::old_texts;
 use seaworthy_text::{inert, quoted, short};
+use sim_core::tcp::SegmentKind;
 use sim_core::{DeathKind, ProcessId};
 
 /// The most items that a list spells out.
@@ -119,6 +120,17 @@ pub enum Fields {
     All,
 }
 
+const fn named_segment(kind: SegmentKind) -> &'static str {
+    match kind {
+        SegmentKind::Connect => "TCP connect",
+        SegmentKind::Accept => "TCP accept",
+        SegmentKind::Data => "TCP data",
+        SegmentKind::Window => "TCP window update",
+        SegmentKind::Close => "TCP close",
+        SegmentKind::Reset => "TCP reset",
+    }
+}
+
 impl MessageFacts {
     /// Describes the message: a request by its name in Raft, and an answer by what its sender does.
     #[must_use]
@@ -143,6 +155,7 @@ impl MessageFacts {
             Self::ClientReply { number, reply } => {
                 return format!("answers request {number} ({})", replied(reply));
             }
+            Self::Tcp(kind) => return named_segment(kind).to_string(),
             Self::Other { kind, term: 0 } => return kind.as_str().to_string(),
             Self::Other { kind, .. } => kind.as_str().to_string(),
             _ => named_kind(self.kind()),

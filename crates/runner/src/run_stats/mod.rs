@@ -225,10 +225,12 @@ impl StatsCollector {
 }
 
 /// Whether a message is a heartbeat or the response to one.
-const fn is_heartbeat(facts: &MessageFacts) -> bool {
+const fn may_be_heartbeat(facts: &MessageFacts) -> bool {
     matches!(
         facts,
-        MessageFacts::AppendEntries { entries: 0, .. } | MessageFacts::AppendEntriesAccepted { .. }
+        MessageFacts::AppendEntries { entries: 0, .. }
+            | MessageFacts::AppendEntriesAccepted { .. }
+            | MessageFacts::Tcp(_)
     )
 }
 
@@ -274,7 +276,7 @@ impl Observer<MessageFacts, Note> for StatsCollector {
                 if let Some((nodes, heard)) = &mut self.quiet
                     && nodes.contains(&id.from)
                     && nodes.contains(&id.to)
-                    && !is_heartbeat(facts)
+                    && !may_be_heartbeat(facts)
                 {
                     *heard += 1;
                 }

@@ -310,7 +310,7 @@ impl Traffic {
                         link.installs += u64::from(installed)
                     }
                     other if other == MessageFacts::other("Error", 0) => link.errors += 1,
-                    MessageFacts::Other { .. } => link.unknown += 1,
+                    MessageFacts::Other { .. } | MessageFacts::Tcp(_) => link.unknown += 1,
                     _ => {}
                 }
             }

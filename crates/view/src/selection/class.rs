@@ -3,6 +3,7 @@
 use seaworthy_checker::record::timers::ELECTION;
 use seaworthy_checker::record::{Directive, MessageFacts, Note, ProgramNote, Record, Role, StepResult};
 use sim_core::record::MarkKind;
+use sim_core::tcp::SegmentKind;
 use sim_core::{ClockChange, Fault};
 
 /// What a record is to a reader.
@@ -90,6 +91,7 @@ pub(crate) enum Class {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Traffic {
     Heartbeat,
+    /// An acknowledgement, or bytes of TCP: both matter only if they have an effect.
     Acknowledgement,
     /// Entries, or a message of an unknown kind.
     Payload,
@@ -219,7 +221,8 @@ impl Traffic {
     const fn of(facts: &MessageFacts) -> Self {
         match facts {
             MessageFacts::AppendEntries { entries: 0, .. } => Self::Heartbeat,
-            MessageFacts::AppendEntriesAccepted { .. } => Self::Acknowledgement,
+            MessageFacts::Tcp(SegmentKind::Reset) => Self::Upkeep,
+            MessageFacts::AppendEntriesAccepted { .. } | MessageFacts::Tcp(_) => Self::Acknowledgement,
             MessageFacts::AppendEntries { .. } | MessageFacts::Other { .. } => Self::Payload,
             MessageFacts::RequestVoteResponse { .. }
             | MessageFacts::PreVoteResponse { .. }

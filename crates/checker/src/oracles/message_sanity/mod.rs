@@ -234,6 +234,7 @@ impl MessageSanity {
                 | MessageFacts::ReadIndexResponse { index: None, .. }
                 | MessageFacts::Forward { .. }
                 | MessageFacts::Other { .. }
+                | MessageFacts::Tcp(_)
                 | MessageFacts::ClientRequest { .. }
                 | MessageFacts::ClientReply { .. } => true,
             }
@@ -293,6 +294,7 @@ const fn binds(facts: &MessageFacts) -> bool {
         | MessageFacts::ReadIndexResponse { index: None, .. }
         | MessageFacts::Forward { .. }
         | MessageFacts::Other { .. }
+        | MessageFacts::Tcp(_)
         | MessageFacts::ClientRequest { .. }
         | MessageFacts::ClientReply { .. } => false,
         MessageFacts::RequestVote { .. }

@@ -314,6 +314,7 @@ impl Moment<'_> {
             | MessageFacts::ReadIndexResponse { index: None, .. }
             | MessageFacts::Forward { .. }
             | MessageFacts::Other { .. }
+            | MessageFacts::Tcp(_)
             | MessageFacts::ClientRequest { .. }
             | MessageFacts::ClientReply { .. } => false,
         }

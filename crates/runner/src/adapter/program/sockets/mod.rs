@@ -1,4 +1,4 @@
-//! The TCP connections of a program, and the calls that it reports on them. [`sim_core::tcp`] moves the bytes.
+//! The connections of a program, and the calls that it reports on them. [`sim_core::tcp`] moves the bytes.
 //!
 //! A reported request or reply is a [`Packet`] without bytes. It travels as the tag of the next write.
 
@@ -11,7 +11,7 @@ use super::process::Fx;
 use crate::adapter::Message;
 use seaworthy_checker::record::MessageFacts;
 use sim_core::Label;
-use sim_core::tcp::{Header, SegmentKind, SocketId};
+use sim_core::tcp::{Header, SocketId};
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
@@ -26,20 +26,9 @@ impl Segment {
     pub(in crate::adapter) fn new(header: Header, tag: Option<&Message>) -> Self {
         let (facts, epoch) = match tag {
             Some(Message::Program(packet)) => (packet.facts(), packet.facts().term()),
-            _ => (MessageFacts::other(name_of(header.kind), 0), header.epoch),
+            _ => (MessageFacts::Tcp(header.kind), header.epoch),
         };
         Self { facts, label: Label { kind: facts.kind(), epoch, bytes: header.bytes } }
-    }
-}
-
-const fn name_of(kind: SegmentKind) -> &'static str {
-    match kind {
-        SegmentKind::Connect => "TcpConnect",
-        SegmentKind::Accept => "TcpAccept",
-        SegmentKind::Data => "TcpData",
-        SegmentKind::Window => "TcpWindow",
-        SegmentKind::Close => "TcpClose",
-        SegmentKind::Reset => "TcpReset",
     }
 }
 
