@@ -19,6 +19,7 @@ type Method struct {
 	name             string
 	arguments, reply reflect.Type
 	run              func(arguments []byte) (reply any, err error)
+	isObserved       bool
 }
 
 // Name returns the name by which [Call] knows the method.
@@ -31,7 +32,7 @@ func newMethod(name string, arguments, reply reflect.Type, run func([]byte) (any
 	// A node starts from the memory that init functions leave, so this is done only once.
 	codecOf(arguments)
 	codecOf(reply)
-	return Method{name, arguments, reply, run}
+	return Method{name, arguments, reply, run, false}
 }
 
 // Handle returns a method with this name. An error goes to the caller in place of the reply.

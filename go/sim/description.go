@@ -40,6 +40,7 @@ func describe() {
 		field{"bugs", records(p.Bugs, describeBug)},
 		field{"files", writer{}.text(nameOfFiles(p.Files))},
 		field{"real_parts", writer{}.text(p.RealParts)},
+		field{"has_sockets", writer{}.flag(hasSockets(p))},
 		field{"lacks", writer{}.texts(p.Lacks)},
 		field{"has_course_faults", writer{}.flag(p.CourseFaults)},
 		field{"is_lab", writer{}.flag(p.IsLab)},

@@ -3,6 +3,7 @@ package sim
 import (
 	"errors"
 	"math"
+	"slices"
 	"strconv"
 	"syscall"
 
@@ -15,7 +16,14 @@ func Host(id int) string { return "node" + strconv.Itoa(id) }
 // Observed returns a method that the program serves over its own connections, with the types of its request and its reply.
 // Report each of its calls with [ReportRequest] and [ReportReply].
 func Observed[A, R any](name string) Method {
-	return Handle(name, func(*A, *R) error { return errors.New("sim: the method " + name + " is only observed") })
+	method := Handle(name, func(*A, *R) error { return errors.New("sim: the method " + name + " is only observed") })
+	method.isObserved = true
+	return method
+}
+
+// hasSockets reports whether the nodes of a program must have their own way to talk.
+func hasSockets(p *Program) bool {
+	return len(p.Methods) == 0 || slices.ContainsFunc(p.Methods, func(method Method) bool { return method.isObserved })
 }
 
 // ReportRequest says that the next write to conn, a *net.TCPConn, begins a request for one of [Program.Methods]. The checks then

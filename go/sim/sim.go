@@ -4,6 +4,7 @@
 // in an init function, and gives the Raft a network and a disk:
 //
 //   - [Call] makes a call to another node, and [Program.Methods] serves it.
+//   - The package net works on the simulated network: see [Host] and [ReportRequest].
 //   - The package os works on the simulated disk: see [Program.Files]. [Write] and [Read] are a simpler store.
 //   - [Program.Propose] gets commands, and [Applied] reports each one when it is committed.
 //   - [Snapshot] and [Restored] take and install snapshots.
@@ -20,14 +21,14 @@ import (
 	"seaworthy/internal/host"
 )
 
-// Program describes a Raft. Name, Start, Methods and Propose are required.
+// Program describes a Raft. Name, Start and Propose are required, and Methods or Status.
 type Program struct {
 	// Name and Version stand in reports. Each has up to 64 letters, digits and . _ + -. The version defaults to "0".
 	Name, Version string
 
 	// Start creates the Raft from its files, or from what [Read] returns. It may block; calls and proposals wait until it has returned.
 	Start func(Node)
-	// Methods are what other nodes can [Call]. See [MethodsOf] and [Handle].
+	// Methods are what other nodes can [Call]. See [MethodsOf] and [Handle], and [Observed] for your own transport.
 	Methods []Method
 	// Propose hands a command to the Raft, and may block. It returns [ErrNotLeader] or [ErrBusy] only if the command can never be
 	// applied. After any other result, the simulator waits for [Applied].
@@ -82,7 +83,7 @@ type Files int
 // The kinds of file system.
 const (
 	NoFiles     Files = iota // The Raft needs no files after a crash.
-	CommonFiles              // The sync of a new file also stores its name, as on ext4, XFS and Btrfs.
+	CommonFiles              // The sync of a file also stores its new name, as on ext4, XFS and Btrfs.
 	StrictFiles              // Only the sync of its directory does, which is all that POSIX promises.
 )
 

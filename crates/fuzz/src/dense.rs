@@ -70,7 +70,7 @@ impl Happening {
 
 /// Returns whether a kill can leave a node or its peers in a state that no crash does.
 fn has_kills(node: &Declaration) -> bool {
-    node.abilities().storage == Storage::OwnFiles
+    node.abilities().storage == Storage::OwnFiles || node.abilities().has_sockets
 }
 
 struct Drawing {

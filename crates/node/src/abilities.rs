@@ -13,6 +13,8 @@ pub struct Abilities {
     pub can_stall: bool,
     /// It reports nothing. Its records are inferred, and may be late or missing.
     pub has_inferred_records: bool,
+    /// It talks over its own connections, so its peers can tell a kill from a crash.
+    pub has_sockets: bool,
     /// To run or copy it costs so much that searches make few runs.
     pub is_costly: bool,
     /// Any edit of its code can change the run of a seed, and the source lines in a capsule.

@@ -20,6 +20,8 @@ pub struct Program {
     pub recognition: Recognition,
     /// Whether it keeps its state in files.
     pub has_files: bool,
+    /// Whether its nodes talk over their own connections.
+    pub has_sockets: bool,
     /// The parts, with files, that replace its stand-ins if a scenario has [`Program::REAL_PARTS`].
     pub real_parts: Option<String>,
     /// Whether it is half done, and only elects leaders.
@@ -45,6 +47,7 @@ impl Program {
             has_inferred_records: true,
             is_costly: true,
             is_sensitive_to_edits: true,
+            has_sockets: self.has_sockets,
             makes_calls: true,
             needs_three_voters: true,
             owns_bugs: true,

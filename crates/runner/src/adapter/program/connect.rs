@@ -138,6 +138,7 @@ fn program(description: &Description<'_>) -> Result<Program, ConnectError> {
     program.timing = own_timing(&description.timing)?;
     program.bugs.clone_from(&description.bugs);
     program.has_files = description.files != FileSystem::None;
+    program.has_sockets = description.has_sockets;
     program.has_course_faults = description.has_course_faults;
     program.real_parts = Some(escaped(&description.real_parts)).filter(|parts| !parts.is_empty());
     program.is_lab = description.is_lab;

@@ -185,6 +185,7 @@ impl Script {
             ("files", "none".into()),
             ("real_parts", "".into()),
             ("lacks", empty()),
+            ("has_sockets", false.into()),
             ("has_course_faults", false.into()),
             ("is_lab", false.into()),
         ]
