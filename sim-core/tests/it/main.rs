@@ -13,5 +13,7 @@ mod network;
 mod pending_messages;
 mod processes;
 mod reseed;
+mod tcp;
+mod tcp_model;
 #[cfg(feature = "serde")]
 mod trace;

@@ -22,11 +22,14 @@ pub(crate) fn command(text: &str) -> String {
 pub(crate) fn printed(steps: &str) -> Vec<String> {
     let trace = tempfile::NamedTempFile::new().expect("there is a temporary file");
     on_one_node(&format!("run s.json --trace {}", trace.path().display()), steps).ends(0, &[]);
+    printed_in(&std::fs::read_to_string(trace.path()).expect("the trace is written"))
+}
+
+pub(crate) fn printed_in(trace: &str) -> Vec<String> {
     fn find(value: &Value) -> Option<String> {
         value["printed"].as_str().map(String::from).or_else(|| value.as_object()?.values().find_map(find))
     }
-    let text = std::fs::read_to_string(trace.path()).expect("the trace is written");
-    text.lines().filter_map(|line| find(&serde_json::from_str(line).expect("it is JSON"))).collect()
+    trace.lines().filter_map(|line| find(&serde_json::from_str(line).expect("it is JSON"))).collect()
 }
 
 #[test]

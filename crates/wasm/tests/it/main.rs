@@ -7,6 +7,7 @@ mod kills;
 mod labs;
 mod linux;
 mod messages;
+mod network;
 mod package;
 mod released;
 mod schedule;

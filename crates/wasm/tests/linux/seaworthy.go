@@ -50,7 +50,7 @@ func do(command string) {
 func init() {
 	_, early := os.Stat("/")
 	sim.Register(sim.Program{
-		Name: "linux", Files: sim.CommonFiles,
+		Name: "linux", Files: sim.CommonFiles, Methods: observedMethods,
 		Status:  func() sim.Status { return sim.Status{} },
 		Propose: func(command string) error { do(command); return sim.ErrNotLeader },
 		Start: func(sim.Node) {

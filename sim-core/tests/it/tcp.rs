@@ -1,0 +1,247 @@
+//! TCP, one behaviour at a time. `tcp_model.rs` mixes all faults.
+
+use crate::common::{inject, ms, steady};
+use core::net::{Ipv4Addr, SocketAddrV4};
+use sim_core::tcp::{Event, Header, KeepAlive, SocketId, WINDOW, address_of};
+use sim_core::{DiskView, Effects, Fault, InFlight, Label, Process, ProcessId, Settings, Simulation, Span};
+
+pub(crate) const LISTENER: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, 80);
+pub(crate) const KEEP_ALIVE: KeepAlive = KeepAlive { idle: ms(5_000), interval: ms(1_000), probes: 3 };
+
+const CLIENT: ProcessId = ProcessId(0);
+const SERVER: ProcessId = ProcessId(1);
+
+/// Does what it is asked to with its latest socket, and lists its events.
+#[derive(Clone, Debug, Default)]
+struct Puppet {
+    socket: Option<SocketId>,
+    events: Vec<String>,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Call {
+    Connect,
+    Accept,
+    Write(usize),
+    Consume(usize),
+    Close,
+    KeepAlive,
+    Patience(Span),
+}
+
+impl Process for Puppet {
+    type Config = ();
+    type Message = Header;
+    type Facts = ();
+    type Note = ();
+    type Request = Call;
+
+    const KINDS: &'static [&'static str] = &["Segment"];
+
+    fn label(header: &Header) -> Label {
+        Label { kind: 0, epoch: header.epoch, bytes: header.bytes }
+    }
+
+    fn facts(_: &Header) {}
+
+    fn segment(header: Header, _: Option<&Header>) -> Header {
+        header
+    }
+
+    fn is_segment(_: &Header) -> bool {
+        true
+    }
+
+    fn boot(_: ProcessId, _: u32, (): &(), _: &DiskView<'_>, fx: &mut Effects<'_, Self>) -> Self {
+        fx.listen(LISTENER, 1);
+        Self::default()
+    }
+
+    fn on_message(&mut self, _: ProcessId, _: Header, _: &mut Effects<'_, Self>) {}
+
+    fn on_socket(&mut self, socket: SocketId, event: Event<Header>, fx: &mut Effects<'_, Self>) {
+        self.socket = Some(socket);
+        let what = match event {
+            Event::Incoming { .. } => "Incoming".to_string(),
+            Event::Data { bytes, .. } => format!("{} bytes", bytes.len()),
+            other => format!("{other:?}"),
+        };
+        self.events.push(format!("{what} at {}", fx.now().nanos() / 1_000_000));
+    }
+
+    fn on_request(&mut self, call: Call, fx: &mut Effects<'_, Self>) {
+        let socket = || self.socket.expect("the test has connected");
+        match call {
+            Call::Connect => self.socket = fx.connect(LISTENER, SocketAddrV4::new(address_of(SERVER), 80)),
+            Call::Accept => fx.accept(socket()),
+            Call::Write(length) => {
+                let written = fx.write(socket(), &vec![0; length], None);
+                self.events.extend((written < length).then(|| format!("wrote {written}")));
+            }
+            Call::Consume(count) => fx.consume(socket(), count),
+            Call::Close => fx.close(socket()),
+            Call::KeepAlive => fx.set_keep_alive(socket(), Some(KEEP_ALIVE)),
+            Call::Patience(span) => fx.set_patience(socket(), Some(span)),
+        }
+    }
+}
+
+type Sim = Simulation<Puppet>;
+
+/// Returns a client and a server that are connected, at 100 ms.
+fn connected_with(settings: &Settings) -> Sim {
+    let mut sim = Sim::new(settings, vec![(); 2], 1, ());
+    sim.boot_all();
+    sim.request(CLIENT, Call::Connect);
+    wait(&mut sim, 100);
+    sim.request(SERVER, Call::Accept);
+    sim
+}
+
+fn connected() -> Sim {
+    connected_with(&steady(1))
+}
+
+fn wait(sim: &mut Sim, millis: u64) {
+    sim.run_until(sim.now().after(ms(millis)));
+}
+
+/// Waits for an hour, and returns the events of a process after its first connection.
+fn events(sim: &mut Sim, process: ProcessId) -> Vec<String> {
+    wait(sim, 3_600_000);
+    sim.process(process).expect("it is up").events[1..].to_vec()
+}
+
+fn cut(sim: &mut Sim) {
+    inject(sim, Fault::Isolate { process: SERVER, in_flight: InFlight::Drop });
+}
+
+#[test]
+fn a_request_and_its_reply_take_two_events() {
+    let mut sim = connected();
+    wait(&mut sim, 1_000);
+    let before = sim.stats().events;
+    sim.request(CLIENT, Call::Write(100));
+    sim.request(SERVER, Call::Write(10));
+    assert_eq!(events(&mut sim, CLIENT), ["10 bytes at 1101"]);
+    assert_eq!(sim.stats().events - before, 2);
+}
+
+#[test]
+fn bytes_follow_a_long_cut_within_one_retransmission_and_without_records_in_between() {
+    let mut sim = connected();
+    cut(&mut sim);
+    sim.request(CLIENT, Call::Write(1));
+    let records = sim.records();
+    wait(&mut sim, 60_000);
+    assert_eq!(sim.records(), records);
+
+    inject(&mut sim, Fault::Heal);
+    sim.request(CLIENT, Call::Write(2));
+    sim.request(CLIENT, Call::Close);
+    assert_eq!(events(&mut sim, SERVER), ["1 bytes at 60301", "2 bytes at 60301", "Ended at 60301"]);
+}
+
+#[test]
+fn a_writer_waits_for_its_reader() {
+    let mut sim = connected();
+    sim.request(CLIENT, Call::Write(WINDOW + 1));
+    wait(&mut sim, 100);
+    sim.request(CLIENT, Call::Write(1));
+    sim.request(SERVER, Call::Consume(100_000));
+    assert_eq!(events(&mut sim, CLIENT), ["wrote 262144", "wrote 0", "Room(100000) at 201"]);
+    assert!(events(&mut sim, SERVER).len() > 4, "a large write arrives in parts");
+}
+
+#[test]
+fn a_paused_server_answers_until_its_backlog_is_full() {
+    let mut sim = connected();
+    inject(&mut sim, Fault::Pause { process: SERVER });
+    sim.request(CLIENT, Call::Connect);
+    sim.request(CLIENT, Call::Connect);
+    wait(&mut sim, 900);
+
+    inject(&mut sim, Fault::Resume { process: SERVER });
+    wait(&mut sim, 0);
+    sim.request(SERVER, Call::Accept);
+    assert_eq!(events(&mut sim, CLIENT), ["Connected at 102", "Connected at 1107"]);
+    assert_eq!(events(&mut sim, SERVER), ["Incoming at 1000", "Incoming at 1106"]);
+}
+
+#[test]
+fn the_machine_of_a_killed_process_sends_its_bytes_and_refuses_until_it_crashes() {
+    let mut sim = connected();
+    cut(&mut sim);
+    sim.request(SERVER, Call::Write(3));
+    inject(&mut sim, Fault::Kill { process: SERVER });
+    inject(&mut sim, Fault::Heal);
+    sim.request(CLIENT, Call::Connect);
+    wait(&mut sim, 900);
+
+    inject(&mut sim, Fault::Crash { process: SERVER });
+    sim.request(CLIENT, Call::Connect);
+    let expected = ["Failed(Refused) at 102", "3 bytes at 301", "Ended at 301", "Failed(TimedOut) at 128001"];
+    assert_eq!(events(&mut sim, CLIENT), expected);
+}
+
+#[test]
+fn a_kill_with_unread_bytes_resets() {
+    let mut sim = connected();
+    sim.request(CLIENT, Call::Write(3));
+    wait(&mut sim, 100);
+    inject(&mut sim, Fault::Kill { process: SERVER });
+    assert_eq!(events(&mut sim, CLIENT), ["Failed(Reset) at 201"]);
+}
+
+#[test]
+fn a_half_open_connection_is_found_only_by_a_write_or_a_probe() {
+    for (calls, restarts, expected) in [
+        (&[][..], true, None),
+        (&[Call::Write(1)], true, Some("Failed(Reset) at 1103")),
+        (&[Call::KeepAlive], true, Some("Failed(Reset) at 5003")),
+        (&[Call::KeepAlive], false, Some("Failed(TimedOut) at 8002")),
+        (&[Call::Write(1)], false, Some("Failed(TimedOut) at 925101")),
+        (&[Call::Patience(ms(2_000)), Call::Write(1)], false, Some("Failed(TimedOut) at 2101")),
+    ] {
+        let mut sim = connected();
+        inject(&mut sim, Fault::Crash { process: SERVER });
+        for call in calls {
+            sim.request(CLIENT, *call);
+        }
+
+        wait(&mut sim, 900);
+        if restarts {
+            inject(&mut sim, Fault::Restart { process: SERVER });
+        }
+        assert_eq!(events(&mut sim, CLIENT), Vec::from_iter(expected), "{calls:?}");
+    }
+}
+
+#[test]
+fn the_time_for_recovery_covers_the_probe_of_a_half_open_connection() {
+    assert_eq!(Sim::new(&steady(1), vec![(); 2], 1, ()).socket_recovery(), Span::ZERO);
+    let mut sim = connected();
+    sim.request(CLIENT, Call::KeepAlive);
+    assert!(events(&mut sim, CLIENT).is_empty());
+    assert_eq!(sim.socket_recovery(), ms(200));
+
+    inject(&mut sim, Fault::Crash { process: SERVER });
+    assert_eq!(sim.socket_recovery(), ms(5_200));
+}
+
+#[test]
+fn traffic_on_one_connection_leaves_the_draws_of_another_alone() {
+    let run = |earlier_writes: usize| {
+        let mut sim = connected_with(&Settings::default());
+        for _ in 0..earlier_writes {
+            sim.request(CLIENT, Call::Write(1));
+        }
+        wait(&mut sim, 100);
+
+        sim.request(CLIENT, Call::Connect);
+        wait(&mut sim, 100);
+        sim.request(CLIENT, Call::Write(WINDOW));
+        events(&mut sim, SERVER).split_off(earlier_writes)
+    };
+    assert_eq!(run(0), run(7));
+}
