@@ -215,7 +215,7 @@ impl<P: Process> Effects<'_, P> {
         self.world.change_tree(self.observer, self.process, inode, change)
     }
 
-    /// Sets the attributes of an inode, or of the next one. That is durable at once, and no storage operation.
+    /// Sets the attributes of an inode, or of the next one: durably at once, in no storage operation.
     pub fn set_attributes(&mut self, inode: Inode, attributes: Attributes) {
         if self.world.halted.is_none() {
             self.tree_mut().set_attributes(inode, attributes);

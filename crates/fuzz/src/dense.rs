@@ -407,6 +407,7 @@ mod tests {
             let texts = texts.chain([("torn", "\"torn\": true".into()), ("clients", "\"workload\"".into())]);
             texts.filter(|(_, text)| all.contains(text)).map(|(step, _)| step).collect::<Vec<_>>().join(" ")
         };
+
         assert_eq!(drawn(|_| ()), "propose crash crash_at pause campaign cut isolate clients");
         assert_eq!(
             drawn(|it| it.has_files = true),

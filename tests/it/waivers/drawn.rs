@@ -5,7 +5,7 @@ use proptest::prelude::*;
 use seaworthy::fuzz::{LIMITS, Warnings, draw, run_seed};
 use seaworthy::parallel::{Flow, in_order};
 use seaworthy::record::{Directive, Hash64, MessageFacts, Note, Record};
-use seaworthy::scenario::{Seed, Step, Target};
+use seaworthy::scenario::{CrashAt, KillAt, Nodes, Seed, Step, Target};
 use seaworthy::violation::{RuleId, Violation};
 use seaworthy::{Outcome, Run, Scenario, Verdict};
 use sim_core::{Interest, Observer, RandomStream, RecordKind, Stamp};
@@ -105,6 +105,27 @@ fn recoveries_among_faults_accuse_no_correct_node_and_hide_no_loss() {
     // The faults may leave no backup or no readable disk to recover from.
     let is_impossible = |found: &Violation| found.rule_id() == Some(RuleId::StepImpossible);
     assert_fair(with_recovery, bulk(1_000, 50_000), |outcome| outcome.violations.iter().all(is_impossible));
+}
+
+/// Turns most crashes of a scenario with faults into kills.
+fn with_kills(seed: u64) -> Scenario {
+    let stream = &mut RandomStream::new(seed, "kills", 0);
+    let mut scenario = with_faults(seed);
+    for step in scenario.steps.iter_mut().filter(|_| stream.below(4) > 0) {
+        *step = match step.clone() {
+            Step::Crash(crash) => Step::Kill(Nodes { nodes: crash.nodes }),
+            Step::CrashAt(CrashAt { node, operation, when, .. }) => {
+                Step::KillAt(KillAt { node, operation, when })
+            }
+            other => other,
+        };
+    }
+    scenario
+}
+
+#[test]
+fn kills_among_faults_accuse_no_correct_node_and_hide_no_loss() {
+    assert_fair(with_kills, bulk(1_000, 50_000), |outcome| outcome.verdict == Verdict::Passed);
 }
 
 /// Asserts that every drawn run `is_right`, and has a warning if it has applied conflicting entries.

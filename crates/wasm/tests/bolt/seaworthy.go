@@ -42,19 +42,25 @@ func create() {
 	check(err)
 	check(db.Close())
 	check(os.Rename("new", "db"))
+	syncPath(".")
+}
+
+func syncPath(path string) {
+	file, err := os.Open(path)
+	check(err)
+	check(file.Sync())
+	check(file.Close())
 }
 
 func open(node sim.Node) *bbolt.DB {
-	if _, err := os.Stat("db"); err != nil && node.Bug != "created_in_place" {
+	_, err := os.Stat("db")
+	if err != nil {
 		create()
 	}
 
 	// After a kill, the last transaction may not be durable, and the next one overwrites pages of the one before it.
-	if file, err := os.Open("db"); err == nil {
-		if node.Bug != "no_sync_at_start" {
-			check(file.Sync())
-		}
-		check(file.Close())
+	if err == nil && node.Bug != "no_sync_at_start" {
+		syncPath("db")
 	}
 
 	db, err := bbolt.Open("db", 0o600, &bbolt.Options{NoSync: node.Bug == "no_sync", NoFreelistSync: rand.IntN(2) == 0})
@@ -124,7 +130,6 @@ func init() {
 		Bugs: []sim.Bug{
 			{Name: "no_sync", Description: "Bolt has the option NoSync."},
 			{Name: "no_sync_at_start", Description: "The program does not sync what a killed process has left."},
-			{Name: "created_in_place", Description: "Bolt creates the database under its final name."},
 		},
 	})
 }

@@ -108,6 +108,7 @@ impl Tree {
             }
             change => change.entries().into_iter().flatten().any(|entry| entry.directory == inode),
         };
+
         let mut covered: Vec<bool> =
             self.pending.iter().rev().map(|one| one.number < number && covers(one)).collect();
         covered.reverse();

@@ -304,6 +304,7 @@ impl Tree {
                 break;
             }
         }
+
         for image in [&mut self.current, &mut self.durable] {
             image.0.retain(|inode, _| kept.contains(inode));
         }

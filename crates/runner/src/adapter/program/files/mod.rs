@@ -185,6 +185,7 @@ impl Files {
                 self.time = time;
                 self.update(number, update, fx)
             }
+
             Call::Close => {
                 self.open.remove(&number);
                 self.free(fx);

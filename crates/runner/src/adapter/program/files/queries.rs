@@ -95,7 +95,7 @@ impl Descriptor {
     }
 }
 
-/// Returns the entries of a directory. As on ext4, a hash of the names orders them, with a seed for each disk.
+/// Returns the entries of a directory. As on ext4, a hash of the names orders them, seeded by the node.
 fn listing(directory: Inode, fx: Fx<'_, '_>) -> Result<Vec<Vec<u8>>, Errno> {
     let tree = fx.tree();
     let Contents::Directory(names) = tree.contents(directory) else { return Err(Errno::NotDirectory) };
