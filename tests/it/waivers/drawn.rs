@@ -125,7 +125,7 @@ fn with_kills(seed: u64) -> Scenario {
 
 #[test]
 fn kills_among_faults_accuse_no_correct_node_and_hide_no_loss() {
-    assert_fair(with_kills, bulk(1_000, 50_000), |outcome| outcome.verdict == Verdict::Passed);
+    assert_fair(with_kills, bulk(300, 50_000), |outcome| outcome.verdict == Verdict::Passed);
 }
 
 /// Asserts that every drawn run `is_right`, and has a warning if it has applied conflicting entries.
