@@ -19,7 +19,7 @@ const COSTLY_EVENT: u64 = 4;
 const COSTLY_START: u64 = 100;
 
 /// The cost of a costly node that loops or allocates without end.
-const COSTLY_HANG: u64 = 50_000;
+const COSTLY_HANG: u64 = 150_000;
 
 /// Counts the cost of the runs of one search.
 #[derive(Debug)]
