@@ -14,9 +14,9 @@ type FileStorage struct {
 	// Bug is the injected bug, or empty.
 	Bug Bug
 
-	file *os.File
-	// saved is the state in the file.
-	saved State
+	file    *os.File
+	saved   State // The state in the file.
+	failure error // The first error of Save.
 }
 
 func (s *FileStorage) path(name string) string { return filepath.Join(s.Directory, name) }
@@ -49,8 +49,8 @@ func (s *FileStorage) Load() (state State, err error) {
 	return state, errors.Join(s.file.Sync(), s.syncDirectory())
 }
 
-// Save appends what has changed, and blocks until that is durable. After an error, the storage must not be used again.
-func (s *FileStorage) Save(state State) error {
+// save appends what has changed, and blocks until that is durable.
+func (s *FileStorage) save(state State) error {
 	defer s.remember(state)
 	if state.Snapshot.Index != s.saved.Snapshot.Index {
 		return s.replace(state)
@@ -86,6 +86,14 @@ func (s *FileStorage) replace(state State) error {
 		return err
 	}
 	return s.syncDirectory()
+}
+
+// Save stores a state, unless an earlier call has failed. A panic releases its locks, so other goroutines may still get here.
+func (s *FileStorage) Save(state State) error {
+	if s.failure == nil {
+		s.failure = s.save(state)
+	}
+	return s.failure
 }
 
 func (s *FileStorage) syncDirectory() error {
