@@ -1,5 +1,6 @@
 //! Tests of `seaworthy-go` from outside. They need Go.
 
+mod clocks;
 mod command_line;
 mod files;
 mod hashicorp;
