@@ -22,6 +22,7 @@ fn faults() -> Vec<Fault> {
     .into();
     for process in [P(0), P(1)] {
         faults.push(Fault::StallDisk { process });
+        faults.extend([Fault::Kill { process }, Fault::KillInstead { process }]);
         faults.push(Fault::UnstallDisk { process });
         faults.push(Fault::CompleteSync { process });
         faults.push(Fault::WipeDisk { process });
