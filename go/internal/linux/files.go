@@ -63,6 +63,9 @@ func (f *file) request(call, first, second int, text []byte, other string) (int,
 		return 0, nil, 0
 	case printsFiles != "":
 		return 0, nil, syscall.ENOENT
+	case ask == nil && (call < diskOpen || call == diskOpen && first&syscall.O_CREAT == 0):
+		// Libraries look for optional settings in their init functions.
+		return 0, nil, syscall.ENOENT
 	case ask == nil:
 		return 0, nil, syscall.ENODEV
 	}

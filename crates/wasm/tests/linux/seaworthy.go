@@ -48,7 +48,7 @@ func do(command string) {
 }
 
 func init() {
-	_, early := os.Stat("/")
+	early := list(failureOf(os.Stat("settings")), os.Mkdir("d", 0o700), must(os.Getwd()))
 	sim.Register(sim.Program{
 		Name: "linux", Files: sim.CommonFiles, Methods: observedMethods,
 		Status:  func() sim.Status { return sim.Status{} },
