@@ -91,6 +91,7 @@ impl<P: Process> World<P> {
         }
 
         socket.early.insert(position, arrival);
+        self.watch_socket(id);
         self.acknowledge(observer, from, false);
         None
     }

@@ -136,7 +136,7 @@ impl<P: Process> Effects<'_, P> {
         }
     }
 
-    /// Sets how long a socket sends lost segments again before it fails, as `TCP_USER_TIMEOUT` does.
+    /// Sets how long a socket sends or probes in vain before it fails, as `TCP_USER_TIMEOUT` does.
     pub fn set_patience(&mut self, id: SocketId, patience: Option<Span>) {
         if let Some(socket) = self.socket(id) {
             socket.patience = patience;

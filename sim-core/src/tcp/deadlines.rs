@@ -3,7 +3,7 @@
 //! An attempt that changes nothing leaves no record: a retransmission into a cut link or to a machine without
 //! power, and a probe.
 
-use super::state::{Arrival, Phase, Socket};
+use super::state::{Arrival, Body, Phase, Socket};
 use super::{Failure, KeepAlive, RETRANSMISSION, SocketId};
 use crate::queue::Key;
 use crate::world::{DynObserver, SLAB, Scheduled, TAG, World};
@@ -16,6 +16,9 @@ const SEND_SECONDS: u32 = 925;
 /// The shortest time between two probes.
 const SECOND: Span = Span::from_secs(1);
 
+/// The longest wait for a probe that counts as recovery. Linux's default of two hours is an outage.
+const RECOVERY_MAX: Span = Span::from_secs(60);
+
 impl<M> Socket<M> {
     fn default_patience_seconds(&self) -> u32 {
         if self.phase == Phase::Connecting { CONNECT_SECONDS } else { SEND_SECONDS }
@@ -23,7 +26,10 @@ impl<M> Socket<M> {
 
     /// Returns how it probes. One that waits for the server or for room does so without keep-alive.
     fn probing(&self) -> Option<KeepAlive> {
-        if self.phase == Phase::Connecting || self.room == 0 {
+        // The gap before a reset may never be filled.
+        let is_reset =
+            self.early.values().next_back().is_some_and(|last| matches!(last.segment.body, Body::Reset));
+        if self.phase == Phase::Connecting || self.room == 0 || is_reset {
             return Some(KeepAlive {
                 idle: SECOND,
                 interval: SECOND,
@@ -92,7 +98,11 @@ impl<P: Process> World<P> {
         let is_known = self.tcp.socket(id.other_end()).is_some();
         let Some(socket) = self.tcp.socket_mut(id) else { return };
 
-        if socket.probing().is_some_and(|probing| socket.probes >= probing.probes) {
+        let gives_up = match socket.patience {
+            Some(patience) => socket.probes > 0 && self.now.since(socket.heard_at) >= patience,
+            None => socket.probing().is_some_and(|probing| socket.probes >= probing.probes),
+        };
+        if gives_up {
             self.fail_socket(observer, id, Failure::TimedOut);
         } else if is_answered && is_known {
             socket.hear(self.now);
@@ -146,14 +156,16 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     }
 
     /// Returns how long [TCP](crate::tcp) can take, after all is healed, to send lost segments again and to
-    /// find the half-open connections that it probes. It is zero in a run without sockets.
+    /// find the half-open connections that it probes within a minute. It is zero without sockets.
     #[must_use]
     pub fn socket_recovery(&self) -> Span {
         let tcp = &self.world.tcp;
         let sockets = tcp.machines.iter().flat_map(|machine| &machine.sockets);
         let delays = sockets.map(|(id, socket)| {
-            let probing = socket.probing().filter(|_| tcp.socket(id.other_end()).is_none());
-            probing.map_or(RETRANSMISSION, |probing| probing.idle.max(probing.interval).plus(RETRANSMISSION))
+            let is_half_open = !socket.has_received_close && tcp.socket(id.other_end()).is_none();
+            let probe = socket.next_probe().filter(|_| is_half_open);
+            let wait = probe.map(|due| due.max(self.world.now).since(self.world.now));
+            wait.filter(|wait| *wait <= RECOVERY_MAX).unwrap_or_default().plus(RETRANSMISSION)
         });
         delays.max().unwrap_or_default()
     }

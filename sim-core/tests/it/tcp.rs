@@ -194,12 +194,26 @@ fn a_kill_with_unread_bytes_resets() {
 }
 
 #[test]
+fn a_reset_does_not_wait_for_bytes_that_are_lost_for_good() {
+    let mut sim = connected();
+    sim.request(CLIENT, Call::Write(3));
+    wait(&mut sim, 100);
+    cut(&mut sim);
+    sim.request(SERVER, Call::Write(1));
+
+    inject(&mut sim, Fault::Heal);
+    sim.request(SERVER, Call::Close);
+    assert_eq!(events(&mut sim, CLIENT), ["Failed(Reset) at 1202"]);
+}
+
+#[test]
 fn a_half_open_connection_is_found_only_by_a_write_or_a_probe() {
     for (calls, restarts, expected) in [
         (&[][..], true, None),
         (&[Call::Write(1)], true, Some("Failed(Reset) at 1103")),
         (&[Call::KeepAlive], true, Some("Failed(Reset) at 5003")),
         (&[Call::KeepAlive], false, Some("Failed(TimedOut) at 8002")),
+        (&[Call::Patience(ms(6_000)), Call::KeepAlive], false, Some("Failed(TimedOut) at 6002")),
         (&[Call::Write(1)], false, Some("Failed(TimedOut) at 925101")),
         (&[Call::Patience(ms(2_000)), Call::Write(1)], false, Some("Failed(TimedOut) at 2101")),
     ] {
@@ -226,7 +240,7 @@ fn the_time_for_recovery_covers_the_probe_of_a_half_open_connection() {
     assert_eq!(sim.socket_recovery(), ms(200));
 
     inject(&mut sim, Fault::Crash { process: SERVER });
-    assert_eq!(sim.socket_recovery(), ms(5_200));
+    assert_eq!(sim.socket_recovery(), ms(5_102));
 }
 
 #[test]

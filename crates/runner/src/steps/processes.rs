@@ -152,6 +152,12 @@ impl Executor<'_> {
             return Err(self.driver.impossible(reason));
         }
 
+        // A machine closes its connections before it is switched off.
+        for process in nodes.iter().copied() {
+            if self.driver.kinds[process].abilities().has_sockets {
+                self.driver.inject(&Fault::Kill { process })?;
+            }
+        }
         nodes.into_iter().try_for_each(|process| self.driver.inject(&Fault::Crash { process }))
     }
 

@@ -77,6 +77,7 @@ fn each_fault_reaches_a_connection() {
         (&[&pause, DIAL, "0 say a", "0 hear", wait, r#"{ "resume": 1 }"#], "hear [[a <nil>]] 40s"),
         (&[&pause, "0 flood", wait, &kill], "262144 write: write: broken pipe"),
         (&[&kill, "0 hear"], "hear [[ EOF]] 0s"),
+        (&[r#"{ "shutdown": 1 }"#, "0 hear"], "hear [[ EOF]] 0s"),
         (&[&kill, DIAL], "connection refused, timeout false] 0s"),
         (&[&kill, &restart, SERVE, DIAL, "0 echo"], "echo [[true <nil>]] 0s"),
         (&[&crash, DIAL], "connection timed out, timeout true] 2m7s"),

@@ -52,8 +52,16 @@ func (*HTTPTransport) Serve(address string, node *Node) {
 func handle[A, R any](name string, method func(*A, *R) error) {
 	http.HandleFunc("/"+name, func(w http.ResponseWriter, r *http.Request) {
 		request, reply := new(A), new(R)
-		if json.NewDecoder(r.Body).Decode(request) != nil || method(request, reply) != nil {
+		if json.NewDecoder(r.Body).Decode(request) != nil {
 			w.WriteHeader(http.StatusBadRequest)
+			return
+		}
+
+		// The Raft panics after an error of its disk, and net/http would recover from that.
+		result := make(chan error)
+		go func() { result <- method(request, reply) }()
+		if <-result != nil {
+			w.WriteHeader(http.StatusInternalServerError)
 			return
 		}
 		json.NewEncoder(w).Encode(reply)

@@ -31,7 +31,7 @@ impl ProgramProcess {
             (SocketCall::StopListening(address), _) => fx.stop_listening(address),
             (SocketCall::Connect { client, server }, _) => {
                 // A request for votes may wait for this connection.
-                self.campaigns += 1;
+                self.campaigns += u64::from(!server.ip().is_loopback());
                 match fx.connect(client, server) {
                     Some(id) => self.sockets.add(number, id),
                     None => SocketEvent::Unreachable.write(number, &mut self.frames),
@@ -42,7 +42,7 @@ impl ProgramProcess {
             (SocketCall::Accept, Some(socket)) => fx.accept(socket.id),
             (SocketCall::Send(bytes), Some(socket)) => {
                 // Bytes without a report may be a request for votes.
-                self.campaigns += u64::from(socket.reported.is_empty());
+                self.campaigns += u64::from(socket.reported.is_empty() && socket.id.peer() != fx.id());
                 note_message(fx);
                 socket.send(bytes, fx);
             }
