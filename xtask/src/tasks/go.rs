@@ -28,6 +28,8 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     let mut vet = in_workspace("vet -tags seaworthy");
     vet.args(MODULES.map(|module| format!("./{module}/...")));
     job.run(vet.env("GOOS", "wasip1").env("GOARCH", "wasm"))?;
+    let mut vet = in_workspace("vet -tags seaworthy_linux ./go/internal/linux");
+    job.run(vet.env("GOOS", "linux").env("GOARCH", "arm64"))?;
 
     let program = builds::seaworthy_go(job)?;
     let mut tests = builds::cargo_for_go(job, "test");

@@ -13,5 +13,6 @@ mod package;
 mod released;
 mod schedule;
 mod support;
+mod system;
 mod threaded;
 mod views;
