@@ -64,7 +64,7 @@ pub fn load(directory: &Path, part: Option<Lab>, progress: Progress<'_>) -> Resu
     })?;
     cache.trim(cache::SIZE_MAX);
     for package in &guest.without_cgo {
-        progress(&format!("{package} is built without its cgo, so code that needs that part cannot work"));
+        progress(&format!("{package} is built without its cgo, as with CGO_ENABLED=0"));
     }
     if !guest.has_adapter {
         progress("this package has no adapter, so hashicorp/raft runs with Seaworthy's state machine");
