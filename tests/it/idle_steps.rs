@@ -131,6 +131,15 @@ fn a_late_refusal_counts_unless_another_node_takes_that_round() {
     let twice = idle(&format!(r#"{{ "repeat": {{ "times": 2, "steps": [{round}] }} }}"#));
     assert_eq!(twice, ["`propose` was refused by node 0: it does not lead"]);
 
+    let to = |node: u16| format!(r#"{{ "bind": {{ "name": "n", "to": {node} }} }}"#);
+    let overlapping = format!(
+        r#"{{ "pause": [0, 1] }}, {}, {{ "repeat": {{ "times": 2, "steps": [
+        {{ "propose": {{ "to": "n", "command": "x" }} }}, {}] }} }}, {{ "resume": 1 }}, {{ "resume": 0 }}"#,
+        to(1),
+        to(0)
+    );
+    assert_eq!(idle(&overlapping), ["`propose` was refused by node 1: it does not lead"]);
+
     let to_all = r#"{ "propose": { "to": "all", "command": "x" } }"#;
     assert_eq!(idle(&format!(r#"{{ "pause": 1 }}, {to_all}, {{ "resume": 1 }}"#)), NONE);
     assert_eq!(

@@ -55,7 +55,7 @@ fn a_scenario_can_be_for_the_built_in_node_only_or_need_a_feature() {
 }
 
 #[test]
-fn a_negated_promise_of_the_built_in_node_takes_the_else_branch_on_another() {
+fn a_negated_promise_of_the_built_in_node_is_a_false_condition_on_another() {
     let branching = scenario(
         r#""steps": [LED, { "if": { "that": { "not": { "builtin_only": { "that": "synced", "why": "timing" } } },
         "then": [{ "assert": "no_leader" }] } }]"#,

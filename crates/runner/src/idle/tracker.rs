@@ -18,6 +18,16 @@ struct Progress {
     refusal: Option<IdleReason>,
 }
 
+/// The number of waiting triggers from which the requests of further rounds share one origin.
+const SEPARATE_MAX: usize = 256;
+
+/// What a trigger settles when it fires: one round of a request, or all rounds of another step.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Origin {
+    path: String,
+    round: Option<u64>,
+}
+
 /// The step that is being executed.
 #[derive(Clone, Debug)]
 struct CurrentStep {
@@ -26,8 +36,6 @@ struct CurrentStep {
     /// Whether it undoes a fault by setting a limit, which need not be reached.
     is_repair: bool,
     has_trigger: bool,
-    /// The requests of this round that wait for their nodes.
-    requests: Vec<Trigger>,
     /// Whether a node has answered as the step demands.
     is_as_expected: bool,
 }
@@ -39,8 +47,10 @@ pub struct IdleTracker {
     /// By their paths in the file.
     steps: BTreeMap<String, Progress>,
     current: Option<CurrentStep>,
-    /// The triggers that can still fire, each with the path of its step.
-    waiting: Vec<(String, Trigger)>,
+    /// The triggers that can still fire, each with its origin.
+    waiting: Vec<(Origin, Trigger)>,
+    /// The number of steps that have begun.
+    rounds: u64,
     /// The commands of `not_committed` that no step has proposed yet.
     pub(crate) unproposed: BTreeSet<String>,
 }
@@ -99,14 +109,8 @@ impl IdleTracker {
         let verb = step.verb();
         let is_repair = matches!(step, Step::FreeDisk(_));
         self.progress(path.clone(), verb);
-        self.current = Some(CurrentStep {
-            path,
-            verb,
-            is_repair,
-            has_trigger: false,
-            requests: Vec::new(),
-            is_as_expected: false,
-        });
+        self.rounds += 1;
+        self.current = Some(CurrentStep { path, verb, is_repair, has_trigger: false, is_as_expected: false });
     }
 
     /// Ends the current step. One that fails the run has no result.
@@ -114,7 +118,7 @@ impl IdleTracker {
         let Some((step, result)) = self.current.take().zip(result) else { return };
         if step.is_as_expected {
             // One node has taken the request, so the others may refuse it.
-            self.waiting.retain(|(path, trigger)| *path != step.path || !step.requests.contains(trigger));
+            self.waiting.retain(|(origin, _)| origin.round != Some(self.rounds));
         }
 
         let reason = match result {
@@ -150,9 +154,9 @@ impl IdleTracker {
         // Rounds and commands repeat their triggers. The first effect settles a step, but any round can be
         // refused.
         let is_request = trigger.asked_node().is_some();
-        let entry = (step.path.clone(), trigger);
-        if (is_request || !self.steps[&entry.0].is_done) && !self.waiting.contains(&entry) {
-            step.requests.extend(is_request.then(|| entry.1.clone()));
+        let round = (is_request && self.waiting.len() < SEPARATE_MAX).then_some(self.rounds);
+        let entry = (Origin { path: step.path.clone(), round }, trigger);
+        if (is_request || !self.steps[&step.path].is_done) && !self.waiting.contains(&entry) {
             self.waiting.push(entry);
         }
     }
@@ -162,23 +166,23 @@ impl IdleTracker {
     }
 
     pub(super) fn fire(&mut self, index: usize) {
-        let (path, _) = self.waiting.remove(index);
-        self.waiting.retain(|(other, _)| *other != path);
-        self.steps.get_mut(&path).expect("a trigger has a step").is_done = true;
+        let (origin, _) = self.waiting.remove(index);
+        self.waiting.retain(|(other, _)| *other != origin);
+        self.steps.get_mut(&origin.path).expect("a trigger has a step").is_done = true;
     }
 
     /// Gives up the triggers that match. Requests among them have failed for the reason `why`.
     fn give_up(&mut self, matches: impl Fn(&Trigger) -> bool, why: StepRefusal) {
         while let Some(index) = self.position(&matches) {
-            let (path, trigger) = self.waiting.remove(index);
+            let (origin, trigger) = self.waiting.remove(index);
             let reason = match trigger.asked_node() {
                 // Another node may still take the request.
-                Some(_) if self.waiting.iter().any(|(other, _)| *other == path) => continue,
+                Some(_) if self.waiting.iter().any(|(other, _)| *other == origin) => continue,
                 Some(node) => IdleReason::Refused { node, why },
                 None => IdleReason::NeverFired,
             };
-            let verb = self.steps[&path].verb;
-            self.add(path, verb, Some(reason));
+            let verb = self.steps[&origin.path].verb;
+            self.add(origin.path, verb, Some(reason));
         }
     }
 
