@@ -105,7 +105,8 @@ impl NodeInference<'_> {
         self.votes(term, self.id);
 
         self.all.sent.note_election(term);
-        if let Some(last) = last {
+        // With term 0, the node may only have counted the placeholder before its first entry.
+        if let Some(last @ (_, 1..)) = last {
             self.all.sent.add_first_entries(last);
         }
 
@@ -136,7 +137,6 @@ impl NodeInference<'_> {
     }
 
     fn sends_entries(&mut self, term: u64, before: Position, call: &ObservedCall) {
-        self.all.sent.note_election(term);
         self.all.sent.add(before, call);
         if !self.node().leads() || self.node().term != term {
             return;

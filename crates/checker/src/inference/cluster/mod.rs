@@ -289,6 +289,7 @@ impl NodeInference<'_> {
     /// The node leads `term`, or did. With `is_now`, it still does, unless it is known to be in a later term.
     fn leads(&mut self, term: u64, is_now: bool) {
         self.uses_term(term);
+        self.all.sent.note_election(term);
         let before = self.node().role;
         let is_now = is_now && term >= self.node().term;
         let is_new = !self.history().led.contains(&term);
