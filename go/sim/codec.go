@@ -61,6 +61,11 @@ func exported(t reflect.Type) (fields []int) {
 			fields = append(fields, i)
 		}
 	}
+
+	// A type with only private fields of its own knows best how to copy them.
+	if !slices.ContainsFunc(fields, func(i int) bool { return t.Field(i).IsExported() }) && isMarshaler(t) {
+		return nil
+	}
 	return fields
 }
 

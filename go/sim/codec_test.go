@@ -77,6 +77,20 @@ func TestLargeNumbersAndEmbeddedFieldsTravel(t *testing.T) {
 	}
 }
 
+type sealed struct {
+	entry
+	secret string
+}
+
+func (s *sealed) MarshalText() ([]byte, error)    { return []byte(s.secret), nil }
+func (s *sealed) UnmarshalText(text []byte) error { s.secret = string(text); return nil }
+
+func TestAnEmbeddedStructDoesNotHideAMarshaler(t *testing.T) {
+	if got := roundTrip(sealed{secret: "x"}); got.secret != "x" {
+		t.Errorf("got %#v", got)
+	}
+}
+
 type server struct{}
 
 func (*server) ByPointer(arguments *entry, reply *entry)    { reply.Term = arguments.Term + 1 }

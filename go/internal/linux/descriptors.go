@@ -49,13 +49,9 @@ func described(fd int) *description {
 	return descriptors[fd]
 }
 
-// open gives a resource the lowest free descriptor. If there is none, it closes the resource.
+// open gives a resource the lowest free descriptor.
 func open(opened resource, flags int) (int, syscall.Errno) {
-	fd, errno := duplicate(&description{resource: opened, flags: flags &^ syscall.O_CLOEXEC}, 0)
-	if errno != 0 {
-		opened.close()
-	}
-	return fd, errno
+	return duplicate(&description{resource: opened, flags: flags &^ syscall.O_CLOEXEC}, 0)
 }
 
 // duplicate gives a description the first free descriptor from fd on.
@@ -63,8 +59,11 @@ func duplicate(d *description, fd int) (int, syscall.Errno) {
 	for described(fd) != nil {
 		fd++
 	}
-	if fd < 0 || fd >= descriptorsMax {
-		return 0, syscall.EMFILE
+	if fd < 0 {
+		return 0, syscall.EINVAL
+	}
+	if fd >= descriptorsMax {
+		unsupported("more than " + strconv.Itoa(descriptorsMax) + " open descriptors")
 	}
 
 	for len(descriptors) <= fd {
@@ -163,7 +162,18 @@ func (d *description) writeFrom(from []byte) (int, syscall.Errno) {
 	if d.flags&syscall.O_ACCMODE == syscall.O_RDONLY {
 		return 0, syscall.EBADF
 	}
-	return d.blocking(func() (int, syscall.Errno) { return d.write(from) })
+
+	// A blocking write to a pipe or a socket returns only when all is written.
+	_, waits := d.resource.(pollable)
+	for written := 0; ; {
+		count, errno := d.blocking(func() (int, syscall.Errno) { return d.write(from[written:]) })
+		if errno != 0 && written == 0 {
+			return 0, errno
+		}
+		if written += count; errno != 0 || written == len(from) || !waits || d.flags&syscall.O_NONBLOCK != 0 {
+			return written, 0
+		}
+	}
 }
 
 // descriptorCall serves the calls that work on every descriptor.

@@ -7,6 +7,8 @@
 // one that the linker can fill in. No lock guards them: goroutines switch only where they block.
 package linux
 
+import "seaworthy/internal/host"
+
 // A Service is the part of the simulator that answers a request.
 type Service int
 
@@ -37,7 +39,14 @@ var ask func(Request) Answer
 // node is the number of this node, and nodes their count.
 var node, nodes int
 
+// processID changes at each start of a node, so that the owner of an old lock file is gone.
+var processID = 100
+
 // Start connects the process to its node. The function send must copy the bytes of a request before it blocks.
 func Start(id, count int, send func(Request) Answer) {
 	node, nodes, ask = id, count, send
+
+	var random [3]byte
+	host.Random(random[:])
+	processID += 1 + int(random[0]) + int(random[1])<<8 + int(random[2]%32)<<16
 }

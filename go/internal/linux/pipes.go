@@ -23,16 +23,8 @@ func openPipe(fds *[2]int32, flags int) syscall.Errno {
 	reader := &pipeEnd{}
 	reader.other = &pipeEnd{other: reader}
 
-	first, errno := open(reader, flags|syscall.O_RDONLY)
-	if errno != 0 {
-		return errno
-	}
-	second, errno := open(reader.other, flags|syscall.O_WRONLY)
-	if errno != 0 {
-		replace(first, nil)
-		return errno
-	}
-
+	first, _ := open(reader, flags|syscall.O_RDONLY)
+	second, _ := open(reader.other, flags|syscall.O_WRONLY)
 	*fds = [2]int32{int32(first), int32(second)}
 	return 0
 }

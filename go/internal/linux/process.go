@@ -26,12 +26,8 @@ const (
 	sysChmodat2      = 452
 )
 
-const (
-	// processID is not 1, which would tell a program that it runs alone in a container.
-	processID = 100
-	// memorySize is the memory that the machine claims to have.
-	memorySize = 1 << 30
-)
+// memorySize is the memory that the machine claims to have.
+const memorySize = 1 << 30
 
 // hostName returns the name of a node.
 func hostName(node int) string { return "node" + strconv.Itoa(node) }
@@ -83,8 +79,10 @@ func processCall(c *call) (int, syscall.Errno) {
 
 	case syscall.SYS_CLONE, sysClone3, syscall.SYS_EXECVE:
 		unsupported("another process")
-	case syscall.SYS_KILL, syscall.SYS_TGKILL:
-		return 0, signal(c)
+	case syscall.SYS_KILL:
+		return 0, signal(c.int(0), c.int(1))
+	case syscall.SYS_TGKILL:
+		return 0, signal(c.int(0), c.int(2))
 	default:
 		return 0, unknown
 	}
@@ -92,11 +90,11 @@ func processCall(c *call) (int, syscall.Errno) {
 }
 
 // signal serves only signal 0, with which a program asks whether the owner of a lock file still runs.
-func signal(c *call) syscall.Errno {
-	if c.int(0) > 0 && c.int(0) != processID {
+func signal(process, number int) syscall.Errno {
+	if process > 0 && process != processID {
 		return syscall.ESRCH
 	}
-	if c.int(1) != 0 {
+	if number != 0 {
 		unsupported("a signal")
 	}
 	return 0

@@ -273,10 +273,15 @@ impl Recorder {
     }
 
     /// Runs the end of the scenario, unless the run has ended. Returns the recorded scenario and its outcome.
+    ///
+    /// # Panics
+    ///
+    /// If a program needed more than the simulator offers, because the run then has no verdict.
     #[must_use]
     pub fn finish(self) -> (Scenario, Outcome) {
         let played = self.halt.map_or(Ok(()), Err);
-        let (outcome, _) = ending::finish(self.executor, &self.scenario, played);
+        let (outcome, log) = ending::finish(self.executor, &self.scenario, played);
+        log.expect("the program stays within the limits of the simulator");
         (self.scenario, outcome)
     }
 }

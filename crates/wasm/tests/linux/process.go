@@ -86,6 +86,12 @@ func init() {
 			reader, writer := pipe()
 			return list(list(reader.WriteString("x")), list(writer.Read(make([]byte, 1))), list(reader.Seek(1, 0)))
 		}},
+		Case{"long blocking write", func() any {
+			fds := make([]int, 2)
+			check(syscall.Pipe(fds))
+			go io.CopyN(io.Discard, os.NewFile(uintptr(fds[0]), "reader"), 100_000)
+			return list(syscall.Write(fds[1], make([]byte, 100_000)))
+		}},
 		Case{"blocking", func() any {
 			fds := make([]int, 2)
 			check(syscall.Pipe(fds))
