@@ -238,6 +238,13 @@ impl<P: Process> Effects<'_, P> {
         self.world.sync_tree(self.observer, self.process, scope, epoch)
     }
 
+    /// Makes all pending changes durable, as an operating system does when it is short of memory.
+    pub fn write_back(&mut self) {
+        if self.world.halted.is_none() {
+            self.tree_mut().write_back();
+        }
+    }
+
     /// Frees the files that were removed, except those that are still open.
     pub fn keep_only_open(&mut self, open: impl IntoIterator<Item = Inode>) {
         self.tree_mut().keep_only(open);

@@ -156,6 +156,8 @@ const fn can_move(step: &Step) -> bool {
             | Step::Campaign(_)
             | Step::Propose(_)
             | Step::CrashAt(_)
+            | Step::Kill(_)
+            | Step::KillAt(_)
             | Step::Reconnect(_)
             | Step::Restart(_)
             | Step::Pause(_)

@@ -154,7 +154,7 @@ impl Disk {
             for sync in &self.syncs {
                 tree.end_sync(sync.number, sync.outcome);
             }
-            tree.kill(kill, self.operations);
+            tree.kill(kill, self.operations, self.fsync);
         }
         self.forget_process();
         self.is_owner_killed = true;

@@ -50,6 +50,18 @@ fn a_full_disk_takes_a_part_of_a_write_and_all_that_was_allocated() {
 }
 
 #[test]
+fn a_program_may_end_when_it_sees_that_its_disk_is_full() {
+    let steps = format!(r#"{{ "fill_disk": {{ "nodes": 0, "free": 8192 }} }}, {}"#, command("file give-up"));
+    on_one_node("run s.json --width 300", &steps).ends(0, &["2 blocks are free"]);
+    on_one_node("run s.json", &command("file give-up")).ends(1, &["blocks are free"]);
+}
+
+#[test]
+fn removed_files_do_not_count_for_the_limit_of_a_disk() {
+    on_one_node("run s.json", &command("file 3 discard")).ends(0, &[]);
+}
+
+#[test]
 fn a_limit_of_the_simulator_is_an_error_of_the_tool() {
     for (words, text) in [
         ("file 1025 scatter", "more than 64 MiB of data"),

@@ -41,6 +41,12 @@ fn a_kill_interrupts_neither_a_sync_nor_a_synchronous_write() {
         let steps = [&kill_at(operation, when), &command("file write-through"), RESTART, REBOOT];
         assert_eq!(found(&steps), [left, left], "{when} {operation}");
     }
+
+    let lie = r#"{ "lie_about_fsync": 0 }"#;
+    assert_eq!(
+        found(&[lie, &kill_at(1, "after"), &command("file write-through"), RESTART, REBOOT]),
+        ["as", "a"]
+    );
 }
 
 #[test]
@@ -71,7 +77,7 @@ fn views_tell_a_kill_from_a_crash_and_are_the_same_twice() {
 #[test]
 fn bolt_loses_no_committed_transaction_unless_it_does_not_sync() {
     go(BOLT, &format!("run faults.json --seeds 0..{}", bulk(50, 10_000))).ends(0, &["PASS"]);
-    go(BOLT, "run faults.json --seeds 0..20 --mutation no_sync").ends(1, &["no_panic"]);
+    go(BOLT, "run faults.json --seeds 0..20 --mutation no_sync").ends(1, &["panicked: Bolt has"]);
     if !skips_until_night("Bolt without a sync after a kill") {
         let texts = ["/db at offset", "the node was killed, and restarted with it still unsynced"];
         go(BOLT, "run faults.json --seeds 0..600 --mutation no_sync_at_start").ends(1, &texts);

@@ -42,7 +42,10 @@ fn each_case_gives_the_same_result_as_on_linux() {
 
     let steps = format!(r#"{}, {{ "sleep": "60s" }}"#, command("cases"));
     let found = printed(&steps);
-    assert_eq!(found[0], "found [] after [stat settings: no such file or directory mkdir d: no such device /]");
+    assert_eq!(
+        found[0],
+        "found [] after [stat settings: no such file or directory mkdir d: no such device /]"
+    );
 
     let pairs = expected.lines().zip(&found[1..]).filter(|(expected, found)| expected != found);
     let differences: Vec<String> =

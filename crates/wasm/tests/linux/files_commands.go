@@ -3,6 +3,7 @@
 package linux
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"strconv"
@@ -37,6 +38,17 @@ func useFile(f *os.File, action string, number int) any {
 		for i := range int64(number) {
 			must(f.WriteAt([]byte{1}, i<<16+0xffff))
 		}
+	case "discard":
+		for range number {
+			scratch := must(os.Create("/scratch"))
+			useFile(scratch, "scatter", 400)
+			check(errors.Join(scratch.Close(), os.Remove("/scratch")))
+		}
+
+	case "give-up":
+		var space syscall.Statfs_t
+		check(syscall.Fstatfs(fd, &space))
+		panic(fmt.Sprint(space.Bavail, " blocks are free"))
 	case "allocate":
 		return syscall.Fallocate(fd, 0, 0, int64(number))
 	case "size":

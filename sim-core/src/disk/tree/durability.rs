@@ -10,7 +10,7 @@
 use super::contents::{position, split, within};
 use super::{Change, Entry, Inode, PendingChange, Tree};
 use crate::disk::crash::{Crash, Losses, SurvivingPart};
-use crate::disk::{CrashMode, Durability, Operation, SyncOutcome, Unsynced, WriteKind};
+use crate::disk::{CrashMode, Durability, FsyncMode, Operation, SyncOutcome, Unsynced, WriteKind};
 use core::ops::Range;
 use std::collections::BTreeSet;
 
@@ -128,6 +128,12 @@ impl Tree {
         self.is_damaged = true;
     }
 
+    pub(crate) fn write_back(&mut self) {
+        for one in core::mem::take(&mut self.pending) {
+            self.store(&one);
+        }
+    }
+
     /// Ends the sync of the operation `number`. Returns false if that is no sync of this tree.
     pub(in crate::disk) fn end_sync(&mut self, number: u64, outcome: SyncOutcome) -> bool {
         let Some(scope) = self.syncs.remove(&number) else { return false };
@@ -147,7 +153,7 @@ impl Tree {
     }
 
     /// Ends the system call in which the process is killed. `last` is the number of its last operation.
-    pub(in crate::disk) fn kill(&mut self, kill: &Crash<'_>, last: u64) {
+    pub(in crate::disk) fn kill(&mut self, kill: &Crash<'_>, last: u64, fsync: FsyncMode) {
         if let Some(PendingChange { number, change: Change::Write { offset, bytes }, .. }) =
             self.pending.last_mut()
             && kill.torn == Some(*number)
@@ -159,13 +165,16 @@ impl Tree {
             }
         }
 
-        // A sync that is still listed has not begun.
+        // A synchronous write gets its sync, if the kill has come between the two.
         if let Some((number, scope)) = self.bound_sync.take()
             && (last < number || self.syncs.contains_key(&number))
             && self.pending.last().is_some_and(|write| write.number + 1 == number)
         {
             self.syncs.insert(number, scope);
-            self.end_sync(number, SyncOutcome::Honest);
+            self.end_sync(
+                number,
+                if fsync == FsyncMode::Honest { SyncOutcome::Honest } else { SyncOutcome::Lie },
+            );
         }
         self.syncs.clear();
         self.last_crash.clear();
@@ -191,7 +200,8 @@ impl Tree {
     }
 
     /// Returns for each pending write its parts in the sectors that later survivors take to the disk.
-    fn carried_parts(&self, drawn: &[SurvivingPart]) -> Vec<Vec<Range<u64>>> {
+    /// Unless writes may tear, one such part takes all others with it.
+    fn carried_parts(&self, drawn: &[SurvivingPart], may_tear: bool) -> Vec<Vec<Range<u64>>> {
         let mut stored: BTreeSet<(Inode, u64)> = BTreeSet::new();
         let mut carried = vec![Vec::new(); drawn.len()];
 
@@ -203,8 +213,13 @@ impl Tree {
                     let shared =
                         sectors(bytes.len()).filter(|(sector, _)| stored.contains(&(one.inode, *sector)));
                     carried[index].extend(shared.map(|(_, part)| part));
+                    let is_whole = !may_tear && !carried[index].is_empty();
+                    if is_whole {
+                        carried[index] = sectors(bytes.len()).map(|(_, part)| part).collect();
+                    }
 
                     let surviving = match drawn[index] {
+                        _ if is_whole => bytes.len(),
                         SurvivingPart::Nothing => 0,
                         SurvivingPart::All => bytes.len(),
                         SurvivingPart::Prefix(count) => count,
@@ -244,7 +259,7 @@ impl Tree {
         };
         let drawn = crash.survivors(mode, &self.pending.iter().map(operation).collect());
         let kept = self.with_earlier(drawn.iter().map(|survives| *survives == SurvivingPart::All).collect());
-        let carried = self.carried_parts(&drawn);
+        let carried = self.carried_parts(&drawn, mode.torn);
 
         let syncs = core::mem::take(&mut self.syncs);
         let covered: Vec<Vec<bool>> =

@@ -205,8 +205,12 @@ fn a_sector_keeps_its_writes_in_order_and_two_sectors_need_not() {
     fixture.write(file, 514, "BB");
     fixture.write(file, 1_024, "C");
 
-    let outcomes = BTreeSet::from_iter(fixture.outcomes(ANY).iter().map(|text| text[2..].replace('.', "")));
-    assert_eq!(Vec::from_iter(outcomes), ["", "AAAA", "AAAABB", "AAAABBC", "AAAAC", "AABB", "AABBC", "C"]);
+    let left =
+        |mode| BTreeSet::from_iter(fixture.outcomes(mode).iter().map(|text| text[2..].replace('.', "")));
+    assert_eq!(Vec::from_iter(left(ANY)), ["", "AAAA", "AAAABB", "AAAABBC", "AAAAC", "C"]);
+
+    let torn = left(CrashMode { torn: true, ..ANY });
+    assert!(torn.contains("AABB") && !torn.iter().any(|text| text.starts_with('B')), "{torn:?}");
 }
 
 #[test]

@@ -51,6 +51,8 @@ pub(super) struct Files {
     pub(super) at: Option<Frame>,
     /// Whether a call has returned an error of the disk.
     pub(super) has_failed: bool,
+    /// Whether the program has asked for the free space of a disk that a fault limits.
+    has_seen_limit: bool,
 }
 
 impl Files {
@@ -58,7 +60,18 @@ impl Files {
     pub(super) fn mount(is_strict: bool, fx: Fx<'_, '_>) -> (Self, bool) {
         let open = BTreeMap::from([(ROOT, Descriptor::new(Inode::ROOT, Flags(Flags::DIRECTORY)))]);
         let is_new = fx.mount(LOG, &["tmp"]);
-        (Self { is_strict, open, syncs: BTreeMap::new(), time: 0, at: None, has_failed: false }, is_new)
+        (
+            Self {
+                is_strict,
+                open,
+                syncs: BTreeMap::new(),
+                time: 0,
+                at: None,
+                has_failed: false,
+                has_seen_limit: false,
+            },
+            is_new,
+        )
     }
 
     /// Records what the last crash has left of the operations that were not durable, unless it has kept all.
@@ -73,6 +86,11 @@ impl Files {
         if !unsynced.is_empty() {
             fx.note(ProgramNote::Unsynced(unsynced).into());
         }
+    }
+
+    /// Returns whether its disk has given the program a reason to end.
+    pub(super) const fn excuses_exit(&self) -> bool {
+        self.has_failed || self.has_seen_limit
     }
 
     pub(super) fn is_syncing(&self) -> bool {
@@ -179,6 +197,7 @@ impl Files {
                 if let Query::Read { .. } = query {
                     fx.begin_read().inspect_err(|_| self.has_failed = true)?;
                 }
+                self.has_seen_limit |= matches!(query, Query::Space(_)) && fx.room() < u64::MAX;
                 self.descriptor(number)?.query(query, fx)
             }
             Call::Update(update, time) => {

@@ -90,7 +90,12 @@ impl Files {
         self.has_failed |= fitting < bytes.len();
         let bytes = if fitting == 0 { bytes } else { &bytes[..fitting] };
         let count = bytes.len() as u64;
-        Errno::BeyondLimit.when(fitting > 0 && !fx.tree().can_hold(inode, start, count))?;
+        if fitting > 0 && !fx.tree().can_hold(inode, start, count) {
+            // A removed file takes memory until its removal is durable.
+            fx.write_back();
+            self.free(fx);
+            Errno::BeyondLimit.when(!fx.tree().can_hold(inode, start, count))?;
+        }
 
         if flags.has(Flags::SYNCS) {
             fx.bind_sync(Scope { inode, is_strict: self.is_strict });

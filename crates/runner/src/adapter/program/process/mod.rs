@@ -277,9 +277,10 @@ impl ProgramProcess {
             Err(death) if death.kind == DeathKind::Unsupported => die(death, fx),
             // That is the right answer to a disk that fails.
             Err(Death { kind, message, .. })
-                if fx.tree().is_damaged() || (self.files.has_failed && kind.is_on_purpose()) =>
+                if fx.tree().is_damaged() || (self.files.excuses_exit() && kind.is_on_purpose()) =>
             {
-                let why = if self.files.has_failed { "an error of its disk" } else { "damage to its files" };
+                let why =
+                    if self.files.excuses_exit() { "an error of its disk" } else { "damage to its files" };
                 fx.note(Note::StorageFailed {
                     what: format!("the program ended after {why}: {message}").into(),
                 });
