@@ -76,7 +76,7 @@ fn is_message(text: &str, facts: &MessageFacts) -> bool {
             ("a confirmation", vec![vec![index, read, term]])
         }
         ReadIndexResponse { read, .. } => ("a refusal of read", vec![vec![read, term]]),
-        Other { .. } => unreachable!("the built-in node has no kinds of its own"),
+        Other { .. } | Tcp(_) => unreachable!("the built-in node has no kinds of its own"),
         Forward { .. } => ("a forwarded command", vec![vec![term]]),
         ClientRequest { number, read } => (if read { "read request" } else { "request" }, vec![vec![number]]),
         ClientReply { number, reply } => {
