@@ -1,4 +1,8 @@
-// Package hashicorp is a module that requires hashicorp/raft and nothing else. Seaworthy runs it without an adapter.
+// Package hashicorp is a module that requires hashicorp/raft and its Bolt store. Seaworthy runs it without an adapter.
 package hashicorp
 
-import _ "github.com/hashicorp/raft" // Keeps the requirement in go.mod.
+// These keep the requirements in go.mod.
+import (
+	_ "github.com/hashicorp/raft"
+	_ "github.com/hashicorp/raft-boltdb/v2"
+)

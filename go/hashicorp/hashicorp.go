@@ -2,8 +2,8 @@
 
 // Package hashicorp runs github.com/hashicorp/raft inside Seaworthy, in the version that your go.mod chooses: 1.7.0 or later.
 //
-// It supplies the transport, the stores and a key-value state machine. You need it only to add your own FSM, stores or
-// configuration:
+// It runs the library on its own transport and stores, or on stand-ins, with a key-value state machine. You need it only to add
+// your own FSM, stores or configuration:
 //
 //	//go:build seaworthy
 //
@@ -19,6 +19,7 @@
 package hashicorp
 
 import (
+	"cmp"
 	"errors"
 	"math"
 	"runtime/debug"
@@ -41,8 +42,10 @@ type Setup struct {
 	// Command returns a command for your state machine. Its argument is random, and the same one must give the same command.
 	Command func(random uint64) []byte
 	// State returns the state of your state machine, or a hash of it. It must be the same on every node after the same entry, also
-	// after a restore. Without it, only panics and hangs of your FSM are found.
+	// after a restore. Without it, only errors, panics and hangs of your FSM are found.
 	State func(raft.FSM) string
+	// FSMTimeout is the time after which a call of your state machine hangs, without injected delays. The default is 5 s.
+	FSMTimeout time.Duration
 	// Configure changes the configuration after the scenario has set it. Leave the timeouts as they are: the checks know them.
 	Configure func(*raft.Config)
 	// OpenStores opens your stores at each start of a node. The directory is on the node's simulated disk.
@@ -58,6 +61,8 @@ type node struct {
 	machine   *machine
 	store     *store
 	transport *transport
+	// promised is the record of what the real stores have promised.
+	promised *store
 	// timeout bounds the wait for the main loop.
 	timeout time.Duration
 	// barrierTerm is the last term in which a barrier has passed.
@@ -80,6 +85,7 @@ func Register(setup Setup) {
 		TakeSnapshot:    func() { n.raft.Snapshot() },
 		Status:          n.status,
 		DescribesWrites: true,
+		RealParts:       setup.realParts(),
 		Features:        []string{"pre_vote", "check_quorum", "learners", "entries_per_append"},
 		Differences:     []string{"always_noop", "sticky_leader", "always_checks_quorum", "always_pre_votes", "bootstraps"},
 		Settings: []sim.Setting{
@@ -95,7 +101,7 @@ func Register(setup Setup) {
 		program.Files = max(setup.Files, sim.CommonFiles)
 	}
 	if setup.State != nil {
-		program.State = func() string { return strconv.FormatUint(n.machine.afterCommand, 16) }
+		program.State = func() string { return n.machine.shown }
 	}
 	sim.Register(program)
 }
@@ -156,13 +162,36 @@ func (n *node) start(options sim.Node) {
 	if n.Configure != nil {
 		n.Configure(config)
 	}
-	n.timeout, n.store = config.ElectionTimeout, openStore()
-	n.transport.open(options)
-	stores := n.open()
-	n.machine = &machine{state: n.State}
+
+	n.timeout = config.ElectionTimeout
+	n.store = openStore()
+	// Scenarios for the stand-ins count the writes of the record among the operations of the disk.
+	n.promised = n.store
+	if options.HasRealParts() {
+		n.promised = n.store.instant()
+	}
+	stores := n.openStores(options.HasRealParts())
+	transport := n.openTransport(options)
+
+	n.machine = &machine{state: n.State, timeout: cmp.Or(n.FSMTimeout, 5*time.Second)}
 	if n.NewFSM != nil {
 		n.machine.own = n.NewFSM()
 	}
+
+	n.bootstrap(options, config, stores, transport)
+	n.raft = must(raft.NewRaft(config, n.machine.fsm(), stores.Log, stores.Stable, stores.Snapshot, transport))
+}
+
+func (n *node) openTransport(options sim.Node) raft.Transport {
+	if options.HasRealParts() {
+		return openNetwork(options)
+	}
+	n.transport.open(options)
+	return n.transport
+}
+
+// bootstrap stores the first configuration, if the node is in it and starts for the first time.
+func (n *node) bootstrap(options sim.Node, config *raft.Config, stores Stores, transport raft.Transport) {
 	var founders raft.Configuration
 	for _, node := range slices.Concat(options.Voters, options.Learners) {
 		server := raft.Server{ID: idOf(node), Address: addressOf(node), Suffrage: raft.Nonvoter}
@@ -171,20 +200,20 @@ func (n *node) start(options sim.Node) {
 		}
 		founders.Servers = append(founders.Servers, server)
 	}
+
 	isFounder := slices.Contains(options.Voters, options.ID) || slices.Contains(options.Learners, options.ID)
-	if isFounder && n.OpenStores != nil {
-		bootstrapInSteps(config, stores, n.transport, founders)
+	if isFounder && (n.OpenStores != nil || options.HasRealParts()) {
+		n.bootstrapInSteps(config, stores, transport, founders)
 	} else if isFounder && len(sim.Keys()) == 0 {
 		// An operator would bootstrap again after a crash between these writes.
 		n.store.atOnce(func() {
-			must(0, raft.BootstrapCluster(config, n.store, n.store, stores.Snapshot, n.transport, founders))
+			must(0, raft.BootstrapCluster(config, n.store, n.store, stores.Snapshot, transport, founders))
 		})
 	}
-	n.raft = must(raft.NewRaft(config, n.machine.fsm(), stores.Log, stores.Stable, stores.Snapshot, n.transport))
 }
 
 // bootstrapInSteps bootstraps stores whose writes cannot be made one. After a crash it goes on, as an operator would.
-func bootstrapInSteps(config *raft.Config, stores Stores, transport raft.Transport, founders raft.Configuration) {
+func (n *node) bootstrapInSteps(config *raft.Config, stores Stores, transport raft.Transport, founders raft.Configuration) {
 	const key = "bootstrapped"
 	if sim.Read(key) != nil {
 		return
@@ -196,7 +225,7 @@ func bootstrapInSteps(config *raft.Config, stores Stores, transport raft.Transpo
 	if must(stores.Log.LastIndex()) == 0 {
 		must(0, stores.Log.StoreLog(entry))
 	}
-	sim.Write(sim.Put(key, []byte{1}))
+	n.promised.save(sim.Put(key, []byte{1}))
 }
 
 func (n *node) status() sim.Status {

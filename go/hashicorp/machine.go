@@ -4,8 +4,13 @@ package hashicorp
 
 import (
 	"encoding/binary"
+	"errors"
+	"fmt"
 	"hash/fnv"
 	"io"
+	"strconv"
+	"syscall"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -19,12 +24,14 @@ type machine struct {
 	own raft.FSM
 	// state is [Setup.State].
 	state func(raft.FSM) string
-	// afterCommand is the hash of the user's state after the last command. Nodes are compared by it.
-	afterCommand uint64
+	// timeout is [Setup.FSMTimeout].
+	timeout time.Duration
+	// shown is the result of [sim.Program.State] for the next report.
+	shown string
 }
 
-// head begins a snapshot. The two hashes differ if a configuration has changed the user's state since the last command.
-type head struct{ Index, StoreLength, AfterCommand, AtSnapshot uint64 }
+// head begins a snapshot. State is the hash of the user's state.
+type head struct{ Index, StoreLength, State uint64 }
 
 // The library takes other paths for a state machine that has one of its optional interfaces.
 type (
@@ -58,25 +65,51 @@ func withoutOurs(entry *raft.Log) *raft.Log {
 	return &plain
 }
 
-func (m *machine) applied(entry *raft.Log) {
-	m.afterCommand = m.ownState()
+// watch begins a call of the user's state machine, and returns the function that ends it.
+func (m *machine) watch(method string) (end func()) {
+	if m.own == nil {
+		return func() {}
+	}
+	return sim.Watch("the FSM's "+method, m.timeout)
+}
+
+// checked ends the node for an error of the user's state machine, which the library would only log. It returns an error of the disk.
+func checked(method string, err error) error {
+	if err != nil && !errors.Is(err, syscall.EIO) && !errors.Is(err, syscall.ENOSPC) {
+		panic(fmt.Sprintf("the FSM's %s returned an error: %v", method, err))
+	}
+	return err
+}
+
+// applied reports a command. The user's state is that after the command only if it was the last entry of its batch.
+func (m *machine) applied(entry *raft.Log, isLast bool) {
+	m.shown = sim.UnknownState
+	if isLast {
+		m.shown = strconv.FormatUint(m.ownState(), 16)
+	}
 	sim.Applied(int(entry.Index), string(entry.Extensions))
 }
 
 func (m *machine) Apply(entry *raft.Log) (result any) {
+	defer m.watch("Apply")()
 	if m.own != nil {
 		result = m.own.Apply(withoutOurs(entry))
 	}
-	m.applied(entry)
+	m.applied(entry, true)
 	return result
 }
 
-// ApplyBatch hands over one entry at a time, so that the state can be compared after each.
-func (m batchingMachine) ApplyBatch(entries []*raft.Log) (results []any) {
-	for _, entry := range entries {
-		results = append(results, m.own.(raft.BatchingFSM).ApplyBatch([]*raft.Log{withoutOurs(entry)})...)
+func (m batchingMachine) ApplyBatch(entries []*raft.Log) []any {
+	defer m.watch("ApplyBatch")()
+	plain := make([]*raft.Log, len(entries))
+	for i, entry := range entries {
+		plain[i] = withoutOurs(entry)
+	}
+	results := m.own.(raft.BatchingFSM).ApplyBatch(plain)
+
+	for i, entry := range entries {
 		if entry.Type == raft.LogCommand {
-			m.applied(entry)
+			m.applied(entry, i == len(entries)-1)
 		}
 	}
 	return results
@@ -84,19 +117,27 @@ func (m batchingMachine) ApplyBatch(entries []*raft.Log) (results []any) {
 
 func (m storingMachine) StoreConfiguration(index uint64, configuration raft.Configuration) {
 	if own, ok := m.own.(raft.ConfigurationStore); ok {
+		defer m.watch("StoreConfiguration")()
 		own.StoreConfiguration(index, configuration)
 	}
 }
 
 func (m *machine) Snapshot() (_ raft.FSMSnapshot, err error) {
-	s := &machineSnapshot{store: sim.Snapshot(), head: head{AfterCommand: m.afterCommand, AtSnapshot: m.ownState()}}
+	defer m.watch("Snapshot")()
+	s := &machineSnapshot{machine: m, store: sim.Snapshot(), head: head{State: m.ownState()}}
 	if m.own != nil {
 		s.own, err = m.own.Snapshot()
 	}
-	return s, err
+
+	// That is how a state machine declines.
+	if errors.Is(err, raft.ErrNothingNewToSnapshot) {
+		return nil, err
+	}
+	return s, checked("Snapshot", err)
 }
 
 func (m *machine) Restore(from io.ReadCloser) error {
+	defer m.watch("Restore")()
 	var head head
 	if err := binary.Read(from, binary.BigEndian, &head); err != nil {
 		return err
@@ -105,37 +146,58 @@ func (m *machine) Restore(from io.ReadCloser) error {
 	if _, err := io.ReadFull(from, store); err != nil {
 		return err
 	}
+
 	if m.own != nil {
 		if err := m.own.Restore(from); err != nil {
-			return err
+			return checked("Restore", err)
 		}
 	}
-	if m.afterCommand = m.ownState(); m.afterCommand == head.AtSnapshot {
-		m.afterCommand = head.AfterCommand
+
+	// Nodes are compared after commands, and a configuration may have changed the state since. So the snapshot is the measure.
+	m.shown = sim.UnknownState
+	if state := m.ownState(); state != head.State {
+		m.shown = fmt.Sprintf("%x instead of %x", state, head.State)
 	}
 	sim.Restored(int(head.Index), store)
 	return nil
 }
 
+// knownSink is a sink of a stand-in, or the wrapper of a real one.
+type knownSink interface {
+	// index returns the last index of the snapshot.
+	index() uint64
+	// hasFailed returns whether the store has returned an error.
+	hasFailed() bool
+}
+
 type machineSnapshot struct {
-	head  head
-	store []byte
-	own   raft.FSMSnapshot
+	machine *machine
+	head    head
+	store   []byte
+	own     raft.FSMSnapshot
 }
 
 func (s *machineSnapshot) Persist(to raft.SnapshotSink) error {
-	s.head.Index, s.head.StoreLength = to.(interface{ index() uint64 }).index(), uint64(len(s.store))
+	defer s.machine.watch("Persist")()
+	s.head.Index = to.(knownSink).index()
+	s.head.StoreLength = uint64(len(s.store))
 	if _, err := to.Write(append(must(binary.Append(nil, binary.BigEndian, s.head)), s.store...)); err != nil {
 		return err
 	}
-	if s.own != nil {
-		return s.own.Persist(to)
+	if s.own == nil {
+		return to.Close()
 	}
-	return to.Close()
+
+	err := s.own.Persist(to)
+	if to.(knownSink).hasFailed() {
+		return err
+	}
+	return checked("Persist", err)
 }
 
 func (s *machineSnapshot) Release() {
 	if s.own != nil {
+		defer s.machine.watch("Release")()
 		s.own.Release()
 	}
 }

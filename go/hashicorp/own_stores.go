@@ -21,14 +21,30 @@ type Stores struct {
 	Snapshot raft.SnapshotStore
 }
 
-// Each of the user's stores runs beside ours, which holds what the user's has promised to keep: a write reaches ours last, and a
-// removal first. The simulator learns from ours what the writes mean. After a crash, the user's store must have all that ours
-// has, and ours then follows it in the rest.
+// Each real store, the user's or the library's, has a record of what it has promised to keep: a write reaches the record last, and
+// a removal first. The simulator learns from the record what the writes mean. After a restart, the store must have all that the
+// record has. What it has beyond that is a promise too, because the library acts on it without writing it again.
 
 // broken ends the node because a store has broken its promise.
 func broken(format string, values ...any) { panic(fmt.Sprintf(format, values...)) }
 
-// ownLog is the user's log store.
+// shownPrefix begins the keys that mark a promise for which no write has returned.
+const shownPrefix = "shown/"
+
+// markShown records that a store has shown a value at a start. The value is a term, or that of an entry.
+func markShown(key string, value uint64) {
+	sim.Wrote(sim.Put(fmt.Sprint(shownPrefix, key, "=", value), []byte{1}))
+}
+
+// promise says why a store must have a value. The reason is written, unless the store has only shown the value.
+func promise(key string, value uint64, written string) string {
+	if sim.Read(fmt.Sprint(shownPrefix, key, "=", value)) != nil {
+		return "it had more at an earlier start: a store must sync what a killed process has left"
+	}
+	return written
+}
+
+// ownLog is a real log store.
 type ownLog struct {
 	raft.LogStore
 	promised *store
@@ -54,7 +70,12 @@ func (l ownLog) StoreLogs(entries []*raft.Log) error {
 
 func (l ownLog) DeleteRange(first, last uint64) error {
 	must(0, l.promised.DeleteRange(first, last))
-	return l.LogStore.DeleteRange(first, last)
+	err := l.LogStore.DeleteRange(first, last)
+	if err != nil {
+		// The library goes on with the entries that are still there.
+		l.adopt(first, last)
+	}
+	return err
 }
 
 // recover checks the log after a start, and passes on the entries of a write that the crash has interrupted.
@@ -67,7 +88,8 @@ func (l ownLog) recover() {
 		var found raft.Log
 		entry, err := l.promised.entries[index], l.GetLog(index, &found)
 		if err != nil || index < first || index > last {
-			broken("the log store has lost the entry at index %d, although StoreLogs had returned", index)
+			why := promise(logKey(index), entry.Term, "StoreLogs had returned")
+			broken("the log store has lost the entry at index %d, although %s", index, why)
 		}
 		if found.Index != index || found.Term != entry.Term || found.Type != entry.Type || !bytes.Equal(found.Data, entry.Data) {
 			broken("the log store has another entry at index %d than the last one for which StoreLogs had returned", index)
@@ -76,7 +98,14 @@ func (l ownLog) recover() {
 			broken("the log store does not keep the field Extensions of the entry at index %d", index)
 		}
 	}
-	var more []*raft.Log
+
+	for _, entry := range l.adopt(first, last) {
+		markShown(logKey(entry.Index), entry.Term)
+	}
+}
+
+// adopt records and returns the entries in a range that the store has without a promise.
+func (l ownLog) adopt(first, last uint64) (more []*raft.Log) {
 	for index := max(first, 1); index <= last; index++ {
 		if _, exists := l.promised.entries[index]; !exists {
 			if found := new(raft.Log); l.GetLog(index, found) == nil {
@@ -87,12 +116,15 @@ func (l ownLog) recover() {
 	if len(more) > 0 {
 		must(0, l.promised.StoreLogs(more))
 	}
+	return more
 }
 
-// ownStable is the user's stable store.
+// ownStable is a real stable store.
 type ownStable struct {
 	raft.StableStore
 	promised *store
+	// turn holds a value while a number is written, so that the record has two terms in the order in which the store got them.
+	turn chan struct{}
 }
 
 func (s ownStable) Set(key, value []byte) error {
@@ -103,6 +135,9 @@ func (s ownStable) Set(key, value []byte) error {
 }
 
 func (s ownStable) SetUint64(key []byte, value uint64) error {
+	s.turn <- struct{}{}
+	defer func() { <-s.turn }()
+
 	if err := s.StableStore.SetUint64(key, value); err != nil {
 		return err
 	}
@@ -114,9 +149,11 @@ func (s ownStable) recover() {
 	for _, key := range [][]byte{[]byte(currentTerm), []byte(voteTerm)} {
 		promised, _ := s.promised.GetUint64(key)
 		if found, _ := s.GetUint64(key); found < promised {
-			broken("the stable store has %d as %s, although SetUint64 had returned for %d", found, key, promised)
+			why := promise(string(key), promised, fmt.Sprint("SetUint64 had returned for ", promised))
+			broken("the stable store has %d as %s, although %s", found, key, why)
 		} else if found > promised {
 			must(0, s.promised.SetUint64(key, found))
+			markShown(string(key), found)
 		}
 	}
 	promised, _ := s.promised.Get([]byte(voteCandidate))
@@ -127,7 +164,7 @@ func (s ownStable) recover() {
 	}
 }
 
-// newestKey holds the position of the newest snapshot that the user's store has promised.
+// newestKey holds the position of the newest snapshot that a real store has promised.
 const newestKey = "newest snapshot"
 
 // position orders snapshots as the library's own store does.
@@ -144,8 +181,11 @@ func newestPromised() (newest position) {
 	return newest
 }
 
-// ownSnapshots is the user's snapshot store.
-type ownSnapshots struct{ raft.SnapshotStore }
+// ownSnapshots is a real snapshot store.
+type ownSnapshots struct {
+	raft.SnapshotStore
+	promised *store
+}
 
 func (s ownSnapshots) Create(
 	version raft.SnapshotVersion, index, term uint64, members raft.Configuration, membersIndex uint64, transport raft.Transport,
@@ -154,7 +194,7 @@ func (s ownSnapshots) Create(
 	if err != nil {
 		return nil, err
 	}
-	return &ownSink{SnapshotSink: sink, position: position{term, index}}, nil
+	return &ownSink{SnapshotSink: sink, position: position{term, index}, promised: s.promised}, nil
 }
 
 // recover checks that the newest snapshot is still there.
@@ -168,10 +208,20 @@ func (s ownSnapshots) recover() {
 type ownSink struct {
 	raft.SnapshotSink
 	position
+	promised *store
 	hasEnded bool
+	// err is the first error of the store.
+	err error
 }
 
-func (s *ownSink) index() uint64 { return s.Index }
+func (s *ownSink) index() uint64   { return s.Index }
+func (s *ownSink) hasFailed() bool { return s.err != nil }
+
+func (s *ownSink) Write(data []byte) (int, error) {
+	written, err := s.SnapshotSink.Write(data)
+	s.err = cmp.Or(s.err, err)
+	return written, err
+}
 
 func (s *ownSink) Cancel() error {
 	s.hasEnded = true
@@ -180,6 +230,7 @@ func (s *ownSink) Cancel() error {
 
 func (s *ownSink) Close() error {
 	hadEnded, err := s.hasEnded, s.SnapshotSink.Close()
+	s.err = cmp.Or(s.err, err)
 	if s.hasEnded = true; hadEnded || err != nil {
 		return err
 	}
@@ -187,29 +238,25 @@ func (s *ownSink) Close() error {
 	if newestPromised().isBefore(s.position) {
 		parts = append(parts, sim.Put(newestKey, sim.Encode(s.position)))
 	}
-	sim.Write(parts...)
+	s.promised.save(parts...)
 	return nil
 }
 
-// open returns the stores of a node that starts: ours, or the user's after a check.
-func (n *node) open() Stores {
-	stores := Stores{n.store, n.store, openSnapshots()}
-	if n.OpenStores == nil {
-		return stores
-	}
-	own := must(n.OpenStores("/"))
+// observe checks and wraps the real stores of a node that starts, and adds stand-ins for those that are nil.
+func (n *node) observe(own Stores) Stores {
+	stores := Stores{n.store, n.store, openSnapshots(sim.Write)}
 	if own.Stable != nil {
-		stable := ownStable{own.Stable, n.store}
+		stable := ownStable{own.Stable, n.promised, make(chan struct{}, 1)}
 		stable.recover()
 		stores.Stable = stable
 	}
 	if own.Log != nil {
-		log := ownLog{own.Log, n.store}
+		log := ownLog{own.Log, n.promised}
 		log.recover()
 		stores.Log = log
 	}
 	if own.Snapshot != nil {
-		snapshots := ownSnapshots{own.Snapshot}
+		snapshots := ownSnapshots{own.Snapshot, n.promised}
 		snapshots.recover()
 		stores.Snapshot = snapshots
 	}

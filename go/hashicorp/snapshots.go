@@ -26,6 +26,8 @@ const (
 type snapshotStore struct {
 	// kept has the newest first.
 	kept []*snapshot
+	// save makes a change durable.
+	save func(...sim.Part)
 }
 
 type snapshot struct {
@@ -33,8 +35,8 @@ type snapshot struct {
 	Data []byte
 }
 
-func openSnapshots() *snapshotStore {
-	s := new(snapshotStore)
+func openSnapshots(save func(...sim.Part)) *snapshotStore {
+	s := &snapshotStore{save: save}
 	for _, key := range sim.Keys() {
 		if strings.HasPrefix(key, snapshotPrefix) {
 			one := new(snapshot)
@@ -87,9 +89,10 @@ type sink struct {
 	hasEnded bool
 }
 
-func (s *sink) index() uint64 { return s.Meta.Index }
-func (s *sink) ID() string    { return s.Meta.ID }
-func (s *sink) Cancel() error { s.hasEnded = true; return nil }
+func (s *sink) index() uint64   { return s.Meta.Index }
+func (s *sink) hasFailed() bool { return false }
+func (s *sink) ID() string      { return s.Meta.ID }
+func (s *sink) Cancel() error   { s.hasEnded = true; return nil }
 
 func (s *sink) Write(data []byte) (int, error) {
 	s.Data = append(s.Data, data...)
@@ -102,7 +105,7 @@ func (s *sink) Close() error {
 		return nil
 	}
 	s.hasEnded = true
-	sim.Write(sim.Put(snapshotPrefix+s.Meta.ID, sim.Encode(&s.snapshot)), sim.SnapshotAt(int(s.Meta.Index)))
+	s.store.save(sim.Put(snapshotPrefix+s.Meta.ID, sim.Encode(&s.snapshot)), sim.SnapshotAt(int(s.Meta.Index)))
 	s.store.add(&s.snapshot)
 	if kept := s.store.kept; len(kept) > snapshotsKept {
 		s.store.kept = kept[:snapshotsKept:snapshotsKept]
@@ -113,7 +116,7 @@ func (s *sink) Close() error {
 				parts = append(parts, sim.Delete(snapshotPrefix+old.Meta.ID))
 			}
 		}
-		sim.Write(parts...)
+		s.store.save(parts...)
 	}
 	return nil
 }

@@ -25,20 +25,27 @@ const (
 // errNotFound has the text by which the library recognises a missing key.
 var errNotFound = errors.New("not found")
 
-// store is the log store and the stable store. It behaves like the Bolt store: one atomic write at a time, readers see the state
+// store is the stand-in for the log store and the stable store. It behaves like the Bolt store: one atomic write at a time, readers see the state
 // before it, and the log may have gaps.
 type store struct {
-	entries map[uint64]raft.Log
-	// term is the term that the library has in memory.
-	term uint64
+	*contents
+	// save is [sim.Write], or [sim.Wrote] for the record of what a real store has promised.
+	save func(...sim.Part)
 	// turn holds a value during a write.
 	turn chan struct{}
 	// batch collects writes for atOnce.
 	batch *[]sim.Part
 }
 
+// contents is what a store has in memory.
+type contents struct {
+	entries map[uint64]raft.Log
+	// term is the term that the library has in memory.
+	term uint64
+}
+
 func openStore() *store {
-	s := &store{entries: map[uint64]raft.Log{}, turn: make(chan struct{}, 1)}
+	s := &store{contents: &contents{entries: map[uint64]raft.Log{}}, save: sim.Write, turn: make(chan struct{}, 1)}
 	for _, key := range sim.Keys() {
 		if strings.HasPrefix(key, logPrefix) {
 			var entry raft.Log
@@ -50,11 +57,16 @@ func openStore() *store {
 	return s
 }
 
+// instant returns a store with the same contents, whose writes take no time and never touch the disk.
+func (s *store) instant() *store {
+	return &store{contents: s.contents, save: sim.Wrote, turn: make(chan struct{}, 1)}
+}
+
 // atOnce makes all writes of a function one.
 func (s *store) atOnce(writes func()) {
 	s.batch = new([]sim.Part)
 	writes()
-	sim.Write(*s.batch...)
+	s.save(*s.batch...)
 	s.batch = nil
 }
 
@@ -65,7 +77,7 @@ func (s *store) write(parts func() []sim.Part) {
 		return
 	}
 	s.turn <- struct{}{}
-	sim.Write(parts()...)
+	s.save(parts()...)
 	<-s.turn
 }
 

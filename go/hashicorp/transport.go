@@ -13,7 +13,7 @@ import (
 	"seaworthy/sim"
 )
 
-// transport behaves like raft.NetworkTransport.
+// transport is the stand-in for raft.NetworkTransport.
 type transport struct {
 	address   raft.ServerAddress
 	requests  chan raft.RPC
