@@ -95,6 +95,9 @@ var wireMethods = []wireMethod{
 // msgpack is shared, because it remembers the types that it has seen.
 var msgpack codec.MsgpackHandle
 
+// smallestBuffer is the size of the buffer for replies. A shorter write ends a message.
+const smallestBuffer = 4096
+
 // connection passes on the bytes of NetworkTransport unchanged. That flushes after each message, so no write has parts of two.
 type connection struct {
 	net.Conn
@@ -112,6 +115,9 @@ func (c *connection) Write(data []byte) (int, error) {
 	sim.Stall()
 	message := append(c.partial, data...)
 	if !c.report(c, message) {
+		if len(data) < smallestBuffer {
+			host.Unsupported("a message in another encoding than that of hashicorp/raft 1.7")
+		}
 		c.partial = message
 		return len(data), nil
 	}
@@ -145,7 +151,7 @@ func (c *connection) reportReply(message []byte) bool {
 	tcp := c.Conn.(*net.TCPConn)
 	name := sim.Unanswered(tcp)
 	index := slices.IndexFunc(wireMethods, func(method wireMethod) bool { return method.name == name })
-	// The connection has been reset, so the write will fail.
+	// The connection has been closed, so the write will fail.
 	if index < 0 {
 		return true
 	}

@@ -36,12 +36,12 @@ func markShown(key string, value uint64) {
 	sim.Wrote(sim.Put(fmt.Sprint(shownPrefix, key, "=", value), []byte{1}))
 }
 
-// promise says why a store must have a value. The reason is written, unless the store has only shown the value.
-func promise(key string, value uint64, written string) string {
+// promise says why a store must have a value. It returns ifWritten unless the store has only shown the value.
+func promise(key string, value uint64, ifWritten string) string {
 	if sim.Read(fmt.Sprint(shownPrefix, key, "=", value)) != nil {
-		return "it had more at an earlier start: a store must sync what a killed process has left"
+		return "it had returned more after an earlier restart: a store must sync what a killed process has left"
 	}
-	return written
+	return ifWritten
 }
 
 // ownLog is a real log store.
@@ -59,10 +59,17 @@ func (l ownLog) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log
 
 func (l ownLog) StoreLogs(entries []*raft.Log) error {
 	// The library may write over the entries of a gap without removing them.
-	if slices.ContainsFunc(entries, func(entry *raft.Log) bool { return l.promised.entries[entry.Index].Index != 0 }) {
-		must(0, l.promised.DeleteRange(entries[0].Index, entries[len(entries)-1].Index))
+	first := entries[0].Index
+	last := entries[len(entries)-1].Index
+	overwrites := slices.ContainsFunc(entries, func(entry *raft.Log) bool { return l.promised.entries[entry.Index].Index != 0 })
+	if overwrites {
+		must(0, l.promised.DeleteRange(first, last))
 	}
+
 	if err := l.LogStore.StoreLogs(entries); err != nil {
+		if overwrites {
+			l.adopt(first, last)
+		}
 		return err
 	}
 	return l.promised.StoreLogs(entries)
@@ -135,9 +142,14 @@ func (s ownStable) Set(key, value []byte) error {
 }
 
 func (s ownStable) SetUint64(key []byte, value uint64) error {
+	sim.Stall()
 	s.turn <- struct{}{}
 	defer func() { <-s.turn }()
 
+	// A lower value ends a promise, as a removal does.
+	if promised, _ := s.promised.GetUint64(key); value < promised {
+		must(0, s.promised.SetUint64(key, value))
+	}
 	if err := s.StableStore.SetUint64(key, value); err != nil {
 		return err
 	}

@@ -55,6 +55,7 @@ func openBolt() boltStore {
 		must(0, os.RemoveAll(path))
 	}
 
+	// This commits a transaction, and so syncs what a killed process has left.
 	opened := must(bolt.open(path))
 	sim.Wrote(sim.Put(key, []byte{1}))
 	return opened

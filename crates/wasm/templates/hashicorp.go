@@ -13,7 +13,7 @@ import (
 
 func init() {
 	hashicorp.Register(hashicorp.Setup{
-		// NewFSM runs at each start of a node. Seaworthy supplies the transport and the stores.
+		// NewFSM runs at each start of a node. Seaworthy opens the library's transport and stores.
 		NewFSM: func() raft.FSM {
 			panic("seaworthy.go: return an empty `yourType` here")
 		},

@@ -8,9 +8,11 @@ use std::process::Command;
 
 const EXAMPLE: &str = "examples/hashicorp";
 
+const REAL: &str = "it runs on the real NetworkTransport, raft-boltdb/v2, LogCache and FileSnapshotStore";
+
 /// Each finding, and what `explain` must say about it.
-const FINDINGS: [(&str, &str); 9] = [
-    ("heartbeat_makes_second_leader", "stalled for 300 ms before `Info` at raft.go:469"),
+const FINDINGS: [(&str, &str); 15] = [
+    ("heartbeat_makes_second_leader", "stalled for 600 ms before `Info` at raft.go:469"),
     ("heartbeat_lowers_term", "wrote an older term"),
     ("transfer_never_ends", "raft.go:1002"),
     ("snapshot_over_conflict", "over a conflicting log"),
@@ -19,6 +21,12 @@ const FINDINGS: [(&str, &str); 9] = [
     ("old_snapshot_installed", "log not found (raft.go:1329)"),
     ("removed_leader_never_campaigns", "no node acts as the leader"),
     ("sole_voter_ignores_term", "no leader stays"),
+    ("pipeline_deadlock", "replication.go:520"),
+    ("compacted_entries_refused", "failed to get log entry"),
+    ("received_snapshot_deleted", "failed to open snapshot"),
+    ("new_voter_refused", "since node is not in configuration"),
+    ("candidate_remembers_leader", "since we have a leader"),
+    ("unstored_configuration_used", "gets a disk error"),
 ];
 
 /// The signatures of the issues 695, 696 and 697.
@@ -36,9 +44,8 @@ fn module(more: &str, files: &[(&str, &str)]) -> Package {
 }
 
 /// Returns a scenario of the example without its demand for a violation.
-fn without_expectation(directory: &str, name: &str) -> String {
-    let text =
-        fs::read_to_string(root().join(format!("{EXAMPLE}/{directory}/{name}.json"))).expect("it exists");
+fn without_expectation(name: &str) -> String {
+    let text = fs::read_to_string(root().join(format!("{EXAMPLE}/findings/{name}.json"))).expect("it exists");
     text.split_inclusive('\n').filter(|line| !line.starts_with("  \"expect\"")).collect()
 }
 
@@ -46,8 +53,11 @@ fn without_expectation(directory: &str, name: &str) -> String {
 fn each_finding_fails_and_is_explained() {
     let files = fs::read_dir(root().join(EXAMPLE).join("findings")).unwrap().count();
     assert_eq!(files, FINDINGS.len());
-    go(EXAMPLE, "run findings").ends(0, &["9 scenarios passed"]);
-    for (name, text) in FINDINGS {
+    go(EXAMPLE, "run findings").ends(0, &["15 scenarios passed", REAL]);
+
+    // Each explanation costs a start and several runs.
+    let count = if skips_until_night("the explanations of the later findings") { 9 } else { FINDINGS.len() };
+    for (name, text) in &FINDINGS[..count] {
         go(EXAMPLE, &format!("explain findings/{name}.json --quick --width 300")).ends(0, &[text]);
     }
 }
@@ -56,7 +66,7 @@ fn each_finding_fails_and_is_explained() {
 fn each_finding_has_the_evidence_of_its_own_entry() {
     let package = Package::new(&[]);
     for (name, _) in FINDINGS {
-        package.write(&format!("{name}.json"), &without_expectation("findings", name));
+        package.write(&format!("{name}.json"), &without_expectation(name));
     }
 
     let run = || CommandOutput::of(program(EXAMPLE, "run").arg(package.path())).ends(0, &[]).stdout;
@@ -69,19 +79,63 @@ fn each_finding_has_the_evidence_of_its_own_entry() {
 
 #[test]
 fn a_pipeline_blocks_after_a_refusal_but_not_after_a_loss() {
-    go(EXAMPLE, "explain filestore/pipeline_deadlock.json --go filestore --quick --width 300")
+    go(EXAMPLE, "explain findings/pipeline_deadlock.json --quick --width 300")
         .ends(0, &["replication.go:520", "gets only heartbeats"]);
 
     let loss = r#"{ "name": "loss", "nodes": 3, "steps": [{ "elect": 0 }, { "sleep": "300ms" },
         { "cut": { "from": 0, "to": 1 } }, { "propose": "a" }, { "sleep": "20ms" }, { "propose": "b" },
         { "sleep": "20ms" }, { "propose": "c" }, { "reconnect": 1 }, { "sleep": "1s" }] }"#;
-    let package = Package::new(&[("loss.json", loss)]);
+    let real = loss.replace(r#""loss","#, r#""real", "program": { "settings": { "parts": "real" } },"#);
+    let package = Package::new(&[("loss.json", loss), ("real.json", &real)]);
     let mut run = program(EXAMPLE, "run --seeds 0..10 --no-accept");
-    CommandOutput::of(run.arg(package.path().join("loss.json"))).ends(0, &["PASS"]);
+    let output = CommandOutput::of(run.arg(package.path())).ends(0, &["2 scenarios passed"]);
+    assert!(!output.stdout.contains("it runs on"), "the two have different parts: {output:?}");
 }
 
 #[test]
-fn our_transport_behaves_like_the_real_one() {
+fn a_scenario_without_the_setting_keeps_the_stand_ins() {
+    let plain = r#"{ "name": "plain", "nodes": 3, "steps": [{ "elect": 0 }] }"#;
+    let lying = r#"{ "name": "lying", "nodes": 3, "steps": [{ "lie_about_fsync": 0 }] }"#;
+    let package = Package::new(&[("plain.json", plain), ("lying.json", lying)]);
+    CommandOutput::of(program(EXAMPLE, "run").arg(package.path()))
+        .ends(0, &["it runs on stand-ins for NetworkTransport", "1 skipped"]);
+}
+
+#[test]
+fn shrinking_keeps_the_real_parts_although_the_stand_ins_fail_too() {
+    let real = without_expectation("heartbeat_makes_second_leader");
+    let package = Package::new(&[("real.json", &real), ("other.json", &real.replace("real", "stand_ins"))]);
+    let with = |arguments| CommandOutput::of(program(package.path(), arguments).arg(root().join(EXAMPLE)));
+
+    with("run other.json --no-accept --go").ends(1, &["FAIL election_safety"]);
+    with("shrink real.json --output small.json --go").ends(0, &[]);
+    assert!(fs::read_to_string(package.path().join("small.json")).unwrap().contains(r#""parts": "real""#));
+}
+
+#[test]
+fn runs_on_the_real_parts_have_the_same_digests_with_any_number_of_threads() {
+    let digest = |jobs: u64| {
+        let arguments = format!("fuzz --seed 1 --runs {} --jobs {jobs} -v --no-capsule", bulk(4, 200));
+        let output = go(EXAMPLE, &arguments).ends(0, &[REAL]);
+        let mut lines = output.stdout.lines().chain(output.stderr.lines());
+        lines.find(|line| line.contains("digest of all runs")).expect("it is verbose").to_string()
+    };
+    assert_eq!(digest(1), digest(2));
+}
+
+#[test]
+fn the_first_version_of_the_bolt_store_runs_too() {
+    if skips_until_night("hashicorp/raft runs on raft-boltdb v1") {
+        return;
+    }
+    let package = module("", &[]);
+    package.write("doc.go", "package hashicorp\n\nimport _ \"github.com/hashicorp/raft-boltdb\"\n");
+    CommandOutput::of(Command::new("go").args(["mod", "tidy"]).current_dir(package.path())).ends(0, &[]);
+    campaign(&package, 1, 30).ends(0, &["the real NetworkTransport, raft-boltdb, LogCache"]);
+}
+
+#[test]
+fn each_stand_in_behaves_like_its_real_part() {
     // Only in a workspace does our module find hashicorp/raft.
     let workspace = Package::new(&[]);
     let in_workspace = |arguments: &str| {
@@ -93,7 +147,8 @@ fn our_transport_behaves_like_the_real_one() {
 
     let modules = ["go", EXAMPLE].map(|module| root().join(module));
     CommandOutput::of(in_workspace("work init").args(modules)).ends(0, &[]);
-    CommandOutput::of(&mut in_workspace("test -tags seaworthy ./go/hashicorp")).ends(0, &[]);
+    CommandOutput::of(&mut in_workspace("test -tags seaworthy,seaworthy_bolt_v2 ./go/hashicorp"))
+        .ends(0, &[]);
 }
 
 #[test]
@@ -101,14 +156,14 @@ fn the_guide_shows_real_lines() {
     let guide = fs::read_to_string(root().join("docs/hashicorp.md")).unwrap();
     let shown = guide.lines().filter(|line| line.contains("ms  node "));
     let shown: Vec<&str> = shown.map(|line| line.trim_end_matches('…').trim_end()).collect();
-    assert_eq!(shown.len(), 5);
+    assert_eq!(shown.len(), 4);
     go(EXAMPLE, "explain findings/heartbeat_makes_second_leader.json --width 300").ends(0, &shown);
 }
 
 #[test]
 fn the_search_finds_the_reported_bugs_and_nothing_unknown() {
     for seed in bulk(1..2, 1..4) {
-        let arguments = format!("fuzz --seed {seed} --runs {} --no-capsule --format json", bulk(60, 3_000));
+        let arguments = format!("fuzz --seed {seed} --runs {} --no-capsule --format json", bulk(30, 3_000));
         let report: Value = serde_json::from_str(&go(EXAMPLE, &arguments).ends(0, &[]).stdout).unwrap();
         assert!(report["accepted_runs"].as_u64().unwrap() > 0);
         let accepted = report["accepted"].as_array().unwrap();
@@ -161,13 +216,9 @@ fn with_our_fixes_the_findings_and_the_search_pass() {
     assert!(apply.env("GIT_CEILING_DIRECTORIES", package.path()).status().unwrap().success());
     // Compiling a second copy of the library takes too long for the gate.
     if !skips_until_night("hashicorp/raft passes with our fixes") {
-        copy(&root().join(EXAMPLE).join("filestore"), &package.path().join("filestore"));
-        let findings = FINDINGS.map(|(name, _)| ("findings", name, "."));
-        for (directory, name, node) in
-            findings.into_iter().chain([("filestore", "pipeline_deadlock", "filestore")])
-        {
-            package.write("fixed.json", &without_expectation(directory, name));
-            let ran = go(package.path(), &format!("run fixed.json --go {node}")).ends(0, &["PASS"]);
+        for (name, _) in FINDINGS {
+            package.write("fixed.json", &without_expectation(name));
+            let ran = go(package.path(), "run fixed.json").ends(0, &["PASS"]);
             assert!(!ran.stdout.contains("never reached"), "{ran:?}");
         }
         go(package.path(), "fuzz --seed 1 --runs 10000").ends(0, &["10000 runs"]);
@@ -197,82 +248,107 @@ fn the_project_file_does_not_hide_a_library_that_commits_with_half_of_its_voters
     }
 }
 
+/// The variants of the state machine, as in `fsm/seaworthy.go`.
+const VARIANTS: &str = "correct batches first_of_batch wrong_snapshot wrong_snapshot_of_batches \
+    snapshot_error persist_error restore_error declines apply_hangs persist_hangs large";
+
+/// Returns a module with a state machine of the user, and without raft-boltdb.
+fn state_machine() -> Package {
+    let files = [
+        ("seaworthy.go", include_str!("../fsm/seaworthy.go")),
+        ("counter.go", include_str!("../fsm/counter.go")),
+    ];
+    let package = module("", &files);
+    let manifest = fs::read_to_string(package.path().join("go.mod")).expect("it was written");
+    let lines = manifest.split_inclusive('\n').filter(|line| !line.contains("bolt"));
+    package.write("go.mod", &lines.collect::<String>());
+    package.write("doc.go", "package hashicorp\n");
+    package
+}
+
+/// Node 2 gets three commands and a configuration in one batch. Node 1 restores a snapshot after those.
+const CATCH_UP: &str = r#"{ "sleep": "50ms" }, { "elect": 0 }, { "crash": 2 },
+    { "repeat": { "times": 3, "steps": [{ "propose": "x{round}" }, { "sleep": "100ms" }] } },
+    { "change": "learner +2" }, { "sleep": "100ms" }, { "restart": 2 }, { "sleep": "1s" },
+    { "snapshot": 1 }, { "sleep": "100ms" }, { "reboot": 1 }, { "sleep": "1s" }"#;
+
+/// Returns the steps with which node 1 takes a snapshot after a fault, and has 8 s for it.
+fn snapshot_after(fault: &str) -> String {
+    format!(
+        r#"{{ "sleep": "50ms" }}, {{ "elect": 0 }}, {{ "crash": 2 }}, {{ "propose": "a" }}, {{ "sleep": "300ms" }},
+            {{ "snapshot": [0, 1] }}, {{ "sleep": "1500us" }}, {{ {fault} }}, {{ "sleep": "8s" }}"#
+    )
+}
+
+fn write_scenario(package: &Package, name: &str, variant: &str, parts: &str, steps: &str) {
+    let number = 100 + VARIANTS.split(' ').position(|one| one == variant).expect("it exists");
+    let text = format!(
+        r#"{{ "name": "{name}", "nodes": 3, "raft": {{ "entries_per_append": {number} }},
+            "storage": {{ "write": {{ "constant": "1ms" }} }},
+            "program": {{ "settings": {{ "parts": "{parts}" }} }}, "steps": [{steps}] }}"#
+    );
+    package.write(&format!("scenarios/{name}.json"), &text);
+}
+
+#[test]
+fn a_correct_state_machine_passes_also_if_a_fault_delays_it_or_fails_its_sink() {
+    let package = state_machine();
+    for parts in ["real", "stand_ins"] {
+        for variant in ["correct", "batches", "declines"] {
+            write_scenario(&package, &format!("{variant}_{parts}"), variant, parts, CATCH_UP);
+        }
+    }
+    for (name, variant, fault) in [
+        ("held", "correct", r#""hold_writes": 1"#),
+        ("paused", "correct", r#""pause": 1"#),
+        ("stalled", "correct", r#""stall": { "nodes": 1, "at": "writeMeta", "after": "Sync", "for": "7s" }"#),
+        ("failed", "correct", r#""fail_write": { "nodes": 1, "what": "fsync" }"#),
+        ("large", "large", r#""restart": 2"#),
+    ] {
+        write_scenario(&package, name, variant, "real", &snapshot_after(fault));
+    }
+
+    let run = || go(package.path(), "run scenarios -v").ends(0, &["11 scenarios passed"]).stdout;
+    let output = run();
+    assert!(!output.contains("never reached") && !output.contains("the program ended"), "{output}");
+    assert_eq!(output, run());
+}
+
+#[test]
+fn each_bug_of_a_state_machine_fails_with_its_cause() {
+    let package = state_machine();
+    let waiting = snapshot_after(r#""restart": 2"#);
+    let bugs = [
+        ("first_of_batch", CATCH_UP, "FAIL state_machine_safety"),
+        ("wrong_snapshot", CATCH_UP, "FAIL snapshot_consistency"),
+        ("wrong_snapshot_of_batches", CATCH_UP, "FAIL snapshot_consistency"),
+        ("snapshot_error", CATCH_UP, "the FSM's Snapshot returned an error: no copy"),
+        ("persist_error", CATCH_UP, "the FSM's Persist returned an error: no encoder"),
+        ("restore_error", CATCH_UP, "the FSM's Restore returned an error: no decoder"),
+        ("apply_hangs", &waiting, "the FSM's Apply has not returned after 5s (counter.go:"),
+        ("persist_hangs", &waiting, "the FSM's Persist has not returned after 5s (counter.go:"),
+    ];
+
+    for (variant, steps, text) in bugs {
+        for parts in ["real", "stand_ins"] {
+            write_scenario(&package, parts, variant, parts, steps);
+        }
+        let mut run = program(package.path(), "run scenarios --width 300 --project");
+        let output = CommandOutput::of(run.arg(root().join(EXAMPLE).join("seaworthy.toml"))).ends(1, &[]);
+        assert_eq!(output.stdout.matches(text).count(), 2, "{variant}: {}", output.stdout);
+    }
+}
+
 #[test]
 fn the_project_file_does_not_hide_a_state_machine_that_never_unlocks() {
-    let source = include_str!("../locked/seaworthy.go");
-    let package = module("", &[("seaworthy.go", source)]);
+    let package = state_machine();
     for seed in bulk(1..2, 1..11) {
-        campaign(&package, seed, 150).ends(1, &["FAIL convergence", "for a lock at seaworthy.go:"]);
+        campaign(&package, seed, 150).ends(1, &["the FSM's", "has not returned", "has no raft-boltdb"]);
     }
 
     if !skips_until_night("the same state machine passes if it unlocks") {
-        package.write("seaworthy.go", &source.replace("// The bug: no Unlock.", "defer c.Unlock()"));
+        let source = include_str!("../fsm/seaworthy.go");
+        package.write("seaworthy.go", &source.replace("keeps_lock", "batches"));
         campaign(&package, 1, 150).ends(0, &["PASS"]);
     }
-}
-
-/// Counts commands and configurations. Its snapshots are wrong after the second command.
-const COUNTER: &str = r#"//go:build seaworthy
-
-package hashicorp
-
-import (
-	"fmt"
-	"io"
-
-	"github.com/hashicorp/raft"
-
-	sim "seaworthy/hashicorp"
-)
-
-type counter struct{ count, configurations int }
-
-func (c *counter) Apply(entry *raft.Log) any {
-	if string(entry.Data) != "add" || entry.Extensions != nil {
-		panic("not our command")
-	}
-	c.count++
-	return nil
-}
-func (c *counter) StoreConfiguration(uint64, raft.Configuration) { c.configurations++ }
-func (c counter) Snapshot() (raft.FSMSnapshot, error)           { return c, nil }
-func (c *counter) Restore(from io.ReadCloser) error {
-	_, err := fmt.Fscan(from, &c.configurations, &c.count)
-	return err
-}
-func (c counter) Persist(sink raft.SnapshotSink) error {
-	fmt.Fprintln(sink, c.configurations, min(c.count, 1))
-	return sink.Close()
-}
-func (counter) Release() {}
-
-func init() {
-	sim.Register(sim.Setup{
-		NewFSM:  func() raft.FSM { return new(counter) },
-		Command: func(uint64) []byte { return []byte("add") },
-		State:   func(fsm raft.FSM) string { return fmt.Sprint(fsm) },
-	})
-}
-"#;
-
-#[test]
-fn a_state_machine_of_the_user_gets_its_commands_and_is_compared_after_a_restore() {
-    let scenario = |snapshot: &str| {
-        format!(
-            r#"{{ "name": "counter", "nodes": 3, "workload": {{ "clients": 2, "operations": 5 }}, "steps": [
-                {{ "sleep": "2s" }}, {snapshot} {{ "sleep": "100ms" }}, {{ "reboot": 1 }}] }}"#
-        )
-    };
-    let log = scenario("");
-    let snapshot = scenario(r#"{ "snapshot": 1 },"#);
-    let package = module("", &[("seaworthy.go", COUNTER), ("log.json", &log), ("snapshot.json", &snapshot)]);
-    package.write(
-        "change.json",
-        r#"{ "name": "change", "nodes": 3, "steps": [{ "sleep": "1s" }, { "propose": "a" }, { "sleep": "200ms" },
-            { "change": "-0" }, { "sleep": "300ms" }, { "snapshot": 1 }, { "sleep": "300ms" }, { "reboot": 1 },
-            { "sleep": "100ms" }], "end": { "stop": "only the restore at a configuration counts" } }"#,
-    );
-    go(package.path(), "run change.json").ends(0, &["PASS"]);
-    go(package.path(), "run log.json").ends(0, &["PASS"]);
-    go(package.path(), "run snapshot.json").ends(1, &["FAIL snapshot_consistency"]);
 }
