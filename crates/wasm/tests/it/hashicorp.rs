@@ -11,7 +11,7 @@ const EXAMPLE: &str = "examples/hashicorp";
 const REAL: &str = "it runs on the real NetworkTransport, raft-boltdb/v2, LogCache and FileSnapshotStore";
 
 /// Each finding, and what `explain` must say about it.
-const FINDINGS: [(&str, &str); 15] = [
+const FINDINGS: [(&str, &str); 16] = [
     ("heartbeat_makes_second_leader", "stalled for 600 ms before `Info` at raft.go:469"),
     ("heartbeat_lowers_term", "wrote an older term"),
     ("transfer_never_ends", "raft.go:1002"),
@@ -21,12 +21,13 @@ const FINDINGS: [(&str, &str); 15] = [
     ("old_snapshot_installed", "log not found (raft.go:1329)"),
     ("removed_leader_never_campaigns", "no node acts as the leader"),
     ("sole_voter_ignores_term", "no leader stays"),
-    ("pipeline_deadlock", "replication.go:520"),
+    ("pipeline_deadlock", "net_transport.go:885"),
     ("compacted_entries_refused", "failed to get log entry"),
     ("received_snapshot_deleted", "failed to open snapshot"),
     ("new_voter_refused", "since node is not in configuration"),
     ("candidate_remembers_leader", "since we have a leader"),
     ("unstored_configuration_used", "gets a disk error"),
+    ("failed_write_comes_back", "after one of term 3"),
 ];
 
 /// The signatures of the issues 695, 696 and 697.
@@ -53,7 +54,7 @@ fn without_expectation(name: &str) -> String {
 fn each_finding_fails_and_is_explained() {
     let files = fs::read_dir(root().join(EXAMPLE).join("findings")).unwrap().count();
     assert_eq!(files, FINDINGS.len());
-    go(EXAMPLE, "run findings").ends(0, &["15 scenarios passed", REAL]);
+    go(EXAMPLE, "run findings").ends(0, &["16 scenarios passed", REAL]);
 
     // Each explanation costs a start and several runs.
     let count = if skips_until_night("the explanations of the later findings") { 9 } else { FINDINGS.len() };
@@ -80,7 +81,7 @@ fn each_finding_has_the_evidence_of_its_own_entry() {
 #[test]
 fn a_pipeline_blocks_after_a_refusal_but_not_after_a_loss() {
     go(EXAMPLE, "explain findings/pipeline_deadlock.json --quick --width 300")
-        .ends(0, &["replication.go:520", "gets only heartbeats"]);
+        .ends(0, &["net_transport.go:885", "gets only heartbeats"]);
 
     let loss = r#"{ "name": "loss", "nodes": 3, "steps": [{ "elect": 0 }, { "sleep": "300ms" },
         { "cut": { "from": 0, "to": 1 } }, { "propose": "a" }, { "sleep": "20ms" }, { "propose": "b" },
