@@ -25,7 +25,7 @@ const FINDINGS: [(&str, &str); 16] = [
     ("compacted_entries_refused", "failed to get log entry"),
     ("received_snapshot_deleted", "failed to open snapshot"),
     ("new_voter_refused", "since node is not in configuration"),
-    ("candidate_remembers_leader", "since we have a leader"),
+    ("candidate_remembers_leader", "node 1 refuses node 2 its pre-vote"),
     ("unstored_configuration_used", "gets a disk error"),
     ("failed_write_comes_back", "after one of term 3"),
 ];
