@@ -94,6 +94,9 @@ func simDelay(span int64) int64 {
 	return span
 }
 
+//go:linkname simContact
+func simContact() { simShared.contact = 1 }
+
 // simSelect draws the order of the cases of a select.
 func simSelect(bound uint32) uint32 {
 	simShared.contact = 1

@@ -294,6 +294,11 @@ func simPoint(kind uint32) {
 		gp.sim.locks++
 	} else if kind == afterUnlock && gp.sim.locks > 0 {
 		gp.sim.locks--
+	} else if kind == afterUnlock {
+		// Another goroutine may have taken this lock. A count that is too low accuses no loop.
+		for _, other := range allgs {
+			other.sim.locks = 0
+		}
 	}
 	if sim.stepper == 0 || gp == sim.stepper.ptr() || !simCanPark(gp) {
 		return

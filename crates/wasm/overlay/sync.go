@@ -10,5 +10,8 @@ const (
 	simAfterUnlock = 3
 )
 
+//go:linkname simContact runtime.simContact
+func simContact()
+
 //go:linkname simPoint runtime.simPoint
 func simPoint(kind uint32)

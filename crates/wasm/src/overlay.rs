@@ -120,6 +120,13 @@ const NEEDED: &[(&str, &[Patch])] = &[
             After("TEXT ·LoadInt64(SB),NOSPLIT,$0", ASSEMBLY_CONTACT),
             After("TEXT ·LoadUint64(SB),NOSPLIT,$0", ASSEMBLY_CONTACT),
             After("TEXT ·LoadPointer(SB),NOSPLIT,$0", ASSEMBLY_CONTACT),
+            After("TEXT ·LoadUintptr(SB),NOSPLIT,$0", ASSEMBLY_CONTACT),
+            After("TEXT ·SwapInt32(SB),NOSPLIT,$0", ASSEMBLY_CONTACT),
+            After("TEXT ·SwapUint32(SB),NOSPLIT,$0", ASSEMBLY_CONTACT),
+            After("TEXT ·SwapInt64(SB),NOSPLIT,$0", ASSEMBLY_CONTACT),
+            After("TEXT ·SwapUint64(SB),NOSPLIT,$0", ASSEMBLY_CONTACT),
+            After("TEXT ·SwapUintptr(SB),NOSPLIT,$0", ASSEMBLY_CONTACT),
+            After("TEXT ·CompareAndSwapUintptr(SB),NOSPLIT,$0", ASSEMBLY_CONTACT),
             After("TEXT ·CompareAndSwapInt32(SB),NOSPLIT,$0", ASSEMBLY_CONTACT),
             After("TEXT ·CompareAndSwapUint32(SB),NOSPLIT,$0", ASSEMBLY_CONTACT),
             After("TEXT ·CompareAndSwapInt64(SB),NOSPLIT,$0", ASSEMBLY_CONTACT),
@@ -181,6 +188,7 @@ const NEEDED: &[(&str, &[Patch])] = &[
         "sync/mutex.go",
         &[
             After("func (m *Mutex) Lock() {", "simPoint(simBeforeLock)"),
+            After("func (m *Mutex) TryLock() bool {", "simContact()"),
             After("\tm.mu.Unlock()", "simPoint(simAfterUnlock)"),
         ],
     ),
@@ -189,6 +197,7 @@ const NEEDED: &[(&str, &[Patch])] = &[
         // `Lock` and `Unlock` have the points of the mutex inside.
         &[
             After("func (rw *RWMutex) RLock() {", "simPoint(simBeforeLock)"),
+            After("func (rw *RWMutex) TryRLock() bool {", "simContact()"),
             After("\t\trw.rUnlockSlow(r)\n\t}", "simPoint(simAfterUnlock)"),
         ],
     ),

@@ -107,6 +107,13 @@ func circle() {
 	say(whole, int(wide), narrow)
 }
 
+//go:noinline
+func apply(left int) {
+	if left == 0 {
+		say("applied")
+	}
+}
+
 var lastLink *link
 
 func init() {
@@ -116,6 +123,21 @@ func init() {
 	commands["set"] = set
 	commands["later"] = func() { time.AfterFunc(time.Second, set) }
 	commands["locked"] = func() { mutex.Lock(); spin() }
+
+	commands["handed"] = func() { mutex.Lock(); go mutex.Unlock(); spin() }
+	commands["trying"] = func() {
+		for mutex.Lock(); !mutex.TryLock(); {
+		}
+	}
+	commands["backlog"] = func() { counter = 5_000 }
+	commands["worker"] = func() {
+		for !isSetUnderLock() {
+			if counter > 0 {
+				counter--
+				apply(counter)
+			}
+		}
+	}
 
 	commands["circle"] = circle
 	commands["collect"] = func() {

@@ -15,10 +15,10 @@ use super::stack::{Cursor, Walker};
 use super::symbols::{Call, Layout};
 use pace::Pace;
 use shared::Field;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::mem::take;
 use std::ops::Range;
-use watch::{Progress, Purpose, Watch};
+use watch::{Polling, Progress, Purpose, Watch};
 
 /// The stack that `simInterrupted` needs. Go leaves more than this below each frame.
 const STACK_MIN: u64 = REGISTERS_SIZE + 128;
@@ -104,8 +104,7 @@ pub(super) enum Next {
 #[derive(Clone, Default)]
 pub(super) struct Loops {
     paces: BTreeMap<u64, Pace>,
-    /// The program counters of the loops in which a round has changed nothing.
-    polling: BTreeSet<u64>,
+    polling: Polling,
     watch: Option<Watch>,
     /// The stack pointer and the registers of a function whose pause has ended.
     resuming: Option<(u64, Vec<u8>)>,
@@ -171,9 +170,9 @@ impl Loops {
         };
 
         let purpose = watch.purpose;
-        let progress = watch.pass(at, &self.polling);
+        let progress = watch.pass(at, &mut self.polling);
         let goes_on = matches!(progress, Progress::Undecided);
-        Field::IsProbed.set(at.layout, at.memory, (goes_on && purpose == Purpose::Probe).into());
+        Field::IsProbed.set(at.layout, at.memory, (goes_on && purpose != Purpose::Preempt).into());
         if !goes_on {
             self.watch = None;
         }
@@ -186,9 +185,6 @@ impl Loops {
     }
 
     fn pause(&mut self, at: &mut Checkpoint<'_>, polls: bool, random: u64) -> Next {
-        if polls {
-            self.polling.insert(at.cursor.pc);
-        }
         if Field::UsesTime.take(at.layout, at.memory) | take(&mut self.has_news) {
             for pace in self.paces.values_mut() {
                 pace.note_news();

@@ -64,7 +64,7 @@ impl Pace {
     }
 
     pub(super) const fn is_computing(&self) -> bool {
-        self.pause.is_some() && !self.polls
+        self.pause.is_some() && !self.polls && !self.is_over_limit
     }
 
     /// Returns the watch that is due.

@@ -14,7 +14,7 @@ const WINDOW: u32 = 1_000;
 pub(super) enum Purpose {
     /// To find out whether the goroutine polls.
     Probe,
-    /// To stop it in a loop that is known to poll.
+    /// To stop it in a loop that has polled before, unless it has work now.
     Catch,
     /// To stop it in its outermost loop, where it most likely holds no lock.
     Preempt,
@@ -31,9 +31,14 @@ pub(super) enum Progress {
 /// The start of a loop: the bytes on the stack, and the program counter. Outer loops are less.
 type Start = (u64, u64);
 
+/// The loops in which a round has changed nothing, by program counter, with the checkpoints in such rounds.
+/// A round of another length does something else.
+pub(super) type Polling = BTreeMap<u64, BTreeSet<u32>>;
+
 /// The state at the start of a round.
 #[derive(Clone)]
 struct Round {
+    checkpoint: u32,
     lead: u64,
     /// The registers and the stack.
     local: Vec<u8>,
@@ -68,12 +73,11 @@ impl Watch {
         Self { goroutine, purpose, checkpoints: 0, seen: BTreeMap::new(), round: None }
     }
 
-    /// Looks at a checkpoint of any goroutine. `polling` has the loops that are known to poll.
-    pub(super) fn pass(&mut self, at: &mut Checkpoint<'_>, polling: &BTreeSet<u64>) -> Progress {
+    /// Looks at a checkpoint of any goroutine.
+    pub(super) fn pass(&mut self, at: &mut Checkpoint<'_>, polling: &mut Polling) -> Progress {
         self.checkpoints += 1;
-        let windows = if self.purpose == Purpose::Catch { 1 } else { 3 };
         let has_switched = at.id != self.goroutine && at.id != 0;
-        if self.checkpoints > windows * WINDOW || has_switched && self.purpose == Purpose::Probe {
+        if self.checkpoints > 3 * WINDOW || has_switched && self.purpose != Purpose::Preempt {
             return Progress::Failed;
         }
         if at.id != self.goroutine || !at.is_in_loop {
@@ -81,10 +85,9 @@ impl Watch {
         }
 
         let start = (at.stack.end.saturating_sub(at.cursor.sp), at.cursor.pc);
-        let is_known = polling.contains(&at.cursor.pc);
         let outermost = self.seen.iter().find(|(_, repeats)| **repeats).map(|(start, _)| *start);
         let is_wanted = match self.purpose {
-            Purpose::Catch => is_known,
+            Purpose::Catch => polling.contains_key(&at.cursor.pc),
             _ if self.checkpoints <= WINDOW => {
                 if self.seen.contains_key(&start) || at.can_pause() {
                     self.seen.entry(start).and_modify(|repeats| *repeats = true).or_default();
@@ -97,32 +100,46 @@ impl Watch {
 
         if !is_wanted || !at.can_pause() {
             Progress::Undecided
-        } else if self.purpose == Purpose::Probe {
-            self.compare(at, is_known).unwrap_or(Progress::Failed)
-        } else {
+        } else if self.purpose == Purpose::Preempt {
             Progress::Arrived
+        } else {
+            self.compare(at, polling).unwrap_or(Progress::Failed)
         }
     }
 
     /// Compares this round with the last one. Returns `None` if they differ.
-    fn compare(&mut self, at: &Checkpoint<'_>, is_known: bool) -> Option<Progress> {
+    fn compare(&mut self, at: &Checkpoint<'_>, polling: &mut Polling) -> Option<Progress> {
         let stack = bytes(at.memory, at.cursor.sp, at.stack.end.checked_sub(at.cursor.sp)?)?;
         let local = [bytes(at.memory, REGISTERS, REGISTERS_SIZE)?, stack].concat();
-        let mut round = Round { lead: Field::Lead.get(at.layout, at.memory), local, memory: None };
+        let mut round = Round {
+            checkpoint: self.checkpoints,
+            lead: Field::Lead.get(at.layout, at.memory),
+            local,
+            memory: None,
+        };
 
         if let Some(last) = self.round.take() {
             let lead = round.lead.wrapping_sub(last.lead);
             if !differ_only_in_times(&last.local, &round.local, lead) {
                 return None;
             }
-            if is_known {
+
+            let length = round.checkpoint - last.checkpoint;
+            if polling.get(&at.cursor.pc).is_some_and(|lengths| lengths.contains(&length)) {
                 return Some(Progress::Arrived);
+            } else if self.purpose == Purpose::Catch {
+                return None;
             }
 
             if let Some(mut memory) = last.memory {
                 let unused = at.stack.start as usize..at.cursor.sp as usize;
                 memory.get_mut(unused.clone())?.copy_from_slice(at.memory.get(unused)?);
-                return differ_only_in_times(&memory, at.memory, lead).then_some(Progress::Arrived);
+                if !differ_only_in_times(&memory, at.memory, lead) {
+                    return None;
+                }
+
+                polling.entry(at.cursor.pc).or_default().insert(length);
+                return Some(Progress::Arrived);
             }
             round.memory = Some(at.memory.to_vec());
         }

@@ -19,6 +19,15 @@ fn a_goroutine_that_polls_needs_few_steps_and_sees_a_change_at_once() {
 }
 
 #[test]
+fn a_goroutine_that_has_polled_works_at_full_speed_and_then_polls_again() {
+    let mut node = Node::of(&load());
+    node.ask("worker");
+    node.wait(150);
+    assert_eq!(node.ask("backlog"), ["applied"]);
+    assert!(node.timer > Some(node.now + 4 * MILLISECOND));
+}
+
+#[test]
 fn timers_and_deadlines_come_while_goroutines_poll() {
     let module = load();
     let all = format!("later {}", POLLERS.join(" "));
@@ -53,6 +62,9 @@ fn a_loop_may_poll_for_ever_in_a_program_that_goes_on_unless_it_keeps_a_lock() {
     let thread = node.instance.threads().remove(0);
     assert_eq!((&*thread.waits_in, &lines(&thread.frames)[0]), ("for", &line("reads variable")));
 
+    for commands in ["cancel handed", "cancel trying"] {
+        assert_eq!(Node::of(&module).finish(commands), Ok(Vec::new()), "{commands}");
+    }
     for commands in ["cancel locked", "cancel counting"] {
         let mut node = Node::of(&module);
         assert_eq!(node.finish(commands).unwrap_err().kind, DeathKind::Hang);
