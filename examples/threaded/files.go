@@ -14,9 +14,9 @@ type FileStorage struct {
 	// Bug is the injected bug, or empty.
 	Bug Bug
 
-	file    *os.File
-	saved   State // The state in the file.
-	failure error // The first error of Save.
+	file *os.File
+	// saved is the state in the file.
+	saved State
 }
 
 func (s *FileStorage) path(name string) string { return filepath.Join(s.Directory, name) }
@@ -49,9 +49,9 @@ func (s *FileStorage) Load() (state State, err error) {
 	return state, errors.Join(s.file.Sync(), s.syncDirectory())
 }
 
-// save appends what has changed, and blocks until that is durable.
-func (s *FileStorage) save(state State) error {
-	defer s.remember(state)
+// Save appends what has changed, and blocks until that is durable.
+func (s *FileStorage) Save(state State) (err error) {
+	defer s.finishSave(state, &err)
 	if state.Snapshot.Index != s.saved.Snapshot.Index {
 		return s.replace(state)
 	}
@@ -88,14 +88,6 @@ func (s *FileStorage) replace(state State) error {
 	return s.syncDirectory()
 }
 
-// Save stores a state, unless an earlier call has failed. A panic releases its locks, so other goroutines may still get here.
-func (s *FileStorage) Save(state State) error {
-	if s.failure == nil {
-		s.failure = s.save(state)
-	}
-	return s.failure
-}
-
 func (s *FileStorage) syncDirectory() error {
 	directory, err := os.Open(s.Directory)
 	if err != nil {
@@ -103,6 +95,16 @@ func (s *FileStorage) syncDirectory() error {
 	}
 	defer directory.Close()
 	return directory.Sync()
+}
+
+// finishSave closes the file after an error, so that no record builds on a lost one. A panic releases its locks, and other
+// goroutines may still save.
+func (s *FileStorage) finishSave(state State, err *error) {
+	if *err != nil {
+		s.file.Close()
+		return
+	}
+	s.remember(state)
 }
 
 func (s *FileStorage) remember(state State) {
