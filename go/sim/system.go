@@ -5,16 +5,14 @@ import (
 	"seaworthy/internal/linux"
 )
 
-// askSystem passes a system call on to the node's disk or network, and waits for the answer.
+// askSystem passes a system call on to the node's disk, and waits for the answer.
 func askSystem(request linux.Request) linux.Answer {
 	number, waiter := await()
-	w := frame(fromFile+int(request.Service), 7).number(number).number(request.Call)
+	w := frame(fromFile, 7).number(number).number(request.Call)
 	for _, n := range request.Numbers {
 		w = w.number(int(n))
 	}
-	if request.Service == linux.Disk {
-		host.Position()
-	}
+	host.Position()
 	w.bytes(request.Text).bytes(request.Other).emit()
 
 	r := reader{(<-waiter).data}

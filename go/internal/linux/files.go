@@ -75,7 +75,7 @@ func (f *file) request(call, first, second int, text []byte, other string) (int,
 		stamped = append(binary.LittleEndian.AppendUint64(nil, uint64(time.Now().UnixNano())), other...)
 	}
 	numbers := [3]int64{f.handle, int64(first), int64(second)}
-	answer := ask(Request{Service: Disk, Call: call, Numbers: numbers, Text: text, Other: stamped})
+	answer := ask(Request{Call: call, Numbers: numbers, Text: text, Other: stamped})
 	if answer.Errno == beyondLimit {
 		unsupported("more than 64 MiB of data on one disk")
 	}

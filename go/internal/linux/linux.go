@@ -9,18 +9,8 @@ package linux
 
 import "seaworthy/internal/host"
 
-// A Service is the part of the simulator that answers a request.
-type Service int
-
-// The services.
-const (
-	Disk Service = iota
-	Network
-)
-
-// A Request asks the simulator to do something. Each service defines its calls and their arguments.
+// A Request asks the simulator for a call on the node's disk.
 type Request struct {
-	Service     Service
 	Call        int
 	Numbers     [3]int64
 	Text, Other []byte

@@ -145,6 +145,7 @@ impl<'a> Build<'a> {
         go.leave_module_cache(scratch.path()).map_err(|error| cache.unusable(&error))?;
         let modules = modules::add(&mut go, &directory, scratch.path(), busy);
         let modules = modules.map_err(|errors| diagnosis::of_modules(&errors, named))?;
+
         let mut build = Self {
             go,
             named,

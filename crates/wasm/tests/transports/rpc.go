@@ -1,6 +1,6 @@
 //go:build seaworthy
 
-// This file gives the Raft of examples/threaded a transport on net/rpc, and reports its calls. A test copies it into that package.
+// This file gives the Raft of examples/threaded a transport on net/rpc, and reports its calls. A test copies it there.
 
 package threaded
 

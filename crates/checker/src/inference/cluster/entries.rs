@@ -51,8 +51,8 @@ impl SentEntries {
         self.first_election = Some(self.first_election.map_or(term, |first| first.min(term)));
     }
 
-    /// A log has the entry at a position. If that is older than every election, the log began with it and with
-    /// those before it. They have no command, and no call need ever carry them.
+    /// A log has the entry at a position. If that is older than every election, the log began with it and
+    /// with those before it. They have no command, and no call need ever carry them.
     pub(super) fn add_first_entries(&mut self, (last, term): Position) {
         let is_before_elections = self.first_election.is_some_and(|first| term < first);
         if !is_before_elections

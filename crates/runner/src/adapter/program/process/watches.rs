@@ -45,7 +45,8 @@ impl ProgramProcess {
         let Some(since) = self.undelayed_since else { return };
         // A node that wakes later than it asked for was paused, or its clock has jumped.
         let longest = self.config.node.raft.options.election_timeout_ns.1;
-        let elapsed = now.min(self.timer.unwrap_or(since.saturating_add(longest))).saturating_sub(since);
+        let elapsed =
+            now.min(self.timer.unwrap_or_else(|| since.saturating_add(longest))).saturating_sub(since);
         for watch in &mut self.watches {
             watch.taken = watch.taken.saturating_add(elapsed);
         }
