@@ -25,11 +25,10 @@ pub(crate) fn run(job: &Job) -> Result<()> {
         command
     };
     output(in_workspace("work init").args(MODULES.map(|module| root().join(module))))?;
-    let mut vet = in_workspace("vet -tags seaworthy");
+    let mut vet = in_workspace("vet -tags seaworthy,seaworthy_linux");
     vet.args(MODULES.map(|module| format!("./{module}/...")));
-    job.run(vet.env("GOOS", "wasip1").env("GOARCH", "wasm"))?;
-    let mut vet = in_workspace("vet -tags seaworthy_linux ./go/internal/linux");
     job.run(vet.env("GOOS", "linux").env("GOARCH", "arm64"))?;
+    job.run(in_workspace("vet ./go/internal/host").env("GOOS", "wasip1").env("GOARCH", "wasm"))?;
 
     let program = builds::seaworthy_go(job)?;
     let mut tests = builds::cargo_for_go(job, "test");
