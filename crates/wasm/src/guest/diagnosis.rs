@@ -66,6 +66,15 @@ fn chain<'a>(packages: &'a [Package], culprit: &'a str) -> Vec<&'a str> {
     chains.pop().unwrap_or_default()
 }
 
+/// Returns our adapter if it imports a missing package that only a newer hashicorp/raft would bring.
+fn adapter_that_needs<'a>(packages: &'a [Package], missing: &Package) -> Option<&'a Package> {
+    let find = |path| packages.iter().find(|one| one.import_path == path && one.dir.is_absolute());
+    let imports_it = |one: &&Package| one.imports.contains(&missing.import_path);
+
+    let is_old = !missing.dir.is_absolute() && !imports_it(&find(HASHICORP)?);
+    find(HASHICORP_ADAPTER).filter(|adapter| is_old && imports_it(adapter))
+}
+
 /// Returns the message for a failed `go build`.
 pub(super) fn of_build(build: &Build<'_>, target: &str, errors: &str) -> String {
     let packages = build.list(target, Platform::Wasm, &mut || ()).unwrap_or_default();
@@ -75,6 +84,7 @@ pub(super) fn of_build(build: &Build<'_>, target: &str, errors: &str) -> String 
     let Some(culprit) = unloaded.or_else(|| packages.iter().find(is_named)) else {
         return format!("`go build` failed\n{}", shown(errors, build.named));
     };
+    let culprit = adapter_that_needs(&packages, culprit).unwrap_or(culprit);
     let Package { import_path: path, module, .. } = culprit;
     if !culprit.dir.is_absolute() {
         return of_modules(errors, build.named);

@@ -130,6 +130,12 @@ fn a_hashicorp_raft_that_lacks_what_the_adapter_needs_is_named() {
         package.write(&format!("{name}/old.go"), &format!("package {declared}\n"));
     }
     package.write("go.mod", &manifest);
+    refused(&package, &["does not compile with this hashicorp/raft v1.1.0", "go-msgpack", "`go get "]);
+
+    let path = "github.com/hashicorp/go-msgpack/v2";
+    package.write("go.mod", &format!("{manifest}require {path} v2.0.0\nreplace {path} => ./msgpack\n"));
+    package.write("msgpack/go.mod", &format!("module {path}\n"));
+    package.write("msgpack/codec/old.go", "package codec\n");
     let ran =
         refused(&package, &["does not compile with this hashicorp/raft v1.1.0", "undefined: ", "`go get "]);
     assert!(!ran.stderr.contains("/go/tmp"), "{ran:?}");
