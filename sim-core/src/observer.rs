@@ -88,6 +88,12 @@ pub trait Observer<F, N> {
 
     /// Receives a record.
     fn observe(&mut self, stamp: Stamp, record: &Record<F, N>);
+
+    /// Learns which process handles a [request](crate::Simulation::request) during the records that follow,
+    /// or that none does any more. A request is no record, so a trace does not have this.
+    fn set_asked_process(&mut self, process: Option<crate::ProcessId>) {
+        let _ = process;
+    }
 }
 
 /// Ignores all records.
@@ -121,6 +127,11 @@ impl<F, N, A: Observer<F, N>, B: Observer<F, N>> Observer<F, N> for (A, B) {
             self.1.observe(stamp, record);
         }
     }
+
+    fn set_asked_process(&mut self, process: Option<crate::ProcessId>) {
+        self.0.set_asked_process(process);
+        self.1.set_asked_process(process);
+    }
 }
 
 impl<F, N, O: Observer<F, N> + ?Sized> Observer<F, N> for &mut O {
@@ -130,5 +141,9 @@ impl<F, N, O: Observer<F, N> + ?Sized> Observer<F, N> for &mut O {
 
     fn observe(&mut self, stamp: Stamp, record: &Record<F, N>) {
         (**self).observe(stamp, record);
+    }
+
+    fn set_asked_process(&mut self, process: Option<crate::ProcessId>) {
+        (**self).set_asked_process(process);
     }
 }

@@ -9,6 +9,7 @@ use crate::{DiskView, DropReason, Effects, Observer, Process, ProcessId, Record,
 
 impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     pub(crate) fn handle_panic(&mut self, report: PanicReport) {
+        self.observer.set_asked_process(None);
         let Some(process) = self.world.acting.take() else {
             // No process was running, so this is a bug in the simulator or the observer, not in the protocol.
             panic!("{} (at {})", report.message, report.place);
@@ -32,6 +33,13 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         let mut fx = Effects { world: &mut self.world, observer: &mut self.observer, process };
         body(state, &mut fx);
         self.end_handler(process);
+    }
+
+    /// Lets a process handle a request, and tells the observer which records belong to that.
+    pub(crate) fn run_request(&mut self, process: ProcessId, request: P::Request) {
+        self.observer.set_asked_process(Some(process));
+        self.run_handler(process, |state, fx| state.on_request(request, fx));
+        self.observer.set_asked_process(None);
     }
 
     /// Crashes a process if it stopped during its handler.
@@ -259,9 +267,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             Scheduled::Synced { life: issued_in, write, outcome, .. } if up && issued_in == life => {
                 self.run_sync_handler(process, write, outcome);
             }
-            Scheduled::Request { request, .. } if up => {
-                self.run_handler(process, |p, fx| p.on_request(request, fx))
-            }
+            Scheduled::Request { request, .. } if up => self.run_request(process, request),
             Scheduled::Synced { .. } | Scheduled::Request { .. } => {}
             Scheduled::Vacant | Scheduled::Cancelled | Scheduled::Sockets { .. } => {
                 unreachable!("they are handled above")

@@ -166,7 +166,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             self.world.push_backlog(process, SLAB | slot);
             return true;
         }
-        if let Err(report) = catch(|| self.run_handler(process, |p, fx| p.on_request(request, fx))) {
+        if let Err(report) = catch(|| self.run_request(process, request)) {
             self.handle_panic(report);
         }
         true

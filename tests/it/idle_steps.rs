@@ -149,6 +149,42 @@ fn a_late_refusal_counts_unless_another_node_takes_that_round() {
 }
 
 #[test]
+fn each_request_to_a_paused_node_gets_its_own_answer() {
+    let lines = |fields: &str, steps: &str| {
+        let steps = format!(r#"[{{ "elect": 0 }}, {WRITE}, {steps}, {{ "sleep": "100ms" }}]"#);
+        let idle = play(&scenario(&format!(r#"{fields} "steps": {steps}"#))).idle_steps;
+        Vec::from_iter(idle.iter().map(|it| format!("{} {it}", it.step)))
+    };
+    let requests = [
+        r#"{ "change": { "to": 0, "changes": "-2" } }"#,
+        r#"{ "change": { "to": 0, "changes": "+0" } }"#,
+        r#"{ "propose": { "to": 0, "command": "y", "count": 3 } }"#,
+        r#"{ "transfer": { "from": 0, "to": 1 } }"#,
+        r#"{ "transfer": { "from": 0, "to": 2 } }"#,
+    ];
+
+    let mut refusals = 0;
+    for order in 0..125 {
+        let steps = [order / 25, order / 5 % 5, order % 5].map(|it| requests[it]).join(", ");
+        let at_once = lines("", &format!(r#"{{ "sleep": "1ms" }}, {steps}"#));
+        assert_eq!(
+            lines("", &format!(r#"{{ "pause": 0 }}, {steps}, {{ "resume": 0 }}"#)),
+            at_once,
+            "{steps}"
+        );
+        refusals += at_once.len();
+    }
+    assert!(refusals > 50, "{refusals}");
+
+    let [change, ..] = requests;
+    let busy = format!(r#"{{ "pause": 0 }}, {{ "sleep": "40ms" }}, {change}, {change}, {{ "resume": 0 }}"#);
+    assert_eq!(
+        lines(r#""workload": { "clients": 4, "operations": 200 },"#, &busy),
+        ["steps[6] `change` was refused by node 0: another change is in progress"]
+    );
+}
+
+#[test]
 fn a_call_is_served_while_the_run_waits_for_another() {
     let first = r#"{ "call": { "op": { "get": "k" }, "wait": false } }"#;
     let second = r#"{ "call": { "op": { "get": "k" }, "wait": false, "expect": "not_found" } }"#;

@@ -83,7 +83,7 @@ impl Driver<'_> {
         }
         if abilities.can_stall {
             self.stalls(node).end();
-            self.sim.request(node, Request::EndStalls);
+            self.request(node, Request::EndStalls);
         }
     }
 
@@ -91,7 +91,7 @@ impl Driver<'_> {
     pub(crate) fn show_threads(&mut self) {
         for node in all_nodes(&self.sim) {
             if self.kinds[node].abilities().can_stall && !self.sim.is_paused(node) {
-                self.sim.request(node, Request::ShowThreads);
+                self.request(node, Request::ShowThreads);
             }
         }
     }

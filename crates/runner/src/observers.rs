@@ -52,4 +52,9 @@ impl Observer<MessageFacts, Note> for Observers<'_> {
             self.caller.observe(stamp, record);
         }
     }
+
+    fn set_asked_process(&mut self, process: Option<sim_core::ProcessId>) {
+        self.idle.set_asked_process(process);
+        self.caller.set_asked_process(process);
+    }
 }

@@ -192,6 +192,21 @@ fn a_step_that_expects_or_binds_an_acceptance_waits_for_a_late_one() {
     }
 }
 
+#[test]
+fn a_later_answer_settles_only_its_own_request() {
+    let node = |name| Declaration::new(name, "1").with_features([Feature::OptionalNoop, Feature::Transfer]);
+    register(Implementation::new::<Slow>(node("deferring").with_conventions([Convention::LateAnswers]), ()));
+    register(Implementation::new::<SynchronousServer>(node("blocked").with_conventions(NEEDED), ()));
+
+    let fields = r#""steps": [{ "elect": 0 }, { "sleep": "100ms" }, { "propose": "a" }, { "propose": "b" },
+        { "transfer": { "to": 1, "expect": "any" } }, { "propose": { "to": 0, "command": "c" } },
+        { "sleep": "100ms" }]"#;
+    for name in ["deferring", "blocked"] {
+        let idle = play(&on(name, scenario(fields))).idle_steps;
+        assert_eq!(Vec::from_iter(idle.iter().map(|it| it.step.as_str())), ["steps[5]"], "{name}");
+    }
+}
+
 /// Node 0 sends one message to node 1 at its start, and another one whenever it learns that their connection
 /// broke.
 struct ResendingNode(Start);

@@ -1,8 +1,9 @@
 //! Finds the steps of a written scenario that did nothing, so that a pass says what it has not tested.
 //!
-//! `tracker` follows the steps of a run, `trigger` the effects that come later, and `written` finds what the
-//! file alone shows. Must not add a record or change the run.
+//! `tracker` follows the steps of a run, `trigger` the effects that come later, `answers` the requests to
+//! nodes, and `written` finds what the file alone shows. Must not add a record or change the run.
 
+mod answers;
 mod report;
 mod tracker;
 mod trigger;
@@ -13,12 +14,27 @@ pub use tracker::IdleTracker;
 pub(crate) use trigger::Trigger;
 
 use crate::Driver;
+use crate::adapter::Request;
 use seaworthy_checker::violation::{Facts, Violation};
+use seaworthy_node::Convention;
 use seaworthy_scenario::{Predicate, Scenario};
+use sim_core::ProcessId;
 
 impl Driver<'_> {
     pub(crate) fn idle(&mut self) -> &mut IdleTracker {
         &mut self.sim.observer_mut().idle
+    }
+
+    /// Tracks a request that is about to be sent.
+    pub(crate) fn track_request(&mut self, node: ProcessId, request: &Request) {
+        if self.idle().is_on() && node.0 < self.scenario.nodes && self.sim.is_up(node) {
+            let is_late = self.kinds[node].declaration().follows(Convention::LateAnswers);
+            let is_paused = self.sim.is_paused(node);
+
+            let answers = self.idle().answers.entry(node).or_default();
+            answers.is_late = is_late;
+            answers.add(request, is_paused);
+        }
     }
 
     /// Ends the wait for the triggers that fire without a record.

@@ -1,9 +1,10 @@
 //! Sums up what each step of the file has done, over all of its rounds.
 
+use super::answers::Answers;
 use super::{IdleReason, IdleStep, Trigger};
 use seaworthy_checker::record::{MessageFacts, Note, Record, StepRefusal, StepResult};
 use seaworthy_scenario::{Drawn, Scenario, Step};
-use sim_core::{Interest, Observer, ProcessId, RecordKind, Stamp, VirtualTime};
+use sim_core::{Interest, Observer, ProcessId, RecordKind, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What a step of the file has done so far.
@@ -18,14 +19,12 @@ struct Progress {
     refusal: Option<IdleReason>,
 }
 
-/// The number of waiting triggers from which the requests of further rounds share one origin.
-const SEPARATE_MAX: usize = 256;
-
-/// What a trigger settles when it fires: one round of a request, or all rounds of another step.
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct Origin {
+/// A request of a step that no node has taken yet. A step has one for each command, each time it runs.
+#[derive(Clone, Debug)]
+struct Round {
     path: String,
-    round: Option<u64>,
+    /// The number of nodes that may still take it.
+    undecided: usize,
 }
 
 /// The step that is being executed.
@@ -47,10 +46,17 @@ pub struct IdleTracker {
     /// By their paths in the file.
     steps: BTreeMap<String, Progress>,
     current: Option<CurrentStep>,
-    /// The triggers that can still fire, each with its origin.
-    waiting: Vec<(Origin, Trigger)>,
-    /// The number of steps that have begun.
-    rounds: u64,
+    /// The triggers that can still fire, each with the path of its step.
+    waiting: Vec<(String, Trigger)>,
+    pub(super) answers: BTreeMap<ProcessId, Answers>,
+    /// The process that is handling a request.
+    asked: Option<ProcessId>,
+    /// By their numbers.
+    open_rounds: BTreeMap<u64, Round>,
+    /// The number of the current round.
+    round: u64,
+    /// Whether a node has answered in that round as the step demands, so that the others may refuse.
+    is_round_taken: bool,
     /// The commands of `not_committed` that no step has proposed yet.
     pub(crate) unproposed: BTreeSet<String>,
 }
@@ -58,14 +64,14 @@ pub struct IdleTracker {
 impl IdleTracker {
     /// Creates a tracker for the steps of a scenario, or with `is_open` for any steps.
     pub(crate) fn new(scenario: &Scenario, is_open: bool) -> Self {
-        use RecordKind::{Crashed, Dropped, Injected, Noted, OperationFailed, Resumed};
+        use RecordKind::{Crashed, Dropped, Injected, Noted, OperationFailed, Panicked};
 
         // No user has asked for a certain step of a drawn scenario.
         if scenario.attachments.get::<Drawn>().is_some() {
             return Self::default();
         }
 
-        let mut interest = Interest::of(&[Crashed, Dropped, Injected, Noted, OperationFailed, Resumed]);
+        let mut interest = Interest::of(&[Crashed, Dropped, Injected, Noted, OperationFailed, Panicked]);
         if is_open || scenario.has_step(&|step| matches!(step, Step::Pin(_) | Step::Redirect(_))) {
             interest = interest.union(Interest::of(&[RecordKind::Sent, RecordKind::TimerSet]));
         }
@@ -109,17 +115,19 @@ impl IdleTracker {
         let verb = step.verb();
         let is_repair = matches!(step, Step::FreeDisk(_));
         self.progress(path.clone(), verb);
-        self.rounds += 1;
+        self.begin_round();
         self.current = Some(CurrentStep { path, verb, is_repair, has_trigger: false, is_as_expected: false });
+    }
+
+    /// Begins a request that at least one node must take.
+    pub(crate) fn begin_round(&mut self) {
+        self.round += 1;
+        self.is_round_taken = false;
     }
 
     /// Ends the current step. One that fails the run has no result.
     pub(crate) fn end_step(&mut self, result: Option<StepResult>) {
         let Some((step, result)) = self.current.take().zip(result) else { return };
-        if step.is_as_expected {
-            // One node has taken the request, so the others may refuse it.
-            self.waiting.retain(|(origin, _)| origin.round != Some(self.rounds));
-        }
 
         let reason = match result {
             _ if step.is_as_expected => None,
@@ -136,6 +144,37 @@ impl IdleTracker {
     pub(crate) fn meet_expectation(&mut self) {
         if let Some(step) = &mut self.current {
             step.is_as_expected = true;
+            self.is_round_taken = true;
+            self.open_rounds.remove(&self.round);
+        }
+    }
+
+    /// Adds the latest request to a node, which has not refused it so far.
+    pub(crate) fn await_answer(&mut self, node: ProcessId) {
+        let Some(step) = self.current.as_mut().filter(|_| !self.is_round_taken) else { return };
+        if !self.answers.get_mut(&node).is_some_and(|answers| answers.await_latest(self.round)) {
+            return self.meet_expectation();
+        }
+
+        step.has_trigger = true;
+        let new = || Round { path: step.path.clone(), undecided: 0 };
+        self.open_rounds.entry(self.round).or_insert_with(new).undecided += 1;
+    }
+
+    /// Updates the requests to a node, and the rounds that wait for them.
+    fn update_answers(&mut self, node: ProcessId, update: impl FnOnce(&mut Answers)) {
+        let answers = self.answers.entry(node).or_default();
+        update(answers);
+
+        for (number, refusal) in core::mem::take(&mut answers.settled) {
+            let Some(mut round) = self.open_rounds.remove(&number) else { continue };
+            round.undecided -= 1;
+            if refusal.is_some() && round.undecided > 0 {
+                self.open_rounds.insert(number, round);
+            } else {
+                let verb = self.steps[&round.path].verb;
+                self.add(round.path, verb, refusal.map(|why| IdleReason::Refused { node, why }));
+            }
         }
     }
 
@@ -151,12 +190,9 @@ impl IdleTracker {
         let Some(step) = self.current.as_mut().filter(|step| !step.is_repair) else { return };
         step.has_trigger = true;
 
-        // Rounds and commands repeat their triggers. The first effect settles a step, but any round can be
-        // refused.
-        let is_request = trigger.asked_node().is_some();
-        let round = (is_request && self.waiting.len() < SEPARATE_MAX).then_some(self.rounds);
-        let entry = (Origin { path: step.path.clone(), round }, trigger);
-        if (is_request || !self.steps[&step.path].is_done) && !self.waiting.contains(&entry) {
+        // A loop repeats its triggers, and the first effect settles a step.
+        let entry = (step.path.clone(), trigger);
+        if !self.steps[&step.path].is_done && !self.waiting.contains(&entry) {
             self.waiting.push(entry);
         }
     }
@@ -166,38 +202,33 @@ impl IdleTracker {
     }
 
     pub(super) fn fire(&mut self, index: usize) {
-        let (origin, _) = self.waiting.remove(index);
-        self.waiting.retain(|(other, _)| *other != origin);
-        self.steps.get_mut(&origin.path).expect("a trigger has a step").is_done = true;
+        let (path, _) = self.waiting.remove(index);
+        self.waiting.retain(|(other, _)| *other != path);
+        self.steps.get_mut(&path).expect("a trigger has a step").is_done = true;
     }
 
-    /// Gives up the triggers that match. Requests among them have failed for the reason `why`.
-    fn give_up(&mut self, matches: impl Fn(&Trigger) -> bool, why: StepRefusal) {
+    /// Gives up the triggers that match.
+    fn give_up(&mut self, matches: impl Fn(&Trigger) -> bool) {
         while let Some(index) = self.position(&matches) {
-            let (origin, trigger) = self.waiting.remove(index);
-            let reason = match trigger.asked_node() {
-                // Another node may still take the request.
-                Some(_) if self.waiting.iter().any(|(other, _)| *other == origin) => continue,
-                Some(node) => IdleReason::Refused { node, why },
-                None => IdleReason::NeverFired,
-            };
-            let verb = self.steps[&origin.path].verb;
-            self.add(origin.path, verb, Some(reason));
+            let (path, _) = self.waiting.remove(index);
+            let verb = self.steps[&path].verb;
+            self.add(path, verb, Some(IdleReason::NeverFired));
         }
     }
 
     /// Gives up the pins of a node, or of all.
     pub(crate) fn unpin(&mut self, node: Option<ProcessId>) {
         let is_removed = |pinned| node.is_none_or(|node| node == pinned);
-        self.give_up(|trigger| trigger.pinned_node().is_some_and(is_removed), StepRefusal::Unanswered);
+        self.give_up(|trigger| trigger.pinned_node().is_some_and(is_removed));
     }
 
     /// Returns the idle steps. Unless the run `is_complete`, a trigger might still have fired.
     pub(super) fn finish(&mut self, is_complete: bool) -> impl Iterator<Item = IdleStep> {
-        self.give_up(
-            |trigger| is_complete && !matches!(trigger, Trigger::NoRefusal(..)),
-            StepRefusal::Unanswered,
-        );
+        for node in Vec::from_iter(self.answers.keys().copied()) {
+            self.update_answers(node, |answers| answers.give_up(!is_complete));
+        }
+
+        self.give_up(|_| is_complete);
         while !self.waiting.is_empty() {
             self.fire(0);
         }
@@ -208,25 +239,20 @@ impl IdleTracker {
         })
     }
 
-    #[cold]
-    fn follow(&mut self, record: &Record, now: VirtualTime) {
-        while let Some(index) = self.position(|trigger| trigger.is_fired_by(record, now)) {
+    fn follow(&mut self, record: &Record) {
+        while let Some(index) = self.position(|trigger| trigger.is_fired_by(record)) {
             self.fire(index);
         }
-        self.give_up(|trigger| trigger.is_ended_by(record), StepRefusal::Unanswered);
 
         match record {
-            Record::Noted { process, note: Note::Refused { why, .. } } => {
-                self.give_up(|trigger| trigger.is_refused_by(*process, *why), StepRefusal::Answered(*why));
+            Record::Noted { process, note } if Answers::needs(note) => {
+                self.update_answers(*process, |answers| answers.observe(note));
             }
-            Record::Resumed { process } => {
-                for (_, trigger) in &mut self.waiting {
-                    if *trigger == Trigger::Transfer(*process) {
-                        *trigger = Trigger::NoRefusal(*process, now);
-                    }
-                }
+            Record::Crashed { process, .. } | Record::Panicked { process, .. } => {
+                self.update_answers(*process, |answers| answers.give_up(false));
             }
             Record::Injected { fault } => {
+                self.give_up(|trigger| trigger.is_ended_by(fault));
                 if let Some(trigger) = Trigger::of(fault) {
                     self.wait_for(trigger);
                 }
@@ -242,9 +268,19 @@ impl Observer<MessageFacts, Note> for IdleTracker {
     }
 
     #[inline]
-    fn observe(&mut self, stamp: Stamp, record: &Record) {
-        if self.is_on() && (!self.waiting.is_empty() || matches!(record, Record::Injected { .. })) {
-            self.follow(record, stamp.at);
+    fn observe(&mut self, _: Stamp, record: &Record) {
+        if self.is_on() {
+            self.follow(record);
+        }
+    }
+
+    fn set_asked_process(&mut self, process: Option<ProcessId>) {
+        if let Some(node) = self.asked.take() {
+            self.update_answers(node, Answers::end_request);
+        }
+        if let Some(node) = process.filter(|_| self.is_on()) {
+            self.asked = process;
+            self.update_answers(node, Answers::begin_request);
         }
     }
 }

@@ -2,9 +2,9 @@
 
 use crate::Cluster;
 use crate::adapter::ELECTION;
-use seaworthy_checker::record::{MessageFacts, Note, ProgramNote, Record, Refusal};
+use seaworthy_checker::record::{MessageFacts, Note, ProgramNote, Record};
 use seaworthy_program::PlannedStall;
-use sim_core::{DiskError, DropReason, Fault, MessagePin, ProcessId, VirtualTime};
+use sim_core::{DiskError, DropReason, Fault, MessagePin, ProcessId};
 
 /// An effect of a step that is still to come.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -14,14 +14,6 @@ pub(crate) enum Trigger {
     PinnedMessage(MessagePin),
     PinnedTimeout(ProcessId),
     Stall(ProcessId, PlannedStall),
-    /// The answer of a node to a request.
-    Answer(ProcessId),
-    /// The end of a pause, after which a node gets a request that needs no answer.
-    Resume(ProcessId),
-    /// The end of a pause, after which a node gets a transfer. It answers only to refuse that.
-    Transfer(ProcessId),
-    /// The end of the instant in which a node can refuse such a transfer.
-    NoRefusal(ProcessId, VirtualTime),
 }
 
 impl Trigger {
@@ -59,55 +51,21 @@ impl Trigger {
         }
     }
 
-    pub(super) fn is_fired_by(&self, record: &Record, now: VirtualTime) -> bool {
+    pub(super) fn is_fired_by(&self, record: &Record) -> bool {
         match (self, record) {
-            (Self::NoRefusal(_, resumed), _) => now > *resumed,
             (Self::Fault(fault), record) => shows(record, fault),
             (Self::PinnedMessage(pin), Record::Sent { id, facts, .. }) => {
                 pin.matches(id)
                     && (!pin.only_data || matches!(facts, MessageFacts::AppendEntries { entries: 1.., .. }))
             }
-            (Self::PinnedTimeout(node), Record::TimerSet { process, timer: ELECTION, .. })
-            | (Self::Resume(node), Record::Resumed { process })
-            | (
-                Self::Answer(node),
-                Record::Noted { process, note: Note::Accepted { .. } | Note::Forwarded { .. } },
-            ) => node == process,
+            (Self::PinnedTimeout(node), Record::TimerSet { process, timer: ELECTION, .. }) => node == process,
             _ => false,
         }
     }
 
-    /// Returns whether the trigger can no longer fire after a record.
-    pub(super) fn is_ended_by(&self, record: &Record) -> bool {
-        match (self, record) {
-            (Self::Fault(armed), Record::Injected { fault }) => cancels(fault, armed),
-            (
-                Self::Answer(node) | Self::Resume(node) | Self::Transfer(node),
-                Record::Crashed { process, .. },
-            ) => node == process,
-            _ => false,
-        }
-    }
-
-    /// Returns whether a refusal of a node can be its answer to the request that the trigger waits for.
-    pub(super) fn is_refused_by(&self, process: ProcessId, why: Refusal) -> bool {
-        match *self {
-            Self::Answer(node) => node == process,
-            Self::NoRefusal(node, _) => {
-                node == process && matches!(why, Refusal::NotLeader | Refusal::Impossible | Refusal::Busy)
-            }
-            _ => false,
-        }
-    }
-
-    /// Returns the node that was asked, if the trigger stands for a request.
-    pub(super) const fn asked_node(&self) -> Option<ProcessId> {
-        match *self {
-            Self::Answer(node) | Self::Resume(node) | Self::Transfer(node) | Self::NoRefusal(node, _) => {
-                Some(node)
-            }
-            _ => None,
-        }
+    /// Returns whether the trigger can no longer fire after a fault.
+    pub(super) fn is_ended_by(&self, fault: &Fault) -> bool {
+        matches!(self, Self::Fault(armed) if cancels(fault, armed))
     }
 
     /// Returns the node that `unpin` must name to end the trigger, if it is a pin.

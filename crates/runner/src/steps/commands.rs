@@ -28,6 +28,7 @@ impl Executor<'_> {
         self.require_node(&propose.to, &nodes, propose.expect)?;
         let mut accepted = Vec::new();
         for command in propose.commands() {
+            self.driver.idle().begin_round();
             let mut refusal = None;
             let mut is_taken = false;
             for node in &nodes {

@@ -1,7 +1,6 @@
 //! Steps about the configuration and leadership.
 
 use crate::adapter::{self, ChangeRequest, Request, node_id};
-use crate::idle::Trigger;
 use crate::kind::running;
 use crate::request_tracker::NodeReply;
 use crate::steps::Response;
@@ -115,11 +114,6 @@ impl Executor<'_> {
         self.await_unblocked(node, expected)?;
         let response = match self.ask(node, request) {
             Response::Silent => Response::Replied(NodeReply::Accepted),
-            Response::Paused if expected == Answer::Any => {
-                self.driver.result.add_request(node, None);
-                self.driver.idle().wait_for(Trigger::Transfer(node));
-                return Ok(());
-            }
             response => response,
         };
         self.expect(node, "the transfer", response, expected)

@@ -24,7 +24,6 @@ mod stalls;
 pub(super) use reads::read_kind;
 
 use crate::adapter::Request;
-use crate::idle::Trigger;
 use crate::kind::{RunningNode, running};
 use crate::request_tracker::NodeReply;
 use crate::{Cluster, Driver, Executor, Halt};
@@ -209,7 +208,7 @@ impl<'s> Executor<'s> {
 
             self.driver.result.add_request(node, response.refusal());
             match response {
-                Response::Paused => self.driver.idle().wait_for(Trigger::Resume(node)),
+                Response::Paused => self.driver.idle().await_answer(node),
                 Response::Silent => self.driver.idle().meet_expectation(),
                 Response::Down | Response::Replied(_) => {}
             }
@@ -262,9 +261,9 @@ impl<'s> Executor<'s> {
             (_, Response::Down | Response::Paused | Response::Silent | Response::Replied(_)) => false,
         };
         if is_met {
-            if matches!(response, Response::Paused | Response::Silent) {
-                self.driver.idle().wait_for(Trigger::Answer(node));
-            } else if expected != Answer::Any || response.refusal().is_none() {
+            if response.refusal().is_none() {
+                self.driver.idle().await_answer(node);
+            } else if expected != Answer::Any {
                 self.driver.idle().meet_expectation();
             }
             return Ok(());
