@@ -1,5 +1,5 @@
-//! Lists the files of the Go module, which the program contains, and the sources that decide its machine
-//! code.
+//! Lists the files of the Go module, which the program contains, and the sources that decide its builds
+//! and their machine code.
 
 use std::fmt::Write;
 use std::hash::{Hash, Hasher};
@@ -25,8 +25,7 @@ fn files(directory: &Path) -> io::Result<Vec<PathBuf>> {
 #[expect(clippy::disallowed_types, reason = "another hash function only costs a compilation")]
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let module = Path::new("../../go");
-    let engine = Path::new("src/engine");
-    for input in [module, engine, Path::new("Cargo.lock")] {
+    for input in [module, Path::new("src"), Path::new("overlay"), Path::new("Cargo.lock")] {
         println!("cargo::rerun-if-changed={}", input.display());
     }
 
@@ -39,12 +38,16 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         }
     }
 
-    let mut digest = std::hash::DefaultHasher::new();
-    for file in files(engine)?.into_iter().chain(["Cargo.lock".into()]) {
-        fs::read(file)?.hash(&mut digest);
+    let directory = PathBuf::from(env::var("OUT_DIR")?);
+    let engine = [files(Path::new("src/engine"))?, vec!["Cargo.lock".into()]];
+    let builder = [files(Path::new("src/guest"))?, files(Path::new("overlay"))?];
+    for (name, sources) in [("engine.digest", engine), ("builder.digest", builder)] {
+        let mut digest = std::hash::DefaultHasher::new();
+        for file in sources.concat() {
+            fs::read(file)?.hash(&mut digest);
+        }
+        fs::write(directory.join(name), format!("{:016x}", digest.finish()))?;
     }
 
-    let directory = PathBuf::from(env::var("OUT_DIR")?);
-    fs::write(directory.join("module.rs"), format!("&[{list}]"))?;
-    Ok(fs::write(directory.join("engine.digest"), format!("{:016x}", digest.finish()))?)
+    Ok(fs::write(directory.join("module.rs"), format!("&[{list}]"))?)
 }

@@ -37,7 +37,8 @@ pub(crate) fn name(inputs: &[&[u8]]) -> String {
 
 /// Returns whether a file is named as those that the cache stores.
 fn is_stored(name: &str) -> bool {
-    let digest = name.strip_suffix(".wasm").or_else(|| name.strip_suffix(".code")).unwrap_or_default();
+    let digest =
+        [".wasm", ".wasm.json", ".code"].iter().find_map(|end| name.strip_suffix(end)).unwrap_or_default();
     digest.len() == 2 * Sha256::output_size() && digest.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 

@@ -94,9 +94,16 @@ fn keeps_its_files(linux: &Package, given: &Package) -> bool {
 }
 
 impl Build<'_> {
-    /// Gives the main package `target`, and all that it imports, their files for Linux.
-    pub(super) fn use_linux_files(&mut self, target: &str, busy: Busy<'_>) -> Result<(), String> {
+    /// Gives the main package `target`, and all that it imports, their files for Linux. Returns them all.
+    pub(super) fn use_linux_files(&mut self, target: &str, busy: Busy<'_>) -> Result<Vec<Package>, String> {
         let choices = self.choose(target, busy)?;
+        let may_use_cgo =
+            |one: &Package| !one.standard && !one.ignored_go_files.is_empty() && one.dir.exists();
+        if choices.values().any(|choice| may_use_cgo(&choice.wanted)) {
+            self.with_cgo = self.list(target, Platform::LinuxWithCgo, busy)?;
+            self.with_cgo.retain(|one| !one.standard && !one.cgo_files.is_empty());
+        }
+
         let differs = |choice: &&Choice| choice.given.go_files != choice.wanted.go_files;
 
         // No overlay may change the module cache. And in a workspace, Go would write the absolute path of a
@@ -123,7 +130,8 @@ impl Build<'_> {
                 None => {}
             }
         }
-        self.save_overlay()
+        self.save_overlay()?;
+        Ok(choices.into_values().map(|choice| choice.wanted).collect())
     }
 
     /// Chooses the files of each package, by its path.

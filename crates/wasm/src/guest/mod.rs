@@ -1,10 +1,9 @@
 //! Builds a Go package for WebAssembly, with the user's Go and modules. It changes none of their files.
-//!
-//! Every start runs `go build`: only Go knows all that a program depends on, and it skips what is up to date.
 
 pub(crate) mod adapter;
 mod diagnosis;
 mod files;
+mod inputs;
 pub(crate) mod lab;
 mod linux;
 mod modules;
@@ -16,6 +15,7 @@ pub(crate) use linux::original_name;
 pub(crate) use modules::MODULE;
 
 use crate::cache::Cache;
+use inputs::Record;
 use lab::Solution;
 use modules::Module;
 use serde::Deserialize;
@@ -321,17 +321,36 @@ pub(crate) fn build(
     if !has_adapter || imported.iter().any(|one| one.import_path == HASHICORP_ADAPTER) {
         build.bolt_tag = build.find_bolt(&imported, busy)?;
     }
+
+    let mut record = Record::read(cache, name);
+    // Go lists faster before the overlay covers its standard library.
+    let further = build.list_all(Platform::Linux, &[], &record.further, busy).unwrap_or_default();
     build.add(runtime)?;
     if let Some(solution) = lab {
         build.add(solution.overlay(&build.directory, (&package.name, &package.import_path))?)?;
     }
     let target = build.generate(&package, has_adapter)?;
-    if lab.is_none() {
-        build.with_cgo = build.list(target, Platform::LinuxWithCgo, busy)?;
-        build.with_cgo.retain(|one| !one.standard && !one.cgo_files.is_empty());
-    }
-    build.use_linux_files(target, busy)?;
-    let wasm = build.compile(target, name, lab.is_some(), busy)?;
+
+    let listed: Vec<_> = imported.iter().chain([&package]).chain(&further).collect();
+    let inputs = [build.settings_digest(), build.files_digest(&listed)];
+    let wasm = if let Some(wasm) = record.program(cache, name, &inputs) {
+        wasm
+    } else {
+        let used = build.use_linux_files(target, busy)?;
+        let wasm = build.compile(target, name, lab.is_some(), busy)?;
+
+        // The user may have saved a file during the build.
+        let is_complete =
+            inputs::unlisted(&used, &listed).is_empty() && build.files_digest(&listed) == inputs[1];
+        record = Record {
+            inputs: is_complete.then_some(inputs),
+            further: inputs::unlisted(&used, &listed[..=imported.len()]),
+            without_cgo: build.with_cgo.into_iter().map(|one| one.import_path).collect(),
+            checksum: crc32c::crc32c(&wasm),
+        };
+        record.store(cache, name)?;
+        wasm
+    };
 
     // What the adapter's package imports may be the user's store.
     let is_direct = |one: &Package| {
@@ -342,6 +361,6 @@ pub(crate) fn build(
     let own = imported.iter().chain([&package]).filter(|_| has_adapter).filter(is_own).map(|one| &one.module);
     let own: BTreeSet<&str> =
         own.map(|module| &*module.path).filter(|path| *path != "seaworthy").chain([HASHICORP]).collect();
-    let without_cgo = build.with_cgo.into_iter().map(|one| one.import_path).collect();
+    let without_cgo = record.without_cgo;
     Ok(Guest { wasm, without_cgo, own: own.into_iter().map(String::from).collect(), has_adapter })
 }

@@ -32,7 +32,7 @@ pub(super) struct Module {
     /// Whether it is the user's module, or another one of their workspace.
     pub(super) main: bool,
     pub(super) dir: PathBuf,
-    go_mod: PathBuf,
+    pub(super) go_mod: PathBuf,
     replace: Option<Box<Self>>,
 }
 

@@ -196,3 +196,36 @@ fn the_first_adapter_for_hashicorp_raft_builds_and_names_the_users_state_machine
     files.write("store/seaworthy.go", &text);
     assert!(built(&files, "store", None).unwrap().has_adapter);
 }
+
+#[test]
+fn a_build_is_skipped_until_an_input_changes() {
+    let embeds = "package app\n\nimport \"embed\"\nimport _ \"example.com/app/sum\"\n\n//go:embed data\n\
+        var data embed.FS\n\nfunc init() { println(&data) }\n";
+    let files = Files::new(&[
+        ("go.mod", "module example.com/app\n\ngo 1.21\n"),
+        ("seaworthy.go", ADAPTER),
+        ("app.go", embeds),
+        ("fast.go", "package app\n\nimport \"C\"\n"),
+        ("data/first", ""),
+        ("sum/sum_arm64.s", "TEXT ·sum(SB),$0\n\tRET\n"),
+        ("sum/sum.go", "package sum\n"),
+        ("sum/plain.go", "//go:build !arm64\n\npackage sum\n\nimport _ \"example.com/app/table\"\n"),
+        ("table/table.go", "package table\n"),
+    ]);
+    let parent = Files::new(&[]);
+    let cache = Cache::open_in(parent.path()).unwrap();
+    let again = || built(&files, "", Some(&cache)).unwrap();
+    assert_eq!(again().without_cgo, ["example.com/app"]);
+
+    // Only a portable file imports `table`.
+    for (name, text) in
+        [("table/table.go", "mark 1"), ("table/table.go", "mark 2"), ("data/new/file", "mark 3")]
+    {
+        files.write(name, &marking("table", text));
+        assert!(holds(&again(), text), "{text}");
+    }
+
+    let marked = Record { without_cgo: vec!["skipped".into()], ..Record::read(&cache, "app.wasm") };
+    marked.store(&cache, "app.wasm").unwrap();
+    assert_eq!(again().without_cgo, ["skipped"]);
+}

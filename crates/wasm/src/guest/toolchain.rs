@@ -2,6 +2,7 @@
 
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::io::{self, BufRead, BufReader, Read, Seek};
 use std::path::{Path, PathBuf};
@@ -9,6 +10,9 @@ use std::process::{Command, Stdio};
 
 /// The minor version of the first Go that can export functions to a WebAssembly host.
 const MINOR_MIN: u32 = 24;
+
+/// The variables besides `GOFLAGS` that change a program.
+const SETTINGS: [&str; 3] = ["GOEXPERIMENT", "GOFIPS140", "GOWASM"];
 
 /// What to do without a Go that fits.
 pub(super) const INSTALL: &str =
@@ -28,9 +32,17 @@ pub(super) struct Environment {
     /// Empty or `off` outside a workspace.
     gowork: PathBuf,
     goflags: String,
+    /// The values of [`SETTINGS`].
+    #[serde(flatten)]
+    others: BTreeMap<String, String>,
 }
 
 impl Environment {
+    /// Returns all that decides what Go makes of given files.
+    pub(super) fn settings(&self) -> String {
+        format!("{} {} {:?}", self.goversion, self.goflags, self.others)
+    }
+
     /// Returns the path of `go.work`, if the package is in a workspace.
     pub(super) fn workspace(&self) -> Option<&Path> {
         Some(&*self.gowork).filter(|path| path.is_absolute())
@@ -112,7 +124,9 @@ impl Toolchain {
         let mut go =
             Self { program: "go".into(), directory: directory.into(), variables: Vec::new(), environment };
         let mut command = go.command(&["env", "-json", "GOVERSION", "GOROOT", "GOMODCACHE", "GOMOD"]);
-        go.environment = values(command.args(["GOWORK", "GOFLAGS"]), busy)?.pop().unwrap_or_default();
+        command.args(["GOWORK", "GOFLAGS"]).args(SETTINGS);
+        go.environment = values(&mut command, busy)?.pop().unwrap_or_default();
+
         let Environment { goversion, gomod, .. } = &go.environment;
         if minor(goversion).is_none_or(|minor| minor < MINOR_MIN) {
             let found = if goversion.is_empty() { "this Go" } else { goversion };

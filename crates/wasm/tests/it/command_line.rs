@@ -142,7 +142,7 @@ fn concurrent_first_starts_compile_once_and_a_damaged_cache_is_repaired() {
     let mut files: Vec<_> =
         package.path().join("cache/go").read_dir().unwrap().map(|entry| entry.unwrap().path()).collect();
     files.retain(|path| path.extension().is_none_or(|ending| ending != "lock"));
-    assert_eq!(files.len(), 2, "{files:?}");
+    assert_eq!(files.len(), 3, "{files:?}");
     if skips_until_night("a damaged file of the cache is compiled again") {
         return;
     }
