@@ -12,6 +12,15 @@ pub trait Module: Send + Sync {
     ///
     /// If the program dies in an initialiser.
     fn start(&self, variant: u8) -> Result<Box<dyn Instance>, Death>;
+
+    /// Like [`Module::start`], but the initialisers see the name and address of `node`, not those of node 0.
+    ///
+    /// # Errors
+    ///
+    /// If the program dies in an initialiser.
+    fn start_on(&self, _node: usize, variant: u8) -> Result<Box<dyn Instance>, Death> {
+        self.start(variant)
+    }
 }
 
 impl dyn Module {
@@ -19,7 +28,7 @@ impl dyn Module {
     pub const VARIANTS: u8 = 8;
 }
 
-/// A running program. All that it does is a function of its variant and of its steps.
+/// A running program. All that it does is a function of its node, its variant and its steps.
 pub trait Instance: Send {
     /// Runs all threads until none can run, and adds what they do to `outputs`, in order. Each thread that
     /// reaches a stall point [visits](Stalls::visit) `stalls`. Returns the time of the program's next timer,
@@ -85,7 +94,7 @@ pub struct Death {
 }
 
 impl Death {
-    /// The message of a program that has used up the time for one step.
+    /// The message of a program that is in an endless loop.
     pub const ENDLESS_LOOP: &str = "endless or busy loop: the program keeps running and never waits";
 
     /// The beginning of the message of a program that has used up its memory.

@@ -55,12 +55,13 @@ pub fn load(directory: &Path, part: Option<Lab>, progress: Progress<'_>) -> Resu
 
     let digest = cache::name(&[&guest.wasm]);
     let code = cache::name(&[&*digest, &*engine::version(), ENGINE_DIGEST].map(str::as_bytes)) + ".code";
+    let load = |file| engine::load(file, guest.own.clone(), guest.without_cgo.clone());
     let module = cache.in_turn(&code, || {
-        if let Some(module) = cache.find(&code).and_then(|file| engine::load(file, guest.own.clone()).ok()) {
+        if let Some(module) = cache.find(&code).and_then(|file| load(file).ok()) {
             return Ok(module);
         }
         busy();
-        engine::load(cache.store(&code, &engine::compile(&guest.wasm)?)?, guest.own.clone())
+        load(cache.store(&code, &engine::compile(&guest.wasm)?)?)
     })?;
     cache.trim(cache::SIZE_MAX);
     for package in &guest.without_cgo {

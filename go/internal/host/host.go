@@ -40,6 +40,13 @@ func Print(stream int, text []byte) { printTo(stream, text) }
 // Random fills a buffer with bytes that the seed decides.
 func Random(to []byte) { fillRandomly(to) }
 
+// Identity returns the node on which the init functions run, and a number below 256 that changes when that node restarts.
+// Only init functions may call it. Unless they do, all nodes share their results.
+func Identity() (node, variant int) {
+	both := int(identity())
+	return both >> 8, both & 0xff
+}
+
 // IgnoreSeed makes the function Seed of math/rand do nothing.
 func IgnoreSeed() { ignoreSeed() }
 

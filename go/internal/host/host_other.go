@@ -12,3 +12,5 @@ func monotonic() int64                 { return 0 }
 func ready(int, bool, bool)            {}
 func unsupported(message string)       { panic(message) }
 func stackBounds() (low, high uintptr) { return 0, 0 }
+
+func identity() uint32 { return 0 }

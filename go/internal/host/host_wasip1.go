@@ -48,6 +48,9 @@ func receive(frames unsafe.Pointer)
 //go:noescape
 func send(frame unsafe.Pointer, size uint32)
 
+//go:wasmimport seaworthy identity
+func identity() uint32
+
 func emit(frame []byte) {
 	send(unsafe.Pointer(unsafe.SliceData(frame)), uint32(len(frame)))
 }

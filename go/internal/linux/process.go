@@ -3,6 +3,7 @@
 package linux
 
 import (
+	"cmp"
 	"runtime"
 	"strconv"
 	"syscall"
@@ -32,18 +33,38 @@ const memorySize = 1 << 30
 // hostName returns the name of a node.
 func hostName(node int) string { return "node" + strconv.Itoa(node) }
 
+// self returns the number of this node, also in init functions.
+func self() int {
+	if ask == nil {
+		node, _ = host.Identity()
+	}
+	return node
+}
+
+// earlyProcessID is the ID that an init function has seen, or 0. The process keeps it.
+var earlyProcessID int
+
+// ownProcess returns the ID of this process, also in init functions.
+func ownProcess() int {
+	if ask == nil {
+		id, variant := host.Identity()
+		earlyProcessID = processID + id<<8 + variant
+	}
+	return cmp.Or(earlyProcessID, processID)
+}
+
 // processCall serves the calls about the process and its machine.
 func processCall(c *call) (int, syscall.Errno) {
 	switch c.number {
 	case syscall.SYS_GETPID, syscall.SYS_GETTID, syscall.SYS_GETPGID:
-		return processID, 0
+		return ownProcess(), 0
 	case syscall.SYS_GETPPID:
 		return 1, 0
 	case syscall.SYS_GETUID, syscall.SYS_GETEUID, syscall.SYS_GETGID, syscall.SYS_GETEGID, syscall.SYS_GETGROUPS:
 	case syscall.SYS_UNAME:
 		fields := (*[6][65]byte)(c.pointer(0))
 		clear(fields[:])
-		for position, text := range [...]string{"Linux", hostName(node), "6.1.0", "Seaworthy", "aarch64"} {
+		for position, text := range [...]string{"Linux", hostName(self()), "6.1.0", "Seaworthy", "aarch64"} {
 			copy(fields[position][:], text)
 		}
 	case syscall.SYS_SYSINFO:
@@ -91,7 +112,7 @@ func processCall(c *call) (int, syscall.Errno) {
 
 // signal serves only signal 0, with which a program asks whether the owner of a lock file still runs.
 func signal(process, number int) syscall.Errno {
-	if process > 0 && process != processID {
+	if process > 0 && process != ownProcess() {
 		return syscall.ESRCH
 	}
 	if number != 0 {

@@ -5,6 +5,7 @@
 //! of a loop. It gets them in small portions, and asks for the next one with its position.
 
 use super::death;
+use super::limits;
 use super::memory::{words, write};
 use super::stack::{Cursor, FRAMES_MAX, Walker};
 use seaworthy_program::{Death, DeathKind, Frame};
@@ -42,6 +43,8 @@ pub(super) struct Budget {
     spent: u64,
     /// The part of them that the engine has worked.
     served: u64,
+    /// Whether the loop that has spent them is known to be endless.
+    is_endless: bool,
     samples: i64,
     /// What the samples have in common, outermost frame first, for each function in which a goroutine began.
     loops: BTreeMap<String, Vec<Frame>>,
@@ -62,6 +65,7 @@ impl Budget {
 
     /// Spends all units, because a loop is endless.
     pub(super) const fn exhaust(&mut self) {
+        self.is_endless = true;
         self.spent = u64::MAX;
     }
 
@@ -88,7 +92,7 @@ impl Budget {
         let [low, high, guard] = words(memory, goroutine).unwrap_or_default();
         if cursor.sp < low {
             // Go does not check the stack in a function without a frame.
-            return Err(death::fatal(death::STACK_OVERFLOW, walker.stack(memory, cursor, FRAMES_MAX)));
+            return Err(limits::of_stack(walker.stack(memory, cursor, FRAMES_MAX).frames));
         }
         if cursor.sp.saturating_add(DEEP) < high && guard < high {
             // The size of native frames depends on the machine, so they must never be the limit. This guard
@@ -104,7 +108,7 @@ impl Budget {
         }
 
         self.spent = self.spent.saturating_add(portion.unsigned_abs());
-        if self.samples < SAMPLES { Ok(portion) } else { Err(self.endless()) }
+        if self.samples < SAMPLES { Ok(portion) } else { Err(self.death()) }
     }
 
     /// Keeps the frames that stay the same, and the first line that is seen of the function in which the
@@ -124,12 +128,12 @@ impl Budget {
         }
     }
 
-    fn endless(&self) -> Death {
+    fn death(&self) -> Death {
         let frames = self.loops.values().next().into_iter().flatten();
-        Death {
-            kind: DeathKind::Hang,
-            message: death::ENDLESS_LOOP.into(),
-            stack: frames.rev().take(FRAMES_MAX).cloned().collect(),
+        let stack = frames.rev().take(FRAMES_MAX).cloned().collect();
+        if !self.is_endless {
+            return limits::of_work(stack);
         }
+        Death { kind: DeathKind::Hang, message: death::ENDLESS_LOOP.into(), stack }
     }
 }

@@ -26,11 +26,6 @@ pub(super) fn fatal(text: &str, stack: Stack) -> Death {
     Death { kind: DeathKind::Fatal, message, stack: stack.frames }
 }
 
-/// Returns the death of a program that has used up the time for one step.
-pub(super) fn hang(stack: Stack) -> Death {
-    Death { kind: DeathKind::Hang, ..fatal(ENDLESS_LOOP, stack) }
-}
-
 /// Returns the death by `os.Exit`. A logger's `Fatal` has printed the reason as `last_line`.
 pub(super) fn exit(status: u32, last_line: &str, stack: Stack) -> Death {
     let mut text = format!("exit with status {}", status.cast_signed());

@@ -18,8 +18,8 @@ use wasmtime::{Caller, Global, Linker, Memory, Val};
 
 pub(super) const MODULE: &str = "seaworthy";
 /// The functions that [`define`] adds.
-pub(super) const FUNCTIONS: [&str; 8] =
-    ["describe", "refuel", "resume", "visit", "dying", "die", "receive", "send"];
+pub(super) const FUNCTIONS: [&str; 9] =
+    ["describe", "refuel", "resume", "visit", "dying", "die", "receive", "send", "identity"];
 
 /// The units of work that a frame counts as, since the simulator handles it. Two bytes count as one more.
 const FRAME_UNITS: usize = 500;
@@ -36,8 +36,8 @@ pub(super) struct InstanceState {
     pub(super) loops: Loops,
     /// The time of the last step.
     pub(super) instant: Option<u64>,
-    /// The size of the memory when the program last waited.
-    pub(super) size_at_rest: Option<usize>,
+    /// Whether time has passed outside a computation.
+    pub(super) has_waited: bool,
 }
 
 /// The engine's side of one machine.
@@ -50,6 +50,9 @@ pub(super) struct Host {
     pub(super) kept: InstanceState,
     pub(super) walker: Walker,
     sites: Arc<Sites>,
+    /// The node that the initialisers run on, above a byte with their variant.
+    pub(super) identity: u32,
+    pub(super) is_identified: bool,
     // The rest is valid for one step.
     /// Nanoseconds since 1970.
     pub(super) clock: u64,
@@ -71,6 +74,8 @@ impl Host {
             kept: InstanceState::default(),
             walker: Walker::new(symbols),
             sites,
+            identity: 0,
+            is_identified: false,
             clock: 0,
             random: 0,
             frames: Vec::new(),
@@ -92,22 +97,26 @@ impl Host {
             loops.charge(left.unsigned_abs());
             match loops.restore(&mut at) {
                 Some(restored) => next = restored,
+                None if is_exhausted && loops.underflows(&at) => self.budget.exhaust(),
                 None if is_exhausted => {}
                 None => next = loops.pass(&mut at, self.random),
             }
         }
 
+        let cursor = Cursor { pc: cursor.pc & !IN_LOOP, ..cursor };
         let portion = match next {
             Next::Run => self.budget.portion(),
             Next::Step => 0,
             Next::Pause => return Ok(INTERRUPT),
+            Next::GiveUp => {
+                return Err(limits::of_work(self.walker.stack(memory, cursor, FRAMES_MAX).frames));
+            }
             Next::Hang => {
                 self.budget.exhaust();
                 0
             }
         };
         loops.charge(portion.unsigned_abs());
-        let cursor = Cursor { pc: cursor.pc & !IN_LOOP, ..cursor };
         self.budget.refuel(&mut self.walker, memory, cursor, goroutine, left, portion)
     }
 
@@ -117,9 +126,9 @@ impl Host {
         let death = death::reported(code, &self.console.last_words(), stack);
         if death.kind == DeathKind::OutOfMemory {
             let request = self.walker.symbols.layout().map_or(0, |layout| Field::Request.get(layout, memory));
-            limits::of_memory(death, memory.len(), self.kept.size_at_rest, request)
-        } else if death.message == death::STACK_OVERFLOW && !self.walker.is_deep(memory, cursor) {
-            limits::of_stack(death)
+            limits::of_memory(death, self.kept.has_waited, request)
+        } else if death.message == death::STACK_OVERFLOW {
+            limits::of_stack(death.stack)
         } else {
             death
         }
@@ -185,7 +194,7 @@ fn stop(caller: &mut Caller<'_, Host>, reason: Stop) -> wasmtime::Error {
     host.death = Some(match reason {
         Stop::BadAddress => death::fatal(death::BAD_ADDRESS, stack),
         Stop::Exit(status) => death::exit(status, &host.console.last_line(), stack),
-        Stop::Overdrawn => death::hang(stack),
+        Stop::Overdrawn => limits::of_work(stack.frames),
         Stop::Death(death) => death,
     });
     wasmtime::Error::msg("the program has died")
@@ -239,6 +248,13 @@ pub(super) fn define(linker: &mut Linker<Host>) -> wasmtime::Result<()> {
         serve::<()>(&mut caller, |memory, host| {
             Err(host.reported_death(memory, Cursor::calling(pc, sp), kind).into())
         })
+    })?;
+
+    linker.func_wrap(MODULE, "identity", |mut caller: Caller<'_, Host>| {
+        let host = caller.data_mut();
+        host.is_identified = true;
+        // After the initialisers, the machine may have been that of another node.
+        if host.kept.instant.is_none() { host.identity } else { 0 }
     })?;
 
     linker.func_wrap(MODULE, "receive", |mut caller: Caller<'_, Host>, address: u32| {

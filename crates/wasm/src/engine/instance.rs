@@ -26,6 +26,8 @@ struct Pool {
     symbols: Arc<Symbols>,
     sites: Arc<Sites>,
     tracker: Tracker,
+    /// The packages that were built without their cgo.
+    without_cgo: Vec<String>,
     idle: Mutex<Vec<Machine>>,
 }
 
@@ -52,17 +54,31 @@ impl Pool {
     }
 }
 
-/// A program whose initialisers have run, with what they have printed and sent.
-type Image = (Arc<Snapshot>, Vec<Output>);
+/// A program whose initialisers have run.
+#[derive(Clone)]
+struct Image {
+    snapshot: Arc<Snapshot>,
+    /// What they have printed and sent.
+    outputs: Vec<Output>,
+    /// Whether they have asked which node they run on. Otherwise the image serves all nodes.
+    is_identified: bool,
+}
+
+/// The images by variant and node.
+type Images = BTreeMap<(u8, usize), Result<Image, Death>>;
 
 /// A compiled Go program.
 pub(super) struct Program {
     pool: Arc<Pool>,
-    images: Mutex<BTreeMap<u8, Result<Image, Death>>>,
+    images: Mutex<Images>,
 }
 
 impl Program {
-    pub(super) fn new(module: &wasmtime::Module, own: Vec<String>) -> wasmtime::Result<Self> {
+    pub(super) fn new(
+        module: &wasmtime::Module,
+        own: Vec<String>,
+        without_cgo: Vec<String>,
+    ) -> wasmtime::Result<Self> {
         let mut linker = Linker::new(module.engine());
         host::define(&mut linker)?;
         wasi::define(&mut linker)?;
@@ -73,22 +89,36 @@ impl Program {
             .map_err(|error| wasmtime::Error::msg(limits::of_machine(&error).message))?;
         let data = &unused.memory()[..unused.memory().len().saturating_sub(SPARE)];
         let symbols = Arc::new(Symbols::new(data.into(), own));
-        let pool = Pool { linked, symbols, sites, tracker: Tracker::new(), idle: Mutex::default() };
+        let pool =
+            Pool { linked, symbols, sites, tracker: Tracker::new(), without_cgo, idle: Mutex::default() };
         Ok(Self { pool: Arc::new(pool), images: Mutex::default() })
     }
 
-    fn image(&self, variant: u8) -> Result<Image, Death> {
-        let mut machine = self.pool.create()?;
-        let outputs = machine.initialise(variant)?;
-        Ok((Arc::new(machine.save(&self.pool.tracker, &Snapshot::default())), outputs))
+    /// Returns an image. A new one shares equal pages with `similar`.
+    fn image(&self, variant: u8, node: usize, similar: &Snapshot) -> Result<Image, Death> {
+        let create = || {
+            let mut machine = self.pool.create()?;
+            let outputs = machine
+                .initialise(variant, node)
+                .map_err(|death| limits::of_cgo(death, &[], &self.pool.without_cgo))?;
+            let snapshot = Arc::new(machine.save(&self.pool.tracker, similar));
+            Ok(Image { snapshot, outputs, is_identified: machine.is_identified() })
+        };
+        lock(&self.images).entry((variant, node)).or_insert_with(create).clone()
     }
 }
 
 impl Module for Program {
     fn start(&self, variant: u8) -> Result<Box<dyn Instance>, Death> {
-        let (snapshot, outputs) =
-            lock(&self.images).entry(variant).or_insert_with(|| self.image(variant)).clone()?;
-        Ok(Process::boxed(&self.pool, snapshot, outputs))
+        self.start_on(0, variant)
+    }
+
+    fn start_on(&self, node: usize, variant: u8) -> Result<Box<dyn Instance>, Death> {
+        let mut image = self.image(variant, 0, &Snapshot::default())?;
+        if image.is_identified {
+            image = self.image(variant, node, &image.snapshot)?;
+        }
+        Ok(Process::boxed(&self.pool, image.snapshot, image.outputs))
     }
 }
 
@@ -129,7 +159,9 @@ impl Instance for Process {
             Some(machine) => machine,
             None => machine.insert(self.pool.take(snapshot)?),
         };
-        machine.step(input, stalls, outputs)
+        machine
+            .step(input, stalls, outputs)
+            .map_err(|death| limits::of_cgo(death, outputs, &self.pool.without_cgo))
     }
 
     fn copy(&self) -> Box<dyn Instance> {

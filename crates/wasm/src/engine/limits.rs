@@ -1,7 +1,7 @@
 //! Tells a limit of this machine or of the simulator, which is an error of the tool, from a runaway program.
 
 use super::memory::SIZE_MAX;
-use seaworthy_program::{Death, DeathKind};
+use seaworthy_program::{Death, DeathKind, Frame, Output};
 use wasmtime::ResourceLimiter;
 
 /// The memory of the simulated machine: `memorySize` in `go/internal/linux`.
@@ -26,21 +26,49 @@ pub(super) fn of_machine(error: &wasmtime::Error) -> Death {
     Death { kind: DeathKind::Unsupported, message, stack: Vec::new() }
 }
 
-/// Decides whether a program that has used up its memory has run away. It has `size` bytes, had `at_rest`
-/// when it last waited, and has asked for `request` at once.
-pub(super) fn of_memory(death: Death, size: usize, at_rest: Option<usize>, request: u64) -> Death {
-    if at_rest.is_some_and(|at_rest| size > at_rest + SIZE_MAX / 2 || request >= SIMULATED_MEMORY) {
+/// Returns the end of a program that may have run away, or may only need more than the simulator offers.
+fn doubtful(need: &str, suspicion: &str, stack: Vec<Frame>) -> Death {
+    let message = format!("{need}, and may be {suspicion}; {SEE_LIMITS}");
+    Death { kind: DeathKind::Unsupported, message, stack }
+}
+
+/// Returns the end of a program that has used up its memory, and has asked for `request` bytes at once.
+/// What it takes before it has waited is a setting, which may be meant for a larger machine.
+pub(super) fn of_memory(death: Death, has_waited: bool, request: u64) -> Death {
+    if has_waited && request >= SIMULATED_MEMORY {
         return death;
     }
 
-    let message =
-        format!("the program needs more memory than the simulator's {} MiB; {SEE_LIMITS}", SIZE_MAX >> 20);
-    Death { kind: DeathKind::Unsupported, message, ..death }
+    let need = format!("the program needs more memory than the simulator's {} MiB", SIZE_MAX >> 20);
+    doubtful(&need, "allocating without end", death.stack)
 }
 
-/// Returns the end of a goroutine that has filled its stack without a deep recursion.
-pub(super) fn of_stack(death: Death) -> Death {
-    let message = format!("a goroutine needs more stack than the simulator's 4 MiB; {SEE_LIMITS}");
+/// Returns the end of a goroutine that has filled its stack. Native Go allows 1 GB.
+pub(super) fn of_stack(stack: Vec<Frame>) -> Death {
+    doubtful("a goroutine needs more stack than the simulator's 4 MiB", "in an endless recursion", stack)
+}
+
+/// Returns the end of a computation that is not known to be endless.
+pub(super) fn of_work(stack: Vec<Frame>) -> Death {
+    doubtful("a goroutine computes beyond the simulator's work limit", "in an endless loop", stack)
+}
+
+/// Turns a death into an error of the tool if its reason names cgo, as the error of a stub does. `packages`
+/// were built without their cgo, and `outputs` are those of the last step.
+pub(super) fn of_cgo(death: Death, outputs: &[Output], packages: &[String]) -> Death {
+    let last_line = outputs.iter().rev().find_map(|output| match output {
+        Output::Line(line) if death.kind == DeathKind::Exit => Some(line),
+        _ => None,
+    });
+    let names_cgo = |text: &&String| {
+        text.split(|letter: char| !letter.is_alphanumeric()).any(|word| word.eq_ignore_ascii_case("cgo"))
+    };
+    let reason = [&death.message].into_iter().chain(last_line).find(names_cgo);
+    let Some(reason) = reason.filter(|_| death.kind.is_on_purpose() && !packages.is_empty()) else {
+        return death;
+    };
+
+    let message = format!("{} needs cgo, which WebAssembly lacks: {reason}", packages.join(" or "));
     Death { kind: DeathKind::Unsupported, message, ..death }
 }
 

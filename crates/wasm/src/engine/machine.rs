@@ -4,6 +4,7 @@
 use super::budget::{Budget, PORTION};
 use super::death;
 use super::host::{Host, InstanceState};
+use super::limits;
 use super::pages::{Pages, Tracker};
 use super::rewrite::{self, FIRST_FUNCTION};
 use super::stack::{Cursor, FRAMES_MAX};
@@ -64,12 +65,19 @@ impl Machine {
     }
 
     /// Starts Go's runtime and runs the initialisers. Returns what they did.
-    pub(super) fn initialise(&mut self, variant: u8) -> Result<Vec<Output>, Death> {
+    pub(super) fn initialise(&mut self, variant: u8, node: usize) -> Result<Vec<Output>, Death> {
+        self.store.data_mut().identity = (node as u32) << 8 | u32::from(variant);
+
         // Programs seed their generators with the time, so it differs in its lowest digits too.
         self.begin(EPOCH - INITIALISATION + u64::from(variant) * 1_001_001, variant.into());
         self.refill();
         let result = self.initialise.call(&mut self.store, ());
         self.finish(result).map(|()| std::mem::take(&mut self.store.data_mut().outputs))
+    }
+
+    /// Returns whether the initialisers have asked which node they run on.
+    pub(super) fn is_identified(&self) -> bool {
+        self.store.data().is_identified
     }
 
     pub(super) fn step(
@@ -99,7 +107,6 @@ impl Machine {
 
     /// Sets the time. Steps at one instant share their portions, so that a loop of system calls asks too.
     fn advance(&mut self, clock: u64, has_frames: bool) {
-        let size = self.memory().len();
         let kept = &mut self.store.data_mut().kept;
         let last = kept.instant.replace(clock);
         if last == Some(clock) {
@@ -107,9 +114,7 @@ impl Machine {
         }
 
         kept.loops.advance(clock, has_frames);
-        if last.is_some() && !kept.loops.is_computing() {
-            kept.size_at_rest = Some(size);
-        }
+        kept.has_waited |= last.is_some() && !kept.loops.is_computing();
         self.refill();
     }
 
@@ -137,11 +142,6 @@ impl Machine {
 
     /// Describes a fault that Go has not noticed, which takes the package `unsafe`.
     fn trapped(&mut self, error: &wasmtime::Error) -> Death {
-        let message = match error.downcast_ref::<Trap>() {
-            Some(Trap::MemoryOutOfBounds) => death::BAD_ADDRESS.to_string(),
-            Some(Trap::StackOverflow) => death::STACK_OVERFLOW.to_string(),
-            _ => format!("fatal error: {}", error.root_cause()),
-        };
         let frame = error.downcast_ref::<WasmBacktrace>().and_then(|trace| trace.frames().first());
         let function =
             frame.map_or(0, |frame| FIRST_FUNCTION + frame.func_index().saturating_sub(self.imports));
@@ -152,7 +152,13 @@ impl Machine {
         let has_frame =
             host.walker.symbols.place(entry + 1, true).is_some_and(|place| place.frame_size.is_some());
         let cursor = Cursor::calling(entry + u64::from(has_frame), sp);
-        death::fatal(&message, host.walker.stack(memory, cursor, FRAMES_MAX))
+
+        let stack = host.walker.stack(memory, cursor, FRAMES_MAX);
+        match error.downcast_ref::<Trap>() {
+            Some(Trap::StackOverflow) => limits::of_stack(stack.frames),
+            Some(Trap::MemoryOutOfBounds) => death::fatal(death::BAD_ADDRESS, stack),
+            _ => death::fatal(&format!("fatal error: {}", error.root_cause()), stack),
+        }
     }
 
     pub(super) fn threads(&mut self) -> Vec<Thread> {

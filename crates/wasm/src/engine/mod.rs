@@ -81,18 +81,22 @@ pub(crate) fn version() -> String {
 /// renamed or removed.
 ///
 /// `own` has the paths of the modules or packages that are the program's own code. Stacks show only their
-/// frames.
+/// frames. `without_cgo` has the packages that were built without their cgo.
 ///
 /// # Errors
 ///
 /// If the file cannot be read or is from another [`version`], or if there is no memory for an instance.
-pub(crate) fn load(file: File, own: Vec<String>) -> Result<Arc<dyn Module>, String> {
+pub(crate) fn load(
+    file: File,
+    own: Vec<String>,
+    without_cgo: Vec<String>,
+) -> Result<Arc<dyn Module>, String> {
     let engine = engine()?;
     #[expect(unsafe_code, reason = "wasmtime cannot check machine code")]
     // SAFETY: the file is from `compile`. It is in the user's own cache, which is as trusted as the programs
     // that they run.
     let module = unsafe { wasmtime::Module::deserialize_open_file(engine, file) };
-    match module.and_then(|module| instance::Program::new(&module, own)) {
+    match module.and_then(|module| instance::Program::new(&module, own, without_cgo)) {
         Ok(program) => Ok(Arc::new(program)),
         Err(error) => Err(format!("cannot load the compiled program: {error:#}")),
     }

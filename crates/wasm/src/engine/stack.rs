@@ -135,16 +135,6 @@ impl Walker {
         Some(())
     }
 
-    /// Returns whether a stack has more functions than a walk visits.
-    pub(super) fn is_deep(&mut self, memory: &[u8], start: Cursor) -> bool {
-        let mut depth = 0;
-        self.walk(memory, start, |_, _| {
-            depth += 1;
-            true
-        });
-        depth == DEPTH_MAX
-    }
-
     /// Returns a stack with its `frames_max` innermost own frames.
     pub(super) fn stack(&mut self, memory: &[u8], start: Cursor, frames_max: usize) -> Stack {
         let mut stack = Stack::default();

@@ -103,3 +103,27 @@ func init() {
 		}
 	}
 }
+
+func search() {
+	mutex.Lock()
+	for index := 5; max(index, 0) >= counter; index-- { // line searches
+	}
+}
+
+// longSum ends, but only after the work limit.
+func longSum() {
+	mutex.Lock()
+	for left := 1_000_000_000; left > 0; left-- { // line sums
+		counter--
+	}
+}
+
+func init() {
+	commands["search"], commands["long"] = search, longSum
+
+	stub := errors.New("Binary was compiled with 'CGO_ENABLED=0'. This is a stub")
+	commands["stub-panic"] = func() { panic(stub) }
+	commands["stub-fatal"] = func() { log.Fatal(stub) }
+	commands["stub-exit"] = func() { fmt.Println(stub); os.Exit(1) }
+	commands["stub-ignored"] = func() { fmt.Println(stub); panic("two leaders") }
+}

@@ -98,6 +98,8 @@ pub(super) enum Next {
     Pause,
     /// Its loop is endless.
     Hang,
+    /// Its loop has lasted too long, but might end.
+    GiveUp,
 }
 
 /// The busy goroutines of an instance.
@@ -125,6 +127,11 @@ impl Loops {
     /// Returns whether a goroutine is in the middle of a computation.
     pub(super) fn is_computing(&self) -> bool {
         self.paces.values().any(Pace::is_computing)
+    }
+
+    /// Returns whether the loop of a goroutine only counts down, far below zero.
+    pub(super) fn underflows(&self, at: &Checkpoint<'_>) -> bool {
+        self.paces.get(&at.id).is_some_and(Pace::underflows)
     }
 
     /// Counts work for the goroutine at the next checkpoint.
@@ -180,6 +187,10 @@ impl Loops {
         match progress {
             Progress::Undecided => Next::Step,
             Progress::Failed => Next::Run,
+            Progress::Underflows => {
+                self.paces.entry(at.id).or_default().note_underflow();
+                Next::Run
+            }
             Progress::Arrived => self.pause(at, purpose != Purpose::Preempt, random),
         }
     }
@@ -192,8 +203,8 @@ impl Loops {
         }
 
         let pace = self.paces.entry(at.id).or_default();
-        if pace.is_endless(at.holds_lock) {
-            return Next::Hang;
+        if pace.is_overdue(at.holds_lock) {
+            return if polls || pace.underflows() { Next::Hang } else { Next::GiveUp };
         }
 
         let now = Field::Now.get(at.layout, at.memory);

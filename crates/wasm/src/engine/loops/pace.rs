@@ -1,4 +1,4 @@
-//! How much time the work of one goroutine takes, and when its loop counts as endless.
+//! How much time the work of one goroutine takes, and when its loop has lasted too long.
 //!
 //! Work is in the units of the [budget](crate::engine::budget), and times are in nanoseconds.
 
@@ -48,6 +48,8 @@ struct Work {
     at_probe: u64,
     at_catch: u64,
     at_preempt: u64,
+    /// Whether the last probe has found a loop that only counts down, far below zero.
+    underflows: bool,
 }
 
 impl Pace {
@@ -61,6 +63,14 @@ impl Pace {
 
     pub(super) const fn note_news(&mut self) {
         self.without_news = 0;
+    }
+
+    pub(super) const fn note_underflow(&mut self) {
+        self.work.underflows = true;
+    }
+
+    pub(super) const fn underflows(&self) -> bool {
+        self.work.underflows
     }
 
     pub(super) const fn is_computing(&self) -> bool {
@@ -78,6 +88,7 @@ impl Pace {
             None
         } else if work.done >= FIRST_PROBE && work.done / 2 >= work.at_probe {
             work.at_probe = work.done;
+            work.underflows = false;
             Some(Purpose::Probe)
         } else if work.done - work.at_preempt >= slice && !is_secluded {
             work.at_preempt = work.done;
@@ -120,7 +131,7 @@ impl Pace {
         self.without_news += passed;
     }
 
-    pub(super) const fn is_endless(&self, holds_lock: bool) -> bool {
+    pub(super) const fn is_overdue(&self, holds_lock: bool) -> bool {
         self.without_news > WITHOUT_NEWS_MAX
             || self.without_contact > WITHOUT_CONTACT_MAX && (holds_lock || self.is_over_limit)
     }

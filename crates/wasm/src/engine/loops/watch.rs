@@ -9,6 +9,9 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The checkpoints in which a watch looks for the loop. No loop with longer rounds counts as polling.
 const WINDOW: u32 = 1_000;
 
+/// A search whose index falls below this has missed the start of its list.
+const INDEX_MIN: i64 = -100_000;
+
 /// What a watch is for.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Purpose {
@@ -24,6 +27,8 @@ pub(super) enum Purpose {
 pub(super) enum Progress {
     Undecided,
     Failed,
+    /// A round makes no [change](Change) but an underflow.
+    Underflows,
     /// The goroutine can pause at this checkpoint.
     Arrived,
 }
@@ -56,16 +61,29 @@ pub(super) struct Watch {
     round: Option<Round>,
 }
 
-/// Returns whether two states differ only in times, after readings of the clock have taken `lead`.
-fn differ_only_in_times(old: &[u8], new: &[u8], lead: u64) -> bool {
-    let is_time = |(old, new): (&[u8; 8], &[u8; 8])| {
-        let distance = i64::from_le_bytes(*old).abs_diff(i64::from_le_bytes(*new));
-        [0, lead, lead.wrapping_mul(2)].contains(&distance)
-    };
-    let is_alike = |(old, new): (&[u8], &[u8])| {
-        old == new || old.as_chunks().0.iter().zip(new.as_chunks().0).all(is_time)
-    };
-    old.len() == new.len() && old.chunks(4096).zip(new.chunks(4096)).all(is_alike)
+/// What a round of a loop has done.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Change {
+    /// At most it has read the clock.
+    Nothing,
+    /// It has subtracted one from numbers below [`INDEX_MIN`].
+    Underflow,
+}
+
+/// Compares two states, after readings of the clock have taken `lead`. Returns `None` for any other change.
+fn change(old: &[u8], new: &[u8], lead: u64) -> Option<Change> {
+    let mut change = (old.len() == new.len()).then_some(Change::Nothing)?;
+    let pages = old.chunks(4096).zip(new.chunks(4096)).filter(|(old, new)| old != new);
+
+    for (old, new) in pages.flat_map(|(old, new)| old.as_chunks().0.iter().zip(new.as_chunks().0)) {
+        let [old, new] = [*old, *new].map(i64::from_le_bytes);
+        if new < INDEX_MIN && new + 1 == old {
+            change = Change::Underflow;
+        } else if ![0, lead, lead.wrapping_mul(2)].contains(&old.abs_diff(new)) {
+            return None;
+        }
+    }
+    Some(change)
 }
 
 impl Watch {
@@ -120,12 +138,11 @@ impl Watch {
 
         if let Some(last) = self.round.take() {
             let lead = round.lead.wrapping_sub(last.lead);
-            if !differ_only_in_times(&last.local, &round.local, lead) {
-                return None;
-            }
+            let local = change(&last.local, &round.local, lead)?;
 
             let length = round.checkpoint - last.checkpoint;
-            if polling.get(&at.cursor.pc).is_some_and(|lengths| lengths.contains(&length)) {
+            let has_polled = polling.get(&at.cursor.pc).is_some_and(|lengths| lengths.contains(&length));
+            if has_polled && local == Change::Nothing {
                 return Some(Progress::Arrived);
             } else if self.purpose == Purpose::Catch {
                 return None;
@@ -134,8 +151,8 @@ impl Watch {
             if let Some(mut memory) = last.memory {
                 let unused = at.stack.start as usize..at.cursor.sp as usize;
                 memory.get_mut(unused.clone())?.copy_from_slice(at.memory.get(unused)?);
-                if !differ_only_in_times(&memory, at.memory, lead) {
-                    return None;
+                if change(&memory, at.memory, lead)?.max(local) == Change::Underflow {
+                    return Some(Progress::Underflows);
                 }
 
                 polling.entry(at.cursor.pc).or_default().insert(length);

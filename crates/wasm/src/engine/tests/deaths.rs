@@ -1,8 +1,7 @@
 //! Each way in which a program can die.
 
 use super::{Node, line, lines, load};
-use crate::engine::death::{BAD_ADDRESS, ENDLESS_LOOP, STACK_OVERFLOW};
-use crate::engine::stack::FRAMES_MAX;
+use crate::engine::death::{BAD_ADDRESS, ENDLESS_LOOP};
 use seaworthy_program::{DeathKind, Output};
 
 /// Checks the message and the stack of each command's death, on a new machine and on a used one.
@@ -72,25 +71,49 @@ fn an_endless_loop_is_named_by_its_first_line() {
         ("spin", ENDLESS_LOOP, &["spins"]),
         ("poll", ENDLESS_LOOP, &["polls"]),
         ("yield", ENDLESS_LOOP, &["yields"]),
-        ("shout", ENDLESS_LOOP, &["shouts"]),
+        ("search", ENDLESS_LOOP, &["searches"]),
         ("chatter", ENDLESS_LOOP, &["chatters"]),
     ]);
     let module = load();
     // Other work in the same step does not move it.
     assert_eq!(lines(&Node::of(&module).finish("map print poll").unwrap_err().stack), [line("polls")]);
-    let death = Node::of(&module).step("fibonacci").unwrap_err();
-    assert_eq!((&*death.message, &*death.stack[0].function), (ENDLESS_LOOP, "fibonacci"));
 }
 
 #[test]
-fn runaway_recursion_and_memory_are_deaths() {
-    let memory = "out of memory: the program needs more than 256 MiB";
-    check(&[
-        ("descend", STACK_OVERFLOW, &["descends"; FRAMES_MAX]),
-        ("frameless", STACK_OVERFLOW, &["frameless"; FRAMES_MAX]),
-        ("huge", memory, &["allocates"]),
-        ("hoard", memory, &["hoards"]),
-    ]);
+fn a_request_for_all_memory_of_the_simulated_machine_is_a_death() {
+    check(&[("huge", "out of memory: the program needs more than 256 MiB", &["allocates"])]);
+}
+
+#[test]
+fn what_may_be_a_runaway_is_an_error_of_the_tool_with_its_line() {
+    let module = load();
+    for (command, suspicion, name) in [
+        ("long", "in an endless loop", "sums"),
+        ("shout", "in an endless loop", "shouts"),
+        ("descend", "in an endless recursion", "descends"),
+        ("frameless", "in an endless recursion", "frameless"),
+        ("hoard", "allocating without end", "hoards"),
+    ] {
+        let death = Node::rested(&module).finish(command).expect_err(command);
+        assert_eq!((death.kind, death.stack[0].to_string()), (DeathKind::Unsupported, line(name)));
+        assert!(death.message.contains(&format!("may be {suspicion}")), "{death:?}");
+        assert_eq!(Node::rested(&module).finish(command), Err(death));
+    }
+
+    let death = Node::of(&module).step("fibonacci").unwrap_err();
+    assert_eq!((death.kind, &*death.stack[0].function), (DeathKind::Unsupported, "fibonacci"));
+}
+
+#[test]
+fn the_error_of_a_stub_for_cgo_is_an_error_of_the_tool_that_names_the_package() {
+    let module = load();
+    for command in ["stub-panic", "stub-fatal", "stub-exit"] {
+        let death = Node::of(&module).step(command).expect_err(command);
+        assert_eq!(death.kind, DeathKind::Unsupported, "{command}");
+        assert!(death.message.starts_with("example.com/sqlite needs cgo"), "{death:?}");
+        assert!(death.message.ends_with("This is a stub") && !death.stack.is_empty(), "{death:?}");
+    }
+    assert_eq!(Node::of(&module).step("stub-ignored").unwrap_err().kind, DeathKind::Panic);
 }
 
 #[test]

@@ -65,9 +65,10 @@ fn a_loop_may_poll_for_ever_in_a_program_that_goes_on_unless_it_keeps_a_lock() {
     for commands in ["cancel handed", "cancel trying"] {
         assert_eq!(Node::of(&module).finish(commands), Ok(Vec::new()), "{commands}");
     }
-    for commands in ["cancel locked", "cancel counting"] {
+    for (commands, kind) in [("cancel locked", DeathKind::Hang), ("cancel counting", DeathKind::Unsupported)]
+    {
         let mut node = Node::of(&module);
-        assert_eq!(node.finish(commands).unwrap_err().kind, DeathKind::Hang);
+        assert_eq!(node.finish(commands).unwrap_err().kind, kind);
         assert_eq!(node.now / SECOND, 5);
     }
 }

@@ -34,7 +34,8 @@ fn load() -> Arc<dyn Module> {
     static COMPILED: LazyLock<Vec<u8>> = LazyLock::new(|| super::compile(&WASM).expect("it compiles"));
     let mut file = tempfile::tempfile().expect("there is a temporary file");
     file.write_all(&COMPILED).expect("it is writable");
-    super::load(file, vec!["seaworthy/enginetest".into(), "seaworthy/in".into()]).expect("it loads")
+    let own = vec!["seaworthy/enginetest".into(), "seaworthy/in".into()];
+    super::load(file, own, vec!["example.com/sqlite".into()]).expect("it loads")
 }
 
 /// Returns the file and line with the comment `// line NAME`.
@@ -145,6 +146,6 @@ fn a_module_that_is_not_for_this_engine_is_refused() {
     assert!(super::compile(&WASM[..WASM.len() / 2]).unwrap_err().contains("cannot run the program"));
     let mut file = tempfile::tempfile().unwrap();
     file.write_all(b"something else").unwrap();
-    assert!(super::load(file, Vec::new()).is_err_and(|error| error.starts_with("cannot load")));
+    assert!(super::load(file, Vec::new(), Vec::new()).is_err_and(|error| error.starts_with("cannot load")));
     assert_eq!(super::version(), super::version());
 }

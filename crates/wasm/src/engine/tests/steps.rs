@@ -159,3 +159,24 @@ fn printed_text_becomes_a_limited_number_of_lines() {
 fn a_program_has_no_files_no_environment_and_no_input() {
     assert_eq!(Node::of(&load()).ask("escape"), ["true true true true", "[] [node] []"]);
 }
+
+#[test]
+fn each_start_has_another_process_id() {
+    let module = load();
+    let id = |random| Node { random, ..Node::of(&module) }.ask("start").remove(0);
+    assert_eq!(id(1), id(1));
+    assert_ne!(id(1), id(2));
+}
+
+#[test]
+fn initialisers_see_their_own_node_and_a_process_id_that_lasts_until_a_restart() {
+    let module = load();
+    let start = |node, variant| Node::new(module.start_on(node, variant).unwrap()).ask("start");
+    let said = start(2, 13);
+    assert_eq!(said[1], "node2 node2\n");
+    assert_eq!(said[..2], said[2..]);
+
+    assert_ne!(start(1, 13)[0], said[0]);
+    assert_ne!(start(2, 14)[0], said[0]);
+    assert_eq!(start(2, 13), said);
+}

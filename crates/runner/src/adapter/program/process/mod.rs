@@ -126,7 +126,9 @@ impl ProgramProcess {
         fx: Fx<'_, '_>,
     ) -> Self {
         let program = &config.kind.program;
-        let instance = program.module.start(clocks::variant(life, fx)).unwrap_or_else(|death| die(death, fx));
+        let variant = clocks::variant(life, fx);
+        let instance =
+            program.module.start_on(fx.id().0.into(), variant).unwrap_or_else(|death| die(death, fx));
         let (journal, mut contents) = Journal::open(disk.read(LOG), program.shift);
         let (files, is_wiped) = Files::mount(program.has_strict_files, fx);
 
@@ -227,7 +229,9 @@ impl ProgramProcess {
                 break;
             } else if step == STEPS_MAX {
                 let stack = Vec::from_iter(self.files.at.take());
-                die(Death { kind: DeathKind::Hang, message: Death::ENDLESS_LOOP.into(), stack }, fx);
+                let message =
+                    format!("the program makes {STEPS_MAX} calls at once, and may be in an endless loop");
+                die(Death { kind: DeathKind::Unsupported, message, stack }, fx);
             }
         }
         self.machine.serve(known(fx).applied, fx);
