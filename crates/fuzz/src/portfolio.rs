@@ -7,8 +7,9 @@ use crate::{
 };
 use core::fmt;
 use core::str::FromStr;
-use seaworthy_node::{Declaration, Feature};
+use seaworthy_node::{Declaration, Feature, Program};
 use seaworthy_scenario::{Drawn, Scenario};
+use std::collections::BTreeMap;
 
 /// How scenarios are drawn.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -174,6 +175,10 @@ pub(crate) fn draw_sized_for(
     nodes: Option<u16>,
     node: &Declaration,
 ) -> Scenario {
+    // The parts come first, because they decide which faults a node can have.
+    let parts = draw_parts(seed, node);
+    let node = &*node.with_settings(&parts);
+
     let is_unwanted =
         matches!(strategy.of(seed), Strategy::Sizes | Strategy::Operations) && !node.has(Feature::Operations);
     let mut scenario = match strategy {
@@ -185,12 +190,20 @@ pub(crate) fn draw_sized_for(
         operations::add_upgrade(seed, &mut scenario);
     }
 
-    if node.real_parts().is_some() {
-        let (name, value) = seaworthy_node::Program::REAL_PARTS;
-        scenario.program.settings.insert(name.into(), value.into());
-    }
+    scenario.program.settings.extend(parts);
     seaworthy_runner::adapt(&mut scenario, node);
     scenario
+}
+
+/// Draws the setting that chooses between real parts and stand-ins, if the node has both.
+fn draw_parts(seed: u64, node: &Declaration) -> BTreeMap<String, String> {
+    if node.real_parts().is_none() {
+        return BTreeMap::new();
+    }
+
+    let (name, real) = Program::REAL_PARTS;
+    let is_real = stream_for(seed, "parts").below(Program::REAL_PARTS_ONE_IN) == 0;
+    BTreeMap::from([(name.into(), if is_real { real } else { "stand_ins" }.into())])
 }
 
 #[cfg(test)]

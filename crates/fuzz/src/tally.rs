@@ -11,6 +11,13 @@ use serde::{Deserialize, Serialize};
 use sim_core::Digest;
 use std::collections::BTreeMap;
 
+/// Keeps what is recognised in all runs: they can have different parts.
+fn keep_common(all: &mut Option<Recognition>, next: Option<&Recognition>) {
+    if let Some(next) = next {
+        all.get_or_insert_with(|| next.clone()).recognised.retain(|what| next.recognised.contains(what));
+    }
+}
+
 const fn is_zero(count: &u64) -> bool {
     *count == 0
 }
@@ -142,9 +149,7 @@ impl Tally {
             add_to(&mut self.disk_faults, name, one(count > 0), is_first);
         }
         self.stalled += one(happened.stalls > 0);
-        if self.recognition.is_none() {
-            self.recognition.clone_from(&outcome.recognition);
-        }
+        keep_common(&mut self.recognition, outcome.recognition.as_ref());
         self.used_clients += one(happened.calls > 0);
         self.client_calls += happened.calls;
         self.client_answers += happened.answers;
@@ -197,9 +202,7 @@ impl Tally {
 
         self.warnings.merge(warnings);
         self.idle_steps.merge(idle_steps);
-        if self.recognition.is_none() {
-            self.recognition.clone_from(recognition);
-        }
+        keep_common(&mut self.recognition, recognition.as_ref());
         self.situations.add(situations);
 
         for (sum, next) in [

@@ -37,8 +37,16 @@ pub struct Program {
 }
 
 impl Program {
-    /// The setting and the value that choose the real parts. The search sets it, and shrinking keeps it.
+    /// The setting and the value that choose the real parts. Shrinking keeps it.
     pub const REAL_PARTS: (&str, &str) = ("parts", "real");
+
+    /// The search has the real parts in one of this many runs. They are about as many times slower.
+    pub const REAL_PARTS_ONE_IN: u64 = 8;
+
+    fn has_real_parts(settings: &BTreeMap<String, String>) -> bool {
+        let (name, real) = Self::REAL_PARTS;
+        settings.get(name).is_some_and(|value| value == real)
+    }
 
     /// Returns how the program is run. Only this function derives abilities from a kind of node.
     pub(crate) const fn abilities(&self) -> Abilities {
@@ -75,19 +83,30 @@ impl Declaration {
         self.program.as_ref()?.real_parts.as_deref()
     }
 
+    /// Names the parts that a scenario's settings choose, if the program has a choice.
+    #[must_use]
+    pub fn chosen_parts(&self, settings: &BTreeMap<String, String>) -> Option<String> {
+        let which = if Program::has_real_parts(settings) { "the real" } else { "stand-ins for" };
+        Some(format!("{which} {}", self.real_parts()?))
+    }
+
+    /// Says which parts the search chooses, if the program has a choice.
+    #[must_use]
+    pub fn drawn_parts(&self) -> Option<String> {
+        let runs = Program::REAL_PARTS_ONE_IN;
+        Some(format!("random runs have stand-ins, or one in {runs} the real {}", self.real_parts()?))
+    }
+
     /// Returns the declaration for the parts that a scenario's settings choose. Its recognition names them.
     #[must_use]
     pub fn with_settings(&self, settings: &BTreeMap<String, String>) -> Cow<'_, Self> {
-        let Some((program, parts)) = self.program.as_ref().zip(self.real_parts()) else {
+        let Some((program, parts)) = self.program.as_ref().zip(self.chosen_parts(settings)) else {
             return Cow::Borrowed(self);
         };
-        let (name, real) = Program::REAL_PARTS;
-        let is_real = settings.get(name).is_some_and(|value| value == real);
 
         let mut program = Program { real_parts: None, ..program.clone() };
-        program.has_files |= is_real;
-        let which = if is_real { "the real" } else { "stand-ins for" };
-        program.recognition.recognised.insert(0, format!("it runs on {which} {parts}"));
+        program.has_files |= Program::has_real_parts(settings);
+        program.recognition.recognised.insert(0, format!("it runs on {parts}"));
         Cow::Owned(self.clone().with_program(program))
     }
 }

@@ -108,6 +108,13 @@ impl<'a> FailureKind<'a> {
         self.accepted.new_signatures(self.group.shortest).first().copied().map(Signature::as_str)
     }
 
+    /// Names the parts of the run, if it was replayed and its program has a choice.
+    fn parts(&self) -> Option<String> {
+        let scenario = &self.replayed.as_ref()?.scenario;
+        let node = crate::node::find(scenario.implementation.as_deref()?)?;
+        node.declaration().chosen_parts(&scenario.program.settings)
+    }
+
     /// Returns the failure as text. With `defers_finding`, only its first line and its replay line.
     pub(super) fn text(&self, campaign: &Campaign, defers_finding: bool, output: &Output) -> String {
         let version = campaign.sim_version;
@@ -121,7 +128,9 @@ impl<'a> FailureKind<'a> {
 
                 let replaced =
                     if defers_finding { report::verdict_lines(&run.scenario, &run.outcome).len() } else { 1 };
-                [first.as_str()].into_iter().chain(text.lines().skip(replaced)).collect::<Vec<_>>().join("\n")
+                let parts = self.parts().map(|parts| format!("  this run has {parts}"));
+                let head = [first.as_str()].into_iter().chain(parts.as_deref());
+                head.chain(text.lines().skip(replaced)).collect::<Vec<_>>().join("\n")
             }
             None => {
                 let FailedRun { seed, record, .. } = self.group.shortest;
@@ -191,6 +200,10 @@ impl<'a> FailureKind<'a> {
                 })
             }
         };
+
+        if let Some(parts) = self.parts() {
+            run["program"]["parts"] = parts.into();
+        }
 
         let saved = self.saved.as_ref();
         let capsule =

@@ -235,10 +235,17 @@ fn warnings(tally: &Tally, known: &AcceptedRuns<'_>, input: &ReportInput<'_>) ->
 
 /// Returns what was recognised in the nodes, if they are programs. The results have it if any run passed.
 fn recognition(results: &CampaignResults) -> Option<Recognition> {
-    results.tally().recognition.or_else(|| {
-        let node = crate::node::find(results.campaign().implementation.as_deref()?)?;
-        node.declaration().recognition().cloned()
-    })
+    let campaign = results.campaign();
+    let node = campaign.implementation.as_deref().and_then(crate::node::find);
+    let declared = || node.as_ref()?.declaration().recognition().cloned();
+    let drawn_parts = node.as_ref().and_then(|node| node.declaration().drawn_parts());
+    let Some(parts) = drawn_parts.filter(|_| campaign.scenario.is_none()) else {
+        return results.tally().recognition.or_else(declared);
+    };
+
+    let mut recognition = declared()?;
+    recognition.recognised.insert(0, parts);
+    Some(recognition)
 }
 
 fn replay_command(campaign: &Campaign, input: &ReportInput<'_>) -> Replay {
