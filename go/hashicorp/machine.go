@@ -9,6 +9,7 @@ import (
 	"hash/fnv"
 	"io"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -75,10 +76,15 @@ func (m *machine) watch(method string) (end func()) {
 
 // checked ends the node for an error of the user's state machine, which the library would only log. It returns an error of the disk.
 func checked(method string, err error) error {
-	if err != nil && !errors.Is(err, syscall.EIO) && !errors.Is(err, syscall.ENOSPC) {
+	if err != nil && !hasCause(err, syscall.EIO) && !hasCause(err, syscall.ENOSPC) {
 		panic(fmt.Sprintf("the FSM's %s returned an error: %v", method, err))
 	}
 	return err
+}
+
+// hasCause is [errors.Is] that also finds a cause of which %v has kept only the text.
+func hasCause(err, cause error) bool {
+	return errors.Is(err, cause) || strings.Contains(err.Error(), cause.Error())
 }
 
 // applied reports a command. The user's state is that after the command only if it was the last entry of its batch.

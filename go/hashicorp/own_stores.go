@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 
 	"github.com/hashicorp/raft"
 
@@ -23,7 +24,8 @@ type Stores struct {
 
 // Each real store, the user's or the library's, has a record of what it has promised to keep: a write reaches the record last, and
 // a removal first. The simulator learns from the record what the writes mean. After a restart, the store must have all that the
-// record has. What it has beyond that is a promise too, because the library acts on it without writing it again.
+// record has. What it has beyond that becomes a promise too, because the library acts on it without writing it again. That
+// happens only after the library's first write, that of its term, which may sync the rest.
 
 // broken ends the node because a store has broken its promise.
 func broken(format string, values ...any) { panic(fmt.Sprintf(format, values...)) }
@@ -85,7 +87,7 @@ func (l ownLog) DeleteRange(first, last uint64) error {
 	return err
 }
 
-// recover checks the log after a start, and passes on the entries of a write that the crash has interrupted.
+// recover checks the log after a start.
 func (l ownLog) recover() {
 	first, last := must(l.FirstIndex()), must(l.LastIndex())
 	if last > 0 && l.GetLog(last, new(raft.Log)) != nil {
@@ -105,8 +107,11 @@ func (l ownLog) recover() {
 			broken("the log store does not keep the field Extensions of the entry at index %d", index)
 		}
 	}
+}
 
-	for _, entry := range l.adopt(first, last) {
+// adoptShown records the entries of a write that a crash has interrupted.
+func (l ownLog) adoptShown() {
+	for _, entry := range l.adopt(must(l.FirstIndex()), must(l.LastIndex())) {
 		markShown(logKey(entry.Index), entry.Term)
 	}
 }
@@ -132,6 +137,8 @@ type ownStable struct {
 	promised *store
 	// turn holds a value while a number is written, so that the record has two terms in the order in which the store got them.
 	turn chan struct{}
+	// wrote is called after each number.
+	wrote func()
 }
 
 func (s ownStable) Set(key, value []byte) error {
@@ -153,7 +160,9 @@ func (s ownStable) SetUint64(key []byte, value uint64) error {
 	if err := s.StableStore.SetUint64(key, value); err != nil {
 		return err
 	}
-	return s.promised.SetUint64(key, value)
+	must(0, s.promised.SetUint64(key, value))
+	s.wrote()
+	return nil
 }
 
 // recover does what that of the log does. The checks notice a candidate that is not the promised one.
@@ -163,15 +172,24 @@ func (s ownStable) recover() {
 		if found, _ := s.GetUint64(key); found < promised {
 			why := promise(string(key), promised, fmt.Sprint("SetUint64 had returned for ", promised))
 			broken("the stable store has %d as %s, although %s", found, key, why)
-		} else if found > promised {
-			must(0, s.promised.SetUint64(key, found))
-			markShown(string(key), found)
 		}
 	}
 	promised, _ := s.promised.Get([]byte(voteCandidate))
 	if found, _ := s.Get([]byte(voteCandidate)); len(found) == 0 && len(promised) > 0 {
 		broken("the stable store has lost %s, although Set had returned", voteCandidate)
-	} else if !bytes.Equal(found, promised) {
+	}
+}
+
+// adoptShown records a vote whose write a crash has interrupted.
+func (s ownStable) adoptShown() {
+	promisedTerm, _ := s.promised.GetUint64([]byte(voteTerm))
+	if found, _ := s.GetUint64([]byte(voteTerm)); found > promisedTerm {
+		must(0, s.promised.SetUint64([]byte(voteTerm), found))
+		markShown(voteTerm, found)
+	}
+
+	promised, _ := s.promised.Get([]byte(voteCandidate))
+	if found, _ := s.Get([]byte(voteCandidate)); !bytes.Equal(found, promised) {
 		must(0, s.promised.Set([]byte(voteCandidate), found))
 	}
 }
@@ -257,8 +275,17 @@ func (s *ownSink) Close() error {
 // observe checks and wraps the real stores of a node that starts, and adds stand-ins for those that are nil.
 func (n *node) observe(own Stores) Stores {
 	stores := Stores{n.store, n.store, openSnapshots(sim.Write)}
+	adoptShown := sync.OnceFunc(func() {
+		if stable, isOwn := stores.Stable.(ownStable); isOwn {
+			stable.adoptShown()
+		}
+		if log, isOwn := stores.Log.(ownLog); isOwn {
+			log.adoptShown()
+		}
+	})
+
 	if own.Stable != nil {
-		stable := ownStable{own.Stable, n.promised, make(chan struct{}, 1)}
+		stable := ownStable{own.Stable, n.promised, make(chan struct{}, 1), adoptShown}
 		stable.recover()
 		stores.Stable = stable
 	}
@@ -271,6 +298,10 @@ func (n *node) observe(own Stores) Stores {
 		snapshots := ownSnapshots{own.Snapshot, n.promised}
 		snapshots.recover()
 		stores.Snapshot = snapshots
+	}
+
+	if own.Stable == nil {
+		adoptShown()
 	}
 	return stores
 }

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"sync"
 
@@ -66,10 +67,27 @@ func (c *batchingCounter) ApplyBatch(entries []*raft.Log) []any {
 	return make([]any, len(entries))
 }
 
+func syncOwnFile() error {
+	file, err := os.Create("/counter")
+	if err != nil {
+		return err
+	}
+	_, err = file.WriteString("counts")
+	return errors.Join(err, file.Sync(), file.Close())
+}
+
 func (c *counter) Snapshot() (raft.FSMSnapshot, error) {
 	switch variant {
 	case "snapshot_error":
 		return nil, errors.New("no copy")
+	case "own_file":
+		if err := syncOwnFile(); err != nil {
+			return nil, fmt.Errorf("no copy: %v", err)
+		}
+	case "own_file_hides_error":
+		if syncOwnFile() != nil {
+			return nil, errors.New("no copy")
+		}
 	case "declines":
 		return nil, raft.ErrNothingNewToSnapshot
 	case "wrong_snapshot", "wrong_snapshot_of_batches":

@@ -13,7 +13,7 @@ import (
 // variants has the variant for each value of the option entries_per_append from 100 on, so that one program serves all tests.
 var variants = []string{
 	"correct", "batches", "first_of_batch", "wrong_snapshot", "wrong_snapshot_of_batches", "snapshot_error", "persist_error",
-	"restore_error", "declines", "apply_hangs", "persist_hangs", "large",
+	"restore_error", "declines", "apply_hangs", "persist_hangs", "large", "own_file", "own_file_hides_error",
 }
 
 // variant is the one that runs. The search gets this one.

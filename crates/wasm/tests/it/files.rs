@@ -218,3 +218,34 @@ fn a_store_that_loses_what_it_has_promised_is_named() {
         ["the log store has lost the entry at index", "/changes at offset", "sent messages without a sync"];
     go(package.path().join("filestore"), "run crashes.json").ends(1, &texts);
 }
+
+#[test]
+fn a_store_must_sync_what_a_kill_has_left_before_the_library_acts_on_it() {
+    // Node 1 is killed between the write of an entry and its sync, and loses power after its restart.
+    let scenario = |name: &str, entries: u32, wait: &str| {
+        format!(
+            r#"{{ "name": "{name}", "nodes": 3, "raft": {{ "entries_per_append": {entries} }},
+            "storage": {{ "crash": "lose", "write": {{ "constant": "5ms" }} }}, "steps": [
+            {{ "sleep": "100ms" }}, {{ "elect": 0 }}, {{ "sleep": "300ms" }},
+            {{ "kill_at": {{ "node": 1, "operation": "+2", "when": "before" }} }}, {{ "propose": "a" }},
+            {{ "sleep": "50ms" }}, {{ "restart": 1 }}, {{ "sleep": "{wait}" }}, {{ "reboot": 1 }}] }}"#
+        )
+    };
+    if skips_until_night("a store that does not sync when it opens") {
+        return;
+    }
+    let package = stores_with(", file.Sync())", ")");
+    let setup = std::fs::read_to_string(root().join(STORES).join("seaworthy.go")).unwrap();
+    let configure = "Configure: func(c *raft.Config) { isOnlyLog = c.MaxAppendEntries == 9 },\nOpenStores:";
+    let only_log = "if isOnlyLog { return hashicorp.Stores{Log: store}, nil }\nsnapshots, err :=";
+    let setup = setup.replace("OpenStores:", configure).replace("snapshots, err :=", only_log);
+    package.write("filestore/seaworthy.go", &(setup + "var isOnlyLog bool\n"));
+
+    // The library's first write, that of its term, syncs a log that shares the file.
+    package.write("filestore/shared/early.json", &scenario("early", 8, "1ms"));
+    package.write("filestore/shared/late.json", &scenario("late", 8, "200ms"));
+    package.write("filestore/apart.json", &scenario("apart", 9, "200ms"));
+    let directory = package.path().join("filestore");
+    go(&directory, "run shared").ends(0, &["2 scenarios passed"]);
+    go(&directory, "run apart.json --width 300").ends(1, &["must sync what a killed process has left"]);
+}
