@@ -3,12 +3,15 @@
 use crate::support::{CommandOutput, Package, bulk, go, program, root, skips_until_night};
 use serde_json::Value;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::LazyLock;
 
 const EXAMPLE: &str = "examples/hashicorp";
 
 const REAL: &str = "it runs on the real NetworkTransport, raft-boltdb/v2, LogCache and FileSnapshotStore";
+
+const MIXED: &str = "random runs have stand-ins, or one in 8 the real NetworkTransport";
 
 /// Each finding, and what `explain` must say about it.
 const FINDINGS: [(&str, &str); 16] = [
@@ -57,7 +60,7 @@ fn each_finding_fails_and_is_explained() {
     go(EXAMPLE, "run findings").ends(0, &["16 scenarios passed", REAL]);
 
     // Each explanation costs a start and several runs.
-    let count = if skips_until_night("the explanations of the later findings") { 9 } else { FINDINGS.len() };
+    let count = if skips_until_night("the explanations of the later findings") { 3 } else { FINDINGS.len() };
     for (name, text) in &FINDINGS[..count] {
         go(EXAMPLE, &format!("explain findings/{name}.json --quick --width 300")).ends(0, &[text]);
     }
@@ -75,7 +78,9 @@ fn each_finding_has_the_evidence_of_its_own_entry() {
     for (name, _) in FINDINGS {
         assert!(output.contains(&format!("KNOWN {name} on hashicorp-raft@1.7.3  `{name}`")), "{output}");
     }
-    assert_eq!(output, run());
+    if !skips_until_night("the findings run twice") {
+        assert_eq!(output, run());
+    }
 }
 
 #[test]
@@ -88,7 +93,7 @@ fn a_pipeline_blocks_after_a_refusal_but_not_after_a_loss() {
         { "sleep": "20ms" }, { "propose": "c" }, { "reconnect": 1 }, { "sleep": "1s" }] }"#;
     let real = loss.replace(r#""loss","#, r#""real", "program": { "settings": { "parts": "real" } },"#);
     let package = Package::new(&[("loss.json", loss), ("real.json", &real)]);
-    let mut run = program(EXAMPLE, "run --seeds 0..10 --no-accept");
+    let mut run = program(EXAMPLE, &format!("run --seeds 0..{} --no-accept", bulk(2, 10)));
     let output = CommandOutput::of(run.arg(package.path())).ends(0, &["2 scenarios passed"]);
     assert!(!output.stdout.contains("it runs on"), "the two have different parts: {output:?}");
 }
@@ -109,19 +114,37 @@ fn shrinking_keeps_the_real_parts_although_the_stand_ins_fail_too() {
     let with = |arguments| CommandOutput::of(program(package.path(), arguments).arg(root().join(EXAMPLE)));
 
     with("run other.json --no-accept --go").ends(1, &["FAIL election_safety"]);
+    if skips_until_night("shrinking on the real parts") {
+        return;
+    }
     with("shrink real.json --output small.json --go").ends(0, &[]);
     assert!(fs::read_to_string(package.path().join("small.json")).unwrap().contains(r#""parts": "real""#));
 }
 
 #[test]
-fn runs_on_the_real_parts_have_the_same_digests_with_any_number_of_threads() {
+fn random_runs_have_the_same_digests_with_any_number_of_threads() {
     let digest = |jobs: u64| {
-        let arguments = format!("fuzz --seed 1 --runs {} --jobs {jobs} -v --no-capsule", bulk(4, 200));
-        let output = go(EXAMPLE, &arguments).ends(0, &[REAL]);
+        let arguments = format!("fuzz --seed 1 --runs {} --jobs {jobs} -v --no-capsule", bulk(8, 200));
+        let output = go(EXAMPLE, &arguments).ends(0, &[MIXED]);
+        assert!(!output.stdout.contains("it runs on"), "{output:?}");
         let mut lines = output.stdout.lines().chain(output.stderr.lines());
         lines.find(|line| line.contains("digest of all runs")).expect("it is verbose").to_string()
     };
     assert_eq!(digest(1), digest(2));
+}
+
+#[test]
+fn each_failure_of_a_search_names_its_parts() {
+    let real = without_expectation("heartbeat_makes_second_leader");
+    let package = Package::new(&[("real.json", &real), ("other.json", &real.replace("real", "stand_ins"))]);
+    let search = |file: &str, format: &str| {
+        let arguments =
+            format!("fuzz --seed 1 --runs 9 --no-accept --no-capsule --no-harm --format {format}");
+        CommandOutput::of(program(EXAMPLE, &arguments).arg(package.path().join(file)))
+    };
+
+    search("real.json", "text").ends(1, &["\n  this run has the real NetworkTransport"]);
+    search("other.json", "json").ends(1, &[r#""stand-ins for NetworkTransport"#]);
 }
 
 #[test]
@@ -137,6 +160,10 @@ fn the_first_version_of_the_bolt_store_runs_too() {
 
 #[test]
 fn each_stand_in_behaves_like_its_real_part() {
+    if skips_until_night("the native tests of the stand-ins") {
+        return;
+    }
+
     // Only in a workspace does our module find hashicorp/raft.
     let workspace = Package::new(&[]);
     let in_workspace = |arguments: &str| {
@@ -163,9 +190,17 @@ fn the_guide_shows_real_lines() {
 
 #[test]
 fn the_search_finds_the_reported_bugs_and_nothing_unknown() {
-    for seed in bulk(1..2, 1..4) {
-        let arguments = format!("fuzz --seed {seed} --runs {} --no-capsule --format json", bulk(30, 3_000));
-        let report: Value = serde_json::from_str(&go(EXAMPLE, &arguments).ends(0, &[]).stdout).unwrap();
+    // The campaigns take minutes, so a failure of the test shows all of them.
+    let search = |seed: u64| {
+        let options = "--max-fail 100 --no-capsule --no-harm --format json";
+        let output = go(EXAMPLE, &format!("fuzz --seed {seed} --runs {} {options}", bulk(30, 3_000)));
+        println!("{}", output.stdout);
+        output
+    };
+    let outputs: Vec<CommandOutput> = bulk(1..2, 1..4).map(search).collect();
+
+    for output in outputs {
+        let report: Value = serde_json::from_str(&output.ends(0, &[]).stdout).unwrap();
         assert!(report["accepted_runs"].as_u64().unwrap() > 0);
         let accepted = report["accepted"].as_array().unwrap();
         assert!(accepted.iter().all(|one| one["may_hide_others"] == false && !one["rate"].is_null()));
@@ -251,7 +286,8 @@ fn the_project_file_does_not_hide_a_library_that_commits_with_half_of_its_voters
 
 /// The variants of the state machine, as in `fsm/seaworthy.go`.
 const VARIANTS: &str = "correct batches first_of_batch wrong_snapshot wrong_snapshot_of_batches \
-    snapshot_error persist_error restore_error declines apply_hangs persist_hangs large";
+    snapshot_error persist_error restore_error declines apply_hangs persist_hangs large own_file \
+    own_file_hides_error";
 
 /// Returns a module with a state machine of the user, and without raft-boltdb.
 fn state_machine() -> Package {
@@ -265,6 +301,23 @@ fn state_machine() -> Package {
     package.write("go.mod", &lines.collect::<String>());
     package.write("doc.go", "package hashicorp\n");
     package
+}
+
+/// That module in a lasting directory, compiled once for all tests.
+static STATE_MACHINE: LazyLock<PathBuf> = LazyLock::new(|| {
+    let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("state_machine");
+    copy(state_machine().path(), &directory);
+    go(&directory, "nodes").ends(0, &[]);
+    directory
+});
+
+/// Runs a command on the state machine, with the project file of the example if it `accepts`.
+fn on_state_machine(package: &Package, arguments: &str, accepts: bool) -> CommandOutput {
+    let mut command = program(package.path(), arguments);
+    if accepts {
+        command.arg("--project").arg(root().join(EXAMPLE).join("seaworthy.toml"));
+    }
+    CommandOutput::of(command.arg("--go").arg(&*STATE_MACHINE))
 }
 
 /// Node 2 gets three commands and a configuration in one batch. Node 1 restores a snapshot after those.
@@ -293,7 +346,7 @@ fn write_scenario(package: &Package, name: &str, variant: &str, parts: &str, ste
 
 #[test]
 fn a_correct_state_machine_passes_also_if_a_fault_delays_it_or_fails_its_sink() {
-    let package = state_machine();
+    let package = Package::new(&[]);
     for parts in ["real", "stand_ins"] {
         for variant in ["correct", "batches", "declines"] {
             write_scenario(&package, &format!("{variant}_{parts}"), variant, parts, CATCH_UP);
@@ -309,15 +362,30 @@ fn a_correct_state_machine_passes_also_if_a_fault_delays_it_or_fails_its_sink() 
         write_scenario(&package, name, variant, "real", &snapshot_after(fault));
     }
 
-    let run = || go(package.path(), "run scenarios -v").ends(0, &["11 scenarios passed"]).stdout;
+    let run =
+        || on_state_machine(&package, "run scenarios -v", false).ends(0, &["11 scenarios passed"]).stdout;
     let output = run();
     assert!(!output.contains("never reached") && !output.contains("the program ended"), "{output}");
     assert_eq!(output, run());
 }
 
 #[test]
+fn a_state_machine_is_not_blamed_for_an_error_of_its_disk() {
+    let package = Package::new(&[]);
+    let steps = r#"{ "sleep": "50ms" }, { "elect": 0 }, { "propose": "a" }, { "sleep": "300ms" },
+        { "fail_write": { "nodes": 1, "what": "fsync" } }, { "snapshot": 1 }, { "sleep": "100ms" }"#;
+    for (variant, ends) in [("own_file", false), ("own_file_hides_error", true)] {
+        write_scenario(&package, "s", variant, "real", steps);
+        on_state_machine(&package, "run scenarios/s.json --trace trace.jsonl", false).ends(0, &["PASS"]);
+        let trace = fs::read_to_string(package.path().join("trace.jsonl")).unwrap();
+        assert!(trace.contains("no copy"), "{variant}");
+        assert_eq!(trace.contains("the program ended"), ends, "{variant}");
+    }
+}
+
+#[test]
 fn each_bug_of_a_state_machine_fails_with_its_cause() {
-    let package = state_machine();
+    let package = Package::new(&[]);
     let waiting = snapshot_after(r#""restart": 2"#);
     let bugs = [
         ("first_of_batch", CATCH_UP, "FAIL state_machine_safety"),
@@ -334,20 +402,21 @@ fn each_bug_of_a_state_machine_fails_with_its_cause() {
         for parts in ["real", "stand_ins"] {
             write_scenario(&package, parts, variant, parts, steps);
         }
-        let mut run = program(package.path(), "run scenarios --width 300 --project");
-        let output = CommandOutput::of(run.arg(root().join(EXAMPLE).join("seaworthy.toml"))).ends(1, &[]);
+        let output = on_state_machine(&package, "run scenarios --width 300", true).ends(1, &[]);
         assert_eq!(output.stdout.matches(text).count(), 2, "{variant}: {}", output.stdout);
     }
 }
 
 #[test]
 fn the_project_file_does_not_hide_a_state_machine_that_never_unlocks() {
-    let package = state_machine();
     for seed in bulk(1..2, 1..11) {
-        campaign(&package, seed, 150).ends(1, &["the FSM's", "has not returned", "has no raft-boltdb"]);
+        let arguments = format!("fuzz --seed {seed} --runs 150 --no-capsule");
+        on_state_machine(&Package::new(&[]), &arguments, true)
+            .ends(1, &["the FSM's", "has not returned", "has no raft-boltdb", "\n  this run has "]);
     }
 
     if !skips_until_night("the same state machine passes if it unlocks") {
+        let package = state_machine();
         let source = include_str!("../fsm/seaworthy.go");
         package.write("seaworthy.go", &source.replace("keeps_lock", "batches"));
         campaign(&package, 1, 150).ends(0, &["PASS"]);
