@@ -164,9 +164,9 @@ fn a_failed_sync_excuses_no_runtime_error_whatever_its_text() {
 }
 
 #[test]
-fn a_loop_that_only_asks_for_files_is_a_busy_loop() {
+fn a_loop_that_only_asks_for_files_may_be_endless() {
     on_one_node("run s.json", &(command("spin") + r#", { "sleep": "26s" }"#))
-        .ends(1, &["busy loop", "seaworthy.go:"]);
+        .ends(3, &["work limit, and may be in an endless loop", "seaworthy.go:"]);
 }
 
 #[test]
