@@ -4,7 +4,8 @@
 //! order.
 
 use super::{NodeInference, ObservedCall, TERMS_MAX};
-use crate::record::Hash64;
+use crate::record::{Hash64, MessageFacts};
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 /// The index and the term of an entry.
@@ -30,6 +31,8 @@ pub(super) struct SentEntries {
     has_commands: bool,
     /// The lowest term in which a node has asked for votes or has led.
     first_election: Option<u64>,
+    /// The entries with which logs began, in groups: the last index of each, and the term of that entry.
+    first_entries: BTreeMap<u64, u64>,
 }
 
 impl SentEntries {
@@ -52,20 +55,48 @@ impl SentEntries {
     }
 
     /// A log has the entry at a position. If that is older than every election, the log began with it and
-    /// with those before it. They have no command, and no call need ever carry them.
+    /// with those before it. They have no command, and no call need ever carry them. Their terms are
+    /// unknown, so they count as entries of its term.
     pub(super) fn add_first_entries(&mut self, (last, term): Position) {
         let is_before_elections = self.first_election.is_some_and(|first| term < first);
+        let (known, known_term) =
+            self.first_entries.last_key_value().map_or((0, 0), |(index, term)| (*index, *term));
         if !is_before_elections
-            || last > FIRST_ENTRIES_MAX
-            || self.all.range(..(last + 1, 0)).next().is_some()
+            || term < known_term
+            || !(known + 1..=FIRST_ENTRIES_MAX).contains(&last)
+            || self.all.range((known + 1, 0)..(last + 1, 0)).next().is_some()
         {
             return;
         }
 
-        for index in 1..=last {
-            let previous_term = if index == 1 { 0 } else { term };
+        self.first_entries.insert(last, term);
+        for index in known + 1..=last {
+            let previous_term = if index == known + 1 { known_term } else { term };
             self.all.insert((index, term), Entry { command: Hash64::NOOP, previous_term });
         }
+    }
+
+    /// Returns the term that an entry has in the records.
+    pub(super) fn recorded_term(&self, (index, term): Position) -> u64 {
+        let group = self.first_entries.range(index..).next().filter(|_| index > 0);
+        group.map_or(term, |(_, assumed)| term.max(*assumed))
+    }
+
+    /// Returns a call whose first entries have their recorded terms, so that they conflict with no log.
+    pub(super) fn with_recorded_terms<'a>(&self, call: &'a ObservedCall) -> Cow<'a, ObservedCall> {
+        let MessageFacts::AppendEntries { prev_index, .. } = call.facts else { return Cow::Borrowed(call) };
+        if self.first_entries.last_key_value().is_none_or(|(last, _)| *last <= prev_index) {
+            return Cow::Borrowed(call);
+        }
+
+        let mut call = call.clone();
+        if let MessageFacts::AppendEntries { prev_term, .. } = &mut call.facts {
+            *prev_term = self.recorded_term((prev_index, *prev_term));
+        }
+        for (index, (term, _)) in (prev_index + 1..).zip(&mut call.entries) {
+            *term = self.recorded_term((index, *term));
+        }
+        Cow::Owned(call)
     }
 
     pub(super) fn accept(&mut self, leader_term: u64, last: Position) {

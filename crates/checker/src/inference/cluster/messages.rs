@@ -8,6 +8,7 @@ use sim_core::ProcessId;
 impl NodeInference<'_> {
     /// The node is about to make a call.
     pub fn calls(&mut self, observed: &ObservedCall) {
+        let observed = &*self.all.sent.with_recorded_terms(observed);
         match observed.facts {
             MessageFacts::RequestVote { term, last_index, last_term, .. } => {
                 self.asks_for_votes(term, observed.has_position.then_some((last_index, last_term)));
@@ -36,6 +37,7 @@ impl NodeInference<'_> {
 
     /// The node is about to reply to a call, without an error.
     pub fn replies(&mut self, caller: ProcessId, call: &ObservedCall, reply: MessageFacts) {
+        let call = &*self.all.sent.with_recorded_terms(call);
         match (call.facts, reply) {
             (_, MessageFacts::RequestVoteResponse { term, granted }) => {
                 self.uses_term(term);
@@ -119,7 +121,7 @@ impl NodeInference<'_> {
 
         if let Some(last) = last
             && self.follows_calls()
-            && self.adopt_last_entry(last)
+            && self.adopt_last_entry((last.0, self.all.sent.recorded_term(last)))
         {
             self.history().exact_in = term;
         }

@@ -260,3 +260,17 @@ fn the_only_node_leads_without_a_call() {
     let lost = script.restart(0).apply(0, 2, B).run_on(1).outcome;
     assert_eq!(lost.violation().and_then(|violation| violation.rule_id()), Some(AppliedOtherCommand));
 }
+
+#[test]
+fn the_entries_before_the_first_election_may_have_several_terms() {
+    let entries = [(1, ""), (2, ""), (3, A)];
+    let short_candidate = Script::raft().call((2, 1), 0, &[3, 1, 1], &[]);
+    for script in [Script::raft(), short_candidate] {
+        let script = script.vote((0, 1), 3, (2, 2)).append((0, 1), 3, (2, 2), &entries[2..]).apply(0, 3, A);
+        for (before, rest) in [(START, &entries[..]), ((1, 1), &entries[1..])] {
+            let script = script.clone().append((0, 2), 3, before, rest).apply(2, 3, A);
+            script.clone().vote((2, 1), 4, (3, 3)).append((2, 1), 4, (3, 3), &[(4, B)]).passes();
+            script.apply(1, 3, B).breaks(AppliedOtherCommand);
+        }
+    }
+}
