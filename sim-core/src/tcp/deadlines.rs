@@ -170,6 +170,12 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         delays.max().unwrap_or_default()
     }
 
+    /// Returns whether a process listens for connections.
+    #[must_use]
+    pub fn is_listening(&self, process: ProcessId) -> bool {
+        self.world.tcp.machines.get(process.index()).is_some_and(|machine| !machine.listeners.is_empty())
+    }
+
     /// Returns whether the machine of a process has segments that have not arrived, on a link or lost.
     #[must_use]
     pub fn has_outstanding_segments(&self, process: ProcessId) -> bool {

@@ -2,7 +2,7 @@
 
 use super::{Abort, require};
 use crate::liveness::{fast_enough, healed_disk, healed_link, snapshot_parts};
-use crate::{Cluster, Executor, all_nodes, state_of};
+use crate::{Cluster, Driver, Executor, Halt, all_nodes, state_of};
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::record::Directive;
 use seaworthy_checker::violation::Facts;
@@ -73,6 +73,13 @@ impl Times {
     }
 }
 
+/// Takes a node down. A machine with TCP runs on and refuses connections. After a silence, the leader would
+/// reach the node only with a retransmission or a probe, which can take longer than an election timeout.
+fn stop(driver: &mut Driver<'_>, process: ProcessId) -> Result<(), Halt> {
+    let has_tcp = driver.sim.is_listening(process);
+    driver.inject(&if has_tcp { Fault::Kill { process } } else { Fault::Crash { process } })
+}
+
 /// A cluster in which only the current drill causes trouble.
 pub(super) struct HealthyCluster<'r, 's> {
     pub(super) executor: &'r mut Executor<'s>,
@@ -123,7 +130,7 @@ impl<'r, 's> HealthyCluster<'r, 's> {
 
         for process in all_nodes(&driver.sim) {
             if !members.contains(&process) {
-                driver.inject(&Fault::Crash { process })?;
+                stop(driver, process)?;
                 continue;
             }
             for to in members.iter().copied().filter(|to| *to != process && quality != link) {
@@ -136,6 +143,12 @@ impl<'r, 's> HealthyCluster<'r, 's> {
             if *quality != disk {
                 driver.inject(&Fault::SetDisk { process, quality })?;
             }
+        }
+
+        // A dropped segment would block its connection, with all heartbeats, until it is sent again.
+        let recovery = driver.sim.socket_recovery();
+        if recovery > Span::ZERO {
+            return self.pass(recovery.plus(self.times.round_trip.times(2)));
         }
 
         driver.inject(&Fault::DropPending { from: None, to: None, kind: None })?;
@@ -204,7 +217,7 @@ impl<'r, 's> HealthyCluster<'r, 's> {
 
     pub(super) fn crash(&mut self, process: ProcessId) -> Result<(), Abort> {
         self.members.retain(|node| *node != process);
-        Ok(self.executor.driver.inject(&Fault::Crash { process })?)
+        Ok(stop(&mut self.executor.driver, process)?)
     }
 
     /// Restarts a member. Damage from before the drills may show only now.
@@ -250,7 +263,8 @@ impl<'r, 's> HealthyCluster<'r, 's> {
 
     /// Returns the time in which a member must catch up, even under load.
     pub(super) fn catch_up_time(&self) -> Span {
-        self.times.pace().times(self.lag() + 4).plus(self.times.heartbeat.times(4))
+        let contact = self.times.heartbeat.times(4).plus(self.sim().socket_recovery());
+        self.times.pace().times(self.lag() + 4).plus(contact)
     }
 
     /// Returns the time in which a member with an empty disk must catch up.

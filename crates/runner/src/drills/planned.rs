@@ -10,6 +10,7 @@ use seaworthy_scenario::{
     Answer, Change, MemberChange, MemberChanges, RaftChange, RestartWith, Step, Target, Transfer, Transition,
     Version,
 };
+use sim_core::tcp::RETRANSMISSION;
 use sim_core::{ProcessId, VirtualTime};
 
 impl HealthyCluster<'_, '_> {
@@ -127,7 +128,15 @@ impl HealthyCluster<'_, '_> {
 
     fn require_hand_over(&self) -> Result<(), Abort> {
         self.require_equal_priorities()?;
-        require(self.all_have(|raft| raft.transfer_on_shutdown), "`transfer_on_shutdown`")
+        require(self.all_have(|raft| raft.transfer_on_shutdown), "`transfer_on_shutdown`")?;
+
+        // A dial to a machine that is off arrives with its retransmission. The node may campaign before that.
+        let is_reached = !self.sim().is_listening(self.leader)
+            || RETRANSMISSION.plus(self.times.heartbeat).plus(self.times.round_trip) < self.times.election.0;
+        require(
+            is_reached || self.all_have(|raft| raft.pre_vote),
+            "`pre_vote`, or an election timeout that outlasts a retransmission of TCP",
+        )
     }
 
     /// Returns when a hand-over begins. A leader that chooses its successor waits for an entry to be applied.

@@ -44,6 +44,8 @@ impl Liveness<'_, '_> {
 
     /// Drops all messages in flight, and lets paused nodes process what has arrived. Otherwise such input
     /// could give the core a configuration that it was not chosen for.
+    ///
+    /// TCP sends its bytes again. A core with such bytes gets every link, and grows if it needs to.
     pub(super) fn settle(&mut self) -> Result<(), Halt> {
         let everything = Fault::DropPending { from: None, to: None, kind: None };
         self.driver.inject(&everything)?;

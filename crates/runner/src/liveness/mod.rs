@@ -100,7 +100,7 @@ impl<'r, 's> Liveness<'r, 's> {
     }
 
     /// Returns whether a configuration has come into force that the core was not chosen for. Another Raft may
-    /// keep a change or entries in a queue, where no record shows them.
+    /// keep a change or entries in a queue or in a TCP connection, where no record shows them.
     fn is_outgrown(&self, core: &Core) -> bool {
         self.driver.kinds.declarations().any(|node| node.name() != BUILTIN)
             && self.survey().without_quorum(&core.nodes).is_some()
@@ -218,6 +218,7 @@ impl<'r, 's> Liveness<'r, 's> {
             is_guarded: raft.pre_vote && raft.check_quorum,
             may_lead: false,
             is_blocked: running(&self.driver.sim, node).is_some_and(RunningNode::is_blocked),
+            has_bytes_in_flight: self.driver.sim.has_outstanding_segments(node),
             boots: true,
         };
 

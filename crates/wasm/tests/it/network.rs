@@ -147,4 +147,11 @@ fn a_raft_over_rpc_that_reports_its_calls_has_its_votes_checked() {
     let package = threaded_over("rpc.go", &[("Files:", "Methods: observedMethods, Files:")]);
     go(package.path(), "fuzz --seed 1 --runs 200").ends(0, &["PASS"]);
     go(package.path(), "fuzz --seed 1 --runs 1000 --mutation stale_vote").ends(1, &["election_safety"]);
+
+    // A retransmission takes longer than the shortest election timeout.
+    let drills = r#"{ "name": "s", "nodes": 3, "steps": [],
+        "raft": { "heartbeat": "10ms", "election_timeout": ["50ms", "100ms"] },
+        "end": { "live": { "drills": ["requests", "catch_up"] } } }"#;
+    package.write("s.json", drills);
+    go(package.path(), "run s.json --seeds 0..40").ends(0, &["PASS"]);
 }

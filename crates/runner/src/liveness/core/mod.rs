@@ -40,6 +40,8 @@ pub(super) struct NodeFacts {
     pub(super) may_lead: bool,
     /// Whether it waits for a write, with input that may still change its log or role.
     pub(super) is_blocked: bool,
+    /// Whether TCP will still deliver bytes that it has sent, which may change another node's log or role.
+    pub(super) has_bytes_in_flight: bool,
     /// Whether it can start from its disk.
     pub(super) boots: bool,
 }
@@ -233,6 +235,9 @@ impl Survey {
         }
         if nodes.iter().any(|node| self.facts(*node).is_blocked) {
             return Core { instead: Some("a node has input that waits for its disk"), ..full };
+        }
+        if nodes.iter().any(|node| self.facts(*node).has_bytes_in_flight) {
+            return Core { instead: Some("TCP has bytes of a node that have not arrived"), ..full };
         }
 
         let mut order = nodes;

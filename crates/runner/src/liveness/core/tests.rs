@@ -22,6 +22,7 @@ fn cluster(lasts: &[(u64, u64)]) -> Survey {
         is_guarded: true,
         may_lead: false,
         is_blocked: false,
+        has_bytes_in_flight: false,
         boots: true,
     };
     Survey { nodes: lasts.iter().map(facts).collect(), committed: 0, settled: vec![members.clone()] }
@@ -267,6 +268,15 @@ fn a_core_with_an_unapplied_configuration_gets_every_link() {
 fn a_core_with_a_blocked_node_gets_every_link() {
     let mut survey = cluster(&[(1, 1); 5]);
     survey.nodes[2].is_blocked = true;
+    for core in draws(&survey, Connectivity::Chain) {
+        assert_eq!(core.connectivity == Connectivity::Full, core.contains(ProcessId(2)));
+    }
+}
+
+#[test]
+fn a_core_with_bytes_that_tcp_will_deliver_gets_every_link() {
+    let mut survey = cluster(&[(1, 1); 5]);
+    survey.nodes[2].has_bytes_in_flight = true;
     for core in draws(&survey, Connectivity::Chain) {
         assert_eq!(core.connectivity == Connectivity::Full, core.contains(ProcessId(2)));
     }
