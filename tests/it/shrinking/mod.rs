@@ -335,3 +335,13 @@ fn reproductions_with_nested_steps_are_not_called_minimal() {
     let has_block = kept.scenario.steps.iter().any(|step| matches!(step, Step::Repeat(_)));
     assert!(has_block && !kept.is_minimal, "{}", kept.scenario.to_text());
 }
+
+#[test]
+fn a_kill_at_a_storage_operation_becomes_a_plain_kill() {
+    let text = r#"{ "name": "s", "nodes": 1, "mutation": "recovery_drops_last_entry", "steps": [
+        { "sleep": "1s" }, { "propose": "x" }, { "sleep": "1s" },
+        { "kill_at": { "node": 0, "operation": "next", "when": "before" } }, { "propose": "y" },
+        { "sleep": "1s" }, { "restart": 0 }] }"#;
+    let steps = shrunk(&Scenario::parse("s.json", text).expect("it is valid"), 0).scenario.steps;
+    assert!(steps.iter().any(|step| matches!(step, Step::Kill(_))), "{steps:?}");
+}

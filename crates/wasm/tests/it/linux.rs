@@ -54,3 +54,9 @@ fn each_case_gives_the_same_result_as_on_linux() {
     assert_eq!(found.len(), 1 + expected.lines().count(), "the last line is {:?}", found.last());
     assert!(found == printed(&steps), "a second run differs");
 }
+
+#[test]
+fn too_many_descriptors_are_an_error_of_the_tool() {
+    on_one_node("run s.json", &command("file 4000 duplicate")).ends(0, &[]);
+    on_one_node("run s.json", &command("file 4096 duplicate")).ends(3, &["more than 4096 open descriptors"]);
+}

@@ -34,6 +34,11 @@ func useFile(f *os.File, action string, number int) any {
 		return list(f.Write(make([]byte, number)))
 	case "write-through":
 		return list(must(os.OpenFile("/data", os.O_WRONLY|os.O_APPEND|os.O_SYNC, 0)).WriteString("s"))
+	case "duplicate":
+		for range number {
+			must(syscall.Dup(fd))
+		}
+
 	case "scatter":
 		for i := range int64(number) {
 			must(f.WriteAt([]byte{1}, i<<16+0xffff))
