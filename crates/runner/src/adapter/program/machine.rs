@@ -11,11 +11,24 @@ use seaworthy_kv::{Answer, Config, Machine, RequestId, Response};
 use sim_core::{Effects, ProcessId};
 use std::collections::BTreeMap;
 
-/// For each hash of the store, the hash of the program's own state machine on the first node that got there.
-///
-/// The checks compare every node with that one. A node does not know its state within a batch, so a command
-/// is compared only if it ends a batch on both.
-pub(super) type FirstStates = BTreeMap<u64, Option<u64>>;
+/// The program's own state after each command, by the hash of the store.
+pub(super) type FirstStates = BTreeMap<u64, FirstState>;
+
+/// The hash of the program's own state machine after one command. No node knows it within a batch.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct FirstState {
+    /// The hash in the record of the first node that got there, with which the checks compare all others.
+    recorded: u64,
+    /// The hash on the first node that knew it.
+    known: Option<u64>,
+}
+
+impl FirstState {
+    /// Returns the hash to record for a node: the first one, unless its own differs from the known one.
+    fn hash_to_record(self, own: Option<u64>) -> u64 {
+        self.recorded ^ own.map_or(0, |own| own ^ self.known.unwrap_or(0))
+    }
+}
 
 #[derive(Clone, Debug)]
 pub(super) struct StateMachine {
@@ -54,8 +67,14 @@ impl StateMachine {
         self.own = match own {
             // The program has no state machine of its own.
             Some(0) => 0,
-            _ => first.entry(self.store.hash()).or_insert(own).map_or(0, |first| own.unwrap_or(first)),
+            _ => {
+                let new = FirstState { recorded: own.unwrap_or(0), known: own };
+                let first = first.entry(self.store.hash()).or_insert(new);
+                first.known = first.known.or(own);
+                first.hash_to_record(own)
+            }
         };
+
         (effect(applied.effect), applied.response)
     }
 
@@ -63,7 +82,7 @@ impl StateMachine {
     pub(super) fn restore(&mut self, snapshot: &[u8], own: Option<u64>, first: &FirstStates) -> bool {
         let Ok(store) = Machine::restore(snapshot) else { return false };
         self.store = store;
-        self.own = own.or_else(|| *first.get(&self.store.hash())?).unwrap_or(0);
+        self.own = first.get(&self.store.hash()).map(|first| first.hash_to_record(own)).or(own).unwrap_or(0);
         true
     }
 
