@@ -291,6 +291,12 @@ impl<P: Process> Effects<'_, P> {
         self.world.halted.is_some()
     }
 
+    /// Announces a [stop](Self::stop) or a panic that ends only the process, as a
+    /// [kill](crate::Fault::Kill) does. It must follow in this handler.
+    pub const fn keep_machine_running(&mut self) {
+        self.world.keeps_machine |= !self.has_stopped();
+    }
+
     /// Stops this process as a crash would. It stays down until it is restarted.
     pub fn stop(&mut self) {
         self.world.halt(None, false);

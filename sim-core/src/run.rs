@@ -18,11 +18,17 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             // The process had stopped before it panicked, so the panic did not happen.
             return self.crash_process(process, halt);
         }
-        let Losses { synced: synced_lost, .. } = self.world.crash_disk(process, None);
+
+        let keeps_machine = core::mem::take(&mut self.world.keeps_machine);
+        let Losses { synced: synced_lost, .. } = if keeps_machine {
+            self.kill_on_disk(process, None)
+        } else {
+            self.world.crash_disk(process, None)
+        };
         let report = Box::new(report);
         self.world.emit(&mut self.observer, Record::Panicked { process, report, synced_lost });
         self.stop(process);
-        self.world.end_sockets(&mut self.observer, process, false);
+        self.world.end_sockets(&mut self.observer, process, keeps_machine);
     }
 
     /// Runs a handler of a process.
@@ -82,7 +88,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
 
     /// Crashes a process, at a storage operation or not.
     pub(crate) fn crash_process(&mut self, process: ProcessId, halt: Halt) {
-        if halt.operation.is_some() && self.world.disks[process.index()].faults.is_kill {
+        let is_kill = halt.operation.is_some() && self.world.disks[process.index()].faults.is_kill;
+        if core::mem::take(&mut self.world.keeps_machine) || is_kill {
             return self.kill_process(process, halt);
         }
 

@@ -118,6 +118,8 @@ pub(crate) struct World<P: Process> {
     pub(crate) acting: Option<ProcessId>,
     /// Set if that process has stopped but its handler is still running.
     pub(crate) halted: Option<Halt>,
+    /// Whether the machine of the acting process outlasts its stop or its panic.
+    pub(crate) keeps_machine: bool,
     pub(crate) interest: Interest,
     pub(crate) stats: Stats,
     pub(crate) records: u64,
@@ -148,6 +150,7 @@ impl<P: Process> World<P> {
             status: vec![status; processes],
             acting: None,
             halted: None,
+            keeps_machine: false,
             interest,
             stats: Stats::new(count, P::KINDS.len()),
             records: 0,

@@ -1,22 +1,32 @@
 //! Ends a run after its steps: checks liveness, runs the drills, waits for open calls and makes the outcome.
 
 use crate::drills::Drills;
+use crate::kind::running;
 use crate::liveness::{Caveats, Liveness};
 use crate::step_path::StepPath;
-use crate::{Done, Driver, Executor, Halt, IdleStep, Observers, Outcome, Unavailable, Verdict, all_nodes};
+use crate::{
+    Cluster, Done, Driver, Executor, Halt, IdleStep, Observers, Outcome, Unavailable, Verdict, all_nodes,
+};
 use seaworthy_checker::record::Directive;
 use seaworthy_checker::violation::Property;
 use seaworthy_scenario::{End, Expect, Live, Scenario};
-use sim_core::Stamp;
+use seaworthy_text::escaped;
 use sim_core::record::MarkKind;
+use sim_core::{ProcessId, Span, Stamp, VirtualTime};
+
+/// The longest time for which a run goes on for calls that must return.
+const WATCH_MAX: Span = Span::from_secs(60);
 
 /// Ends a run whose steps had the result `played`. Returns the outcome, and the log of steps if there is one.
-/// An error in its place says that the outcome is no verdict.
+///
+/// # Errors
+///
+/// If a node has met a limit of the simulator, so that the run has no verdict.
 pub(crate) fn finish(
     mut executor: Executor<'_>,
     scenario: &Scenario,
     played: Result<(), Halt>,
-) -> (Outcome, Result<Vec<Done>, Unavailable>) {
+) -> Result<(Outcome, Vec<Done>), Unavailable> {
     let mut ending = Ending::default();
     let ended = ending.run(&mut executor, &scenario.end, played);
     ending.stopped_at = executor.stopped_at.take();
@@ -46,8 +56,8 @@ pub(crate) fn finish(
     driver.direct(Directive::End { failure });
 
     let done = driver.log.take().map(|log| log.done).unwrap_or_default();
-    let done = driver.check_supported().map(|()| done);
-    (ending.outcome(executor.driver), done)
+    driver.check_supported()?;
+    Ok((ending.outcome(executor.driver), done))
 }
 
 /// What the end of a run adds to its outcome.
@@ -59,10 +69,13 @@ struct Ending {
     drills: Drills,
     idle_steps: Vec<IdleStep>,
     stopped_at: Option<String>,
+    /// A caveat for each node with a call that has neither returned nor reached its limit.
+    undecided_calls: Vec<String>,
 }
 
 impl Ending {
     fn run(&mut self, executor: &mut Executor<'_>, end: &End, played: Result<(), Halt>) -> Result<(), Halt> {
+        let is_stopped = played.is_err();
         match (played, end) {
             (Ok(()), End::Live(live)) => {
                 self.begin(executor)?;
@@ -81,7 +94,31 @@ impl Ending {
         }
 
         driver.path = StepPath::named("end");
-        driver.finish_calls()
+        driver.finish_calls()?;
+        self.await_watched_calls(driver, if is_stopped { Span::ZERO } else { WATCH_MAX })
+    }
+
+    /// Runs on until the open calls that must return have done so, or have failed the run at their limits.
+    fn await_watched_calls(&mut self, driver: &mut Driver<'_>, within: Span) -> Result<(), Halt> {
+        let end = driver.sim.now();
+        let is_waiting = |sim: &Cluster<'_>| {
+            let mut nodes = all_nodes(sim).filter(|node| watched_call(sim, *node, end).is_some());
+            nodes.any(|node| !sim.is_paused(node) && !sim.is_stalled(node))
+        };
+        if within > Span::ZERO && is_waiting(&driver.sim) {
+            driver.annotate(MarkKind::Action, "end: wait for the calls that must return");
+            // This wait is ours, so it must not count as a livelock.
+            let events_max = driver.limits.events_max;
+            driver.run_to(end.after(within), |sim| !is_waiting(sim) || sim.stats().events >= events_max)?;
+        }
+
+        for node in all_nodes(&driver.sim) {
+            if let Some(name) = watched_call(&driver.sim, node, end).map(escaped) {
+                self.undecided_calls
+                    .push(format!("{name} had not returned on node {node} when the run ended"));
+            }
+        }
+        Ok(())
     }
 
     /// Notes that the liveness check begins, and releases the state machines that steps hold.
@@ -112,7 +149,7 @@ impl Ending {
         let records = sim.records();
         let at = sim.now();
         let digest = sim.digest();
-        let program_caveats = crate::notebook::caveats(&sim);
+        let program_caveats = [crate::notebook::caveats(&sim), self.undecided_calls].concat();
         let checkpoints = sim.checkpoints().to_vec();
         let stats = sim.stats().clone();
         let files =
@@ -160,6 +197,12 @@ impl Ending {
         }
         .with_recognition(recognition.cloned())
     }
+}
+
+/// Returns the name of a call that a node has begun by the time `end`, and that must still return.
+fn watched_call<'a>(sim: &'a Cluster<'_>, node: ProcessId, end: VirtualTime) -> Option<&'a str> {
+    let (name, began) = running(sim, node)?.watched_call()?;
+    (began <= end).then_some(name)
 }
 
 /// Separates the statistics of the steps from those of the end.

@@ -175,10 +175,10 @@ impl<'a> Run<'a> {
             played = Err(executor.driver.failed(None, facts));
         }
 
-        let (outcome, done) = ending::finish(executor, scenario, played);
+        let finished = ending::finish(executor, scenario, played);
 
         kinds.check_available()?;
-        let done = done?;
+        let (outcome, done) = finished?;
         if let Some(steps) = steps {
             steps.extend(done);
         }

@@ -1,14 +1,21 @@
 //! The end of a process whose machine runs on.
 
-use crate::disk::Crash;
+use crate::disk::{Crash, Losses};
 use crate::simulation::Simulation;
 use crate::world::Halt;
 use crate::{Fault, Observer, Process, ProcessId, Record};
 
 impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
-    /// Returns whether a process is down after a [`Fault::Kill`], and its machine has not crashed since.
+    /// Returns whether a process is down while its machine runs, as after a [`Fault::Kill`].
     pub fn is_killed(&self, process: ProcessId) -> bool {
         self.world.disks[process.index()].is_owner_killed
+    }
+
+    /// Applies a kill to the disk of a process. `torn` is the operation that it interrupts.
+    pub(crate) fn kill_on_disk(&mut self, process: ProcessId, torn: Option<u64>) -> Losses {
+        let world = &mut self.world;
+        let life = world.status[process.index()].life;
+        world.disks[process.index()].kill(&Crash { chance: &world.chance, process, life, torn, kept: None })
     }
 
     /// Kills a process that is up, at a storage operation or not.
@@ -18,11 +25,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             world.emit(&mut self.observer, Record::Injected { fault: Fault::Kill { process } });
         }
 
-        let life = world.status[process.index()].life;
-        let torn = operation.filter(|_| is_torn);
-        let kill = Crash { chance: &world.chance, process, life, torn, kept: None };
-        let synced_lost = world.disks[process.index()].kill(&kill).synced;
-
+        let synced_lost = self.kill_on_disk(process, operation.filter(|_| is_torn)).synced;
         self.stop(process);
         self.world
             .emit(&mut self.observer, Record::Crashed { process, writes_lost: 0, synced_lost, operation });

@@ -14,7 +14,7 @@ use seaworthy_checker::record::{InitialDisk, Members};
 use seaworthy_kv::Machine;
 use seaworthy_node::{Abilities, Declaration, Difference, Feature};
 use seaworthy_scenario::{File, Scenario};
-use sim_core::{FileId, ProcessId};
+use sim_core::{FileId, ProcessId, VirtualTime};
 use std::sync::Arc;
 
 /// Returns the contents of a file of one node.
@@ -127,6 +127,11 @@ pub(crate) trait RunningNode {
     /// Returns whether it runs on after an error of its disk.
     fn has_disk_error(&self) -> bool {
         false
+    }
+
+    /// Returns the name and the start of its oldest open call that must return in time.
+    fn watched_call(&self) -> Option<(&str, VirtualTime)> {
+        None
     }
 
     /// Returns the number of reads that it has neither served nor refused.

@@ -72,7 +72,7 @@ fn run(steps: &str, end: &str, seed: u64) -> (Outcome, Vec<(Stamp, Record)>) {
     let driver = Driver::new(Cow::Borrowed(&scenario), seed, Limits::default(), kinds, sim);
     let mut executor = Executor::new(driver);
     let played = executor.start(&scenario.steps);
-    let (outcome, _) = crate::ending::finish(executor, &scenario, played);
+    let (outcome, _) = crate::ending::finish(executor, &scenario, played).expect("the run has a verdict");
     (outcome, records)
 }
 

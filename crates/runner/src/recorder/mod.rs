@@ -280,8 +280,8 @@ impl Recorder {
     #[must_use]
     pub fn finish(self) -> (Scenario, Outcome) {
         let played = self.halt.map_or(Ok(()), Err);
-        let (outcome, log) = ending::finish(self.executor, &self.scenario, played);
-        log.expect("the program stays within the limits of the simulator");
+        let (outcome, _) = ending::finish(self.executor, &self.scenario, played)
+            .expect("the program stays within the limits of the simulator");
         (self.scenario, outcome)
     }
 }

@@ -50,9 +50,14 @@ fn a_kill_interrupts_neither_a_sync_nor_a_synchronous_write() {
 }
 
 #[test]
-fn nothing_can_be_read_after_a_kill_that_no_sync_would_store() {
+fn the_data_of_a_failed_sync_outlast_a_kill_and_a_panic_but_no_sync_stores_them() {
     let fail = r#"{ "fail_write": { "nodes": 0, "what": "fsync" } }"#;
-    assert_eq!(found(&[fail, &kill_at(3, "after"), &command("b"), RESTART]), ["a"]);
+    assert_eq!(found(&[fail, &kill_at(3, "after"), &command("b"), RESTART, REBOOT]), ["ab", "a"]);
+
+    let steps = [fail, &command("b"), RESTART, &command("file sync"), REBOOT];
+    assert_eq!(found(&steps), ["ab", "a"]);
+    on_one_node("run s.json --width 300", &format!("{}, {}", command("a"), steps.join(", ")))
+        .ends(0, &["reported as durable"]);
 }
 
 #[test]

@@ -117,6 +117,7 @@ impl Tree {
 
     /// Makes a change durable.
     pub(super) fn store(&mut self, PendingChange { inode, change, landed, .. }: &PendingChange) {
+        self.cache.follow(*inode, change);
         let (Change::Write { offset, bytes }, Some(landed)) = (change, *landed) else {
             return self.durable.apply(*inode, change);
         };
@@ -142,12 +143,18 @@ impl Tree {
             let is_data = one.change.entries() == [None, None];
             match outcome {
                 SyncOutcome::Honest if is_covered => self.store(&one),
-                SyncOutcome::Failure(Unsynced::Gone) if is_covered && is_data && !one.is_claimed => {}
+                SyncOutcome::Failure(Unsynced::Gone) if is_covered && is_data && !one.is_claimed => {
+                    self.cache.keep(one.inode, &one.change, &self.durable);
+                }
                 _ => {
                     one.is_claimed |= is_covered && outcome == SyncOutcome::Lie;
                     self.pending.push(one);
                 }
             }
+        }
+
+        if !matches!(outcome, SyncOutcome::Failure(_)) {
+            self.cache.note_sync(scope.inode, &self.durable);
         }
         true
     }
@@ -176,6 +183,7 @@ impl Tree {
                 if fsync == FsyncMode::Honest { SyncOutcome::Honest } else { SyncOutcome::Lie },
             );
         }
+        self.cache.note_kill();
         self.syncs.clear();
         self.last_crash.clear();
     }
@@ -282,6 +290,8 @@ impl Tree {
             let had_sync = one.is_claimed || covered.iter().any(|covered| covered[index]);
             self.last_crash.push(Fate { operation: one.number, survival, had_sync });
         }
+
+        losses.synced += u32::from(self.cache.crash(&self.durable));
         self.is_damaged |= losses.synced > 0;
         losses
     }

@@ -3,6 +3,7 @@
 //! Each has the contents that the process reads and those that are durable. The changes between the two are
 //! pending. `durability.rs` decides which of them a sync or a crash makes durable.
 
+mod cache;
 mod contents;
 mod durability;
 #[cfg(test)]
@@ -86,7 +87,7 @@ struct PendingChange {
 }
 
 /// The contents of all files and directories.
-#[derive(Clone, Debug, Hash)]
+#[derive(Clone, Debug, Default, Hash)]
 struct Image(BTreeMap<Inode, Contents>);
 
 impl Image {
@@ -141,6 +142,7 @@ pub struct Tree {
     pub(crate) file: FileId,
     current: Image,
     durable: Image,
+    cache: cache::Cache,
     attributes: BTreeMap<Inode, Attributes>,
     last_inode: Inode,
     /// Oldest first.
@@ -162,10 +164,12 @@ impl Tree {
         let names = directories.iter().map(|name| name.as_bytes().to_vec()).zip(inodes());
         let root = (Inode::ROOT, Contents::Directory(names.collect()));
         let image = Image(inodes().map(|inode| (inode, Contents::empty(true))).chain([root]).collect());
+
         Self {
             file,
             current: image.clone(),
             durable: image,
+            cache: cache::Cache::default(),
             attributes: BTreeMap::new(),
             last_inode: inodes().last().unwrap_or(Inode::ROOT),
             pending: Vec::new(),
@@ -331,10 +335,10 @@ impl Tree {
         }
     }
 
-    /// Lets the process read what is durable or pending. The data of a failed sync are neither: after a kill,
-    /// no program could find out that it must not rely on them.
+    /// Lets the process read what is durable, cached or pending.
     pub(super) fn reload(&mut self) {
         self.current.clone_from(&self.durable);
+        self.cache.cover(&mut self.current);
         for one in &self.pending {
             self.current.apply(one.inode, &one.change);
         }

@@ -2,7 +2,7 @@
 
 use super::{Change, Contents, Entry, Inode, Scope, Survival, Tree};
 use crate::chance::Chance;
-use crate::disk::{Crash, CrashKeeps, CrashMode, SyncOutcome, Unsynced};
+use crate::disk::{Crash, CrashKeeps, CrashMode, FsyncMode, SyncOutcome, Unsynced};
 use crate::{FileId, ProcessId, RandomStream};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -257,6 +257,32 @@ fn data_whose_sync_failed_stays_lost_and_a_lie_is_damage() {
     fixture.sync_with(file, false, SyncOutcome::Lie);
     let after = fixture.crashed(0, CrashMode::default());
     assert!(after.0.is_damaged() && after.0.last_crash()[0].survival == Survival::Lost);
+}
+
+#[test]
+fn data_whose_sync_failed_outlasts_a_kill_but_no_crash() {
+    let mut fixture = TestTree::new();
+    let file = fixture.stored("a", "1");
+    fixture.write(file, 1, "22");
+    fixture.sync_with(file, false, SyncOutcome::Failure(Unsynced::Gone));
+    fixture.write(file, 2, "3");
+    fixture.sync(file);
+    fixture.write(file, 3, "4");
+
+    let kill = Crash { chance: &Chance::new(0), process: ProcessId(0), life: 1, torn: None, kept: None };
+    fixture.0.kill(&kill, fixture.1, FsyncMode::Honest);
+    fixture.0.reload();
+    assert_eq!(fixture.list(Inode::ROOT), "a=1234");
+
+    let after_crash =
+        |tree: &TestTree| (tree.durable(), tree.crashed(0, CrashMode::default()).0.is_damaged());
+    assert_eq!(after_crash(&fixture), ("a=1_3".into(), false));
+    fixture.sync(file);
+    assert_eq!(after_crash(&fixture), ("a=1_34".into(), true));
+
+    fixture.write(file, 1, "2");
+    fixture.sync(file);
+    assert_eq!(after_crash(&fixture), ("a=1234".into(), false));
 }
 
 #[test]

@@ -17,7 +17,7 @@ use seaworthy_node::{Declaration, Implementation, Storage};
 use seaworthy_scenario::{File, Scenario};
 use seaworthy_text::diagnostics::did_you_mean;
 use seaworthy_text::escaped;
-use sim_core::{FileId, Span};
+use sim_core::{FileId, Span, VirtualTime};
 use std::sync::Arc;
 
 /// A program with the settings of one scenario.
@@ -204,6 +204,10 @@ impl RunningNode for ProgramProcess {
 
     fn has_disk_error(&self) -> bool {
         self.files.has_failed
+    }
+
+    fn watched_call(&self) -> Option<(&str, VirtualTime)> {
+        self.oldest_watch()
     }
 
     fn waiting_reads(&self) -> usize {

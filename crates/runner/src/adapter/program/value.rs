@@ -7,7 +7,7 @@ const BYTES: u8 = 2;
 const LIST: u8 = 3;
 
 /// The deepest nesting of lists.
-const DEPTH_MAX: u32 = 100;
+pub(super) const DEPTH_MAX: u32 = 100;
 
 /// A value. A struct is the list of its fields, and a boolean is 0 or 1.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -34,20 +34,32 @@ fn put_varint(out: &mut Vec<u8>, mut number: u64) {
 impl<'a> Value<'a> {
     /// Parses bytes that hold exactly one value.
     pub(super) fn parse(mut bytes: &'a [u8]) -> Option<Self> {
-        Self::read(&mut bytes, 0).filter(|_| bytes.is_empty())
+        Self::read(&mut bytes, 0, &mut false).filter(|_| bytes.is_empty())
     }
 
-    fn read(bytes: &mut &'a [u8], depth: u32) -> Option<Self> {
+    /// Returns whether [`DEPTH_MAX`] keeps these bytes from being parsed.
+    pub(super) fn is_too_deep(mut bytes: &'a [u8]) -> bool {
+        let mut is_too_deep = false;
+        Self::read(&mut bytes, 0, &mut is_too_deep).is_none() && is_too_deep
+    }
+
+    fn read(bytes: &mut &'a [u8], depth: u32, is_too_deep: &mut bool) -> Option<Self> {
         let tag = *bytes.split_off_first()?;
         if tag == NIL {
             return Some(Self::Nil);
         }
+
         let number = varint(bytes)?;
         match tag {
             NUMBER => Some(Self::Number((number >> 1).cast_signed() ^ -(number & 1).cast_signed())),
             BYTES => bytes.split_off(..usize::try_from(number).ok()?).map(Self::Bytes),
-            LIST if depth < DEPTH_MAX => {
-                (0..number).map(|_| Self::read(bytes, depth + 1)).collect::<Option<_>>().map(Self::List)
+            LIST if depth < DEPTH_MAX => (0..number)
+                .map(|_| Self::read(bytes, depth + 1, is_too_deep))
+                .collect::<Option<_>>()
+                .map(Self::List),
+            LIST => {
+                *is_too_deep = true;
+                None
             }
             _ => None,
         }

@@ -103,6 +103,7 @@ fn die(Death { kind, message, stack }: Death, fx: Fx<'_, '_>) -> ! {
     if !stack.is_empty() {
         fx.note(ProgramNote::Stack(stack).into());
     }
+    fx.keep_machine_running();
     std::panic::resume_unwind(Box::new(PanicReport { message, place, kind: Some(kind) }))
 }
 
@@ -110,6 +111,11 @@ fn die(Death { kind, message, stack }: Death, fx: Fx<'_, '_>) -> ! {
 fn invalid(what: &str, fx: Fx<'_, '_>) -> ! {
     let message = format!("invalid action: {what}");
     die(Death { kind: DeathKind::InvalidAction, message, stack: Vec::new() }, fx)
+}
+
+/// Ends the run without a verdict, because the program needs more than the simulator offers.
+fn beyond_limit(what: &str, fx: Fx<'_, '_>) -> ! {
+    die(Death { kind: DeathKind::Unsupported, message: what.into(), stack: Vec::new() }, fx)
 }
 
 /// Returns what the records say about the node.
@@ -208,7 +214,7 @@ impl ProgramProcess {
 
     fn next_deadline(&self) -> Option<u64> {
         let stalls = self.stalled.iter().map(|(until, ..)| *until);
-        stalls.chain(self.timer).chain(self.calls.deadline()).min()
+        stalls.chain(self.timer).chain(self.calls.deadline()).chain(self.next_watch_check()).min()
     }
 
     /// Runs the program until it waits, and sets the timer for its next deadline.
@@ -288,6 +294,7 @@ impl ProgramProcess {
                 fx.note(Note::StorageFailed {
                     what: format!("the program ended after {why}: {message}").into(),
                 });
+                fx.keep_machine_running();
                 fx.stop();
             }
             Err(death) => die(death, fx),

@@ -1,11 +1,11 @@
 //! Sends the calls and replies of a program, and passes on those that arrive.
 
-use super::{Fx, ProgramProcess, invalid};
+use super::{Fx, ProgramProcess, beyond_limit, invalid};
 use crate::adapter::Message;
 use crate::adapter::program::Notebook;
 use crate::adapter::program::calls::{Packet, PacketKind};
 use crate::adapter::program::frames::ToProgram;
-use crate::adapter::program::value::Value;
+use crate::adapter::program::value::{DEPTH_MAX, Value};
 use seaworthy_checker::record::MessageFacts;
 use sim_core::ProcessId;
 use std::sync::Arc;
@@ -21,6 +21,15 @@ pub(super) fn note_message(fx: Fx<'_, '_>) {
 fn send(to: ProcessId, packet: Packet, fx: Fx<'_, '_>) {
     note_message(fx);
     fx.send(to, Message::Program(Arc::new(packet)));
+}
+
+/// Parses a request or a reply.
+fn parse<'a>(bytes: &'a [u8], fx: Fx<'_, '_>) -> Option<Value<'a>> {
+    let value = Value::parse(bytes);
+    if value.is_none() && Value::is_too_deep(bytes) {
+        beyond_limit(&format!("a request or a reply is nested more than {DEPTH_MAX} levels deep"), fx);
+    }
+    value
 }
 
 impl ProgramProcess {
@@ -50,7 +59,7 @@ impl ProgramProcess {
     ) -> PacketKind {
         let program = self.config.kind.program.clone();
         let method = usize::try_from(method).ok().filter(|method| *method < program.methods.len());
-        let Some((method, value)) = method.zip(Value::parse(arguments)) else {
+        let Some((method, value)) = method.zip(parse(arguments, fx)) else {
             invalid("a call cannot be read", fx)
         };
 
@@ -97,7 +106,7 @@ impl ProgramProcess {
         };
 
         let program = self.config.kind.program.clone();
-        let facts = match Value::parse(reply).filter(|_| is_ok) {
+        let facts = match parse(reply, fx).filter(|_| is_ok) {
             Some(value) => program.methods[*method].reply(observed.facts, &value, program.shift),
             None => MessageFacts::other("Error", 0),
         };

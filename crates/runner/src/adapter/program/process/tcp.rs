@@ -1,11 +1,10 @@
 //! Makes the calls of a program for its sockets, and passes on their events.
 
 use super::network::note_message;
-use super::{Fx, ProgramProcess, die, invalid};
+use super::{Fx, ProgramProcess, beyond_limit, invalid};
 use crate::adapter::Message;
 use crate::adapter::program::calls::{Packet, PacketKind};
 use crate::adapter::program::sockets::{SocketCall, SocketEvent};
-use seaworthy_program::{Death, DeathKind};
 use sim_core::tcp::{Event, SocketId};
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -15,11 +14,9 @@ const WAITING_MAX: usize = 16_384;
 
 fn enqueue(queue: &mut VecDeque<Arc<Packet>>, packet: Arc<Packet>, fx: Fx<'_, '_>) {
     if queue.len() == WAITING_MAX {
-        let message = format!(
-            "a connection has more than {WAITING_MAX} reported calls without a write or a reply, which is \
-             the limit of Seaworthy"
-        );
-        die(Death { kind: DeathKind::Unsupported, message, stack: Vec::new() }, fx);
+        let message =
+            format!("a connection has more than {WAITING_MAX} reported calls without a write or a reply");
+        beyond_limit(&message, fx);
     }
     queue.push_back(packet);
 }

@@ -1,8 +1,8 @@
 //! The calls that a program expects to return, such as those of its state machine.
 
-use super::{Fx, ProgramProcess, die, invalid};
+use super::{Fx, ProgramProcess, beyond_limit, die};
 use seaworthy_program::{Death, DeathKind, Frame};
-use sim_core::Span;
+use sim_core::{Span, VirtualTime};
 
 /// The most calls at a time.
 const WATCHES_MAX: usize = 1_024;
@@ -17,6 +17,7 @@ pub(super) struct Watch {
     name: String,
     /// The line that makes it.
     at: Option<Frame>,
+    began: VirtualTime,
     limit: u64,
     /// The nanoseconds that it has taken without an excuse.
     taken: u64,
@@ -28,10 +29,17 @@ impl ProgramProcess {
         if limit == 0 {
             self.watches.retain(|watch| watch.number != number);
         } else if self.watches.len() == WATCHES_MAX {
-            invalid("too many calls of `sim.Watch` have not ended", fx);
+            beyond_limit(&format!("more than {WATCHES_MAX} calls of `sim.Watch` have not ended"), fx);
         } else {
             let name = name.chars().take(NAME_MAX).collect();
-            self.watches.push(Watch { number, name, at: self.files.at.take(), limit, taken: 0 });
+            self.watches.push(Watch {
+                number,
+                name,
+                at: self.files.at.take(),
+                began: fx.now(),
+                limit,
+                taken: 0,
+            });
         }
     }
 
@@ -40,13 +48,22 @@ impl ProgramProcess {
         !self.stalled.is_empty() || self.is_writing()
     }
 
+    /// Returns the name of the oldest call that has not returned, and when it began.
+    pub(in crate::adapter::program) fn oldest_watch(&self) -> Option<(&str, VirtualTime)> {
+        self.watches.first().map(|watch| (watch.name.as_str(), watch.began))
+    }
+
+    /// Returns when the calls are checked again, even if the program has no timer left.
+    pub(super) fn next_watch_check(&self) -> Option<u64> {
+        let since = self.undelayed_since.filter(|_| !self.watches.is_empty())?;
+        Some(since.saturating_add(self.config.node.raft.options.election_timeout_ns.1))
+    }
+
     /// Counts the time since the last step, and ends the process if a call has reached its limit.
     pub(super) fn check_watches(&mut self, now: u64, fx: Fx<'_, '_>) {
-        let Some(since) = self.undelayed_since else { return };
+        let Some((since, due)) = self.undelayed_since.zip(self.next_watch_check()) else { return };
         // A node that wakes later than it asked for was paused, or its clock has jumped.
-        let longest = self.config.node.raft.options.election_timeout_ns.1;
-        let elapsed =
-            now.min(self.timer.unwrap_or_else(|| since.saturating_add(longest))).saturating_sub(since);
+        let elapsed = now.min(due).min(self.timer.unwrap_or(due)).saturating_sub(since);
         for watch in &mut self.watches {
             watch.taken = watch.taken.saturating_add(elapsed);
         }

@@ -1,6 +1,7 @@
 //! Tests what is recognised in a program, and its network and storage.
 
 mod inference;
+mod machine;
 mod script;
 
 use super::description::{Description, DescriptionError};
@@ -183,6 +184,33 @@ fn a_limit_of_the_simulator_is_an_error_even_if_panics_are_waived() {
         assert!(message.starts_with("cannot simulate node 1") && message.contains("mount (at raft.go:7)"));
         assert!(!message.contains('\u{1b}'));
     }
+}
+
+#[test]
+fn a_request_that_is_too_deep_is_a_limit_of_the_simulator() {
+    let deep = (0..100).fold(Value::Nil, |inner, _| Value::list([inner]));
+    let error = Script::raft().call_late((0, 1), 0, vec![deep], (&[], 0)).try_on(3).err();
+    assert!(error.expect("the run has no verdict").message.contains("100 levels deep"));
+}
+
+#[test]
+fn a_panic_keeps_the_writes_that_a_crash_loses() {
+    let pairs = Value::list([Value::list(["a", "1"])]);
+    let mut script = Script::raft().step(r#"{ "hold_writes": 1 }"#).frame(1, [3.into(), 1.into(), pairs]);
+    script.options = r#""check_only": ["election_safety"],"#;
+    assert!(script.clone().restart(1).passes().printed(1).is_empty());
+
+    let script = script.panic(1).step(r#"{ "restart": 1 }"#);
+    assert_eq!(script.passes().printed(1), ["has a"]);
+    assert_eq!(script.passes().outcome.digest, script.passes().outcome.digest);
+}
+
+#[test]
+fn a_panic_closes_the_connections_that_a_crash_leaves_open() {
+    let mut script = Script::raft().connect_to_node_1();
+    script.options = r#""check_only": ["election_safety"],"#;
+    assert!(script.clone().restart(1).passes().printed(0).is_empty());
+    assert_eq!(script.panic(1).passes().printed(0), ["disconnected"]);
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! A program for tests, whose nodes do what a script says and nothing else.
 
+use crate::adapter::program::frames::ToProgram;
 use crate::adapter::program::value::Value;
 use crate::adapter::program::{ConnectError, implementation};
 use crate::{Outcome, Run, Unavailable};
@@ -58,6 +59,8 @@ pub(super) struct Script {
     pub(super) timing: [u64; 3],
     /// The kind and the message of a panic, if they are not the usual ones.
     pub(super) death: Option<(DeathKind, &'static str)>,
+    /// More fields of the scenario, each with its comma.
+    pub(super) options: &'static str,
     /// The time, the node and the frame of each act. An empty frame is a panic.
     acts: Vec<(u64, u64, Vec<u8>)>,
     steps: Vec<String>,
@@ -97,6 +100,19 @@ impl Script {
 
     pub(super) fn frame<'a>(self, node: u64, fields: impl IntoIterator<Item = Value<'a>>) -> Self {
         self.act(node, bytes(&Value::list(fields)))
+    }
+
+    /// Node 0 opens a TCP connection to node 1.
+    pub(super) fn connect_to_node_1(self) -> Self {
+        let [client, server] = [0x0a00_0001_8000, 0x0a00_0002_0050];
+        self.frame(1, numbers(&[11, 0, 1, server, 8, 0, 0]))
+            .frame(0, numbers(&[11, 3, 1, client, server, 0, 0]))
+    }
+
+    /// Removes the last steps, so that their acts come after the end.
+    pub(super) fn end_early(mut self, steps: usize) -> Self {
+        self.steps.truncate(self.steps.len() - steps);
+        self
     }
 
     pub(super) fn panic(self, node: u64) -> Self {
@@ -207,7 +223,8 @@ impl Script {
     pub(super) fn try_on(&self, nodes: u16) -> Result<ScriptRun, Unavailable> {
         let text = format!(
             r#"{{ "name": "script", "nodes": {nodes}, "network": {{ "latency": {{ "constant": "1ms" }} }},
-                "end": {{ "stop": "the script ends" }}, "steps": [{}] }}"#,
+                "end": {{ "stop": "the script ends" }}, {} "steps": [{}] }}"#,
+            self.options,
             self.steps.join(",")
         );
         let scenario = Scenario::parse("script.json", &text).expect("the scenario is valid");
@@ -321,6 +338,9 @@ impl Instance for Actor {
                 }
                 3 => {
                     outputs.push(Output::Line(if field(2).is_true() { "answered" } else { "failed" }.into()))
+                }
+                kind if kind == ToProgram::Socket as u64 && matches!(field(1).number(), 4 | 5) => {
+                    outputs.push(Output::Line("disconnected".into()));
                 }
                 _ => {}
             }
