@@ -57,7 +57,7 @@ type Program struct {
 	// Files says that the Raft keeps its state in files, so that the search tests them with more faults.
 	Files Files
 	// RealParts names a transport and stores for which the adapter also has stand-ins. It adds the setting "parts", which is
-	// "stand_ins" by default and "real" in the search. See [Node.HasRealParts].
+	// "stand_ins" by default and "real" in one of eight random runs. See [Node.HasRealParts].
 	RealParts string
 	// Lacks names what a Raft that is half done cannot do yet: "commands" or "persistence". No scenario then needs that.
 	Lacks []string

@@ -54,7 +54,7 @@ impl Driver<'_> {
 
         let message = format!(
             "cannot simulate node {node} in the run with seed {:#x}: {}\n\
-             this is a limit of Seaworthy or of this machine, and no failure of the Raft",
+             this is a limit of Seaworthy or of this machine, so it counts as no failure of the Raft",
             self.seed,
             seaworthy_text::escaped(what)
         );

@@ -153,6 +153,6 @@ func (l fileLock) describeConflict(to *syscall.Flock_t) {
 		to.Len = held.end - held.start
 	}
 	if held.owner == nil {
-		to.Pid = int32(processID)
+		to.Pid = int32(ownProcess())
 	}
 }

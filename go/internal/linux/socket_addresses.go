@@ -48,14 +48,14 @@ func (e endpoint) bytes() []byte {
 }
 
 func isLoopback(ip int) bool { return ip>>24 == loopbackIP>>24 }
-func isOwnIP(ip int) bool    { return isLoopback(ip) || ip == firstIP+node }
+func isOwnIP(ip int) bool    { return isLoopback(ip) || ip == firstIP+self() }
 
 // sourceIP returns the address from which this machine reaches another.
 func sourceIP(to int) int {
 	if isLoopback(to) {
 		return loopbackIP
 	}
-	return firstIP + node
+	return firstIP + self()
 }
 
 // networkFile returns the text of a file that configures the network.
@@ -64,7 +64,7 @@ func networkFile(path string) (string, bool) {
 	case "/etc/hosts":
 		return hostsFile(), true
 	case "/etc/hostname", "/proc/sys/kernel/hostname":
-		return hostName(node) + "\n", true
+		return hostName(self()) + "\n", true
 	case "/etc/nsswitch.conf":
 		return "hosts: files\n", true
 	case "/etc/resolv.conf":

@@ -69,7 +69,7 @@ func (r *routeSocket) write(request []byte) (int, syscall.Errno) {
 		header := words(syscall.NLMSG_HDRLEN+len(body), kind|syscall.NLM_F_MULTI<<16, seq, processID)
 		r.answer = slices.Concat(r.answer, header, body)
 	}
-	own := binary.BigEndian.AppendUint32(nil, uint32(firstIP+node))
+	own := binary.BigEndian.AppendUint32(nil, uint32(firstIP+self()))
 
 	switch kind := int(binary.LittleEndian.Uint16(request[4:])); {
 	case kind == syscall.RTM_GETLINK:
