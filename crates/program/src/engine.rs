@@ -49,6 +49,11 @@ pub trait Instance: Send {
 
     /// Returns the threads with the program's own code on their stacks, oldest first. This changes nothing.
     fn threads(&self) -> Vec<Thread>;
+
+    /// Returns whether a thread has passed the work limit, and runs much slower than on a real machine.
+    fn is_slowed(&self) -> bool {
+        false
+    }
 }
 
 /// What a program gets in one step.

@@ -182,6 +182,11 @@ impl Instance for Process {
         self.pool.give_back(machine);
         threads
     }
+
+    fn is_slowed(&self) -> bool {
+        let State { snapshot, machine } = &*lock(&self.state);
+        machine.as_ref().map_or_else(|| snapshot.kept.loops.is_slowed(), Machine::is_slowed)
+    }
 }
 
 impl Drop for Process {

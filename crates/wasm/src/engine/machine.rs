@@ -25,7 +25,7 @@ pub(super) struct Snapshot {
     size: usize,
     pages: Pages,
     globals: Vec<Val>,
-    kept: InstanceState,
+    pub(super) kept: InstanceState,
 }
 
 pub(super) struct Machine {
@@ -164,6 +164,10 @@ impl Machine {
     pub(super) fn threads(&mut self) -> Vec<Thread> {
         let (memory, host) = self.memory.data_and_store_mut(&mut self.store);
         host.walker.threads(memory)
+    }
+
+    pub(super) fn is_slowed(&self) -> bool {
+        self.store.data().kept.loops.is_slowed()
     }
 
     /// Returns the current state. It shares what has not changed with an `earlier` one.

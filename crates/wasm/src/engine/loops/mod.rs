@@ -129,6 +129,11 @@ impl Loops {
         self.paces.values().any(Pace::is_computing)
     }
 
+    /// Returns whether a goroutine is in the middle of a computation beyond the work limit.
+    pub(super) fn is_slowed(&self) -> bool {
+        self.paces.values().any(Pace::is_slowed)
+    }
+
     /// Returns whether the loop of a goroutine only counts down, far below zero.
     pub(super) fn underflows(&self, at: &Checkpoint<'_>) -> bool {
         self.paces.get(&at.id).is_some_and(Pace::underflows)

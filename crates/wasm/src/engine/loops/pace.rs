@@ -77,6 +77,10 @@ impl Pace {
         self.pause.is_some() && !self.polls && !self.is_over_limit
     }
 
+    pub(super) const fn is_slowed(&self) -> bool {
+        self.pause.is_some() && self.is_over_limit
+    }
+
     /// Returns the watch that is due.
     pub(super) fn next_watch(&mut self, holds_lock: bool) -> Option<Purpose> {
         let work = &mut self.work;

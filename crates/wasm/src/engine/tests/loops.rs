@@ -74,6 +74,23 @@ fn a_loop_may_poll_for_ever_in_a_program_that_goes_on_unless_it_keeps_a_lock() {
 }
 
 #[test]
+fn only_a_computation_beyond_the_work_limit_is_slowed() {
+    let module = load();
+    for (loop_name, steps, is_slowed) in
+        [("counting", 5, false), ("counting", 300, true), ("variable", 300, false)]
+    {
+        let mut node = Node::of(&module);
+        node.ask(loop_name);
+        node.wait(steps);
+        assert_eq!(
+            [node.instance.is_slowed(), node.copy().instance.is_slowed()],
+            [is_slowed; 2],
+            "{loop_name}"
+        );
+    }
+}
+
+#[test]
 fn a_jump_of_the_clock_makes_no_loop_endless() {
     let mut node = Node::of(&load());
     node.ask("locked");

@@ -445,7 +445,20 @@ impl ProgramProcess {
         self.instance.get().threads()
     }
 
+    /// Records the threads of a run that is stuck. If the engine has slowed one, the run gets no verdict.
     pub(super) fn show_threads(&self, fx: Fx<'_, '_>) {
-        fx.note(Note::from(ProgramNote::Threads(self.threads())));
+        let threads = self.threads();
+        if self.instance.get().is_slowed() {
+            let looping = threads.iter().filter(|thread| thread.waits_in == "for");
+            let places = looping.filter_map(|thread| thread.frames.first()).map(|at| format!(" (at {at})"));
+            let what = format!(
+                "a check failed while a loop ran slowly beyond the work limit; if it polls, let it sleep{}",
+                String::from_iter(places)
+            );
+
+            let id = fx.id();
+            fx.notebook::<Notebook>().unsupported.get_or_insert((id, what));
+        }
+        fx.note(Note::from(ProgramNote::Threads(threads)));
     }
 }

@@ -238,3 +238,13 @@ fn a_proposal_without_an_answer_claims_no_reason_for_its_refusal() {
     });
     assert_eq!(results, [StepResult::Refused { node: ProcessId(0), why: StepRefusal::Unanswered }]);
 }
+
+#[test]
+fn a_program_that_the_engine_has_slowed_fails_no_expectation() {
+    let mut script = Script::raft().step(r#"{ "until": { "that": "single_leader", "within": "1s" } }"#);
+    assert!(script.run_on(3).outcome.violation().is_some());
+
+    script.is_slowed = true;
+    let error = script.try_on(3).err().expect("the run has no verdict");
+    assert!(error.message.contains("beyond the work limit"));
+}

@@ -56,6 +56,7 @@ pub(super) struct Script {
     pub(super) methods: Vec<Signature>,
     pub(super) counts_from_zero: bool,
     pub(super) has_status: bool,
+    pub(super) is_slowed: bool,
     pub(super) timing: [u64; 3],
     /// The kind and the message of a panic, if they are not the usual ones.
     pub(super) death: Option<(DeathKind, &'static str)>,
@@ -359,6 +360,10 @@ impl Instance for Actor {
 
     fn copy(&self) -> Box<dyn Instance> {
         Box::new(self.clone())
+    }
+
+    fn is_slowed(&self) -> bool {
+        self.script.is_slowed
     }
 
     fn threads(&self) -> Vec<Thread> {
