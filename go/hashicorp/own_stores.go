@@ -50,6 +50,8 @@ func promise(key string, value uint64, ifWritten string) string {
 type ownLog struct {
 	raft.LogStore
 	promised *store
+	// failed has the indexes whose last write has failed. The store may have those entries all the same.
+	failed map[uint64]bool
 }
 
 func (l ownLog) IsMonotonic() bool {
@@ -68,16 +70,33 @@ func (l ownLog) StoreLogs(entries []*raft.Log) error {
 		must(0, l.promised.DeleteRange(first, last))
 	}
 
-	if err := l.LogStore.StoreLogs(entries); err != nil {
+	err := l.LogStore.StoreLogs(entries)
+	for index := first; index <= last; index++ {
+		if err != nil {
+			l.failed[index] = true
+		} else {
+			delete(l.failed, index)
+		}
+	}
+	if err != nil {
 		if overwrites {
 			l.adopt(first, last)
 		}
 		return err
 	}
+
+	// The library appends to the entries of a failed write if it finds them in the store.
+	from := first
+	for l.failed[from-1] {
+		from--
+		delete(l.failed, from)
+	}
+	l.adopt(from, first-1)
 	return l.promised.StoreLogs(entries)
 }
 
 func (l ownLog) DeleteRange(first, last uint64) error {
+	maps.DeleteFunc(l.failed, func(index uint64, _ bool) bool { return first <= index && index <= last })
 	must(0, l.promised.DeleteRange(first, last))
 	err := l.LogStore.DeleteRange(first, last)
 	if err != nil {
@@ -290,7 +309,7 @@ func (n *node) observe(own Stores) Stores {
 		stores.Stable = stable
 	}
 	if own.Log != nil {
-		log := ownLog{own.Log, n.promised}
+		log := ownLog{own.Log, n.promised, map[uint64]bool{}}
 		log.recover()
 		stores.Log = log
 	}

@@ -99,6 +99,17 @@ fn a_pipeline_blocks_after_a_refusal_but_not_after_a_loss() {
 }
 
 #[test]
+fn entries_that_bolt_keeps_after_a_failed_write_are_no_gap() {
+    let gap = r#"{ "name": "gap", "nodes": 3, "program": { "settings": { "parts": "real" } },
+        "raft": { "entries_per_append": 1 }, "steps": [{ "sleep": "50ms" }, { "elect": 0 },
+        { "sleep": "300ms" }, { "fail_write": { "nodes": 1, "what": "fsync", "after": 1 } },
+        { "propose": { "command": "a", "count": 3 } }, { "sleep": "200ms" }], "end": { "stop": "done" } }"#;
+    let package = Package::new(&[("gap.json", gap)]);
+    CommandOutput::of(program(EXAMPLE, "run --seeds 0..3 --no-accept").arg(package.path()))
+        .ends(0, &["PASS"]);
+}
+
+#[test]
 fn a_scenario_without_the_setting_keeps_the_stand_ins() {
     let plain = r#"{ "name": "plain", "nodes": 3, "steps": [{ "elect": 0 }] }"#;
     let lying = r#"{ "name": "lying", "nodes": 3, "steps": [{ "lie_about_fsync": 0 }] }"#;
