@@ -45,7 +45,7 @@ struct Ballots {
 }
 
 /// A node's vote in one term.
-#[derive(Clone, Copy, Debug, Hash)]
+#[derive(Clone, Copy, Debug, Default, Hash)]
 struct Ballot {
     term: u64,
     /// The candidate that the node decided for last, and how often the node had started by then.
@@ -55,6 +55,8 @@ struct Ballot {
     durable: Option<ProcessId>,
     /// The candidate that the vote was first sent for.
     given: Option<ProcessId>,
+    /// Whether the node has asked for votes, and then granted its own to another.
+    has_given_up: bool,
 }
 
 impl DurableVote {
@@ -88,7 +90,7 @@ impl DurableVote {
             Some(_) | None => Err(ballots.len()),
         };
         let index = index.unwrap_or_else(|index| {
-            ballots.insert(index, Ballot { term, noted: None, noted_life: 0, durable: None, given: None });
+            ballots.insert(index, Ballot { term, ..Ballot::default() });
             index
         });
         &mut ballots[index]
@@ -137,9 +139,15 @@ impl DurableVote {
         let first = *ballot.given.get_or_insert(candidate);
         // A node that is still a candidate of this term would count its own vote too.
         let is_candidate = node.role == Role::Candidate && node.term <= term;
+        if ballot.has_given_up && candidate == voter && !is_candidate && node.differences.late_sends {
+            // A queue or TCP repeats a request from before.
+            return None;
+        }
+
         let has_given_up = first == voter && winner != Some(voter) && !is_candidate;
         if has_given_up && is_lenient {
             ballot.given = Some(candidate);
+            ballot.has_given_up = candidate != voter;
         }
         let is_decided = winner == Some(candidate);
         let twice = (first != candidate)
@@ -296,6 +304,24 @@ mod tests {
         assert!(!holds(
             start().vote(1, 1, 2).persist_hard(1).durable(1).term(1, 2).persist_hard(1).durable(1)
         ));
+    }
+
+    #[test]
+    fn a_request_that_is_repeated_after_its_sender_has_given_up_is_no_vote() {
+        let holds = |run: Run, late_sends| {
+            let mut judge = Judge::new(3);
+            judge.allow(Differences { late_sends, ..Differences::default() });
+            judge.be_lenient();
+            for (stamp, record) in &run.votes(1, 1, 0).send(1, 2, request_vote(1, 0, 0)).history {
+                judge.observe(*stamp, record);
+            }
+            judge.violations().iter().all(|violation| violation.property != DurableVote)
+        };
+
+        let start = || run(3).boot_all().term(1, 1).persist_hard(1).durable(1);
+        let asked = || start().send(1, 2, request_vote(1, 0, 0));
+        assert!(holds(asked(), true));
+        assert!(!holds(asked(), false) && !holds(start(), true));
     }
 
     #[test]

@@ -182,6 +182,10 @@ impl NodeInference<'_> {
             self.follow_configuration();
         } else if had_state || (index, state) != (node.applied, node.state) {
             self.note(ProgramNote::Rewound { index, state });
+            // The log has caught up between the write of the snapshot and its use.
+            if self.history().received.contains(&index) {
+                self.took_snapshot(index);
+            }
         }
         if self.shows.stores {
             self.apply_empty_entries(self.node().commit, state);

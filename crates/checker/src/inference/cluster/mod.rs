@@ -60,6 +60,8 @@ struct NodeHistory {
     has_term: bool,
     /// Whether its state machine has applied or restored anything since then.
     has_state: bool,
+    /// The indexes of the snapshots that it has stored before its state machine got that far.
+    received: Vec<u64>,
     /// Whether its status says that it is a candidate.
     campaigns: bool,
     /// The terms that it has led.

@@ -75,3 +75,22 @@ fn arbitrary_observations_break_no_invariant() {
         }
     }
 }
+
+#[test]
+fn a_received_snapshot_covers_the_log_even_if_the_node_applies_its_entries_first() {
+    let mut cluster = ClusterInference::default();
+    cluster.begin(3, || Members { voters: NODES.to_vec(), ..Members::default() });
+    let mut node =
+        cluster.observe(NODES[0], Visibility { stores: true, status: true, votes: true, entries: true });
+    let entry = ObservedWrite::Entry { index: 1, term: 1, command: Hash64(7), members: None };
+
+    node.boot(1, false, 0);
+    node.stored(&[ObservedWrite::Term(1), entry, ObservedWrite::Snapshot { index: 1 }]);
+    node.applies((1, Hash64(7)), (Hash64(0), Hash64(1)), Effect::Carried, 1);
+    node.restores(1, Hash64(1), 1);
+    node.stored(&[ObservedWrite::Removed { first: 1, last: 1 }]);
+    node.finish();
+
+    let log = &cluster.node(NODES[0]).log;
+    assert_eq!((log.base(), log.last_index()), (1, 1));
+}

@@ -1,6 +1,6 @@
 //! What the writes and the status of a node show.
 
-use super::{NodeInference, ObservedWrite, Status};
+use super::{NodeInference, ObservedWrite, Status, remember};
 use crate::inference::Evidence;
 use crate::record::{Hash64, Note, Role};
 
@@ -46,7 +46,7 @@ impl NodeInference<'_> {
                 ObservedWrite::Snapshot { index } if index <= self.node().applied => {
                     self.took_snapshot(index)
                 }
-                ObservedWrite::Snapshot { .. } => {}
+                ObservedWrite::Snapshot { index } => remember(&mut self.history().received, index),
             }
         }
     }
