@@ -245,6 +245,11 @@ impl<P: Process> Effects<'_, P> {
         }
     }
 
+    /// Lets each later change become durable by itself at this age, also after the process has ended.
+    pub fn write_back_after(&mut self, age: Span) {
+        self.tree_mut().age_max = Some(age);
+    }
+
     /// Frees the files that were removed, except those that are still open.
     pub fn keep_only_open(&mut self, open: impl IntoIterator<Item = Inode>) {
         self.tree_mut().keep_only(open);

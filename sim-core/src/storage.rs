@@ -102,7 +102,8 @@ impl<P: Process> World<P> {
         disk.operations += 1;
         disk.new_bytes += change.bytes().len() as u64;
 
-        let tree = disk.tree.as_ref().expect(MOUNTED);
+        let tree = disk.tree.as_mut().expect(MOUNTED);
+        tree.advance(self.now);
         let offset = if let Change::Write { offset, .. } = change { Some(offset) } else { None };
         let write =
             Modification { file: tree.file, bytes: tree.growth(inode, &change), can_stray: offset.is_some() };
@@ -243,6 +244,10 @@ impl<P: Process> World<P> {
         let torn = halt.filter(|halt| halt.is_torn).and_then(|halt| halt.operation);
         let life = self.status[process.index()].life;
         let disk = &mut self.disks[process.index()];
+        if let Some(tree) = &mut disk.tree {
+            tree.advance(self.now);
+        }
+
         let is_at_point = halt.is_some_and(|halt| halt.operation.is_some());
         let kept = disk.faults.kept.filter(|_| is_at_point);
         let losses = disk.crash(&Crash { chance: &self.chance, process, life, torn, kept });

@@ -9,6 +9,7 @@
 
 use super::contents::{position, split, within};
 use super::{Change, Entry, Inode, PendingChange, Tree};
+use crate::VirtualTime;
 use crate::disk::crash::{Crash, Losses, SurvivingPart};
 use crate::disk::{CrashMode, Durability, FsyncMode, Operation, SyncOutcome, Unsynced, WriteKind};
 use core::ops::Range;
@@ -132,6 +133,15 @@ impl Tree {
     pub(crate) fn write_back(&mut self) {
         for one in core::mem::take(&mut self.pending) {
             self.store(&one);
+        }
+    }
+
+    /// Sets the time, and makes the changes durable that are old enough.
+    pub(crate) fn advance(&mut self, now: VirtualTime) {
+        self.next_due = self.age_max.map(|age| now.after(age));
+        while self.pending.first().and_then(|oldest| oldest.due).is_some_and(|due| due <= now) {
+            let oldest = self.pending.remove(0);
+            self.store(&oldest);
         }
     }
 

@@ -12,7 +12,7 @@ mod tests;
 pub use contents::{Attributes, Bytes, Contents, Entry, Inode};
 pub use durability::{Fate, Scope, Survival};
 
-use crate::FileId;
+use crate::{FileId, Span, VirtualTime};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The most bytes in the files of a tree, and in its pending changes.
@@ -84,6 +84,8 @@ struct PendingChange {
     is_claimed: bool,
     /// The offset at which a misdirected write lands.
     landed: Option<u64>,
+    /// The time at which it becomes durable by itself, if any.
+    due: Option<VirtualTime>,
 }
 
 /// The contents of all files and directories.
@@ -147,6 +149,10 @@ pub struct Tree {
     last_inode: Inode,
     /// Oldest first.
     pending: Vec<PendingChange>,
+    /// The age at which a change becomes durable by itself, if any.
+    pub(crate) age_max: Option<Span>,
+    /// The time at which the next change reaches that age.
+    next_due: Option<VirtualTime>,
     /// The syncs in progress, by the numbers of their operations.
     pub(crate) syncs: BTreeMap<u64, Scope>,
     /// The last sync that is one system call with the write before it, and the number of its operation.
@@ -173,6 +179,8 @@ impl Tree {
             attributes: BTreeMap::new(),
             last_inode: inodes().last().unwrap_or(Inode::ROOT),
             pending: Vec::new(),
+            age_max: None,
+            next_due: None,
             syncs: BTreeMap::new(),
             bound_sync: None,
             last_crash: Vec::new(),
@@ -283,7 +291,14 @@ impl Tree {
             self.durable.0.insert(inode, Contents::empty(is_directory));
         }
         self.current.apply(inode, &change);
-        self.pending.push(PendingChange { number, inode, change, is_claimed: false, landed });
+        self.pending.push(PendingChange {
+            number,
+            inode,
+            change,
+            is_claimed: false,
+            landed,
+            due: self.next_due,
+        });
         let bytes =
             |all: &[PendingChange]| all.iter().map(|one| one.change.bytes().len() as u64).sum::<u64>();
         while self.pending.len() > PENDING_MAX || bytes(&self.pending) > BYTES_MAX {

@@ -3,7 +3,7 @@
 use super::{Change, Contents, Entry, Inode, Scope, Survival, Tree};
 use crate::chance::Chance;
 use crate::disk::{Crash, CrashKeeps, CrashMode, FsyncMode, SyncOutcome, Unsynced};
-use crate::{FileId, ProcessId, RandomStream};
+use crate::{FileId, ProcessId, RandomStream, Span, VirtualTime};
 use std::collections::{BTreeMap, BTreeSet};
 
 const ANY: CrashMode = CrashMode { kept: CrashKeeps::Any, torn: false };
@@ -351,5 +351,26 @@ fn random_changes_survive_as_promised_and_in_the_same_way_twice() {
             fixture.sync(*inode);
         }
         assert_eq!(fixture.crashed(seed, ANY).list(Inode::ROOT), fixture.list(Inode::ROOT), "seed {seed}");
+    }
+}
+
+#[test]
+fn an_old_change_becomes_durable_by_itself_only_where_that_is_asked_for() {
+    let at = |seconds| VirtualTime::ZERO.after(Span::from_secs(seconds));
+    for (age_max, expected) in
+        [(None, ["a=", "a=", "a="]), (Some(Span::from_secs(30)), ["a=", "a=1", "a=12"])]
+    {
+        let mut fixture = TestTree::new();
+        let file = fixture.stored("a", "");
+        fixture.0.age_max = age_max;
+        for (offset, text) in [(0, "1"), (1, "2")] {
+            fixture.0.advance(at(10 * offset));
+            fixture.write(file, offset, text);
+        }
+
+        for (seconds, expected) in [29, 30, 40].into_iter().zip(expected) {
+            fixture.0.advance(at(seconds));
+            assert_eq!(fixture.durable(), expected);
+        }
     }
 }
