@@ -103,7 +103,7 @@ func run(method int, arguments []byte) answer {
 
 func serve(number, method int, arguments []byte) {
 	result := run(method, arguments)
-	frame(fromReply, 3).number(number).flag(result.isOK).bytes(result.data).emit()
+	emit(frame(fromReply, 3).Number(number).Flag(result.isOK).Bytes(result.data))
 }
 
 // Call calls a method of a node, and blocks until it has filled reply, which is a pointer. It returns the method's error, or
@@ -132,7 +132,7 @@ func (s *Stream) Send(method string, arguments any) Pending {
 		// A call of a node to itself needs no network.
 		go func() { wake(number, run(position, data)) }()
 	} else {
-		frame(fromCall, 5).number(number).number(s.To).number(position).number(s.last).bytes(data).emit()
+		emit(frame(fromCall, 5).Number(number).Number(s.To).Number(position).Number(s.last).Bytes(data))
 		s.last = number
 	}
 	return Pending{waiter}

@@ -73,33 +73,33 @@ func newCodec(t reflect.Type) codec {
 	switch zero := reflect.Zero(t); {
 	case zero.CanInt():
 		return codec{
-			func(w writer, v reflect.Value) writer { return w.number(int(v.Int())) },
-			func(r *reader, v reflect.Value) { v.SetInt(int64(r.number())) },
+			func(w writer, v reflect.Value) writer { return w.Number(int(v.Int())) },
+			func(r *reader, v reflect.Value) { v.SetInt(int64(r.Number())) },
 		}
 	case zero.CanUint():
 		return codec{
-			func(w writer, v reflect.Value) writer { return w.number(int(v.Uint())) },
-			func(r *reader, v reflect.Value) { v.SetUint(uint64(r.number())) },
+			func(w writer, v reflect.Value) writer { return w.Number(int(v.Uint())) },
+			func(r *reader, v reflect.Value) { v.SetUint(uint64(r.Number())) },
 		}
 	case zero.CanFloat():
 		return codec{
-			func(w writer, v reflect.Value) writer { return w.number(int(math.Float64bits(v.Float()))) },
-			func(r *reader, v reflect.Value) { v.SetFloat(math.Float64frombits(uint64(r.number()))) },
+			func(w writer, v reflect.Value) writer { return w.Number(int(math.Float64bits(v.Float()))) },
+			func(r *reader, v reflect.Value) { v.SetFloat(math.Float64frombits(uint64(r.Number()))) },
 		}
 	case t.Kind() == reflect.Bool:
 		return codec{
-			func(w writer, v reflect.Value) writer { return w.flag(v.Bool()) },
-			func(r *reader, v reflect.Value) { v.SetBool(r.flag()) },
+			func(w writer, v reflect.Value) writer { return w.Flag(v.Bool()) },
+			func(r *reader, v reflect.Value) { v.SetBool(r.Flag()) },
 		}
 	case t.Kind() == reflect.String:
 		return codec{
-			func(w writer, v reflect.Value) writer { return w.text(v.String()) },
-			func(r *reader, v reflect.Value) { v.SetString(string(r.bytes())) },
+			func(w writer, v reflect.Value) writer { return w.Text(v.String()) },
+			func(r *reader, v reflect.Value) { v.SetString(string(r.Bytes())) },
 		}
 	case isBytes(t):
 		return nilable(codec{
-			func(w writer, v reflect.Value) writer { return w.bytes(v.Bytes()) },
-			func(r *reader, v reflect.Value) { v.SetBytes(r.bytes()) },
+			func(w writer, v reflect.Value) writer { return w.Bytes(v.Bytes()) },
+			func(r *reader, v reflect.Value) { v.SetBytes(r.Bytes()) },
 		})
 	case t == reflect.TypeFor[time.Time]():
 		return nilable(timeCodec())
@@ -131,12 +131,12 @@ func nilable(c codec) codec {
 	return codec{
 		func(w writer, v reflect.Value) writer {
 			if v.IsZero() {
-				return w.none()
+				return w.None()
 			}
 			return c.encode(w, v)
 		},
 		func(r *reader, v reflect.Value) {
-			if r.takeNil() {
+			if r.TakeNil() {
 				v.SetZero()
 			} else {
 				c.decode(r, v)
@@ -153,14 +153,14 @@ func structCodec(t reflect.Type) codec {
 	}
 	return codec{
 		func(w writer, v reflect.Value) writer {
-			w = w.list(len(fields))
+			w = w.List(len(fields))
 			for i, field := range fields {
 				w = inner[i].encode(w, v.Field(field))
 			}
 			return w
 		},
 		func(r *reader, v reflect.Value) {
-			for i := range r.list() {
+			for i := range r.List() {
 				field := v.Field(fields[i])
 				if !field.CanSet() {
 					field = reflect.NewAt(field.Type(), field.Addr().UnsafePointer()).Elem()
@@ -175,14 +175,14 @@ func listCodec(t reflect.Type) codec {
 	inner := codecOf(t.Elem())
 	return codec{
 		func(w writer, v reflect.Value) writer {
-			w = w.list(v.Len())
+			w = w.List(v.Len())
 			for i := range v.Len() {
 				w = inner.encode(w, v.Index(i))
 			}
 			return w
 		},
 		func(r *reader, v reflect.Value) {
-			n := r.list()
+			n := r.List()
 			if t.Kind() == reflect.Slice {
 				v.Set(reflect.MakeSlice(t, n, n))
 			}
@@ -197,7 +197,7 @@ func mapCodec(t reflect.Type) codec {
 	keys, values := codecOf(t.Key()), codecOf(t.Elem())
 	return codec{
 		func(w writer, v reflect.Value) writer {
-			w = w.list(2 * v.Len())
+			w = w.List(2 * v.Len())
 			for pair := v.MapRange(); pair.Next(); {
 				w = values.encode(keys.encode(w, pair.Key()), pair.Value())
 			}
@@ -205,7 +205,7 @@ func mapCodec(t reflect.Type) codec {
 		},
 		func(r *reader, v reflect.Value) {
 			v.Set(reflect.MakeMap(t))
-			for range r.list() / 2 {
+			for range r.List() / 2 {
 				key, value := reflect.New(t.Key()).Elem(), reflect.New(t.Elem()).Elem()
 				keys.decode(r, key)
 				values.decode(r, value)
@@ -225,41 +225,41 @@ var anchor = reflect.TypeFor[string]()
 func encodeDynamic(w writer, v reflect.Value) writer {
 	t := v.Elem().Type()
 	offset := int(uintptr(*address(&t))) - int(uintptr(*address(&anchor)))
-	return codecOf(t).encode(w.list(2).number(offset), v.Elem())
+	return codecOf(t).encode(w.List(2).Number(offset), v.Elem())
 }
 
 func decodeDynamic(r *reader, v reflect.Value) {
-	r.list()
+	r.List()
 	t := anchor
-	*address(&t) = unsafe.Add(*address(&anchor), r.number())
+	*address(&t) = unsafe.Add(*address(&anchor), r.Number())
 	value := reflect.New(t).Elem()
 	codecOf(t).decode(r, value)
 	v.Set(value)
 }
 
-// schema describes a type, so that the simulator can find fields by their names.
-func (w writer) schema(t reflect.Type, depth int) writer {
+// withSchema describes a type, so that the simulator can find fields by their names.
+func withSchema(w writer, t reflect.Type, depth int) writer {
 	switch zero := reflect.Zero(t); {
 	case depth > 5:
 	case zero.CanInt() || zero.CanUint():
-		return w.list(1).number(kindNumber)
+		return w.List(1).Number(kindNumber)
 	case t.Kind() == reflect.Bool:
-		return w.list(1).number(kindBoolean)
+		return w.List(1).Number(kindBoolean)
 	case t.Kind() == reflect.String || isBytes(t):
-		return w.list(1).number(kindText)
+		return w.List(1).Number(kindText)
 	case t.Kind() == reflect.Pointer:
-		return w.schema(t.Elem(), depth+1)
+		return withSchema(w, t.Elem(), depth+1)
 	case t.Kind() == reflect.Slice:
-		return w.list(2).number(kindList).schema(t.Elem(), depth+1)
+		return withSchema(w.List(2).Number(kindList), t.Elem(), depth+1)
 	case t.Kind() == reflect.Struct:
 		fields := exported(t)
-		w = w.list(2).number(kindStruct).list(len(fields))
+		w = w.List(2).Number(kindStruct).List(len(fields))
 		for _, i := range fields {
-			w = w.list(2).text(t.Field(i).Name).schema(t.Field(i).Type, depth+1)
+			w = withSchema(w.List(2).Text(t.Field(i).Name), t.Field(i).Type, depth+1)
 		}
 		return w
 	}
-	return w.list(1).number(kindOther)
+	return w.List(1).Number(kindOther)
 }
 
 // encode returns the bytes of a value, or of what it points to.
@@ -271,5 +271,5 @@ func encode(value any) []byte {
 // decode fills what a pointer points to. The result shares memory with data.
 func decode(data []byte, pointer any) {
 	v := reflect.ValueOf(pointer).Elem()
-	codecOf(v.Type()).decode(&reader{data}, v)
+	codecOf(v.Type()).decode(&reader{Rest: data}, v)
 }

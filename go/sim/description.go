@@ -8,15 +8,15 @@ type field struct {
 
 // record returns a list of pairs, each a name and a value.
 func record(fields ...field) writer {
-	w := writer{}.list(len(fields))
+	w := writer{}.List(len(fields))
 	for _, f := range fields {
-		w = append(w.list(2).text(f.name), f.value...)
+		w = append(w.List(2).Text(f.name), f.value...)
 	}
 	return w
 }
 
 func records[T any](all []T, describe func(T) writer) writer {
-	w := writer{}.list(len(all))
+	w := writer{}.List(len(all))
 	for _, one := range all {
 		w = append(w, describe(one)...)
 	}
@@ -27,49 +27,49 @@ func records[T any](all []T, describe func(T) writer) writer {
 func describe() {
 	p := &program
 	description := record(
-		field{"name", writer{}.text(p.Name)},
-		field{"version", writer{}.text(p.Version)},
+		field{"name", writer{}.Text(p.Name)},
+		field{"version", writer{}.Text(p.Version)},
 		field{"methods", records(p.Methods, describeMethod)},
-		field{"counts_from_zero", writer{}.flag(p.CountsFromZero)},
-		field{"describes_writes", writer{}.flag(p.DescribesWrites)},
-		field{"has_status", writer{}.flag(p.Status != nil)},
-		field{"features", writer{}.texts(allFeatures(p))},
-		field{"differences", writer{}.texts(p.Differences)},
+		field{"counts_from_zero", writer{}.Flag(p.CountsFromZero)},
+		field{"describes_writes", writer{}.Flag(p.DescribesWrites)},
+		field{"has_status", writer{}.Flag(p.Status != nil)},
+		field{"features", writer{}.Texts(allFeatures(p))},
+		field{"differences", writer{}.Texts(p.Differences)},
 		field{"timing", describeTiming(p.Timing)},
 		field{"settings", records(p.Settings, describeSetting)},
 		field{"bugs", records(p.Bugs, describeBug)},
-		field{"files", writer{}.text(nameOfFiles(p.Files))},
-		field{"real_parts", writer{}.text(p.RealParts)},
-		field{"has_sockets", writer{}.flag(hasSockets(p))},
-		field{"lacks", writer{}.texts(p.Lacks)},
-		field{"has_course_faults", writer{}.flag(p.CourseFaults)},
-		field{"is_lab", writer{}.flag(p.IsLab)},
+		field{"files", writer{}.Text(nameOfFiles(p.Files))},
+		field{"real_parts", writer{}.Text(p.RealParts)},
+		field{"has_sockets", writer{}.Flag(hasSockets(p))},
+		field{"lacks", writer{}.Texts(p.Lacks)},
+		field{"has_course_faults", writer{}.Flag(p.CourseFaults)},
+		field{"is_lab", writer{}.Flag(p.IsLab)},
 	)
-	append(frame(fromDescription, 1), description...).emit()
+	emit(append(frame(fromDescription, 1), description...))
 }
 
 func describeMethod(method Method) writer {
 	return record(
-		field{"name", writer{}.text(method.name)},
-		field{"arguments", writer{}.schema(method.arguments, 0)},
-		field{"reply", writer{}.schema(method.reply, 0)},
+		field{"name", writer{}.Text(method.name)},
+		field{"arguments", withSchema(writer{}, method.arguments, 0)},
+		field{"reply", withSchema(writer{}, method.reply, 0)},
 	)
 }
 
 func describeTiming(timing Timing) writer {
 	return record(
-		field{"heartbeat_ns", writer{}.number(int(timing.Heartbeat))},
-		field{"election_min_ns", writer{}.number(int(timing.ElectionMin))},
-		field{"election_max_ns", writer{}.number(int(timing.ElectionMax))},
+		field{"heartbeat_ns", writer{}.Number(int(timing.Heartbeat))},
+		field{"election_min_ns", writer{}.Number(int(timing.ElectionMin))},
+		field{"election_max_ns", writer{}.Number(int(timing.ElectionMax))},
 	)
 }
 
 func describeSetting(setting Setting) writer {
-	return record(field{"name", writer{}.text(setting.Name)}, field{"values", writer{}.texts(setting.Values)})
+	return record(field{"name", writer{}.Text(setting.Name)}, field{"values", writer{}.Texts(setting.Values)})
 }
 
 func describeBug(bug Bug) writer {
-	return record(field{"name", writer{}.text(bug.Name)}, field{"description", writer{}.text(bug.Description)})
+	return record(field{"name", writer{}.Text(bug.Name)}, field{"description", writer{}.Text(bug.Description)})
 }
 
 func nameOfFiles(files Files) string {

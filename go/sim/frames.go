@@ -6,6 +6,12 @@ import (
 
 	"seaworthy/internal/host"
 	"seaworthy/internal/linux"
+	"seaworthy/internal/wire"
+)
+
+type (
+	writer = wire.Writer
+	reader = wire.Reader
 )
 
 // The kinds of frame from the simulator. Its file frames.rs has their fields.
@@ -76,10 +82,10 @@ func wake(number int, with answer) {
 // frame begins a frame with this many further fields. The status comes first, since it led to what the frame says.
 func frame(kind, fields int) writer {
 	reportStatus()
-	return buffer[:0].list(1 + fields).number(kind)
+	return buffer[:0].List(1 + fields).Number(kind)
 }
 
-func (w writer) emit() {
+func emit(w writer) {
 	buffer = w
 	host.Emit(w)
 }
@@ -90,15 +96,15 @@ func reportStatus() {
 	}
 	if now := program.Status(); now != lastStatus {
 		lastStatus = now
-		buffer[:0].list(5).number(fromStatus).number(now.Term).flag(now.Leads).flag(now.Campaigns).number(now.Commit).emit()
+		emit(buffer[:0].List(5).Number(fromStatus).Number(now.Term).Flag(now.Leads).Flag(now.Campaigns).Number(now.Commit))
 	}
 }
 
 // receive acts on the frames of one step, without blocking.
 func receive(frames []byte) {
-	for r := (&reader{frames}); len(r.rest) > 0; {
-		r.list()
-		switch r.number() {
+	for r := (&reader{Rest: frames}); len(r.Rest) > 0; {
+		r.List()
+		switch r.Number() {
 		case toDescribe:
 			describe()
 		case toStart:
@@ -107,49 +113,49 @@ func receive(frames []byte) {
 			linux.StartNetwork(writeSocketFrame)
 			go start(node)
 		case toRequest:
-			go serve(r.number(), r.number(), r.bytes())
+			go serve(r.Number(), r.Number(), r.Bytes())
 		case toReply:
-			wake(r.number(), answer{r.flag(), r.bytes()})
+			wake(r.Number(), answer{r.Flag(), r.Bytes()})
 		case toDone:
-			number := r.number()
+			number := r.Number()
 			finishWrite(number)
-			wake(number, answer{true, r.bytes()})
+			wake(number, answer{true, r.Bytes()})
 		case toPropose:
-			number, command := r.number(), string(r.bytes())
+			number, command := r.Number(), string(r.Bytes())
 			go ask(number, func() error { return program.Propose(command) })
 		case toRead:
-			go read(r.number())
+			go read(r.Number())
 		case toTransfer:
-			number, to := r.number(), r.number()
+			number, to := r.Number(), r.Number()
 			go ask(number, func() error { return transfer(to) })
 		case toChange:
-			number, kind, node := r.number(), Change(r.number()), r.number()
+			number, kind, node := r.Number(), Change(r.Number()), r.Number()
 			go ask(number, func() error { return change(kind, node) })
 		case toSnapshot:
 			go takeSnapshot()
 		case toSocket:
-			linux.OnSocket(readSocketFrame(r))
+			linux.OnSocket(r.Socket())
 		case toContinue:
-			host.Continue(uint32(r.number()))
+			host.Continue(uint32(r.Number()))
 		}
 	}
 }
 
 func readNode(r *reader) Node {
-	n := Node{ID: r.number(), Count: r.number(), Settings: map[string]string{}}
-	n.Timing = Timing{time.Duration(r.number()), time.Duration(r.number()), time.Duration(r.number())}
-	n.PreVote, n.CheckQuorum, n.NoopOnElection = r.flag(), r.flag(), r.flag()
-	n.EntriesPerAppend, n.SnapshotAfter, n.SnapshotKeep = r.number(), r.number(), r.number()
-	n.CallTimeout = time.Duration(r.number())
-	n.Voters, n.Learners = r.numbers(), r.numbers()
-	for i := range r.list() {
-		n.Settings[program.Settings[i].Name] = string(r.bytes())
+	n := Node{ID: r.Number(), Count: r.Number(), Settings: map[string]string{}}
+	n.Timing = Timing{time.Duration(r.Number()), time.Duration(r.Number()), time.Duration(r.Number())}
+	n.PreVote, n.CheckQuorum, n.NoopOnElection = r.Flag(), r.Flag(), r.Flag()
+	n.EntriesPerAppend, n.SnapshotAfter, n.SnapshotKeep = r.Number(), r.Number(), r.Number()
+	n.CallTimeout = time.Duration(r.Number())
+	n.Voters, n.Learners = r.Numbers(), r.Numbers()
+	for i := range r.List() {
+		n.Settings[program.Settings[i].Name] = string(r.Bytes())
 	}
-	n.Bug = string(r.bytes())
-	for range r.list() {
-		r.list()
-		key := string(r.bytes())
-		stored[key] = r.bytes()
+	n.Bug = string(r.Bytes())
+	for range r.List() {
+		r.List()
+		key := string(r.Bytes())
+		stored[key] = r.Bytes()
 	}
 	self = n.ID
 	return n
@@ -165,7 +171,7 @@ func start(node Node) {
 func ask(number int, request func() error) {
 	<-started
 	if err := request(); errors.Is(err, ErrNotLeader) || errors.Is(err, ErrBusy) {
-		frame(fromRefused, 2).number(number).flag(errors.Is(err, ErrNotLeader)).emit()
+		emit(frame(fromRefused, 2).Number(number).Flag(errors.Is(err, ErrNotLeader)))
 	}
 }
 
@@ -178,7 +184,7 @@ func read(number int) {
 		if err != nil {
 			return errors.Join(err, ErrBusy)
 		}
-		frame(fromReadReady, 2).number(number).number(index).emit()
+		emit(frame(fromReadReady, 2).Number(number).Number(index))
 		return nil
 	})
 }

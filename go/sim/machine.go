@@ -17,13 +17,13 @@ const UnknownState = "\x00unknown"
 func Applied(index int, command string) {
 	host.Point()
 	state := ownState()
-	frame(fromApplied, 3).number(index).text(command).state(state).emit()
+	emit(withState(frame(fromApplied, 3).Number(index).Text(command), state))
 }
 
 // Snapshot returns the state after the last call of [Applied] or [Restored].
 func Snapshot() []byte {
 	number, waiter := await()
-	frame(fromWantsSnapshot, 1).number(number).emit()
+	emit(frame(fromWantsSnapshot, 1).Number(number))
 	return (<-waiter).data
 }
 
@@ -31,15 +31,15 @@ func Snapshot() []byte {
 func Restored(index int, snapshot []byte) {
 	host.Point()
 	state := ownState()
-	frame(fromRestored, 3).number(index).bytes(snapshot).state(state).emit()
+	emit(withState(frame(fromRestored, 3).Number(index).Bytes(snapshot), state))
 }
 
-// state writes the result of [ownState].
-func (w writer) state(hash int) writer {
+// withState writes the result of [ownState].
+func withState(w writer, hash int) writer {
 	if hash < 0 {
-		return w.none()
+		return w.None()
 	}
-	return w.number(hash)
+	return w.Number(hash)
 }
 
 // ownState returns the hash of [Program.State], or -1 if that is unknown.

@@ -49,11 +49,11 @@ func marshalerCodec(t reflect.Type) codec {
 			if err != nil {
 				panic(err)
 			}
-			return w.bytes(data)
+			return w.Bytes(data)
 		},
 		func(r *reader, v reflect.Value) {
 			_, read := marshalers(v.Addr())
-			if err := read(r.bytes()); err != nil {
+			if err := read(r.Bytes()); err != nil {
 				panic(err)
 			}
 		},
@@ -66,13 +66,13 @@ func timeCodec() codec {
 	return codec{
 		func(w writer, v reflect.Value) writer {
 			if t := v.Interface().(time.Time); t.Location() == time.Local && time.Unix(0, t.UnixNano()).Equal(t) {
-				return w.number(int(t.UnixNano()))
+				return w.Number(int(t.UnixNano()))
 			}
 			return whole.encode(w, v)
 		},
 		func(r *reader, v reflect.Value) {
-			if r.rest[0] == tagNumber {
-				*v.Addr().Interface().(*time.Time) = time.Unix(0, int64(r.number()))
+			if r.HasNumber() {
+				*v.Addr().Interface().(*time.Time) = time.Unix(0, int64(r.Number()))
 			} else {
 				whole.decode(r, v)
 			}

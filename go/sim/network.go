@@ -62,20 +62,3 @@ func withDescriptor(conn syscall.Conn, use func(fd int)) {
 		raw.Control(func(fd uintptr) { use(int(fd)) })
 	}
 }
-
-func writeSocketFrame(call linux.SocketFrame) {
-	w := frame(fromSocket, 6).number(call.Kind).number(call.Socket)
-	for _, n := range call.Numbers {
-		w = w.number(n)
-	}
-	w.bytes(call.Data).emit()
-}
-
-func readSocketFrame(r *reader) linux.SocketFrame {
-	event := linux.SocketFrame{Kind: r.number(), Socket: r.number()}
-	for position := range event.Numbers {
-		event.Numbers[position] = r.number()
-	}
-	event.Data = r.bytes()
-	return event
-}

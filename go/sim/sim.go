@@ -201,6 +201,6 @@ func Watch(name string, limit time.Duration) (end func()) {
 	lastNumber++
 	number := lastNumber
 	host.Position()
-	frame(fromWatch, 3).number(number).text(name).number(int(limit)).emit()
-	return func() { frame(fromWatch, 1).number(number).emit() }
+	emit(frame(fromWatch, 3).Number(number).Text(name).Number(int(limit)))
+	return func() { emit(frame(fromWatch, 1).Number(number)) }
 }

@@ -24,35 +24,35 @@ func Put(key string, value []byte) Part { return Part{key: key, value: append([]
 // Delete removes a key.
 func Delete(key string) Part { return Part{key: key} }
 
-func meaning(kind, fields int) writer { return writer{}.list(1 + fields).number(kind) }
+func meaning(kind, fields int) writer { return writer{}.List(1 + fields).Number(kind) }
 
 // Term says that the write stores the current term. This and the next functions are for [Program.DescribesWrites].
-func Term(term int) Part { return Part{meaning: meaning(0, 1).number(term)} }
+func Term(term int) Part { return Part{meaning: meaning(0, 1).Number(term)} }
 
 // Vote says that the write stores a vote. A negative candidate means no vote, and is the same as [Term].
 func Vote(term, candidate int) Part {
 	if candidate < 0 {
 		return Term(term)
 	}
-	return Part{meaning: meaning(1, 2).number(term).number(candidate)}
+	return Part{meaning: meaning(1, 2).Number(term).Number(candidate)}
 }
 
 // Entry says that the write stores an entry, with a command of [Program.Propose] or without one. If another entry had the index,
 // the log ends here.
 func Entry(index, term int, command string) Part {
-	return Part{meaning: meaning(2, 3).number(index).number(term).text(command)}
+	return Part{meaning: meaning(2, 3).Number(index).Number(term).Text(command)}
 }
 
 // Configuration says that the write stores an entry with a configuration, which is in force at once.
 func Configuration(index, term int, voters, learners []int) Part {
-	return Part{meaning: meaning(3, 4).number(index).number(term).numbers(voters).numbers(learners)}
+	return Part{meaning: meaning(3, 4).Number(index).Number(term).Numbers(voters).Numbers(learners)}
 }
 
 // Removal says that the write removes the entries from first to last: the beginning of the log, or its end.
-func Removal(first, last int) Part { return Part{meaning: meaning(4, 2).number(first).number(last)} }
+func Removal(first, last int) Part { return Part{meaning: meaning(4, 2).Number(first).Number(last)} }
 
 // SnapshotAt says that the write stores a snapshot up to this index.
-func SnapshotAt(index int) Part { return Part{meaning: meaning(5, 1).number(index)} }
+func SnapshotAt(index int) Part { return Part{meaning: meaning(5, 1).Number(index)} }
 
 // Write changes keys, and blocks until that is durable. A crash keeps all of its changes or none. Only then does [Read] see them.
 func Write(parts ...Part) {
@@ -79,19 +79,19 @@ func emitWrite(kind, number int, parts []Part) {
 		}
 	}
 
-	w := frame(kind, 3).number(number).list(changes)
+	w := frame(kind, 3).Number(number).List(changes)
 	for _, part := range parts {
 		if part.value != nil {
-			w = w.list(2).text(part.key).bytes(part.value)
+			w = w.List(2).Text(part.key).Bytes(part.value)
 		} else if part.meaning == nil {
-			w = w.list(2).text(part.key).none()
+			w = w.List(2).Text(part.key).None()
 		}
 	}
-	w = w.list(len(parts) - changes)
+	w = w.List(len(parts) - changes)
 	for _, part := range parts {
 		w = append(w, part.meaning...)
 	}
-	w.emit()
+	emit(w)
 }
 
 // writes has the writes in progress, by number.

@@ -14,7 +14,7 @@ use std::time::{Duration, SystemTime};
 use tempfile::{NamedTempFile, TempDir};
 
 /// The size in bytes above which the least recently used files are removed.
-pub(crate) const SIZE_MAX: u64 = 1 << 30;
+pub(crate) const SIZE_MAX: u64 = 4 << 30;
 
 /// The variable of the environment that moves the cache.
 const VARIABLE: &str = "SEAWORTHY_CACHE";

@@ -24,6 +24,7 @@ const ADDED: &[(&str, &str)] = &[
     ("sync/seaworthy.go", include_str!("../overlay/sync.go")),
     ("runtime/seaworthy_system.go", include_str!("../overlay/system.go")),
     ("runtime/seaworthy_clock.go", include_str!("../overlay/clock.go")),
+    ("runtime/seaworthy_process.go", include_str!("../overlay/process.go")),
     ("time/seaworthy.go", include_str!("../overlay/time.go")),
     ("math/rand/seaworthy.go", include_str!("../overlay/rand.go")),
 ];
@@ -47,6 +48,7 @@ const NEEDED: &[(&str, &[Patch])] = &[
             After("func runqget(pp *p) (gp *g, inheritTime bool) {", "if sim.shuffles { simShuffle(pp) }"),
             After("func Gosched() {", "simShared.contact = 1; if simShared.isProbed != 0 { return }"),
             After("func gdestroy(gp *g) {", "gp.sim.locks = 0"),
+            After("func doInit(ts []*initTask) {", "if simDefers(ts) { return }"),
         ],
     ),
     (
@@ -174,8 +176,15 @@ const NEEDED: &[(&str, &[Patch])] = &[
     ),
     // It has timers, and WebAssembly cannot give memory back.
     ("runtime/mgcscavenge.go", &[Body("func bgscavenge(c chan int) {", "c <- 1")]),
+    ("runtime/os_wasm.go", &[Replace("const _NSIG = 0", "const _NSIG = 65")]),
     // It would wait for a signal in a busy loop.
-    ("runtime/sigqueue.go", &[After("func signal_recv() uint32 {", "block()")]),
+    (
+        "runtime/sigqueue.go",
+        &[
+            Replace("notetsleepg(&sig.note, -1)", "simAwaitSignal()"),
+            Replace("notewakeup(&sig.note)", "goready(simSignalReceiver.ptr(), 1)"),
+        ],
+    ),
     (
         "math/rand/rand.go",
         &[

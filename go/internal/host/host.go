@@ -56,6 +56,9 @@ func Monotonic() int64 { return monotonic() }
 // Ready wakes the goroutines that wait in Go's poller to read from a descriptor, or to write to it.
 func Ready(fd int, readers, writers bool) { ready(fd, readers, writers) }
 
+// Signal passes a signal to the package os/signal. It reports whether the program handles or ignores it.
+func Signal(number int) bool { return signal(uint32(number)) }
+
 // Unsupported ends the run with an error of the tool. The message says what the simulator lacks.
 func Unsupported(message string) { unsupported(message) }
 

@@ -10,6 +10,7 @@ func fillRandomly([]byte)              {}
 func ignoreSeed()                      {}
 func monotonic() int64                 { return 0 }
 func ready(int, bool, bool)            {}
+func signal(uint32) bool               { return false }
 func unsupported(message string)       { panic(message) }
 func stackBounds() (low, high uintptr) { return 0, 0 }
 

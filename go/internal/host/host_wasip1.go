@@ -34,6 +34,9 @@ func ignoreSeed()
 //go:linkname ready runtime.simReady
 func ready(fd int, readers, writers bool)
 
+//go:linkname signal runtime.simSignal
+func signal(number uint32) bool
+
 //go:linkname unsupported runtime.simRefuse
 func unsupported(message string)
 

@@ -24,6 +24,13 @@ func deviceCall(c *call) (int, syscall.Errno) {
 		return copy(c.bytes(2), "/node"), 0
 	}
 	found, errno := deviceAt(path)
+	if file := providedAt(c, path); file != nil {
+		if c.number == syscall.SYS_OPENAT && c.int(2)&(syscall.O_ACCMODE|syscall.O_TRUNC) != 0 {
+			return 0, syscall.EROFS
+		}
+		found, errno = file, 0
+	}
+
 	switch {
 	case errno != 0:
 		return 0, errno
@@ -53,7 +60,7 @@ func deviceAt(path string) (resource, syscall.Errno) {
 		return randomBytes{}, 0
 	}
 	if text, ok := networkFile(path); ok {
-		return &systemFile{size: len(text), rest: text}, 0
+		return &systemFile{text: text}, 0
 	}
 
 	// Go looks into these, also in init functions.
@@ -106,19 +113,37 @@ func (stream console) write(from []byte) (int, syscall.Errno) {
 
 // A systemFile is a fixed text, such as /etc/hosts.
 type systemFile struct {
-	size int
-	rest string
+	text     string
+	position int
 }
 
 func (*systemFile) write([]byte) (int, syscall.Errno) { return 0, syscall.EROFS }
 func (*systemFile) close()                            {}
 
 func (f *systemFile) read(to []byte) (int, syscall.Errno) {
-	count := copy(to, f.rest)
-	f.rest = f.rest[count:]
+	count := copy(to, f.from(f.position))
+	f.position += count
 	return count, 0
 }
 
+func (f *systemFile) from(offset int) string { return f.text[min(offset, len(f.text)):] }
+
+func (f *systemFile) readAt(to []byte, offset int) (int, syscall.Errno) {
+	if offset < 0 {
+		return 0, syscall.EINVAL
+	}
+	return copy(to, f.from(offset)), 0
+}
+
+func (f *systemFile) seek(offset, whence int) (int, syscall.Errno) {
+	bases := [...]int{0, f.position, len(f.text)}
+	if whence < 0 || whence >= len(bases) || bases[whence]+offset < 0 {
+		return 0, syscall.EINVAL
+	}
+	f.position = bases[whence] + offset
+	return f.position, 0
+}
+
 func (f *systemFile) status() (syscall.Stat_t, syscall.Errno) {
-	return syscall.Stat_t{Mode: syscall.S_IFREG | 0o444, Nlink: 1, Size: int64(f.size)}, 0
+	return syscall.Stat_t{Mode: syscall.S_IFREG | 0o444, Nlink: 1, Size: int64(len(f.text))}, 0
 }

@@ -225,6 +225,12 @@ func fileCall(c *call) (int, syscall.Errno) {
 	if f, ok := d.resource.(*file); ok {
 		return f.serve(c)
 	}
+	if f, ok := d.resource.(*systemFile); ok && c.number == syscall.SYS_LSEEK {
+		return f.seek(c.int(1), c.int(2))
+	} else if ok && c.number == syscall.SYS_PREAD64 {
+		return f.readAt(c.bytes(1), c.int(3))
+	}
+
 	if _, isPrinted := d.resource.(console); !isPrinted || printsFiles == "" {
 		return 0, otherwise
 	}

@@ -102,23 +102,14 @@ func processCall(c *call) (int, syscall.Errno) {
 		unsupported("another process")
 	case syscall.SYS_KILL:
 		return 0, signal(c.int(0), c.int(1))
+	case syscall.SYS_RT_SIGACTION:
+		return 0, setAction(c.int(0), (*uintptr)(c.pointer(1)), c.int(2) != 0)
 	case syscall.SYS_TGKILL:
 		return 0, signal(c.int(0), c.int(2))
 	default:
 		return 0, unknown
 	}
 	return 0, 0
-}
-
-// signal serves only signal 0, with which a program asks whether the owner of a lock file still runs.
-func signal(process, number int) syscall.Errno {
-	if process > 0 && process != ownProcess() {
-		return syscall.ESRCH
-	}
-	if number != 0 {
-		unsupported("a signal")
-	}
-	return 0
 }
 
 func readLimit(kind int, limit *syscall.Rlimit) {

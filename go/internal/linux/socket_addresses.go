@@ -87,7 +87,8 @@ func hostsFile() string {
 	}
 
 	text := "127.0.0.1 localhost\n"
-	for id := range count {
+	// A client has a number above those of the nodes.
+	for id := range max(count, node+1) {
 		ip := firstIP + id
 		text += "10.0." + strconv.Itoa(ip>>8&0xff) + "." + strconv.Itoa(ip&0xff) + " " + hostName(id) + "\n"
 	}

@@ -3,7 +3,7 @@
 use super::host::{self, Host};
 use super::limits;
 use super::machine::{Machine, Snapshot};
-use super::memory::SPARE;
+use super::memory::{LARGE, spare};
 use super::pages::Tracker;
 use super::sites::Sites;
 use super::symbols::Symbols;
@@ -26,6 +26,8 @@ struct Pool {
     symbols: Arc<Symbols>,
     sites: Arc<Sites>,
     tracker: Tracker,
+    /// The free memory of a new machine.
+    spare: usize,
     /// The packages that were built without their cgo.
     without_cgo: Vec<String>,
     idle: Mutex<Vec<Machine>>,
@@ -46,7 +48,7 @@ impl Pool {
 
     fn give_back(&self, machine: Machine) {
         // A program could notice that its memory is larger than it has asked for.
-        let has_grown = machine.memory().len() > self.symbols.data.len() + SPARE;
+        let has_grown = machine.memory().len() > self.symbols.data.len() + self.spare;
         let mut idle = lock(&self.idle);
         if !has_grown && idle.len() < IDLE_MAX {
             idle.push(machine);
@@ -87,10 +89,19 @@ impl Program {
         let sites = Arc::new(Sites::new());
         let unused = Machine::new(&linked, Host::new(Arc::new(no_symbols), sites.clone()))
             .map_err(|error| wasmtime::Error::msg(limits::of_machine(&error).message))?;
-        let data = &unused.memory()[..unused.memory().len().saturating_sub(SPARE)];
+
+        let spare = spare(module.get_export(LARGE).is_some());
+        let data = &unused.memory()[..unused.memory().len().saturating_sub(spare)];
         let symbols = Arc::new(Symbols::new(data.into(), own));
-        let pool =
-            Pool { linked, symbols, sites, tracker: Tracker::new(), without_cgo, idle: Mutex::default() };
+        let pool = Pool {
+            linked,
+            symbols,
+            sites,
+            tracker: Tracker::new(),
+            spare,
+            without_cgo,
+            idle: Mutex::default(),
+        };
         Ok(Self { pool: Arc::new(pool), images: Mutex::default() })
     }
 

@@ -3,9 +3,14 @@
 /// The most memory that a program can have.
 pub(super) const SIZE_MAX: usize = 256 << 20;
 
-/// The free memory with which a program starts. Few need more, which matters because a memory cannot shrink
-/// for its next user.
-pub(super) const SPARE: usize = 12 << 20;
+/// What a server or its client exports, to get more [`spare`] memory.
+pub(super) const LARGE: &str = "large";
+
+/// Returns the free memory with which a program starts. Few need more, which matters because a memory cannot
+/// shrink for its next user.
+pub(super) const fn spare(is_large: bool) -> usize {
+    if is_large { 116 << 20 } else { 12 << 20 }
+}
 
 fn range(address: u64, length: u64) -> Option<std::ops::Range<usize>> {
     Some(address.try_into().ok()?..address.checked_add(length)?.try_into().ok()?)

@@ -7,7 +7,7 @@ use seaworthy_program::Site;
 use std::sync::{Arc, OnceLock};
 
 /// The table has 2 to the power of this many slots. A stack without a free slot is walked at each visit.
-const SLOT_BITS: u32 = 13;
+const SLOT_BITS: u32 = 15;
 const SLOTS_OF_A_STACK: usize = 32;
 
 /// The kinds of stall points, by the numbers that the program uses.

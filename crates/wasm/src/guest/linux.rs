@@ -4,7 +4,8 @@
 //! packages that would need assembly, keep their own files.
 
 use super::toolchain::{Busy, Platform};
-use super::{Build, HOST, Package};
+use super::whole::{PROCESS, SERVER};
+use super::{Build, GENERATED, HOST, Package};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
@@ -90,7 +91,9 @@ fn keeps_its_files(linux: &Package, given: &Package) -> bool {
 
     // An adapter may be written for `wasip1` only.
     let is_adapter = |package| imports(package, |path| path.starts_with("seaworthy/"));
-    linux.import_path == HOST || linux.go_files.is_empty() || is_adapter(given) && !is_adapter(linux)
+    [HOST, PROCESS].contains(&&*linux.import_path)
+        || linux.go_files.is_empty()
+        || is_adapter(given) && !is_adapter(linux)
 }
 
 impl Build<'_> {
@@ -104,7 +107,9 @@ impl Build<'_> {
             self.with_cgo.retain(|one| !one.standard && !one.cgo_files.is_empty());
         }
 
-        let differs = |choice: &&Choice| choice.given.go_files != choice.wanted.go_files;
+        let server = self.server.clone();
+        let is_server = |package: &Package| server.as_ref() == Some(&package.import_path);
+        let differs = |it: &&Choice| it.given.go_files != it.wanted.go_files || is_server(&it.wanted);
 
         // No overlay may change the module cache. And in a workspace, Go would write the absolute path of a
         // replacement into the program.
@@ -123,8 +128,14 @@ impl Build<'_> {
 
         for Choice { given, wanted } in choices.values() {
             let below = wanted.dir.strip_prefix(&wanted.module.dir).ok();
-            match roots.get(&wanted.module.path).zip(below) {
-                Some((root, below)) => self.place(given, wanted, &root.join(below))?,
+            let moved = roots.get(&wanted.module.path).zip(below).map(|(root, below)| root.join(below));
+            if is_server(wanted) {
+                let path = moved.as_ref().unwrap_or(&wanted.dir).join(GENERATED);
+                self.write(&path, &format!("package main\nimport _ \"{SERVER}\"\n"))?;
+            }
+
+            match moved {
+                Some(directory) => self.place(given, wanted, &directory)?,
                 None if given.go_files != wanted.go_files => self.place(given, wanted, &wanted.dir)?,
                 None if given.import_path == "runtime" => self.hide_system(given)?,
                 None => {}
@@ -138,6 +149,7 @@ impl Build<'_> {
     fn choose(&self, target: &str, busy: Busy<'_>) -> Result<BTreeMap<String, Choice>, String> {
         let mut choices = BTreeMap::new();
         let mut missing = vec![target.to_string()];
+        missing.extend(self.server.is_some().then(|| SERVER.to_string()));
         let mut requested = BTreeSet::new();
 
         // Other files may have other imports.

@@ -10,6 +10,7 @@ mod modules;
 #[cfg(test)]
 mod tests;
 mod toolchain;
+pub(crate) mod whole;
 
 pub(crate) use linux::original_name;
 pub(crate) use modules::MODULE;
@@ -59,6 +60,17 @@ pub(crate) struct Guest {
     pub(crate) has_adapter: bool,
     /// The packages that have lost their files with cgo, and compile without them.
     pub(crate) without_cgo: Vec<String>,
+    /// The version of a server's module. It is empty for other programs, and for the user's own module.
+    pub(crate) version: String,
+}
+
+/// What a build takes over from the last one.
+struct Previous<'a> {
+    /// The program's file in the cache.
+    name: &'a str,
+    record: Record,
+    /// The packages of [`Record::further`].
+    further: Vec<Package>,
 }
 
 /// A package, as `go list` describes it.
@@ -135,6 +147,8 @@ struct Build<'a> {
     with_cgo: Vec<Package>,
     /// One of the tags in [`BOLT_STORES`], or empty.
     bolt_tag: &'static str,
+    /// The import path of the main package, if it is a server.
+    server: Option<String>,
 }
 
 impl<'a> Build<'a> {
@@ -156,6 +170,7 @@ impl<'a> Build<'a> {
             copies: 0,
             with_cgo: Vec::new(),
             bolt_tag: "",
+            server: None,
         };
         build.add(modules)?;
         Ok(build)
@@ -264,6 +279,51 @@ impl<'a> Build<'a> {
         self.add(vec![(path, text)]).map(|()| target)
     }
 
+    /// Reads the record of the program `name`, and adapts the standard library.
+    fn begin<'n>(&mut self, name: &'n str, busy: Busy<'_>) -> Result<Previous<'n>, String> {
+        let record = Record::read(self.cache, name);
+        // Go lists faster before the overlay covers its standard library.
+        let further = self.list_all(Platform::Linux, &[], &record.further, busy).unwrap_or_default();
+
+        let runtime = crate::overlay::files(&self.go.environment.goroot);
+        self.add(runtime.map_err(|why| format!("{why}\n{}", toolchain::INSTALL))?)?;
+        Ok(Previous { name, record, further })
+    }
+
+    /// Builds the main package `target`, unless no input has changed. The result has no own code yet.
+    fn finish(
+        mut self,
+        target: &str,
+        Previous { name, mut record, further }: Previous<'_>,
+        surveyed: &[&Package],
+        is_lab: bool,
+        busy: Busy<'_>,
+    ) -> Result<Guest, String> {
+        let listed: Vec<_> = surveyed.iter().copied().chain(&further).collect();
+        let inputs = [self.settings_digest(), self.files_digest(&listed)];
+        let wasm = if let Some(wasm) = record.program(self.cache, name, &inputs) {
+            wasm
+        } else {
+            let used = self.use_linux_files(target, busy)?;
+            let wasm = self.compile(target, name, is_lab, busy)?;
+
+            // The user may have saved a file during the build.
+            let is_complete =
+                inputs::unlisted(&used, &listed).is_empty() && self.files_digest(&listed) == inputs[1];
+            record = Record {
+                inputs: is_complete.then_some(inputs),
+                further: inputs::unlisted(&used, surveyed),
+                without_cgo: self.with_cgo.into_iter().map(|one| one.import_path).collect(),
+                checksum: crc32c::crc32c(&wasm),
+            };
+            record.store(self.cache, name)?;
+            wasm
+        };
+
+        let without_cgo = record.without_cgo;
+        Ok(Guest { wasm, without_cgo, own: Vec::new(), has_adapter: true, version: String::new() })
+    }
+
     /// Returns the program. The cache has the previous one as `name`, which Go reuses if it is up to date.
     fn compile(&self, target: &str, name: &str, is_lab: bool, busy: Busy<'_>) -> Result<Vec<u8>, String> {
         let unusable = |error: io::Error| self.cache.unusable(&error);
@@ -299,8 +359,6 @@ pub(crate) fn build(
 ) -> Result<Guest, String> {
     let mut build = Build::new(directory, cache, busy)?;
     let environment = &build.go.environment;
-    let runtime =
-        crate::overlay::files(&environment.goroot).map_err(|why| format!("{why}\n{}", toolchain::INSTALL))?;
     let (imported, package) = build.survey(busy)?;
     let has_adapter = lab.is_some() || has_adapter(&imported);
     if !has_adapter {
@@ -322,35 +380,14 @@ pub(crate) fn build(
         build.bolt_tag = build.find_bolt(&imported, busy)?;
     }
 
-    let mut record = Record::read(cache, name);
-    // Go lists faster before the overlay covers its standard library.
-    let further = build.list_all(Platform::Linux, &[], &record.further, busy).unwrap_or_default();
-    build.add(runtime)?;
+    let previous = build.begin(name, busy)?;
     if let Some(solution) = lab {
         build.add(solution.overlay(&build.directory, (&package.name, &package.import_path))?)?;
     }
     let target = build.generate(&package, has_adapter)?;
 
-    let listed: Vec<_> = imported.iter().chain([&package]).chain(&further).collect();
-    let inputs = [build.settings_digest(), build.files_digest(&listed)];
-    let wasm = if let Some(wasm) = record.program(cache, name, &inputs) {
-        wasm
-    } else {
-        let used = build.use_linux_files(target, busy)?;
-        let wasm = build.compile(target, name, lab.is_some(), busy)?;
-
-        // The user may have saved a file during the build.
-        let is_complete =
-            inputs::unlisted(&used, &listed).is_empty() && build.files_digest(&listed) == inputs[1];
-        record = Record {
-            inputs: is_complete.then_some(inputs),
-            further: inputs::unlisted(&used, &listed[..=imported.len()]),
-            without_cgo: build.with_cgo.into_iter().map(|one| one.import_path).collect(),
-            checksum: crc32c::crc32c(&wasm),
-        };
-        record.store(cache, name)?;
-        wasm
-    };
+    let surveyed: Vec<_> = imported.iter().chain([&package]).collect();
+    let built = build.finish(target, previous, &surveyed, lab.is_some(), busy)?;
 
     // What the adapter's package imports may be the user's store.
     let is_direct = |one: &Package| {
@@ -361,6 +398,5 @@ pub(crate) fn build(
     let own = imported.iter().chain([&package]).filter(|_| has_adapter).filter(is_own).map(|one| &one.module);
     let own: BTreeSet<&str> =
         own.map(|module| &*module.path).filter(|path| *path != "seaworthy").chain([HASHICORP]).collect();
-    let without_cgo = record.without_cgo;
-    Ok(Guest { wasm, without_cgo, own: own.into_iter().map(String::from).collect(), has_adapter })
+    Ok(Guest { own: own.into_iter().map(String::from).collect(), has_adapter, ..built })
 }

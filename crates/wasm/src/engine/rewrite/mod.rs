@@ -4,7 +4,7 @@
 mod function;
 mod registers;
 
-use super::memory::{SIZE_MAX, SPARE};
+use super::memory::{LARGE, SIZE_MAX, spare};
 use super::{host, wasi};
 use function::Context;
 use wasm_encoder::reencode::{Reencode, RoundtripReencoder};
@@ -50,6 +50,7 @@ struct Survey<'a> {
     /// The index of the import `refuel`.
     refuel: Option<u32>,
     has_step: bool,
+    is_large: bool,
     bodies: Vec<FunctionBody<'a>>,
     /// The number of parameters of each type, and the type of each function.
     parameters: Vec<u32>,
@@ -93,7 +94,9 @@ fn survey<'a>(payloads: &[Payload<'a>]) -> Result<Survey<'a>, Error> {
             }
             Payload::GlobalSection(globals) => survey.globals = globals.count(),
             Payload::ExportSection(exports) => {
-                survey.has_step = exports.clone().into_iter().flatten().any(|export| export.name == "step");
+                let has = |name| exports.clone().into_iter().flatten().any(|export| export.name == name);
+                survey.has_step = has("step");
+                survey.is_large = has(LARGE);
             }
             Payload::CodeSectionEntry(body) => survey.bodies.push(body.clone()),
             _ => {}
@@ -127,11 +130,12 @@ fn rewrite(wasm: &[u8]) -> Result<Vec<u8>, Error> {
             }
             Payload::MemorySection(old) => {
                 let old = old.into_iter().next().ok_or("it has no memory")??;
-                let minimum = old.initial.saturating_add(SPARE as u64 >> 16);
+                let spare = spare(survey.is_large);
+                let minimum = old.initial.saturating_add(spare as u64 >> 16);
                 let maximum = SIZE_MAX as u64 >> 16;
                 if minimum > maximum {
                     return Err(
-                        format!("its variables need more than {} MiB", (SIZE_MAX - SPARE) >> 20).into()
+                        format!("its variables need more than {} MiB", (SIZE_MAX - spare) >> 20).into()
                     );
                 }
 

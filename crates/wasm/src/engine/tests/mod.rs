@@ -1,6 +1,7 @@
 //! Tests of the engine with the Go program in `tests/engine`, which is built once.
 
 mod deaths;
+mod launch;
 mod loops;
 mod stalls;
 mod steps;
