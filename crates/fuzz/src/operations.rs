@@ -98,8 +98,9 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
 /// runs go the other way, stop halfway, or return.
 pub(crate) fn add_upgrade(seed: u64, scenario: &mut Scenario) {
     let stream = &mut stream_for(seed, "upgrade");
-    let restart =
-        |nodes, version| Step::RestartWith(RestartWith { nodes, raft: None, version: Some(version) });
+    let restart = |nodes, version| {
+        Step::RestartWith(RestartWith { nodes, raft: None, settings: None, version: Some(version) })
+    };
     let old = Version::Previous;
     let new = Version::Current;
     let (first, second) = if stream.below(4) == 0 { (new, old) } else { (old, new) };
@@ -183,7 +184,12 @@ fn other_options(stream: &mut RandomStream, scenario: &mut Scenario) -> Groups {
     let turns = order.into_iter().map(|node| (node, change.clone())).chain(back);
 
     let restart = |(node, raft)| {
-        let restart = RestartWith { nodes: Target::node(node), raft: Some(Box::new(raft)), version: None };
+        let restart = RestartWith {
+            nodes: Target::node(node),
+            raft: Some(Box::new(raft)),
+            settings: None,
+            version: None,
+        };
         vec![Step::RestartWith(restart), write("options", node), pause(stream, 40)]
     };
     turns.map(restart).collect()

@@ -17,6 +17,8 @@ pub struct Abilities {
     pub has_sockets: bool,
     /// To run or copy it costs so much that searches make few runs.
     pub is_costly: bool,
+    /// Only its own clients see it. No record shows its terms, its log or its configuration.
+    pub is_opaque: bool,
     /// Any edit of its code can change the run of a seed, and the source lines in a capsule.
     pub is_sensitive_to_edits: bool,
     /// It sends calls that the simulator encodes, pairs with their replies and times out.

@@ -70,6 +70,7 @@ mod implementation;
 mod node;
 mod program;
 mod registry;
+mod server;
 mod tampering;
 #[doc(hidden)]
 pub mod transcript;
@@ -83,6 +84,8 @@ pub use implementation::Implementation;
 pub use node::Node;
 pub use program::{Program, Recognition, Setting};
 pub use registry::{find, register, registered};
+#[doc(hidden)]
+pub use server::{ClientOperation, ServerOffer};
 pub use tampering::Tampering;
 
 pub use raft_node::{

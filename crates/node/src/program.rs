@@ -1,6 +1,6 @@
 //! What a Raft that runs as a whole program declares besides its features.
 
-use crate::{Abilities, Declaration, Storage, TimeoutRange};
+use crate::{Abilities, Declaration, ServerOffer, Storage, TimeoutRange};
 pub use seaworthy_checker::record::Recognition;
 use seaworthy_checker::violation::Property;
 use std::borrow::Cow;
@@ -34,6 +34,8 @@ pub struct Program {
     /// Whether its timing is only a guess, so that the expectations of scenarios wait as long as a course's
     /// tester does.
     pub is_lab: bool,
+    /// What its client offers, if it is a whole server.
+    pub server: Option<ServerOffer>,
 }
 
 impl Program {
@@ -54,10 +56,11 @@ impl Program {
             can_stall: true,
             has_inferred_records: true,
             is_costly: true,
+            is_opaque: self.server.is_some(),
             is_sensitive_to_edits: true,
             has_sockets: self.has_sockets,
-            makes_calls: true,
-            needs_three_voters: true,
+            makes_calls: self.server.is_none(),
+            needs_three_voters: self.server.is_none(),
             owns_bugs: true,
             owns_state_machine: true,
             owns_timers: true,
@@ -77,6 +80,13 @@ impl Program {
 }
 
 impl Declaration {
+    /// Returns what the client of an [opaque](Abilities::is_opaque) node offers.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn server(&self) -> Option<&ServerOffer> {
+        self.program.as_ref()?.server.as_ref()
+    }
+
     /// Returns the [real parts](Program::real_parts) of a program that also has stand-ins.
     #[must_use]
     pub fn real_parts(&self) -> Option<&str> {

@@ -95,7 +95,7 @@ pub(super) const fn of_step(step: &Step) -> &'static [FaultKind] {
         | Step::Elect(_)
         | Step::Pin(Pin::ElectionTimeout(_)) => &[Clocks],
         Step::Change(_) | Step::LeaveJoint(_) => &[Membership],
-        Step::Redirect(_) | Step::HandOver(_) => &[Operations],
+        Step::Redirect(_) | Step::HandOver(_) | Step::Administer(_) => &[Operations],
         Step::RestartWith(_) => &[Operations, Crashes],
         // Among other faults, the wiped node may return while the cluster still relies on its data.
         Step::Replace(_) => &[Operations, Membership, DataLoss, Crashes],

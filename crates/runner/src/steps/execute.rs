@@ -37,6 +37,7 @@ impl Executor<'_> {
             Step::StartClients(set) => self.request_clients(step, set, || Request::Start),
             Step::StopClients(set) => self.request_clients(step, set, || Request::Stop),
             Step::AwaitClients(awaited) => self.await_clients(awaited),
+            Step::Administer(_) => Err(self.driver.impossible("only a whole server has such operations")),
 
             // links.rs
             Step::Isolate(isolate) => {

@@ -172,6 +172,8 @@ steps! {
         "stop_clients" StopClients(ClientSet);
         /// Waits until clients have finished all their operations.
         "await_clients" AwaitClients(AwaitClients);
+        /// Runs an administrative operation of a whole server.
+        "administer" Administer(Administer);
     }
     Links "Links" {
         /// Cuts all links from and to nodes.
@@ -233,10 +235,11 @@ steps! {
         /// Starts crashed nodes from their durable state.
         "restart" Restart(Nodes);
         /// Shuts nodes down cleanly: pending writes become durable first. See also `transfer_on_shutdown`.
+        /// A whole server gets SIGTERM, and is killed if it still runs after 30s.
         "shutdown" Shutdown(Nodes);
         /// Crashes nodes and restarts them at once. Nodes that have crashed only start.
         "reboot" Reboot(Nodes);
-        /// Restarts nodes with other options or another version.
+        /// Restarts nodes with other options, other settings or another version.
         "restart_with" RestartWith(RestartWith);
         /// Pauses nodes: messages to them wait, and their timers fire late.
         "pause" Pause(Nodes);

@@ -2,7 +2,8 @@
 
 use crate::answer::Answer;
 use crate::check::Checker;
-use crate::defaults::{is_leader, is_within_default, leader, within_default};
+use crate::defaults::{is_leader, is_within_default, is_yes, leader, within_default, yes};
+use crate::name::Name;
 use crate::raft::RaftChange;
 use crate::shorthand::shorthand;
 use crate::steps::links::or_target;
@@ -11,6 +12,7 @@ use crate::target::Target;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::Span;
+use std::collections::BTreeMap;
 
 /// A version of the implementation under test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -23,7 +25,8 @@ pub enum Version {
 }
 
 /// Restarts nodes with other options or another version, on the disk that they have. A node that is up
-/// crashes first. At least one of `raft` and `version` is required; the other stays as it is.
+/// crashes first; a whole server shuts down. At least one of `raft`, `settings` and `version` is required;
+/// the others stay as they are.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RestartWith {
@@ -32,14 +35,19 @@ pub struct RestartWith {
     /// The options that differ from those that the node began with. `{}` returns to those.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub raft: Option<Box<RaftChange>>,
+    /// The settings of a whole program that differ from those in `program`. `{}` returns to those.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("examples" = [{"pipelining": "off"}]))]
+    pub settings: Option<BTreeMap<String, String>>,
     /// The version: `previous` or `current`. Without `--previous`, the scenario is skipped.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub version: Option<Version>,
 }
 
 on_nodes!(RestartWith, nodes, |restart, c| {
-    c.wrong_if(restart.raft.is_none() && restart.version.is_none(), || {
-        "this changes nothing: expected `raft` or `version`\n`reboot` restarts a node as it is".to_owned()
+    c.wrong_if(restart.raft.is_none() && restart.settings.is_none() && restart.version.is_none(), || {
+        "this changes nothing: expected `raft`, `settings` or `version`\n`reboot` restarts a node as it is"
+            .to_owned()
     });
     let named = restart.nodes.literal();
     let found = c.found();
@@ -170,6 +178,39 @@ impl StepValue for Redirect {
         vec![&mut self.from, &mut self.to, &mut self.reaches]
     }
 }
+
+/// Runs an administrative operation that the client of a whole server offers. After `remove`, a node need not
+/// serve and may exit. `join` takes a node that is no member, and starts it with an empty disk.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Administer {
+    /// The name of the operation.
+    pub operation: Name,
+    /// The node to ask, or the one that joins or is removed. Must be one node.
+    pub node: Target,
+    /// How long it may take. Default 5s.
+    #[serde(default = "within_default", skip_serializing_if = "is_within_default")]
+    pub within: Span,
+    /// Whether the scenario waits for the result. `join` and `remove` always wait. Default true.
+    #[serde(default = "yes", skip_serializing_if = "is_yes")]
+    pub wait: bool,
+    /// Whether a scenario that waits goes on after an error or a timeout. Default false: it fails.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub may_fail: bool,
+}
+
+impl Administer {
+    /// Returns an operation that must succeed.
+    #[must_use]
+    pub fn of(operation: Name, node: Target) -> Self {
+        Self { operation, node, within: within_default(), wait: true, may_fail: false }
+    }
+}
+
+on_nodes!(Administer, node, |administer, c| {
+    c.under("node", |c| c.only_one(&administer.node));
+    c.under("within", |c| c.time(administer.within));
+});
 
 fn one_node(c: &mut Checker, key: &str, target: &Target) {
     c.target_at(key, target);

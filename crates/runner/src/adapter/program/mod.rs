@@ -24,6 +24,7 @@ mod machine;
 mod methods;
 mod process;
 mod requests;
+mod server;
 mod sockets;
 #[cfg(test)]
 mod tests;
@@ -37,6 +38,7 @@ pub(crate) use kind::ProgramKind;
 pub use process::ProgramProcess;
 #[cfg(doc)]
 use seaworthy_program::Module;
+pub use server::{Launch, Launcher, Placement, Server, server_implementation};
 pub use sockets::Segment;
 
 use seaworthy_checker::inference::cluster::ClusterInference;

@@ -63,6 +63,7 @@ const STEPS: &[(&str, &str)] = &[
     ("restart_with", "{ \"nodes\": 1, \"raft\": { \"pre_vote\": true } }"),
     ("hand_over", "\"followers\""),
     ("replace", "2"),
+    ("administer", "{ \"operation\": \"compact\", \"node\": 0 }"),
     ("force_new_cluster", "0"),
     ("fail_read", "1"),
     ("lose_file", "{ \"nodes\": \"crashed\", \"file\": \"snapshot\" }"),

@@ -1,0 +1,96 @@
+//! What a whole server declares, which only its clients see.
+
+/// The clusters that a server forms, and what its client can do.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ServerOffer {
+    /// The numbers of nodes that the search uses. The first is the default.
+    pub sizes: Vec<u16>,
+    /// The operations of its client.
+    pub operations: Vec<ClientOperation>,
+    /// The names that the step `administer` takes, in order.
+    pub administration: Vec<String>,
+}
+
+impl ServerOffer {
+    /// The administrative operation that adds a node to the cluster.
+    pub const JOIN: &str = "join";
+
+    /// The administrative operation that removes a node from the cluster.
+    pub const REMOVE: &str = "remove";
+
+    /// Returns whether the client has an operation.
+    #[must_use]
+    pub fn offers(&self, operation: ClientOperation) -> bool {
+        self.operations.contains(&operation)
+    }
+
+    /// Returns whether the client has an administrative operation.
+    #[must_use]
+    pub fn administers(&self, name: &str) -> bool {
+        self.administration.iter().any(|own| own == name)
+    }
+
+    /// Returns whether the server is a log. Otherwise it is a key-value store.
+    #[must_use]
+    pub fn is_log(&self) -> bool {
+        self.offers(ClientOperation::Append)
+    }
+}
+
+/// An operation of a server's client. `Client` in `go/client/client.go` explains them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ClientOperation {
+    /// Prepares a new cluster.
+    Setup,
+    /// Sets the value of a key.
+    Put,
+    /// Reads the value of a key.
+    Get,
+    /// Sets the value of a key if it is the expected one.
+    CompareAndSwap,
+    /// Removes a key.
+    Delete,
+    /// Adds a value to the log.
+    Append,
+    /// Reads a position of the log.
+    Read,
+    /// Follows all changes.
+    Watch,
+    /// Reads the state of one replica.
+    State,
+    /// Asks a node whether it leads.
+    Leader,
+}
+
+impl ClientOperation {
+    /// Every operation.
+    pub const ALL: [Self; 10] = [
+        Self::Setup,
+        Self::Put,
+        Self::Get,
+        Self::CompareAndSwap,
+        Self::Delete,
+        Self::Append,
+        Self::Read,
+        Self::Watch,
+        Self::State,
+        Self::Leader,
+    ];
+
+    /// Returns the name of its field in Go.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Setup => "Setup",
+            Self::Put => "Put",
+            Self::Get => "Get",
+            Self::CompareAndSwap => "CompareAndSwap",
+            Self::Delete => "Delete",
+            Self::Append => "Append",
+            Self::Read => "Read",
+            Self::Watch => "Watch",
+            Self::State => "State",
+            Self::Leader => "Leader",
+        }
+    }
+}

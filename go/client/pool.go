@@ -1,0 +1,56 @@
+package client
+
+import "context"
+
+// A route says what a connection is for. A watch has its own, which the errors of other operations do not replace.
+type route struct {
+	node       int
+	isForWatch bool
+}
+
+type connection[C any] struct {
+	value C
+	// users is the number of operations in progress on it.
+	users int
+}
+
+// A pool has the connections that new operations use.
+type pool[C any] struct {
+	client *Client[C]
+	open   map[route]*connection[C]
+}
+
+// take returns the connection of a route, and connects if there is none.
+func (p *pool[C]) take(ctx context.Context, to route) (*connection[C], error) {
+	taken := p.open[to]
+	if taken == nil {
+		value, err := p.client.Connect(ctx, nodeAt(to.node))
+		if err != nil {
+			return nil, err
+		}
+
+		taken = &connection[C]{value: value}
+		// Another operation may have connected meanwhile.
+		if p.open[to] == nil {
+			p.open[to] = taken
+		}
+	}
+
+	taken.users++
+	return taken, nil
+}
+
+// release ends a use of a connection. The last user closes one that is replaced.
+func (p *pool[C]) release(to route, taken *connection[C], hasFailed bool) {
+	taken.users--
+	if p.client.Close == nil {
+		return
+	}
+
+	if hasFailed && p.open[to] == taken {
+		delete(p.open, to)
+	}
+	if taken.users == 0 && p.open[to] != taken {
+		p.client.Close(taken.value)
+	}
+}

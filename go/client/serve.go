@@ -1,0 +1,194 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"seaworthy/internal/process"
+	"seaworthy/internal/wire"
+)
+
+// The kinds of frame. The simulator's file server/frames.rs has their fields.
+const (
+	toDescribe = 0
+	toFounders = 14
+	toTask     = 15
+
+	fromDescription = 0
+	fromResult      = 14
+	fromEvent       = 15
+	fromAssertion   = 16
+)
+
+// How a task ends.
+const (
+	succeeded = iota
+	hadNoEffect
+	isUnknown
+)
+
+// No lock guards the variables of this package: goroutines switch only where they block.
+var (
+	isRegistered bool
+	founders     []Node
+)
+
+// A task is an operation that the simulator asks for.
+type task struct {
+	number int
+	// operation is a field of Client, or the name of an administrative operation.
+	operation            string
+	node                 int
+	limit                time.Duration
+	key, expected, value string
+	// numbers has the positions to read, or the node that joins or is removed.
+	numbers []int
+}
+
+type result struct {
+	values      []string
+	position    uint64
+	hasPosition bool
+}
+
+// resultKey finds the result of a task in its context.
+type resultKey struct{}
+
+func (r *result) add(value string, err error) error {
+	r.values = append(r.values, value)
+	return err
+}
+
+func nodeAt(index int) Node {
+	id := index + 1
+	return Node{Index: index, ID: id, Host: "node" + strconv.Itoa(index), IP: fmt.Sprintf("10.0.%d.%d", id>>8, id&0xff)}
+}
+
+func serve[C any](c Client[C]) {
+	connections := &pool[C]{client: &c, open: map[route]*connection[C]{}}
+	process.Handle(func(kind int, r *wire.Reader) {
+		switch kind {
+		case toDescribe:
+			c.describe()
+		case toFounders:
+			for _, index := range r.Numbers() {
+				founders = append(founders, nodeAt(index))
+			}
+		case toTask:
+			t := task{r.Number(), r.Text(), r.Number(), time.Duration(r.Number()), r.Text(), r.Text(), r.Text(), r.Numbers()}
+			go c.run(t, connections)
+		}
+	})
+}
+
+func (c *Client[C]) describe() {
+	fields := map[string]bool{
+		"Setup": c.Setup != nil, "Put": c.Put != nil, "Get": c.Get != nil, "CompareAndSwap": c.CompareAndSwap != nil,
+		"Delete": c.Delete != nil, "Append": c.Append != nil, "Read": c.Read != nil, "Watch": c.Watch != nil,
+		"State": c.State != nil, "Leader": c.Leader != nil, "Join": c.Join != nil, "Remove": c.Remove != nil,
+		"StaleReads": c.StaleReads, "Consecutive": c.Consecutive,
+	}
+	maps.DeleteFunc(fields, func(_ string, isSet bool) bool { return !isSet })
+
+	set, administration := slices.Sorted(maps.Keys(fields)), slices.Sorted(maps.Keys(c.Administer))
+	process.Emit(process.Frame(fromDescription, 2).Texts(set).Texts(administration))
+}
+
+// run executes a task, and reports its result.
+func (c *Client[C]) run(t task, connections *pool[C]) {
+	var r result
+	ctx, cancel := context.WithTimeout(context.WithValue(context.Background(), resultKey{}, &r), t.limit)
+	defer cancel()
+
+	to := route{node: t.node, isForWatch: t.operation == "Watch"}
+	connection, err := connections.take(ctx, to)
+	if err != nil {
+		reportResult(t, hadNoEffect, result{values: []string{"connect: " + err.Error()}})
+		return
+	}
+
+	status := succeeded
+	if err := c.execute(ctx, connection.value, t, &r); err != nil {
+		status, r = isUnknown, result{values: []string{err.Error()}}
+		if errors.Is(err, ErrNoEffect) {
+			status = hadNoEffect
+		}
+	}
+	reportResult(t, status, r)
+	connections.release(to, connection, status == isUnknown)
+}
+
+func (c *Client[C]) execute(ctx context.Context, to C, t task, r *result) error {
+	switch t.operation {
+	case "Setup":
+		return c.Setup(ctx, to)
+	case "Put":
+		return c.Put(ctx, to, t.key, t.value)
+	case "Get":
+		return r.add(c.Get(ctx, to, t.key))
+	case "CompareAndSwap":
+		return r.add(c.CompareAndSwap(ctx, to, t.key, t.expected, t.value))
+	case "Delete":
+		return c.Delete(ctx, to, t.key)
+
+	case "Append":
+		position, err := c.Append(ctx, to, t.value)
+		r.position, r.hasPosition = position, true
+		return err
+	case "Read":
+		return c.read(to, t, r)
+	case "Watch":
+		return c.watch(to, t)
+
+	case "State":
+		return r.add(c.State(ctx, to))
+	case "Leader":
+		leads, err := c.Leader(ctx, to)
+		return r.add(strconv.FormatBool(leads), err)
+	case "join":
+		return c.Join(ctx, to, nodeAt(t.numbers[0]))
+	case "remove":
+		return c.Remove(ctx, to, nodeAt(t.numbers[0]))
+	}
+	return c.Administer[t.operation](ctx, to)
+}
+
+// read reads the positions of a task, each with the whole time limit.
+func (c *Client[C]) read(to C, t task, r *result) error {
+	for _, position := range t.numbers {
+		ctx, cancel := context.WithTimeout(context.Background(), t.limit)
+		err := r.add(c.Read(ctx, to, uint64(position)))
+		cancel()
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *Client[C]) watch(to C, t task) error {
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+
+	return c.Watch(ctx, to, func(event Event) {
+		process.Emit(process.Frame(fromEvent, 4).Number(t.number).Number(int(event.Position)).Text(event.Key).Text(event.Value))
+	})
+}
+
+func reportResult(t task, status int, r result) {
+	frame := process.Frame(fromResult, 4).Number(t.number).Number(status).Texts(r.values)
+	if r.hasPosition {
+		process.Emit(frame.Number(int(r.position)))
+	} else {
+		process.Emit(frame.None())
+	}
+}
+
+func reportAssertion(name, details string) {
+	process.Emit(process.Frame(fromAssertion, 2).Text(name).Text(details))
+}
