@@ -215,6 +215,7 @@ fn describe(directive: &Directive) -> String {
         Directive::RepeatAllowed { follower } => format!("data may be sent to node {follower} again"),
         Directive::StepEnded { step, result } => format!("{step} {}", step_result(*result)),
         Directive::Checked(property) => format!("{property} is checked"),
+        Directive::CompareReplicas(_) => "the replicas are compared".to_string(),
         Directive::Found(violation) => violation.first_line(),
         Directive::Noted(note) => format!("note: {}", note.first_line()),
         Directive::End { .. } => "the checks end".to_string(),

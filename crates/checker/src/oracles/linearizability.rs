@@ -20,7 +20,7 @@
 use super::Violations;
 use super::call_order::CallOrder;
 use crate::linear::{self, BUDGET_DEFAULT, History, Model, Verdict, check_with_certificate};
-use crate::record::{Action, Bytes, Directive, Effect, Hash64, Note, Outcome, ReadKind, Record};
+use crate::record::{Action, Bytes, Directive, Effect, Hash64, Note, Outcome, ReadKind, Recognition, Record};
 use crate::violation::{Facts, Property};
 use core::hash::{Hash, Hasher};
 use sim_core::Stamp;
@@ -45,6 +45,8 @@ pub struct Linearizability {
     backup: Option<Arc<Self>>,
     /// The number of calls that recoveries have removed from the history.
     earlier_calls: u64,
+    /// Whether the nodes are opaque, so that `positions` are at best a guess at the order.
+    is_opaque: bool,
 }
 
 fn value(bytes: &Bytes) -> linear::Value {
@@ -90,6 +92,7 @@ impl Hash for Linearizability {
             order,
             backup,
             earlier_calls: _,
+            is_opaque: _,
         } = self;
         (positions, commands, local_readers, invalid_history, order, backup).hash(state);
         let operations = history.operations();
@@ -169,6 +172,9 @@ impl Linearizability {
     #[cold]
     pub(super) fn follow(&mut self, directive: &Directive) {
         match directive {
+            Directive::Rules(_) => {
+                self.is_opaque = directive.recognition().is_some_and(Recognition::is_opaque)
+            }
             Directive::Backup => {
                 self.backup = None;
                 self.backup = Some(Arc::new(self.clone()));
@@ -200,6 +206,7 @@ impl Linearizability {
         self.earlier_calls = old.calls().saturating_sub(self.calls());
         self.local_readers = old.local_readers;
         self.backup = old.backup;
+        self.is_opaque = old.is_opaque;
     }
 
     /// Returns the highest index up to `end` of a write that its client knows to be done, or 0.
@@ -223,7 +230,8 @@ impl Linearizability {
         }
 
         let checked = check_with_certificate(&self.history, &Model::kv(), &self.positions, BUDGET_DEFAULT);
-        let applied = checked.refused.map(|refused| refused.render(&self.history, &self.positions));
+        let refused = checked.refused.filter(|_| !self.is_opaque);
+        let applied = refused.map(|refused| refused.render(&self.history, &self.positions));
         let facts = match checked.verdict {
             Verdict::Linearizable => return,
             Verdict::Violation(explanation) => {

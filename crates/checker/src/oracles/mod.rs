@@ -58,6 +58,7 @@ mod monotonic_durable_term;
 mod needs;
 mod no_panic;
 mod no_truncation_below_commit;
+mod outside;
 #[cfg(test)]
 mod random_history;
 mod read_safety;
@@ -166,6 +167,11 @@ thesis §6.3).";
                 "A leader sends entries or snapshot chunks again only after a rejection or a timeout.";
             InFlightLimit, "in_flight_limit", [],
                 "A leader keeps its limits for unacknowledged messages and bytes.";
+            StreamConsistency, "stream_consistency", [],
+                "The clients of a server see one sequence of revisions or log entries, without loss, gaps or \
+steps back.";
+            ReplicaConsistency, "replica_consistency", [],
+                "The replicas of a server are equal once the cluster is quiet.";
         }
     };
 }

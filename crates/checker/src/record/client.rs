@@ -139,6 +139,7 @@ pub struct Return {
     /// The result.
     pub outcome: Outcome,
     /// The log index at which the call took effect, or whose state was read. `None` if it is unknown.
+    /// For an opaque server, it is the revision of the whole store.
     pub index: Option<u64>,
 }
 
@@ -169,7 +170,7 @@ pub enum Outcome {
     },
 }
 
-fn value(bytes: Option<&Bytes>, digest: &mut Digest) {
+pub(super) fn value(bytes: Option<&Bytes>, digest: &mut Digest) {
     digest.word(u64::from(bytes.is_some()));
     digest.bytes(bytes.map_or(&[], |bytes| &bytes.0));
 }

@@ -108,6 +108,8 @@ pub enum Directive {
     },
     /// The runner has checked a property that no oracle checks.
     Checked(Property),
+    /// The cluster is quiet, so the last states that clients have read from these nodes must be equal.
+    CompareReplicas(Vec<ProcessId>),
     /// The run is over. This is its last record.
     End {
         /// The violation that the runner has found itself: in a step, the liveness check or a drill.
@@ -239,6 +241,13 @@ impl Directive {
             _ => None,
         }
     }
+
+    /// Returns what is known about the nodes, if these are the rules of whole programs.
+    #[must_use]
+    pub fn recognition(&self) -> Option<&Recognition> {
+        let Self::Rules(nodes) = self else { return None };
+        nodes.iter().find_map(|rules| rules.program.as_ref())
+    }
 }
 
 impl From<Directive> for Note {
@@ -332,6 +341,12 @@ impl Encode for Directive {
                 result.encode(digest);
             }
             Self::Checked(property) => digest.pair(5, *property as u64),
+            Self::CompareReplicas(nodes) => {
+                digest.pair(26, nodes.len() as u64);
+                for node in nodes {
+                    digest.word(node.0.into());
+                }
+            }
             Self::End { failure: None } => digest.word(6),
             Self::End { failure: Some(violation) } => {
                 digest.pair(

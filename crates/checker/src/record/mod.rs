@@ -7,8 +7,10 @@ mod client;
 mod directive;
 mod facts;
 mod kind_name;
+mod log_line;
 mod members;
 mod note;
+mod outside;
 mod program;
 mod step_result;
 pub mod timers;
@@ -18,8 +20,10 @@ pub use client::{Action, Bytes, Call, Outcome, ReadKind, Return};
 pub use directive::{Cause, Damage, Directive, InitialDisk, NodeRules};
 pub use facts::{MESSAGE_KINDS, MessageFacts, Reply, STANDARD_KINDS};
 pub use kind_name::KindName;
+pub use log_line::LogLine;
 pub use members::Members;
 pub use note::{Effect, Note, Refusal, SnapshotFacts};
+pub use outside::{Answer, ClientNote, Request, Stream, StreamEntry};
 pub use program::{
     FileAction, FileOperation, Frame, ProgramNote, Recognition, Site, Stall, Thread, Unsynced,
     UnsyncedOperation,

@@ -1,6 +1,6 @@
 //! The records of a node that is a whole program, with its own threads and storage.
 
-use crate::record::Hash64;
+use crate::record::{ClientNote, Hash64};
 use crate::violation::Property;
 pub use seaworthy_program::{Frame, Site, Stall, Thread};
 use serde::{Deserialize, Serialize};
@@ -37,6 +37,8 @@ pub enum ProgramNote {
     FileFailed(FileOperation),
     /// The node starts, and its crash has lost or torn some of these operations.
     Unsynced(Vec<UnsyncedOperation>),
+    /// What a client of an opaque server does or sees.
+    Client(ClientNote),
 }
 
 /// A storage operation on a file or a directory of a program.
@@ -115,6 +117,21 @@ pub struct Recognition {
     pub unchecked: Vec<(Vec<Property>, String)>,
 }
 
+impl Recognition {
+    /// Describes a server that only its clients see. `recognised` says what the client offers.
+    #[must_use]
+    pub fn opaque(recognised: Vec<String>) -> Self {
+        let inner = Property::ALL.iter().copied().filter(|property| property.is_inner()).collect();
+        Self { recognised, unchecked: vec![(inner, "only clients see the servers".to_string())] }
+    }
+
+    /// Returns whether only clients see the program, so that not even its elections are checked.
+    #[must_use]
+    pub fn is_opaque(&self) -> bool {
+        self.unchecked.iter().any(|(properties, _)| properties.contains(&Property::ElectionSafety))
+    }
+}
+
 /// Leaves out positions in the source code, which change with every edit.
 impl Encode for ProgramNote {
     fn encode(&self, digest: &mut Digest) {
@@ -130,6 +147,10 @@ impl Encode for ProgramNote {
             Self::Continued(_) => digest.word(4),
             Self::Stack(_) => digest.word(5),
             Self::Threads(_) => digest.word(6),
+            Self::Client(note) => {
+                digest.word(20);
+                note.encode(digest);
+            }
 
             Self::File(operation) => {
                 digest.pair(7, operation.number);

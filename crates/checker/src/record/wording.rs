@@ -3,7 +3,9 @@
 #[doc(hidden)]
 pub use crate::compat::death;
 
-use crate::record::{Action, Bytes, Call, MESSAGE_KINDS, MessageFacts, Outcome, ReadKind, Reply};
+use crate::record::{
+    Action, Answer, Bytes, Call, MESSAGE_KINDS, MessageFacts, Outcome, ReadKind, Reply, Request,
+};
 use crate::violation::node_list;
 use crate::violation::old_texts;
 use seaworthy_text::{inert, quoted, short};
@@ -270,6 +272,53 @@ fn value(bytes: Option<&Bytes>, ascii: bool) -> String {
         None => "nothing".to_string(),
         Some((_, Ok(text))) => quoted(text, ascii),
         Some((bytes, Err(_))) => format!("\"{}\"", bytes.to_string().replace('"', "\\\"")),
+    }
+}
+
+/// Describes an entry of a stream: `"a"` in the log, `"k" = "a"` or `delete "k"`.
+#[must_use]
+pub fn change(key: &Bytes, new: Option<&Bytes>, ascii: bool) -> String {
+    let text = |bytes| short(&value(bytes, ascii)).replace('…', "...");
+    match new {
+        _ if key.0.is_empty() => text(new),
+        Some(_) => format!("{} = {}", text(Some(key)), text(new)),
+        None => format!("delete {}", text(Some(key))),
+    }
+}
+
+impl Request {
+    /// Describes the request, such as `append "1" to the log`. With `ascii`, escapes all other characters.
+    #[must_use]
+    pub fn describe(&self, ascii: bool) -> String {
+        match self {
+            Self::Append(new) => format!("append {} to the log", value(Some(new), ascii)),
+            Self::ReadLog { from, .. } => format!("read the log from position {from}"),
+            Self::Administer(name) => format!("run {}", quoted(name, ascii)),
+            Self::Leader => "name the leader".to_string(),
+            Self::State => "read the replica".to_string(),
+            Self::Check => "run the assertions".to_string(),
+        }
+    }
+}
+
+impl Answer {
+    /// Describes the result, such as `succeeds at position 3`.
+    #[must_use]
+    pub fn describe(&self) -> String {
+        match self {
+            Self::Done => "succeeds".to_string(),
+            Self::Unknown => "has an unknown outcome".to_string(),
+            Self::Appended(position) => format!("succeeds at position {position}"),
+            Self::Entries(entries) => match entries.as_slice() {
+                [] => "returns no entry".to_string(),
+                [only] => format!("returns the entry at position {}", only.position),
+                [.., last] => format!("returns {} entries up to position {}", entries.len(), last.position),
+            },
+
+            Self::Leader(Some(node)) => format!("names node {node} as the leader"),
+            Self::Leader(None) => "names no leader".to_string(),
+            Self::State(state) => format!("returns a state of {} bytes", state.0.len()),
+        }
     }
 }
 

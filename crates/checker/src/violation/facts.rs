@@ -7,9 +7,9 @@
 use super::as_value::Fields;
 use super::{
     Data, Detail, DiskVote, Goal, Kept, Limit, LogChange, Mark, Mismatch, Necessity, NodeAction, Property,
-    Quorum, Response, SecondLeader, SnapshotSource,
+    Quorum, Response, SecondLeader, Sighting, SnapshotSource,
 };
-use crate::record::{Effect, Hash64, ReadKind};
+use crate::record::{Effect, Hash64, ReadKind, Stream};
 use core::fmt;
 use core::str::FromStr;
 use serde::{Deserialize, Serialize};
@@ -338,6 +338,10 @@ rules! {
     NoPanic {
         /// The node died with this `message` at this `location`. `death` says how.
         Panicked "panicked" Liveness { message: String, location: String, death: Option<DeathKind> }
+        /// A `client` of an opaque server died in that way.
+        ClientDied "client_died" Liveness {
+            client: u16, message: String, location: String, death: Option<DeathKind>
+        }
     }
     Convergence {
         /// The healed cluster did not reach a `goal` `within` this time.
@@ -345,6 +349,14 @@ rules! {
         NoProgress "no_progress" NOT_IDLE { goal: Goal, within: Span, obstacle: String }
         /// The run did not end within this many `events`.
         EventLimit "event_limit" Liveness { events: u64 }
+        /// The new cluster served no write `within` this time. `error` is the last one that the client got.
+        NoFirstWrite "no_first_write" Liveness { within: Span, error: String }
+        /// The healed cluster, or the node, did not serve `within` this time. The client last got `error`.
+        NoService "no_service" Liveness { within: Span, error: String }
+        /// The restarted node did not serve `within` this time. The client last got `error`.
+        NotRestarted "not_restarted" Liveness { within: Span, error: String }
+        /// The node did not exit `within` this time after SIGTERM.
+        NotStopped "not_stopped" Liveness { within: Span }
     }
     Expectation {
         /// The `predicate` of an `assert` did not hold.
@@ -372,6 +384,8 @@ rules! {
         InvariantBroken "invariant_broken" Requested { name: String, panic: Option<(String, String)> }
         /// The Rust test that drives the cluster has failed with this `message`.
         TestFailed "test_failed" Requested { message: String }
+        /// An assertion in the client of an opaque server has failed with this `message`.
+        ClientAssertion "client_assertion" Requested { message: String }
     }
     CandidateIsVoter {
         /// The node campaigns in `term`, but is no voter in its committed configuration at `index`.
@@ -426,6 +440,30 @@ rules! {
         TooMuchInFlight "too_much_in_flight" Requested { to: ProcessId, limit: Limit, max: u64 }
         /// The leader sent a message `to` a follower that exceeds the `limit` of `max`.
         MessageTooLarge "message_too_large" Requested { to: ProcessId, limit: Limit, max: u64 }
+    }
+    StreamConsistency {
+        /// A `read` of the log lacks `count` entries that clients know of. `entry` is the first.
+        EntryLost "entry_lost" Safety { entry: Sighting, read: Sighting, count: u64 }
+        /// Clients saw two different entries at one position.
+        PositionReused "position_reused" Safety { stream: Stream, first: Sighting, second: Sighting }
+        /// The `second` call began after the `first` had returned, but its position comes before.
+        PositionWentBack "position_went_back" Safety { stream: Stream, first: Sighting, second: Sighting }
+        /// A client saw an `entry` that no call has written.
+        EntryInvented "entry_invented" Safety { stream: Stream, entry: Sighting }
+        /// A read of the log has `second` after `first`, but not at a higher position.
+        LogOutOfOrder "log_out_of_order" Safety { first: Sighting, second: Sighting }
+        /// A watch has `second` after `first`, but not at a higher position.
+        WatchWentBack "watch_went_back" Safety { stream: Stream, first: Sighting, second: Sighting }
+        /// A watch lacks an entry between `first` and `second`. It is `skipped`, if a client saw it.
+        WatchGap "watch_gap" Safety {
+            stream: Stream, first: Sighting, second: Sighting, skipped: Option<Box<Sighting>>
+        }
+    }
+    ReplicaConsistency {
+        /// The `calls` found `state` on the node, where the node `other` has `other_state`.
+        QuietReplicasDiffer "quiet_replicas_differ" Safety {
+            state: String, other: ProcessId, other_state: String, calls: Vec<u64>
+        }
     }
 }
 

@@ -2,10 +2,14 @@
 
 use super::signature::{Kind, word};
 use super::{Facts, Goal, Mark, RuleId, Violation, first_line};
+use crate::record::Stream;
 use crate::record::wording::{Tense, death_phrase, is_panic};
 
 const ONE_VOTE: &str = "A node votes for at most one candidate in a term, also after a restart (Raft §5.2).";
 const RECOVERY: &str = "A node restarts with everything that was durable on its disk (Raft Figure 2).";
+const ONE_ENTRY: &str = "Each revision or position belongs to one write, for good.";
+const RISING: &str = "A call never returns a revision or position from before a call that has completed.";
+const WATCH: &str = "A watch delivers every entry once, and in order.";
 const COMPACTED: (&str, &str) = (
     "compacted entries that no snapshot covers",
     "A node discards entries only when a durable snapshot covers them (Raft §7).",
@@ -179,6 +183,25 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
             ("keeps more state than its options allow", ""),
         ResentWithoutReason => ("sent the same data again without a reason", ""),
         TooMuchInFlight | MessageTooLarge => ("sent more than its flow control allows", ""),
+
+        EntryLost => ("The log has lost an acknowledged entry",
+            "An entry stays in the log once a client has got its position."),
+        PositionReused if is(word(&Stream::Keys)) => ("Two writes have the same revision", ONE_ENTRY),
+        PositionReused => ("Two entries have the same position in the log", ONE_ENTRY),
+        PositionWentBack if is(word(&Stream::Keys)) => ("The revision of the store went back", RISING),
+        PositionWentBack => ("The end of the log went back", RISING),
+        EntryInvented => ("returned an entry that no client wrote", "Every entry comes from a write."),
+        LogOutOfOrder => ("returned the log out of order", "The positions in a log rise."),
+        WatchWentBack => ("A watch went back", WATCH),
+        WatchGap => ("A watch skipped an entry", WATCH),
+        QuietReplicasDiffer => ("has a replica that differs from another one", ""),
+
+        NoFirstWrite => ("The cluster serves no first write", "A new cluster serves its clients."),
+        NoService => ("Service does not return after healing", "A healed cluster serves its clients."),
+        NotRestarted => ("does not start again", "A node starts from its own files, and serves again."),
+        NotStopped => ("does not stop", "A server exits after SIGTERM."),
+        ClientAssertion => ("An assertion of the client does not hold", "The assertions of the client hold."),
+        ClientDied => ("A client died", "No client panics or exits."),
     }
 }
 

@@ -26,7 +26,7 @@
 //! | `explanations.rs` | which facts a replay ignores | yes |
 //! | `signature.rs` | which facts separate failures | no: files store signatures |
 //! | `headline.rs` | the headline and the rule in words | yes |
-//! | `sentence.rs`, `phrases.rs` | [`Violation::what`] and [`Violation::cause`] | yes |
+//! | `sentence.rs`, `outside.rs`, `phrases.rs` | [`Violation::what`] and [`Violation::cause`] | yes |
 //! | `old_texts.rs` | the rule of a violation that has only a text | no: it describes existing files |
 //!
 //! A digest must therefore take the signature of a violation, not its sentence.
@@ -38,6 +38,7 @@ mod facts;
 mod headline;
 mod necessity;
 pub(crate) mod old_texts;
+mod outside;
 mod parts;
 mod phrases;
 mod property;
@@ -48,6 +49,7 @@ mod tests;
 
 pub use facts::{BrokenRule, Facts, RuleId};
 pub use necessity::Necessity;
+pub use outside::Sighting;
 pub use parts::{
     Data, Detail, DiskVote, Goal, Kept, Limit, LogChange, Mark, Mismatch, NodeAction, Quorum, Response,
     SecondLeader, SnapshotSource,
@@ -144,7 +146,10 @@ impl Violation {
     #[must_use]
     pub fn is_failed_step(&self) -> bool {
         self.property == Property::Expectation
-            && !matches!(self.own_facts(), Some(Facts::InvariantBroken { .. }))
+            && !matches!(
+                self.own_facts(),
+                Some(Facts::InvariantBroken { .. } | Facts::ClientAssertion { .. })
+            )
     }
 
     /// Returns whether the commands that a test's state machine got can be the whole cause.
@@ -183,13 +188,16 @@ impl Violation {
             && facts.is_none_or(|(own, other)| own.without_prose() == other.without_prose())
     }
 
-    /// Returns the records of the calls that no order explains. Empty unless linearizability is violated.
+    /// Returns the records of the calls whose results contradict each other, if that is the violation.
     #[must_use]
     pub fn conflicting_calls(&self) -> Vec<u64> {
         match self.own_facts() {
-            Some(Facts::NotLinearizable { calls, .. }) => calls.clone(),
+            Some(Facts::NotLinearizable { calls, .. } | Facts::QuietReplicasDiffer { calls, .. }) => {
+                calls.clone()
+            }
+            Some(facts) => facts.sightings().iter().map(|sighting| sighting.record).collect(),
             None if self.property == Property::Linearizability => old_texts::calls(&self.what),
-            _ => Vec::new(),
+            None => Vec::new(),
         }
     }
 

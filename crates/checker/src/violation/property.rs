@@ -53,6 +53,16 @@ impl Property {
         Self::InFlightLimit,
     ];
 
+    /// The properties that are checked only for opaque servers, through their clients.
+    pub const OUTSIDE: [Self; 2] = [Self::StreamConsistency, Self::ReplicaConsistency];
+
+    /// Returns whether the check needs to see roles, terms, logs or messages.
+    #[must_use]
+    pub fn is_inner(self) -> bool {
+        !Self::OUTSIDE.contains(&self)
+            && !matches!(self, Self::Linearizability | Self::NoPanic | Self::Convergence | Self::Expectation)
+    }
+
     /// Returns whether the liveness check or a drill checks the property, after the last step of a scenario.
     #[must_use]
     pub const fn needs_live_end(self) -> bool {
@@ -64,6 +74,7 @@ impl Property {
                 | Self::CatchUp
                 | Self::PlannedChange
                 | Self::BoundedState
+                | Self::ReplicaConsistency
         )
     }
 }

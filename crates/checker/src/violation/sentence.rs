@@ -432,6 +432,11 @@ impl Facts {
                 format!(
                     "{node} sent a larger message to node {to}, although `{}` allows at most {max}",
                     option(limit)),
+
+            EntryLost { .. } | PositionReused { .. } | PositionWentBack { .. } | EntryInvented { .. }
+            | LogOutOfOrder { .. } | WatchWentBack { .. } | WatchGap { .. } | QuietReplicasDiffer { .. }
+            | NoFirstWrite { .. } | NoService { .. } | NotRestarted { .. } | NotStopped { .. }
+            | ClientAssertion { .. } | ClientDied { .. } => self.outside_sentence(subject),
         }
     }
 

@@ -186,6 +186,14 @@ fn words(facts: &Facts) -> Vec<String> {
         Facts::KeepsTooMuch { kept, .. } => vec![word(kept)],
         Facts::ResentWithoutReason { data, .. } => vec![word(data)],
         Facts::TooMuchInFlight { limit, .. } | Facts::MessageTooLarge { limit, .. } => vec![word(limit)],
+        // A stale read and a lost write both take a revision back.
+        Facts::PositionWentBack { stream, second, .. } => {
+            [word(stream)].into_iter().chain(flag(second.content.is_some(), "write")).collect()
+        }
+        Facts::PositionReused { stream, .. }
+        | Facts::EntryInvented { stream, .. }
+        | Facts::WatchWentBack { stream, .. }
+        | Facts::WatchGap { stream, .. } => vec![word(stream)],
         _ => Vec::new(),
     }
 }
@@ -193,7 +201,9 @@ fn words(facts: &Facts) -> Vec<String> {
 /// Returns the text that a violation quotes, and the reason that follows it.
 fn quoted(facts: &Facts) -> (String, Option<&str>) {
     match facts {
-        Facts::Panicked { message, location, .. } => (format!("{message} ({location})"), None),
+        Facts::Panicked { message, location, .. } | Facts::ClientDied { message, location, .. } => {
+            (format!("{message} ({location})"), None)
+        }
         Facts::AssertFailed { predicate: first, reason: second, .. }
         | Facts::UntilTimedOut { predicate: first, reason: second, .. }
         | Facts::AlwaysFailed { predicate: first, reason: second, .. }
@@ -206,6 +216,10 @@ fn quoted(facts: &Facts) -> (String, Option<&str>) {
             (String::new(), None)
         }
         Facts::CannotStart { error: text }
+        | Facts::NoFirstWrite { error: text, .. }
+        | Facts::NoService { error: text, .. }
+        | Facts::NotRestarted { error: text, .. }
+        | Facts::ClientAssertion { message: text }
         | Facts::ClientsNotDone { reason: text, .. }
         | Facts::UnexpectedReadResult { result: text, .. }
         | Facts::UnexpectedResponse { request: text, .. }

@@ -151,8 +151,10 @@ fn an_old_text_may_name_its_nodes() {
 
 /// Returns the numbers of a sentence that neither follow a noun nor precede one.
 fn bare_numbers(sentence: &str) -> Vec<String> {
-    const BEFORE: [&str; 10] =
-        ["node", "nodes", "term", "index", "read", "client", "command", "hash", "process", "most"];
+    const BEFORE: [&str; 12] = [
+        "node", "nodes", "term", "index", "read", "client", "command", "hash", "process", "most", "position",
+        "revision",
+    ];
     const AFTER: [&str; 11] = [
         "bytes", "requests", "voter", "voters", "entries", "reads", "sessions", "times", "events", "steps",
         "later",

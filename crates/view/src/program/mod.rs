@@ -3,6 +3,7 @@
 //!
 //! Names of functions and files, and all that a program prints, are user text.
 
+pub(crate) mod clients;
 pub(crate) mod files;
 pub(crate) mod goroutines;
 pub(crate) mod stalls;
@@ -46,8 +47,7 @@ pub(crate) fn past_leaders(lines: &[(Stamp, Record)]) -> BTreeSet<u64> {
 
 /// Returns what was recognised in a program, if the record has the rules of a run with one.
 pub(crate) fn recognition_in(record: &Record) -> Option<&Recognition> {
-    let Directive::Rules(nodes) = Directive::of(record)? else { return None };
-    nodes.iter().find_map(|rules| rules.program.as_ref())
+    Directive::of(record)?.recognition()
 }
 
 /// Returns a line about what was recognised in a program, and one for each reason to skip checks.
@@ -109,6 +109,7 @@ impl Words {
         let text = match note {
             ProgramNote::Printed(line) if self.full => return format!("prints {}", quoted(line, self.ascii)),
             ProgramNote::Printed(line) => return format!("prints {}", quoted(&clipped(line), self.ascii)),
+            ProgramNote::Client(note) => return clients::in_words(note, self.ascii),
             ProgramNote::Kept => "has its state so far counted as durable".to_string(),
             ProgramNote::Rewound { index: 0, .. } => "starts with an empty state machine".to_string(),
             ProgramNote::Rewound { index, .. } => format!("resets its state machine to index {index}"),

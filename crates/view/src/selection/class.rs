@@ -1,7 +1,9 @@
 //! Sorts records into the classes that views tell apart.
 
 use seaworthy_checker::record::timers::ELECTION;
-use seaworthy_checker::record::{Directive, MessageFacts, Note, ProgramNote, Record, Role, StepResult};
+use seaworthy_checker::record::{
+    ClientNote, Directive, MessageFacts, Note, ProgramNote, Record, Role, StepResult,
+};
 use sim_core::record::MarkKind;
 use sim_core::tcp::SegmentKind;
 use sim_core::{ClockChange, Fault};
@@ -213,6 +215,8 @@ impl Class {
             ProgramNote::FileFailed(_) => Self::FileFailure,
             ProgramNote::Stack(_) => Self::Stack,
             ProgramNote::Kept | ProgramNote::Threads(_) => Self::Inspection,
+            ProgramNote::Client(ClientNote::Answer(_) | ClientNote::AssertionFailed(_)) => Self::CallReturned,
+            ProgramNote::Client(_) => Self::Report,
         }
     }
 }

@@ -80,7 +80,7 @@ impl Judge {
             Directive::Found(violation) => self.violations.push_despite_waiver(violation.clone()),
             Directive::Noted(note) => self.violations.push_note(note),
             Directive::RepeatAllowed { follower } => self.allow_repeat(*follower),
-            Directive::StepEnded { .. } => {}
+            Directive::StepEnded { .. } | Directive::CompareReplicas(_) => {}
             Directive::Checked(property) => self.count_check(*property),
             Directive::End { failure } => {
                 self.conclude(before);
@@ -88,6 +88,7 @@ impl Judge {
             }
         }
 
+        self.follow_outside(before, directive);
         // Last, because a recovery needs the old history to say what it has lost.
         self.linearizability.follow(directive);
     }

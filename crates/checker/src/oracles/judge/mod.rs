@@ -2,6 +2,7 @@
 
 use super::config_safety::keeps_quorums;
 use super::flow_control::FlowControl;
+use super::outside::Outside;
 use super::{Applied, CommittedLog, Linearizability, Moment, Seen, Violations};
 use crate::cluster_state::{ClusterState, Differences, DiskState};
 use crate::record::{Note, ProgramNote, Record};
@@ -26,6 +27,8 @@ pub struct Judge {
     flow_control: FlowControl,
     oracles: Oracles,
     linearizability: Linearizability,
+    /// `None` unless the nodes are opaque.
+    outside: Option<Box<Outside>>,
     losses: Losses,
     recoveries: Recoveries,
     /// When the first node stopped on an invalid snapshot, if `snapshot_consistency` was still checked.
@@ -48,6 +51,7 @@ mod directives;
 mod leniency;
 mod observe;
 mod oracles;
+mod outside;
 mod recovery;
 mod replacement;
 mod service;
@@ -70,6 +74,7 @@ impl Judge {
             flow_control: FlowControl::default(),
             oracles: Oracles::new(nodes),
             linearizability: Linearizability::default(),
+            outside: None,
             losses: Losses::default(),
             recoveries: Recoveries::default(),
             invalid_snapshot: None,
@@ -200,6 +205,10 @@ impl Judge {
 
     #[inline(never)]
     fn note_rare(&mut self, stamp: Stamp, record: &Record, (process, note): (ProcessId, &Note)) {
+        if let Some(outside) = &mut self.outside {
+            outside.note(stamp, process, note, &mut self.violations);
+        }
+
         match note {
             Note::StorageCorrupt { what } => {
                 show!(self, stamp, record, StorageCorrupt);

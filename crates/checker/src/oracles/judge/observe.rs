@@ -37,7 +37,10 @@ impl Judge {
     #[inline(never)]
     fn observe_rare(&mut self, stamp: Stamp, record: &Record) {
         match record {
-            Record::Panicked { process, .. } => {
+            Record::Panicked { process, report, .. } => {
+                if let Some(outside) = &self.outside {
+                    outside.died(stamp, *process, report, &mut self.violations);
+                }
                 self.note_stop(*process);
                 show!(self, stamp, record, Panicked);
                 self.cluster.apply(stamp, record);

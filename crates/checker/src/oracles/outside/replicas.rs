@@ -1,0 +1,64 @@
+//! **Replica consistency**: the replicas of a quiet cluster are equal.
+//!
+//! Not asserted: anything before the runner asks for the comparison, because a replica may lag until then.
+//!
+//! Cost: the last state of each node.
+
+use crate::oracles::Violations;
+use crate::record::{Answer, Bytes};
+use crate::violation::{Facts, Property};
+use sim_core::{ProcessId, Stamp};
+use std::collections::BTreeMap;
+
+/// The most bytes that a violation quotes on each side of the first difference.
+const CONTEXT: usize = 60;
+
+/// The last state of each node, with the record that asked for it.
+#[derive(Clone, Debug, Default, Hash)]
+pub(in crate::oracles) struct Replicas(BTreeMap<ProcessId, (u64, Bytes)>);
+
+impl Replicas {
+    pub(super) fn answered(&mut self, node: Option<ProcessId>, record: u64, answer: &Answer) {
+        let Some(node) = node else { return };
+        match answer {
+            Answer::State(state) => self.0.insert(node, (record, state.clone())),
+            _ => self.0.remove(&node),
+        };
+    }
+
+    fn state(&self, node: ProcessId) -> Option<&Bytes> {
+        self.0.get(&node).map(|(_, state)| state)
+    }
+
+    pub(in crate::oracles) fn agree(&self, nodes: &[ProcessId]) -> bool {
+        nodes.iter().all(|node| self.state(*node).is_some() && self.state(*node) == self.state(nodes[0]))
+    }
+
+    /// Compares those of the nodes that have answered, and blames one whose state is not the most common.
+    pub(in crate::oracles) fn compare(&self, nodes: &[ProcessId], stamp: Stamp, violations: &mut Violations) {
+        let all = Vec::from_iter(self.0.iter().filter(|(node, _)| nodes.contains(node)));
+        let copies = |state: &Bytes| all.iter().filter(|(_, (_, other))| other == state).count();
+        let common = all.iter().rev().max_by_key(|(_, (_, state))| copies(state));
+        let Some(&(other, (other_call, other_state))) = common.filter(|_| all.len() > 1) else { return };
+
+        violations.count_check(Property::ReplicaConsistency);
+        if let Some(&(node, (call, state))) = all.iter().find(|(_, (_, state))| state != other_state) {
+            let equal = state.0.iter().zip(&other_state.0).take_while(|(own, other)| own == other).count();
+            violations.add(Property::ReplicaConsistency, stamp, *node, || Facts::QuietReplicasDiffer {
+                state: line_at(&state.0, equal),
+                other: *other,
+                other_state: line_at(&other_state.0, equal),
+                calls: vec![*other_call, *call],
+            });
+        }
+    }
+}
+
+/// Returns the line with the byte at `offset`. If that byte ends the line, the next one follows.
+fn line_at(state: &[u8], offset: usize) -> String {
+    let is_in_line = |byte: &&u8| **byte != b'\n';
+    let next = state.len().min(offset + 1);
+    let start = offset - state[..offset].iter().rev().take(CONTEXT).take_while(is_in_line).count();
+    let end = next + state[next..].iter().take(CONTEXT).take_while(is_in_line).count();
+    Bytes(state[start..end].into()).to_string()
+}

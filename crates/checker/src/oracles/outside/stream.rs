@@ -1,0 +1,261 @@
+//! **Stream consistency**: all clients see one sequence, which only grows.
+//!
+//! An entry is *known* once a write has returned its position, or a read or a watch has shown it. A write
+//! with an unknown outcome may appear at any position, or never.
+//!
+//! Not asserted: that positions are consecutive, unless a watch says so; that a value appears only once,
+//! since client libraries retry; that a watch or an incomplete read is up to date; anything but the order of
+//! changes to keys that no call writes.
+//!
+//! Cost: O(log n) for each entry that a client sees, plus the skips of watches beyond a new entry.
+
+use crate::oracles::Check;
+use crate::record::wording::change;
+use crate::record::{Bytes, Stream, StreamEntry};
+use crate::violation::{Facts, Sighting};
+use sim_core::{ProcessId, Stamp};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// What an entry holds. The first field is its key.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) enum Content {
+    Value(Bytes, Bytes),
+    /// The result of an append to a key, which its caller does not know.
+    AnyValue(Bytes),
+    Deletion(Bytes),
+}
+
+impl Content {
+    fn of(StreamEntry { key, value, .. }: &StreamEntry) -> Self {
+        match value {
+            Some(value) => Self::Value(key.clone(), value.clone()),
+            None => Self::Deletion(key.clone()),
+        }
+    }
+
+    const fn key(&self) -> &Bytes {
+        let (Self::Value(key, _) | Self::AnyValue(key) | Self::Deletion(key)) = self;
+        key
+    }
+
+    fn fits(&self, other: &Self) -> bool {
+        match (self, other) {
+            (Self::AnyValue(_), Self::Value(..)) | (Self::Value(..), Self::AnyValue(_)) => {
+                self.key() == other.key()
+            }
+            _ => self == other,
+        }
+    }
+
+    fn text(&self) -> String {
+        match self {
+            Self::Value(key, value) => change(key, Some(value), true),
+            Self::AnyValue(key) => format!("an append to \"{key}\""),
+            Self::Deletion(key) => change(key, None, true),
+        }
+    }
+}
+
+#[derive(Clone, Debug, Hash)]
+struct KnownEntry {
+    content: Content,
+    sighting: Sighting,
+    /// The record that first showed its position.
+    since: u64,
+}
+
+/// How far a watch has come.
+#[derive(Clone, Debug, Hash)]
+pub(super) struct Watch {
+    pub(super) stream: Stream,
+    node: Option<ProcessId>,
+    is_dense: bool,
+    /// The last entry, or the position before the first one that it has asked for.
+    last: Option<Sighting>,
+    /// The keys that it has delivered at that position. A transaction changes several.
+    last_keys: BTreeSet<Bytes>,
+}
+
+impl Watch {
+    pub(super) fn new(
+        stamp: Stamp,
+        node: Option<ProcessId>,
+        stream: Stream,
+        from: Option<u64>,
+        is_dense: bool,
+    ) -> Self {
+        let start = |position| Sighting { record: stamp.number, at: stamp.at, node, position, content: None };
+        let last = from.and_then(|from| from.checked_sub(1)).map(start);
+        Self { stream, node, is_dense, last, last_keys: BTreeSet::new() }
+    }
+}
+
+/// What clients know about one stream.
+#[derive(Clone, Debug, Hash)]
+pub(super) struct StreamState {
+    stream: Stream,
+    /// By key: what calls have begun to write.
+    written: BTreeMap<Bytes, BTreeSet<Content>>,
+    known: BTreeMap<u64, KnownEntry>,
+    highest: Option<Sighting>,
+    /// Consecutive entries of a watch with positions between them, by the second position and the first.
+    skips: BTreeMap<(u64, u64), [Sighting; 2]>,
+}
+
+impl StreamState {
+    pub(super) const fn new(stream: Stream) -> Self {
+        Self {
+            stream,
+            written: BTreeMap::new(),
+            known: BTreeMap::new(),
+            highest: None,
+            skips: BTreeMap::new(),
+        }
+    }
+
+    /// Returns the highest position that a call has returned.
+    pub(super) const fn highest(&self) -> Option<&Sighting> {
+        self.highest.as_ref()
+    }
+
+    /// Notes that a call begins to write this.
+    pub(super) fn allow(&mut self, content: &Content) {
+        self.written.entry(content.key().clone()).or_default().insert(content.clone());
+    }
+
+    pub(super) fn forget_positions(&mut self) {
+        *self = Self { written: core::mem::take(&mut self.written), ..Self::new(self.stream) };
+    }
+
+    /// Checks the position that a call returns. `floor` was the highest one when the call began.
+    pub(super) fn returned(
+        &mut self,
+        stamp: Stamp,
+        sighting: Sighting,
+        written: Option<Content>,
+        floor: Option<Sighting>,
+    ) -> Check {
+        let second = Sighting { content: written.as_ref().map(Content::text), ..sighting };
+        let is_write = written.is_some();
+        if let Some(content) = written {
+            self.learn(stamp, &second, content)?;
+        }
+
+        let is_ahead = |first: &Sighting| {
+            first.position > second.position || (is_write && first.position == second.position)
+        };
+        if let Some(first) = floor.filter(is_ahead) {
+            return Err(Facts::PositionWentBack { stream: self.stream, first, second }.into());
+        }
+        if self.highest.as_ref().is_none_or(|highest| highest.position < second.position) {
+            self.highest = Some(second);
+        }
+        Ok(())
+    }
+
+    /// Checks the answer to a read of the log from the position of `read` on.
+    pub(super) fn read(
+        &mut self,
+        stamp: Stamp,
+        read: Sighting,
+        entries: &[StreamEntry],
+        is_complete: bool,
+    ) -> Check {
+        let mut last: Option<Sighting> = None;
+        for entry in entries {
+            let content = Content::of(entry);
+            let second = Sighting { position: entry.position, content: Some(content.text()), ..read };
+            if let Some(first) = last.filter(|first| first.position >= second.position) {
+                return Err(Facts::LogOutOfOrder { first, second }.into());
+            }
+            self.shown(stamp, &second, content)?;
+            last = Some(second);
+        }
+
+        let is_lost = |known: &&KnownEntry| {
+            let found = entries.binary_search_by_key(&known.sighting.position, |entry| entry.position);
+            found.is_err_and(|next| next < entries.len() || (is_complete && known.since < read.record))
+        };
+        let mut lost = self.known.range(read.position..).map(|(_, known)| known).filter(is_lost);
+        let Some(entry) = lost.next().map(|known| known.sighting.clone()) else { return Ok(()) };
+        let count = 1 + lost.count() as u64;
+        Err(Facts::EntryLost { entry, read, count }.into())
+    }
+
+    /// Checks the next entry of a watch.
+    pub(super) fn watched(&mut self, stamp: Stamp, watch: &mut Watch, entry: &StreamEntry) -> Check {
+        let content = Content::of(entry);
+        let position = entry.position;
+        let second = Sighting {
+            record: stamp.number,
+            at: stamp.at,
+            node: watch.node,
+            position,
+            content: Some(content.text()),
+        };
+
+        if let Some(first) = watch.last.replace(second.clone()) {
+            let has_delivered = !watch.last_keys.is_empty();
+            if position > first.position {
+                watch.last_keys.clear();
+                // A stream may begin after the position that a watch asks for.
+                self.advance(first, second.clone(), watch.is_dense && has_delivered)?;
+            } else if position < first.position || !has_delivered || watch.last_keys.contains(&entry.key) {
+                return Err(Facts::WatchWentBack { stream: self.stream, first, second }.into());
+            }
+        }
+
+        watch.last_keys.insert(entry.key.clone());
+        self.shown(stamp, &second, content)
+    }
+
+    /// Checks that no entry lies between two of a watch. `second` has the higher position.
+    fn advance(&mut self, first: Sighting, second: Sighting, is_dense: bool) -> Check {
+        let between = first.position + 1..second.position;
+        if between.is_empty() {
+            return Ok(());
+        }
+
+        let skipped = self.known.range(between).next().map(|(_, known)| Box::new(known.sighting.clone()));
+        if is_dense || skipped.is_some() {
+            return Err(Facts::WatchGap { stream: self.stream, first, second, skipped }.into());
+        }
+        self.skips.entry((second.position, first.position)).or_insert([first, second]);
+        Ok(())
+    }
+
+    /// Checks an entry that a read or a watch shows.
+    fn shown(&mut self, stamp: Stamp, sighting: &Sighting, content: Content) -> Check {
+        let any_value = Content::AnyValue(content.key().clone());
+        let is_written = match self.written.get(content.key()) {
+            Some(all) => all.contains(&content) || (all.contains(&any_value) && content.fits(&any_value)),
+            None if self.stream == Stream::Keys => return Ok(()),
+            None => false,
+        };
+
+        if !is_written {
+            return Err(Facts::EntryInvented { stream: self.stream, entry: sighting.clone() }.into());
+        }
+        self.learn(stamp, sighting, content)
+    }
+
+    fn learn(&mut self, stamp: Stamp, sighting: &Sighting, content: Content) -> Check {
+        let stream = self.stream;
+        let position = sighting.position;
+        if let Some(known) = self.known.get_mut(&position) {
+            if !known.content.fits(&content) {
+                let first = known.sighting.clone();
+                return Err(Facts::PositionReused { stream, first, second: sighting.clone() }.into());
+            }
+            if matches!(known.content, Content::AnyValue(_)) {
+                *known = KnownEntry { content, sighting: sighting.clone(), since: known.since };
+            }
+            return Ok(());
+        }
+
+        self.known.insert(position, KnownEntry { content, sighting: sighting.clone(), since: stamp.number });
+        let skip = self.skips.range((position, u64::MAX)..).find(|((_, start), _)| *start < position);
+        let Some([first, second]) = skip.map(|(_, pair)| pair.clone()) else { return Ok(()) };
+        Err(Facts::WatchGap { stream, first, second, skipped: Some(Box::new(sighting.clone())) }.into())
+    }
+}
