@@ -2,7 +2,7 @@
 
 use super::plan::{Plan, TimedStep, since_begin};
 use super::reducer::Reducer;
-use crate::record::{Frame, Stall};
+use crate::record::{Frame, Stall, StallKind};
 use crate::scenario::{Frames, StallThread, Step, Target};
 use sim_core::{Span, Stamp};
 
@@ -12,6 +12,22 @@ pub(super) struct RecordedStall {
     pub(super) stamp: Stamp,
     pub(super) node: u16,
     pub(super) stall: Stall,
+}
+
+impl RecordedStall {
+    /// Returns the step that asks for the stall, if it comes just before the stall's instant.
+    pub(super) fn step(&self) -> StallThread {
+        let Stall { site, nth, span, kind } = &self.stall;
+        StallThread {
+            nodes: Target::Node(self.node),
+            before: (!site.is_after).then(|| site.call.clone()),
+            after: site.is_after.then(|| site.call.clone()),
+            at: Frames(site.frames.iter().map(Frame::to_string).collect()),
+            nth: *nth,
+            span: *span,
+            kill: *kind == StallKind::Kill,
+        }
+    }
 }
 
 /// Replaces the steps that ask for stalls by one step for each stall up to `last`, so that the run stays the
@@ -24,20 +40,15 @@ pub(super) fn write_out(
 ) {
     events.retain(|event| !matches!(event.step, Step::Stall(_) | Step::StallRandomly(_)));
 
-    for RecordedStall { stamp, node, stall } in stalls.iter().filter(|one| one.stamp.number <= last) {
-        let Stall { site, nth, span } = stall;
-        let left = ending.map(|ending| ending.at.since(stamp.at).max(Span::from_nanos(1)));
-        let step = Step::Stall(StallThread {
-            nodes: Target::Node(*node),
-            before: (!site.is_after).then(|| site.call.clone()),
-            after: site.is_after.then(|| site.call.clone()),
-            at: Frames(site.frames.iter().map(Frame::to_string).collect()),
-            nth: *nth,
-            span: left.map_or(*span, |left| left.min(*span)),
+    for one in stalls.iter().filter(|one| one.stamp.number <= last) {
+        let left = ending.map(|ending| ending.at.since(one.stamp.at).max(Span::from_nanos(1)));
+        let step = Step::Stall(match left.filter(|left| *left < one.stall.span) {
+            Some(span) => StallThread { span, kill: false, ..one.step() },
+            None => one.step(),
         });
 
         // `nth` counts the visits of one instant, so the step comes after all that is earlier.
-        let now = since_begin(stamp.at);
+        let now = since_begin(one.stamp.at);
         let at = Span::from_nanos(now.nanos().saturating_sub(1));
         events.insert(events.partition_point(|event| event.at < now), TimedStep { at, step });
     }
@@ -117,7 +128,7 @@ mod tests {
             RecordedStall {
                 stamp: stamp(number, at),
                 node: 2,
-                stall: Stall { site, nth: 3, span: Span::from_nanos(50) },
+                stall: Stall { site, nth: 3, span: Span::from_nanos(50), kind: StallKind::Plain },
             }
         };
         let event =

@@ -192,10 +192,7 @@ impl Drawing {
         let sites = Ratio::from_percent(*self.stream.pick(&[0, 3, 6, 12]));
         let longest = self.one_of(&[100, 500, 500]);
         if sites != Ratio::ZERO {
-            self.timeline.at(
-                Span::ZERO,
-                Step::StallRandomly(StallRandomly { nodes: Target::All, sites, longest: Some(longest) }),
-            );
+            self.timeline.at(Span::ZERO, Step::StallRandomly(StallRandomly::of(Target::All, sites, longest)));
         }
     }
 

@@ -11,4 +11,4 @@ mod stalls;
 pub use engine::{Death, Input, Instance, Module, Output};
 pub use sim_core::DeathKind;
 pub use site::{Frame, Site, Thread};
-pub use stalls::{PlannedStall, RandomStalls, Stall, Stalls};
+pub use stalls::{PlannedStall, RandomStalls, Stall, StallKind, Stalls};

@@ -53,6 +53,13 @@ impl Site {
     /// The most frames that tell two sites apart.
     pub const FRAMES_MAX: usize = 4;
 
+    /// Returns whether the site has frames with these [names](Frame::is), in this order.
+    #[must_use]
+    pub fn has_frames(&self, names: &[String]) -> bool {
+        let mut frames = self.frames.iter();
+        names.iter().all(|name| frames.any(|frame| frame.is(name)))
+    }
+
     /// Returns the number by which random draws know the site.
     #[must_use]
     pub fn key(&self) -> u64 {

@@ -1,7 +1,8 @@
 //! Decides which threads of one node stall, and for how long.
 //!
 //! A stall stands for what an operating system or a collector can do to any thread. It matters if a whole
-//! election fits into it.
+//! election fits into it. A drag is a short stall at every visit of a site: it widens a window of
+//! microseconds, so that a timer or a crash falls into it.
 
 use crate::Site;
 use serde::{Deserialize, Serialize};
@@ -18,6 +19,32 @@ pub struct Stall {
     pub nth: u32,
     /// How long.
     pub span: Span,
+    /// Its kind.
+    #[serde(default, skip_serializing_if = "StallKind::is_plain")]
+    pub kind: StallKind,
+}
+
+/// The kind of a stall.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum StallKind {
+    /// It comes at one visit, and the thread goes on after it.
+    #[default]
+    Plain,
+    /// It comes at every visit of its site.
+    Drag,
+    /// It comes at one visit, and the process is killed at its end.
+    Kill,
+}
+
+impl StallKind {
+    fn is_plain(&self) -> bool {
+        *self == Self::Plain
+    }
+
+    const fn of_one_visit(kills: bool) -> Self {
+        if kills { Self::Kill } else { Self::Plain }
+    }
 }
 
 /// A stall that a scenario asks for.
@@ -33,20 +60,21 @@ pub struct PlannedStall {
     pub nth: u32,
     /// How long.
     pub span: Span,
+    /// Whether the process is killed at its end.
+    pub kills: bool,
 }
 
 impl PlannedStall {
     fn matches(&self, site: &Site) -> bool {
-        let mut frames = site.frames.iter();
         self.call.as_ref().is_none_or(|call| *call == site.call)
             && self.is_after.is_none_or(|is_after| is_after == site.is_after)
-            && self.frames.iter().all(|name| frames.any(|frame| frame.is(name)))
+            && site.has_frames(&self.frames)
     }
 }
 
 /// Stalls at a random part of the sites. The first visits of a site stall most, so that rare code, such as
 /// winning an election, stalls as often as the heartbeat.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RandomStalls {
     /// Chooses the sites. Nodes with the same number have the same sites.
     pub sites_seed: u64,
@@ -56,7 +84,20 @@ pub struct RandomStalls {
     pub sites: Ratio,
     /// The longest stall.
     pub longest: Span,
+    /// [Names](crate::Frame::is) of frames that a site must have in this order, innermost first.
+    pub frames: Vec<String>,
+    /// The share of the stalls that end in a kill.
+    pub kills: Ratio,
 }
+
+impl RandomStalls {
+    fn chooses(&self, key: u64, site: &Site) -> bool {
+        is_within(mix(self.sites_seed, key), self.sites) && site.has_frames(&self.frames)
+    }
+}
+
+/// The longest drag is halved up to this many times, so that each order of magnitude is equally likely.
+const DRAG_HALVINGS: u64 = 6;
 
 /// The stalls that are still to come on one node. They outlast its crashes.
 #[derive(Clone, Debug, Default)]
@@ -65,6 +106,9 @@ pub struct Stalls {
     /// The planned stalls that were ended before a thread reached them.
     dropped: Vec<PlannedStall>,
     random: Option<RandomStalls>,
+    drags: Vec<RandomStalls>,
+    /// The index of the drag of each site that was visited, by its key.
+    dragged: BTreeMap<u64, Option<usize>>,
     /// How often each chosen site was visited, by its key.
     visits: BTreeMap<u64, u64>,
     /// The current instant, and the keys of the sites that were visited in it.
@@ -77,6 +121,10 @@ fn mix(first: u64, second: u64) -> u64 {
     digest.value()
 }
 
+fn is_within(draw: u64, share: Ratio) -> bool {
+    draw % 1_000_000 < share.ppm().into()
+}
+
 impl Stalls {
     /// Adds a stall.
     pub fn plan(&mut self, stall: PlannedStall) {
@@ -86,6 +134,17 @@ impl Stalls {
     /// Begins random stalls, in place of earlier ones. `None` ends them.
     pub fn set_random(&mut self, random: Option<RandomStalls>) {
         self.random = random;
+    }
+
+    /// Adds drags to earlier ones. They come only before a call, and never end in a kill.
+    pub fn add_drags(&mut self, drags: RandomStalls) {
+        self.drags.push(drags);
+        self.dragged.clear();
+    }
+
+    /// Ends all drags.
+    pub fn end_drags(&mut self) {
+        self.drags.clear();
     }
 
     /// Ends all stalls that are still to come.
@@ -101,7 +160,7 @@ impl Stalls {
 
     /// Changes which later visits stall at random, and for how long.
     pub fn reseed(&mut self, seed: u64) {
-        if let Some(random) = &mut self.random {
+        for random in self.random.iter_mut().chain(&mut self.drags) {
             random.seed = mix(random.seed, seed);
         }
     }
@@ -109,7 +168,7 @@ impl Stalls {
     /// Returns whether no thread can stall. An engine then need not find out where its threads are.
     #[must_use]
     pub const fn is_idle(&self) -> bool {
-        self.planned.is_empty() && self.random.is_none()
+        self.planned.is_empty() && self.random.is_none() && self.drags.is_empty()
     }
 
     /// Sets the true time of the next visits.
@@ -123,12 +182,14 @@ impl Stalls {
     /// Counts a visit of a site with this [key](Site::key). Returns the stall if the thread must wait.
     pub fn visit(&mut self, key: u64, site: &Arc<Site>) -> Option<Stall> {
         self.instant.1.push(key);
-        let span = self.planned_span(site).or_else(|| self.random_span(key))?;
+        let once = self.planned_span(site).or_else(|| self.random_span(key, site));
+        let (kind, span) = once.or_else(|| Some((StallKind::Drag, self.drag_span(key, site)?)))?;
+
         let visits = self.instant.1.iter().filter(|other| **other == key).count();
-        Some(Stall { site: Site::clone(site), nth: u32::try_from(visits).unwrap_or(u32::MAX), span })
+        Some(Stall { site: Site::clone(site), nth: u32::try_from(visits).unwrap_or(u32::MAX), span, kind })
     }
 
-    fn planned_span(&mut self, site: &Site) -> Option<Span> {
+    fn planned_span(&mut self, site: &Site) -> Option<(StallKind, Span)> {
         let mut span = None;
         self.planned.retain_mut(|stall| {
             if !stall.matches(site) {
@@ -136,22 +197,35 @@ impl Stalls {
             }
             stall.nth = stall.nth.saturating_sub(1);
             let is_due = stall.nth == 0;
-            span = span.max(is_due.then_some(stall.span));
+            span = span.max(is_due.then_some((StallKind::of_one_visit(stall.kills), stall.span)));
             !is_due
         });
         span
     }
 
-    fn random_span(&mut self, key: u64) -> Option<Span> {
-        let random = self.random?;
-        if mix(random.sites_seed, key) % 1_000_000 >= random.sites.ppm().into() {
-            return None;
-        }
+    fn random_span(&mut self, key: u64, site: &Site) -> Option<(StallKind, Span)> {
+        let random = self.random.as_ref().filter(|random| random.chooses(key, site))?;
         let visits = self.visits.entry(key).or_default();
         *visits += 1;
+
         let draw = mix(mix(random.seed, key), *visits);
         let micros = 1 + mix(draw, 0) % (random.longest.nanos() / 1_000).max(1);
-        draw.is_multiple_of(*visits + 1).then(|| Span::from_nanos(micros * 1_000))
+        let kind = StallKind::of_one_visit(is_within(mix(draw, 1), random.kills));
+        draw.is_multiple_of(*visits + 1).then(|| (kind, Span::from_nanos(micros * 1_000)))
+    }
+
+    fn drag_span(&mut self, key: u64, site: &Site) -> Option<Span> {
+        if self.drags.is_empty() || site.is_after {
+            return None;
+        }
+        let find = || self.drags.iter().rposition(|drags| drags.chooses(key, site));
+        let drags = &self.drags[(*self.dragged.entry(key).or_insert_with(find))?];
+
+        // Keyed by the time, so that a drag keeps its length when other sites lose theirs.
+        let draw = mix(mix(drags.seed, key), self.instant.0);
+        let most = (drags.longest.nanos() / 1_000) >> (draw % (DRAG_HALVINGS + 1));
+        let micros = most - mix(draw, 0) % (most / 2).max(1);
+        Some(Span::from_micros(micros.max(1)))
     }
 }
 
@@ -165,12 +239,64 @@ mod tests {
         Arc::new(Site { call: "Lock".into(), is_after: false, frames: lines.iter().map(frame).collect() })
     }
 
+    fn random(percent: u32, longest: Span) -> RandomStalls {
+        let sites = Ratio::from_percent(percent);
+        RandomStalls { sites_seed: 1, seed: 2, sites, longest, frames: Vec::new(), kills: Ratio::ZERO }
+    }
+
+    /// Visits 1,000 sites at one instant.
+    fn visit_all(stalls: &mut Stalls, now: u64) -> Vec<Stall> {
+        stalls.set_time(now);
+        (0..1_000).map(|line| site(&[line])).filter_map(|site| stalls.visit(site.key(), &site)).collect()
+    }
+
+    #[test]
+    fn drags_come_at_every_visit_and_stay_the_same_if_their_site_is_named() {
+        let longest = Span::from_millis(32);
+        let mut stalls = Stalls::default();
+        stalls.add_drags(random(10, longest));
+
+        let first = visit_all(&mut stalls, 1);
+        let second = visit_all(&mut stalls, 2);
+        assert!((70..130).contains(&first.len()) && first != second);
+        assert!(first.iter().map(|it| &it.site).eq(second.iter().map(|it| &it.site)));
+        let lengths = Span::from_micros(250)..=longest;
+        assert!(first.iter().all(|it| it.kind == StallKind::Drag && lengths.contains(&it.span)));
+
+        stalls.end_drags();
+        assert!(stalls.is_idle());
+        for stall in &first[..2] {
+            let frames = vec![stall.site.frames[0].to_string()];
+            stalls.add_drags(RandomStalls { frames, ..random(100, longest) });
+        }
+        assert_eq!(visit_all(&mut stalls, 1), first[..2]);
+    }
+
+    #[test]
+    fn a_share_of_the_random_stalls_ends_in_a_kill() {
+        let kills = |percent| {
+            let mut stalls = Stalls::default();
+            let kills = Ratio::from_percent(percent);
+            stalls.set_random(Some(RandomStalls { kills, ..random(100, Span::from_secs(1)) }));
+            visit_all(&mut stalls, 1).iter().filter(|it| it.kind == StallKind::Kill).count()
+        };
+        assert_eq!(kills(0), 0);
+        assert!((70..130).contains(&kills(20)));
+    }
+
     #[test]
     fn a_planned_stall_happens_once_at_the_visit_that_it_names() {
         let mut stalls = Stalls::default();
         let span = Span::from_millis(5);
         let frames = vec!["a.go:1".to_string(), "f3".to_string()];
-        stalls.plan(PlannedStall { call: Some("Lock".into()), is_after: None, frames, nth: 2, span });
+        stalls.plan(PlannedStall {
+            call: Some("Lock".into()),
+            is_after: None,
+            frames,
+            nth: 2,
+            span,
+            kills: false,
+        });
         let sites = [site(&[1, 2]), site(&[3, 1]), site(&[1, 2, 3]), site(&[1, 2, 3]), site(&[1, 2, 3])];
         let seen = sites.map(|site| stalls.visit(site.key(), &site).map(|stall| (stall.nth, stall.span)));
         assert_eq!(seen, [None, None, None, Some((2, span)), None]);
@@ -182,12 +308,7 @@ mod tests {
         let run = || {
             let mut stalls = Stalls::default();
             let longest = Span::from_secs(1);
-            stalls.set_random(Some(RandomStalls {
-                sites_seed: 1,
-                seed: 2,
-                sites: Ratio::from_percent(10),
-                longest,
-            }));
+            stalls.set_random(Some(random(10, longest)));
             let sites: Vec<_> = (0..2_000).map(|line| site(&[line])).collect();
             let round = |now| {
                 stalls.set_time(now);

@@ -25,7 +25,7 @@ pub use members::Members;
 pub use note::{Effect, Note, Refusal, SnapshotFacts};
 pub use outside::{Answer, ClientNote, Request, Stream, StreamEntry};
 pub use program::{
-    FileAction, FileOperation, Frame, ProgramNote, Recognition, Site, Stall, Thread, Unsynced,
+    FileAction, FileOperation, Frame, ProgramNote, Recognition, Site, Stall, StallKind, Thread, Unsynced,
     UnsyncedOperation,
 };
 pub use sim_core::DeathKind;

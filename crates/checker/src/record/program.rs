@@ -2,7 +2,7 @@
 
 use crate::record::{ClientNote, Hash64};
 use crate::violation::Property;
-pub use seaworthy_program::{Frame, Site, Stall, Thread};
+pub use seaworthy_program::{Frame, Site, Stall, StallKind, Thread};
 use serde::{Deserialize, Serialize};
 use sim_core::disk::tree::Survival;
 use sim_core::{Digest, Encode};

@@ -7,7 +7,21 @@ use crate::steps::Lazy;
 use crate::{Executor, Halt};
 use seaworthy_program::{PlannedStall, RandomStalls};
 use seaworthy_scenario::{StallRandomly, StallThread, Step, Target};
-use sim_core::{ProcessId, Ratio};
+use sim_core::{ProcessId, RandomStream, Ratio, Span};
+
+/// The longest drag, unless the step sets it.
+const DRAG_MAX: Span = Span::from_millis(30);
+
+fn sites_in_words(StallRandomly { sites, at, .. }: &StallRandomly) -> String {
+    let frames = at.0.join(", called from ");
+    if frames.is_empty() {
+        format!("{sites} of the sites")
+    } else if *sites == Ratio::from_percent(100) {
+        frames
+    } else {
+        format!("{sites} of the sites in {frames}")
+    }
+}
 
 impl Executor<'_> {
     pub(super) fn stall(&mut self, step: &Step, stall: &StallThread) -> Result<(), Halt> {
@@ -19,15 +33,17 @@ impl Executor<'_> {
             frames: stall.at.0.clone(),
             nth: stall.nth,
             span: stall.span,
+            kills: stall.kill,
         };
 
         let list = self.listed(&nodes);
         let point = Lazy(|| point(&planned));
         let nth =
             Lazy(|| if stall.nth > 1 { format!(" (match {} from now)", stall.nth) } else { String::new() });
+        let end = if stall.kill { ", then kill the node" } else { "" };
         self.driver.annotate(
             mark_kind(step),
-            format_args!("stall a thread of {list} for {}{point}{nth}", stall.span),
+            format_args!("stall a thread of {list} for {}{point}{nth}{end}", stall.span),
         );
 
         for node in nodes {
@@ -41,25 +57,42 @@ impl Executor<'_> {
         let nodes = self.nodes_with_threads(step, &stall.nodes)?;
         let list = self.listed(&nodes);
         let sites = stall.sites;
-        let longest = stall.longest.unwrap_or_else(|| self.driver.scenario.raft.election_timeout.1.times(2));
+        let usual = if stall.drag { DRAG_MAX } else { self.driver.scenario.raft.election_timeout.1.times(2) };
+        let longest = stall.longest.unwrap_or(usual);
 
-        match sites {
-            Ratio::ZERO => {
-                self.driver.annotate(mark_kind(step), format_args!("end the random stalls of {list}"))
+        let caption = Lazy(|| match sites {
+            Ratio::ZERO => format!("end the random stalls of {list}"),
+            _ => {
+                let verb = if stall.drag { "drag" } else { "stall" };
+                let kills = stall.kills.map(|share| format!("; {share} end in a kill")).unwrap_or_default();
+                format!("{verb} threads of {list} at {}, for up to {longest}{kills}", sites_in_words(stall))
             }
-            _ => self.driver.annotate(
-                mark_kind(step),
-                format_args!("stall threads of {list} at {sites} of the sites, for up to {longest}"),
-            ),
-        }
+        });
+        self.driver.annotate(mark_kind(step), caption);
 
-        // Keyed by the verb, so that the step draws the same if its nodes are named in another way.
-        let mut draws = self.driver.draws(&step.verb());
+        // The step draws the same if its nodes are named in another way, and drags also if each of their
+        // sites gets a step of its own.
+        let mut draws = if stall.drag {
+            RandomStream::new(self.driver.seed, "drags", 0)
+        } else {
+            self.driver.draws(&step.verb())
+        };
         let sites_seed = draws.below(u64::MAX);
         let first = draws.below(u64::MAX);
+        let kills = stall.kills.unwrap_or(Ratio::ZERO);
+
         for node in nodes {
-            let random = RandomStalls { sites_seed, seed: first ^ u64::from(node.0), sites, longest };
-            self.driver.stalls(node).set_random((sites != Ratio::ZERO).then_some(random));
+            let seed = first ^ u64::from(node.0);
+            let random = RandomStalls { sites_seed, seed, sites, longest, frames: stall.at.0.clone(), kills };
+            let stalls = self.driver.stalls(node);
+            if sites == Ratio::ZERO {
+                stalls.set_random(None);
+                stalls.end_drags();
+            } else if stall.drag {
+                stalls.add_drags(random);
+            } else {
+                stalls.set_random(Some(random));
+            }
         }
         Ok(())
     }

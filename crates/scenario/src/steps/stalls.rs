@@ -19,6 +19,7 @@ const FRAMES_MAX: usize = seaworthy_checker::record::Site::FRAMES_MAX;
 #[schemars(extend("examples" = [
     { "nodes": "leader", "after": "StoreLogs", "for": "1s" },
     { "nodes": 1, "before": "Lock", "at": ["state.go:96", "runLeader"], "nth": 2, "for": "420ms" },
+    { "nodes": 2, "before": "Rename", "for": "100ms", "kill": true },
 ]))]
 pub struct StallThread {
     /// The nodes.
@@ -40,6 +41,9 @@ pub struct StallThread {
     /// How long.
     #[serde(rename = "for")]
     pub span: Span,
+    /// Whether the node is killed at the end of the stall. Default false: the thread goes on.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub kill: bool,
 }
 
 const fn first() -> u32 {
@@ -89,18 +93,46 @@ schema!(Frames, {
 /// site stall most often.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[schemars(extend("examples" = [{ "nodes": "all", "sites": "5%", "longest": "1s" }]))]
+#[schemars(extend("examples" = [
+    { "nodes": "all", "sites": "5%", "longest": "1s" },
+    { "nodes": "all", "sites": "5%", "kills": "10%" },
+    { "nodes": 1, "sites": "100%", "at": "store.go:88", "longest": "30ms", "drag": true },
+]))]
 pub struct StallRandomly {
     /// The nodes.
     pub nodes: Target,
-    /// The share of the sites. With `0%`, no further thread stalls at random.
+    /// The share of the sites. With `0%`, no further thread stalls at random or drags.
     pub sites: Ratio,
-    /// The longest stall. Default: twice the longest election timeout.
+    /// Where the sites are. Default: anywhere.
+    #[serde(default, skip_serializing_if = "Frames::is_empty")]
+    pub at: Frames,
+    /// The longest stall. Default: twice the longest election timeout, or 30ms for drags.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub longest: Option<Span>,
+    /// Whether the stalls are drags: they come before the call at every visit, and most are far shorter than
+    /// `longest`. Drags add to other stalls and drags, until a step with `0%` or the end. Default false.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub drag: bool,
+    /// The share of the stalls at whose end the node is killed. Not with `drag`. Default: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub kills: Option<Ratio>,
 }
 
-on_nodes!(StallRandomly, nodes, |stall, c| c.under("longest", |c| c.some_time(stall.longest)));
+impl StallRandomly {
+    /// Returns plain stalls at a share of all sites.
+    #[must_use]
+    pub const fn of(nodes: Target, sites: Ratio, longest: Span) -> Self {
+        Self { nodes, sites, at: Frames(Vec::new()), longest: Some(longest), drag: false, kills: None }
+    }
+}
+
+on_nodes!(StallRandomly, nodes, |stall, c| {
+    c.under("at", |c| check_frames(&stall.at, c));
+    c.under("longest", |c| c.some_time(stall.longest));
+    c.wrong_if(stall.drag && stall.kills.is_some(), || {
+        "a drag never ends in a kill: expected `drag` or `kills`, not both".to_owned()
+    });
+});
 on_nodes!(StallThread, nodes, |stall, c| check(stall, c));
 
 fn check(stall: &StallThread, c: &mut Checker) {
@@ -118,19 +150,18 @@ fn check(stall: &StallThread, c: &mut Checker) {
         });
     }
 
-    c.under("at", |c| {
-        let count = stall.at.0.len();
-        c.wrong_if(count > FRAMES_MAX, || {
-            format!("{count} frames: expected at most the {FRAMES_MAX} innermost")
-        });
-        match &stall.at.0[..] {
-            [one] => check_frame(one, c),
-            several => c.each(several, |c, name| check_frame(name, c)),
-        }
-    });
-
+    c.under("at", |c| check_frames(&stall.at, c));
     c.under("nth", |c| c.between(stall.nth.into(), 1, u32::MAX.into()));
     c.under("for", |c| c.time(stall.span));
+}
+
+fn check_frames(frames: &Frames, c: &mut Checker) {
+    let count = frames.0.len();
+    c.wrong_if(count > FRAMES_MAX, || format!("{count} frames: expected at most the {FRAMES_MAX} innermost"));
+    match &frames.0[..] {
+        [one] => check_frame(one, c),
+        several => c.each(several, |c, name| check_frame(name, c)),
+    }
 }
 
 fn check_frame(name: &str, c: &mut Checker) {

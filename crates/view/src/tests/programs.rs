@@ -44,7 +44,8 @@ impl Trace {
     }
 
     fn stall(&mut self, node: u16, site: Site, millis: u64) -> &mut Self {
-        self.does(node, ProgramNote::Stalled(Stall { site, nth: 1, span: Span::from_millis(millis) }))
+        let stall = Stall { site, nth: 1, span: Span::from_millis(millis), kind: Default::default() };
+        self.does(node, ProgramNote::Stalled(stall))
     }
 
     /// Returns a violation at the last record.

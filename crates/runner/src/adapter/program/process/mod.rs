@@ -21,7 +21,7 @@ use seaworthy_checker::inference::cluster::NodeInference;
 use seaworthy_checker::record::timers::WAKE;
 use seaworthy_checker::record::{Effect, Hash64, Note, ProgramNote, Site};
 use seaworthy_kv::Answer;
-use seaworthy_program::{Death, DeathKind, Input, Instance, Output};
+use seaworthy_program::{Death, DeathKind, Input, Instance, Output, StallKind};
 use sim_core::{DiskError, DiskView, Effects, PanicReport, Span, WriteId};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -50,8 +50,8 @@ pub struct ProgramProcess {
     timer: Option<u64>,
     /// The time for which [`WAKE`] is set.
     wake: Option<u64>,
-    /// The threads that stall: until when, their numbers, and where.
-    stalled: Vec<(u64, u32, Site)>,
+    /// The threads that stall: until when, their numbers, where, and how.
+    stalled: Vec<(u64, u32, Site, StallKind)>,
     watches: Vec<watches::Watch>,
     /// The time of its last step, unless that has left a stall or a write in progress.
     undelayed_since: Option<u64>,
@@ -224,7 +224,11 @@ impl ProgramProcess {
         while let Some(number) = self.calls.expire(now) {
             ToProgram::Reply.write(&mut self.frames, [number.into(), false.into(), Value::Nil]);
         }
-        for (_, id, site) in self.stalled.extract_if(.., |(until, ..)| *until <= now) {
+        for (_, id, site, kind) in self.stalled.extract_if(.., |(until, ..)| *until <= now) {
+            if kind == StallKind::Kill {
+                fx.keep_machine_running();
+                return fx.stop();
+            }
             fx.note(ProgramNote::Continued(site).into());
             ToProgram::Continue.write(&mut self.frames, [u64::from(id).into()]);
         }
@@ -275,7 +279,8 @@ impl ProgramProcess {
                 Output::At(frame) => self.files.at = frame,
                 Output::Line(line) => fx.note(ProgramNote::Printed(line.into()).into()),
                 Output::Stalled { id, stall } => {
-                    self.stalled.push((self.now.saturating_add(stall.span.nanos()), id, stall.site.clone()));
+                    let until = self.now.saturating_add(stall.span.nanos());
+                    self.stalled.push((until, id, stall.site.clone(), stall.kind));
                     fx.note(ProgramNote::Stalled(stall).into());
                 }
             }
@@ -432,8 +437,9 @@ impl ProgramProcess {
 
     pub(super) fn end_stalls(&mut self, fx: Fx<'_, '_>) {
         if !self.stalled.is_empty() {
-            for (until, ..) in &mut self.stalled {
+            for (until, .., kind) in &mut self.stalled {
                 *until = 0;
+                *kind = StallKind::Plain;
             }
             self.run(fx);
         }
