@@ -396,7 +396,7 @@ impl Disk {
             SyncOutcome::Honest => self.make_durable(number),
             SyncOutcome::Lie => self.mark(number, Durability::Claimed),
             SyncOutcome::Failure(Unsynced::Kept) => {}
-            SyncOutcome::Failure(Unsynced::Gone) => {
+            SyncOutcome::Failure(Unsynced::Gone | Unsynced::Cached) => {
                 self.mark(number, Durability::Gone);
                 self.has_anomalies = true;
             }

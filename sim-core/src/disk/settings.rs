@@ -100,6 +100,8 @@ pub enum Unsynced {
     Gone,
     /// A later sync makes it durable.
     Kept,
+    /// Like `Gone`, but the files of a program keep it readable after a kill too.
+    Cached,
 }
 
 /// Whether a sync really makes data durable.

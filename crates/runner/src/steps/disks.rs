@@ -110,8 +110,9 @@ impl Executor<'_> {
             DiskOperation::Append => {
                 self.each(step, &fail.nodes, ", an append", |process| Fault::FailOperation { process, nth })
             }
-            DiskOperation::Fsync => {
-                let unsynced = Unsynced::Gone;
+            DiskOperation::Fsync | DiskOperation::CachedFsync => {
+                let unsynced =
+                    if fail.what == DiskOperation::Fsync { Unsynced::Gone } else { Unsynced::Cached };
                 self.each(step, &fail.nodes, ", a sync", |process| Fault::FailSync { process, nth, unsynced })
             }
         }

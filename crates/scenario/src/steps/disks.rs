@@ -31,6 +31,8 @@ pub enum DiskOperation {
     Append,
     /// An fsync.
     Fsync,
+    /// An fsync whose data a whole program can still read after a kill, although they are never stored.
+    CachedFsync,
 }
 
 /// Makes one future operation of a disk fail.
@@ -39,7 +41,7 @@ pub enum DiskOperation {
 pub struct FailWrite {
     /// The nodes.
     pub nodes: Target,
-    /// The operation that fails: `append` or `fsync`.
+    /// The operation that fails: `append`, `fsync` or `cached_fsync`.
     pub what: DiskOperation,
     /// How many operations of this kind succeed first, at most 1000000. Default 0: the next one fails.
     #[serde(default, skip_serializing_if = "is_zero")]

@@ -50,8 +50,11 @@ fn a_kill_interrupts_neither_a_sync_nor_a_synchronous_write() {
 }
 
 #[test]
-fn the_data_of_a_failed_sync_outlast_a_kill_and_a_panic_but_no_sync_stores_them() {
-    let fail = r#"{ "fail_write": { "nodes": 0, "what": "fsync" } }"#;
+fn the_data_of_a_failed_sync_can_outlast_a_kill_and_a_panic_but_no_sync_stores_them() {
+    let evicted = r#"{ "fail_write": { "nodes": 0, "what": "fsync" } }"#;
+    assert_eq!(found(&[evicted, &kill_at(3, "after"), &command("b"), RESTART]), ["a"]);
+
+    let fail = r#"{ "fail_write": { "nodes": 0, "what": "cached_fsync" } }"#;
     assert_eq!(found(&[fail, &kill_at(3, "after"), &command("b"), RESTART, REBOOT]), ["ab", "a"]);
 
     let steps = [fail, &command("b"), RESTART, &command("file sync"), REBOOT];

@@ -1,13 +1,16 @@
-//! The data of failed syncs. Linux marks their pages as clean: they can be read until the machine stops, and
+//! The data of failed syncs. Linux marks their pages as clean: they can be read until they are evicted, and
 //! no later sync stores them.
 
 use super::{Change, Image, Inode};
+use crate::Unsynced;
 use std::collections::BTreeSet;
 
 /// The files of which the operating system has other contents than the disk, apart from pending changes.
 #[derive(Clone, Debug, Default, Hash)]
 pub(super) struct Cache {
     files: Image,
+    /// Those that stay until the machine stops. The others are evicted when the process ends.
+    lasting: BTreeSet<Inode>,
     /// Those that have outlasted the process whose sync failed.
     inherited: BTreeSet<Inode>,
     /// Those that a later process has synced without an error. To that process, the disk has lied.
@@ -16,7 +19,8 @@ pub(super) struct Cache {
 
 impl Cache {
     /// Keeps a change whose sync has failed.
-    pub(super) fn keep(&mut self, inode: Inode, change: &Change, durable: &Image) {
+    pub(super) fn keep(&mut self, inode: Inode, change: &Change, fate: Unsynced, durable: &Image) {
+        self.lasting.extend((fate == Unsynced::Cached).then_some(inode));
         self.files.0.entry(inode).or_insert_with(|| durable.0[&inode].clone());
         self.files.apply(inode, change);
     }
@@ -30,14 +34,16 @@ impl Cache {
 
     /// Notes that the process ends, and its machine runs on.
     pub(super) fn note_kill(&mut self) {
+        self.files.0.retain(|inode, _| self.lasting.contains(inode));
         self.inherited.extend(self.files.0.keys());
     }
 
     /// Notes a sync without an error, and forgets the files that were repaired or freed.
     pub(super) fn note_sync(&mut self, synced: Inode, durable: &Image) {
         self.files.0.retain(|inode, cached| durable.0.get(inode).is_some_and(|stored| stored != cached));
-        self.inherited.retain(|inode| self.files.0.contains_key(inode));
-        self.claimed.retain(|inode| self.files.0.contains_key(inode));
+        for inodes in [&mut self.lasting, &mut self.inherited, &mut self.claimed] {
+            inodes.retain(|inode| self.files.0.contains_key(inode));
+        }
         self.claimed.extend(self.inherited.iter().filter(|inode| synced == Inode::ALL || synced == **inode));
     }
 

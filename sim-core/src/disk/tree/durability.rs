@@ -153,8 +153,10 @@ impl Tree {
             let is_data = one.change.entries() == [None, None];
             match outcome {
                 SyncOutcome::Honest if is_covered => self.store(&one),
-                SyncOutcome::Failure(Unsynced::Gone) if is_covered && is_data && !one.is_claimed => {
-                    self.cache.keep(one.inode, &one.change, &self.durable);
+                SyncOutcome::Failure(fate @ (Unsynced::Gone | Unsynced::Cached))
+                    if is_covered && is_data && !one.is_claimed =>
+                {
+                    self.cache.keep(one.inode, &one.change, fate, &self.durable);
                 }
                 _ => {
                     one.is_claimed |= is_covered && outcome == SyncOutcome::Lie;

@@ -264,7 +264,7 @@ fn data_whose_sync_failed_outlasts_a_kill_but_no_crash() {
     let mut fixture = TestTree::new();
     let file = fixture.stored("a", "1");
     fixture.write(file, 1, "22");
-    fixture.sync_with(file, false, SyncOutcome::Failure(Unsynced::Gone));
+    fixture.sync_with(file, false, SyncOutcome::Failure(Unsynced::Cached));
     fixture.write(file, 2, "3");
     fixture.sync(file);
     fixture.write(file, 3, "4");
