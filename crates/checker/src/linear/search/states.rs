@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 pub(super) type StateId = u32;
 
 /// The effect of an operation, in numbers of states.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Effect {
     /// The operation saw this state.
     Sees(StateId),

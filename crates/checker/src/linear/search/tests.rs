@@ -132,3 +132,26 @@ fn a_register_is_one_cell_whatever_the_keys_say() {
     assert!(matches!(check(&history, &Model::kv(), 100).verdict, Verdict::Violation(_)));
     assert_eq!(check(&History::default(), &Model::register(), 100).verdict, Verdict::Linearizable);
 }
+
+#[test]
+fn many_writes_that_time_out_leave_no_history_undecided() {
+    let mut history = History::default();
+    let mut process = 0;
+    let mut call = |action, outcome| {
+        process += 1;
+        history.call(process, "x".into(), action, VirtualTime::ZERO).unwrap();
+        history.end(process, outcome, VirtualTime::ZERO).unwrap();
+        history.clone()
+    };
+
+    for _ in 0..60 {
+        call(Action::Delete, Outcome::Unknown);
+    }
+    for round in 0..=60 {
+        call(Action::Put(round.to_string().as_str().into()), Outcome::Done);
+        let history = call(Action::Get, Outcome::Read(None));
+        let verdict = check_by_search(&history, &Model::kv(), 50_000).verdict;
+        assert_eq!(verdict == Verdict::Linearizable, round < 60, "{round}");
+        assert_eq!(matches!(verdict, Verdict::Violation(_)), round == 60, "{round}");
+    }
+}

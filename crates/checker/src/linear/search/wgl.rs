@@ -3,6 +3,9 @@
 //!
 //! An operation can come next if no other one returned before it was called. A read that fits the current
 //! value is executed at once and never undone, because it could come first in every order that follows.
+//!
+//! A write that never returned can be left out of any order, unless the next operation depends on it. So it
+//! is executed only if such an operation can come next. Otherwise each timeout would double the work.
 
 use crate::linear::part::{Item, NEVER};
 use crate::linear::search::configs::{Configs, OperationSet};
@@ -63,6 +66,9 @@ pub(crate) struct Search<'h> {
 
 /// The number of bytes of a state that count as one step.
 const STEP_BYTES: u64 = 32;
+
+/// The number of comparisons of effects that count as one step.
+const STEP_COMPARISONS: u64 = 16;
 
 const BORDER: usize = 0;
 
@@ -196,7 +202,8 @@ impl<'h> Search<'h> {
     fn look(&mut self) {
         self.looks += 1;
         let Endpoint::Call(operation) = self.events[self.cursor] else { return self.back() };
-        match self.states.write(self.state, self.effects[operation]) {
+        let after = self.states.write(self.state, self.effects[operation]);
+        match after.filter(|after| self.has_returned(operation) || self.is_needed(operation, *after)) {
             None => self.cursor = self.next[self.cursor],
             Some(after) => {
                 self.take(UndoEntry { operation, before: self.state, forced: false });
@@ -204,6 +211,38 @@ impl<'h> Search<'h> {
                 self.fresh = true;
             }
         }
+    }
+
+    fn has_returned(&self, operation: usize) -> bool {
+        self.positions[operation].1 != BORDER
+    }
+
+    /// Returns whether to try a write that never returned, and that leads to the state `after`.
+    fn is_needed(&mut self, write: usize, after: StateId) -> bool {
+        if after == self.state {
+            return false;
+        }
+
+        let mut is_needed = false;
+        let mut at = self.next[BORDER];
+        let mut count = 0;
+        while let Endpoint::Call(other) = self.events[at] {
+            // Equal writes can take each other's place, so the first one stands for all.
+            if other < write && !self.has_returned(other) && self.effects[other] == self.effects[write] {
+                is_needed = false;
+                break;
+            }
+            is_needed |= match self.effects[other] {
+                Effect::Sees(found) | Effect::Replaces(found, _) => found == after,
+                Effect::Appends(_) => other != write,
+                Effect::Writes(_) | Effect::Never => false,
+            };
+            at = self.next[at];
+            count += 1;
+        }
+
+        self.looks += count / STEP_COMPARISONS;
+        is_needed
     }
 
     fn take(&mut self, taken: UndoEntry) {
