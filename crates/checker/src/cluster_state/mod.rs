@@ -23,7 +23,7 @@ pub use node::NodeState;
 #[doc(hidden)]
 pub use crate::compat::cluster_state::*;
 
-use crate::record::{Directive, Members, Note, Record, Role};
+use crate::record::{Directive, Members, Note, Recognition, Record, Role};
 use core::hash::{Hash, Hasher};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 use std::collections::BTreeMap;
@@ -39,12 +39,13 @@ pub struct ClusterState {
     /// The state at the last [`Directive::Backup`].
     backup: Option<Arc<Self>>,
     version: u64,
+    is_opaque: bool,
 }
 
 /// Leaves out the version, which only counts changes.
 impl Hash for ClusterState {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        let Self { nodes, winners, backup, version: _ } = self;
+        let Self { nodes, winners, backup, version: _, is_opaque: _ } = self;
         (nodes, winners, backup).hash(state);
     }
 }
@@ -75,6 +76,7 @@ impl ClusterState {
             winners: BTreeMap::new(),
             backup: None,
             version: 0,
+            is_opaque: false,
         }
     }
 
@@ -149,6 +151,17 @@ impl ClusterState {
         logs.filter(|log| log.last_index() > 0).map(LogState::base).min().unwrap_or(0)
     }
 
+    /// Returns whether only clients see the nodes. Their roles, terms and logs here then mean nothing.
+    #[must_use]
+    pub const fn is_opaque(&self) -> bool {
+        self.is_opaque
+    }
+
+    #[cold]
+    pub(crate) fn learn_rules(&mut self, rules: &Directive) {
+        self.is_opaque = rules.recognition().is_some_and(Recognition::is_opaque);
+    }
+
     /// Returns a number that grows whenever the state changes. While it stays the same, so does every answer.
     #[inline]
     #[must_use]
@@ -189,6 +202,10 @@ impl ClusterState {
                     self.begin_anew(*node);
                     self.begin_with(*node, disk.into());
                     true
+                }
+                Directive::Rules(_) => {
+                    self.learn_rules(directive);
+                    false
                 }
                 Directive::Backup => {
                     self.back_up();

@@ -11,7 +11,8 @@ use sim_core::{Digest, Encode, ProcessId};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ClientNote {
-    /// The next call, request or watch of the process goes to this node.
+    /// The next call, request or watch of the process goes to this node. If the open call ends first, it has
+    /// moved there.
     Asks(ProcessId),
     /// The open call or request has got this error. Its end follows.
     Error(Box<str>),
@@ -33,7 +34,12 @@ pub enum ClientNote {
     /// Its watch ends, with this error if it has one.
     WatchEnds(Option<Box<str>>),
     /// An assertion in the code of the client does not hold.
-    AssertionFailed(Box<str>),
+    AssertionFailed {
+        /// What is asserted. It is part of the signature.
+        name: Box<str>,
+        /// What the client saw.
+        details: Box<str>,
+    },
 }
 
 /// What a client asks for, other than an action on a key.
@@ -51,12 +57,8 @@ pub enum Request {
     },
     /// Runs the administrative operation with this name.
     Administer(Box<str>),
-    /// Asks for the leader.
-    Leader,
     /// Reads the state of the node's own replica.
     State,
-    /// Runs the assertions of the user.
-    Check,
 }
 
 /// The result of a [`Request`].
@@ -71,8 +73,6 @@ pub enum Answer {
     Appended(u64),
     /// The entries, in the order in which the server gave them.
     Entries(Vec<StreamEntry>),
-    /// The leader, if the client names one.
-    Leader(Option<ProcessId>),
     /// The state. Reports show the first line in which two states differ.
     State(Bytes),
 }
@@ -149,7 +149,7 @@ impl Encode for ClientNote {
                 entry.encode(digest);
             }
             Self::WatchEnds(error) => digest.pair(6, u64::from(error.is_some())),
-            Self::AssertionFailed(_) => digest.word(7),
+            Self::AssertionFailed { .. } => digest.word(7),
         }
     }
 }
@@ -166,9 +166,7 @@ impl Encode for Request {
                 digest.word(2);
                 digest.text(name);
             }
-            Self::Leader => digest.word(3),
             Self::State => digest.word(4),
-            Self::Check => digest.word(5),
         }
     }
 }
@@ -186,7 +184,6 @@ impl Encode for Answer {
                 }
             }
 
-            Self::Leader(node) => digest.pair(4, node.map_or(0, |node| u64::from(node.0) + 1)),
             Self::State(state) => {
                 digest.word(5);
                 digest.bytes(&state.0);

@@ -37,6 +37,8 @@ pub enum ProgramNote {
     FileFailed(FileOperation),
     /// The node starts, and its crash has lost or torn some of these operations.
     Unsynced(Vec<UnsyncedOperation>),
+    /// The program exits with this message, as it may after SIGTERM or its removal. `Crashed` follows.
+    Exited(Box<str>),
     /// What a client of an opaque server does or sees.
     Client(ClientNote),
 }
@@ -147,6 +149,7 @@ impl Encode for ProgramNote {
             Self::Continued(_) => digest.word(4),
             Self::Stack(_) => digest.word(5),
             Self::Threads(_) => digest.word(6),
+            Self::Exited(_) => digest.word(21),
             Self::Client(note) => {
                 digest.word(20);
                 note.encode(digest);

@@ -294,9 +294,7 @@ impl Request {
             Self::Append(new) => format!("append {} to the log", value(Some(new), ascii)),
             Self::ReadLog { from, .. } => format!("read the log from position {from}"),
             Self::Administer(name) => format!("run {}", quoted(name, ascii)),
-            Self::Leader => "name the leader".to_string(),
             Self::State => "read the replica".to_string(),
-            Self::Check => "run the assertions".to_string(),
         }
     }
 }
@@ -315,8 +313,6 @@ impl Answer {
                 [.., last] => format!("returns {} entries up to position {}", entries.len(), last.position),
             },
 
-            Self::Leader(Some(node)) => format!("names node {node} as the leader"),
-            Self::Leader(None) => "names no leader".to_string(),
             Self::State(state) => format!("returns a state of {} bytes", state.0.len()),
         }
     }

@@ -338,10 +338,6 @@ rules! {
     NoPanic {
         /// The node died with this `message` at this `location`. `death` says how.
         Panicked "panicked" Liveness { message: String, location: String, death: Option<DeathKind> }
-        /// A `client` of an opaque server died in that way.
-        ClientDied "client_died" Liveness {
-            client: u16, message: String, location: String, death: Option<DeathKind>
-        }
     }
     Convergence {
         /// The healed cluster did not reach a `goal` `within` this time.
@@ -355,8 +351,6 @@ rules! {
         NoService "no_service" Liveness { within: Span, error: String }
         /// The restarted node did not serve `within` this time. The client last got `error`.
         NotRestarted "not_restarted" Liveness { within: Span, error: String }
-        /// The node did not exit `within` this time after SIGTERM.
-        NotStopped "not_stopped" Liveness { within: Span }
     }
     Expectation {
         /// The `predicate` of an `assert` did not hold.
@@ -384,8 +378,8 @@ rules! {
         InvariantBroken "invariant_broken" Requested { name: String, panic: Option<(String, String)> }
         /// The Rust test that drives the cluster has failed with this `message`.
         TestFailed "test_failed" Requested { message: String }
-        /// An assertion in the client of an opaque server has failed with this `message`.
-        ClientAssertion "client_assertion" Requested { message: String }
+        /// The assertion with this `name`, in the client of an opaque server, fails with `details`.
+        ClientAssertion "client_assertion" Requested { name: String, details: String }
     }
     CandidateIsVoter {
         /// The node campaigns in `term`, but is no voter in its committed configuration at `index`.

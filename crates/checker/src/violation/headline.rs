@@ -199,9 +199,7 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
         NoFirstWrite => ("The cluster serves no first write", "A new cluster serves its clients."),
         NoService => ("Service does not return after healing", "A healed cluster serves its clients."),
         NotRestarted => ("does not start again", "A node starts from its own files, and serves again."),
-        NotStopped => ("does not stop", "A server exits after SIGTERM."),
         ClientAssertion => ("An assertion of the client does not hold", "The assertions of the client hold."),
-        ClientDied => ("A client died", "No client panics or exits."),
     }
 }
 

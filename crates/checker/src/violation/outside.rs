@@ -2,7 +2,6 @@
 
 use super::{Facts, duration};
 use crate::record::Stream;
-use crate::record::wording::{Tense, death_phrase};
 use seaworthy_text::time;
 use serde::{Deserialize, Serialize};
 use sim_core::{ProcessId, VirtualTime};
@@ -98,10 +97,8 @@ impl Facts {
                 format!("after healing, {node} did not serve within {}{}", duration(*within), last(error)),
             Self::NotRestarted { within, error } =>
                 format!("{node} was restarted, but did not serve within {}{}", duration(*within), last(error)),
-            Self::NotStopped { within } => format!("{node} still ran {} after SIGTERM", duration(*within)),
-            Self::ClientAssertion { message } => format!("the client reports: {message}"),
-            Self::ClientDied { client, message, location, death } =>
-                format!("client {client} {} ({location})", death_phrase(*death, message, Tense::Past)),
+            Self::ClientAssertion { name, details } =>
+                format!("the assertion \"{name}\" failed{}", last(details)),
             _ => unreachable!("`sentence` words the other rules"),
         }
     }

@@ -435,8 +435,8 @@ impl Facts {
 
             EntryLost { .. } | PositionReused { .. } | PositionWentBack { .. } | EntryInvented { .. }
             | LogOutOfOrder { .. } | WatchWentBack { .. } | WatchGap { .. } | QuietReplicasDiffer { .. }
-            | NoFirstWrite { .. } | NoService { .. } | NotRestarted { .. } | NotStopped { .. }
-            | ClientAssertion { .. } | ClientDied { .. } => self.outside_sentence(subject),
+            | NoFirstWrite { .. } | NoService { .. } | NotRestarted { .. }
+            | ClientAssertion { .. } => self.outside_sentence(subject),
         }
     }
 

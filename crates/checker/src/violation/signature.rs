@@ -201,9 +201,7 @@ fn words(facts: &Facts) -> Vec<String> {
 /// Returns the text that a violation quotes, and the reason that follows it.
 fn quoted(facts: &Facts) -> (String, Option<&str>) {
     match facts {
-        Facts::Panicked { message, location, .. } | Facts::ClientDied { message, location, .. } => {
-            (format!("{message} ({location})"), None)
-        }
+        Facts::Panicked { message, location, .. } => (format!("{message} ({location})"), None),
         Facts::AssertFailed { predicate: first, reason: second, .. }
         | Facts::UntilTimedOut { predicate: first, reason: second, .. }
         | Facts::AlwaysFailed { predicate: first, reason: second, .. }
@@ -219,7 +217,7 @@ fn quoted(facts: &Facts) -> (String, Option<&str>) {
         | Facts::NoFirstWrite { error: text, .. }
         | Facts::NoService { error: text, .. }
         | Facts::NotRestarted { error: text, .. }
-        | Facts::ClientAssertion { message: text }
+        | Facts::ClientAssertion { name: text, .. }
         | Facts::ClientsNotDone { reason: text, .. }
         | Facts::UnexpectedReadResult { result: text, .. }
         | Facts::UnexpectedResponse { request: text, .. }

@@ -13,7 +13,7 @@ pub(super) fn in_words(note: &ClientNote, ascii: bool) -> String {
         ClientNote::Error(error) => format!("gets the error {}", text(error)),
         ClientNote::Request(request) => format!("starts a request: {}", request.describe(ascii)),
         ClientNote::Answer(answer) => format!("ends its request: it {}", answer.describe()),
-        ClientNote::AssertionFailed(message) => format!("fails an assertion: {}", text(message)),
+        ClientNote::AssertionFailed { name, .. } => format!("fails the assertion {}", text(name)),
 
         ClientNote::WatchBegins { stream, from, .. } => {
             let from = from.map(|from| format!(" from {} {from}", stream.unit())).unwrap_or_default();

@@ -215,8 +215,10 @@ impl Class {
             ProgramNote::FileFailed(_) => Self::FileFailure,
             ProgramNote::Stack(_) => Self::Stack,
             ProgramNote::Kept | ProgramNote::Threads(_) => Self::Inspection,
-            ProgramNote::Client(ClientNote::Answer(_) | ClientNote::AssertionFailed(_)) => Self::CallReturned,
-            ProgramNote::Client(_) => Self::Report,
+            ProgramNote::Client(ClientNote::Answer(_) | ClientNote::AssertionFailed { .. }) => {
+                Self::CallReturned
+            }
+            ProgramNote::Client(_) | ProgramNote::Exited(_) => Self::Report,
         }
     }
 }

@@ -22,9 +22,8 @@ impl Judge {
     pub(super) fn follow_outside(&mut self, stamp: Stamp, directive: &Directive) {
         match (directive, &mut self.outside) {
             (Directive::Rules(_), None) if directive.recognition().is_some_and(Recognition::is_opaque) => {
-                let nodes =
-                    u16::try_from(self.cluster.nodes.len()).expect("a judge is created with such a number");
-                self.outside = Some(Box::new(Outside::new(nodes)));
+                self.cluster.learn_rules(directive);
+                self.outside = Some(Box::new(Outside::new()));
             }
             (Directive::CompareReplicas(nodes), Some(outside)) => {
                 outside.replicas.compare(nodes, stamp, &mut self.violations);

@@ -23,7 +23,6 @@ use stream::{Content, StreamState, Watch};
 /// Checks [`Property::OUTSIDE`] and the assertions of clients.
 #[derive(Clone, Debug, Hash)]
 pub(super) struct Outside {
-    nodes: u16,
     keys: StreamState,
     log: StreamState,
     pub(super) replicas: Replicas,
@@ -60,9 +59,8 @@ impl OpenCall {
 }
 
 impl Outside {
-    pub(super) fn new(nodes: u16) -> Self {
+    pub(super) fn new() -> Self {
         Self {
-            nodes,
             keys: StreamState::new(Stream::Keys),
             log: StreamState::new(Stream::Log),
             replicas: Replicas::default(),
@@ -127,7 +125,7 @@ impl Outside {
                     }
                     Request::ReadLog { from, is_complete } => Purpose::ReadLog { from, is_complete },
                     Request::State => Purpose::State,
-                    Request::Administer(_) | Request::Leader | Request::Check => Purpose::Unchecked,
+                    Request::Administer(_) => Purpose::Unchecked,
                 };
                 self.begin(stamp, process, Stream::Log, purpose);
             }
@@ -142,8 +140,9 @@ impl Outside {
                 self.watches.remove(&process);
             }
 
-            ClientNote::AssertionFailed(message) => {
-                let facts = || Facts::ClientAssertion { message: message.to_string() };
+            ClientNote::AssertionFailed { name, details } => {
+                let facts =
+                    || Facts::ClientAssertion { name: name.to_string(), details: details.to_string() };
                 violations.add(Property::Expectation, stamp, None, facts);
             }
             ClientNote::Error(_) => {}
@@ -168,8 +167,13 @@ impl Outside {
         self.open.insert(process, OpenCall { record: stamp.number, node, purpose, floor });
     }
 
+    fn close(&mut self, process: ProcessId) -> Option<OpenCall> {
+        let call = self.open.remove(&process)?;
+        Some(OpenCall { node: self.asked.remove(&process).or(call.node), ..call })
+    }
+
     fn end_call(&mut self, stamp: Stamp, process: ProcessId, back: &Return, violations: &mut Violations) {
-        let Some((call, revision)) = self.open.remove(&process).zip(back.index) else { return };
+        let Some((call, revision)) = self.close(process).zip(back.index) else { return };
         let sighting = call.sighting(stamp.at, revision);
 
         let written = match (call.purpose, &back.outcome) {
@@ -191,7 +195,7 @@ impl Outside {
         answer: &Answer,
         violations: &mut Violations,
     ) {
-        let Some(call) = self.open.remove(&process) else { return };
+        let Some(call) = self.close(process) else { return };
 
         match (&call.purpose, answer) {
             (Purpose::Write(content), Answer::Appended(position)) => {
@@ -223,7 +227,7 @@ impl Outside {
         self.watches.insert(process, watch);
     }
 
-    /// Reports a death with what its record lacks: that the process is a client, or why it has exited.
+    /// Reports an exit with its reason, if the process has just logged one.
     pub(super) fn died(
         &self,
         stamp: Stamp,
@@ -231,29 +235,15 @@ impl Outside {
         report: &PanicReport,
         violations: &mut Violations,
     ) {
-        let mut message = report.message.clone();
         let last_line = self.last_lines.get(&process).filter(|(at, _)| *at == stamp.at);
-        if let Some((_, line)) = last_line.filter(|_| report.kind == Some(DeathKind::Exit)) {
-            // The message may quote the raw line, of which a signature would keep only the punctuation.
-            let status = message.split(": ").next().unwrap_or_default();
-            message = format!("{status}: {}", LogLine::parse(line).reason());
-        }
+        let Some((_, line)) = last_line.filter(|_| report.kind == Some(DeathKind::Exit)) else { return };
 
-        let location = report.place.clone();
-        let death = report.kind;
-        match process.0.checked_sub(self.nodes) {
-            Some(client) => violations.add(Property::NoPanic, stamp, None, || Facts::ClientDied {
-                client,
-                message,
-                location,
-                death,
-            }),
-            None => violations.add(Property::NoPanic, stamp, process, || Facts::Panicked {
-                message,
-                location,
-                death,
-            }),
-        }
+        // The message may quote a line in JSON, of which a signature would keep only the punctuation.
+        let status = report.message.split(": ").next().unwrap_or_default();
+        let message = format!("{status}: {}", LogLine::parse(line).reason());
+        violations.add(Property::NoPanic, stamp, process, || {
+            Facts::from(&PanicReport { message, ..report.clone() })
+        });
     }
 
     /// Forgets all positions, because a recovery of the whole cluster may take them back.

@@ -8,6 +8,8 @@
 mod log;
 mod membership;
 mod past;
+#[cfg(test)]
+pub(super) mod stream;
 mod world;
 
 use crate::record::{Effect, Hash64, MessageFacts, Note, Record, Reply, Role, SnapshotFacts};
