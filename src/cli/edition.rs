@@ -1,5 +1,6 @@
 //! Which of the two programs runs. Only `seaworthy-go` can build a Go package, and passes a [`Go`] for that.
 
+use crate::cli::server::{ServerError, ServerTable};
 use crate::cli::{Exit, Failure};
 use crate::node::Implementation;
 use std::path::Path;
@@ -14,6 +15,9 @@ pub struct Go {
     /// The path and the text of each file of the Go module `seaworthy`.
     pub module: &'static [(&'static str, &'static str)],
 }
+
+/// Builds a server, and the client in a directory.
+pub type LoadServer = fn(&Path, &ServerTable, Progress<'_>) -> Result<GoNode, ServerError>;
 
 /// What to test of a solution of the Raft lab of MIT 6.5840. Each includes the earlier ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, clap::ValueEnum)]
@@ -52,12 +56,12 @@ pub(crate) enum Edition {
     /// `seaworthy`, or a user's program with its command line.
     Plain,
     /// `seaworthy-go`.
-    Go(Go),
+    Go(Go, Option<LoadServer>),
 }
 
 impl Edition {
     pub(crate) const fn has_go(self) -> bool {
-        matches!(self, Self::Go(_))
+        matches!(self, Self::Go(..))
     }
 
     /// Returns the name under which this program is installed.
@@ -72,13 +76,20 @@ impl Edition {
 
     /// Returns the support for Go, or says that `what` needs another program.
     pub(crate) fn go(self, what: &str) -> Result<Go, Failure> {
-        if let Self::Go(go) = self {
-            return Ok(go);
-        }
+        let Self::Go(go, _) = self else { return Err(Self::needs_go(what)) };
+        Ok(go)
+    }
 
+    /// Does the same for whole servers.
+    pub(crate) fn servers(self, what: &str) -> Result<LoadServer, Failure> {
+        let Self::Go(_, Some(load)) = self else { return Err(Self::needs_go(what)) };
+        Ok(load)
+    }
+
+    fn needs_go(what: &str) -> Failure {
         let advice = "it is in each release; to build it, see `seaworthy manual install`";
         let message = format!("{what}: Go packages need the program `seaworthy-go`\n{advice}");
-        Err(Failure::new(Exit::Usage, message))
+        Failure::new(Exit::Usage, message)
     }
 }
 

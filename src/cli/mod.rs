@@ -15,6 +15,7 @@
 //! | `terminal` | output, progress and signals |
 //! | `args` | the options and their help |
 //! | `edition` | `seaworthy` or `seaworthy-go` |
+//! | `server` | the table of a whole server, which `seaworthy-go` builds |
 //! | `exit` | exit codes and errors |
 
 mod args;
@@ -26,11 +27,13 @@ mod input;
 pub mod limits;
 mod nodes;
 mod reports;
+mod server;
 mod terminal;
 
-pub use edition::{Go, GoNode, Lab, Progress};
+pub use edition::{Go, GoNode, Lab, LoadServer, Progress};
 pub use exit::Exit;
 pub(crate) use exit::Failure;
+pub use server::{ServerError, ServerTable, Template};
 
 use args::{Cli, help};
 use clap::FromArgMatches;
@@ -63,8 +66,14 @@ pub fn main_with(implementations: impl IntoIterator<Item = crate::node::Implemen
 
 /// Runs the program `seaworthy-go`.
 #[must_use]
+pub fn main_with_servers(go: Go, servers: LoadServer) -> ExitCode {
+    run(Edition::Go(go, Some(servers)))
+}
+
+/// Runs that program without whole servers.
+#[must_use]
 pub fn main_with_go(go: Go) -> ExitCode {
-    run(Edition::Go(go))
+    run(Edition::Go(go, None))
 }
 
 /// Runs the program.

@@ -1,18 +1,22 @@
 //! The program `seaworthy-go`: Seaworthy's command line, with the ability to run a Go package as a node.
 //!
 //! `guest` builds the package for WebAssembly with the user's Go, `engine` compiles and runs the result, and
-//! `cache` keeps both.
+//! `cache` keeps both. `server` uses them for a whole server and its client.
 
 mod cache;
 mod engine;
 mod guest;
 mod overlay;
+mod server;
 
 use cache::Cache;
+use guest::Guest;
 use guest::lab::Solution;
 use seaworthy::cli::{Go, GoNode, Lab, Progress};
+use seaworthy_program::Module;
 use std::path::Path;
 use std::process::ExitCode;
+use std::sync::Arc;
 
 /// A digest of the engine's sources and dependencies.
 const ENGINE_DIGEST: &str = include_str!(concat!(env!("OUT_DIR"), "/engine.digest"));
@@ -23,7 +27,7 @@ const SEE_LABS: &str = "see `seaworthy-go manual labs`";
 #[must_use]
 pub fn main() -> ExitCode {
     let adapter = |directory: &Path| guest::adapter::first(directory, &Cache::open()?);
-    seaworthy::cli::main_with_go(Go { load, adapter, module: guest::MODULE })
+    seaworthy::cli::main_with_servers(Go { load, adapter, module: guest::MODULE }, server::load)
 }
 
 /// Builds the Go package in a directory, and returns its node. `part` is what to test of a solution of the
@@ -53,6 +57,25 @@ pub fn load(directory: &Path, part: Option<Lab>, progress: Progress<'_>) -> Resu
         guest::build(directory, lab.as_ref(), &cache, &format!("{name}.wasm"), &mut busy)
     })?;
 
+    let Compiled { module, digest } = compiled(&guest, &cache, &mut busy)?;
+    report_cgo(&guest, progress);
+    if !guest.has_adapter {
+        progress("this package has no adapter, so hashicorp/raft runs with Seaworthy's state machine");
+    }
+    let node = seaworthy::adapter::program::implementation(module);
+    let manual = if lab.is_some() { SEE_LABS } else { guest::SEE_MANUAL };
+    Ok(GoNode { node: node.map_err(|why| format!("{why}\n{manual}"))?, digest })
+}
+
+/// The machine code of a program.
+struct Compiled {
+    module: Arc<dyn Module>,
+    /// A hash of the program.
+    digest: String,
+}
+
+/// Compiles a program, unless the cache has its code.
+fn compiled(guest: &Guest, cache: &Cache, busy: &mut dyn FnMut()) -> Result<Compiled, String> {
     let digest = cache::name(&[&guest.wasm]);
     let code = cache::name(&[&*digest, &*engine::version(), ENGINE_DIGEST].map(str::as_bytes)) + ".code";
     let load = |file| engine::load(file, guest.own.clone(), guest.without_cgo.clone());
@@ -64,13 +87,11 @@ pub fn load(directory: &Path, part: Option<Lab>, progress: Progress<'_>) -> Resu
         load(cache.store(&code, &engine::compile(&guest.wasm)?)?)
     })?;
     cache.trim(cache::SIZE_MAX);
+    Ok(Compiled { module, digest })
+}
+
+fn report_cgo(guest: &Guest, progress: Progress<'_>) {
     for package in &guest.without_cgo {
         progress(&format!("{package} is built without its cgo, as with CGO_ENABLED=0"));
     }
-    if !guest.has_adapter {
-        progress("this package has no adapter, so hashicorp/raft runs with Seaworthy's state machine");
-    }
-    let node = seaworthy::adapter::program::implementation(module);
-    let manual = if lab.is_some() { SEE_LABS } else { guest::SEE_MANUAL };
-    Ok(GoNode { node: node.map_err(|why| format!("{why}\n{manual}"))?, digest })
 }

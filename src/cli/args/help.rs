@@ -176,7 +176,7 @@ mod tests {
 
         for line in ["fuzz", "run a.json", "replay 0x1", "explain 0x1"] {
             let line = format!("seaworthy {line} --mutation bug_of_a_package");
-            assert!(command(Edition::Go(go)).try_get_matches_from(line.split(' ')).is_ok(), "{line}");
+            assert!(command(Edition::Go(go, None)).try_get_matches_from(line.split(' ')).is_ok(), "{line}");
             assert!(command(Edition::Plain).try_get_matches_from(line.split(' ')).is_err(), "{line}");
         }
     }

@@ -67,13 +67,28 @@ pub(crate) fn nodes(args: &NodeArgs, context: &Context, output: &mut Output) -> 
         let (label, text) = match source {
             Source::Command { command, .. } => ("  command", command),
             Source::Go(package) => ("  go", package),
+            Source::Server { directory, .. } => ("  go", directory),
         };
-        let default = if matches!(nodes.implied, Implied::Named(_)) { "default, " } else { "" };
+        let default = if matches!(&nodes.implied, Implied::Named(implied) if implied == name) {
+            "default, "
+        } else {
+            ""
+        };
         output.line(&format!("{name}  ({default}in {})", nodes.project.name()))?;
         output.line(&format!("{label:<LABEL$}{}", escaped(text)))?;
+        if let Source::Server { table, .. } = source {
+            output.line(&format!("{:<LABEL$}{}", "  server", escaped(&table.package)))?;
+        }
     }
 
-    let page = if context.package_digest().is_some() { "go" } else { "node-protocol" };
+    let has_server = nodes.project.nodes.iter().any(|node| node.server().is_some());
+    let page = if has_server {
+        "servers"
+    } else if context.package_digest().is_some() {
+        "go"
+    } else {
+        "node-protocol"
+    };
     output.next(&format!("{} manual {page}", crate::report::quoted(&crate::cli::edition::program())))?;
     Ok(Exit::Clean)
 }

@@ -147,7 +147,9 @@ fn nodes(
         Some(Implied::Unclear(text)) => return Err(Failure::new(Exit::Usage, text)),
     }
     for directory in &packages {
-        started.push(register(nodes::start_go(directory, None, context, output)?)?);
+        let server = nodes::start_server_in(&project, directory, context, output)?;
+        let built = server.map_or_else(|| nodes::start_go(directory, None, context, output), Ok)?;
+        started.push(register(built)?);
     }
 
     for label in &labels {

@@ -1,7 +1,7 @@
 //! Finds the node that a command line without one means. It starts and builds nothing.
 
-use super::go;
-use super::project::{Project, projects_below, unread_above};
+use super::project::{NamedNode, Project, main_node, projects_below, unread_above};
+use super::{go, server};
 use crate::cli::edition::Edition;
 use crate::node::{BUILTIN, Implementation};
 use crate::report::{argument, quoted};
@@ -16,7 +16,7 @@ const CHOICES_MAX: usize = 20;
 pub(crate) enum Implied {
     /// The [`usual`] node of this program.
     Usual,
-    /// The only node of the project file.
+    /// The only node of the project file, or its server for the current directory.
     Named(String),
     /// The Go package in the current directory.
     Package,
@@ -44,18 +44,30 @@ impl Implied {
 
     /// Does the same, but ignores the projects below the current directory.
     pub(crate) fn find_here(project: &Project, edition: Edition) -> Self {
-        let file = project.name();
+        let all: Vec<&NamedNode> = project.nodes.iter().collect();
+        let servers_here = server::all_in(project, Path::new("."));
+        let has_server = all.iter().any(|node| node.server().is_some());
+        let has_only_servers = all.iter().all(|node| node.server().is_some());
+
         match &project.nodes[..] {
             _ if usual().declaration().name() != BUILTIN => Self::Usual,
+            _ if !servers_here.is_empty() => {
+                Self::one_of(if has_only_servers { &servers_here } else { &all }, project)
+            }
             _ if edition.has_go() && go::is_raft_here() => Self::Package,
             [only] => Self::Named(only.name.clone()),
-            _ if edition.has_go() && go::is_in_module() => Self::Package,
+            _ if edition.has_go() && !has_server && go::is_in_module() => Self::Package,
             [] => Self::without_named_node(project, edition),
-            all => Self::unclear(
-                &format!("{file} has several nodes"),
-                all.iter().map(|node| format!("--node {}", node.name)),
-            ),
+            _ => Self::one_of(&all, project),
         }
+    }
+
+    fn one_of(nodes: &[&NamedNode], project: &Project) -> Self {
+        if let Some(main) = main_node(nodes) {
+            return Self::Named(main.name.clone());
+        }
+        let choices = nodes.iter().map(|node| format!("--node {}", node.name));
+        Self::unclear(&format!("{} has several nodes", project.name()), choices)
     }
 
     fn without_named_node(project: &Project, edition: Edition) -> Self {

@@ -3,10 +3,13 @@
 pub(crate) mod go;
 pub(crate) mod implied;
 pub(crate) mod project;
+mod server;
+mod starting;
+
+pub(super) use starting::{start, start_go, start_named, start_server_in};
 
 use crate::cli::args::NodeArgs;
 use crate::cli::context::{Context, Started};
-use crate::cli::edition::Lab;
 use crate::cli::nodes::implied::Implied;
 use crate::cli::nodes::project::{NamedNode, Project, Source};
 use crate::cli::terminal::output::Output;
@@ -21,48 +24,10 @@ use crate::text::diagnostics::did_you_mean;
 use crate::text::escaped;
 use crate::words::shown;
 use clap::ValueEnum;
-use seaworthy_process::Program;
 use sim_core::Span;
+use starting::{launch, start_entry};
 use std::cell::OnceCell;
-use std::io::Write;
 use std::path::Path;
-use std::time::Duration;
-
-/// Builds the package of `--go`.
-pub(super) fn start_go(
-    directory: &Path,
-    lab: Option<Lab>,
-    context: &Context,
-    output: &mut Output,
-) -> Result<Started, Failure> {
-    let what = format!("--go {}", quoted(&argument(directory)));
-    go::load(&what, directory, lab, context.edition, output)
-}
-
-/// Starts the node that the project file has for `--node`, unless this program has a node of that name.
-pub(super) fn start_named(
-    project: &Project,
-    label: &str,
-    timeout: Option<Span>,
-    context: &Context,
-    output: &mut Output,
-) -> Result<Option<Started>, Failure> {
-    let named = project.node(label).filter(|_| crate::node::find(label).is_none());
-    let Some(NamedNode { name, source }) = named else { return Ok(None) };
-
-    let what = |text: &str| format!("--node {name}, which is {} in {}", quoted(text), project.name());
-    let started = match source {
-        Source::Command { command, timeout: own } => {
-            launch(project.directory(), command, timeout.or(*own))
-                .map_err(|why| Failure::new(Exit::BadInput, format!("{}: {why}", what(command))))?
-        }
-        Source::Go(package) => {
-            let directory = project.directory().map_or_else(|| package.into(), |own| own.join(package));
-            go::load(&what(package), &directory, None, context.edition, output)?
-        }
-    };
-    Ok(Some(started))
-}
 
 /// Returns a node that this program has, for `--node`.
 pub(super) fn named(project: &Project, label: &str, output: &mut Output) -> Result<Implementation, Failure> {
@@ -129,8 +94,21 @@ pub(crate) struct Nodes<'a> {
 impl<'a> Nodes<'a> {
     /// Looks up the node of the command line.
     pub(crate) fn new(args: &NodeArgs, context: &'a Context, output: &mut Output) -> Result<Self, Failure> {
-        let project = Project::open(args.project.as_deref(), output)?;
-        let file = args.project.iter().flat_map(|path| ["--project".to_string(), argument(path)]);
+        let mut project = Project::open(args.project.as_deref(), output)?;
+        let mut file = args.project.clone();
+        let mut server_name = None;
+        if let Some(directory) = args.go.as_deref().filter(|_| args.lab.is_none()) {
+            if file.is_none()
+                && let Some(own) = server::own_project(&project, directory, output)?
+            {
+                file = Some(own.path().to_path_buf());
+                project = own;
+            }
+            server_name =
+                server::find(&project, directory, args.node.as_deref())?.map(|node| node.name.clone());
+        }
+
+        let file = file.iter().flat_map(|path| ["--project".to_string(), argument(path)]);
         let implied = Implied::find(&project, context.edition);
         context
             .set_has_own_raft(implied != Implied::Usual || implied::usual().declaration().name() != BUILTIN);
@@ -151,7 +129,9 @@ impl<'a> Nodes<'a> {
         let timeout = args.node_timeout;
         let started = if let Some(command) = &args.node_command {
             Some((start(command, timeout)?, "--node-command", command.clone()))
-        } else if let Some(directory) = args.go.clone().or_else(|| args.lab.map(|_| ".".into())) {
+        } else if server_name.is_none()
+            && let Some(directory) = args.go.clone().or_else(|| args.lab.map(|_| ".".into()))
+        {
             let started = start_go(&directory, args.lab, context, output)?;
             nodes.go_name = started.node.declaration().name().to_string().into();
             Some((started, "--go", argument(&directory)))
@@ -175,7 +155,7 @@ impl<'a> Nodes<'a> {
             nodes.chosen = Some(node);
         }
 
-        if let Some(label) = &args.node {
+        if let Some(label) = args.node.as_ref().or(server_name.as_ref()) {
             nodes.chosen = Some(nodes.choose(label, timeout, output)?);
         }
         if nodes.chosen.is_none() && (timeout.is_some() || args.previous.is_some()) {
@@ -244,7 +224,19 @@ impl<'a> Nodes<'a> {
             ));
         }
 
-        let previous = if args.node_command.is_some() {
+        let is_server = self.short_name.get().and_then(|name| self.project.node(name)?.server()).is_some();
+        let previous = if is_server {
+            // Two versions may declare one name, so the registered nodes cannot tell them apart.
+            let started = match self.project.node(value).filter(|entry| entry.server().is_some()) {
+                Some(entry) => Some(start_entry(&self.project, entry, None, self.context, output)?),
+                None => start_server_in(&self.project, Path::new(value), self.context, output)?,
+            };
+            let why =
+                format!("expected the name or the directory of a server{}", advice(&self.project, value));
+            started.ok_or_else(|| refuse(Exit::Usage, &why))?
+        } else if self.project.node(value).is_some_and(|entry| entry.server().is_some()) {
+            return Err(refuse(Exit::Usage, "a server can only be the previous version of a server"));
+        } else if args.node_command.is_some() {
             launch(None, value, args.node_timeout).map_err(|why| refuse(Exit::BadInput, &why))?
         } else if self.go_name.get().is_some() {
             go::load(&what, Path::new(value), args.lab, self.context.edition, output)?
@@ -320,7 +312,11 @@ impl<'a> Nodes<'a> {
             Some(NamedNode { name, source }) => format!(
                 "this needs the node {label}, and a file never chooses a program\nadd `--node {name}` to {} \
                  in {}",
-                if matches!(source, Source::Go(_)) { "build its package" } else { "run its command" },
+                if matches!(source, Source::Command { .. }) {
+                    "run its command"
+                } else {
+                    "build its package"
+                },
                 self.project.name()
             ),
             None => error.message + &advice(&self.project, label),
@@ -429,23 +425,4 @@ impl<'a> Nodes<'a> {
         let named = ["--node", implementation].map(String::from);
         [&named[..], &self.context.node_arguments(), &self.project_arguments].concat()
     }
-}
-
-const TIMEOUT_DEFAULT: Span = Span::from_secs(1);
-
-fn print_errors(text: &str) {
-    let _ = writeln!(std::io::stderr().lock(), "{text}");
-}
-
-fn launch(directory: Option<&Path>, command: &str, timeout: Option<Span>) -> Result<Started, String> {
-    let limit = Duration::from_nanos(timeout.unwrap_or(TIMEOUT_DEFAULT).nanos());
-    let program =
-        Program::connect_in(directory, command, limit, print_errors).map_err(|error| error.to_string())?;
-    Ok(Started { node: program.implementation(), program: Some(program), package_digest: None })
-}
-
-/// Starts the program of `--node-command`.
-pub(super) fn start(command: &str, timeout: Option<Span>) -> Result<Started, Failure> {
-    launch(None, command, timeout)
-        .map_err(|why| Failure::new(Exit::BadInput, format!("--node-command {}: {why}", quoted(command))))
 }

@@ -12,6 +12,7 @@ mod network;
 mod package;
 mod released;
 mod schedule;
+mod servers;
 mod support;
 mod system;
 mod threaded;

@@ -1,19 +1,23 @@
-//! The project file, `seaworthy.toml`: short names for commands and Go packages, and the failures that the
-//! user accepts.
+//! The project file, `seaworthy.toml`: short names for commands, Go packages and servers, and the failures
+//! that the user accepts.
 //!
 //! Finding and reading the file starts and builds no program. Only [`Nodes`](crate::cli::nodes::Nodes) does,
 //! for `--node NAME` or for the only node of the file.
 
 mod read;
+mod server;
 #[cfg(test)]
 mod tests;
 
+use crate::cli::server::{ServerTable, Template};
 use crate::cli::terminal::output::Output;
 use crate::cli::{Exit, Failure};
 use crate::node::BUILTIN;
 use crate::search::accepted::{Accepted, Finding};
+use crate::text::diagnostics::FileError;
 use crate::text::file;
 use crate::words::shown;
+use core::ops::Range;
 use sim_core::Span;
 use std::path::{Path, PathBuf};
 
@@ -30,6 +34,7 @@ const ROOT_MARKS: [&str; 3] = [".git", ".hg", ".jj"];
 #[derive(Debug, Default)]
 pub(crate) struct Project {
     path: Option<PathBuf>,
+    text: String,
     pub(crate) nodes: Vec<NamedNode>,
     findings: Vec<Finding>,
 }
@@ -50,6 +55,34 @@ pub(crate) enum Source {
     },
     /// The directory of a Go package, from that of the file.
     Go(String),
+    /// A whole server, with the directory of its client.
+    Server {
+        directory: String,
+        table: Box<ServerTable>,
+    },
+}
+
+impl NamedNode {
+    pub(crate) fn server(&self) -> Option<&ServerTable> {
+        match &self.source {
+            Source::Server { table, .. } => Some(table),
+            Source::Command { .. } | Source::Go(_) => None,
+        }
+    }
+}
+
+/// Returns the only one of these nodes, or the one that all others are `like`.
+pub(super) fn main_node<'a>(nodes: &[&'a NamedNode]) -> Option<&'a NamedNode> {
+    let declared = |node: &'a NamedNode| node.server().map_or(&node.name, |table| &table.name);
+    match nodes {
+        [only] => Some(only),
+        _ => nodes.iter().copied().find(|main| nodes.iter().all(|other| *declared(other) == main.name)),
+    }
+}
+
+fn failure(path: &Path, error: &FileError, output: &Output) -> Failure {
+    let rendered = error.render(output.error_color, output.width);
+    Failure::new(Exit::BadInput, format!("{}\n{}", shown(path), rendered.trim_end())).about(path)
 }
 
 /// Returns the file of `--project`, or else the nearest one up to the root of the repository.
@@ -60,9 +93,15 @@ pub(crate) fn locate(named: Option<&Path>) -> Option<PathBuf> {
     if let Some(path) = named {
         return Some(path.to_path_buf());
     }
+    nearest(Path::new(""))
+}
+
+/// Returns the nearest file from a directory upwards. The empty path is the current directory.
+fn nearest(directory: &Path) -> Option<PathBuf> {
     let exists = |path: &PathBuf| path.symlink_metadata().is_ok();
-    let depth = std::env::current_dir().ok()?.ancestors().position(is_root).unwrap_or(0);
-    (0..=depth).map(|up| core::iter::repeat_n("..", up).chain([NAME]).collect()).find(exists)
+    let depth = directory.join(".").canonicalize().ok()?.ancestors().position(is_root).unwrap_or(0);
+    let above = |up| core::iter::repeat_n("..", up).chain([NAME]).collect::<PathBuf>();
+    (0..=depth).map(|up| directory.join(above(up))).find(exists)
 }
 
 /// Returns the nearest file above this directory that [`locate`] leaves alone for lack of a repository.
@@ -98,15 +137,42 @@ impl Project {
     pub(crate) fn open(named: Option<&Path>, output: &Output) -> Result<Self, Failure> {
         let Some(path) = locate(named) else { return Ok(Self::default()) };
         let text = file::read_text(&path, SIZE_MAX).map_err(|error| Failure::file(&path, error))?;
-        read::project(&path, &text).map_err(|error| {
-            let rendered = error.render(output.error_color, output.width);
-            Failure::new(Exit::BadInput, format!("{}\n{}", shown(&path), rendered.trim_end())).about(&path)
-        })
+        read::project(&path, &text).map_err(|error| failure(&path, &error, output))
     }
 
-    /// Returns the path of the file for messages, or its usual name if there is none.
+    /// Reads the file that a command in `directory` would find, if it has a server.
+    pub(super) fn with_servers_near(directory: &Path, output: &Output) -> Result<Option<Self>, Failure> {
+        let has_server = |path: &PathBuf| {
+            path.is_file() && file::read_text(path, SIZE_MAX).is_ok_and(|text| read::has_server(&text))
+        };
+        nearest(directory).filter(has_server).map(|path| Self::open(Some(&path), output)).transpose()
+    }
+
+    /// Returns the error for a part of a template of this file.
+    pub(super) fn template_failure(
+        &self,
+        template: &Template,
+        part: Option<Range<usize>>,
+        message: &str,
+        output: &Output,
+    ) -> Failure {
+        let error = (template.locate(part, &self.text), message.to_string());
+        failure(self.path(), &read::located(self.path(), &self.text, error), output)
+    }
+
+    /// Returns the path of the file, or its usual name if there is none.
+    pub(super) fn path(&self) -> &Path {
+        self.path.as_deref().unwrap_or_else(|| Path::new(NAME))
+    }
+
+    /// Returns the directory that a `go` of this file names.
+    pub(super) fn resolve(&self, directory: &str) -> PathBuf {
+        self.directory().map_or_else(|| directory.into(), |own| own.join(directory))
+    }
+
+    /// Returns the path of the file for messages.
     pub(crate) fn name(&self) -> String {
-        self.path.as_deref().map_or_else(|| NAME.to_string(), shown)
+        shown(self.path())
     }
 
     /// Returns the directory in which commands run; none for the current one.

@@ -1,6 +1,6 @@
 //! Reads a project file. An error has the line and the column.
 
-use super::{NamedNode, Project, Source};
+use super::{NamedNode, Project, Source, server};
 use crate::campaign_results::EvidenceKind;
 use crate::cli::args;
 use crate::node::BUILTIN;
@@ -28,21 +28,30 @@ const EVIDENCE: [EvidenceKind; 8] = {
 };
 
 /// What is wrong, and at which bytes.
-type SpannedError = (Range<usize>, String);
+pub(super) type SpannedError = (Range<usize>, String);
 
-type Value<'a> = Spanned<DeValue<'a>>;
+pub(super) type Value<'a> = Spanned<DeValue<'a>>;
 
 /// A string, and its bytes in the file.
-type Text<'a> = (Range<usize>, &'a str);
+pub(super) type Text<'a> = (Range<usize>, &'a str);
 
 /// Reads the text of the file at `path`.
 pub(super) fn project(path: &Path, text: &str) -> Result<Project, FileError> {
-    let project =
-        contents(text).map(|(nodes, findings)| Project { path: Some(path.into()), nodes, findings });
-    project.map_err(|(span, message)| {
-        let excerpt = Excerpt::new(&shown(path), text, span.start, span.end);
-        FileError::new(vec![Problem::new(&message, "", excerpt)], 0)
-    })
+    let (nodes, findings) = contents(text).map_err(|error| located(path, text, error))?;
+    Ok(Project { path: Some(path.into()), text: text.into(), nodes, findings })
+}
+
+/// Gives an error its line and its column.
+pub(super) fn located(path: &Path, text: &str, (span, message): SpannedError) -> FileError {
+    let excerpt = Excerpt::new(&shown(path), text, span.start, span.end);
+    FileError::new(vec![Problem::new(&message, "", excerpt)], 0)
+}
+
+/// Returns whether a file has the table of a server, even if it has errors.
+pub(super) fn has_server(text: &str) -> bool {
+    let (root, _) = DeTable::parse_recoverable(text);
+    let nodes = root.get_ref().get("node").and_then(|nodes| nodes.get_ref().as_table());
+    nodes.into_iter().flatten().filter_map(|(_, node)| node.get_ref().as_table()).any(server::is_server)
 }
 
 fn contents(text: &str) -> Result<(Vec<NamedNode>, Vec<Finding>), SpannedError> {
@@ -50,9 +59,12 @@ fn contents(text: &str) -> Result<(Vec<NamedNode>, Vec<Finding>), SpannedError> 
         .map_err(|error| (error.span().unwrap_or(0..0), format!("invalid TOML: {}", error.message())))?;
     let [nodes, accepted] = fields(root.get_ref(), ["node", "accept"])?;
     let mut named = Vec::new();
-    for (name, value) in nodes.map(|nodes| table(nodes, "`[node.NAME]`")).transpose()?.into_iter().flatten() {
-        named.push(node((name.span(), name.get_ref()), value)?);
+    if let Some(nodes) = nodes.map(|nodes| table(nodes, "`[node.NAME]`")).transpose()? {
+        for (name, value) in nodes {
+            named.push(node((name.span(), name.get_ref()), value, nodes)?);
+        }
     }
+
     let mut findings = Vec::new();
     if let Some(accepted) = accepted {
         let entries = accepted.get_ref().as_array();
@@ -65,16 +77,16 @@ fn contents(text: &str) -> Result<(Vec<NamedNode>, Vec<Finding>), SpannedError> 
     Ok((named, findings))
 }
 
-fn expected(value: &Value<'_>, what: &str) -> SpannedError {
+pub(super) fn expected(value: &Value<'_>, what: &str) -> SpannedError {
     (value.span(), format!("expected {what}; this is a TOML {}", value.get_ref().type_str()))
 }
 
-fn table<'a>(value: &'a Value<'a>, what: &str) -> Result<&'a DeTable<'a>, SpannedError> {
+pub(super) fn table<'a>(value: &'a Value<'a>, what: &str) -> Result<&'a DeTable<'a>, SpannedError> {
     value.get_ref().as_table().ok_or_else(|| expected(value, what))
 }
 
 /// Returns the values of these keys. The table must have no others.
-fn fields<'a, const N: usize>(
+pub(super) fn fields<'a, const N: usize>(
     table: &'a DeTable<'a>,
     keys: [&str; N],
 ) -> Result<[Option<&'a Value<'a>>; N], SpannedError> {
@@ -92,7 +104,7 @@ fn fields<'a, const N: usize>(
     Ok(values)
 }
 
-fn string<'a>(value: &'a Value<'a>) -> Result<Text<'a>, SpannedError> {
+pub(super) fn string<'a>(value: &'a Value<'a>) -> Result<Text<'a>, SpannedError> {
     Ok((value.span(), value.get_ref().as_str().ok_or_else(|| expected(value, "a string"))?))
 }
 
@@ -115,10 +127,18 @@ fn node_name((span, name): Text<'_>) -> Result<String, SpannedError> {
     Ok(name.to_string())
 }
 
-fn node(name: Text<'_>, value: &Value<'_>) -> Result<NamedNode, SpannedError> {
-    let [command, timeout, go] = fields(table(value, "`[node.NAME]`")?, ["command", "timeout", "go"])?;
+fn node(name: Text<'_>, value: &Value<'_>, nodes: &DeTable<'_>) -> Result<NamedNode, SpannedError> {
+    let own = table(value, "`[node.NAME]`")?;
     if name.1 == BUILTIN {
         return Err((name.0, format!("the name `{BUILTIN}` belongs to Seaworthy's own node")));
+    }
+    if server::is_server(own) {
+        return Ok(NamedNode { name: node_name(name.clone())?, source: server::read(name, own, nodes)? });
+    }
+
+    let [command, timeout, go, server] = fields(own, ["command", "timeout", "go", "server"])?;
+    if let Some(server) = server {
+        return Err((server.span(), "a node has a `command` or a `server`, not both".to_string()));
     }
 
     let source = match (go.map(string).transpose()?, command.or(timeout)) {
@@ -195,7 +215,7 @@ fn add_findings(entry: &Value<'_>, line: usize, findings: &mut Vec<Finding>) -> 
     Ok(())
 }
 
-fn parsed<T: core::str::FromStr<Err: ToString>>(value: &Value<'_>) -> Result<T, SpannedError> {
+pub(super) fn parsed<T: core::str::FromStr<Err: ToString>>(value: &Value<'_>) -> Result<T, SpannedError> {
     let (span, text) = string(value)?;
     text.parse::<T>().map_err(|error| (span, error.to_string()))
 }

@@ -1,0 +1,237 @@
+//! Fills in the arguments, the environment and the configuration files of a node.
+
+use core::net::Ipv4Addr;
+use core::ops::Range;
+use minijinja::syntax::SyntaxConfig;
+use minijinja::{AutoEscape, Environment, ErrorKind, UndefinedBehavior, Value};
+use seaworthy::adapter::program::{Launch, Placement};
+use seaworthy::cli::{ServerError, ServerTable, Template};
+use seaworthy::text::diagnostics::did_you_mean;
+use seaworthy::text::short;
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+
+/// The most instructions that a template executes.
+const FUEL: u64 = 100_000;
+
+/// The most bytes that the templates of a node give together.
+const SIZE_MAX: usize = 1 << 20;
+
+/// The templates of a table, compiled. The name of each is its text.
+pub(super) struct Templates {
+    table: ServerTable,
+    compiled: Environment<'static>,
+}
+
+/// What is wrong in a template, and at which of its bytes.
+struct Mistake<'a> {
+    template: &'a Template,
+    part: Option<Range<usize>>,
+    message: String,
+}
+
+impl<'a> Mistake<'a> {
+    fn new(template: &'a Template, error: &minijinja::Error, table: &ServerTable) -> Self {
+        let detail = error.detail().map(|detail| format!(": {detail}")).unwrap_or_default();
+        let message = match error.kind() {
+            ErrorKind::OutOfFuel => format!("this template takes more than {FUEL} steps"),
+            ErrorKind::WriteFailure => format!("the templates of a node give more than {SIZE_MAX} bytes"),
+            ErrorKind::UndefinedError => {
+                let names: Vec<&str> = variables(table, &Placement::default()).into_keys().collect();
+                format!("undefined value in a template{detail}\nthe variables are: {}", names.join(", "))
+            }
+            kind => format!("{kind} in a template{detail}"),
+        };
+        Self { template, part: error.range(), message }
+    }
+}
+
+impl From<Mistake<'_>> for ServerError {
+    fn from(Mistake { template, part, message }: Mistake<'_>) -> Self {
+        Self::Template { template: template.clone(), part, message }
+    }
+}
+
+impl Templates {
+    /// Compiles the templates, and tries them for the nodes of [`samples`].
+    pub(super) fn checked(table: &ServerTable) -> Result<Self, ServerError> {
+        let mut compiled = Environment::new();
+        let syntax = SyntaxConfig::builder().keep_trailing_newline(true).build();
+        compiled.set_syntax(syntax.expect("the delimiters are the usual ones"));
+        compiled.set_auto_escape_callback(|_| AutoEscape::None);
+        compiled.set_undefined_behavior(UndefinedBehavior::Strict);
+        compiled.set_fuel(Some(FUEL));
+        compiled.set_debug(true);
+
+        let named = table.environment.iter().chain(&table.files).map(|(_, template)| template);
+        for template in table.arguments.iter().chain(named) {
+            let mistake = |error| Mistake::new(template, &error, table);
+            compiled.add_template_owned(template.text.clone(), template.text.clone()).map_err(mistake)?;
+            let used = compiled.get_template(&template.text).map_err(mistake)?.undeclared_variables(true);
+            check_names(template, &used.into_iter().collect(), table)?;
+        }
+
+        let templates = Self { table: table.clone(), compiled };
+        for placement in samples(table) {
+            templates.fill(&placement)?;
+        }
+        Ok(templates)
+    }
+
+    /// Returns what a node starts with.
+    pub(super) fn launch(&self, placement: &Placement) -> Result<Launch, String> {
+        self.fill(placement).map_err(|Mistake { template, message, .. }| {
+            format!("`{}` in the project file: {message}", short(&template.text))
+        })
+    }
+
+    fn fill<'a>(&'a self, placement: &Placement) -> Result<Launch, Mistake<'a>> {
+        let context = Value::from(variables(&self.table, placement));
+        let mut output = BoundedText { bytes: Vec::new(), room: SIZE_MAX };
+        let mut render = |template: &'a Template| {
+            let compiled = self.compiled.get_template(&template.text);
+            if let Err(error) =
+                compiled.and_then(|one| one.render_captured_to(&context, &mut output).map(drop))
+            {
+                let mut mistake = Mistake::new(template, &error, &self.table);
+                mistake.message += &format!("\nthis is for node {} of {}", placement.node, placement.count);
+                return Err(mistake);
+            }
+            Ok(output.take())
+        };
+
+        let mut launch = Launch::default();
+        for template in &self.table.arguments {
+            launch.arguments.extend(word(template, render(template)?)?);
+        }
+        for (name, template) in &self.table.environment {
+            launch.environment.extend(word(template, render(template)?)?.map(|text| (name.clone(), text)));
+        }
+        for (path, template) in &self.table.files {
+            launch.files.extend(kept(template, render(template)?).map(|text| (path.clone(), text)));
+        }
+        Ok(launch)
+    }
+}
+
+/// Leaves out an empty result, unless the template itself is empty.
+fn kept(template: &Template, result: String) -> Option<String> {
+    (!result.is_empty() || template.text.is_empty()).then_some(result)
+}
+
+/// Does the same for an argument or a variable.
+fn word(template: &Template, result: String) -> Result<Option<String>, Mistake<'_>> {
+    if result.contains('\0') {
+        let message = "an argument or a variable cannot have a zero byte".to_string();
+        return Err(Mistake { template, part: None, message });
+    }
+    Ok(kept(template, result))
+}
+
+/// Checks the settings and bugs that a template names, also in branches that no sample takes.
+fn check_names<'a>(
+    template: &'a Template,
+    used: &BTreeSet<String>,
+    table: &ServerTable,
+) -> Result<(), Mistake<'a>> {
+    for path in used {
+        let (group, name, known): (_, _, Vec<&str>) = match path.split_once('.') {
+            Some((group @ "settings", name)) => {
+                (group, name, table.settings.iter().map(|one| &*one.name).collect())
+            }
+            Some((group @ "bugs", name)) => {
+                (group, name, table.bugs.iter().map(|(name, _)| &**name).collect())
+            }
+            _ => continue,
+        };
+
+        if !known.contains(&name) {
+            let continues = |c: char| c.is_ascii_alphanumeric() || c == '_';
+            let mut parts = template.text.match_indices(path).map(|(start, _)| start..start + path.len());
+            let part = parts.find(|part| !template.text[part.end..].starts_with(continues));
+            let message = format!("`{group}` has no `{}`{}", short(name), did_you_mean(name, known));
+            return Err(Mistake { template, part, message });
+        }
+    }
+    Ok(())
+}
+
+/// Returns every node of every size, at each kind of start, and a node with each other value and each bug.
+fn samples(table: &ServerTable) -> impl Iterator<Item = Placement> {
+    let defaults = || table.settings.iter().map(|one| (one.name.clone(), one.values[0].clone())).collect();
+    let founder = move |node, count| Placement {
+        node,
+        count,
+        members: (0..count).collect(),
+        settings: defaults(),
+        ..Placement::default()
+    };
+
+    let nodes = table.sizes.iter().flat_map(move |&count| (0..count).map(move |node| founder(node, count)));
+    let starts = nodes.flat_map(|node| {
+        let restarted = Placement { is_restart: true, ..node.clone() };
+        let joining = Placement { is_joining: node.count > 1, ..node.clone() };
+        [node, restarted, joining]
+    });
+
+    let first = move || founder(0, table.sizes[0]);
+    let values = table.settings.iter().flat_map(|one| one.values[1..].iter().map(|value| (&one.name, value)));
+    let varied = values.map(move |(name, value)| {
+        let mut node = first();
+        node.settings.insert(name.clone(), value.clone());
+        node
+    });
+    let with_bug = table.bugs.iter().map(move |(name, _)| Placement { bug: Some(name.clone()), ..first() });
+    starts.chain(varied).chain(with_bug)
+}
+
+/// Returns what a template sees. `go/internal/linux` gives the machines these names and addresses.
+fn variables(table: &ServerTable, placement: &Placement) -> BTreeMap<&'static str, Value> {
+    const FIRST_ADDRESS: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 1);
+    const NANOS_PER_MILLI: u64 = 1_000_000;
+
+    let host = |node: u16| format!("node{node}");
+    let ip = |node: u16| Ipv4Addr::from_bits(FIRST_ADDRESS.to_bits() + u32::from(node)).to_string();
+    let bugs: BTreeMap<String, bool> =
+        table.bugs.iter().map(|(name, _)| (name.clone(), placement.bug.as_ref() == Some(name))).collect();
+
+    BTreeMap::from([
+        ("index", placement.node.into()),
+        ("id", (placement.node + 1).into()),
+        ("host", host(placement.node).into()),
+        ("ip", ip(placement.node).into()),
+        ("count", placement.count.into()),
+        ("hosts", (0..placement.count).map(host).collect()),
+        ("ips", (0..placement.count).map(ip).collect()),
+        ("members", placement.members.iter().copied().map(host).collect()),
+        ("joining", placement.is_joining.into()),
+        ("restart", placement.is_restart.into()),
+        ("settings", placement.settings.clone().into()),
+        ("bugs", bugs.into()),
+        ("heartbeat_ms", (table.heartbeat_ns / NANOS_PER_MILLI).into()),
+        ("election_timeout_ms", (table.election_timeout_ns[0] / NANOS_PER_MILLI).into()),
+    ])
+}
+
+/// A writer that fails when it has no room left.
+struct BoundedText {
+    bytes: Vec<u8>,
+    room: usize,
+}
+
+impl BoundedText {
+    fn take(&mut self) -> String {
+        String::from_utf8(core::mem::take(&mut self.bytes)).expect("a template writes text")
+    }
+}
+
+impl io::Write for BoundedText {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.room = self.room.checked_sub(bytes.len()).ok_or(io::ErrorKind::FileTooLarge)?;
+        self.bytes.write(bytes)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}

@@ -1,0 +1,1 @@
+//! The example and its injected bugs.
