@@ -9,7 +9,7 @@ use std::path::PathBuf;
 #[derive(Args, Debug)]
 pub(crate) struct Init {
     /// Directory for the files [default: scenarios; with --adapter, my-raft, or . for Go; with --proptest,
-    /// raft-tests; with --go-module, .seaworthy-go]
+    /// raft-tests; with --server, .; with --go-module, .seaworthy-go]
     #[arg(value_name = "DIR")]
     pub(crate) folder: Option<PathBuf>,
     /// Copy this example in place of the first scenario, such as example:figure_8
@@ -22,6 +22,11 @@ pub(crate) struct Init {
     /// write one file into your package; seaworthy-go does that by default in a Go package
     #[arg(long, value_name = "LANGUAGE", conflicts_with_all = ["from", "proptest"])]
     pub(crate) adapter: Option<Language>,
+    /// Write a project file and a client for a whole server in Go. PACKAGE is its main package: an import
+    /// path, or a path from DIR such as . or ./cmd/server
+    #[arg(long, value_name = "PACKAGE", value_parser = super::node::main_package)]
+    #[arg(conflicts_with_all = ["from", "proptest", "adapter", "go_module"])]
+    pub(crate) server: Option<String>,
     /// Write or update the Go module that adapters import, for your editor; a build does not need it
     #[arg(long, conflicts_with_all = ["from", "proptest", "adapter"])]
     pub(crate) go_module: bool,

@@ -1,4 +1,6 @@
-//! `seaworthy init`: writes a first scenario, adapter or property test. It never replaces a user's file.
+//! `seaworthy init`: writes a first scenario, adapter, client or property test.
+//!
+//! It never replaces a user's file.
 
 use crate::cli::args::{Init, Language};
 use crate::cli::edition::{Edition, program};
@@ -7,6 +9,7 @@ use crate::cli::nodes::go;
 use crate::cli::terminal::output::Output;
 use crate::cli::{Exit, Failure};
 use crate::report::{Replay, argument, quoted};
+use crate::search::accepted::toml_string;
 use crate::words::shown;
 use std::path::{Path, PathBuf};
 
@@ -95,8 +98,13 @@ pub(crate) fn init(args: &Init, edition: Edition, output: &mut Output) -> Result
         );
     }
 
-    let copy = args.from.as_deref().map(copy_of).transpose()?;
     let package = args.folder.as_deref().unwrap_or_else(|| Path::new("."));
+    if let Some(main) = &args.server {
+        edition.servers("--server")?;
+        return server(package, main, output);
+    }
+
+    let copy = args.from.as_deref().map(copy_of).transpose()?;
     let is_go = copy.is_none() && !args.proptest && edition.has_go() && go::is_package(package);
     let language = args.adapter.or_else(|| is_go.then_some(Language::Go));
     let (default, files) = match (language, &copy) {
@@ -111,18 +119,15 @@ pub(crate) fn init(args: &Init, edition: Edition, output: &mut Output) -> Result
     let folder = args.folder.as_deref().unwrap_or_else(|| Path::new(default));
     let mut files: Vec<(PathBuf, String)> =
         files.into_iter().map(|(name, text)| (folder.join(name), text)).collect();
-    if let Some((path, _)) = files.iter().find(|(path, _)| path.symlink_metadata().is_ok()) {
-        return Err(Failure::file(path, "this file exists already; remove it, or name another directory"));
-    }
+    check_new(&files)?;
     if !args.proptest && language.is_none() {
         files.push((folder.join(SCHEMA), format!("{:#}\n", crate::scenario::schema())));
     }
 
-    for (path, text) in &files {
-        write(path, text)?;
-        if !output.quiet {
-            output.line(&format!("wrote {}", shown(path)))?;
-        }
+    write_all(&files, output)?;
+
+    if language == Some(Language::Go) && !output.quiet && folder.join("main.go").is_file() {
+        output.line("to test this package as a whole server, remove that file and use `init --server .`")?;
     }
 
     let first = files.swap_remove(0).0;
@@ -139,6 +144,53 @@ pub(crate) fn init(args: &Init, edition: Edition, output: &mut Output) -> Result
         }
     })?;
     Ok(Exit::Clean)
+}
+
+/// Writes the project file and the client for the main package `main`.
+fn server(folder: &Path, main: &str, output: &mut Output) -> Result<Exit, Failure> {
+    let is_local = main.starts_with('.') || folder.join(main).is_dir();
+    if is_local && !go::is_package(&folder.join(main)) {
+        return Err(Failure::file(&folder.join(main), "expected the directory of a main package in Go"));
+    }
+
+    // The client is one directory below the project file.
+    let names = main.split('/').filter(|name| !matches!(*name, "" | "."));
+    let from_client: Vec<&str> = is_local.then_some("..").into_iter().chain(names).collect();
+    let table =
+        template!("server/seaworthy.toml").replace("\"PACKAGE\"", &toml_string(&from_client.join("/")));
+    let files = [
+        (folder.join("seaworthy.toml"), table),
+        (folder.join("seaworthy/client.go"), template!("server/client.go")),
+    ];
+    check_new(&files)?;
+    write_all(&files, output)?;
+
+    if !output.quiet {
+        output.line("change the first to the flags of your server, and the second to its API")?;
+        if !is_local {
+            output
+                .line(&format!("if the server is in another module, run: go get -tool {}", quoted(main)))?;
+        }
+    }
+    output.next(&format!("{} check-node --go {}", quoted(&program()), quoted(&argument(folder))))?;
+    Ok(Exit::Clean)
+}
+
+fn check_new(files: &[(PathBuf, String)]) -> Result<(), Failure> {
+    if let Some((path, _)) = files.iter().find(|(path, _)| path.symlink_metadata().is_ok()) {
+        return Err(Failure::file(path, "this file exists already; remove it, or name another directory"));
+    }
+    Ok(())
+}
+
+fn write_all(files: &[(PathBuf, String)], output: &mut Output) -> Result<(), Failure> {
+    for (path, text) in files {
+        write(path, text)?;
+        if !output.quiet {
+            output.line(&format!("wrote {}", shown(path)))?;
+        }
+    }
+    Ok(())
 }
 
 fn write(path: &Path, text: &str) -> Result<(), Failure> {
