@@ -9,14 +9,15 @@ mod diagnosis;
 mod evidence;
 mod inspections;
 mod remedy;
+mod server;
 mod steps;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use steps::{Step, all as steps};
+pub(crate) use steps::Step;
 
 use crate::execute::{Unavailable, skip_reason};
-use crate::node::Implementation;
+use crate::node::{Declaration, Implementation};
 use crate::report::Replay;
 use crate::violation::{RuleId, Violation};
 use advice::{Interface, Mistake};
@@ -31,9 +32,22 @@ const GROUP: &str = "check-node/";
 /// A run with more records is shown without its heartbeats, timers and writes.
 const RECORDS_IN_FULL: u64 = 300;
 
+/// Returns the steps that a node takes, in their order.
+pub(crate) fn steps_of(node: &Declaration) -> Vec<&'static Step> {
+    if node.abilities().is_opaque {
+        return server::STEPS.iter().collect();
+    }
+    steps::all().filter(|step| step.applies_to(node)).collect()
+}
+
+/// Returns the steps of all kinds of node.
+pub(crate) fn steps() -> impl Iterator<Item = &'static Step> {
+    steps::all().chain(server::STEPS)
+}
+
 /// Returns the scenario of the step that the name of an example stands for.
 pub(crate) fn example(name: &str) -> Option<String> {
-    let name = name.strip_prefix(GROUP)?;
+    let Some(name) = name.strip_prefix(GROUP) else { return server::example(name) };
     steps::all().find(|step| step.name == name).map(Step::text)
 }
 
@@ -49,6 +63,8 @@ pub(crate) enum Verdict {
 pub(crate) struct Report {
     pub(crate) mistake: Mistake,
     pub(crate) what: String,
+    /// What the nodes of a whole server have printed.
+    pub(crate) log: Vec<String>,
     pub(crate) advice: Vec<String>,
     /// The command that shows the run.
     pub(crate) command: String,
@@ -62,6 +78,10 @@ pub(crate) fn take(
     programs: &[&Program],
 ) -> Result<Verdict, Unavailable> {
     let node = implementation.declaration();
+    if let Some(offer) = node.server() {
+        return server::take(step, node, offer, replay);
+    }
+
     // A feature may be of no use without another one.
     if let Some(reason) = skip_reason(&step.scenario(), node) {
         return Ok(Verdict::Skipped(reason));
@@ -93,7 +113,7 @@ pub(crate) fn take(
     let run = Replay { scenario: Some(format!("example:{GROUP}{}", step.name).into()), ..replay.clone() };
     let view = if evidence.outcome.records <= RECORDS_IN_FULL { "full" } else { "table" };
     let command = format!("{} --view {view}", run.command("run", None));
-    Ok(Verdict::Failed(Report { mistake: mistakes[0], what, advice, command }))
+    Ok(Verdict::Failed(Report { mistake: mistakes[0], what, log: Vec::new(), advice, command }))
 }
 
 /// Drops the standard error of programs during experiments that the user has not asked for.

@@ -32,9 +32,9 @@ pub(crate) struct Step {
     pub(super) inspect: fn(&Evidence) -> Option<Finding>,
     nodes: u16,
     /// Fields of the scenario, each followed by a comma.
-    fields: &'static str,
+    pub(super) fields: &'static str,
     /// Its steps, with the abbreviations of [`Step::text`].
-    steps: &'static str,
+    pub(super) steps: &'static str,
 }
 
 /// Waits for a leader that has been in office for a while. Names it `l`, and two followers `f` and `g`.
@@ -82,7 +82,7 @@ impl Step {
         Self { inspect, ..self }
     }
 
-    pub(crate) fn applies_to(&self, node: &Declaration) -> bool {
+    pub(super) fn applies_to(&self, node: &Declaration) -> bool {
         match self.subject {
             Subject::All => true,
             Subject::Convention(convention) => node.follows(convention),
@@ -124,7 +124,7 @@ impl Step {
 }
 
 /// Returns all steps in their order.
-pub(crate) fn all() -> impl Iterator<Item = &'static Step> {
+pub(super) fn all() -> impl Iterator<Item = &'static Step> {
     BASIC.iter().chain(super::declared::STEPS)
 }
 

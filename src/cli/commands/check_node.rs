@@ -30,9 +30,12 @@ impl Verdict {
         match self {
             Self::Passed(notes) => row["notes"] = json!(notes),
             Self::Skipped(reason) => row["reason"] = json!(reason),
-            Self::Failed(Report { mistake, what, advice, command }) => {
+            Self::Failed(Report { mistake, what, log, advice, command }) => {
                 row["mistake"] =
                     json!({ "id": mistake.id(), "what": what, "advice": advice, "command": command });
+                if !log.is_empty() {
+                    row["mistake"]["log"] = json!(log);
+                }
             }
         }
         row
@@ -42,10 +45,16 @@ impl Verdict {
         let line = |text: &str| format!("{} {:<width$}  {text}", self.word(), step.name);
 
         match self {
-            Self::Failed(Report { mistake, what, advice, command }) => {
+            Self::Failed(Report { mistake, what, log, advice, command }) => {
                 let advice: String = advice.iter().map(|text| format!("  {text}\n")).collect();
-                let text =
-                    format!("{}\n  {}\nmistake: {}\n{advice}", line(step.shows), escaped(what), mistake.id());
+                let log: String =
+                    log.iter().map(|line| format!("  {}\n", escaped(&line.replace('\t', "  ")))).collect();
+                let text = format!(
+                    "{}\n  {}\n{log}mistake: {}\n{advice}",
+                    line(step.shows),
+                    escaped(what),
+                    mistake.id()
+                );
                 print_result(&text, true, output)?;
                 output.line(&format!("see the run: {command}"))
             }
@@ -71,7 +80,7 @@ pub(crate) fn check_node(args: &CheckNode, context: &Context, output: &mut Outpu
     let arguments = nodes.arguments(node.label_in_files().as_deref());
     let replay = Replay { program: program(), node: arguments, ..Replay::default() };
 
-    if node.abilities().has_inferred_records {
+    if node.abilities().has_inferred_records && !node.abilities().is_opaque {
         let message = format!(
             "check-node checks what an adapter reports, and {} is a whole program, which reports nothing\n\
              see what is recognised in it: {}\nthen search for failures: {}",
@@ -82,7 +91,7 @@ pub(crate) fn check_node(args: &CheckNode, context: &Context, output: &mut Outpu
         return Err(Failure::new(Exit::NothingSelected, message));
     }
 
-    let steps: Vec<&Step> = node_check::steps().filter(|step| step.applies_to(node)).collect();
+    let steps = node_check::steps_of(node);
     let width = steps.iter().map(|step| step.name.len()).max().unwrap_or(0);
     let programs: Vec<_> = context.programs().collect();
     let mut rows = Vec::new();
