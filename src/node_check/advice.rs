@@ -241,7 +241,8 @@ mistakes! {
          because it cannot join yet, set `start_interval`.";
     NoService "no_service"
         "Let each node listen on its `host` or on 0.0.0.0, not on localhost, and at the ports that its \
-         peers and `Connect` use. If the server needs more time, raise `election_timeout`.";
+         peers and `Connect` use. If a follower refuses reads, return `client.ErrNoEffect`. If the server \
+         needs more time, raise `election_timeout`.";
     UnnamedLeader "unnamed_leader"
         "Let `Leader` return whether the node of its connection leads, not whether it knows a leader.";
     FailingOperation "failing_operation"
@@ -252,10 +253,6 @@ mistakes! {
          be old. If the client is right, you have found a bug in the server, and --skip goes on.";
     LocalState "local_state"
         "Let `State` return only replicated data, in a fixed order, without names or times of the node.";
-    ClientPanic "client_panic"
-        "Fix the client file. Return an error if the server does not answer as expected.";
-    NoStop "no_stop"
-        "Let the server exit after SIGTERM, also when its peers have gone.";
     NoRestart "no_restart"
         "Give the server a directory for its data. If a flag is only for the first start, make it depend on \
          the variable `restart`. If the table is right, you have found a bug in the server.";

@@ -7,9 +7,11 @@ use super::steps::{START, Step};
 use super::{Report, Verdict};
 use crate::execute::{Run, Unavailable, adapt_written};
 use crate::node::{ClientOperation, Declaration, ServerOffer};
+use crate::record::Record;
 use crate::report::Replay;
 use crate::scenario::{NODES_MAX, Scenario};
 use crate::violation::{Property, RuleId, Violation};
+use sim_core::Stamp;
 use transcript::Transcript;
 
 /// The group of examples that holds the scenarios. The number of nodes and the name of a step follow.
@@ -74,14 +76,13 @@ pub(super) fn take(
     let nodes = *offer.sizes.first().expect("a server has a size");
     let mut scenario = Scenario::parse(step.name, &text(step, nodes)).expect("the steps are valid");
     adapt_written(&mut scenario, node);
-    let mut records = Vec::new();
+    let mut records: Vec<(Stamp, Record)> = Vec::new();
     let outcome = Run::unchecked(&scenario).observer(&mut records).run()?;
-    let transcript = Transcript::new(&records, nodes);
+    let transcript = Transcript::new(records.iter().map(|(_, record)| record), nodes);
 
     // What the client gets is the subject of the next step.
-    let belongs_here = |violation: &&Violation| {
-        step.name != START || !matches!(violation.rule_id(), Some(RuleId::NoFirstWrite | RuleId::ClientDied))
-    };
+    let belongs_here =
+        |violation: &&Violation| step.name != START || violation.rule_id() != Some(RuleId::NoFirstWrite);
     let violation = outcome.violation().filter(belongs_here);
     let failing = transcript.failing_operation().filter(|_| step.name == CLIENTS);
     let (mistake, what) = match (violation, failing) {
@@ -105,8 +106,6 @@ pub(super) fn take(
 
 fn mistake(step: &Step, violation: &Violation) -> Mistake {
     match (violation.rule_id(), violation.property) {
-        (Some(RuleId::ClientDied), _) => Mistake::ClientPanic,
-        (Some(RuleId::NotStopped), _) => Mistake::NoStop,
         (_, Property::ReplicaConsistency) => Mistake::LocalState,
         _ if step.suspect == Mistake::NoRestart => step.suspect,
         (_, Property::NoPanic) => Mistake::ServerEnds,

@@ -2,7 +2,7 @@
 
 use crate::record::{Action, Answer, ClientNote, Note, Outcome, ProgramNote, Record, Request};
 use crate::words::counted;
-use sim_core::{ProcessId, Stamp};
+use sim_core::ProcessId;
 use std::collections::BTreeMap;
 
 /// How many of its first lines a log shows. The error about a flag comes before a long list of all flags.
@@ -33,10 +33,10 @@ pub(super) struct Transcript<'a> {
 }
 
 impl<'a> Transcript<'a> {
-    pub(super) fn new(records: &'a [(Stamp, Record)], nodes: u16) -> Self {
+    pub(super) fn new(records: impl IntoIterator<Item = &'a Record>, nodes: u16) -> Self {
         let logs = vec![Vec::new(); nodes.into()];
         let mut transcript = Self { logs, operations: BTreeMap::new(), open: BTreeMap::new() };
-        for (_, record) in records {
+        for record in records {
             match record {
                 Record::Booted { process, .. } if process.0 < nodes => {
                     transcript.logs[process.index()].clear()
@@ -131,5 +131,39 @@ impl<'a> Transcript<'a> {
             shown.extend(lines);
         }
         shown
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn noted(process: u16, note: impl Into<Note>) -> Record {
+        Record::Noted { process: ProcessId(process), note: note.into() }
+    }
+
+    #[test]
+    fn an_operation_fails_unless_one_attempt_succeeds() {
+        let notes = [
+            ClientNote::Request(Request::ReadLog { from: 1, is_complete: false }),
+            ClientNote::Error("404".into()),
+            ClientNote::Answer(Answer::Unknown),
+            ClientNote::Request(Request::ReadLog { from: 1, is_complete: false }),
+            ClientNote::Answer(Answer::Entries(Vec::new())),
+        ];
+        let records = notes.map(|note| noted(1, note));
+
+        let failing = |count: usize| Transcript::new(&records[..count], 1).failing_operation();
+        assert_eq!(failing(4).as_deref(), Some("`Read` gave no result in 2 attempts; its last error: 404"));
+        assert_eq!(failing(5), None);
+    }
+
+    #[test]
+    fn a_long_log_shows_both_ends() {
+        let line = |number: u32| noted(0, ProgramNote::Printed(number.to_string().into()));
+        let records: Vec<Record> = (1..=30).map(line).collect();
+        let log = Transcript::new(&records, 2).log(None);
+        assert_eq!(log[5..8], ["| 5", "(13 more lines)", "| 19"]);
+        assert_eq!(log[18..], ["| 30", "since its last start, node 1 has printed nothing"]);
     }
 }
