@@ -28,7 +28,9 @@ type service struct {
 
 func newService(node *raft.Raft, machine *machine) http.Handler {
 	s := &service{node: node, machine: machine}
-	go s.followLeadership()
+	if bug == panicWhenDeposed || bug == drainsForEver {
+		go s.followLeaders()
+	}
 
 	routes := http.NewServeMux()
 	routes.HandleFunc("POST /commands", s.execute)
@@ -47,15 +49,25 @@ func newService(node *raft.Raft, machine *machine) http.Handler {
 	return routes
 }
 
-func (s *service) followLeadership() {
-	for leads := range s.node.LeaderCh() {
-		if leads || s.node.State() == raft.Shutdown {
+// followLeaders injects the bugs that begin when this node loses its leader.
+func (s *service) followLeaders() {
+	observations := make(chan raft.Observation)
+	s.node.RegisterObserver(raft.NewObserver(observations, true, nil))
+
+	var leader raft.ServerID
+	for observation := range observations {
+		change, ok := observation.Data.(raft.LeaderObservation)
+		if !ok || s.node.State() == raft.Shutdown {
 			continue
 		}
-		if bug == panicWhenDeposed {
+
+		if bug == panicWhenDeposed && string(leader) == *host {
 			panic("the leader has lost its leadership")
 		}
-		s.isDraining.Store(bug == drainsForEver)
+		if bug == drainsForEver && leader != "" {
+			s.isDraining.Store(true)
+		}
+		leader = change.LeaderID
 	}
 }
 
