@@ -37,6 +37,7 @@ mod priority;
 mod race;
 mod reactive;
 mod scope;
+mod servers;
 mod sizes;
 mod splice;
 mod spread;
@@ -58,11 +59,18 @@ pub use tally::Tally;
 pub use timeline::Timeline;
 pub use warnings::{Runs, Warnings, some_names};
 
+use seaworthy_node::Declaration;
 use seaworthy_runner::Limits;
 use sim_core::{Digest, RandomStream};
 
 /// The limits of a drawn run, which is meant to be short.
 pub const LIMITS: Limits = Limits { events_max: 200_000 };
+
+/// Returns the limits of a run that was drawn for a node. A server has an event for each segment and drag.
+#[must_use]
+pub fn limits_for(node: &Declaration) -> Limits {
+    if node.abilities().is_opaque { Limits { events_max: 4_000_000 } } else { LIMITS }
+}
 
 /// Returns the seed of run `index` of a campaign.
 #[must_use]

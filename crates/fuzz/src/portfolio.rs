@@ -3,7 +3,8 @@
 //! Owns their names and shares. No strategy knows about injected bugs.
 
 use crate::{
-    aimed, crashes, dense, explore, operations, priority, race, reactive, sizes, splice, stream_for, swarm,
+    aimed, crashes, dense, explore, operations, priority, race, reactive, servers, sizes, splice, stream_for,
+    swarm,
 };
 use core::fmt;
 use core::str::FromStr;
@@ -162,7 +163,7 @@ pub(crate) fn draw_sized(strategy: Strategy, seed: u64, nodes: Option<u16>) -> S
 
 /// Draws the scenario of a seed for a node, without what that node cannot do. For a costly node, the
 /// portfolio has scenarios of its own. For a node with a previous version, three of four scenarios have a
-/// rolling upgrade or downgrade.
+/// rolling upgrade or downgrade. A whole server has one strategy of its own.
 #[must_use]
 pub fn draw_for(strategy: Strategy, seed: u64, node: &Declaration) -> Scenario {
     draw_sized_for(strategy, seed, None, node)
@@ -175,6 +176,10 @@ pub(crate) fn draw_sized_for(
     nodes: Option<u16>,
     node: &Declaration,
 ) -> Scenario {
+    if let Some(server) = node.server() {
+        return servers::draw(seed, nodes, node, server);
+    }
+
     // The parts come first, because they decide which faults a node can have.
     let parts = draw_parts(seed, node);
     let node = &*node.with_settings(&parts);

@@ -259,7 +259,7 @@ impl Tally {
     /// Returns an estimate of what more runs would reach. Results of early versions have none.
     #[must_use]
     pub fn estimate(&self) -> Option<Estimate> {
-        (!self.situations.is_empty()).then(|| self.situations.estimate(self.runs))
+        (!self.situations.is_empty() && !self.is_opaque()).then(|| self.situations.estimate(self.runs))
     }
 
     /// Returns why a property is not checked in a whole program, if it is not.
@@ -282,21 +282,28 @@ impl Tally {
     #[must_use]
     pub fn reached(&self) -> Vec<(String, u64)> {
         let stalled = self.recognition.as_ref().map(|_| ("stalled a goroutine", self.stalled));
-        let actions = self.actions().into_iter().chain(stalled).map(|(what, runs)| (what.to_string(), runs));
+        let actions = self.actions().chain(stalled).map(|(what, runs)| (what.to_string(), runs));
         let faults = DISK_FAULTS.iter().filter_map(|name| self.disk_faults.get_key_value(*name));
         actions.chain(faults.map(|(name, runs)| (format!("met the disk fault {name}"), *runs))).collect()
     }
 
-    const fn actions(&self) -> [(&'static str, u64); 7] {
-        [
+    fn is_opaque(&self) -> bool {
+        self.recognition.as_ref().is_some_and(Recognition::is_opaque)
+    }
+
+    fn actions(&self) -> impl Iterator<Item = (&'static str, u64)> {
+        let of_raft = [
             ("committed something", self.committed),
             ("held several elections", self.elected_again),
             ("installed a snapshot", self.installed_snapshot),
             ("changed the configuration", self.changed_members),
+        ];
+        let others = [
             ("lost unsynced data", self.lost_unsynced),
             ("crashed at a storage operation", self.crashed_at_operation),
             ("used clients", self.used_clients),
-        ]
+        ];
+        of_raft.into_iter().filter(|_| !self.is_opaque()).chain(others)
     }
 
     /// Returns the statistics as text.
@@ -312,7 +319,7 @@ impl Tally {
             ("skipped the liveness check", share(self.excused)),
             ("skipped a check of service", share(self.skipped_drill)),
         ];
-        let rows = self.actions().into_iter().map(|(name, runs)| (name, share(runs))).chain(others);
+        let rows = self.actions().map(|(name, runs)| (name, share(runs))).chain(others);
         let mut lines: Vec<String> = rows.map(|(name, value)| format!("  {name:<32}{value}")).collect();
         if self.recognition.is_some() {
             lines.push(format!("  {:<32}{}", "stalled a goroutine", share(self.stalled)));

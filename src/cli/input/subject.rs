@@ -147,7 +147,8 @@ pub(crate) fn of_seed(
     let scenario = fuzz::draw_for(strategy, seed, nodes.declaration()?);
     let scenario = overrides.to_overrides().complete(scenario, strategy, seed);
     let drawn = of_scenario(None, scenario, overrides, nodes);
-    Ok(Subject { seed, limits: fuzz::LIMITS, replay: Replay { strategy, ..drawn.replay }, ..drawn })
+    let limits = fuzz::limits_for(nodes.declaration()?);
+    Ok(Subject { seed, limits, replay: Replay { strategy, ..drawn.replay }, ..drawn })
 }
 
 /// Returns the run of a replay line. A line of a version without `--beyond-model` means those faults, and

@@ -1,0 +1,129 @@
+//! Draws scenarios for a server that only its clients see. Knows only what the server declares.
+//!
+//! A campaign has hundreds of such runs, not millions. Faults hide each other's bugs, because a cluster
+//! without a leader writes nothing. So each run repeats one to three kinds of fault, while clients work. All
+//! times are shares of the shortest election timeout. Every fault is within Raft's model.
+
+mod faults;
+mod operations;
+#[cfg(test)]
+mod tests;
+
+use crate::timeline::Timeline;
+use crate::{random_node, stream_for};
+use faults::Fault;
+use seaworthy_kv::{Mix, Workload};
+use seaworthy_node::{Declaration, ServerOffer};
+use seaworthy_scenario::{Drawn, Keep, Scenario, Seed, Target};
+use sim_core::{Latency, RandomStream, Span};
+
+struct Drawing<'a> {
+    server: &'a ServerOffer,
+    stream: RandomStream,
+    scenario: Scenario,
+    timeline: Timeline,
+    /// The kinds of fault of this run.
+    faults: Vec<Fault>,
+    /// When the last fault may begin.
+    horizon: Span,
+}
+
+/// Draws the scenario of a seed.
+pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &ServerOffer) -> Scenario {
+    let mut stream = stream_for(seed, "server");
+    let mut scenario = Scenario::new("fuzz_portfolio", nodes.unwrap_or_else(|| size(&mut stream, server)));
+    scenario.seed = Seed(seed);
+    scenario.attachments.set(Drawn);
+    // This sets the timeouts.
+    seaworthy_runner::adapt(&mut scenario, node);
+
+    for setting in node.settings() {
+        let value = stream_for(seed, &format!("setting {}", setting.name)).pick(&setting.values);
+        scenario.program.settings.insert(setting.name.clone(), value.clone());
+    }
+
+    let faults = Fault::draw_kinds(&mut stream, scenario.nodes);
+    let horizon = scenario.raft.election_timeout.0.times(stream.between(6, 12));
+    let mut drawing = Drawing { server, stream, scenario, timeline: Timeline::default(), faults, horizon };
+    if node.previous().is_some() && stream_for(seed, "versions").below(4) > 0 {
+        drawing.upgrade();
+    }
+    drawing.environment();
+    drawing.workload();
+    drawing.stalls();
+    drawing.administration();
+    drawing.replacement();
+    drawing.add_faults();
+
+    let mut scenario = Scenario { steps: drawing.timeline.steps(horizon), ..drawing.scenario };
+    seaworthy_runner::adapt(&mut scenario, node);
+    scenario
+}
+
+/// Draws a number of nodes. The first that the server lists is twice as likely as each other one.
+fn size(stream: &mut RandomStream, server: &ServerOffer) -> u16 {
+    let index = stream.index(server.sizes.len() + 1).saturating_sub(1);
+    server.sizes.get(index).copied().unwrap_or(3)
+}
+
+impl Drawing<'_> {
+    /// Returns a share of the shortest election timeout.
+    fn percent(&self, percent: u64) -> Span {
+        Span::from_nanos(self.scenario.raft.election_timeout.0.nanos().div_ceil(100) * percent)
+    }
+
+    fn one_of(&mut self, percents: &[u64]) -> Span {
+        let percent = *self.stream.pick(percents);
+        self.percent(percent)
+    }
+
+    fn between(&mut self, min: u64, max: u64) -> Span {
+        let percent = self.stream.between(min, max);
+        self.percent(percent)
+    }
+
+    fn any_node(&mut self) -> Target {
+        Target::node(random_node(&mut self.stream, self.scenario.nodes))
+    }
+
+    /// Returns times up to the horizon, at most `gap_max` percent apart.
+    fn moments(&mut self, gap_max: u64) -> Vec<Span> {
+        let mut moments = Vec::new();
+        let mut at = self.between(10, gap_max);
+        while at < self.horizon {
+            moments.push(at);
+            at = at.plus(self.between(10, gap_max));
+        }
+        moments
+    }
+
+    fn environment(&mut self) {
+        let up_to = |millis: &u64| Latency::Uniform(Span::from_micros(100), Span::from_millis(*millis));
+        let Scenario { network, storage, .. } = &mut self.scenario;
+        network.latency = up_to(self.stream.pick(&[1, 2, 5]));
+        storage.write = up_to(self.stream.pick(&[1, 5]));
+
+        storage.crash = *self.stream.pick(&[Keep::Lose, Keep::Lose, Keep::Prefix, Keep::Any]);
+        storage.torn = storage.crash != Keep::Lose && self.stream.coin();
+    }
+
+    fn workload(&mut self) {
+        // A stale read shows on few keys. A lost write shows on many, where no later write hides it.
+        let (keys, get) = *self.stream.pick(&[(3, 8), (20, 4), (200, 1)]);
+        let cas = *self.stream.pick(&[0, 2]);
+        let delete = *self.stream.pick(&[0, 0, 2]);
+        let give_up = self.one_of(&[50, 100, 100, 300]);
+
+        self.scenario.workload = Some(Workload {
+            clients: self.scenario.nodes.clamp(3, 5),
+            // The clients work until the steps end.
+            operations: 10_000,
+            keys,
+            mix: Mix { get, put: 6, cas, append: 0, delete, put_empty: 0 },
+            think: (Span::ZERO, self.one_of(&[10, 20, 30])),
+            timeout: give_up,
+            give_up,
+            ..Workload::default()
+        });
+    }
+}

@@ -1,0 +1,77 @@
+//! What an operator does to a server during the faults.
+
+use super::Drawing;
+use seaworthy_node::ServerOffer;
+use seaworthy_scenario::{Administer, RestartWith, Step, Target, Version};
+use sim_core::Span;
+
+const MEMBERSHIP: [&str; 2] = [ServerOffer::REMOVE, ServerOffer::JOIN];
+
+impl Drawing<'_> {
+    /// Begins with the previous version, and upgrades all nodes or some, one after the other. No node goes
+    /// back, because few servers promise to read the files of a later version.
+    pub(super) fn upgrade(&mut self) {
+        let restart = |nodes, version| {
+            Step::RestartWith(RestartWith { nodes, raft: None, settings: None, version: Some(version) })
+        };
+        self.timeline.at(Span::ZERO, restart(Target::All, Version::Previous));
+
+        let mut order: Vec<u16> = (0..self.scenario.nodes).collect();
+        self.stream.shuffle(&mut order);
+        if self.stream.below(3) == 0 {
+            order.truncate(1 + self.stream.index(order.len()));
+        }
+
+        let mut at = Span::ZERO;
+        for node in order {
+            at = at.plus(self.between(50, 250));
+            self.timeline.at(at, restart(Target::node(node), Version::Current));
+        }
+    }
+
+    /// Repeats one administrative operation or all, in half of the runs. Crashes interrupt some of them.
+    pub(super) fn administration(&mut self) {
+        let offered = self.server.administration.iter().map(String::as_str);
+        let mut names: Vec<&str> = offered.filter(|name| !MEMBERSHIP.contains(name)).collect();
+        if names.is_empty() || self.stream.coin() {
+            return;
+        }
+        if self.stream.below(3) > 0 {
+            names = vec![*self.stream.pick(&names)];
+        }
+
+        let crash = self.faults.iter().copied().find(|kind| kind.is_crash());
+        for at in self.moments(150) {
+            let node = self.any_node();
+            let name = *self.stream.pick(&names);
+            self.administer(at, name, node.clone());
+            if let Some(kind) = crash.filter(|_| self.stream.below(3) == 0) {
+                self.crash_in_write(at, kind, node);
+            }
+        }
+    }
+
+    /// Removes a node and lets it join again, in some runs.
+    pub(super) fn replacement(&mut self) {
+        let can_remove = self.scenario.nodes >= 3 && self.server.administers(ServerOffer::REMOVE);
+        if !can_remove || self.stream.below(6) > 0 {
+            return;
+        }
+
+        let node = self.any_node();
+        let mut at = Span::ZERO;
+        for name in MEMBERSHIP {
+            at = at.plus(self.between(50, 600));
+            if self.server.administers(name) {
+                self.administer(at, name, node.clone());
+            }
+        }
+    }
+
+    fn administer(&mut self, at: Span, name: &str, node: Target) {
+        let operation = name.parse().expect("the names of operations are checked when a client connects");
+        let wait = MEMBERSHIP.contains(&name);
+        let step = Administer { operation, node, within: self.percent(300), wait, may_fail: true };
+        self.timeline.at(at, Step::Administer(step));
+    }
+}
