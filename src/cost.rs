@@ -21,10 +21,14 @@ const COSTLY_START: u64 = 100;
 /// The cost of a costly node that loops or allocates without end.
 const COSTLY_HANG: u64 = 150_000;
 
+/// The least cost of a run of an opaque node, which takes about a second: a shrink pays for 200.
+const OPAQUE_RUN: u64 = 40_000;
+
 /// Counts the cost of the runs of one search.
 #[derive(Debug)]
 pub(crate) enum Meter {
     Cheap,
+    Opaque,
     Costly {
         nodes: u64,
     },
@@ -44,7 +48,11 @@ impl Meter {
         {
             return Self::Child(child::Meter::start());
         }
-        if build::abilities(scenario).is_costly {
+
+        let abilities = build::abilities(scenario);
+        if abilities.is_opaque {
+            Self::Opaque
+        } else if abilities.is_costly {
             Self::Costly { nodes: scenario.nodes.into() }
         } else {
             Self::Cheap
@@ -55,6 +63,7 @@ impl Meter {
     pub(crate) fn cost(&mut self, outcome: &Outcome) -> u64 {
         match self {
             Self::Cheap => outcome.stats.events,
+            Self::Opaque => outcome.stats.events.max(OPAQUE_RUN),
             Self::Costly { nodes } => {
                 let hangs = breaches(outcome).filter(|found| has_run_away(found)).count() as u64;
                 outcome.stats.events * COSTLY_EVENT + *nodes * COSTLY_START + hangs * COSTLY_HANG

@@ -22,12 +22,13 @@ use crate::fingerprint::Fingerprint;
 use crate::fuzz::Tally;
 use crate::scenario::{Scenario, Seed};
 use crate::violation::{Property, Signature};
+use core::num::NonZeroU8;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The number of runs in a chunk. When a campaign is killed, it loses the chunks in progress and those that
-/// were waiting to be written in order.
+/// The usual number of runs in a chunk. When a campaign is killed, it loses the chunks in progress and those
+/// that were waiting to be written in order.
 pub const CHUNK: u64 = 256;
 
 /// The most chunks in a campaign.
@@ -70,6 +71,9 @@ pub struct Campaign {
     /// The name and version of the Raft implementation, unless it is the built-in one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub implementation: Option<String>,
+    /// The number of runs in a chunk, if they are so slow that it is below [`CHUNK`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub chunk_runs: Option<NonZeroU8>,
 }
 
 impl Campaign {
@@ -96,6 +100,7 @@ impl Campaign {
             check_steps: false,
             strict: false,
             implementation: None,
+            chunk_runs: None,
         }
     }
 
@@ -103,6 +108,19 @@ impl Campaign {
     #[must_use]
     pub fn node(&self) -> &str {
         self.implementation.as_deref().unwrap_or(crate::node::BUILTIN)
+    }
+
+    /// Returns the number of runs in a full chunk.
+    #[must_use]
+    pub fn runs_per_chunk(&self) -> u64 {
+        self.chunk_runs.map_or(CHUNK, |runs| runs.get().into())
+    }
+
+    /// Returns whether this program has its node, and only clients see that.
+    #[cfg(feature = "cli")]
+    pub(crate) fn is_of_opaque_node(&self) -> bool {
+        let node = self.implementation.as_deref().and_then(crate::node::find);
+        node.is_some_and(|node| node.declaration().abilities().is_opaque)
     }
 
     /// Returns whether it draws faults that Raft need not survive.
@@ -139,6 +157,7 @@ impl Campaign {
             ("--strict", there.strict.to_string(), self.strict.to_string()),
             ("node", there.node().to_string(), self.node().to_string()),
             ("--beyond-model", there.is_beyond_model().to_string(), self.is_beyond_model().to_string()),
+            ("runs in a chunk", there.runs_per_chunk().to_string(), self.runs_per_chunk().to_string()),
             ("scenario", name(there), name(self)),
             (
                 "mutation",
@@ -209,7 +228,7 @@ pub struct FailedRun {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Chunk {
-    /// Its number, from 0. The number of its first run is this times [`CHUNK`].
+    /// Its number, from 0. The number of its first run is this times [`Campaign::runs_per_chunk`].
     pub number: u64,
     /// How many runs of the chunk are done, from the first one on. The last chunk can be shorter, and so can
     /// one in which the campaign reached its maximum number of failures.
@@ -223,12 +242,12 @@ pub struct Chunk {
 
 impl Chunk {
     /// Returns whether two versions of a chunk agree: the runs that both have must fail in the same way.
-    fn agrees_with(&self, other: &Self) -> bool {
+    fn agrees_with(&self, other: &Self, size: u64) -> bool {
         if self.runs == other.runs {
             return self == other;
         }
         let (shorter, longer) = if self.runs < other.runs { (self, other) } else { (other, self) };
-        let end = (self.number * CHUNK).saturating_add(shorter.runs);
+        let end = (self.number * size).saturating_add(shorter.runs);
         longer.failed.iter().filter(|found| found.run < end).eq(&shorter.failed)
     }
 }
@@ -284,8 +303,9 @@ impl CampaignResults {
     /// Returns the planned number of runs in a chunk.
     #[must_use]
     pub fn length(&self, chunk: u64) -> u64 {
-        let begin = chunk.saturating_mul(CHUNK);
-        self.bound.map_or(CHUNK, |bound| bound.saturating_sub(begin).min(CHUNK))
+        let size = self.campaign.runs_per_chunk();
+        let begin = chunk.saturating_mul(size);
+        self.bound.map_or(size, |bound| bound.saturating_sub(begin).min(size))
     }
 
     /// Returns whether a chunk is complete.
@@ -318,8 +338,11 @@ impl CampaignResults {
     /// If the two versions have different results for the same runs: the builds differ, or a build is not
     /// deterministic.
     pub fn add(&mut self, chunk: Chunk) -> Result<(), ResultsError> {
+        let size = self.campaign.runs_per_chunk();
         match self.chunks.get(&chunk.number) {
-            Some(there) if !there.agrees_with(&chunk) => return Err(ResultsError::conflict(&chunk)),
+            Some(there) if !there.agrees_with(&chunk, size) => {
+                return Err(ResultsError::conflict(&chunk, size));
+            }
             Some(there) if there.runs >= chunk.runs => {}
             _ => {
                 self.chunks.insert(chunk.number, chunk);
@@ -397,12 +420,13 @@ impl CampaignResults {
     /// before the last run count.
     #[must_use]
     pub fn holes(&self) -> Vec<(u64, u64)> {
-        let last = self.chunks().next_back().map_or(0, |chunk| chunk.number * CHUNK + chunk.runs);
+        let size = self.campaign.runs_per_chunk();
+        let last = self.chunks().next_back().map_or(0, |chunk| chunk.number * size + chunk.runs);
         let end = self.bound.unwrap_or(last);
         let mut holes = Vec::new();
         let mut next = 0;
         for chunk in self.chunks() {
-            let begin = chunk.number * CHUNK;
+            let begin = chunk.number * size;
             if begin > next && next < end {
                 holes.push((next, begin.min(end) - 1));
             }

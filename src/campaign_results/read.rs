@@ -1,6 +1,6 @@
 //! Reads and writes results: a line for the campaign, then a line for each chunk in the order of completion.
 
-use super::{CHUNK, CHUNKS_MAX, Campaign, CampaignResults, Chunk};
+use super::{CHUNKS_MAX, Campaign, CampaignResults, Chunk};
 use crate::scenario::{DocumentError, parse_document};
 use core::fmt;
 use serde::{Deserialize, Serialize};
@@ -18,8 +18,8 @@ impl fmt::Display for ResultsError {
 impl core::error::Error for ResultsError {}
 
 impl ResultsError {
-    pub(super) fn conflict(chunk: &Chunk) -> Self {
-        let begin = chunk.number * CHUNK;
+    pub(super) fn conflict(chunk: &Chunk, size: u64) -> Self {
+        let begin = chunk.number * size;
         let last = begin + chunk.runs.max(1) - 1;
         Self(format!(
             "runs {begin} to {last} have two different results: the builds differ, or one is not \
@@ -56,12 +56,12 @@ impl Chunk {
         Line::Chunk(Box::new(self.clone())).text()
     }
 
-    /// Returns whether the numbers can be true.
-    fn is_plausible(&self) -> bool {
-        if self.number >= CHUNKS_MAX || !(1..=CHUNK).contains(&self.runs) {
+    /// Returns whether the numbers can be true in a chunk of at most `size` runs.
+    fn is_plausible(&self, size: u64) -> bool {
+        if self.number >= CHUNKS_MAX || !(1..=size).contains(&self.runs) {
             return false;
         }
-        let begin = self.number * CHUNK;
+        let begin = self.number * size;
         let runs = || self.failed.iter().map(|found| found.run);
         let sums = self.tally.is_plausible() && self.tally.runs + self.failed.len() as u64 == self.runs;
         sums && runs().all(|run| (begin..begin + self.runs).contains(&run)) && runs().is_sorted()
@@ -154,7 +154,7 @@ impl Reader {
             (_, None) => return Err(wrong("expected the campaign".to_string())),
             (Line::Bound(bound), Some(results)) => results.extend(bound),
             (Line::Chunk(chunk), Some(results)) => {
-                if !chunk.is_plausible() {
+                if !chunk.is_plausible(results.campaign.runs_per_chunk()) {
                     let what = format!("the numbers of chunk {} are inconsistent{advice}", chunk.number);
                     return Err(wrong(what));
                 }

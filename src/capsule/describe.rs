@@ -42,6 +42,9 @@ fn difference(event: Option<&(usize, String, String)>, capsule: &Capsule) -> Str
             escaped(there),
             escaped(here)
         ),
+        None if crate::execute::build::abilities(&capsule.scenario).is_opaque => {
+            "the server, its client or its configuration has changed".to_string()
+        }
         None if capsule.has_no_schedule() => {
             "the capsule has no schedule to compare, because the run was too long".to_string()
         }

@@ -36,6 +36,8 @@ use crate::shrink::{EVENTS_MAX, Progress, Shrunk, Size, shrink_within, stalling_
 use crate::violation::{Signature, Violation};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 /// The version of the document.
 pub const CAPSULE_VERSION: u32 = 1;
@@ -192,7 +194,17 @@ impl Capsule {
         events: u64,
         observer: impl FnMut(Progress) + 'static,
     ) -> Result<bool, Unavailable> {
-        let shrunk = shrink_within(events, &self.scenario, self.seed.0, self.limits(), observer)?;
+        self.shrink_until(Arc::default(), events, observer)
+    }
+
+    /// Shrinks as [`Capsule::shrink_within`] does. Once `stop` is set, it keeps the best result so far.
+    pub(crate) fn shrink_until(
+        &mut self,
+        stop: Arc<AtomicBool>,
+        events: u64,
+        observer: impl FnMut(Progress) + 'static,
+    ) -> Result<bool, Unavailable> {
+        let shrunk = shrink_within(events, stop, &self.scenario, self.seed.0, self.limits(), observer)?;
         let reproduction = shrunk.and_then(MinimalReproduction::of);
         // This build may have a different failure.
         let found = reproduction.filter(|found| self.is_same_failure(&found.violation));

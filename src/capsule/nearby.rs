@@ -19,6 +19,9 @@ use std::path::PathBuf;
 /// The usual number of runs in a search near a capsule.
 pub const NEARBY_RUNS: u64 = 1_000;
 
+/// The same for an opaque node, whose runs take about a second.
+const OPAQUE_NEARBY_RUNS: u64 = 100;
+
 /// What a run near a capsule shows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Nearby {
@@ -89,6 +92,11 @@ impl fmt::Display for NearbySearch {
 }
 
 impl Capsule {
+    /// Returns the usual number of runs in a search near this capsule.
+    pub(crate) fn nearby_runs(&self) -> u64 {
+        if abilities(&self.scenario).is_opaque { OPAQUE_NEARBY_RUNS } else { NEARBY_RUNS }
+    }
+
     /// Makes at most `runs` runs near the capsule, until one has its failure.
     pub(crate) fn search_nearby(&self, runs: u64) -> Result<NearbySearch, Unavailable> {
         let mut search = NearbySearch::default();
@@ -146,8 +154,12 @@ impl Capsule {
         scenario.check_steps &= is_fixed;
         scenario.implementation = self.running_label().or(scenario.implementation);
         for step in &mut scenario.steps {
-            let Step::Stall(stall) = step else { continue };
-            for name in &mut stall.at.0 {
+            let frames = match step {
+                Step::Stall(stall) => &mut stall.at,
+                Step::StallRandomly(stalls) => &mut stalls.at,
+                _ => continue,
+            };
+            for name in &mut frames.0 {
                 if let Some(function) = self.functions.get(name) {
                     name.clone_from(function);
                 }

@@ -1,6 +1,6 @@
 //! Checks a capsule as a regression test: a fixed bug must stay fixed, and an injected bug must still fail.
 
-use super::{Answer, Capsule, NEARBY_RUNS, NearbySearch, Replayed};
+use super::{Answer, Capsule, NearbySearch, Replayed};
 use crate::execute::Unavailable;
 use crate::execute::build::abilities;
 use crate::text::escaped;
@@ -84,7 +84,7 @@ impl Capsule {
     ///
     /// When this build lacks the node or the injected bug, or no longer checks the property.
     pub fn regress(&self) -> Result<Regression, RegressError> {
-        self.regress_with(|| self.search_nearby(NEARBY_RUNS))
+        self.regress_with(|| self.search_nearby(self.nearby_runs()))
     }
 
     /// Does the same, and calls `search` if the failure of a whole program must be looked for in nearby runs.

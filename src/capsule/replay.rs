@@ -3,6 +3,7 @@
 use super::Capsule;
 use super::schedule::Rerun;
 use crate::SIM_VERSION;
+use crate::execute::build::abilities;
 use crate::execute::{How, Manner, Nearest, Outcome, Run, Unavailable};
 use crate::fingerprint::Divergence;
 use crate::record::{MessageFacts, Note, ProgramNote, Record};
@@ -195,6 +196,7 @@ impl Capsule {
 
         let (outcome, _) = others.swap_remove(0);
         let answer = match impossible {
+            _ if abilities(&self.scenario).is_opaque && events < events_max => Answer::Fixed,
             Some(event) => {
                 Answer::NotPossible { event, what: self.schedule.event(event).unwrap_or_default() }
             }

@@ -1,6 +1,7 @@
 //! The events of a run as a list. Deliveries and timers have a short text form, other steps are JSON as in a
 //! scenario.
 
+use crate::execute::build::abilities;
 use crate::execute::{Limits, Outcome, Unavailable};
 use crate::scenario::{DeliverOne, MessageKind, Scenario, Step, Target, Tick, TimerKind, document};
 use crate::shrink::{ByHand, Size, by_hand};
@@ -17,7 +18,7 @@ use sim_core::Span;
 pub struct Schedule(Vec<Entry>);
 
 /// The most events in a schedule: a scenario with a sleep before each event is then still valid. Longer runs,
-/// such as endless ones, have no schedule.
+/// such as endless ones, have no schedule. Nor have those of an opaque node, whose messages have no names.
 const EVENTS_MAX: usize = 40_000;
 
 /// An event and its time.
@@ -37,7 +38,8 @@ pub(super) struct Rerun {
 impl Rerun {
     pub(super) fn of(scenario: &Scenario, seed: u64, limits: Limits) -> Result<Self, Unavailable> {
         let (ByHand { events, .. }, size, outcome) = by_hand(scenario, seed, limits)?;
-        let events = if events.len() <= EVENTS_MAX { events } else { Vec::new() };
+        let is_kept = events.len() <= EVENTS_MAX && !abilities(scenario).is_opaque;
+        let events = if is_kept { events } else { Vec::new() };
         let schedule = Schedule(events.into_iter().map(|(at, step)| Entry { at, step }).collect());
         Ok(Self { outcome, schedule, size })
     }
@@ -67,8 +69,13 @@ impl Schedule {
     }
 
     /// Returns a scenario with exactly these events. It keeps the settings and the seed of `scenario`.
+    /// For an opaque node, that scenario stands in for the schedule.
     #[must_use]
     pub(super) fn scenario(&self, scenario: &Scenario, violation: &Violation) -> Scenario {
+        if abilities(scenario).is_opaque {
+            return scenario.clone();
+        }
+
         let events = self.0.iter().map(|entry| (entry.at, entry.step.clone())).collect();
         let over = match violation.property {
             // The liveness check begins after the last event.

@@ -1,9 +1,9 @@
 //! Runs a campaign in chunks, on several threads.
 
 use crate::campaign_results::file::{FileError, ResultsFile};
-use crate::campaign_results::{CHUNK, Campaign, CampaignResults, Chunk, FailedRun};
+use crate::campaign_results::{Campaign, CampaignResults, Chunk, FailedRun};
 use crate::execute::{self, Limits, Unavailable};
-use crate::fuzz::{Coverage, LIMITS, States, Strategy, Tally, draw_by, draw_for, run_seed};
+use crate::fuzz::{Coverage, LIMITS, States, Strategy, Tally, draw_by, draw_for, limits_for, run_seed};
 use crate::parallel::{Flow, in_order};
 use crate::replay::{Nondeterminism, Overrides, ReplayError};
 use crate::scenario::{End, Scenario};
@@ -234,7 +234,8 @@ impl Plan<'_> {
         if left > 0 {
             return Ending::NoTime;
         }
-        if self.bound.is_some_and(|bound| bound.div_ceil(CHUNK) <= self.shard.index) {
+        if self.bound.is_some_and(|bound| bound.div_ceil(self.campaign.runs_per_chunk()) <= self.shard.index)
+        {
             return Ending::EmptyShard;
         }
         Ending::DoneEarlier
@@ -244,7 +245,8 @@ impl Plan<'_> {
     pub(crate) fn check_determinism(&self) -> Result<(), ReplayError> {
         let Some(node) = &self.campaign.implementation else { return Ok(()) };
 
-        for seed in (0..self.bound.unwrap_or(u64::MAX).min(RUNS_TWICE)).map(|run| self.seed_of(run)) {
+        let runs = if self.campaign.is_of_opaque_node() { 1 } else { RUNS_TWICE };
+        for seed in (0..self.bound.unwrap_or(u64::MAX).min(runs)).map(|run| self.seed_of(run)) {
             let (scenario, limits) = scenario_of(self.campaign, self.strategy, seed);
             let run = || {
                 self.stop.unless_abandoned(execute::Run::unchecked(&scenario).seed(seed).limits(limits).run())
@@ -273,9 +275,9 @@ impl Plan<'_> {
         let mut new = 0;
         let mut error = None;
 
+        let first = number * self.campaign.runs_per_chunk();
         let run = |offset| {
-            let finished =
-                (offset == 0 || !clock.is_urgent()).then(|| self.run_one(number * CHUNK + offset))?;
+            let finished = (offset == 0 || !clock.is_urgent()).then(|| self.run_one(first + offset))?;
             self.stop.unless_abandoned(finished).transpose()
         };
 
@@ -327,7 +329,7 @@ pub(crate) fn scenario_of(campaign: &Campaign, strategy: Strategy, seed: u64) ->
     let node = campaign.implementation.as_deref().and_then(crate::node::find);
     let (mut scenario, limits) = match (&campaign.scenario, node) {
         (Some(scenario), _) => ((**scenario).clone(), Limits::of(scenario)),
-        (None, Some(node)) => (draw_for(strategy, seed, node.declaration()), LIMITS),
+        (None, Some(node)) => (draw_for(strategy, seed, node.declaration()), limits_for(node.declaration())),
         // If this program lacks the node, the run reports it.
         (None, None) => {
             (Scenario { implementation: campaign.implementation.clone(), ..draw_by(strategy, seed) }, LIMITS)

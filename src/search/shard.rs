@@ -1,6 +1,6 @@
 //! The chunks that a shard of a campaign still has to run.
 
-use crate::campaign_results::{CHUNK, CHUNKS_MAX, CampaignResults};
+use crate::campaign_results::{CHUNKS_MAX, CampaignResults};
 
 /// A part of a campaign: every chunk whose number modulo `count` is `index`.
 #[derive(Clone, Copy, Debug)]
@@ -24,7 +24,7 @@ impl PendingChunks {
         let next = begun + (shards + shard - begun % shards) % shards;
         let own = (0..begun).filter(|chunk| chunk % shards == shard);
         let missing: Vec<u64> = own.filter(|chunk| !results.has(*chunk)).collect();
-        let end = results.bound().map(|bound| bound.div_ceil(CHUNK));
+        let end = results.bound().map(|bound| bound.div_ceil(results.campaign().runs_per_chunk()));
         let later = end.unwrap_or(CHUNKS_MAX).saturating_sub(next).div_ceil(shards);
         let count = missing.len() as u64 + later;
         Self { missing, next, every: shards, count }

@@ -3,6 +3,8 @@
 use crate::cost::{Meter, SET_UP};
 use crate::execute::Outcome;
 use crate::scenario::Scenario;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The most runs of a shrink, besides a few that verify the results. A livelock may take twice as many.
 pub const REPLAYS_MAX: u32 = 7_000;
@@ -21,12 +23,23 @@ pub(super) struct Budget {
     /// The value of `events` at which the current pass ends.
     until: u64,
     meter: Meter,
+    /// Set when the user wants the best result so far.
+    pub(super) stop: Arc<AtomicBool>,
 }
 
 impl Budget {
     /// Returns a full budget for the nodes of a scenario.
     pub(super) fn of(scenario: &Scenario) -> Self {
-        Self { runs: 0, events: 0, until: EVENTS_MAX, meter: Meter::of(scenario) }
+        Self { runs: 0, events: 0, until: EVENTS_MAX, meter: Meter::of(scenario), stop: Arc::default() }
+    }
+
+    /// Forgets what was spent.
+    pub(super) fn renew(&mut self, scenario: &Scenario) {
+        *self = Self { stop: Arc::clone(&self.stop), ..Self::of(scenario) };
+    }
+
+    pub(super) fn is_stopped(&self) -> bool {
+        self.stop.load(Ordering::Relaxed)
     }
 
     /// Gives up all of the budget except this many events.
@@ -50,8 +63,8 @@ impl Budget {
         self.until.saturating_sub(self.events)
     }
 
-    pub(super) const fn is_spent(&self) -> bool {
-        self.runs >= REPLAYS_MAX || self.left() == 0
+    pub(super) fn is_spent(&self) -> bool {
+        self.runs >= REPLAYS_MAX || self.left() == 0 || self.is_stopped()
     }
 
     /// Returns whether the shrink was so cheap until now that it may try for a second result.

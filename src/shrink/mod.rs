@@ -7,7 +7,7 @@
 //! DEMi, Scott et al., NSDI 2016). What really happened becomes the next candidate. Random draws are keyed by
 //! what they decide, so the rest of the run stays the same.
 //!
-//! A node that owns its timers takes another way, which `phases` describes.
+//! A node that owns its timers takes another way, which `phases` describes, and an `opaque` one a third.
 //!
 //! Owns the definition of "the same failure": the same signature, for a failed step the same `cause`, and
 //! with `check_only` the same `lead_up`. `passes` has the order of the work, and `budget` its limits. Must
@@ -25,6 +25,7 @@ mod members;
 mod network;
 mod nodes;
 mod numbers;
+mod opaque;
 mod passes;
 mod phases;
 mod plan;
@@ -47,13 +48,14 @@ pub(crate) use recorded::{
 use crate::execute::{Limits, Outcome, Run, Unavailable};
 use crate::scenario::{Drawn, End, Expect, Scenario, Seed};
 use crate::violation::Property;
-use budget::Budget;
 use cause::Cause;
 use passes::Reproduction;
 use plan::Plan;
 use recorded::Recorded;
 use reducer::Reducer;
 use sim_core::{Span, VirtualTime};
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 /// The lowest and highest number of events after which a candidate first counts as a livelock.
 const LIVELOCK_EVENTS: (u64, u64) = (20_000, 200_000);
@@ -117,12 +119,13 @@ pub fn shrink_with_progress(
     limits: Limits,
     observer: impl FnMut(Progress) + 'static,
 ) -> Result<Option<Shrunk>, Unavailable> {
-    shrink_within(EVENTS_MAX, scenario, seed, limits, observer)
+    shrink_within(EVENTS_MAX, Arc::default(), scenario, seed, limits, observer)
 }
 
-/// Shrinks as [`shrink_with_progress`] does, with a budget of at most `events`.
+/// Shrinks as [`shrink_with_progress`] does, with a budget of at most `events`, which `stop` ends.
 pub(crate) fn shrink_within(
     events: u64,
+    stop: Arc<AtomicBool>,
     scenario: &Scenario,
     seed: u64,
     limits: Limits,
@@ -148,6 +151,7 @@ pub(crate) fn shrink_within(
 
     let mut reducer = Reducer::new(&scenario, violation, limits);
     reducer.observer = Box::new(observer);
+    reducer.budget.stop = stop;
     reducer.budget.keep(events);
     reducer.lead_up = (!scenario.check_only.is_empty()).then(|| LeadUp::of(&run.outcome, violation));
     let is_it = |outcome: &Outcome| reducer.found(outcome).is_some();
@@ -161,7 +165,7 @@ pub(crate) fn shrink_within(
     } else if run.outcome.stats.events >= limits.events_max {
         reducer.is_endless = Some(run.is_endless());
         return original.shrink_livelock(&mut reducer, &scenario);
-    } else if let Some(ending) = run.outcome.ending {
+    } else if let Some(ending) = run.outcome.ending.filter(|_| !reducer.abilities.is_opaque) {
         // Candidates get an eighth of the time to make progress, which is still some fifty elections.
         reducer.patience =
             Some(Span::from_nanos(run.outcome.at.nanos().saturating_sub(ending.at.nanos()) / 8));
@@ -196,7 +200,7 @@ impl Original {
             let run = Recorded::run(&scenario, scenario.seed.0, self.limits)?;
             self.replays += 1;
             reducer.limits = Limits { events_max };
-            reducer.budget = Budget::of(&scenario);
+            reducer.budget.renew(&scenario);
             if let Some(found) = self.shortest(reducer, scenario, run)? {
                 return Ok(Some(found));
             }

@@ -3,7 +3,7 @@
 use super::budget::{EVENTS_MAX, SHARE};
 use super::plan::{self, Form, Plan};
 use super::reducer::{End, Reducer, SEEDS};
-use super::{LIVELOCK_EVENTS, Recorded, Size, disks, phases, resample, sequential, small_clusters};
+use super::{LIVELOCK_EVENTS, Recorded, Size, disks, opaque, phases, resample, sequential, small_clusters};
 use crate::execute::{Limits, Nearest, Outcome};
 use crate::scenario::Scenario;
 use crate::violation::{Property, Violation};
@@ -29,6 +29,9 @@ const FRUGAL_PASSES: [(Pass, u64); 3] = [
     (shrink_messages, EVENTS_MAX / 4),
 ];
 
+/// The pass for an opaque node, whose messages cannot become steps.
+const OPAQUE_PASSES: [(Pass, u64); 1] = [(shrink_as_written, EVENTS_MAX)];
+
 /// The most deliveries that [`shrink_messages`] writes out.
 const DELIVERIES_MAX: u64 = 100;
 
@@ -42,7 +45,13 @@ const GOOD_ENOUGH: u64 = 2;
 /// Returns reproductions of a scenario's run or of similar ones, the shortest first, and minimal ones first
 /// among equals.
 pub(super) fn reproductions(reducer: &mut Reducer, scenario: Scenario, run: Recorded) -> Vec<Reproduction> {
-    let passes = if reducer.abilities.is_costly { &FRUGAL_PASSES[..] } else { &PASSES[..] };
+    let passes = if reducer.abilities.is_opaque {
+        &OPAQUE_PASSES[..]
+    } else if reducer.abilities.is_costly {
+        &FRUGAL_PASSES[..]
+    } else {
+        &PASSES[..]
+    };
     let mut search = Search { reducer, scenario, run, found: Vec::new(), results: Vec::new() };
     if search.scenario.test_code.machine {
         search.reducer.budget.allow(EVENTS_MAX / 2);
@@ -184,6 +193,10 @@ fn shrink_steps(search: &mut Search<'_>) {
     search.shrink(forms, &ORDERS[..1]);
 }
 
+fn shrink_as_written(search: &mut Search<'_>) {
+    search.shrink_in_each_order(&plan::written(&search.scenario), &ORDERS[..1]);
+}
+
 /// Writes out the messages of a short result, and shrinks them too. This counts only if few remain.
 fn shrink_messages(search: &mut Search<'_>) {
     let Some(Reproduction { plan, size, .. }) = search.results.first() else { return };
@@ -257,7 +270,9 @@ impl Search<'_> {
 
             (self.reducer.nearest, self.reducer.from) = *order;
             let mut plan = first.clone();
-            if self.reducer.abilities.owns_timers {
+            if self.reducer.abilities.is_opaque {
+                opaque::shrink(self.reducer, &mut plan);
+            } else if self.reducer.abilities.owns_timers {
                 phases::shrink(self.reducer, &mut plan, self.run.stalls());
             } else {
                 self.reducer.shrink(&mut plan);

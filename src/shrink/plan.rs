@@ -33,6 +33,13 @@ pub(super) struct TimedStep {
     pub(super) step: Step,
 }
 
+impl TimedStep {
+    /// Returns whether the step does more than pass time.
+    pub(super) const fn is_action(&self) -> bool {
+        !matches!(self.step, Step::Sleep(_))
+    }
+}
+
 /// A candidate scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Plan {
@@ -83,6 +90,11 @@ impl Plan {
             .map(|done| TimedStep { at: since_begin(done.after.at), step: done.step })
             .collect();
         Self { events, over: self.over_at(broke.at), ..self.clone() }
+    }
+
+    /// Returns the number of steps that do more than pass time.
+    pub(super) fn actions(&self) -> usize {
+        self.events.iter().filter(|event| event.is_action()).count()
     }
 
     /// Returns whether steps contain other steps. These are removed together, not one by one.
@@ -337,6 +349,7 @@ fn without_expectations(mut step: Step) -> Step {
         Step::Change(change) => change.expect = Answer::Any,
         Step::LeaveJoint(leave) => leave.expect = Answer::Any,
         Step::Transfer(transfer) => transfer.expect = Answer::Any,
+
         Step::Read(read) => {
             read.expect = ReadAnswer::Any;
             read.at_least_index = None;

@@ -1,7 +1,6 @@
 //! The options of the commands that make many runs: `run`, `fuzz`, `merge` and `regress`.
 
 use super::{Format, Jobs, OverrideArgs, SeedRange, VIEWS, View};
-use crate::capsule::NEARBY_RUNS;
 use crate::cli::args::NodeArgs;
 use crate::fuzz::Strategy;
 use crate::scenario::Seed;
@@ -50,7 +49,7 @@ pub(crate) struct Fuzz {
     /// Scenario to run with random seeds [default: random scenarios]
     #[arg(value_name = "SCENARIO", conflicts_with = "strategy")]
     pub(crate) scenario: Option<PathBuf>,
-    /// Stop after this time, such as 30s or 10min [default: 30s]
+    /// Stop after this time, such as 30s or 10min [default: 30s; 2min for a server]
     #[arg(long, value_name = "DURATION", conflicts_with_all = ["runs", "seeds"])]
     pub(crate) time: Option<sim_core::Span>,
     /// Stop after N runs
@@ -169,9 +168,10 @@ const CAPSULES: &str = ".seaworthy";
 #[derive(Args, Debug)]
 pub(crate) struct NearbyOptions {
     /// Number of similar runs in which to look for a failure after a Go package was edited
-    #[arg(long, value_name = "N", default_value_t = NEARBY_RUNS)]
+    /// [default: 1000; 100 for a server]
+    #[arg(long, value_name = "N")]
     #[arg(value_parser = clap::value_parser!(u64).range(1..))]
-    pub(crate) nearby: u64,
+    pub(crate) nearby: Option<u64>,
     /// Directory for the new capsule if a failure is still there
     #[arg(long, value_name = "DIR", default_value = CAPSULES)]
     pub(crate) capsules: PathBuf,
@@ -181,7 +181,7 @@ pub(crate) struct NearbyOptions {
 
 impl Default for NearbyOptions {
     fn default() -> Self {
-        Self { nearby: NEARBY_RUNS, capsules: CAPSULES.into(), jobs: Jobs::default() }
+        Self { nearby: None, capsules: CAPSULES.into(), jobs: Jobs::default() }
     }
 }
 

@@ -17,12 +17,19 @@ use crate::fuzz::Strategy;
 use crate::scenario::{Scenario, Seed};
 use crate::search::{Ending, Plan, Seeds, Shard, Watch, scenario_of};
 use crate::words::{counted, shown};
+use core::num::NonZeroU8;
 use core::time::Duration;
 use sim_core::Span;
 use std::path::Path;
 
 /// The duration of a campaign without `--time`, `--runs` or `--seeds`.
 const TIME_DEFAULT: Span = Span::from_secs(30);
+
+/// The same for an opaque node, whose runs take about a second.
+const OPAQUE_TIME_DEFAULT: Span = Span::from_secs(120);
+
+/// The runs in a chunk for such a node: threads, shards, progress and results all go by chunks.
+const OPAQUE_CHUNK: Option<NonZeroU8> = NonZeroU8::new(4);
 
 pub(crate) fn fuzz(args: &Fuzz, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
     run_campaign(args, context, output)
@@ -34,7 +41,8 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
         return Err(Failure::new(Exit::Usage, why));
     }
     let shard = shard(args)?;
-    let bound = bound(args)?;
+    check_bound(args, CHUNK)?;
+    let bound = bound(args);
     let nodes = Nodes::new(&args.node, context, output)?;
     let scenario = scenario(args, &nodes, output)?;
 
@@ -56,6 +64,7 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     let earlier_runs = results.runs();
     announce(args, &campaign, earlier_runs, output);
 
+    let usual_time = if campaign.is_of_opaque_node() { OPAQUE_TIME_DEFAULT } else { TIME_DEFAULT };
     let plan = Plan {
         campaign: &campaign,
         strategy: args.strategy,
@@ -65,7 +74,7 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
             .map_or(Seeds::DerivedFrom(seed), |seeds| Seeds::CountedFrom(seeds.0.start)),
         shard,
         bound,
-        time_limit: bound.is_none().then(|| Duration::from_nanos(args.time.unwrap_or(TIME_DEFAULT).nanos())),
+        time_limit: bound.is_none().then(|| Duration::from_nanos(args.time.unwrap_or(usual_time).nanos())),
         failures_max: args.max_fail,
         accepted: &campaign::accepted(&campaign, &nodes, &args.report),
         counts_states: args.coverage,
@@ -123,13 +132,16 @@ fn shard(args: &Fuzz) -> Result<Shard, Failure> {
 }
 
 /// Returns the number of runs; none if the campaign has a time limit instead.
-fn bound(args: &Fuzz) -> Result<Option<u64>, Failure> {
-    let bound = args.seeds.as_ref().map(|seeds| seeds.0.end - seeds.0.start).or(args.runs);
-    if bound.is_some_and(|bound| bound > CHUNKS_MAX * CHUNK) {
-        let what = format!("a campaign has at most {} runs", CHUNKS_MAX * CHUNK);
+fn bound(args: &Fuzz) -> Option<u64> {
+    args.seeds.as_ref().map(|seeds| seeds.0.end - seeds.0.start).or(args.runs)
+}
+
+fn check_bound(args: &Fuzz, runs_per_chunk: u64) -> Result<(), Failure> {
+    if bound(args).is_some_and(|bound| bound > CHUNKS_MAX * runs_per_chunk) {
+        let what = format!("a campaign has at most {} runs", CHUNKS_MAX * runs_per_chunk);
         return Err(Failure::new(Exit::Usage, what));
     }
-    Ok(bound)
+    Ok(())
 }
 
 /// Reads the scenario of the command line, and fits it to its node.
@@ -158,7 +170,7 @@ fn define(
         Some(scenario) => scenario.implementation.clone(),
         None => nodes.declaration()?.label_in_files(),
     };
-    let campaign = Campaign {
+    let mut campaign = Campaign {
         implementation,
         within_model: scenario.is_none() && !args.overrides.beyond_model,
         check_anyway: args.overrides.check_anyway,
@@ -166,6 +178,16 @@ fn define(
         strict: args.overrides.strict,
         ..Campaign::new(seeds, args.strategy.to_string(), scenario, args.overrides.mutation.clone())
     };
+
+    if campaign.is_of_opaque_node() {
+        campaign.chunk_runs = OPAQUE_CHUNK;
+        check_bound(args, campaign.runs_per_chunk())?;
+        if args.strategy != Strategy::Portfolio || args.overrides.beyond_model || args.coverage {
+            let message = "--strategy, --beyond-model and --coverage need a node that shows its Raft: leave \
+                           them out for a whole server";
+            return Err(Failure::new(Exit::Usage, message));
+        }
+    }
 
     let first = scenario_of(&campaign, args.strategy, seed).0;
     build::mutation(&first)?;

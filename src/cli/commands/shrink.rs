@@ -5,8 +5,9 @@ use crate::cli::args::Shrink;
 use crate::cli::context::Context;
 use crate::cli::edition::program;
 use crate::cli::input::subject::no_violation;
-use crate::cli::reports::capsules::{length, shrink_with_spinner, write_page};
+use crate::cli::reports::capsules::{length, shrink_until, write_page};
 use crate::cli::reports::harm;
+use crate::cli::terminal::interrupt;
 use crate::cli::terminal::output::Output;
 use crate::cli::{Exit, Failure};
 use crate::execute::{self, Unavailable};
@@ -42,7 +43,7 @@ pub(crate) fn shrink(args: &Shrink, context: &Context, output: &mut Output) -> R
         }
 
         let why = "the run does not fail in this build (see `replay`), ";
-        find_reproduction(&mut capsule, why, args, output)?;
+        let exit = find_reproduction(&mut capsule, why, args, output)?;
         // If the capsule came from a pipe, there is no file to update.
         let written = if path.is_file() { replace(path, &capsule.to_json()) } else { Ok(()) };
         if path.is_file() && written.is_ok() {
@@ -50,14 +51,14 @@ pub(crate) fn shrink(args: &Shrink, context: &Context, output: &mut Output) -> R
         }
 
         print_reproduction(&capsule, Expect::Pass, args, context, output)?;
-        if path.is_file() && written.is_ok() && !args.no_harm {
+        if path.is_file() && written.is_ok() && !args.no_harm && exit == Exit::Clean {
             let found =
                 harm::search(path, &capsule, context, output).map_err(|error| Failure::file(path, error))?;
             for line in found.iter().flat_map(harm::Report::lines) {
                 output.info(&line);
             }
         }
-        return written.map(|()| Exit::Clean);
+        return written.map(|()| exit);
     }
 
     let unknown = |error: Unavailable| Failure::file(path, error);
@@ -66,20 +67,32 @@ pub(crate) fn shrink(args: &Shrink, context: &Context, output: &mut Output) -> R
         return Err(Failure { exit: Exit::NotReproduced, ..Failure::file(path, no_violation(path, seed)) });
     };
 
-    find_reproduction(&mut capsule, "", args, output)?;
+    let exit = find_reproduction(&mut capsule, "", args, output)?;
     let expected = Some(scenario.expect).filter(|it| *it == Expect::Violation(capsule.violation.property));
     print_reproduction(&capsule, expected.unwrap_or(Expect::Pass), args, context, output)?;
-    Ok(Exit::Clean)
+    Ok(exit)
 }
 
-/// Shrinks a capsule. `why` is a further reason for a failure to shrink.
+/// Shrinks a capsule until a signal comes. `why` is a further reason for a failure to shrink.
 fn find_reproduction(
     capsule: &mut Capsule,
     why: &str,
     args: &Shrink,
     output: &mut Output,
-) -> Result<(), Failure> {
-    let found = shrink_with_spinner(capsule, output).map_err(|error| Failure::file(&args.file, error))?;
+) -> Result<Exit, Failure> {
+    let stop = interrupt::listen();
+    let earlier = capsule.story.as_ref().map(|reproduction| reproduction.scenario.steps.len());
+    let found = shrink_until(&stop, capsule, output).map_err(|error| Failure::file(&args.file, error))?;
+
+    let exit = if stop.is_set() { Exit::Interrupted } else { Exit::Clean };
+    if stop.is_set() {
+        let steps = capsule.story.as_ref().map_or(0, |reproduction| reproduction.scenario.steps.len());
+        if !found || earlier.is_some_and(|earlier| earlier <= steps) {
+            return Err(Failure::new(exit, "interrupted before a shorter scenario was found"));
+        }
+        output.info("interrupted; this is the best result so far");
+    }
+
     let Some(reproduction) = capsule.story.as_ref().filter(|_| found) else {
         let message = format!(
             "could not shrink: {why}no shorter scenario reproduces the failure, or the budget ran out"
@@ -88,7 +101,7 @@ fn find_reproduction(
     };
     output.info(&format!("{}: {}", capsule.violation.property, length(capsule, reproduction)));
     output.info(&format!("shrunk in {}", counted(reproduction.replays, "run")));
-    Ok(())
+    Ok(exit)
 }
 
 /// Writes the minimal reproduction to its file, or prints it if there is none or it cannot be written. With

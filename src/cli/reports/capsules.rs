@@ -4,11 +4,13 @@ use crate::capsule::{self, Answer, Capsule, KeepError, MinimalReproduction, Stan
 use crate::cli::context::Context;
 use crate::cli::reports::pages;
 use crate::cli::terminal::output::Output;
+use crate::cli::terminal::progress::Lines;
 use crate::cli::{Exit, Failure};
 use crate::execute::Unavailable;
+use crate::execute::build::abilities;
 use crate::scenario::Scenario;
-use crate::search::Accepted;
-use crate::shrink::Progress;
+use crate::search::{Accepted, StopFlag, Watch};
+use crate::shrink::{EVENTS_MAX, Progress};
 use crate::words::counted;
 use indicatif::ProgressBar;
 use serde_json::{Value, json};
@@ -125,19 +127,37 @@ pub(crate) const fn word(answer: &Answer) -> &'static str {
     }
 }
 
-/// Shrinks a capsule with a spinner on a terminal, and elsewhere with one line at the start. Returns whether
-/// it has shrunk.
+/// Shrinks a capsule with a spinner on a terminal, and elsewhere with a line now and then. Returns whether it
+/// has shrunk.
 pub(crate) fn shrink_with_spinner(capsule: &mut Capsule, output: &mut Output) -> Result<bool, Unavailable> {
+    shrink_until(&StopFlag::default(), capsule, output)
+}
+
+/// Shrinks as [`shrink_with_spinner`] does, and keeps the best result so far once `stop` is set.
+pub(crate) fn shrink_until(
+    stop: &StopFlag,
+    capsule: &mut Capsule,
+    output: &mut Output,
+) -> Result<bool, Unavailable> {
+    let text = |Progress { candidates, steps, .. }| {
+        let size = steps.map(|steps| format!("{} left, ", counted(steps, "step"))).unwrap_or_default();
+        format!("shrinking the failure: {size}{} tried", counted(candidates, "run"))
+    };
+
     if !output.draws_progress() {
-        output.info("shrinking the failure; this may take some seconds");
-        return capsule.shrink();
+        let unit = if abilities(&capsule.scenario).is_opaque { "minutes" } else { "seconds" };
+        output.info(&format!("shrinking the failure; this may take some {unit}"));
+        let mut lines = Lines::new(output);
+        let watch = Watch::start();
+        let print = move |progress| lines.print_if_due(&watch, || text(progress));
+        return capsule.shrink_until(stop.0.clone(), EVENTS_MAX, print);
     }
+
     let spinner = ProgressBar::new_spinner().with_message("shrinking the failure");
     spinner.tick();
     let shown = spinner.clone();
-    let found = capsule.shrink_with_progress(move |Progress { candidates, steps, .. }| {
-        let size = steps.map(|steps| format!("{} left, ", counted(steps, "step"))).unwrap_or_default();
-        shown.set_message(format!("shrinking the failure: {size}{} tried", counted(candidates, "run")));
+    let found = capsule.shrink_until(stop.0.clone(), EVENTS_MAX, move |progress| {
+        shown.set_message(text(progress));
         shown.tick();
     });
     spinner.finish_and_clear();

@@ -51,11 +51,12 @@ fn search_in_parallel(
     options: &NearbyOptions,
     output: &mut Output,
 ) -> Result<NearbySearch, Unavailable> {
-    let mut progress = Progress::new(Some(options.nearby), output);
+    let runs = options.nearby.unwrap_or_else(|| capsule.nearby_runs());
+    let mut progress = Progress::new(Some(runs), output);
     let watch = Watch::start();
 
     let show = |runs| progress.at(runs, 0, &watch);
-    let search = capsule.search_nearby_in_parallel(options.nearby, options.jobs.count(), show);
+    let search = capsule.search_nearby_in_parallel(runs, options.jobs.count(), show);
     progress.finish();
     search
 }

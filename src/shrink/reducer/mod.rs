@@ -203,7 +203,7 @@ impl Reducer {
 
         let broke = Stamp { number: violation.record, at: violation.at };
         let done = plan.as_done(done, broke, outcome.ending);
-        self.progress.steps = self.progress.steps.into_iter().chain([done.events.len()]).min();
+        self.progress.steps = self.progress.steps.into_iter().chain([done.actions()]).min();
         Some(done)
     }
 
@@ -395,7 +395,9 @@ impl Reducer {
     /// Checks that the cluster makes no progress for the full time either, and that no event can go then.
     /// Tries other seeds if needed, because the reason for the missing progress changes over time.
     pub(super) fn with_full_check(&mut self, plan: Plan) -> Option<Plan> {
-        let Some(patience) = self.patience.take() else { return Some(plan) };
+        let Some(patience) = self.patience.take().filter(|_| !self.budget.is_stopped()) else {
+            return Some(plan);
+        };
         let limits = self.limits;
         let found = self.fails_with_some_seed(&plan, limits, SEEDS).map(|done| {
             let mut plan = Plan { header: done.header, ..plan };

@@ -261,7 +261,7 @@ pub(super) fn save(
     let Some(run) = one.replayed.as_ref().filter(|_| !args.no_capsule) else { return Ok(()) };
     let Some(mut capsule) = Capsule::of(&run.scenario, &run.outcome, run.limits)? else { return Ok(()) };
     if shrinks(args, input, one) {
-        capsules::shrink_with_spinner(&mut capsule, output)?;
+        capsules::shrink_until(input.stop, &mut capsule, output)?;
         one.minimal = input.stop.unless_abandoned(one.accepted.minimal_run(&capsule))?.flatten();
     }
 
