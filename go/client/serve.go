@@ -30,6 +30,7 @@ const (
 	succeeded = iota
 	hadNoEffect
 	isUnknown
+	isUnconnected
 )
 
 // No lock guards the variables of this package: goroutines switch only where they block.
@@ -108,7 +109,7 @@ func (c *Client[C]) run(t task, connections *pool[C]) {
 	to := route{node: t.node, isForWatch: t.operation == "Watch"}
 	connection, err := connections.take(ctx, to)
 	if err != nil {
-		reportResult(t, hadNoEffect, result{values: []string{"connect: " + err.Error()}})
+		reportResult(t, isUnconnected, result{values: []string{"connect: " + err.Error()}})
 		return
 	}
 

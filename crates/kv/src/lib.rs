@@ -58,6 +58,8 @@ mod wire;
 mod workload;
 
 pub use client::Client;
+#[doc(hidden)]
+pub use client::{LastSeen, choose};
 pub use command::{Command, Key, Operation, SessionId};
 pub use draws::{Decision, Draws, Purpose};
 pub use effect::{Applied, Effect};

@@ -137,6 +137,7 @@ impl Implementation {
     #[must_use]
     pub fn can_talk_to(&self, other: &Self) -> bool {
         self.message_type == other.message_type
+            && self.declaration.abilities().is_opaque == other.declaration.abilities().is_opaque
     }
 
     /// Returns a message of this implementation with another term.

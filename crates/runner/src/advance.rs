@@ -31,6 +31,12 @@ impl Driver<'_> {
         if self.evaluator().holds(predicate) {
             return Ok(true);
         }
+        if self.memory.is_opaque
+            && let Some(holds) = self.poll_until(predicate, deadline)?
+        {
+            return Ok(holds);
+        }
+
         let mut seen = self.sim.observer().judge.cluster().version();
         let timed = reads_clock_or_traffic(predicate);
         let reached = self.run_evaluating(deadline, |evaluator| {

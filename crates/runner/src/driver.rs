@@ -3,6 +3,7 @@
 //!
 //! Owns the state that steps, the liveness check and drills share. Must not depend on any of them.
 
+use crate::adapter::program::Standing;
 use crate::adapter::{ELECTION, HEARTBEAT, Request};
 use crate::build::clients::Clients;
 use crate::damage::Damages;
@@ -85,6 +86,8 @@ pub(crate) struct Memory {
     pub(crate) keys: BTreeMap<Key, seaworthy_kv::Key>,
     /// The clients of the scenario.
     pub(crate) clients: Clients,
+    /// Whether only clients see the nodes.
+    pub(crate) is_opaque: bool,
     pub(crate) memo: Memo,
 }
 
@@ -138,7 +141,12 @@ impl<'s> Driver<'s> {
     ) -> Self {
         let limits = limits.within(&scenario);
         let keys = build::keys::numbers(&scenario);
-        let memory = Memory { keys, clients: Clients::of(&scenario), ..Memory::default() };
+        let memory = Memory {
+            keys,
+            clients: Clients::of(&scenario),
+            is_opaque: kinds.are_opaque(),
+            ..Memory::default()
+        };
 
         Self {
             invariants: Invariants::of(&scenario),
@@ -164,6 +172,10 @@ impl<'s> Driver<'s> {
     /// Starts the processes.
     pub(crate) fn boot(&mut self) -> Result<(), Halt> {
         self.waive_unlisted();
+        if self.memory.is_opaque {
+            return self.boot_servers();
+        }
+
         let down = self.scenario.down.clone();
         let begins = |process: &ProcessId| !down.contains(&process.0);
         if down.is_empty() {
@@ -239,6 +251,11 @@ impl<'s> Driver<'s> {
             && process.0 < self.scenario.nodes
             && !self.sim.is_up(process)
         {
+            // Only `join` starts a server that has no cluster.
+            if self.memory.is_opaque && self.knowledge().standings[process.index()] == Standing::Spare {
+                self.result.add_effect(false);
+                return Ok(());
+            }
             self.waive_for_restart(process);
         }
         if let Fault::SetHonesty { process, .. } = *fault {

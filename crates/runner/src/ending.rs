@@ -89,7 +89,11 @@ impl Ending {
 
         let driver = &mut executor.driver;
         if let End::Live(live) = end {
-            let why = "it needs the liveness check, and disks that kept their data";
+            let why = if driver.memory.is_opaque {
+                "it needs to see the Raft inside the server"
+            } else {
+                "it needs the liveness check, and disks that kept their data"
+            };
             self.drills.skip_rest(driver, &live.drills, why);
         }
 
@@ -187,6 +191,7 @@ impl Ending {
             idle_steps: self.idle_steps,
             stopped_at: self.stopped_at,
             service_checks: judge.service_counts(),
+            outside_checks: judge.outside_counts(),
             happened,
             ending: self.began,
             at,

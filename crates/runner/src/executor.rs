@@ -5,7 +5,7 @@
 use crate::explore::BegunStep;
 use crate::{Driver, Halt};
 use seaworthy_checker::record;
-use seaworthy_scenario::{If, Predicate, Step};
+use seaworthy_scenario::{If, Predicate, Step, Target};
 use sim_core::ProcessId;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,6 +23,8 @@ pub(crate) struct Executor<'s> {
     pub(crate) provoked_commands: u64,
     /// The path of the `stop` step that has ended the run.
     pub(crate) stopped_at: Option<String>,
+    /// Whether the next step is a `restart_with` that the nodes have started with already.
+    pub(crate) has_begun_with_step: bool,
     /// The round of the innermost `repeat`, from 1; 0 outside.
     round: u32,
     /// The steps that have begun, if a search needs them to return to a moment of the run.
@@ -38,6 +40,7 @@ impl<'s> Executor<'s> {
             last_call: None,
             provoked_commands: 0,
             stopped_at: None,
+            has_begun_with_step: false,
             round: 0,
             begun: None,
         }
@@ -45,6 +48,12 @@ impl<'s> Executor<'s> {
 
     /// Starts the processes, and executes the steps of a scenario.
     pub(crate) fn start(&mut self, steps: &[Step]) -> Result<(), Halt> {
+        if self.driver.memory.is_opaque
+            && let Some(step @ Step::RestartWith(restart)) = steps.first()
+            && (restart.nodes == Target::All || restart.nodes.literal().is_some())
+        {
+            self.begin_with(step, restart)?;
+        }
         self.driver.boot()?;
         self.all(steps, "steps")
     }

@@ -25,6 +25,7 @@ use sim_core::{ClockChange, EventKind, ProcessId, Span, VirtualTime};
 /// - `snapshot_consistency`, `state_order`: a snapshot may cover entries that were replaced later, and an
 ///   empty disk does not show in which order the state changed.
 /// - `exactly_once`, `read_safety`, `linearizability`: an answer to a client may depend on the lost data.
+/// - `stream_consistency`, `replica_consistency`: so may all that the clients of a server see.
 /// - `durability`: this is the broken promise itself.
 /// - `message_sanity`: it compares messages with the data that the disk reported as durable.
 /// - `convergence`: a leader does not resend entries that were acknowledged, and may wait for them forever.
@@ -32,7 +33,7 @@ use sim_core::{ClockChange, EventKind, ProcessId, Span, VirtualTime};
 ///
 /// `leader_append_only`, `commit_monotonic`, `candidate_is_voter` and `no_panic` are still checked: they hold
 /// between two restarts.
-const NEEDS_DISKS: [Property; 24] = [
+const NEEDS_DISKS: [Property; 26] = [
     Property::DurableVote,
     Property::ElectionSafety,
     Property::MonotonicDurableTerm,
@@ -57,6 +58,8 @@ const NEEDS_DISKS: [Property; 24] = [
     Property::BoundedState,
     Property::ResendLimit,
     Property::InFlightLimit,
+    Property::StreamConsistency,
+    Property::ReplicaConsistency,
 ];
 
 /// The properties that depend on clocks within `clock_drift_max` if reads use leases (thesis §6.4.1): a
@@ -94,7 +97,9 @@ impl Driver<'_> {
 
     /// Returns those of these properties that the scenario allows to waive.
     pub(super) fn waivable(&self, properties: &[Property]) -> Vec<Property> {
-        properties.iter().copied().filter(|property| !self.scenario.check_anyway.contains(property)).collect()
+        let exists = |property: &Property| self.memory.is_opaque || !Property::OUTSIDE.contains(property);
+        let all = properties.iter().copied().filter(exists);
+        all.filter(|property| !self.scenario.check_anyway.contains(property)).collect()
     }
 
     /// Returns the properties that are waived when a node restarts without durable data.
@@ -154,6 +159,9 @@ impl Driver<'_> {
 
     /// Returns whether the cluster relies on nothing that a node which is down has promised.
     pub(super) fn may_forget(&self, node: ProcessId) -> bool {
+        if let Some(known) = self.evaluator().servers() {
+            return !known.standings[node.index()].may_be_member();
+        }
         let is_blank = self.operated.blank == Some(node);
         self.sim.observer().judge.has_released_without(node, &self.operated.retired, is_blank)
             && !self.has_promises_in_flight(node)

@@ -41,7 +41,8 @@ pub(crate) fn caveats(sim: &Cluster<'_>) -> Vec<String> {
     let Some(notebook) = sim.notebook::<Notebook>() else { return Vec::new() };
     let missed = notebook.missed_stalls();
     let missed = missed.map(|(node, stall)| format!("node {node} never reached its stall{}", point(stall)));
-    missed.chain(notebook.has_opaque_entries().then(|| ENCODED.to_string())).collect()
+    let encoded = notebook.has_opaque_entries().then(|| ENCODED.to_string());
+    missed.chain(encoded).chain(notebook.servers.caveats()).collect()
 }
 
 impl Driver<'_> {
@@ -51,6 +52,16 @@ impl Driver<'_> {
         else {
             return Ok(());
         };
+
+        if node.0 >= self.scenario.nodes {
+            let message = format!(
+                "the client ended in the run with seed {:#x}: {}\n\
+                 this is an error of the client, so it counts as no failure of the server",
+                self.seed,
+                seaworthy_text::escaped(what)
+            );
+            return Err(Unavailable { name: self.current_kind(ProcessId(0)).declaration().label(), message });
+        }
 
         let message = format!(
             "cannot simulate node {node} in the run with seed {:#x}: {}\n\

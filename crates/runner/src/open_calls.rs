@@ -74,6 +74,10 @@ impl Driver<'_> {
             return Err(failed(Facts::CallNotReturned {}));
         };
         match &open.expect {
+            // The client of a server keeps trying, because a refusal may also mean that the node is starting.
+            Some(CallAnswer::NotLeader) if self.memory.is_opaque && result.outcome == Outcome::Refused => {
+                Ok(result.clone())
+            }
             Some(expected) if !is_met(expected, result, open.to_one) => {
                 let expected = serde_json::to_string(expected).unwrap_or_default();
                 Err(failed(Facts::UnexpectedCallResult { returned: words(result), expected }))

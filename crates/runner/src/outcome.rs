@@ -109,6 +109,8 @@ pub struct Outcome {
     pub stopped_at: Option<String>,
     /// How often each property of [`Property::SERVICE`] was checked.
     pub service_checks: [u64; Property::SERVICE.len()],
+    /// How often each property of [`Property::OUTSIDE`] was checked.
+    pub outside_checks: [u64; Property::OUTSIDE.len()],
     /// Statistics of what happened.
     pub happened: RunStats,
     /// When the steps were done and the liveness check began. `None` if the run did not get there.

@@ -3,7 +3,10 @@
 //! It observes the records next to the checks. Must not depend on steps, nor check anything. It keeps counts,
 //! open requests and the requests of steps, so that its size does not grow with the run.
 
-use seaworthy_checker::record::{Action, Hash64, MessageFacts, Note, Outcome, ReadKind, Record, Refusal};
+use seaworthy_checker::record::{
+    Action, Answer, ClientNote, Hash64, MessageFacts, Note, Outcome, ProgramNote, ReadKind, Record, Refusal,
+    Request,
+};
 use seaworthy_scenario::{CallOutcome, OperationKind, ReadOutcome};
 use sim_core::{Interest, Observer, ProcessId, RecordKind, Span, Stamp, VirtualTime};
 use std::collections::{BTreeMap, VecDeque};
@@ -125,6 +128,10 @@ pub struct RequestTracker {
     /// Whether to track which node answers each client.
     tracks_servers: bool,
     servers: BTreeMap<ProcessId, ProcessId>,
+    /// The number of requests that each client has made to the log of a server.
+    log_calls: BTreeMap<ProcessId, u64>,
+    /// The operator of opaque servers, whose calls are not those of the scenario.
+    pub(crate) operator: Option<ProcessId>,
     /// The nodes that lost data which their disk had reported as durable.
     pub(crate) lost: Vec<ProcessId>,
 }
@@ -151,6 +158,8 @@ impl RequestTracker {
             returned: Vec::new(),
             tracks_servers,
             servers: BTreeMap::new(),
+            log_calls: BTreeMap::new(),
+            operator: None,
             lost: Vec::new(),
         }
     }
@@ -243,6 +252,7 @@ impl RequestTracker {
     fn note(&mut self, stamp: Stamp, process: ProcessId, note: &Note) {
         let node = process.index();
         match note {
+            _ if self.operator == Some(process) => {}
             Note::Accepted { .. } => self.set_reply(process, NodeReply::Accepted),
             Note::Forwarded { .. } => self.set_reply(process, NodeReply::Forwarded),
             Note::Refused { why, .. } => self.set_reply(process, NodeReply::Refused(*why)),
@@ -275,29 +285,70 @@ impl RequestTracker {
                     Action::Query(_) => OperationKind::Query,
                 };
 
-                let outcome = Some(CallOutcome::Pending);
-                let group = CallGroup { era: self.era, client: process, kind, outcome };
-                *self.calls.entry(group).or_default() += 1;
-                self.open_calls.insert(process, group);
-                if let Some(requested) = self.requested_calls.get_mut(&(process, call.number)) {
-                    requested.called = Some(stamp.at);
-                }
+                self.begin_call(stamp, process, call.number, kind);
             }
             Note::Return(returned) => {
-                let call = self.requested_calls.get_mut(&(process, returned.number));
-                let is_late = call.as_ref().is_some_and(|call| {
-                    call.called.is_some_and(|called| called.after(call.within) <= stamp.at)
-                });
-                let by = self.servers.get(&process).copied().filter(|_| !is_late);
-                let result = CallResult { outcome: returned.outcome.clone(), is_late, by };
+                self.end_call(stamp, process, returned.number, returned.outcome.clone())
+            }
+            Note::Program(note) => {
+                if let ProgramNote::Client(note) = &**note {
+                    self.note_of_client(stamp, process, note);
+                }
+            }
+            _ => {}
+        }
+    }
 
-                if let Some(group) = self.open_calls.remove(&process) {
-                    move_one(&mut self.calls, group, CallGroup { outcome: result.counts_as(), ..group });
-                }
-                if let Some(call) = call {
-                    call.result = Some(result);
-                    self.returned.push((process, returned.number));
-                }
+    fn begin_call(&mut self, stamp: Stamp, process: ProcessId, number: u64, kind: OperationKind) {
+        let outcome = Some(CallOutcome::Pending);
+        let group = CallGroup { era: self.era, client: process, kind, outcome };
+        *self.calls.entry(group).or_default() += 1;
+        self.open_calls.insert(process, group);
+        if let Some(requested) = self.requested_calls.get_mut(&(process, number)) {
+            requested.called = Some(stamp.at);
+        }
+    }
+
+    fn end_call(&mut self, stamp: Stamp, process: ProcessId, number: u64, outcome: Outcome) {
+        let call = self.requested_calls.get_mut(&(process, number));
+        let is_late = call
+            .as_ref()
+            .is_some_and(|call| call.called.is_some_and(|called| called.after(call.within) <= stamp.at));
+        let by = self.servers.get(&process).copied().filter(|_| !is_late);
+        let result = CallResult { outcome, is_late, by };
+
+        if let Some(group) = self.open_calls.remove(&process) {
+            move_one(&mut self.calls, group, CallGroup { outcome: result.counts_as(), ..group });
+        }
+        if let Some(call) = call {
+            call.result = Some(result);
+            self.returned.push((process, number));
+        }
+    }
+
+    /// Tracks the node that a server's client asks, and counts its requests to a log as calls.
+    fn note_of_client(&mut self, stamp: Stamp, process: ProcessId, note: &ClientNote) {
+        let number = self.log_calls.entry(process).or_default();
+        *number += u64::from(matches!(note, ClientNote::Request(_)));
+        let number = *number;
+
+        match note {
+            ClientNote::Asks(node) => {
+                self.servers.insert(process, *node);
+            }
+            ClientNote::Request(Request::Append(_)) => {
+                self.begin_call(stamp, process, number, OperationKind::Append)
+            }
+            ClientNote::Request(_) => self.begin_call(stamp, process, number, OperationKind::Get),
+            ClientNote::Answer(answer) => {
+                let outcome = match answer {
+                    Answer::Entries(entries) => {
+                        Outcome::Read(entries.first().and_then(|it| it.value.clone()))
+                    }
+                    Answer::Appended(_) => Outcome::Done,
+                    _ => Outcome::Unknown,
+                };
+                self.end_call(stamp, process, number, outcome);
             }
             _ => {}
         }

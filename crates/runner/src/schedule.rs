@@ -85,6 +85,9 @@ impl Driver<'_> {
 
 impl Executor<'_> {
     pub(super) fn step(&mut self, step: &Step) -> Result<(), Halt> {
+        if self.driver.memory.is_opaque {
+            self.prepare_for_servers(step)?;
+        }
         match &self.driver.log {
             Some(log) if !is_flow(step) => self.logged(log.manner, step),
             _ => self.execute(step),
@@ -125,7 +128,7 @@ impl Executor<'_> {
                 let one = seaworthy_scenario::DeliverOne { kind, term, nth, ..one };
                 (Step::DeliverOne(one), if is_exact { How::Exactly } else { How::Approximately })
             }
-            (Step::Shutdown(Nodes { nodes }), _) => {
+            (Step::Shutdown(Nodes { nodes }), _) if !self.driver.memory.is_opaque => {
                 self.driver.log_step(self.driver.now(), Step::Crash(Crash::of(nodes)), How::Exactly);
                 return result;
             }

@@ -24,8 +24,7 @@ impl Evaluator<'_> {
 
     fn collect(&self, target: &Target, draws: Option<&mut RandomStream>) -> Result<Vec<ProcessId>, String> {
         let all = || all_nodes(self.sim);
-        let having =
-            |role: Role| all().filter(|node| self.node(*node).up && self.node(*node).role == role).collect();
+        let having = |role: Role| all().filter(|node| self.has_role(*node, role)).collect();
         let not_allowed = "only a step can use a random target: bind it to a name with `bind` first";
 
         Ok(match target {
@@ -84,6 +83,15 @@ impl Evaluator<'_> {
         })
     }
 
+    /// Returns whether a node is up and has a role. An opaque member follows unless it says that it leads.
+    fn has_role(&self, node: ProcessId, role: Role) -> bool {
+        if self.memory.is_opaque {
+            let own = if self.leads(node) { Role::Leader } else { Role::Follower };
+            return self.sim.is_up(node) && self.in_force().contains(node) && own == role;
+        }
+        self.node(node).up && self.node(node).role == role
+    }
+
     /// Draws as many voters as can fail while the others still form a quorum.
     fn minority(&self, with_leader: bool, draws: &mut RandomStream) -> Result<Vec<ProcessId>, String> {
         let mut chosen: Vec<ProcessId> = Vec::new();
@@ -130,6 +138,10 @@ impl Evaluator<'_> {
 
     /// Returns the leader of the highest term.
     pub fn leader(&self) -> Option<ProcessId> {
+        if let Some(known) = self.servers() {
+            return known.leaders.iter().copied().find(|node| self.leads(*node));
+        }
+
         let all = all_nodes(self.sim);
         let leaders = all.filter_map(|node| Some((self.node(node).leader_of?, node)));
         // Only a broken cluster has two in one term; the first one counts then.

@@ -10,12 +10,7 @@ use crate::wire::{Asked, ReadKind};
 use crate::workload::Workload;
 
 /// Draws operation `of.operation` of client `of.client`. The other fields of `of` are ignored.
-pub(super) fn choose(
-    workload: &Workload,
-    last_seen: &LastSeen,
-    of: Decision,
-    draws: &mut impl Draws,
-) -> Asked {
+pub fn choose(workload: &Workload, last_seen: &LastSeen, of: Decision, draws: &mut impl Draws) -> Asked {
     let about = |purpose| Decision { purpose, ordinal: 0, ..of };
     let key = draws.below(about(Purpose::Key), u64::from(workload.keys));
     let key = Key(u32::try_from(key).expect("a draw is below its bound"));

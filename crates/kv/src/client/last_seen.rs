@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 
 /// The last seen values. A key that was never seen counts as absent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct LastSeen(BTreeMap<Key, Value>);
+pub struct LastSeen(BTreeMap<Key, Value>);
 
 impl LastSeen {
     pub(super) fn at(&self, key: Key) -> Option<&Value> {
@@ -55,7 +55,12 @@ impl LastSeen {
             | Response::SessionExpired => None,
         };
 
-        match now {
+        self.set(key, now);
+    }
+
+    /// Remembers the value of a key, or that it is absent.
+    pub fn set(&mut self, key: Key, value: Option<Value>) {
+        match value {
             Some(value) => self.0.insert(key, value),
             None => self.0.remove(&key),
         };

@@ -15,9 +15,9 @@ mod reply;
 mod request;
 mod source;
 
-use crate::client::choice::choose;
+pub use crate::client::choice::choose;
 use crate::client::exchange::{Phase, Stage};
-use crate::client::last_seen::LastSeen;
+pub use crate::client::last_seen::LastSeen;
 use crate::client::source::{Source, WorkloadShare};
 use crate::command::{Command, Operation, SessionId};
 use crate::draws::{Decision, Draws, Purpose};

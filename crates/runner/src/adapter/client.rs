@@ -47,8 +47,24 @@ pub struct ClientProcess {
     key_names: BTreeMap<u64, Box<str>>,
 }
 
+/// What a client of any kind is doing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct ClientStatus {
+    pub(crate) id: u16,
+    /// Whether it has a call open.
+    pub(crate) is_pending: bool,
+    /// Whether it has more to do. The open call need not count.
+    pub(crate) has_next: bool,
+}
+
+impl ClientStatus {
+    pub(crate) const fn is_busy(self) -> bool {
+        self.is_pending || self.has_next
+    }
+}
+
 /// Random draws of the simulator, keyed by what the client decides.
-struct KeyedDraws<'a, 'w>(&'a Effects<'w, AnyProcess>);
+pub(super) struct KeyedDraws<'a, 'w>(pub(super) &'a Effects<'w, AnyProcess>);
 
 impl Draws for KeyedDraws<'_, '_> {
     fn below(&mut self, which: Decision, bound: u64) -> u64 {
@@ -208,6 +224,8 @@ impl ClientProcess {
             | Request::Unreachable { .. }
             | Request::EndStalls
             | Request::ShowThreads
+            | Request::Terminate
+            | Request::Operate(_)
             | Request::HoldApplies(_)
             | Request::ApplyOne => {}
         }
@@ -227,7 +245,7 @@ fn text(json: &Value) -> Box<str> {
     String::from_utf8_lossy(json.as_slice()).into()
 }
 
-fn call(process: u32, number: u64, asked: Asked) -> Call {
+pub(super) fn call(process: u32, number: u64, asked: Asked) -> Call {
     let client = u64::from(process);
     let log = ReadKind::Log;
     let (key, action, read) = match asked {

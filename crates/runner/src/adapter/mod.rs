@@ -25,8 +25,8 @@ mod service;
 mod store;
 
 pub(crate) use acknowledgements::Acknowledgements;
-pub(crate) use client::scripted_call;
 pub use client::{ClientConfig, ClientProcess};
+pub(crate) use client::{ClientStatus, scripted_call};
 pub(crate) use kind::InServer;
 pub(crate) use model::SharedModel;
 #[cfg(feature = "mutations")]
@@ -152,6 +152,7 @@ impl AnyProcess {
         match self {
             Self::Node(node) => Some(node),
             Self::Guest(node) => Some(&**node),
+            Self::Program(node) if node.client_status().is_some() => None,
             Self::Program(node) => Some(&**node),
             Self::Refused | Self::Client(_) => None,
         }
@@ -164,6 +165,16 @@ impl AnyProcess {
             Self::Program(node) => Some(node.threads()),
             Self::Node(_) | Self::Refused | Self::Client(_) | Self::Guest(_) => None,
         }
+    }
+
+    /// Returns what it is doing, if this is a client of any kind.
+    pub(crate) fn client_status(&self) -> Option<ClientStatus> {
+        if let Self::Program(program) = self {
+            return program.client_status();
+        }
+        let client = self.client()?.client();
+        let has_next = client.has_more_to_do();
+        Some(ClientStatus { id: client.id(), is_pending: has_next && client.is_pending(), has_next })
     }
 
     /// Returns the client, if this is one.

@@ -353,6 +353,8 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
             | Request::Stop
             | Request::ForgetSession
             | Request::EndStalls
+            | Request::Terminate
+            | Request::Operate(_)
             | Request::ShowThreads => {}
         }
     }

@@ -66,6 +66,11 @@ pub enum Request {
     ShowThreads,
     /// Let a client give up its session, because a recovery may have lost it.
     ForgetSession,
+    /// Send SIGTERM to a whole server.
+    Terminate,
+    /// Let the operator of whole servers do this.
+    #[doc(hidden)]
+    Operate(Box<super::program::Task>),
 }
 
 /// A read without a log entry.

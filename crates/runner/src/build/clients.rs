@@ -1,6 +1,6 @@
 //! The clients of a scenario: first those of the workload, then one for each client name in `call` steps.
 
-use crate::adapter::{ClientConfig, ProcessConfig};
+use crate::adapter::ClientConfig;
 use seaworthy_kv::ScriptOptions;
 use seaworthy_scenario::{Client, Name, Scenario, Step, Target};
 use sim_core::{ProcessId, Ratio, Span};
@@ -73,7 +73,7 @@ impl Clients {
     }
 
     /// Returns the configurations of the clients, in the order of their processes.
-    pub(super) fn configs(&self, scenario: &Scenario) -> impl Iterator<Item = ProcessConfig> {
+    pub(super) fn configs(&self, scenario: &Scenario) -> impl Iterator<Item = ClientConfig> {
         let servers = scenario.nodes;
         let workers = self.workers;
         let clients = self.count();
@@ -95,8 +95,7 @@ impl Clients {
             ClientConfig::Scripted { id, servers, options }
         };
 
-        let configs = (0..workers).filter_map(worker).chain((workers..clients).map(caller));
-        configs.map(|config| ProcessConfig::Client(Box::new(config)))
+        (0..workers).filter_map(worker).chain((workers..clients).map(caller))
     }
 }
 

@@ -19,7 +19,8 @@ pub use names::{
 pub use resolved::resolved;
 
 use crate::adapter::{
-    Config, Configuration, ELECTION, NodeConfig, NodeId, NodeOptions, ServiceOptions, SharedModel, node_id,
+    Config, Configuration, ELECTION, NodeConfig, NodeId, NodeOptions, ProcessConfig, ServiceOptions,
+    SharedModel, node_id,
 };
 use crate::idle::Trigger;
 use crate::kind::{Kinds, NodeKind};
@@ -178,16 +179,24 @@ pub(crate) fn cluster<'w>(
         .unzip();
 
     let clients = Clients::of(scenario);
-    let configs: Vec<_> = nodes.into_iter().chain(clients.configs(scenario)).collect();
+    let mut configs = nodes;
+    if kinds.are_opaque() {
+        let first = node_config(ProcessId(0), &founders, &scenario.raft, mutation);
+        configs.extend(kinds[ProcessId(0)].own_clients(&first, &Vec::from_iter(clients.configs(scenario))));
+    } else {
+        configs.extend(clients.configs(scenario).map(|config| ProcessConfig::Client(Box::new(config))));
+    }
     let bystanders = u16::try_from(configs.len()).unwrap_or(u16::MAX) - scenario.nodes;
     let settings = Settings { link: scenario.network.quality(), bystanders, ..Settings::default() };
 
     let tracks_servers = purpose == Purpose::Recording || clients::binds_an_answering_node(&scenario.steps);
-    let requests = RequestTracker::new(scenario.nodes, tracks_servers);
+    let mut requests = RequestTracker::new(scenario.nodes, tracks_servers);
+    requests.operator = kinds.are_opaque().then(|| ProcessId(scenario.nodes + bystanders - 1));
     let disks = (0..scenario.nodes).map(|node| scenario.storage.of(node));
     let mut stats = StatsCollector::new(disks.map(|disk| (disks::quality(&disk), disks::crash_mode(&disk))));
     stats.links =
         (purpose != Purpose::Run || LinkTraffic::is_needed_by(&scenario.steps)).then(LinkTraffic::default);
+    stats.operator = requests.operator;
     stats.bootstraps = kinds.any_differs(Difference::Bootstraps);
     if kinds.any_differs(Difference::ConfigurationOnApply) {
         stats.expect_configurations_on_apply();

@@ -3,6 +3,7 @@
 mod abilities;
 mod labs;
 mod options;
+mod servers;
 mod steps;
 #[cfg(test)]
 mod tests;
@@ -121,21 +122,28 @@ pub fn step_skip_reason(step: &Step, node: Option<&Implementation>) -> Option<St
     steps::first_lacking(core::slice::from_ref(step), node).map(|lack| in_words(lack, node))
 }
 
+/// Returns why a node cannot execute a step itself, whatever the steps inside it are.
+pub(crate) fn refusal(step: &Step, node: &Declaration) -> Option<String> {
+    steps::lacking(step, node).map(|lack| in_words(lack, node))
+}
+
 /// Returns why a node cannot follow an option that a scenario on the built-in node needs.
 fn lacking_option(with: &Scenario, node: &Declaration) -> Option<Lack> {
-    // The options that need no trial come first.
-    [false, true].into_iter().find_map(|is_tuning| {
-        let feature =
-            lacking(node).filter(|feature| options::is_tuning(*feature) == is_tuning).find(|feature| {
-                is_spoiled(with, is_tuning, |scenario| options::remove(scenario, *feature, node))
-            });
-        feature.map(Lack::Feature).or_else(|| {
-            let mut changes = abilities::changes(node).filter(|change| change.is_tuning == is_tuning);
-            let change =
-                changes.find(|change| is_spoiled(with, is_tuning, |file| (change.apply)(file, node)))?;
-            Some(Lack::Ability(change.why))
-        })
-    })
+    // The options that need no trial come first. The built-in node cannot stand in for a server.
+    [false, true].into_iter().filter(|is_tuning| !(*is_tuning && node.abilities().is_opaque)).find_map(
+        |is_tuning| {
+            let feature =
+                lacking(node).filter(|feature| options::is_tuning(*feature) == is_tuning).find(|feature| {
+                    is_spoiled(with, is_tuning, |scenario| options::remove(scenario, *feature, node))
+                });
+            feature.map(Lack::Feature).or_else(|| {
+                let mut changes = abilities::changes(node).filter(|change| change.is_tuning == is_tuning);
+                let change =
+                    changes.find(|change| is_spoiled(with, is_tuning, |file| (change.apply)(file, node)))?;
+                Some(Lack::Ability(change.why))
+            })
+        },
+    )
 }
 
 fn in_words(lack: Lack, node: &Declaration) -> String {
@@ -146,6 +154,9 @@ fn in_words(lack: Lack, node: &Declaration) -> String {
         }
         Lack::Feature(feature) => format!("{name} lacks {feature}"),
         Lack::Threads => format!("{name} is not a whole program, and has no threads to stall"),
+        Lack::Ability(does) if node.abilities().is_opaque => {
+            format!("{name} is a whole server, which {does}")
+        }
         Lack::Ability(does) => format!("{name} is a whole program, which {does}"),
         Lack::Other(does) => format!("{name} {does}"),
     }

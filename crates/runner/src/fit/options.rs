@@ -1,7 +1,7 @@
 //! The options of a scenario that belong to each feature and difference.
 
 use core::mem::take;
-use seaworthy_node::{Declaration, Difference, Feature};
+use seaworthy_node::{Declaration, Difference, Feature, ServerOffer};
 use seaworthy_scenario::{
     InitialEntry, InitialState, NodeKey, RaftChange, RaftOptions, RestartWith, Scenario, Step,
 };
@@ -106,7 +106,9 @@ pub(super) fn remove(scenario: &mut Scenario, feature: Feature, node: &Declarati
             scenario.initial.retain(|_, disk| disk.snapshot.is_none());
             scenario.past.take_if(|past| past.index > past.entries.into());
         }
-        Feature::ConfigurationChanges => {
+        Feature::ConfigurationChanges
+            if !node.server().is_some_and(|it| it.administers(ServerOffer::JOIN)) =>
+        {
             let nodes = usize::from(scenario.nodes);
             scenario.members.take_if(|members| members.voters.len() + members.learners.len() < nodes);
         }

@@ -1,10 +1,10 @@
 //! What each step needs of a node.
 
-use super::abilities;
-use seaworthy_node::{Convention, Declaration, Feature, Transition as NodeTransition};
+use super::{abilities, servers};
+use seaworthy_node::{Convention, Declaration, Feature, Program, Transition as NodeTransition};
 use seaworthy_scenario::{
-    Always, Assert, Call, Change, Fate, If, MemberChange, Pin, Predicate, Read, ReadKind, Scenario, Step,
-    Transition, Until,
+    Always, Assert, Call, Change, Fate, If, MemberChange, Pin, Predicate, Read, ReadKind, RestartWith,
+    Scenario, Step, Transition, Until,
 };
 
 /// Why a node cannot do something.
@@ -21,6 +21,10 @@ pub(crate) enum Lack {
 
 /// Returns why a node cannot do the step itself.
 pub(crate) fn lacking(step: &Step, node: &Declaration) -> Option<Lack> {
+    if let Some(does) = node.server().and_then(|offer| servers::against_step(step, offer)) {
+        return Some(Lack::Ability(does));
+    }
+
     let by_ability = match step {
         Step::Stall(_) | Step::StallRandomly(_) if !node.abilities().can_stall => Some(Lack::Threads),
         _ => abilities::against_step(step, node).map(Lack::Ability),
@@ -28,6 +32,17 @@ pub(crate) fn lacking(step: &Step, node: &Declaration) -> Option<Lack> {
     let other = match step {
         Step::RestartWith(restart) if restart.version.is_some() && node.previous().is_none() => {
             Some(Lack::Other("has no previous version"))
+        }
+        Step::RestartWith(RestartWith { settings: Some(_), .. }) if node.settings().is_empty() => {
+            Some(Lack::Other("has no settings of its own"))
+        }
+        Step::RestartWith(RestartWith { settings: Some(settings), .. })
+            if node.server().is_none() && settings.contains_key(Program::REAL_PARTS.0) =>
+        {
+            Some(Lack::Other("cannot change its parts during a run"))
+        }
+        Step::Administer(_) if node.server().is_none() => {
+            Some(Lack::Other("is not a whole server, and has no administrative operations"))
         }
         Step::Redirect(_) if node.follows(Convention::OrderedTransport) => {
             Some(Lack::Other("has an ordered transport"))

@@ -5,7 +5,8 @@
 //! [`Request`](crate::adapter::Request). They know neither our server nor our log format, which a whole
 //! program does not use.
 
-use crate::adapter::{Acknowledgements, Durable, Entry, NodeConfig, ProcessConfig, Replicas};
+use crate::adapter::program::ConnectedServer;
+use crate::adapter::{Acknowledgements, ClientConfig, Durable, Entry, NodeConfig, ProcessConfig, Replicas};
 use crate::{Cluster, Unavailable};
 use core::ops::Index;
 use seaworthy_checker::cluster_state::{DiskState, NodeState};
@@ -35,6 +36,21 @@ pub(crate) trait NodeKind: Send + Sync {
 
     /// Returns what the simulator starts. `may_be_cloned` says whether the run may copy the running node.
     fn process(&self, config: NodeConfig, may_be_cloned: bool) -> ProcessConfig;
+
+    /// Returns the server and its client, if the node is opaque.
+    fn server(&self) -> Option<Arc<ConnectedServer>> {
+        None
+    }
+
+    /// Returns the processes that take the place of these clients if the node is opaque, and then the operator.
+    fn own_clients(&self, _: &NodeConfig, _: &[ClientConfig]) -> Vec<ProcessConfig> {
+        Vec::new()
+    }
+
+    /// Returns the kind with the program settings of another scenario, or `None` if it ignores them.
+    fn with_settings(&self, _: &Scenario) -> Result<Option<Arc<dyn NodeKind>>, Unavailable> {
+        Ok(None)
+    }
 
     /// Returns why such nodes can no longer be started, if that is so. A run then says nothing about them.
     fn outage(&self) -> Option<&str>;
@@ -191,6 +207,11 @@ impl Kinds {
     /// Returns the declaration of each kind. Neighbours of one kind count once.
     pub(crate) fn declarations(&self) -> impl Iterator<Item = &Declaration> {
         self.0.chunk_by(Arc::ptr_eq).map(|same| same[0].declaration())
+    }
+
+    /// Returns whether only clients see the nodes.
+    pub(crate) fn are_opaque(&self) -> bool {
+        self.0.first().is_some_and(|kind| kind.abilities().is_opaque)
     }
 
     pub(crate) fn all_have(&self, feature: Feature) -> bool {

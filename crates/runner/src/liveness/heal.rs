@@ -20,7 +20,8 @@ impl Liveness<'_, '_> {
         self.driver.inject(&Fault::Heal)?;
         self.cut_off(core)?;
 
-        let clients: Vec<ProcessId> = self.driver.memory.clients.all().collect();
+        let clients: Vec<ProcessId> =
+            (self.driver.scenario.nodes..self.driver.sim.count()).map(ProcessId).collect();
         for process in core.nodes.iter().chain(&clients).copied() {
             self.heal_process(process)?;
         }

@@ -2,7 +2,7 @@
 //! broken. The core must then elect a leader, commit, agree, answer its clients and become quiet.
 //!
 //! `core/` draws the core, `heal.rs` heals it, `converge/` checks its progress, `pending.rs` says what is
-//! missing, and `budget.rs` computes the time limit.
+//! missing, and `budget.rs` computes the time limit. Opaque servers have their own check, in `servers.rs`.
 
 mod budget;
 mod converge;
@@ -10,6 +10,7 @@ mod core;
 mod heal;
 mod pending;
 mod probe;
+mod servers;
 
 pub(crate) use budget::snapshot_parts;
 pub(crate) use core::Core;
@@ -76,10 +77,13 @@ impl<'r, 's> Liveness<'r, 's> {
         Self { driver, live, caveats: Caveats::default() }
     }
 
-    /// Runs the check. Returns the core that made progress, or `None` if it is excused.
+    /// Runs the check. Returns the core that made progress, or `None` if it is excused or opaque.
     pub(crate) fn check(&mut self) -> Result<Option<Core>, Halt> {
         self.driver.path = StepPath::named("end");
         self.crash_nodes_with_failed_syncs()?;
+        if self.driver.memory.is_opaque {
+            return self.check_servers().map(|()| None);
+        }
 
         let mut core = self.core()?;
         match self.check_core(&core) {

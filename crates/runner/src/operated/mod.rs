@@ -8,7 +8,7 @@ use crate::kind::NodeKind;
 use crate::{Driver, Halt, all_nodes, build};
 use recovery::{Backup, ClusterBackup};
 use seaworthy_checker::record::Directive;
-use seaworthy_scenario::{RaftOptions, Version};
+use seaworthy_scenario::{RaftOptions, RestartWith, Scenario, Version};
 use sim_core::ProcessId;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -17,6 +17,8 @@ use std::sync::Arc;
 pub(crate) struct Operated {
     /// The options that nodes were restarted with.
     pub(crate) options: BTreeMap<ProcessId, RaftOptions>,
+    /// The settings that programs were restarted with.
+    settings: BTreeMap<ProcessId, BTreeMap<String, String>>,
     /// The current version of each node that runs the previous one.
     current: BTreeMap<ProcessId, Arc<dyn NodeKind>>,
     /// The only founder, after a new cluster was forced.
@@ -52,6 +54,31 @@ impl Driver<'_> {
     /// Returns whether a node runs the previous version.
     pub(crate) fn runs_previous(&self, node: ProcessId) -> bool {
         self.operated.current.contains_key(&node)
+    }
+
+    /// Returns the kind of a node in the current version, even if it runs the previous one.
+    pub(crate) fn current_kind(&self, node: ProcessId) -> &dyn NodeKind {
+        self.operated.current.get(&node).map_or(&self.kinds[node], |kind| &**kind)
+    }
+
+    /// Chooses the version and the settings with which a node starts next.
+    pub(crate) fn change_program(&mut self, node: ProcessId, restart: &RestartWith) -> Result<(), Halt> {
+        if let Some(version) = restart.version {
+            self.set_version(node, version)?;
+        }
+        if let Some(settings) = &restart.settings {
+            self.operated.settings.insert(node, settings.clone());
+        }
+
+        let Some(settings) = self.operated.settings.get(&node) else { return Ok(()) };
+        let mut scenario = Scenario::clone(&self.scenario);
+        scenario.program.settings.extend(settings.clone());
+        let changed =
+            self.kinds[node].with_settings(&scenario).map_err(|why| self.impossible(why.message))?;
+        if let Some(kind) = changed {
+            self.kinds.0[node.index()] = kind;
+        }
+        Ok(())
     }
 
     /// Chooses the version with which a node starts next.

@@ -9,6 +9,7 @@ use sim_core::ProcessId;
 impl Evaluator<'_> {
     pub(super) fn no_leader(&self, among: Option<&Target>, explain: bool) -> Evaluation {
         match self.among(among)?.into_iter().find(|node| self.leads(*node)) {
+            Some(node) if self.memory.is_opaque => no!(explain, "node {node} leads"),
             Some(node) => no!(explain, "node {node} leads term {}", self.node(node).term),
             None => Ok(None),
         }
@@ -28,8 +29,11 @@ impl Evaluator<'_> {
         self.all_equal(&nodes, explain, "term", term, how)
     }
 
-    fn leads(&self, node: ProcessId) -> bool {
-        self.node(node).role == Role::Leader
+    pub(crate) fn leads(&self, node: ProcessId) -> bool {
+        match self.servers() {
+            Some(known) => known.leaders.contains(&node) && self.sim.is_up(node),
+            None => self.node(node).role == Role::Leader,
+        }
     }
 
     fn remembered_term(&self, name: &Name) -> Result<u64, String> {
@@ -39,7 +43,13 @@ impl Evaluator<'_> {
     }
 
     pub(super) fn single_leader(&self, asked: &SingleLeader, explain: bool) -> Evaluation {
-        let among = self.among(asked.among.as_ref())?;
+        let mut among = self.among(asked.among.as_ref())?;
+        if let Some(known) = self.servers() {
+            // No terms show which of two leaders is the later one, only the order in which they were found.
+            let latest = known.leaders.iter().find(|node| among.contains(node) && self.leads(**node));
+            among = Vec::from_iter(latest.copied());
+        }
+
         let mut leader: Option<ProcessId> = None;
         for (index, node) in among.iter().copied().enumerate().filter(|(_, node)| self.leads(*node)) {
             let term = self.node(node).term;

@@ -1,7 +1,7 @@
 //! Predicates about disks, state machines and clients.
 
 use super::{Evaluation, Evaluator, Reason, no};
-use crate::adapter::AnyProcess;
+use crate::adapter::{AnyProcess, ClientStatus};
 use crate::kind::running;
 use seaworthy_checker::record::Bytes;
 use seaworthy_kv as kv;
@@ -106,11 +106,10 @@ impl Evaluator<'_> {
             return if busy { Err(Reason::default()) } else { Ok(None) };
         }
         for client in self.resolve(target, None)? {
-            let Some(process) = self.sim.process(client).and_then(AnyProcess::client) else { continue };
-            let it = process.client();
-            if it.has_more_to_do() {
-                let open = if it.is_pending() { "has a call open" } else { "has more to do" };
-                no!(explain, "client {} {open}", it.id());
+            let Some(it) = self.sim.process(client).and_then(AnyProcess::client_status) else { continue };
+            if it.is_busy() {
+                let open = if it.is_pending { "has a call open" } else { "has more to do" };
+                no!(explain, "client {} {open}", it.id);
             }
         }
         Ok(None)
@@ -120,8 +119,7 @@ impl Evaluator<'_> {
     /// clients.
     fn any_is_busy(&self, target: &Target) -> Option<bool> {
         let is_busy = |client: ProcessId| {
-            let process = self.sim.process(client).and_then(AnyProcess::client);
-            process.is_some_and(|process| process.client().has_more_to_do())
+            self.sim.process(client).and_then(AnyProcess::client_status).is_some_and(ClientStatus::is_busy)
         };
         if let Target::Clients = target {
             return Some(self.memory.memo.any_is_busy(self.memory.clients.all(), is_busy));

@@ -68,7 +68,7 @@ impl CallMeter {
         }
     }
 
-    fn call(&mut self, now: VirtualTime, client: ProcessId) {
+    pub(super) fn call(&mut self, now: VirtualTime, client: ProcessId) {
         self.clock = self.clock_at(now);
         self.updated = now;
         if client.index() >= self.called.len() {
@@ -77,7 +77,7 @@ impl CallMeter {
         self.open += u32::from(self.called[client.index()].replace(now).is_none());
     }
 
-    fn end(&mut self, now: VirtualTime, client: ProcessId, is_answer: bool) {
+    pub(super) fn end(&mut self, now: VirtualTime, client: ProcessId, is_answer: bool) {
         let Some(called) = self.called.get_mut(client.index()).and_then(Option::take) else { return };
         self.clock = self.clock_at(now);
         self.updated = now;

@@ -18,7 +18,9 @@ pub use situations::{Estimate, Situations};
 
 use disks::Disks;
 use seaworthy_checker::oracles::Judge;
-use seaworthy_checker::record::{Members, MessageFacts, Note, Outcome, ProgramNote, Record, Role};
+use seaworthy_checker::record::{
+    Answer, ClientNote, Members, MessageFacts, Note, Outcome, ProgramNote, Record, Role,
+};
 use seaworthy_checker::violation::Property;
 use sim_core::{CrashMode, DiskQuality, Interest, Observer, ProcessId, RecordKind, Stamp, VirtualTime};
 use std::collections::BTreeMap;
@@ -78,6 +80,8 @@ pub struct StatsCollector {
     applied: Option<(u64, Members)>,
     /// Whether the entry at index 1 is the initial configuration, and no change.
     pub(crate) bootstraps: bool,
+    /// The operator of opaque servers, whose calls are not those of the scenario.
+    pub(crate) operator: Option<ProcessId>,
     /// The highest index that any node knows to be committed.
     committed: u64,
     /// Whether the steps are done. From then on, injected changes heal the cluster and do not count as
@@ -180,6 +184,7 @@ impl StatsCollector {
             }
 
             Note::AwaitsSession { .. } => self.calls.note(now, process, note),
+            Note::Call(_) | Note::Return(_) if self.operator == Some(process) => {}
             Note::Call(_) => {
                 self.stats.calls += 1;
                 self.calls.note(now, process, note);
@@ -222,6 +227,24 @@ impl StatsCollector {
             | Note::Submitted { .. } => {}
         }
     }
+
+    /// Counts the requests to the log of a server as calls.
+    #[cold]
+    fn note_of_client(&mut self, now: VirtualTime, process: ProcessId, note: &ClientNote) {
+        match note {
+            _ if self.operator == Some(process) => {}
+            ClientNote::Request(_) => {
+                self.stats.calls += 1;
+                self.calls.call(now, process);
+            }
+            ClientNote::Answer(answer) => {
+                let is_answer = *answer != Answer::Unknown;
+                self.stats.answers += u64::from(is_answer);
+                self.calls.end(now, process, is_answer);
+            }
+            _ => {}
+        }
+    }
 }
 
 /// Whether a message is a heartbeat or the response to one.
@@ -250,7 +273,10 @@ impl Observer<MessageFacts, Note> for StatsCollector {
         }
 
         match record {
-            Record::Noted { note: Note::Program(note), .. } => {
+            Record::Noted { process, note: Note::Program(note) } => {
+                if let ProgramNote::Client(note) = &**note {
+                    return self.note_of_client(stamp.at, *process, note);
+                }
                 self.stats.stalls += u64::from(matches!(**note, ProgramNote::Stalled(_)));
                 if !matches!(
                     **note,

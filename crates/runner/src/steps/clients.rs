@@ -32,7 +32,10 @@ impl Executor<'_> {
 
         self.driver.result.add_effect(false);
         for process in processes {
-            let client = |sim: &Cluster<'_>| Some(sim.process(process)?.client()?.client().clone());
+            let client = |sim: &Cluster<'_>| {
+                let process = sim.process(process)?;
+                Some((process.client().map(|own| own.client().clone()), process.client_status()))
+            };
             let before = client(&self.driver.sim);
             self.driver.request(process, request());
             self.driver.result.add_effect(client(&self.driver.sim) != before);

@@ -37,7 +37,6 @@ impl Executor<'_> {
             Step::StartClients(set) => self.request_clients(step, set, || Request::Start),
             Step::StopClients(set) => self.request_clients(step, set, || Request::Stop),
             Step::AwaitClients(awaited) => self.await_clients(awaited),
-            Step::Administer(_) => Err(self.driver.impossible("only a whole server has such operations")),
 
             // links.rs
             Step::Isolate(isolate) => {
@@ -102,7 +101,8 @@ impl Executor<'_> {
             Step::Stall(stall) => self.stall(step, stall),
             Step::StallRandomly(stall) => self.stall_randomly(step, stall),
 
-            // operations.rs, replace.rs
+            // operations.rs, replace.rs, servers.rs
+            Step::Administer(administer) => self.administer(step, administer),
             Step::RestartWith(restart) => self.restart_with(step, restart),
             Step::Redirect(redirect) => self.redirect(step, redirect),
             Step::Backup(nodes) => self.for_each_node(step, nodes, Driver::back_up),

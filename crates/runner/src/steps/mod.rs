@@ -18,6 +18,7 @@ mod predicate_words;
 mod processes;
 mod reads;
 pub(super) mod replace;
+mod servers;
 mod snapshots;
 mod stalls;
 

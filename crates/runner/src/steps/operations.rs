@@ -10,6 +10,7 @@ use seaworthy_checker::record::{Directive, MESSAGE_KINDS};
 use seaworthy_checker::violation::{Facts, Property};
 use seaworthy_kv::Machine;
 use seaworthy_scenario::{Nodes, Redirect, RestartWith, Step, Version};
+use sim_core::record::MarkKind;
 use sim_core::{Fault, ProcessId};
 
 /// The kinds of message that a node sends on its own initiative.
@@ -26,13 +27,25 @@ impl Executor<'_> {
             .raft
             .as_ref()
             .map(|raft| format!("options {}", serde_json::to_string(raft).unwrap_or_default()));
-        let rest = format!(" with {}", version.into_iter().chain(options).collect::<Vec<_>>().join(" and "));
+        let settings = restart
+            .settings
+            .as_ref()
+            .map(|own| format!("settings {}", serde_json::to_string(own).unwrap_or_default()));
+        let changes: Vec<String> = version.into_iter().chain(options).chain(settings).collect();
+        let rest = format!(" with {}", changes.join(" and "));
+
+        if core::mem::take(&mut self.has_begun_with_step) {
+            let nodes = self.nodes(step, &restart.nodes)?;
+            self.driver.annotate(MarkKind::Action, format_args!("{} began{rest}", self.listed(&nodes)));
+            return Ok(());
+        }
         let nodes = self.annotate_step(step, &restart.nodes, &rest)?;
+        if self.driver.memory.is_opaque {
+            self.terminate(&nodes)?;
+        }
 
         for node in nodes.iter().copied() {
-            if let Some(version) = restart.version {
-                self.driver.set_version(node, version)?;
-            }
+            self.driver.change_program(node, restart)?;
             if self.driver.sim.is_up(node) {
                 self.driver.inject(&Fault::Crash { process: node })?;
             }

@@ -128,6 +128,9 @@ impl Executor<'_> {
     /// Pauses nodes, waits until their disks are done, and stops them.
     pub(super) fn shutdown(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
         let nodes = self.annotate_step(step, &nodes.nodes, "")?;
+        if self.driver.memory.is_opaque {
+            return self.terminate(&nodes);
+        }
         for node in &nodes {
             self.leave_successor(*node, &nodes)?;
         }

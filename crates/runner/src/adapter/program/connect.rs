@@ -3,6 +3,7 @@
 use super::description::{Description, DescriptionError, FileSystem, Timing};
 use super::frames::{FromProgram, ToProgram};
 use super::methods::{Method, MethodKind};
+use super::server::ConnectedServer;
 use super::value::Value;
 use core::fmt;
 use seaworthy_checker::inference::cluster::Visibility;
@@ -23,6 +24,7 @@ pub(super) struct ConnectedProgram {
     pub(super) shows: Visibility,
     /// Whether a new file needs a sync of its directory.
     pub(super) has_strict_files: bool,
+    pub(super) server: Option<Arc<ConnectedServer>>,
 }
 
 /// Why a program cannot be a node.
@@ -47,6 +49,8 @@ pub enum ConnectError {
     InvalidDeclaration(String),
     /// It has the name of the built-in node.
     ReservedName,
+    /// The client of a server is invalid: it does this.
+    InvalidClient(String),
 }
 
 /// Keeps `?` working in callers whose error is a text.
@@ -85,6 +89,7 @@ impl fmt::Display for ConnectError {
                 write!(f, "`Program.Lacks` has `{}`: expected commands or persistence", escaped(name))
             }
             Self::InvalidDeclaration(reason) => f.write_str(reason),
+            Self::InvalidClient(does) => write!(f, "the client {does}"),
             Self::ReservedName => write!(f, "the name `{BUILTIN}` belongs to Seaworthy's own node"),
         }
     }
@@ -129,7 +134,7 @@ pub fn implementation(module: Arc<dyn Module>) -> Result<Implementation, Connect
     let has_strict_files = description.files == FileSystem::Strict;
     Ok(Implementation::of_program(
         declaration,
-        ConnectedProgram { module, methods, shift, shows, has_strict_files },
+        ConnectedProgram { module, methods, shift, shows, has_strict_files, server: None },
     ))
 }
 
@@ -158,7 +163,7 @@ fn program(description: &Description<'_>) -> Result<Program, ConnectError> {
     Ok(program)
 }
 
-fn own_timing(timing: &Timing) -> Result<Option<(u64, TimeoutRange)>, ConnectError> {
+pub(super) fn own_timing(timing: &Timing) -> Result<Option<(u64, TimeoutRange)>, ConnectError> {
     let Timing { heartbeat_ns, election } = *timing;
     match (heartbeat_ns, election.min_ns, election.max_ns) {
         (0, 0, 0) => Ok(None),

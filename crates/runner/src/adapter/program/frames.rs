@@ -36,6 +36,14 @@ pub(super) enum ToProgram {
     Continue,
     /// See [`SocketEvent`](super::sockets::SocketEvent).
     Socket,
+    /// Starts a server or a client: its number, that of all nodes, its arguments, environment and files.
+    Launch,
+    /// The number of a signal.
+    Signal,
+    /// The nodes with which the cluster of a client begins.
+    Founders,
+    /// See [`Task`](super::Task).
+    Task,
 }
 
 impl ToProgram {

@@ -4,9 +4,10 @@ use super::ProgramProcess;
 use super::connect::ConnectedProgram;
 use super::frames::ToProgram;
 use super::journal::Pairs;
+use super::server::{Caller, ConnectedServer, Placement};
 use super::value::Value;
 use crate::Unavailable;
-use crate::adapter::{self, Acknowledgements, Durable, LOG, NodeConfig, ProcessConfig};
+use crate::adapter::{self, Acknowledgements, ClientConfig, Durable, LOG, NodeConfig, ProcessConfig};
 use crate::kind::{Files, NodeKind, Recovered, RunningNode, no_previous};
 use core::fmt;
 use seaworthy_checker::cluster_state::NodeState;
@@ -81,6 +82,14 @@ impl ProgramKind {
             call_timeout: scenario.program.call_timeout,
         }))
     }
+
+    /// Returns the part of a placement that all nodes of this kind share.
+    pub(super) fn placement(&self) -> Placement {
+        let names = self.declaration.settings().iter().map(|setting| setting.name.clone());
+        let settings = names.zip(self.settings.iter().cloned()).collect();
+        let bug = Some(self.bug.clone()).filter(|bug| !bug.is_empty());
+        Placement { count: self.nodes, settings, bug, ..Placement::default() }
+    }
 }
 
 /// The configuration of a node that is a program.
@@ -88,6 +97,8 @@ impl ProgramKind {
 pub struct ProgramConfig {
     pub(super) kind: ProgramKind,
     pub(super) node: NodeConfig,
+    /// What the process begins with, if it is a client of a server.
+    pub(super) caller: Option<Box<Caller>>,
 }
 
 impl fmt::Debug for ProgramConfig {
@@ -144,11 +155,29 @@ impl NodeKind for ProgramKind {
 
     fn unreported(&self) -> &[EventKind] {
         let shows = self.program.shows;
-        if shows.votes || shows.stores { &[] } else { &[EventKind::Vote] }
+        if shows.votes || shows.stores || self.program.server.is_some() { &[] } else { &[EventKind::Vote] }
     }
 
     fn process(&self, node: NodeConfig, _: bool) -> ProcessConfig {
-        ProcessConfig::Program(Arc::new(ProgramConfig { kind: self.clone(), node }))
+        ProcessConfig::Program(Arc::new(ProgramConfig { kind: self.clone(), node, caller: None }))
+    }
+
+    fn server(&self) -> Option<Arc<ConnectedServer>> {
+        self.program.server.clone()
+    }
+
+    fn own_clients(&self, node: &NodeConfig, clients: &[ClientConfig]) -> Vec<ProcessConfig> {
+        let Some(server) = &self.program.server else { return Vec::new() };
+        let count = u16::try_from(clients.len() + 1).expect("a scenario has fewer clients than that");
+        let process = |id: u16| {
+            let caller = Some(Box::new(Caller::new(server.clone(), id, count, clients.get(usize::from(id)))));
+            ProcessConfig::Program(Arc::new(ProgramConfig { kind: self.clone(), node: node.clone(), caller }))
+        };
+        (0..count).map(process).collect()
+    }
+
+    fn with_settings(&self, scenario: &Scenario) -> Result<Option<Arc<dyn NodeKind>>, Unavailable> {
+        Ok(Self::of(&self.implementation, scenario)?.map(|kind| Arc::new(kind) as Arc<dyn NodeKind>))
     }
 
     fn previous(&self, scenario: &Scenario) -> Result<Arc<dyn NodeKind>, Unavailable> {

@@ -10,6 +10,7 @@
 //! | `process/`, `requests.rs` | turn events into frames, and frames into effects |
 //! | `calls.rs`, `journal.rs`, `machine.rs` | calls between nodes, storage, and the state machine with its clients |
 //! | `files/`, `sockets/` | the system calls for its files and its TCP |
+//! | `server/` | a whole server, which only its own clients see, and those clients |
 //! | `clocks.rs` | its wall clock, and the time that its initialisers see |
 
 mod calls;
@@ -38,7 +39,8 @@ pub(crate) use kind::ProgramKind;
 pub use process::ProgramProcess;
 #[cfg(doc)]
 use seaworthy_program::Module;
-pub use server::{Launch, Launcher, Placement, Server, server_implementation};
+pub(crate) use server::{ConnectedServer, Job, Knowledge, Reply, Served, Standing};
+pub use server::{Launch, Launcher, Placement, Server, Task, server_implementation};
 pub use sockets::Segment;
 
 use seaworthy_checker::inference::cluster::ClusterInference;
@@ -59,6 +61,7 @@ pub(crate) struct Notebook {
     inference: ClusterInference,
     /// The first node that needed more than the simulator offers, with what it needed and where.
     pub(crate) unsupported: Option<(ProcessId, String)>,
+    pub(crate) servers: Knowledge,
     stalls: Vec<Stalls>,
     clocks: clocks::Clocks,
     first_states: machine::FirstStates,

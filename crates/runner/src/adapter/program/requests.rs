@@ -89,6 +89,10 @@ impl ProgramProcess {
 
     pub(in crate::adapter) fn on_request(&mut self, request: Request, fx: Fx<'_, '_>) {
         match request {
+            Request::EndStalls => self.end_stalls(fx),
+            Request::ShowThreads => self.show_threads(fx),
+            request if self.config.kind.program.server.is_some() => self.on_opaque_request(request, fx),
+
             Request::Propose { command, text } => self.propose(command.as_slice(), text, fx),
             Request::Read(Reading { key, kind }) => self.read(Reader { client: None, key }, kind, fx),
             Request::Campaign => self.campaign(fx),
@@ -108,8 +112,6 @@ impl ProgramProcess {
                 ToProgram::Snapshot.write(&mut self.frames, []);
                 self.run(fx);
             }
-            Request::EndStalls => self.end_stalls(fx),
-            Request::ShowThreads => self.show_threads(fx),
             // A program compacts and applies by itself, and has none of the other features.
             _ => {}
         }

@@ -289,7 +289,7 @@ impl Survey {
 }
 
 impl Core {
-    fn full(nodes: Vec<ProcessId>) -> Self {
+    pub(super) fn full(nodes: Vec<ProcessId>) -> Self {
         let pairs = nodes.iter().flat_map(|from| nodes.iter().map(move |to| (*from, *to)));
         let links = pairs.filter(|(from, to)| from != to).collect();
         Self { nodes, links, connectivity: Connectivity::Full, instead: None }

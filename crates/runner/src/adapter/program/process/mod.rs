@@ -1,7 +1,9 @@
 //! A program as a process of the simulator: turns events into frames, and what the program does into effects
 //! and records.
 
+mod deaths;
 mod network;
+mod server;
 mod tcp;
 mod watches;
 
@@ -11,18 +13,20 @@ use super::frames::{FromProgram, ToProgram};
 use super::journal::{self, Journal};
 use super::machine::StateMachine;
 use super::requests::OpenRequests;
+use super::server::Caller;
 use super::sockets::Sockets;
 use super::value::Value;
 use super::{Notebook, ProgramConfig, clocks};
 use crate::adapter::{Acknowledgements, AnyProcess, LOG};
 use core::fmt;
+use deaths::{beyond_limit, die, invalid};
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::inference::cluster::NodeInference;
 use seaworthy_checker::record::timers::WAKE;
 use seaworthy_checker::record::{Effect, Hash64, Note, ProgramNote, Site};
 use seaworthy_kv::Answer;
 use seaworthy_program::{Death, DeathKind, Input, Instance, Output, StallKind};
-use sim_core::{DiskError, DiskView, Effects, PanicReport, Span, WriteId};
+use sim_core::{DiskError, DiskView, Effects, Span, WriteId};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// The purpose of the draw of [`Input::random`].
@@ -68,6 +72,10 @@ pub struct ProgramProcess {
     pub(super) files: Files,
     pub(super) machine: StateMachine,
     pub(super) requests: OpenRequests,
+    /// Whether it is a server that has got SIGTERM.
+    is_terminating: bool,
+    /// What gives it tasks, if it is a client of a server.
+    caller: Option<Box<Caller>>,
 }
 
 /// An instance that threads may copy, as those of `explore` do.
@@ -91,33 +99,6 @@ impl fmt::Debug for CloneableInstance {
     }
 }
 
-/// Ends the process with a panic in the program's code.
-fn die(Death { kind, message, stack }: Death, fx: Fx<'_, '_>) -> ! {
-    let place = stack.first().map_or_else(|| "unknown location".to_string(), ToString::to_string);
-    if kind == DeathKind::Unsupported {
-        let id = fx.id();
-        let what = if stack.is_empty() { message.clone() } else { format!("{message} (at {place})") };
-        fx.notebook::<Notebook>().unsupported.get_or_insert((id, what));
-    }
-
-    if !stack.is_empty() {
-        fx.note(ProgramNote::Stack(stack).into());
-    }
-    fx.keep_machine_running();
-    std::panic::resume_unwind(Box::new(PanicReport { message, place, kind: Some(kind) }))
-}
-
-/// Ends the process because the program has done what its package `sim` never does.
-fn invalid(what: &str, fx: Fx<'_, '_>) -> ! {
-    let message = format!("invalid action: {what}");
-    die(Death { kind: DeathKind::InvalidAction, message, stack: Vec::new() }, fx)
-}
-
-/// Ends the run without a verdict, because the program needs more than the simulator offers.
-fn beyond_limit(what: &str, fx: Fx<'_, '_>) -> ! {
-    die(Death { kind: DeathKind::Unsupported, message: what.into(), stack: Vec::new() }, fx)
-}
-
 /// Returns what the records say about the node.
 pub(super) fn known<'a>(fx: Fx<'a, '_>) -> &'a NodeState {
     let id = fx.id();
@@ -132,9 +113,13 @@ impl ProgramProcess {
         fx: Fx<'_, '_>,
     ) -> Self {
         let program = &config.kind.program;
-        let variant = clocks::variant(life, fx);
-        let instance =
-            program.module.start_on(fx.id().0.into(), variant).unwrap_or_else(|death| die(death, fx));
+        // Servers and their clients run their initialisers at each start.
+        let instance = match &program.server {
+            Some(server) if config.caller.is_some() => server.server.client.start(0),
+            Some(_) => program.module.start(0),
+            None => program.module.start_on(fx.id().0.into(), clocks::variant(life, fx)),
+        };
+        let instance = instance.unwrap_or_else(|death| die(death, fx));
         let (journal, mut contents) = Journal::open(disk.read(LOG), program.shift);
         let (files, is_wiped) = Files::mount(program.has_strict_files, fx);
 
@@ -161,7 +146,13 @@ impl ProgramProcess {
             files,
             machine: StateMachine::new(config.node.service.machine),
             requests: OpenRequests::default(),
+            is_terminating: false,
+            caller: config.caller.clone(),
         };
+        if let Some(server) = &program.server {
+            node.launch(server, is_wiped, fx);
+            return node;
+        }
 
         fx.notebook::<Notebook>().inference.begin(config.kind.nodes, || config.founders());
         node.observe(fx, |node| {
@@ -214,7 +205,8 @@ impl ProgramProcess {
 
     fn next_deadline(&self) -> Option<u64> {
         let stalls = self.stalled.iter().map(|(until, ..)| *until);
-        stalls.chain(self.timer).chain(self.calls.deadline()).chain(self.next_watch_check()).min()
+        let calls = self.caller.as_ref().map_or_else(|| self.calls.deadline(), |caller| caller.deadline());
+        stalls.chain(self.timer).chain(calls).chain(self.next_watch_check()).min()
     }
 
     /// Runs the program until it waits, and sets the timer for its next deadline.
@@ -233,8 +225,10 @@ impl ProgramProcess {
             ToProgram::Continue.write(&mut self.frames, [u64::from(id).into()]);
         }
 
+        self.call_if_due(fx);
         for step in 1.. {
             self.step(fx);
+            self.call_if_due(fx);
             if self.frames.is_empty() || fx.has_stopped() {
                 break;
             } else if step == STEPS_MAX {
@@ -289,25 +283,16 @@ impl ProgramProcess {
         match result {
             Ok(timer) => self.timer = timer,
             Err(_) if fx.has_stopped() => {}
-            Err(death) if death.kind == DeathKind::Unsupported => die(death, fx),
-            // That is the right answer to a disk that fails.
-            Err(Death { kind, message, .. })
-                if fx.tree().is_damaged() || (self.files.excuses_exit() && kind.is_on_purpose()) =>
-            {
-                let why =
-                    if self.files.excuses_exit() { "an error of its disk" } else { "damage to its files" };
-                fx.note(Note::StorageFailed {
-                    what: format!("the program ended after {why}: {message}").into(),
-                });
-                fx.keep_machine_running();
-                fx.stop();
-            }
-            Err(death) => die(death, fx),
+            Err(death) => self.on_death(death, fx),
         }
     }
 
     fn act(&mut self, bytes: &[u8], fx: Fx<'_, '_>) {
         let value = Value::parse(bytes);
+        if self.config.kind.program.server.is_some() {
+            return self.act_as_opaque(&value.unwrap_or(Value::Nil), fx);
+        }
+
         let shift = self.config.kind.program.shift;
         let Some(frame) = value.as_ref().and_then(|value| FromProgram::read(value, shift)) else {
             invalid("a frame cannot be read, or names a node that cannot exist", fx)

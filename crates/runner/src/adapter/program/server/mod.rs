@@ -1,7 +1,22 @@
 //! A whole server, which only its clients see: what it is, and how a node of it starts.
 
-use super::ConnectError;
-use seaworthy_node::{Implementation, Setting, TimeoutRange};
+mod caller;
+mod connect;
+mod frames;
+mod knowledge;
+mod records;
+mod worker;
+
+pub(super) use caller::Caller;
+pub(crate) use connect::ConnectedServer;
+pub use connect::server_implementation;
+pub(super) use frames::FromClient;
+pub use frames::Task;
+pub(crate) use frames::{Job, Reply, Served};
+pub(super) use knowledge::knowledge;
+pub(crate) use knowledge::{Knowledge, Standing};
+
+use seaworthy_node::{Setting, TimeoutRange};
 use seaworthy_program::Module;
 use sim_core::Span;
 use std::collections::BTreeMap;
@@ -63,13 +78,4 @@ pub struct Launch {
     pub environment: Vec<(String, String)>,
     /// The path and the contents of each configuration file.
     pub files: Vec<(String, String)>,
-}
-
-/// Returns the implementation whose nodes run a server.
-///
-/// # Errors
-///
-/// If the client dies or registers too little, or the server's declaration is invalid.
-pub fn server_implementation(_: Server) -> Result<Implementation, ConnectError> {
-    Err(ConnectError::NotRegistered)
 }

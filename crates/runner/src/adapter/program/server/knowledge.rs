@@ -1,0 +1,126 @@
+//! What the clients and the operator of a run have learnt about its servers.
+
+use super::{Job, Reply};
+use crate::adapter::program::Notebook;
+use crate::adapter::program::process::Fx;
+use seaworthy_text::escaped;
+use sim_core::{ProcessId, VirtualTime};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// How often an operation must fail, without one success, to get a caveat of its own.
+const FAILURES_MIN: u64 = 10;
+
+/// Whether a node belongs to the cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Standing {
+    Member,
+    /// It was added, and has not served yet. It may exit, for example because it reaches no member.
+    Joining,
+    /// A request to add or to remove it may take effect at any time.
+    Uncertain,
+    Removed,
+    /// It has never been a member, and does not run.
+    Spare,
+}
+
+impl Standing {
+    pub(crate) const fn may_be_member(self) -> bool {
+        !matches!(self, Self::Removed | Self::Spare)
+    }
+}
+
+/// How the calls of one operation have ended.
+#[derive(Clone, Debug, Default)]
+struct Tally {
+    has_succeeded: bool,
+    failures: u64,
+    last_error: String,
+}
+
+/// The part of the [`Notebook`] for servers. It is empty for other programs.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Knowledge {
+    pub(crate) standings: Vec<Standing>,
+    /// The nodes whose disks began with a `join`.
+    pub(crate) joined: BTreeSet<ProcessId>,
+    /// The nodes that the last `call` step could reach.
+    pub(crate) reachable: Vec<ProcessId>,
+    /// The nodes that have not exited after SIGTERM.
+    pub(crate) unstopped: BTreeSet<ProcessId>,
+
+    pub(crate) is_set_up: bool,
+    /// The number of writes that the operator has tried.
+    pub(crate) probes: u64,
+    /// The result of the operator's last task.
+    pub(crate) reply: Option<Reply>,
+
+    /// The nodes that say that they lead. The one that began to say so last comes first.
+    pub(crate) leaders: Vec<ProcessId>,
+    /// When they last said so.
+    pub(crate) polled_at: Option<VirtualTime>,
+    /// The answers of the poll in progress.
+    pub(crate) claims: BTreeMap<ProcessId, Reply>,
+
+    /// The keys that the scenario's clients have tried to write, with their names.
+    pub(crate) keys: BTreeMap<u64, Option<Box<str>>>,
+    /// The positions of the log at which clients know an entry.
+    pub(crate) positions: BTreeSet<u64>,
+    /// The calls of the scenario's clients, by operation.
+    tallies: BTreeMap<String, Tally>,
+    /// Their watches. An event counts as a success.
+    watches: Option<Tally>,
+}
+
+pub(in crate::adapter::program) fn knowledge<'a>(fx: Fx<'a, '_>) -> &'a mut Knowledge {
+    &mut fx.notebook::<Notebook>().servers
+}
+
+impl Knowledge {
+    pub(crate) fn nodes(&self, is_meant: impl Fn(Standing) -> bool) -> Vec<ProcessId> {
+        let all = (0..).map(ProcessId).zip(&self.standings);
+        all.filter(|(_, standing)| is_meant(**standing)).map(|(node, _)| node).collect()
+    }
+
+    /// Returns the nodes that must serve. One that joins need not if it cannot be told who the members are.
+    pub(crate) fn serving(&self) -> Vec<ProcessId> {
+        let is_certain = !self.standings.contains(&Standing::Uncertain);
+        self.nodes(|standing| standing == Standing::Member || (is_certain && standing == Standing::Joining))
+    }
+
+    pub(super) fn note_watch(&mut self) {
+        self.watches.get_or_insert_default();
+    }
+
+    pub(super) fn count(&mut self, job: &Job, error: Option<&str>) {
+        let tally = match job {
+            Job::Watch => self.watches.get_or_insert_default(),
+            job => self.tallies.entry(job.name().into()).or_default(),
+        };
+        match error {
+            Some(error) => {
+                tally.failures += 1;
+                tally.last_error = format!("; the last error: {}", escaped(error));
+            }
+            None => tally.has_succeeded = true,
+        }
+    }
+
+    /// Describes what the run has not tested.
+    pub(crate) fn caveats(&self) -> Vec<String> {
+        let has_success = self.tallies.values().any(|tally| tally.has_succeeded);
+        let mut caveats = Vec::new();
+        for (name, Tally { has_succeeded, failures, last_error }) in &self.tallies {
+            if !has_success || (!has_succeeded && *failures >= FAILURES_MIN) {
+                caveats.push(format!("no call of the client's `{name}` succeeded{last_error}"));
+            }
+        }
+
+        if let Some(Tally { has_succeeded: false, last_error, .. }) = &self.watches {
+            caveats.push(format!("the client's `Watch` reported no event{last_error}"));
+        }
+        for node in &self.unstopped {
+            caveats.push(format!("node {node} did not exit after SIGTERM, and was killed"));
+        }
+        caveats
+    }
+}

@@ -1,0 +1,303 @@
+//! Waits until servers serve, reads back all that clients have written, and collects the replicas' states.
+//!
+//! It only makes calls. The oracles find what is lost or different in their records.
+
+use crate::adapter::program::{ConnectedServer, Job, Reply, Served, Standing, Task};
+use crate::{Driver, Halt};
+use seaworthy_checker::record::{Action, Bytes, Call, Directive, ReadKind};
+use seaworthy_node::ClientOperation;
+use sim_core::{Fault, ProcessId, Span};
+use std::sync::Arc;
+
+/// The key that the operator writes. No scenario can name it.
+const PROBE_KEY: (u64, &str) = (1 << 32, "Probe");
+
+/// The first and the longest pause between two attempts.
+const PAUSES: (Span, Span) = (Span::from_millis(20), Span::from_secs(2));
+
+/// The most positions without a known entry that a read of the whole log includes.
+const UNKNOWN_MAX: u64 = 1_000;
+
+/// Why the operator cannot go on.
+pub(crate) enum Outage {
+    Halted(Halt),
+    /// The node, or the whole cluster, has not served in time. The client last got `error`.
+    Unserved {
+        node: Option<ProcessId>,
+        error: String,
+    },
+}
+
+impl From<Halt> for Outage {
+    fn from(halt: Halt) -> Self {
+        Self::Halted(halt)
+    }
+}
+
+/// The result of one attempt: a value, or the error after which to try again.
+type Attempt<T> = Result<Result<T, String>, Outage>;
+
+/// A write of the operator that was acknowledged.
+struct Probe {
+    value: Bytes,
+    /// A read that finds the value, once a node has it.
+    read: Job,
+}
+
+/// Asks healthy nodes until they serve.
+pub(crate) struct Service<'r, 's> {
+    driver: &'r mut Driver<'s>,
+    server: Arc<ConnectedServer>,
+    /// The nodes that must serve.
+    nodes: Vec<ProcessId>,
+    /// The nodes to ask for a write. The one that has served last comes first.
+    candidates: Vec<ProcessId>,
+    /// How long each single thing may take.
+    patience: Span,
+    /// The time limit of the next task.
+    limit: Span,
+}
+
+impl<'r, 's> Service<'r, 's> {
+    pub(crate) fn new(driver: &'r mut Driver<'s>, nodes: Vec<ProcessId>, patience: Span) -> Self {
+        // A node that need not serve may still be the leader, and the only one that takes writes.
+        let others = driver.reachable().into_iter().filter(|node| !nodes.contains(node));
+        let candidates = nodes.iter().copied().chain(others).collect();
+        let limit = driver.election_timeout().max(Span::from_millis(500));
+        Self { server: driver.server(), driver, nodes, candidates, patience, limit }
+    }
+
+    /// Waits until the cluster takes a write, and every node answers.
+    pub(crate) fn await_all(&mut self) -> Result<(), Outage> {
+        if !self.driver.knowledge().is_set_up && self.server.offer.offers(ClientOperation::Setup) {
+            self.retry_on_any(|service, node| service.attempt(Job::Setup, node))?;
+        }
+        self.driver.knowledge().is_set_up = true;
+
+        let probe = self.write()?;
+        for node in self.nodes.clone() {
+            self.retry(Some(node), |service| service.ping(node, &probe))?;
+        }
+        Ok(())
+    }
+
+    /// Reads everything from one node. If replicas cannot be compared, also from each other one that serves
+    /// reads.
+    pub(crate) fn read_back(&mut self) -> Result<(), Outage> {
+        let first = self.retry_on_any(|service, node| Ok(service.read_all(node)?.map(|()| node)))?;
+        if self.server.offer.offers(ClientOperation::State) {
+            return self.compare_replicas();
+        }
+
+        for node in self.nodes.clone().into_iter().filter(|node| *node != first) {
+            self.read_all(node)?.ok();
+        }
+        Ok(())
+    }
+
+    fn compare_replicas(&mut self) -> Result<(), Outage> {
+        let nodes = self.nodes.clone();
+        let agreed = self.retry(None, |service| {
+            for node in nodes.iter().copied() {
+                service.retry(Some(node), |service| service.attempt(Job::State, node))?;
+            }
+            Ok(service
+                .driver
+                .sim
+                .observer()
+                .judge
+                .replicas_agree(&nodes)
+                .then_some(())
+                .ok_or_else(String::new))
+        });
+
+        if let Ok(()) | Err(Outage::Unserved { node: None, .. }) = agreed {
+            self.driver.direct(Directive::CompareReplicas(nodes));
+            return Ok(self.driver.check()?);
+        }
+        agreed
+    }
+
+    /// Makes attempts until one succeeds, with growing pauses. `node` is to blame if none does.
+    fn retry<T>(
+        &mut self,
+        node: Option<ProcessId>,
+        mut attempt: impl FnMut(&mut Self) -> Attempt<T>,
+    ) -> Result<T, Outage> {
+        let deadline = self.driver.sim.now().after(self.patience);
+        let mut pause = PAUSES.0;
+        loop {
+            let is_last = self.driver.sim.now() >= deadline;
+            match attempt(self)? {
+                Ok(value) => return Ok(value),
+                Err(error) if is_last => return Err(Outage::Unserved { node, error }),
+                Err(_) => self.driver.advance(pause)?,
+            }
+            pause = Span::from_nanos(pause.nanos() * 3 / 2).min(PAUSES.1);
+
+            // A supervisor starts a new member again if it has come too early.
+            for process in self.driver.knowledge().nodes(|standing| standing == Standing::Joining) {
+                if !self.driver.sim.is_up(process) {
+                    self.driver.inject(&Fault::Restart { process })?;
+                }
+            }
+        }
+    }
+
+    /// Makes attempts on each node in turn, until one succeeds.
+    fn retry_on_any<T>(
+        &mut self,
+        mut attempt: impl FnMut(&mut Self, ProcessId) -> Attempt<T>,
+    ) -> Result<T, Outage> {
+        self.retry(None, |service| {
+            let mut errors = Vec::new();
+            for node in service.candidates.clone() {
+                match attempt(service, node)? {
+                    Ok(value) => {
+                        service.candidates.sort_by_key(|other| *other != node);
+                        return Ok(Ok(value));
+                    }
+                    Err(error) => errors.push(error),
+                }
+            }
+
+            // The error of the leader is the one that the others do not have.
+            let rarest = errors.iter().min_by_key(|error| errors.iter().filter(|it| it == error).count());
+            Ok(Err(rarest.cloned().unwrap_or_default()))
+        })
+    }
+
+    fn ask(&mut self, job: Job, node: ProcessId) -> Result<Reply, Halt> {
+        let began = self.driver.sim.now();
+        let reply = self.driver.operate(Task { job, node, limit: self.limit })?;
+
+        // The operation may need more time than it got.
+        let has_timed_out =
+            reply.error().is_some() && self.driver.sim.now().since(began).times(2) > self.limit;
+        if has_timed_out && self.limit.times(8) < self.patience {
+            self.limit = Span::from_nanos(self.limit.nanos() * 3 / 2);
+        }
+        Ok(reply)
+    }
+
+    fn attempt(&mut self, job: Job, node: ProcessId) -> Attempt<Served> {
+        Ok(match self.ask(job, node)? {
+            Reply::Served(served) => Ok(served),
+            Reply::NoEffect(error) | Reply::Unconnected(error) | Reply::Unknown(error) => Err(error),
+        })
+    }
+
+    fn write(&mut self) -> Result<Probe, Outage> {
+        let is_log = self.server.offer.is_log();
+        let kind = if self.server.has_stale_reads { ReadKind::Local } else { ReadKind::Log };
+        let on_probe = |action, kind| on_key(PROBE_KEY.0, Some(PROBE_KEY.1.into()), action, kind);
+
+        self.retry_on_any(|service, node| {
+            service.driver.knowledge().probes += 1;
+            let value = Bytes(format!("probe.{};", service.driver.knowledge().probes).as_bytes().into());
+            let write = if is_log {
+                Job::Append(value.clone())
+            } else {
+                on_probe(Action::Put(value.clone()), ReadKind::Log)
+            };
+
+            Ok(service.attempt(write, node)?.map(|served| {
+                let positions = Vec::from_iter(served.position);
+                let read = if is_log {
+                    Job::Read { positions, is_complete: false }
+                } else {
+                    on_probe(Action::Get, kind)
+                };
+                Probe { value, read }
+            }))
+        })
+    }
+
+    /// Sees whether a node answers. One that leaves reads to the leader must answer what else it is asked.
+    fn ping(&mut self, node: ProcessId, probe: &Probe) -> Attempt<()> {
+        Ok(match self.ask(probe.read.clone(), node)? {
+            Reply::Served(_) => Ok(()),
+            Reply::NoEffect(_) if self.server.offer.offers(ClientOperation::State) => {
+                self.attempt(Job::State, node)?.map(drop)
+            }
+            Reply::NoEffect(_) if self.server.offer.offers(ClientOperation::Leader) => {
+                let reply =
+                    self.driver.poll(&[node], self.limit)?.remove(&node).unwrap_or_else(Reply::timeout);
+                reply.error().map_or(Ok(()), |error| Err(error.into()))
+            }
+            Reply::NoEffect(_) if self.driver.sim.is_up(node) => Ok(()),
+            Reply::NoEffect(error) | Reply::Unconnected(error) | Reply::Unknown(error) => Err(error),
+        })
+    }
+
+    /// Reads until the node answers. The attempt fails if it refuses, or fails and need not serve.
+    fn read(&mut self, job: &Job, node: ProcessId) -> Attempt<Served> {
+        self.retry(Some(node), |service| {
+            Ok(match service.ask(job.clone(), node)? {
+                Reply::Served(served) => Ok(Ok(served)),
+                Reply::Unconnected(error) | Reply::Unknown(error) if service.nodes.contains(&node) => {
+                    Err(error)
+                }
+                Reply::NoEffect(error) | Reply::Unconnected(error) | Reply::Unknown(error) => Ok(Err(error)),
+            })
+        })
+    }
+
+    /// Waits until a node shows a new write, and so all earlier ones.
+    fn await_caught_up(&mut self, node: ProcessId) -> Attempt<()> {
+        let mut probes = vec![self.write()?];
+        let mut attempts = 0;
+        self.retry(Some(node), |service| {
+            // A late write of an earlier probe may have replaced the value.
+            attempts += 1;
+            if attempts % 8 == 0 {
+                probes.push(service.write()?);
+            }
+
+            let behind = "its reads do not show the last write".to_string();
+            Ok(match service.read(&probes[0].read, node)?.map(|served| served.value()) {
+                Ok(Some(value)) if probes.iter().any(|probe| probe.value == value) => Ok(Ok(())),
+                Ok(_) if service.nodes.contains(&node) || attempts < 8 => Err(behind),
+                Ok(_) => Ok(Err(behind)),
+                Err(refusal) => Ok(Err(refusal)),
+            })
+        })
+    }
+
+    fn read_all(&mut self, node: ProcessId) -> Attempt<()> {
+        let is_log = self.server.offer.is_log();
+        if (is_log || self.server.has_stale_reads)
+            && let Err(refusal) = self.await_caught_up(node)?
+        {
+            return Ok(Err(refusal));
+        }
+
+        let reads = if is_log {
+            vec![Job::Read { positions: self.positions(), is_complete: true }]
+        } else {
+            let keys = self.driver.knowledge().keys.clone().into_iter();
+            keys.map(|(key, name)| on_key(key, name, Action::Get, ReadKind::Log)).collect()
+        };
+        for job in &reads {
+            if let Err(refusal) = self.read(job, node)? {
+                return Ok(Err(refusal));
+            }
+        }
+        Ok(Ok(()))
+    }
+
+    /// Returns the positions of all known entries, and those between them unless they are too many.
+    fn positions(&mut self) -> Vec<u64> {
+        let known = &self.driver.knowledge().positions;
+        match known.first().zip(known.last()) {
+            Some((first, last)) if last - first < known.len() as u64 + UNKNOWN_MAX => {
+                (*first..=*last).collect()
+            }
+            _ => known.iter().copied().collect(),
+        }
+    }
+}
+
+const fn on_key(key: u64, key_name: Option<Box<str>>, action: Action, read: ReadKind) -> Job {
+    Job::Key(Call { client: 0, number: 0, key, key_name, action, read })
+}
