@@ -76,6 +76,11 @@ impl Inspector<'_> {
             ("cut off from", node_list(&cuts)),
         ]);
 
+        if picture.mirror.is_opaque() {
+            // Nothing from the term to the configuration is known.
+            facts.drain(2..facts.len() - 2);
+            facts[0].0 = "state";
+        }
         self.facts(&facts)
     }
 
@@ -94,6 +99,10 @@ impl Inspector<'_> {
     /// Shows the last `count` entries of a log and whether each is durable, committed or applied.
     pub(super) fn log(self, node: ProcessId, count: u64) -> String {
         let picture = self.recording.picture(self.event);
+        if picture.mirror.is_opaque() {
+            return self.output(node, count);
+        }
+
         let node_state = &picture.mirror.nodes[node.index()];
         let first = node_state.log.base() + 1;
         let last = node_state.log.last_index();
@@ -128,6 +137,25 @@ impl Inspector<'_> {
             let _ = writeln!(out, "  {} earlier entries: `log {node} {}`", from - first, last - first + 1);
         }
         out
+    }
+
+    /// Shows the last `count` lines that a node has printed.
+    fn output(self, node: ProcessId, count: u64) -> String {
+        let last = self.recording.records(self.event).last().map_or(0, |(stamp, _)| stamp.number);
+        let lines =
+            self.recording.kept().printed_by(node, last).take(usize::try_from(count).unwrap_or(usize::MAX));
+        let mut rows: Vec<Vec<Cell>> = lines
+            .map(|(stamp, line)| {
+                vec![(DIM, time(stamp.at.nanos())), (PLAIN, crate::text::escaped(&line.text()))]
+            })
+            .collect();
+        rows.reverse();
+
+        if rows.is_empty() {
+            format!("  node {node} has printed nothing\n")
+        } else {
+            self.renderer.wrapped(&rows)
+        }
     }
 
     pub(super) fn disk(self, node: ProcessId, world: &World) -> String {

@@ -154,6 +154,10 @@ fn row(picture: &NodeStates, node: ProcessId) -> Vec<Cell> {
 
     let mut cells: Vec<Cell> = texts.into_iter().map(|text| (PLAIN, text)).collect();
     cells[1].0 = plain(mark);
+    if picture.mirror.is_opaque() {
+        // Only the node, its state and its links are known.
+        cells.drain(2..cells.len() - 1);
+    }
     cells
 }
 
@@ -178,6 +182,10 @@ impl Renderer {
         let nodes = 0..u16::try_from(now.mirror.nodes.len()).unwrap_or(u16::MAX);
         let mut rows: Vec<Vec<Cell>> =
             HEADINGS.map(|line| line.map(|word| (DIM, word.to_string())).into()).into();
+        if now.mirror.is_opaque() {
+            rows = vec![["node", "state", ""].map(|word| (DIM, word.to_string())).into()];
+        }
+
         let mut others = 0;
         let is_many = !all && nodes.len() > NODES_MAX;
 

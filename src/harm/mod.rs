@@ -100,6 +100,7 @@ pub fn is_worth_a_search(capsule: &Capsule) -> bool {
 fn is_about_safety(property: Property) -> bool {
     !matches!(property, Property::NoPanic | Property::Convergence | Property::Expectation)
         && !Property::SERVICE.contains(&property)
+        && !Property::OUTSIDE.contains(&property)
 }
 
 /// Searches for the harm of the rule that a capsule breaks, within a budget such as [`EVENTS_MAX`], and

@@ -2,7 +2,7 @@
 
 use crate::SIM_VERSION;
 use crate::execute::Outcome;
-use crate::record::{MESSAGE_KINDS, Note, ProgramNote, Record};
+use crate::record::{MESSAGE_KINDS, Note, ProgramNote, Recognition, Record};
 use crate::scenario::{Scenario, Seed};
 use serde_json::{Value, json};
 use sim_core::Span;
@@ -74,7 +74,7 @@ fn program_json(outcome: &Outcome) -> Value {
 
 /// Adds what was recognised in a whole program to the fields of a document.
 #[cfg(feature = "cli")]
-pub(crate) fn with_recognition(mut fields: Value, recognition: Option<&crate::record::Recognition>) -> Value {
+pub(crate) fn with_recognition(mut fields: Value, recognition: Option<&Recognition>) -> Value {
     if let Some(it) = recognition {
         let unchecked = it.unchecked.iter().flat_map(|(properties, because)| {
             properties.iter().map(move |property| json!({ "property": property, "because": because }))
@@ -97,6 +97,8 @@ fn service_json(outcome: &Outcome) -> Value {
         bytes += traffic.bytes;
     }
 
+    let if_visible =
+        |count: u64| (!outcome.recognition.as_ref().is_some_and(Recognition::is_opaque)).then_some(count);
     let if_called = |span: Span| (stats.calls > 0).then_some(span.nanos());
     json!({
         "calls": stats.calls,
@@ -105,8 +107,8 @@ fn service_json(outcome: &Outcome) -> Value {
         "without_service_total_ns": if_called(service.outages),
         "call_p50_ns": service.latencies.percentile(50).map(Span::nanos),
         "call_p99_ns": service.latencies.percentile(99).map(Span::nanos),
-        "elections": stats.elections,
-        "commits": stats.committed_at_end,
+        "elections": if_visible(stats.elections),
+        "commits": if_visible(stats.committed_at_end),
         "messages_per_1000_commits": (messages * 1_000).checked_div(stats.committed_at_end),
         "bytes_per_commit": bytes.checked_div(stats.committed_at_end),
     })

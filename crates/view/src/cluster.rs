@@ -3,7 +3,8 @@
 //! Unlike the checker's `ClusterState` it holds no logs, so it stays small in any run, and it
 //! keeps the term of a node that is down.
 
-use seaworthy_checker::record::{Note, Record, Role};
+use crate::program::recognition_in;
+use seaworthy_checker::record::{Note, Recognition, Record, Role};
 use sim_core::{Fault, ProcessId};
 use std::collections::BTreeSet;
 
@@ -21,6 +22,8 @@ pub enum Standing {
     PreCandidate,
     /// Follower.
     Follower,
+    /// Running, in a role that no record shows.
+    Up,
     /// Paused.
     Paused,
     /// Crashed or shut down.
@@ -35,6 +38,7 @@ impl Standing {
             Self::Candidate => Role::Candidate.letter(),
             Self::PreCandidate => Role::PreCandidate.letter(),
             Self::Follower => Role::Follower.letter(),
+            Self::Up => 'U',
             Self::Paused => 'Z',
             Self::Down => 'X',
         }
@@ -48,6 +52,7 @@ impl Standing {
             Self::Candidate => Role::Candidate.name(),
             Self::PreCandidate => "pre-candidate",
             Self::Follower => Role::Follower.name(),
+            Self::Up => "up",
             Self::Paused => "paused",
             Self::Down => "down",
         }
@@ -74,8 +79,18 @@ pub struct Mark {
     /// The state.
     pub standing: Standing,
     pub(crate) term: u64,
+    /// Whether the node shows no role and no term.
+    pub(crate) is_opaque: bool,
     /// The nodes that it can reach.
     pub reach: Reach,
+}
+
+impl Mark {
+    /// Returns the letter, and the term if it is known.
+    pub(crate) fn badge(self) -> String {
+        let letter = self.standing.letter();
+        if self.is_opaque { letter.to_string() } else { format!("{letter}{}", self.term) }
+    }
 }
 
 #[derive(Clone, Debug, Default)]
@@ -96,12 +111,13 @@ struct Node {
 pub struct Cluster {
     nodes: Vec<Node>,
     cuts: BTreeSet<(ProcessId, ProcessId)>,
+    is_opaque: bool,
 }
 
 impl Cluster {
     /// Returns a cluster before its first record.
     pub fn new(nodes: u16) -> Self {
-        Self { nodes: vec![Node::default(); usize::from(nodes)], cuts: BTreeSet::new() }
+        Self { nodes: vec![Node::default(); usize::from(nodes)], cuts: BTreeSet::new(), is_opaque: false }
     }
 
     /// Returns the mark of a process.
@@ -111,6 +127,7 @@ impl Cluster {
             _ if !node.started => Standing::Absent,
             _ if !node.up => Standing::Down,
             _ if node.paused => Standing::Paused,
+            _ if self.is_opaque => Standing::Up,
             Some(Role::Leader) => Standing::Leader,
             Some(Role::Candidate) => Standing::Candidate,
             Some(Role::PreCandidate) => Standing::PreCandidate,
@@ -125,7 +142,7 @@ impl Cluster {
             None => Reach::Everybody,
         };
 
-        Mark { standing, term: node.term, reach }
+        Mark { standing, term: node.term, is_opaque: self.is_opaque, reach }
     }
 
     pub(crate) fn marks(&self) -> impl Iterator<Item = Mark> {
@@ -135,6 +152,7 @@ impl Cluster {
 
     /// Updates the state with a record.
     pub fn apply(&mut self, record: &Record) {
+        self.is_opaque |= recognition_in(record).is_some_and(Recognition::is_opaque);
         if let Record::Injected { fault } = record {
             return self.inject(fault);
         }

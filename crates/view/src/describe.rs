@@ -4,6 +4,7 @@ use crate::commands::Command;
 use crate::notes::{NOTHING, persisted};
 use crate::past::Past;
 use crate::phrase::Phrase;
+use crate::program::clients::Exchanges;
 use crate::selection::is_stall;
 use seaworthy_checker::record::timers::{APPLY, BATCH, ELECTION, HEARTBEAT, WAKE};
 use seaworthy_checker::record::wording::{Fields, Tense, death_phrase, named_kind, named_processes};
@@ -34,11 +35,14 @@ pub(super) struct Words {
     pub(super) owns_timers: bool,
     /// See [`Records::has_inferred_records`](crate::Records::has_inferred_records).
     pub(super) has_inferred_records: bool,
+    /// See [`Records::is_opaque`](crate::Records::is_opaque).
+    pub(super) is_opaque: bool,
     /// See [`Records::shows_disks`](crate::Records::shows_disks).
     pub(super) shows_disks: bool,
     /// See [`past_leaders`](crate::program::past_leaders).
     pub(super) past_leaders: BTreeSet<u64>,
     pub(super) kills: crate::kills::Kills,
+    pub(super) exchanges: Exchanges,
     /// The commands in words, by their hashes.
     commands: BTreeMap<Hash64, String>,
     /// The heartbeats that were not delivered. The record of a loss has only the id of its message.
@@ -63,9 +67,11 @@ impl Words {
             ascii,
             owns_timers: false,
             has_inferred_records: false,
+            is_opaque: false,
             shows_disks: true,
             past_leaders: BTreeSet::new(),
             kills: crate::kills::Kills::default(),
+            exchanges: Exchanges::default(),
             commands: BTreeMap::new(),
             heartbeats: BTreeSet::new(),
             segments: BTreeMap::new(),

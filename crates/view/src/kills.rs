@@ -1,6 +1,7 @@
-//! Tells kills from crashes. Both end with the same record, and differ in the fault before it.
+//! Tells kills and exits from crashes. All end with the same record, and differ in those before it.
 
-use seaworthy_checker::record::Record;
+use crate::program::note_in;
+use seaworthy_checker::record::{ProgramNote, Record, Site, StallKind};
 use sim_core::{Fault, ProcessId, Stamp};
 use std::collections::BTreeSet;
 
@@ -11,6 +12,11 @@ pub(crate) struct Kills {
     announced: BTreeSet<ProcessId>,
     /// The numbers of the records at which a process is killed.
     records: BTreeSet<u64>,
+    /// The stalls in progress that end with a kill.
+    stalls: Vec<(ProcessId, Site)>,
+    /// The processes that have noted an exit, and the records at which they end.
+    exiting: BTreeSet<ProcessId>,
+    exits: BTreeSet<u64>,
 }
 
 impl Kills {
@@ -23,12 +29,35 @@ impl Kills {
     }
 
     fn learn(&mut self, stamp: Stamp, record: &Record) {
+        match note_in(record) {
+            Some((node, ProgramNote::Stalled(stall))) if stall.kind == StallKind::Kill => {
+                self.stalls.push((node, stall.site.clone()))
+            }
+            Some((node, ProgramNote::Continued(site))) => {
+                self.stalls.retain(|(its, at)| (*its, at) != (node, site))
+            }
+            Some((node, ProgramNote::Exited(_))) => {
+                self.exiting.insert(node);
+            }
+            _ => {}
+        }
+
         match record {
             Record::Injected { fault: Fault::Kill { process } } => {
                 self.announced.insert(*process);
             }
             Record::Injected { fault: Fault::Crash { process } } | Record::Booted { process, .. } => {
                 self.announced.remove(process);
+                self.stalls.retain(|(node, _)| node != process);
+            }
+
+            Record::Crashed { process, .. } if self.exiting.remove(process) => {
+                self.exits.insert(stamp.number);
+            }
+            Record::Crashed { process, operation: None, .. }
+                if self.stalls.iter().any(|(node, _)| node == process) =>
+            {
+                self.records.insert(stamp.number);
             }
             Record::Crashed { process, .. } if self.announced.contains(process) => {
                 self.records.insert(stamp.number);
@@ -41,12 +70,22 @@ impl Kills {
         self.records.len() as u64
     }
 
+    pub(crate) fn is_exit(&self, stamp: Stamp) -> bool {
+        self.exits.contains(&stamp.number)
+    }
+
     pub(crate) fn has(&self, stamp: Stamp) -> bool {
         self.records.contains(&stamp.number)
     }
 
     /// Returns what happens to a process at the record of its end.
     pub(crate) fn verb(&self, stamp: Stamp) -> &'static str {
-        if self.has(stamp) { "is killed" } else { "crashes" }
+        if self.has(stamp) {
+            "is killed"
+        } else if self.is_exit(stamp) {
+            "exits"
+        } else {
+            "crashes"
+        }
     }
 }

@@ -132,7 +132,7 @@ impl Words {
             Note::Submitted { number, .. } => format!("submits call {number}"),
             Note::Call(call) => format!("starts call {}: {}", call.number, call.describe(self.ascii)),
             Note::Return(back) => {
-                format!("ends call {}: it {}", back.number, back.outcome.describe(self.ascii))
+                format!("ends call {}: it {}", back.number, self.result(back))
             }
         };
 

@@ -3,6 +3,7 @@
 use crate::cluster::Cluster;
 use crate::describe::Words;
 use crate::past::Past;
+use crate::program::clients::Exchanges;
 use crate::program::{note_in, past_leaders};
 use seaworthy_checker::cluster_state::{ClusterState, DiskState};
 use seaworthy_checker::record::{Directive, Note, ProgramNote, Record};
@@ -113,6 +114,7 @@ impl<'a> Records<'a> {
     pub(crate) fn words(&self, full: bool, ascii: bool) -> Words {
         let mut words = Words::new(self.nodes, full, ascii);
         words.shows_disks = self.shows_disks();
+        words.is_opaque = self.is_opaque();
         words.has_inferred_records = self.has_inferred_records();
         // Records do not declare this ability. All nodes with inferred records have it.
         words.owns_timers = words.has_inferred_records;
@@ -121,6 +123,7 @@ impl<'a> Records<'a> {
             words.past_leaders = past_leaders(self.lines);
         }
         words.kills = crate::kills::Kills::among(self.lines);
+        words.exchanges = Exchanges::among(self.lines, &words);
         words.learn_commands(self.past, self.lines);
         words
     }

@@ -25,13 +25,16 @@ struct Leadership {
 
 impl Records<'_> {
     /// Returns a summary of the run in two lines: its leaders, and its numbers of commits, calls, crashes,
-    /// stalls and messages.
+    /// stalls and messages. Opaque servers have only the second line.
     #[must_use]
     pub fn summary(self) -> String {
         let counted = match self.dropped() {
             last if last.number > 0 => format!("after {}: ", time(last.at.nanos())),
             _ => String::new(),
         };
+        if self.is_opaque() {
+            return format!("{counted}{}\n", counts(self));
+        }
         format!("{counted}{}\n{counted}{}\n", leaders(self), counts(self))
     }
 }
@@ -140,14 +143,15 @@ fn counts(run: Records<'_>) -> String {
     let mut lost = 0;
     let mut stalls = 0;
 
-    for (_, record) in run.lines {
+    let ends = crate::kills::Kills::among(run.lines);
+    for (stamp, record) in run.lines {
         match record {
             Record::Noted { note: Note::Commit { index }, .. } => commit = commit.max(*index),
             Record::Noted { note: Note::Call(_), .. } => calls += 1,
             Record::Noted { note: Note::Return(back), .. } => {
                 served += u64::from(!matches!(back.outcome, Outcome::Refused | Outcome::Unknown));
             }
-            Record::Crashed { .. } | Record::Panicked { .. } => crashes += 1,
+            Record::Crashed { .. } | Record::Panicked { .. } => crashes += u64::from(!ends.is_exit(*stamp)),
             record if is_stall(record) => stalls += 1,
             Record::Sent { .. } => sent += 1,
             Record::Dropped { id, .. } if id.copy == 0 => lost += 1,
@@ -155,14 +159,21 @@ fn counts(run: Records<'_>) -> String {
         }
     }
 
-    let kills = crate::kills::Kills::among(run.lines).count();
+    let kills = ends.count();
     crashes -= kills;
+    if run.is_opaque() {
+        let exchanges = run.words(false, false).exchanges.all;
+        calls = exchanges.len() as u64;
+        served = exchanges.iter().filter(|call| call.is_served).count() as u64;
+    }
 
     let parts = [
-        Some(if commit == 0 {
-            "nothing committed".to_string()
-        } else {
-            format!("committed up to index {commit}")
+        (!run.is_opaque()).then(|| {
+            if commit == 0 {
+                "nothing committed".to_string()
+            } else {
+                format!("committed up to index {commit}")
+            }
         }),
         (calls > 0).then(|| format!("{}, {served} served", many(calls, "client call"))),
         (crashes > 0).then(|| format!("{crashes} {}", if crashes == 1 { "crash" } else { "crashes" })),

@@ -155,13 +155,14 @@ impl Pen {
     pub(super) fn bottom(&mut self) {
         self.rule(2);
 
+        let has_terms = !self.seen.contains(&Standing::Up);
         let mut legend: Vec<String> = Vec::new();
         for standing in core::mem::take(&mut self.seen) {
             if standing != Standing::Absent {
                 legend.push(format!("{} {}", standing.letter(), standing.name()));
             }
         }
-        if !legend.is_empty() {
+        if !legend.is_empty() && has_terms {
             legend.push("the number is the term".to_string());
         }
 
@@ -361,9 +362,8 @@ impl Pen {
             | Standing::Candidate
             | Standing::PreCandidate
             | Standing::Follower
-            | Standing::Paused => {
-                let _ = write!(badge, "{}", mark.term);
-            }
+            | Standing::Up
+            | Standing::Paused => badge = mark.badge(),
         }
         if mark.reach != Reach::Everybody {
             self.reached.insert(mark.reach);
@@ -434,7 +434,7 @@ pub fn style_of(mark: Mark, acts: bool) -> Style {
         Standing::Absent => PLAIN,
         Standing::Leader => white_on(25),
         Standing::Candidate | Standing::PreCandidate => white_on(130),
-        Standing::Follower | Standing::Paused => white_on(241),
+        Standing::Follower | Standing::Up | Standing::Paused => white_on(241),
         Standing::Down => white_on(124),
     };
     if acts { style.bold() } else { style }

@@ -95,6 +95,7 @@ impl Hash for Linearizability {
             is_opaque: _,
         } = self;
         (positions, commands, local_readers, invalid_history, order, backup).hash(state);
+
         let operations = history.operations();
         for linear::Operation { process, key, action, call: _, end, outcome } in operations {
             let calls_before =

@@ -85,7 +85,7 @@ impl Facts {
             Self::WatchGap { stream, first, second, skipped } => format!(
                 "{node} sent {} to a watch that had only reached {}{}",
                 second.entry(*stream), first.entry(*stream),
-                skipped.as_ref().map(|it| format!(", and skipped {}", it.entry(*stream))).unwrap_or_default()),
+                String::from_iter(skipped.iter().map(|it| format!(", and skipped {}", it.entry(*stream))))),
             Self::QuietReplicasDiffer { state, other, other_state, .. } => format!(
                 "the states of {node} and node {other} still differ in the quiet cluster, first here:\n\
                  {node}: {}\nnode {other}: {}",
@@ -96,7 +96,7 @@ impl Facts {
             Self::NoService { within, error } =>
                 format!("after healing, {node} did not serve within {}{}", duration(*within), last(error)),
             Self::NotRestarted { within, error } =>
-                format!("{node} was restarted, but did not serve within {}{}", duration(*within), last(error)),
+                format!("{node} restarted, but did not serve within {}{}", duration(*within), last(error)),
             Self::ClientAssertion { name, details } =>
                 format!("the assertion \"{name}\" failed{}", last(details)),
             _ => unreachable!("`sentence` words the other rules"),

@@ -353,8 +353,13 @@ impl<W: Write> ChromeWriter<W> {
             Reach::Partly => ", some links cut",
             Reach::Isolated => ", cut off",
         };
-        let name = format!("{} in term {}{cut}", was.standing.name(), was.term);
         let length = Micros(at.since(since).nanos());
+        if was.is_opaque {
+            let name = format!("{}{cut}", was.standing.name());
+            return self.event('X', u32::from(node.0), since, &name, format_args!("\"dur\":{length}"));
+        }
+
+        let name = format!("{} in term {}{cut}", was.standing.name(), was.term);
         let term = was.term;
         self.event(
             'X',

@@ -245,7 +245,7 @@ impl Canvas {
                 self.text("role soft", right, y + 17, mark.standing.name());
             }
             Standing::Absent => self.text("role soft", right, y + 17, "absent"),
-            Standing::Candidate | Standing::PreCandidate | Standing::Follower => {}
+            Standing::Candidate | Standing::PreCandidate | Standing::Follower | Standing::Up => {}
         }
     }
 

@@ -6,8 +6,9 @@ use super::loops::Loop;
 use super::obstacles::FailedWait;
 use super::progress::Progress;
 use super::sentences::{Sentence, sentences};
-use super::{Evidence, ExplainOptions};
+use super::{Evidence, ExplainOptions, opaque};
 use crate::likelihood::{PointOfNoReturn, course};
+use crate::program::NOT_CHECKED;
 use crate::records::Records;
 use seaworthy_checker::record::Record;
 use seaworthy_checker::violation::Violation;
@@ -44,6 +45,9 @@ pub(crate) struct Finding {
 
 impl Account {
     pub(crate) fn of(run: Records<'_>, violation: Option<&Violation>, options: ExplainOptions<'_>) -> Self {
+        let seen = violation.map(|violation| opaque::as_seen(run, violation));
+        let violation = seen.as_ref();
+
         let last = violation.map_or(u64::MAX, |violation| last_record(run, violation));
         let (words, mut sentences) = sentences(run, last, options.is_verbose);
         let counted = violation.and_then(|violation| QuorumMessages::of(run, violation));
@@ -64,9 +68,10 @@ impl Account {
         sentences.retain(Sentence::is_shown);
 
         let waited = violation.filter(|it| it.property.needs_live_end() || it.is_failed_step());
-        let repeated = waited.and_then(|violation| Loop::find(&sentences, violation.at));
+        let visible = waited.filter(|_| !run.is_opaque());
+        let repeated = visible.and_then(|violation| Loop::find(&sentences, violation.at));
         let wait =
-            waited.map(|violation| FailedWait::of(run, violation, repeated.as_ref())).unwrap_or_default();
+            visible.map(|violation| FailedWait::of(run, violation, repeated.as_ref())).unwrap_or_default();
         decide(&mut sentences, wait.refusals.iter().copied());
         let progress = waited.map(|violation| Progress::of(run, violation)).unwrap_or_default();
         let heading = repeated.as_ref().map(|repeated| progress.heading(repeated.second_half));
@@ -96,7 +101,9 @@ impl Account {
         let used: usize = others.iter().flatten().map(|line| rows(line, 0, 4)).sum();
         let room = if options.is_verbose { ROWS_VERBOSE } else { ROWS }.saturating_sub(used);
         let listing = Listing { words: &words, sentences: &sentences, repeated: repeated.as_ref(), heading };
-        let (caveats, events) = listing.choose(run.dropped(), room, options.is_minimal);
+        let (mut caveats, events) = listing.choose(run.dropped(), room, options.is_minimal);
+        caveats.extend(run.is_opaque().then(|| format!("{NOT_CHECKED}.")));
+
         // The evidence of a program takes no room from its events.
         if let Some((finding, evidence)) = finding.as_mut().zip(evidence.as_ref()) {
             finding.stack = evidence.stack();

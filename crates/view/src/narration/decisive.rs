@@ -56,6 +56,10 @@ pub(super) fn records(
     violation: &Violation,
     counted: Option<&QuorumMessages>,
 ) -> BTreeSet<u64> {
+    if run.is_opaque() {
+        return super::opaque::decisive(run, violation);
+    }
+
     let named = NamedInFacts::by(violation);
     let calls = violation.conflicting_calls();
     let is_about_votes = matches!(violation.property, Property::ElectionSafety | Property::DurableVote);

@@ -7,7 +7,7 @@ use crate::describe::many;
 use crate::program::files::{LossyCrash, failures};
 use crate::program::goroutines::Goroutines;
 use crate::program::stalls::{self, Stalled};
-use crate::program::{clipped, note_in, past_leaders, stack};
+use crate::program::{clipped, note_in, output, past_leaders, stack};
 use crate::records::Records;
 use core::cmp::Reverse;
 use seaworthy_checker::record::wording::joined;
@@ -40,6 +40,7 @@ pub(crate) struct Evidence<'a> {
     pub(crate) stalls: Vec<(Stalled, Vec<u64>)>,
     /// The number of the others.
     other_stalls: usize,
+    drags: Vec<Stalled>,
 }
 
 impl<'a> Evidence<'a> {
@@ -54,11 +55,14 @@ impl<'a> Evidence<'a> {
             !matches!(run.up_to(*number).last(), Some((_, Record::Marked { .. } | Record::Captioned { .. })))
         };
         let with_spanned = |stall: Stalled| {
-            let spanned = decisive.iter().copied().filter(|it| stall.spans(*it)).filter(is_event).collect();
+            let spans =
+                |record: &u64| stall.spans(*record) || (run.is_opaque() && stall.crash() == Some(*record));
+            let spanned = decisive.iter().copied().filter(spans).filter(is_event).collect();
             (stall, spanned)
         };
-        let mut stalls: Vec<(Stalled, Vec<u64>)> =
-            stalls::all(run.up_to(violation.record)).into_iter().map(with_spanned).collect();
+        let (drags, others): (Vec<_>, Vec<_>) =
+            stalls::all(run.up_to(violation.record)).into_iter().partition(Stalled::is_drag);
+        let mut stalls: Vec<(Stalled, Vec<u64>)> = others.into_iter().map(with_spanned).collect();
 
         let count = stalls.len();
         if count > STALLS_MAX {
@@ -75,7 +79,14 @@ impl<'a> Evidence<'a> {
         stalls.truncate(if options.is_minimal { STALLS_MINIMAL_MAX } else { STALLS_MAX });
         stalls.sort_by_key(|(stall, _)| stall.begin.number);
 
-        Self { run, violation, is_verbose: options.is_verbose, other_stalls: count - stalls.len(), stalls }
+        Self {
+            run,
+            violation,
+            is_verbose: options.is_verbose,
+            other_stalls: count - stalls.len(),
+            stalls,
+            drags,
+        }
     }
 
     /// Returns the evidence of a program for a view that lists no events.
@@ -118,6 +129,8 @@ impl<'a> Evidence<'a> {
             count => Some(format!("The run has {}.", many(count, "other stall"))),
         });
 
+        lines.extend(stalls::drag_lines(&self.drags, &number));
+
         let records = self.run.up_to(self.violation.record);
         let failures = failures(self.violation, records);
         lines.extend((!failures.is_empty()).then(|| "File operations that failed:".to_string()));
@@ -156,6 +169,11 @@ impl<'a> Evidence<'a> {
     /// Returns the last lines that the node of the violation has printed, or all nodes. Lines that differ
     /// only in their numbers are counted.
     fn printed(&self) -> Vec<String> {
+        if self.run.is_opaque() && !self.is_verbose {
+            let lane = |node| output::lane(self.run, node, self.violation.record);
+            return ProcessId::all(self.run.nodes).flat_map(lane).collect();
+        }
+
         // A verbose explanation has them among its events, and a history is checked long after its calls.
         if self.is_verbose || self.violation.property == Property::Linearizability {
             return Vec::new();
@@ -192,6 +210,13 @@ impl<'a> Evidence<'a> {
     fn stuck_nodes(&self) -> Vec<Goroutines<'a>> {
         let mut nodes = Goroutines::at_end(self.run);
         if self.is_verbose || nodes.is_empty() {
+            return nodes;
+        }
+
+        if self.run.is_opaque() {
+            // Nothing shows which of the many goroutines of a server should not wait.
+            nodes.retain(|it| self.violation.property == Property::Convergence && !it.blocked().is_empty());
+            nodes.truncate(NODES_MAX);
             return nodes;
         }
 

@@ -3,7 +3,7 @@
 //! `account.rs` collects the parts, for a terminal and for the HTML report. `sentences.rs` words the events
 //! and `brief.rs` shortens them. `decisive.rs` finds those that are always listed, and `listing.rs` fills the
 //! rest of a screen. `loops.rs` and `obstacles.rs` say why a cluster is stuck. `evidence.rs` adds what only a
-//! whole program shows.
+//! whole program shows, and `opaque.rs` has the events of servers that only clients see.
 
 mod account;
 mod brief;
@@ -12,6 +12,7 @@ mod evidence;
 mod listing;
 mod loops;
 mod obstacles;
+mod opaque;
 mod progress;
 mod requests;
 mod sentences;

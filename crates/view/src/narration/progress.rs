@@ -2,7 +2,7 @@
 
 use crate::describe::many;
 use crate::records::Records;
-use seaworthy_checker::record::{Hash64, Note, Outcome, Record};
+use seaworthy_checker::record::{Answer, ClientNote, Hash64, Note, Outcome, Record};
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_text::time;
 use sim_core::Stamp;
@@ -27,6 +27,13 @@ impl Progress {
 
         for (stamp, record) in run.up_to(violation.record) {
             let Record::Noted { note, .. } = record else { continue };
+            if let Some((_, ClientNote::Answer(Answer::Appended(_) | Answer::Entries(_)))) =
+                ClientNote::of(record)
+            {
+                progress.completed += 1;
+                progress.last_result = Some(*stamp);
+            }
+
             match note {
                 Note::Call(_) => progress.has_calls = true,
                 Note::Return(back) if !matches!(back.outcome, Outcome::Refused | Outcome::Unknown) => {

@@ -67,7 +67,7 @@ pub(super) struct Sentence {
     pub(super) actor: Option<ProcessId>,
     pub(super) phrases: Vec<Phrase>,
     /// Whether it is worth showing without an effect.
-    stands: bool,
+    pub(super) stands: bool,
     pub(super) cause: Cause,
     /// The kind of the mark that the head quotes, if any.
     pub(super) mark: Option<MarkKind>,
@@ -87,6 +87,10 @@ pub(super) struct Sentence {
 /// Describes all records up to this one briefly, without what programs print and do with files unless
 /// `has_output`.
 pub(super) fn sentences(run: Records<'_>, last: u64, has_output: bool) -> (Words, Vec<Sentence>) {
+    if run.is_opaque() {
+        return super::opaque::sentences(run, last, has_output);
+    }
+
     let mut words = run.words(false, false);
     let mut sentences: Vec<Sentence> = Vec::new();
     let mut votes = Votes::new(run);

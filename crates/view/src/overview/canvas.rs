@@ -170,7 +170,7 @@ impl<'a> Canvas<'a> {
             Standing::Absent => (PLAIN, String::new()),
             Standing::Down if is_same => (PLAIN, String::new()),
             Standing::Down => (style_of(mark, true), mark.standing.letter().to_string()),
-            standing if !is_same => (style_of(mark, true), format!("{}{}", standing.letter(), mark.term)),
+            _ if !is_same => (style_of(mark, true), mark.badge()),
             standing => {
                 (PLAIN.fg_color(colour), self.line(standing == Standing::Leader, is_cut_off).to_string())
             }
@@ -193,7 +193,7 @@ impl<'a> Canvas<'a> {
         let standings: BTreeSet<Standing> = all().map(|(mark, _)| mark.standing).collect();
         let standings = standings.into_iter().filter(|standing| *standing != Standing::Absent);
         let mut legend: Vec<String> = standings.map(|it| format!("{} {}", it.letter(), it.name())).collect();
-        if !legend.is_empty() {
+        if !legend.is_empty() && !self.words.is_opaque {
             legend.push("the number is the term".to_string());
         }
         if all().any(|(_, is_cut_off)| *is_cut_off) {

@@ -25,8 +25,9 @@ pub(super) fn add(rows: &mut Vec<Row>, lines: &[(Stamp, Record)], words: &Words)
         _ => arrival(record, words).unwrap_or_else(|| words.sentence(*stamp, record)),
     };
 
-    // A failed step, or a check of the whole run, does not follow from the last events.
-    if record.process().is_some() {
+    // A failed step, or a check of the whole run, does not follow from the last events. Those of an opaque
+    // server are only bytes.
+    if record.process().is_some() && !words.is_opaque {
         let (events, _) = last_of(lines, EVENTS, |_| true);
         let notes: Vec<Vec<usize>> = events.iter().map(|event| notes(event, rows, lines)).collect();
         rows.retain(|row| !notes.iter().flatten().any(|at| *at == row.position));

@@ -71,7 +71,8 @@ const STALLS_MAX: usize = 6;
 /// Makes stalls major, and adds rows for their ends. If there are many, takes only those that end at the
 /// violation.
 fn stress_stalls(rows: &mut Vec<Row>, lines: &[(Stamp, Record)], words: &Words, is_violated: bool) {
-    let stalls = stalls::all(lines);
+    let mut stalls = stalls::all(lines);
+    stalls.retain(|stall| !stall.is_drag());
     let last = lines.last().filter(|_| is_violated);
 
     for stall in &stalls {
@@ -159,7 +160,8 @@ impl RowCollector<'_> {
                 && self
                     .faults_of_step(position)
                     .any(|fault| Class::of_fault(fault) != Class::SchedulingFault);
-            let rank = if is_fault { Rank::Major } else { rank };
+            let rank =
+                if is_fault || self.words.exchanges.at(stamp.number).is_some() { Rank::Major } else { rank };
             self.rows.push(Row { position, at: stamp.at, what, rank, count: 1, is_violation: false });
         }
 
@@ -232,6 +234,7 @@ impl RowCollector<'_> {
             Record::Booted { life: 1, .. } => ["starts", "start"],
             Record::Booted { .. } => RESTARTS,
             Record::Crashed { .. } if self.words.kills.has(stamp) => ["is killed", "are killed"],
+            Record::Crashed { .. } if self.words.kills.is_exit(stamp) => ["exits", "exit"],
             Record::Crashed { synced_lost: 0, .. } => CRASHES,
             Record::Paused { .. } => ["is paused", "are paused"],
             Record::Resumed { .. } => ["resumes", "resume"],
@@ -305,6 +308,16 @@ impl RowCollector<'_> {
     fn note(&mut self, position: usize, node: ProcessId, note: &Note) -> Option<RowContent> {
         let (stamp, record) = &self.lines[position];
         let plain = |words: &Words| Some(RowContent::Text(words.sentence(*stamp, record)));
+
+        if let Some(call) = self.words.exchanges.at(stamp.number) {
+            // The last record may be the violation.
+            let is_named = self.calls.remove(&node).is_some() || call.is_administrative;
+            return Some(if is_named || position + 1 == self.lines.len() {
+                RowContent::Text(format!("{}: {} {}", self.words.name(node), call.operation(), call.result()))
+            } else {
+                RowContent::Calls { served: call.is_served.into(), failed: (!call.is_served).into() }
+            });
+        }
 
         match note {
             Note::Return(back) => {

@@ -1,6 +1,6 @@
 //! The rows of an overview: what they say, and which of them merge.
 
-use crate::describe::Words;
+use crate::describe::{Words, many};
 use crate::phrase::spell_commands;
 use crate::selection::Rank;
 use seaworthy_checker::record::Hash64;
@@ -28,6 +28,11 @@ pub(super) enum RowContent {
         nodes: Vec<ProcessId>,
         count: u64,
         term: u64,
+    },
+    /// Calls to opaque servers end.
+    Calls {
+        served: u64,
+        failed: u64,
     },
     /// A node is the first to commit these indexes. `commands` is empty if they are many or unknown.
     Commits {
@@ -115,6 +120,9 @@ impl Row {
                 let commands = few(commands.iter().chain(more).map(|command| are_known.then_some(*command)));
                 RowContent::Commits { node: *node, first: *first, last: *last, commands }
             }
+            (RowContent::Calls { served, failed }, RowContent::Calls { served: more, failed: others }) => {
+                RowContent::Calls { served: served + more, failed: failed + others }
+            }
             _ => return None,
         };
 
@@ -128,6 +136,12 @@ impl Row {
         };
         match &self.what {
             RowContent::Text(text) => text.clone(),
+            RowContent::Calls { served, failed: 0 } => format!("{} served", many(*served, "call")),
+            RowContent::Calls { served: 0, failed } => format!("{} without a result", many(*failed, "call")),
+            RowContent::Calls { served, failed } => {
+                format!("{} served, {failed} without a result", many(*served, "call"))
+            }
+
             RowContent::Nodes(nodes, verb) => subject(nodes, *verb),
             RowContent::Elections { nodes, count: 0, .. } => {
                 format!("{} for pre-votes", subject(nodes, ["asks", "ask"]))

@@ -1,7 +1,7 @@
 //! Client calls: their start, end, and effect.
 
 use super::data::{index_or_none, number, process};
-use seaworthy_checker::record::{Effect, Hash64, Note, Outcome, Record};
+use seaworthy_checker::record::{Answer, ClientNote, Effect, Hash64, Note, Outcome, Record};
 use sim_core::ProcessId;
 use std::collections::BTreeMap;
 
@@ -18,29 +18,34 @@ impl Calls {
     pub(super) fn take(&mut self, at: usize, record: &Record) {
         let Record::Noted { process: client, note } = record else { return };
 
-        match note {
-            Note::Call(_) => {
+        match (note, ClientNote::of(record)) {
+            (Note::Call(_), _) | (_, Some((_, ClientNote::Request(_)))) => {
                 self.open.insert(*client, self.rows.len());
                 self.rows.extend([process(*client), index_or_none(Some(at)), -1, -1, 0]);
             }
-            Note::Submitted { command, .. } => {
+            (Note::Return(back), _) => {
+                self.end(*client, at, !matches!(back.outcome, Outcome::Unknown | Outcome::Refused))
+            }
+            (_, Some((_, ClientNote::Answer(answer)))) => self.end(*client, at, *answer != Answer::Unknown),
+
+            (Note::Submitted { command, .. }, _) => {
                 if let Some(row) = self.open.get(client) {
                     self.commands.insert(*command, *row);
                 }
             }
-            Note::Return(back) => {
-                if let Some(row) = self.open.remove(client) {
-                    self.rows[row + 2] = number(at as u64);
-                    self.rows[row + 4] =
-                        (!matches!(back.outcome, Outcome::Unknown | Outcome::Refused)).into();
-                }
-            }
-            Note::Apply { command, effect: Effect::Done, .. } => {
+            (Note::Apply { command, effect: Effect::Done, .. }, _) => {
                 if let Some(row) = self.commands.remove(command) {
                     self.rows[row + 3] = number(at as u64);
                 }
             }
             _ => {}
+        }
+    }
+
+    fn end(&mut self, client: ProcessId, at: usize, has_result: bool) {
+        if let Some(row) = self.open.remove(&client) {
+            self.rows[row + 2] = number(at as u64);
+            self.rows[row + 4] = has_result.into();
         }
     }
 }

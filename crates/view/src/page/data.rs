@@ -13,13 +13,16 @@ use super::messages::Messages;
 use super::programs::Program;
 use super::states::States;
 use super::timers;
+use crate::describe::Words;
 use crate::marks::begins_check;
+use crate::program::{clipped, note_in};
 use crate::records::Records;
 use crate::selection::is_timer_of_node;
 use indexmap::IndexSet;
-use seaworthy_checker::record::{MESSAGE_KINDS, Note, Record};
+use seaworthy_checker::record::{LogLine, MESSAGE_KINDS, Note, ProgramNote, Record};
+use seaworthy_text::escaped;
 use serde::Serialize;
-use sim_core::ProcessId;
+use sim_core::{ProcessId, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The largest integer that a browser represents exactly.
@@ -157,12 +160,7 @@ impl<'a> Data<'a> {
             let is_message = messages.take(index, record, &words, &mut texts);
             let text =
                 if is_message { -1 } else { texts.index_of(words.phrase(*stamp, record).spell(&words)) };
-            let short = match record {
-                Record::Noted { note: Note::Call(call), .. } => Some(call.describe(false)),
-                Record::Noted { note: Note::Return(back), .. } => Some(back.outcome.describe(false)),
-                _ => None,
-            };
-            texts.shorten(text, short);
+            texts.shorten(text, short_form(*stamp, record, &words));
             records.extend([
                 number(stamp.at.nanos().saturating_sub(before)),
                 kind(record, words.owns_timers && is_timer_of_node(record, nodes)),
@@ -224,5 +222,21 @@ impl<'a> Data<'a> {
             short_forms: texts.short_forms.into_iter().flat_map(<[i64; 2]>::from).collect(),
             texts: texts.all.into_iter().collect(),
         }
+    }
+}
+
+/// Returns the label of a call, a result, or a line of a server's log.
+fn short_form(stamp: Stamp, record: &Record, words: &Words) -> Option<String> {
+    if let Some(call) = words.exchanges.at(stamp.number) {
+        return Some(if call.begin == stamp { call.operation() } else { call.result() });
+    }
+
+    match (record, note_in(record)) {
+        (Record::Noted { note: Note::Call(call), .. }, _) => Some(call.describe(false)),
+        (Record::Noted { note: Note::Return(back), .. }, _) => Some(back.outcome.describe(false)),
+        (_, Some((_, ProgramNote::Printed(line)))) if words.is_opaque => {
+            Some(escaped(&clipped(&LogLine::parse(line).text())))
+        }
+        _ => None,
     }
 }

@@ -63,7 +63,8 @@ function drawFacts() {
   byId("about").textContent = facts.filter(Boolean).join(" · ");
   byId("scenario").hidden = !data.scenario;
   byId("scenario").lastElementChild.textContent = data.scenario;
-  byId("about").after(...(data.program?.recognition ?? []).map((text) => element("p", { class: "aside" }, capital(text))));
+  const recognition = (data.program?.recognition ?? []).map((text) => element("p", { class: "aside" }, capital(text)));
+  byId(isOpaque ? "summary" : "about").after(...recognition);
   const [code, control] = byId("replay").children;
   byId("replay").hidden = !data.replay;
   code.textContent = data.replay;

@@ -21,7 +21,8 @@ function drawStates() {
   const changed = count > 0 ? goTo(chosen.record, chosen.since ?? chosen.record) : new Map();
   const shown = nodes.filter((node) => !filter.hidden.has(node.id));
   byId("state-title").textContent = count > 0 ? `Logs after record ${number(chosen.record)}` : "Logs";
-  drawLogs(shown, changed);
+  if (isOpaque) drawOutput(shown);
+  else drawLogs(shown, changed);
   drawFields(shown, changed);
 }
 
@@ -113,8 +114,8 @@ function fieldsOf(node) {
   const inMemory = (name) => [name, isDown(node) ? "–" : of(name) < 0 ? "none" : `${of(name)}`, name];
   const since = of("membersIndex") > 0 ? ` (index ${of("membersIndex")})` : "";
   const snapshot = of("snapshot") > 0 ? `index ${of("snapshot")} (term ${of("snapshotTerm")})` : "";
-  return [
-    ["role", roleName(standingOf(node)), "standing", "role"],
+  const fields = [
+    [isOpaque ? "state" : "role", roleName(standingOf(node)), "standing", "role"],
     ...["term", "vote", "commit", "applied"].map(inMemory),
     ["snapshot", snapshot, "snapshot", "snapshotTerm"],
     ["configuration", `${texts[of("members")] ?? ""}${since}`, "members", "membersIndex"],
@@ -122,6 +123,7 @@ function fieldsOf(node) {
     ["links", reachName(of("reach")), "reach"],
     ["disk", showsDisks ? disk.filter(Boolean).join(", ") : "", "diskTerm", "diskVote", "diskSnapshot", "disk"],
   ];
+  return fields.filter(([key]) => !isOpaque || ["state", "restarts", "links"].includes(key));
 }
 
 function drawFields(shown, changed) {
@@ -139,3 +141,4 @@ function drawFields(shown, changed) {
 
 byId("index").addEventListener("input", redraw);
 for (const part of document.querySelectorAll(".of-disks")) part.hidden = !showsDisks;
+for (const part of document.querySelectorAll(".of-raft")) part.hidden ||= isOpaque;

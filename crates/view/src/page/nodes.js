@@ -23,6 +23,7 @@ const STANDINGS = ["absent", "up", "down", "paused"];
 const ROLES = ["follower", "candidate", "leader", "precandidate", "learner"];
 const LETTERS = { follower: "F", candidate: "C", leader: "L", precandidate: "P", paused: "Z", down: "X", absent: "" };
 LETTERS.learner = LETTERS.follower;
+LETTERS.up = "U";
 
 const nodes = Array.from({ length: data.nodes }, (_, id) => ({
   id,
@@ -124,7 +125,7 @@ function goTo(record, since = record) {
 /** Returns the state of a node in a word. */
 function standing(state) {
   const word = STANDINGS[Math.max(state.standing, 0)];
-  return word === "up" ? ROLES[Math.max(state.role, 0)] : word;
+  return word === "up" && !isOpaque ? ROLES[Math.max(state.role, 0)] : word;
 }
 
 const standingOf = (node) => standing({ standing: field(node, "standing"), role: field(node, "role") });

@@ -156,7 +156,7 @@ function addControls() {
   const there = new Set();
   for (let message = 0; message < messageCount; message++) there.add(group(message));
   const explain = (name, text) => byId("undrawn").before(element("span", {}, element("i", { class: name }), text));
-  for (const name of ["leader", "candidate", "follower", "down"]) explain(`swatch ${name}`, name);
+  for (const name of isOpaque ? ["up", "down"] : ["leader", "candidate", "follower", "down"]) explain(`swatch ${name}`, name);
   for (const [name, text] of GROUPS.filter(([name]) => there.has(name))) {
     tick("kinds", text, (isOn) => put(filter.groups, name, isOn));
     explain(`stroke ${name}`, text);
@@ -198,7 +198,7 @@ function start() {
   // Short runs and lessons are easier to read event by event, long runs by time.
   const isShort = count <= (violation === undefined && chapters.length === 0 ? 600 : 2000);
   const opening = openingOfExplanation();
-  pickAxis(isShort || opening ? "events" : "time");
+  pickAxis((isShort || opening) && !isOpaque ? "events" : "time");
   fit();
   const causes = stalls.filter(({ matters }) => matters).map(({ begin }) => begin);
   const earliest = Math.min(target - Math.round(picture.clientWidth / 3), ...causes);
@@ -211,7 +211,7 @@ function start() {
   if ((isEmbedded || violation === undefined) && showChapter(0)) return;
   // Linearizability is checked at the end of a run, long after the calls that violate it.
   const wrong = calls.filter((call) => conflicting.has(call.begin));
-  if (wrong.length > 0 && broken[0]?.property === "linearizability") {
+  if (wrong.length > 0 && (isOpaque || broken[0]?.property === "linearizability")) {
     lookAround(wrong[0].begin, Math.max(...wrong.map((call) => call.last)), 0.05);
     return choose(wrong.at(-1).begin, false);
   }

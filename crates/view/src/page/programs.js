@@ -1,6 +1,6 @@
 // @ts-check
 // What only whole programs have: stalls, and the lines that they print.
-/* exported showsDisks, drawStalls, drawPrinted, describeStall */
+/* exported showsDisks, drawStalls, drawPrinted, drawOutput, describeStall */
 /**
  * Each stall: its first record, its last or -1, whether it matters for the violation, its words and its frames.
  * @type {Array<{ begin: number, end: number, matters: boolean, words: string, frames: string }>}
@@ -59,4 +59,27 @@ function describeStall(record) {
   const how = kind[stall.end] === KIND.noted ? ", and goes on " : ", until its node goes down ";
   const end = stall.end < 0 ? [", until the run ends"] : [how, at(stall.end)];
   return ["The goroutine stalls ", at(stall.begin), ...end, ".", element("code", { class: "frames" }, stall.frames)];
+}
+
+/** The most lines in the log of an opaque server. */
+const OUTPUT_MAX = 6;
+
+/**
+ * Fills the table of logs with a column for each node: the last lines that it has printed.
+ * @param { { id: number }[] } shown
+ */
+function drawOutput(shown) {
+  const cells = shown.map(({ id }) => {
+    const lines = [];
+    for (let record = chosen.record; record >= 0 && lines.length < OUTPUT_MAX; record--) {
+      if (kind[record] !== KIND.printed || actor[record] !== id) continue;
+      lines.unshift(element("p", {}, jump(record, time(when[record])), " ", shortForm(textIndex[record])));
+    }
+    return element("td", {}, ...lines);
+  });
+
+  const names = shown.map(({ id }) => processName(id));
+  byId("state-title").textContent = `What the nodes have printed until ${time(when[chosen.record])}`;
+  byId("logs").classList.add("output");
+  fillTable(byId("logs"), names, [element("tr", {}, ...cells)]);
 }

@@ -13,6 +13,7 @@ use serde::Serialize;
 pub(super) struct Program {
     recognition: Vec<String>,
     shows_disks: bool,
+    is_opaque: bool,
     /// Five per stall: its first record, its last or -1, 1 if it explains the violation, label, frames.
     stalls: Vec<i64>,
 }
@@ -34,6 +35,6 @@ impl Program {
             ]
         };
         let stalls = stalls::all(run.lines).into_iter().flat_map(row).collect();
-        Some(Self { recognition, shows_disks: run.shows_disks(), stalls })
+        Some(Self { recognition, shows_disks: run.shows_disks(), is_opaque: run.is_opaque(), stalls })
     }
 }

@@ -6,6 +6,8 @@ for (let at = 0; at < data.short_forms.length; at += 2) shortForms.set(data.shor
 /** Returns a text without its details. */
 const shortForm = (text) => texts[shortForms.get(text) ?? text];
 const count = data.records.length / 4;
+/** Whether only clients see the nodes, so that they have no roles, terms or logs. */
+const isOpaque = data.program?.is_opaque ?? false;
 
 const KINDS = [
   "booted",
@@ -130,7 +132,7 @@ function messagesBetween(first, last) {
 
 const GROUPS = [
   ["vote", "elections", /Vote|TimeoutNow/],
-  ["append", "entries", /AppendEntries/],
+  ["append", isOpaque ? "TCP" : "entries", /AppendEntries/],
   ["beat", "heartbeats", null],
   ["snapshot", "snapshots", /Snapshot/],
   ["read", "reads and forwards", /ReadIndex|Forward/],
@@ -139,7 +141,7 @@ const GROUPS = [
 const groupOfKind = data.message_kinds.map(
   (name) => (GROUPS.find(([, , names]) => names?.test(name)) ?? GROUPS[1])[0],
 );
-const group = (message) => (marks[message] & QUIET ? "beat" : (groupOfKind[sort[message]] ?? "append"));
+const group = (message) => (marks[message] & QUIET && !isOpaque ? "beat" : (groupOfKind[sort[message]] ?? "append"));
 
 /** Convert between a record and its number. */
 const number = (record) => record + data.first;

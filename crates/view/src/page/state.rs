@@ -20,6 +20,7 @@ pub fn state(nodes: u16, lines: &[(Stamp, Record)], disks: &[(ProcessId, DiskSta
 
 /// Returns the state of all nodes in `cluster`, which includes the records up to `after`.
 pub fn state_of(cluster: &ClusterState, after: Option<Stamp>) -> Value {
+    let node = if cluster.is_opaque() { opaque_node } else { node };
     let nodes: Vec<Value> =
         (0..=u16::MAX).zip(&cluster.nodes).map(|(number, state)| node(ProcessId(number), state)).collect();
     json!({
@@ -28,6 +29,10 @@ pub fn state_of(cluster: &ClusterState, after: Option<Stamp>) -> Value {
         "t": after.map(|stamp| stamp.at),
         "nodes": nodes,
     })
+}
+
+fn opaque_node(process: ProcessId, node: &NodeState) -> Value {
+    json!({ "node": process, "up": node.up, "paused": node.paused, "life": node.life })
 }
 
 fn node(process: ProcessId, node: &NodeState) -> Value {

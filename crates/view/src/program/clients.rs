@@ -1,9 +1,12 @@
 //! What the clients of an opaque server do and see.
 
 use super::clipped;
+use crate::describe::Words;
 use seaworthy_checker::record::wording::change;
-use seaworthy_checker::record::{ClientNote, Stream};
-use seaworthy_text::quoted;
+use seaworthy_checker::record::{Answer, ClientNote, Note, Outcome, Record, Request, Return, Stream};
+use seaworthy_text::{inert, quoted};
+use sim_core::{ProcessId, Stamp};
+use std::collections::BTreeMap;
 
 /// Describes a note, as what its client does.
 pub(super) fn in_words(note: &ClientNote, ascii: bool) -> String {
@@ -26,5 +29,127 @@ pub(super) fn in_words(note: &ClientNote, ascii: bool) -> String {
         }
         ClientNote::WatchEnds(None) => "ends its watch".to_string(),
         ClientNote::WatchEnds(Some(error)) => format!("loses its watch: {}", text(error)),
+    }
+}
+
+impl Words {
+    /// Describes the result of a call.
+    pub(crate) fn result(&self, back: &Return) -> String {
+        let text = back.outcome.describe(self.ascii);
+        match back.index {
+            _ if !self.is_opaque => text,
+            _ if back.outcome == Outcome::Unknown => Answer::Unknown.describe(),
+            Some(revision) => format!("{text} at revision {revision}"),
+            None => text,
+        }
+    }
+}
+
+/// A call or a request, with all that its records say.
+pub(crate) struct Exchange {
+    pub(crate) node: Option<ProcessId>,
+    pub(crate) begin: Stamp,
+    pub(crate) end: Option<Stamp>,
+    pub(crate) is_served: bool,
+    pub(crate) is_administrative: bool,
+    operation: String,
+    result: String,
+    error: Option<String>,
+}
+
+impl Exchange {
+    /// Returns `put "x" = "1" at node 2`.
+    pub(crate) fn operation(&self) -> String {
+        self.node.map_or_else(|| self.operation.clone(), |node| format!("{} at node {node}", self.operation))
+    }
+
+    /// Returns `succeeds at revision 7`, or the error.
+    pub(crate) fn result(&self) -> String {
+        self.error.as_ref().map_or_else(|| self.result.clone(), |error| format!("{}: {error}", self.result))
+    }
+}
+
+/// The exchanges of a run. There are none unless its nodes are opaque.
+#[derive(Default)]
+pub(crate) struct Exchanges {
+    pub(crate) all: Vec<Exchange>,
+    /// The index of each, by its first record and by its last.
+    indexes: BTreeMap<u64, usize>,
+    open: BTreeMap<ProcessId, usize>,
+    asked: BTreeMap<ProcessId, ProcessId>,
+}
+
+impl Exchanges {
+    pub(crate) fn among(lines: &[(Stamp, Record)], words: &Words) -> Self {
+        let mut exchanges = Self::default();
+        for (stamp, record) in lines.iter().take_while(|_| words.is_opaque) {
+            exchanges.learn(*stamp, record, words);
+        }
+        exchanges
+    }
+
+    /// Returns the exchange that begins or ends with a record.
+    pub(crate) fn at(&self, record: u64) -> Option<&Exchange> {
+        self.indexes.get(&record).map(|index| &self.all[*index])
+    }
+
+    fn learn(&mut self, stamp: Stamp, record: &Record, words: &Words) {
+        let Record::Noted { process, note } = record else { return };
+        match (note, ClientNote::of(record).map(|(_, note)| note)) {
+            (Note::Call(call), _) => self.begin(stamp, *process, call.describe(words.ascii), false),
+            (_, Some(ClientNote::Request(request))) => {
+                let is_administrative = matches!(request, Request::Administer(_));
+                self.begin(stamp, *process, request.describe(words.ascii), is_administrative);
+            }
+
+            (Note::Return(back), _) => {
+                let is_served = !matches!(back.outcome, Outcome::Unknown | Outcome::Refused);
+                self.end(stamp, *process, words.result(back), is_served);
+            }
+            (_, Some(ClientNote::Answer(answer))) => {
+                self.end(stamp, *process, answer.describe(), *answer != Answer::Unknown)
+            }
+
+            (_, Some(ClientNote::Asks(node))) => {
+                self.asked.insert(*process, *node);
+            }
+            (_, Some(ClientNote::WatchBegins { .. })) => {
+                self.asked.remove(process);
+            }
+            (_, Some(ClientNote::Error(error))) => {
+                if let Some(index) = self.open.get(process) {
+                    self.all[*index].error = Some(inert(&clipped(error), words.ascii));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn begin(&mut self, begin: Stamp, process: ProcessId, operation: String, is_administrative: bool) {
+        self.open.insert(process, self.all.len());
+        self.indexes.insert(begin.number, self.all.len());
+        let node = self.asked.remove(&process);
+        self.all.push(Exchange {
+            node,
+            begin,
+            end: None,
+            is_served: false,
+            is_administrative,
+            operation,
+            result: String::new(),
+            error: None,
+        });
+    }
+
+    fn end(&mut self, end: Stamp, process: ProcessId, result: String, is_served: bool) {
+        let Some(index) = self.open.remove(&process) else { return };
+        self.indexes.insert(end.number, index);
+
+        let exchange = &mut self.all[index];
+        exchange.node = self.asked.remove(&process).or(exchange.node);
+        exchange.end = Some(end);
+        exchange.result = result;
+        exchange.is_served = is_served;
+        exchange.error.take_if(|_| is_served);
     }
 }

@@ -6,13 +6,16 @@
 pub(crate) mod clients;
 pub(crate) mod files;
 pub(crate) mod goroutines;
+pub(crate) mod output;
 pub(crate) mod stalls;
 
 use crate::describe::{Words, many};
 use crate::records::Records;
 use files::LossyCrash;
 use goroutines::Goroutines;
-use seaworthy_checker::record::{Directive, Frame, Note, ProgramNote, Recognition, Record, Role, Stall};
+use seaworthy_checker::record::{
+    Directive, Frame, LogLine, Note, ProgramNote, Recognition, Record, Role, Stall, StallKind,
+};
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_text::{escaped, inert, quoted, time, width};
 use sim_core::{ProcessId, Span, Stamp};
@@ -23,6 +26,9 @@ const PRINTED_MAX: usize = 200;
 
 /// The most stalls, frames of a stack, and nodes with blocked goroutines in a short report.
 const GIST_MAX: usize = 3;
+
+/// What every report about opaque servers says.
+pub(crate) const NOT_CHECKED: &str = "Raft's inner properties were not checked: only clients see the servers";
 
 /// Returns the note of a program in a record, with its node.
 pub(crate) fn note_in(record: &Record) -> Option<(ProcessId, &ProgramNote)> {
@@ -52,7 +58,12 @@ pub(crate) fn recognition_in(record: &Record) -> Option<&Recognition> {
 
 /// Returns a line about what was recognised in a program, and one for each reason to skip checks.
 #[must_use]
-pub fn recognition(Recognition { recognised, unchecked }: &Recognition) -> Vec<String> {
+pub fn recognition(program: &Recognition) -> Vec<String> {
+    if program.is_opaque() {
+        return vec![NOT_CHECKED.to_string()];
+    }
+
+    let Recognition { recognised, unchecked } = program;
     let unchecked = unchecked.iter().map(|(properties, why)| {
         let names: Vec<&str> = properties.iter().map(|property| property.name()).collect();
         format!("not checked, because {why}: {}", names.join(", "))
@@ -74,7 +85,8 @@ pub(crate) fn length(span: Span) -> String {
 
 /// Returns ``stalled for 420 ms before `Lock` at raft.go:312``.
 pub(crate) fn stall_in_words(stall: &Stall) -> String {
-    format!("stalled for {} {}", length(stall.span), stall.site)
+    let end = if stall.kind == StallKind::Kill { ", to be killed there" } else { "" };
+    format!("stalled for {} {}{end}", length(stall.span), stall.site)
 }
 
 /// Returns the beginning of a printed line.
@@ -108,6 +120,9 @@ impl Words {
     pub(crate) fn program_note(&self, note: &ProgramNote) -> String {
         let text = match note {
             ProgramNote::Printed(line) if self.full => return format!("prints {}", quoted(line, self.ascii)),
+            ProgramNote::Printed(line) if self.is_opaque => {
+                format!("prints: {}", clipped(&LogLine::parse(line).text()))
+            }
             ProgramNote::Printed(line) => return format!("prints {}", quoted(&clipped(line), self.ascii)),
             ProgramNote::Client(note) => return clients::in_words(note, self.ascii),
             ProgramNote::Exited(message) => format!("ends: {}", clipped(message)),
@@ -140,6 +155,12 @@ impl<'a> Records<'a> {
     pub fn recognition(self) -> Option<&'a Recognition> {
         let of_past = self.past().and_then(|past| past.recognition.as_ref());
         of_past.or_else(|| recognition_in(&self.lines.first()?.1))
+    }
+
+    /// Returns whether only clients see the nodes, so that no record has a role, a term or a log.
+    #[must_use]
+    pub fn is_opaque(self) -> bool {
+        self.recognition().is_some_and(Recognition::is_opaque)
     }
 
     /// Returns whether the nodes report nothing, so that their records are inferred and may be late.

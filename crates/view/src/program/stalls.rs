@@ -1,10 +1,16 @@
 //! Pairs the beginning of each stall with its end.
 
-use super::{note_in, stall_in_words};
-use seaworthy_checker::record::{ProgramNote, Record, Stall};
+use super::{length, note_in, stall_in_words};
+use crate::describe::many;
+use core::cmp::Reverse;
+use seaworthy_checker::record::{ProgramNote, Record, Stall, StallKind};
 use seaworthy_checker::violation::Violation;
 use seaworthy_text::escaped;
 use sim_core::{ProcessId, Stamp};
+use std::collections::BTreeMap;
+
+/// The most sites of drags that are listed.
+const SITES_MAX: usize = 6;
 
 /// A stall in a run.
 #[derive(Clone, Debug)]
@@ -21,6 +27,15 @@ impl Stalled {
     /// Returns ``node 1: stalled for 420 ms before `Lock` at raft.go:312``.
     pub(crate) fn sentence(&self) -> String {
         escaped(&format!("node {}: {}", self.node, stall_in_words(&self.stall)))
+    }
+
+    pub(crate) fn is_drag(&self) -> bool {
+        self.stall.kind == StallKind::Drag
+    }
+
+    /// Returns the record at which its node goes down, if that ends the stall.
+    pub(crate) fn crash(&self) -> Option<u64> {
+        self.end.filter(|_| !self.has_gone_on).map(|end| end.number)
     }
 
     /// Returns whether a record comes during the stall.
@@ -80,4 +95,31 @@ pub(crate) fn all(lines: &[(Stamp, Record)]) -> Vec<Stalled> {
     all.append(&mut open.0);
     all.sort_by_key(|stall| stall.begin.number);
     all
+}
+
+/// Returns a heading and a line for each site of drags: first those that a crash has hit, then the busiest.
+/// `number` says which event shows a record.
+pub(crate) fn drag_lines(drags: &[Stalled], number: impl Fn(u64) -> u64) -> Vec<String> {
+    let mut sites: BTreeMap<String, Vec<&Stalled>> = BTreeMap::new();
+    for drag in drags {
+        sites.entry(drag.stall.site.to_string()).or_default().push(drag);
+    }
+    let hit = |all: &[&Stalled]| all.iter().rev().find_map(|drag| Some((drag.crash()?, drag.node)));
+    let mut sites = Vec::from_iter(sites);
+    sites.sort_by_cached_key(|(_, all)| Reverse((hit(all), all.len())));
+
+    let mut lines = Vec::from_iter(
+        (!drags.is_empty()).then(|| "Drags, short stalls at every visit of a site:".to_string()),
+    );
+    for (site, all) in sites.iter().take(SITES_MAX) {
+        let longest = all.iter().map(|drag| drag.stall.span).max().map(length).unwrap_or_default();
+        let crash = hit(all)
+            .map(|(record, node)| format!("; node {node} went down in one (event {})", number(record)));
+        let count = many(all.len() as u64, "drag");
+        lines.push(format!("  {}: {count} of up to {longest}{}", escaped(site), crash.unwrap_or_default()));
+    }
+
+    let more = sites.len().saturating_sub(SITES_MAX) as u64;
+    lines.extend((more > 0).then(|| format!("  and {}", many(more, "more site"))));
+    lines
 }

@@ -2,7 +2,7 @@
 
 use seaworthy_checker::record::timers::ELECTION;
 use seaworthy_checker::record::{
-    ClientNote, Directive, MessageFacts, Note, ProgramNote, Record, Role, StepResult,
+    ClientNote, Directive, MessageFacts, Note, ProgramNote, Record, Role, Stall, StallKind, StepResult,
 };
 use sim_core::record::MarkKind;
 use sim_core::tcp::SegmentKind;
@@ -79,6 +79,8 @@ pub(crate) enum Class {
     Report,
 
     Stall,
+    /// One of the short stalls that come at every visit of a site.
+    Drag,
     /// A node goes on after a stall, resets its state machine, or finds what a crash did to its files.
     Resumption,
     Printed,
@@ -206,6 +208,7 @@ impl Class {
 
     const fn of_program_note(note: &ProgramNote) -> Self {
         match note {
+            ProgramNote::Stalled(Stall { kind: StallKind::Drag, .. }) => Self::Drag,
             ProgramNote::Stalled(_) => Self::Stall,
             ProgramNote::Continued(_) | ProgramNote::Rewound { .. } | ProgramNote::Unsynced(_) => {
                 Self::Resumption

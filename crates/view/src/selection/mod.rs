@@ -111,6 +111,7 @@ pub(crate) fn levels(record: &Record) -> Levels {
         Report                                 => (None,           D::Effect,   T::Always,    Some(Medium)),
 
         Stall                                  => (Some(R::Minor), D::Always,   T::Always,    Some(Medium)),
+        Drag                                   => (None,           D::Never,    T::Along,     Some(Slight)),
         Resumption                             => (None,           D::Effect,   T::Always,    Some(Slight)),
         Printed | Stack                        => (None,           D::Never,    T::Always,    Some(Slight)),
         FileOperation | FileFailure            => (None,           D::Never,    T::Always,    Some(Slight)),

@@ -412,7 +412,8 @@ impl<'a> Picture<'a> {
 
         let x = self.x(node) - BAR / 2;
         let height = y - since - 1;
-        let class = was.standing.name();
+        // Both are grey.
+        let class = if was.standing == Standing::Up { Standing::Follower } else { was.standing }.name();
         let _ = writeln!(
             self.bars,
             "<rect class=\"{class}\" x=\"{x}\" y=\"{since}\" width=\"{BAR}\" height=\"{height}\"/>"
@@ -430,7 +431,7 @@ impl<'a> Picture<'a> {
         if height < LINE - 4 {
             return;
         }
-        let text = format!("{}{}", was.standing.letter(), was.term);
+        let text = was.badge();
         let _ = writeln!(
             self.texts,
             "<text class=\"on\" x=\"{}\" y=\"{}\">{text}</text>",
@@ -454,10 +455,9 @@ impl<'a> Picture<'a> {
         }
 
         let cuts = if self.has_cuts { " An orange line: cut off." } else { "" };
-        let legend = format!(
-            "L leader, C candidate, F follower, with the term.{cuts} Messages that change nothing are left \
-             out."
-        );
+        let roles =
+            if self.words.is_opaque { "U up" } else { "L leader, C candidate, F follower, with the term" };
+        let legend = format!("{roles}.{cuts} Messages that change nothing are left out.");
         self.y += GAP;
         self.y += self.text("soft", 8, self.y, 120, &legend);
 

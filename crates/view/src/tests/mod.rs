@@ -7,6 +7,7 @@ mod kept;
 mod overview;
 mod programs;
 mod selection;
+mod servers;
 mod summary;
 pub(super) mod trace;
 mod words;

@@ -1,0 +1,153 @@
+//! The events of opaque servers. Their messages and timers say nothing, so an explanation has only the
+//! faults, and the calls and stalls that matter.
+
+use super::brief::Shortener;
+use super::sentences::Sentence;
+use crate::describe::Words;
+use crate::phrase::Phrase;
+use crate::program::files::losses;
+use crate::program::note_in;
+use crate::records::Records;
+use crate::selection::{Class, Weight, is_stall};
+use seaworthy_checker::record::{ClientNote, ProgramNote, Record};
+use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_text::time;
+use sim_core::record::MarkKind;
+use sim_core::{ProcessId, Stamp, VirtualTime};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The most calls that are all listed.
+const CALLS_MAX: usize = 12;
+
+/// Returns a violation at the moment when clients saw it. A history is checked long after that.
+pub(super) fn as_seen(run: Records<'_>, violation: &Violation) -> Violation {
+    let mut seen = violation.clone();
+    if run.is_opaque() && violation.property == Property::Linearizability {
+        let exchanges = run.words(false, false).exchanges;
+        let ends = violation.conflicting_calls().into_iter().filter_map(|call| exchanges.at(call)?.end);
+        if let Some(last) = ends.max_by_key(|end| end.number) {
+            seen.record = last.number;
+            seen.at = last.at;
+        }
+    }
+    seen
+}
+
+/// Returns the decisive records: the calls that conflict or keep failing, and the crashes around them.
+pub(super) fn decisive(run: Records<'_>, violation: &Violation) -> BTreeSet<u64> {
+    let exchanges = run.words(false, false).exchanges;
+    let end_of = |call: u64| exchanges.at(call).and_then(|it| it.end).map_or(call, |end| end.number);
+    let mut found: BTreeSet<u64> = violation.conflicting_calls().into_iter().map(end_of).collect();
+    let since = found.first().copied().unwrap_or(u64::MAX);
+    let has_waited = violation.property == Property::Convergence || violation.is_failed_step();
+
+    let mut first = BTreeMap::new();
+    let mut last = BTreeMap::new();
+    for (stamp, record) in run.up_to(violation.record) {
+        let key = match (record, exchanges.at(stamp.number)) {
+            (Record::Crashed { process, .. }, _) => ("crash", Some(*process)),
+            (Record::Booted { process, life: 2.. }, _) => ("restart", Some(*process)),
+            (Record::Captioned { kind: MarkKind::Liveness, .. }, _) => ("end", None),
+            (_, Some(call)) if has_waited && call.end == Some(*stamp) => ("call", call.node),
+            _ => continue,
+        };
+        if stamp.number > since {
+            first.entry(key).or_insert(stamp.number);
+        }
+        last.insert(key, stamp.number);
+    }
+
+    // Of the crashes after a write, the first one can lose it.
+    last.extend(first);
+    found.extend(last.into_values());
+    found.extend((!has_waited).then_some(violation.record));
+    found.retain(|record| (run.dropped().number + 1..=violation.record).contains(record));
+    found
+}
+
+/// Describes the records up to `last`. Unless `is_verbose`, most calls and stalls show only if they are
+/// decisive.
+pub(super) fn sentences(run: Records<'_>, last: u64, is_verbose: bool) -> (Words, Vec<Sentence>) {
+    let words = run.words(false, false);
+    let lines = run.up_to(last);
+    let calls = words.exchanges.all.iter().filter(|call| call.begin.number <= last).count();
+    let mut sentences = Vec::new();
+    let mut brief = Shortener::new(run.nodes);
+    let mut ends = BTreeMap::new();
+
+    for (index, (stamp, record)) in lines.iter().enumerate() {
+        let mut add = |head: String, stands: bool, weight: Weight| {
+            sentences
+                .push(Sentence { weight, ..Sentence::new(*stamp, record, head, None, stands || is_verbose) });
+        };
+        let plain = || words.sentence(*stamp, record);
+
+        if let Some((call, client)) = words.exchanges.at(stamp.number).zip(record.process()) {
+            let head = format!("{}: {}", words.name(client), call.operation());
+            let weight = if call.is_administrative { Weight::Great } else { Weight::Medium };
+            let stands = call.is_administrative || calls <= CALLS_MAX;
+            if call.end == Some(*stamp) {
+                let begin = time(call.begin.at.nanos());
+                add(format!("{head}, called at {begin}, {}", call.result()), stands, weight);
+            } else if call.end.is_none_or(|end| end.number > last) {
+                add(format!("{head} begins"), stands, weight);
+            }
+            continue;
+        }
+
+        match (record, note_in(record).map(|(_, note)| note)) {
+            (_, Some(ProgramNote::Client(ClientNote::Asks(_) | ClientNote::Error(_)))) => {}
+            (_, Some(ProgramNote::Client(_))) => add(plain(), false, Weight::Medium),
+            (_, Some(ProgramNote::FileFailed(_))) => add(plain(), true, Weight::Medium),
+            (_, Some(ProgramNote::Printed(_))) if is_verbose => add(plain(), true, Weight::Medium),
+            (_, Some(ProgramNote::Stalled(_) | ProgramNote::Continued(_))) => {
+                sentences.push(Sentence::new(*stamp, record, plain(), None, is_verbose && is_stall(record)));
+            }
+
+            (Record::Booted { process, life: 1 }, _)
+                if stamp.at > VirtualTime::ZERO && !words.is_client(*process) =>
+            {
+                add(plain(), true, Weight::Medium)
+            }
+            _ if record.mark_kind().is_some() || Class::of(record) == Class::Lifecycle => {
+                brief.describe(&words, *stamp, record, None, &mut sentences);
+                let phrase = about_files(&lines[index..], &words, &mut ends);
+                if let Some(sentence) = sentences.last_mut().filter(|last| last.at == stamp.at) {
+                    sentence.last = stamp.number;
+                    sentence.phrases.extend(phrase.map(Phrase::Text));
+                }
+            }
+            _ => {}
+        }
+    }
+    (words, sentences)
+}
+
+/// Says what the crash or restart that begins `lines` means for the files of its node. `ends` remembers, by
+/// node, whether its disk has lost power, and no synced data with it.
+fn about_files(
+    lines: &[(Stamp, Record)],
+    words: &Words,
+    ends: &mut BTreeMap<ProcessId, bool>,
+) -> Option<String> {
+    let (stamp, record) = &lines[0];
+    match record {
+        Record::Crashed { .. } if words.kills.is_exit(*stamp) => None,
+        Record::Crashed { .. } if words.kills.has(*stamp) => Some("its files keep all writes".to_string()),
+        Record::Crashed { process, synced_lost, operation, .. } => {
+            ends.insert(*process, *synced_lost == 0);
+            operation.map(|number| format!("the power fails at file operation {number}"))
+        }
+
+        Record::Booted { process, .. } => {
+            let mut start = lines.iter().take_while(|(later, _)| later.at == stamp.at);
+            let lost = start.find_map(|(_, record)| match note_in(record)? {
+                (node, ProgramNote::Unsynced(all)) if node == *process => Some(losses(all)),
+                _ => None,
+            });
+            let kept = (ends.remove(process) == Some(true)).then(|| "lost no file operation".to_string());
+            lost.or(kept).map(|what| format!("its crash {what}"))
+        }
+        _ => None,
+    }
+}

@@ -1,0 +1,41 @@
+//! Chooses the lines of a server's own log that an explanation shows.
+
+use super::{clipped, note_in};
+use crate::narration::aligned;
+use crate::records::Records;
+use seaworthy_checker::record::{LogLine, ProgramNote};
+use seaworthy_text::escaped;
+use sim_core::{ProcessId, Stamp};
+use std::collections::BTreeSet;
+
+/// The number of last lines of a node, and the most lines with its earlier warnings.
+const LAST_LINES: usize = 2;
+const LINES_MAX: usize = 5;
+
+impl<'a> Records<'a> {
+    /// Returns what a node has printed up to a record, the last line first.
+    pub fn printed_by(self, node: ProcessId, record: u64) -> impl Iterator<Item = (Stamp, LogLine)> + 'a {
+        self.up_to(record).iter().rev().filter_map(move |(stamp, record)| match note_in(record)? {
+            (process, ProgramNote::Printed(line)) if process == node => Some((*stamp, LogLine::parse(line))),
+            _ => None,
+        })
+    }
+}
+
+/// Returns a heading, and the last lines and warnings of a node that differ in more than their numbers.
+pub(crate) fn lane(run: Records<'_>, node: ProcessId, record: u64) -> Vec<String> {
+    let mut seen = BTreeSet::new();
+    let is_new = |(_, line): &(Stamp, LogLine)| seen.insert(line.reason().replace(char::is_numeric, ""));
+    let different = run.printed_by(node, record).filter(is_new).enumerate();
+    let wanted = different.filter(|(index, (_, line))| *index < LAST_LINES || line.is_problem());
+    let mut chosen: Vec<(Stamp, LogLine)> = wanted.take(LINES_MAX).map(|(_, line)| line).collect();
+    chosen.reverse();
+
+    let times = aligned(chosen.iter().map(|(stamp, _)| stamp.at));
+    let lines = chosen
+        .iter()
+        .zip(times)
+        .map(|((_, line), at)| format!("  {at}  {}", escaped(&clipped(&line.text()))));
+    let heading = (!chosen.is_empty()).then(|| format!("The last warnings and lines of node {node}:"));
+    heading.into_iter().chain(lines).collect()
+}

@@ -1,0 +1,94 @@
+//! The runs of opaque servers.
+
+use super::trace::{Trace, p};
+use super::{draw, options};
+use crate::{About, ExplainOptions, Records, TableOptions};
+use seaworthy_checker::oracles::Judge;
+use seaworthy_checker::record::{
+    Answer, Bytes, ClientNote, Directive, Frame, NodeRules, ProgramNote, Recognition, Record, Request, Site,
+    Stall, StallKind,
+};
+use seaworthy_checker::violation::Violation;
+use sim_core::{Observer as _, Span};
+
+fn exchange(trace: &mut Trace, node: u16, request: Request, answer: Answer) {
+    for note in [ClientNote::Asks(p(node)), ClientNote::Request(request), ClientNote::Answer(answer)] {
+        trace.note(3, note.into());
+    }
+}
+
+/// The nodes acknowledge 20 entries. Then node 0 is killed, node 1 exits, node 2 crashes, and all is lost.
+fn lost_log() -> (Trace, Violation) {
+    let rules = NodeRules { program: Some(Recognition::opaque(Vec::new())), ..NodeRules::default() };
+    let mut trace = Trace::new(3);
+    trace.push(Record::Declared { note: Directive::Rules(vec![rules; 3]).into() });
+    for node in 0..3 {
+        trace.push(Record::Booted { process: p(node), life: 1 });
+    }
+
+    let frames = vec![Frame { function: "apply".into(), file: "store.go".into(), line: 7 }];
+    let site = Site { call: "Lock".into(), is_after: false, frames };
+    let stall =
+        |kind| ProgramNote::Stalled(Stall { site: site.clone(), nth: 1, span: Span::from_millis(1), kind });
+    for position in 1..=20 {
+        let line = format!(r#"{{"level":"warn","ts":1,"msg":"slow \u001b","took":{position}}}"#);
+        trace.at(position * 1_000).note(1, ProgramNote::Printed(line.into()).into());
+        trace.note(2, stall(StallKind::Drag).into()).note(2, ProgramNote::Continued(site.clone()).into());
+        let value = Bytes(format!("v{position}").into_bytes().into());
+        exchange(&mut trace, 0, Request::Append(value), Answer::Appended(position));
+    }
+
+    trace.at(30_000).note(0, stall(StallKind::Kill).into()).at(31_000).crash(0, 0);
+    trace.note(1, ProgramNote::Exited("exit with status 0".into()).into()).crash(1, 0);
+    trace.note(2, stall(StallKind::Drag).into()).crash(2, 0);
+    trace.at(40_000).push(Record::Booted { process: p(2), life: 2 });
+    exchange(&mut trace, 2, Request::ReadLog { from: 1, is_complete: true }, Answer::Entries(Vec::new()));
+
+    let mut judge = Judge::new(3);
+    for (stamp, record) in &trace.lines {
+        judge.observe(*stamp, record);
+    }
+    (trace, judge.verdict().remove(0))
+}
+
+#[test]
+fn an_explanation_has_the_conflict_the_crashes_the_stalls_and_the_servers_own_lines() {
+    let (trace, violation) = lost_log();
+    let text = Records::whole(3, &trace.lines).narrative(Some(&violation));
+    for part in [
+        "Raft's inner properties were not checked",
+        r#"client 0: append "v1" to the log at node 0, called at 1.000ms, succeeds at position 1."#,
+        "at node 2, called at 40.000ms, returns no entry.",
+        "node 0 is killed: its files keep all writes.",
+        "node 1 exits.",
+        "node 2 restarts: its crash lost no file operation.",
+        "store.go:7: 21 drags of up to 1 ms; node 2 went down in one (event 5)",
+        "lines of node 1:\n  20.000ms  [warn] slow ",
+    ] {
+        assert!(text.contains(part), "{part}\n{text}");
+    }
+    assert!(!text.contains("v2") && !text.contains("took=19"), "{text}");
+}
+
+#[test]
+fn no_view_claims_a_role_or_a_term() {
+    let (trace, violation) = lost_log();
+    let run = Records::whole(3, &trace.lines);
+    let options = TableOptions { violation: Some(violation.record), ..options(100) };
+    let overview = run.overview(&options, 30);
+    assert!(overview.contains("20 calls served") && overview.contains("U up"), "{overview}");
+    assert!(run.summary().starts_with("21 client calls, 21 served; 1 crash; 1 kill; 1 stall"));
+
+    let verbose = ExplainOptions { is_verbose: true, ..ExplainOptions::default() };
+    let events = run.explanation(Some(&violation), verbose).events;
+    let state = crate::state(3, &trace.lines, &[], u64::MAX).to_string();
+    for text in [overview, run.summary(), draw(&trace, &options), events, state] {
+        for word in ["leader", "follower", "term", "commit", "U0", "\u{1b}"] {
+            assert!(!text.contains(word), "{word}\n{text}");
+        }
+    }
+
+    let mut page = Vec::new();
+    run.page(&About { violations: vec![violation], ..About::default() }, &mut page).unwrap();
+    assert!(String::from_utf8(page).unwrap().contains(r#""is_opaque":true"#));
+}
