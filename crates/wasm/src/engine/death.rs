@@ -30,7 +30,7 @@ pub(super) fn fatal(text: &str, stack: Stack) -> Death {
 pub(super) fn exit(status: u32, last_line: &str, stack: Stack) -> Death {
     let mut text = format!("exit with status {}", status.cast_signed());
     if stack.call().starts_with("Fatal") && !last_line.is_empty() {
-        text = format!("{text}: {}", without_time(last_line));
+        text = format!("{text}: {}", reason(last_line));
     }
     Death { kind: DeathKind::Exit, ..fatal(&text, stack) }
 }
@@ -45,6 +45,17 @@ pub(super) fn reported(code: u32, text: &str, stack: Stack) -> Death {
         _ => return fatal(text, stack),
     };
     Death { kind, ..fatal(text, stack) }
+}
+
+/// Returns what a line of a log says. Of one in JSON, that is its message and its error.
+fn reason(line: &str) -> String {
+    // A long line has lost its end, so it cannot be parsed as a whole.
+    let field = |name: &&str| {
+        let (_, rest) = line.strip_prefix('{')?.split_once(&format!("\"{name}\":"))?;
+        serde_json::Deserializer::from_str(rest).into_iter::<String>().next()?.ok()
+    };
+    let parts: Vec<_> = ["msg", "message", "error"].iter().filter_map(field).collect();
+    if parts.is_empty() { without_time(line).into() } else { parts.join(": ") }
 }
 
 /// Removes the date and the time with which Go's `log` begins a line.
@@ -86,6 +97,13 @@ mod tests {
             "panic: {0x… 0x1f} sum 0xdeadbeef 0x"
         );
         assert_eq!(message(&"é".repeat(1_000)), "é".repeat(LENGTH_MAX) + "…");
+    }
+
+    #[test]
+    fn a_line_in_json_gives_its_message_and_its_error() {
+        let line = r#"{"ts":"2024","msg":"cannot open \"a\"","error":"EOF","stacktrace":"main…"#;
+        assert_eq!(reason(line), "cannot open \"a\": EOF");
+        assert_eq!(reason("{1 2} differs"), "{1 2} differs");
     }
 
     #[test]
