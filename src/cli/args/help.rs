@@ -22,6 +22,7 @@ const EXAMPLES: &[(&str, &str, &str)] = &[
     ("init", "--proptest", "write the package raft-tests"),
     ("init", "--adapter python", "write an adapter into my-raft"),
     ("init", "--adapter go", "add an adapter to this Go package"),
+    ("init", "--server .", "connect this main package as a server"),
     ("check-node", "--node-command ./my-raft", "check an adapter"),
     ("run", "scenarios/first.jsonc", "draw one run"),
     ("run", "scenarios --seeds 0..100", "run a directory with 100 seeds"),
