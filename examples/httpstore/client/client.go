@@ -32,7 +32,7 @@ func init() {
 			return err
 		},
 
-		Watch:  watch,
+		Watch: watch, Consecutive: true,
 		State:  func(ctx context.Context, node api.Node) (string, error) { return node.Hash(ctx) },
 		Leader: func(ctx context.Context, node api.Node) (bool, error) { return node.Leads(ctx) },
 		Administer: map[string]func(context.Context, api.Node) error{
