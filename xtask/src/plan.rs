@@ -50,7 +50,7 @@ impl Task {
 static TASKS: &[Task] = &[
     task("tests", When::Both, tests::run, "the README's test command").with(Priority::High),
     task("format", When::Gate, lints::format, "rustfmt"),
-    task("go", When::Both, go::run, "seaworthy-go, with hashicorp/raft and the threaded Raft"),
+    task("go", When::Both, go::run, "seaworthy-go, with its example Rafts and servers"),
     task("wasm", When::Both, pages::wasm, "the wasm module gives the native digests"),
     task("clippy", When::Gate, lints::clippy, "clippy on all targets"),
     task("rustdoc", When::Gate, lints::rustdoc, "the API documentation has no warnings"),

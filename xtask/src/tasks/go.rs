@@ -1,5 +1,4 @@
-//! Checks `seaworthy-go`, and the Go code that runs in it. Its tests run `examples/hashicorp` and
-//! `examples/threaded`.
+//! Checks `seaworthy-go`, and the Go code that runs in it. Its tests run the examples in Go.
 
 use crate::builds;
 use crate::job::{Job, output, root};
@@ -11,11 +10,14 @@ use std::ffi::OsStr;
 use std::path::Path;
 
 /// The Go modules.
-const MODULES: [&str; 3] = ["go", "examples/hashicorp", "examples/threaded"];
+const MODULES: [&str; 4] = ["go", "examples/hashicorp", "examples/httpstore", "examples/threaded"];
+
+/// The modules that take minutes to download and compile. The gate checks only their format.
+const LARGE_MODULES: [&str; 2] = ["examples/etcd-server", "examples/nats-server"];
 
 pub(crate) fn run(job: &Job) -> Result<()> {
     let go = tools::go(job)?;
-    let directories = format!("{} crates/wasm", MODULES.join(" "));
+    let directories = format!("{} {} crates/wasm templates", MODULES.join(" "), LARGE_MODULES.join(" "));
     let unformatted = output(&mut job.command(go.with_file_name("gofmt"), &format!("-l {directories}")))?;
     ensure!(unformatted.is_empty(), "run `gofmt -w {directories}`");
     // Only in a workspace do the examples find our module, and our module hashicorp/raft.
@@ -29,6 +31,12 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     vet.args(MODULES.map(|module| format!("./{module}/...")));
     job.run(vet.env("GOOS", "linux").env("GOARCH", "arm64"))?;
     job.run(in_workspace("vet ./go/internal/host").env("GOOS", "wasip1").env("GOARCH", "wasm"))?;
+    job.run(&mut in_workspace("vet -tags seaworthy templates/server/client.go"))?;
+    if job.size >= Size::Night {
+        for module in LARGE_MODULES {
+            vet_alone(job, &go, module)?;
+        }
+    }
 
     let program = builds::seaworthy_go(job)?;
     let mut tests = builds::cargo_for_go(job, "test");
@@ -41,6 +49,16 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     }
 
     lints::deny_warnings(job, builds::cargo_for_go(job, "clippy"))
+}
+
+/// Vets a module in a workspace with only ours, so that it keeps the versions of its dependencies.
+fn vet_alone(job: &Job, go: &Path, module: &str) -> Result<()> {
+    let workspace = job.temporary(&format!("{}.work", module.replace('/', "-")));
+    let directories = ["go", module].map(|directory| root().join(directory));
+    output(job.command(go, "work init").args(directories).env("GOWORK", &workspace))?;
+
+    let mut vet = job.command(go, &format!("vet -tags seaworthy ./{module}/..."));
+    job.run(vet.env("GOWORK", &workspace).env("CGO_ENABLED", "0")).map(drop)
 }
 
 /// Runs a scenario on the threaded Raft, with the first Go in `path` and an empty cache.
