@@ -12,6 +12,9 @@ const PROBLEMS: [&str; 9] = ["warn", "warning", "wrn", "error", "err", "fatal", 
 /// The most characters of [`LogLine::reason`].
 const REASON_MAX: usize = 300;
 
+/// The most fields that are cut off to make a line valid JSON.
+const CUTS_MAX: usize = 64;
+
 /// A line of a server's log, without its time.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LogLine {
@@ -27,7 +30,12 @@ impl LogLine {
     #[must_use]
     pub fn parse(line: &str) -> Self {
         let plain = || Self { message: without_time(line).to_string(), ..Self::default() };
-        serde_json::from_str(line).ok().and_then(Self::of_json).unwrap_or_else(plain)
+
+        // A long line has lost its end, but its first fields are complete.
+        let ends = line.rmatch_indices(",\"").take(CUTS_MAX);
+        let mut texts =
+            [line.to_string()].into_iter().chain(ends.map(|(end, _)| format!("{}}}", &line[..end])));
+        texts.find_map(|text| serde_json::from_str(&text).ok()).and_then(Self::of_json).unwrap_or_else(plain)
     }
 
     fn of_json(mut object: Map<String, Value>) -> Option<Self> {
@@ -98,6 +106,7 @@ mod tests {
             ("1/2 of 3 votes", "1/2 of 3 votes", false),
             (r#"{"a":1}"#, r#"{"a":1}"#, false),
             (r#"{"msg":"cut"#, r#"{"msg":"cut"#, false),
+            (r#"{"msg":"no WAL","error":"EOF","ids":["a","b…"#, "no WAL: EOF", false),
             ("", "", false),
         ] {
             let read = LogLine::parse(line);

@@ -172,9 +172,10 @@ impl StreamState {
             last = Some(second);
         }
 
+        // A client reads one position after another, so it may pass one that is filled meanwhile.
         let is_lost = |known: &&KnownEntry| {
             let found = entries.binary_search_by_key(&known.sighting.position, |entry| entry.position);
-            found.is_err_and(|next| next < entries.len() || (is_complete && known.since < read.record))
+            known.since < read.record && found.is_err_and(|next| is_complete || next < entries.len())
         };
         let mut lost = self.known.range(read.position..).map(|(_, known)| known).filter(is_lost);
         let Some(entry) = lost.next().map(|known| known.sighting.clone()) else { return Ok(()) };

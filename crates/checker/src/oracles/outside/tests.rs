@@ -94,6 +94,14 @@ fn a_read_has_all_acknowledged_entries_and_perhaps_the_unknown_ones() {
 }
 
 #[test]
+fn a_read_may_lack_an_entry_that_becomes_known_while_it_runs() {
+    let request = ClientNote::Request(Request::ReadLog { from: 0, is_complete: true });
+    let run = servers().note(WATCHER, request.into()).publishes("a", Some(1)).publishes("b", Some(2));
+    let answer = ClientNote::Answer(Answer::Entries(vec![entry(2, "", "b")]));
+    assert_eq!(signature(&run.note(WATCHER, answer.into())), "");
+}
+
+#[test]
 fn a_loss_names_both_calls_and_is_the_same_from_a_stored_trace() {
     let mut run = three_appends().reads_log(true, &[]);
     let found = run.verdict().unwrap();

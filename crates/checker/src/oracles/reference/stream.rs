@@ -53,14 +53,14 @@ fn holds(history: &[(Stamp, Record)]) -> bool {
     let is_written = seen.iter().all(|(_, _, value)| value.is_some_and(|value| written.contains(&value)));
     let is_unique = seen.iter().all(|one| seen.iter().all(|other| one.1 != other.1 || one.2 == other.2));
     let is_next = |(from, to): &(u64, u64)| from < to && !seen.iter().any(|(_, at, _)| from < at && at < to);
-    let is_right = |(begin, request, end, answer): &Exchange<'_>| match (request, answer) {
+    let is_right = |(begin, request, _, answer): &Exchange<'_>| match (request, answer) {
         (_, Answer::Appended(position)) => !exchanges.iter().any(|(.., ended, other)| {
             ended < begin && matches!(other, Answer::Appended(at) if at >= position)
         }),
         (Request::ReadLog { from, is_complete }, Answer::Entries(all)) => {
             let mut due = seen.iter().filter(|(since, at, _)| {
-                let is_passed = since < end && all.iter().any(|entry| entry.position > *at);
-                at >= from && (is_passed || (*is_complete && since < begin))
+                let is_passed = all.iter().any(|entry| entry.position > *at);
+                at >= from && since < begin && (is_passed || *is_complete)
             });
             all.is_sorted_by(|one, next| one.position < next.position)
                 && due.all(|(_, at, _)| all.iter().any(|entry| entry.position == *at))
