@@ -185,6 +185,10 @@ impl Inspector<'_> {
             facts.splice(2..5, [("storage", file(LOG))]);
             facts.drain(..if picture.shows_disks { 0 } else { 2 });
         }
+        if picture.mirror.is_opaque() {
+            // A server has only files of its own.
+            facts.remove(0);
+        }
 
         if world.is_stalled(node) {
             facts.push(("stalled", format!("{} syncs waiting", world.syncs_stalled(node))));

@@ -110,6 +110,9 @@ impl Debugger {
         if let Some(left_out) = recording.left_out() {
             out.push_str(&format!("{left_out}; `goto` a record or a time to see them\n"));
         }
+        let opaque = recording.outcome.recognition.as_ref().filter(|program| program.is_opaque());
+        out.extend(opaque.into_iter().flat_map(crate::view::recognition).map(|line| line + "\n"));
+
         if recording.outcome.violation().is_some() {
             out.push_str("`continue` goes to the violation, ");
         }

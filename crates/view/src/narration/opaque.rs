@@ -84,8 +84,8 @@ pub(super) fn sentences(run: Records<'_>, last: u64, is_verbose: bool) -> (Words
 
         if let Some((call, client)) = words.exchanges.at(stamp.number).zip(record.process()) {
             let head = format!("{}: {}", words.name(client), call.operation());
-            let weight = if call.is_administrative { Weight::Great } else { Weight::Medium };
-            let stands = call.is_administrative || calls <= CALLS_MAX;
+            let weight = if call.is_of_step { Weight::Great } else { Weight::Medium };
+            let stands = call.is_of_step || calls <= CALLS_MAX;
             if call.end == Some(*stamp) {
                 let begin = time(call.begin.at.nanos());
                 add(format!("{head}, called at {begin}, {}", call.result()), stands, weight);

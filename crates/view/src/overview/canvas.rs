@@ -5,6 +5,7 @@ use crate::TableOptions;
 use crate::cluster::{Mark, Reach, Standing};
 use crate::describe::Words;
 use crate::layout::{WIDTH_MIN, wrap};
+use crate::program::NOT_CHECKED;
 use crate::records::Records;
 use crate::selection::Rank;
 use crate::table_writer::style_of;
@@ -201,6 +202,11 @@ impl<'a> Canvas<'a> {
         }
         if (1..self.run.nodes.into()).contains(&self.nodes.len()) {
             legend.push(format!("lanes for {} of {} nodes", self.nodes.len(), self.run.nodes));
+        }
+
+        // A pass says so below its verdict.
+        if self.words.is_opaque && self.options.violation.is_some() {
+            legend.push(NOT_CHECKED.to_string());
         }
         legend
     }

@@ -311,8 +311,7 @@ impl RowCollector<'_> {
 
         if let Some(call) = self.words.exchanges.at(stamp.number) {
             // The last record may be the violation.
-            let is_named = self.calls.remove(&node).is_some() || call.is_administrative;
-            return Some(if is_named || position + 1 == self.lines.len() {
+            return Some(if call.is_of_step || position + 1 == self.lines.len() {
                 RowContent::Text(format!("{}: {} {}", self.words.name(node), call.operation(), call.result()))
             } else {
                 RowContent::Calls { served: call.is_served.into(), failed: (!call.is_served).into() }

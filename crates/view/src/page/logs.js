@@ -142,3 +142,4 @@ function drawFields(shown, changed) {
 byId("index").addEventListener("input", redraw);
 for (const part of document.querySelectorAll(".of-disks")) part.hidden = !showsDisks;
 for (const part of document.querySelectorAll(".of-raft")) part.hidden ||= isOpaque;
+if (isOpaque) byId("search").placeholder = "warn, killed";

@@ -5,6 +5,7 @@ use crate::describe::Words;
 use seaworthy_checker::record::wording::change;
 use seaworthy_checker::record::{Answer, ClientNote, Note, Outcome, Record, Request, Return, Stream};
 use seaworthy_text::{inert, quoted};
+use sim_core::record::MarkKind;
 use sim_core::{ProcessId, Stamp};
 use std::collections::BTreeMap;
 
@@ -51,7 +52,8 @@ pub(crate) struct Exchange {
     pub(crate) begin: Stamp,
     pub(crate) end: Option<Stamp>,
     pub(crate) is_served: bool,
-    pub(crate) is_administrative: bool,
+    /// Whether a step has asked for it, and not the workload or a check.
+    pub(crate) is_of_step: bool,
     operation: String,
     result: String,
     error: Option<String>,
@@ -77,6 +79,8 @@ pub(crate) struct Exchanges {
     indexes: BTreeMap<u64, usize>,
     open: BTreeMap<ProcessId, usize>,
     asked: BTreeMap<ProcessId, ProcessId>,
+    /// The kind of the last mark, until an exchange has taken it as its step.
+    mark: Option<MarkKind>,
 }
 
 impl Exchanges {
@@ -94,11 +98,14 @@ impl Exchanges {
     }
 
     fn learn(&mut self, stamp: Stamp, record: &Record, words: &Words) {
+        self.mark = record.mark_kind().or(self.mark);
         let Record::Noted { process, note } = record else { return };
         match (note, ClientNote::of(record).map(|(_, note)| note)) {
             (Note::Call(call), _) => self.begin(stamp, *process, call.describe(words.ascii), false),
             (_, Some(ClientNote::Request(request))) => {
-                let is_administrative = matches!(request, Request::Administer(_));
+                // The setup of a new cluster is tried again and again.
+                let is_administrative =
+                    matches!(request, Request::Administer(_)) && self.all.iter().any(|it| it.is_served);
                 self.begin(stamp, *process, request.describe(words.ascii), is_administrative);
             }
 
@@ -134,7 +141,7 @@ impl Exchanges {
             begin,
             end: None,
             is_served: false,
-            is_administrative,
+            is_of_step: is_administrative || self.mark.take() == Some(MarkKind::Call),
             operation,
             result: String::new(),
             error: None,

@@ -5,7 +5,14 @@ use seaworthy_program::{Output, PlannedStall, Site};
 
 /// Returns a stall at the `nth` point, whatever its site. The engine does not look at its length.
 fn anywhere(nth: u32) -> PlannedStall {
-    PlannedStall { call: None, is_after: None, frames: Vec::new(), nth, span: Default::default(), kills: false }
+    PlannedStall {
+        call: None,
+        is_after: None,
+        frames: Vec::new(),
+        nth,
+        span: Default::default(),
+        kills: false,
+    }
 }
 
 /// Stalls a command at each of its points, and returns their sites.

@@ -1,6 +1,7 @@
 //! Whole servers. Only `examples/httpstore` runs in the gate.
 
 mod httpstore;
+mod reports;
 
 use crate::support::{CommandOutput, Package, go, program};
 

@@ -1,0 +1,22 @@
+//! What the views say about the failure of a server.
+
+use super::httpstore;
+
+const NOT_CHECKED: &str = "inner properties were not checked";
+
+#[test]
+fn the_overview_names_the_calls_of_steps_and_counts_the_others() {
+    let parts = [NOT_CHECKED, r#"client 0: put "x" = "1""#, "without a result", "U up"];
+    let output = httpstore("run scenarios/local_read.json --mutation local_read").ends(1, &parts);
+    assert!(!output.stdout.contains("follower") && !output.stdout.contains("503"), "{}", output.stdout);
+}
+
+#[test]
+fn an_explanation_has_the_kill_and_the_log_of_each_node_and_is_the_same_twice() {
+    let explain = || httpstore("explain scenarios/stale_lock_file.json --mutation stale_lock_file").stdout;
+    let text = explain();
+    for part in [NOT_CHECKED, "is killed: its files keep all writes", "lines of node 0", "lines of node 2"] {
+        assert!(text.contains(part), "{part}\n{text}");
+    }
+    assert_eq!(text, explain());
+}
