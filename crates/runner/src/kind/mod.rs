@@ -42,7 +42,7 @@ pub(crate) trait NodeKind: Send + Sync {
         None
     }
 
-    /// Returns the processes that take the place of these clients if the node is opaque, and then the operator.
+    /// Returns the processes of these clients and of the operator, if the node is opaque.
     fn own_clients(&self, _: &NodeConfig, _: &[ClientConfig]) -> Vec<ProcessConfig> {
         Vec::new()
     }

@@ -18,6 +18,8 @@ const PAUSES: (Span, Span) = (Span::from_millis(20), Span::from_secs(2));
 /// The most positions without a known entry that a read of the whole log includes.
 const UNKNOWN_MAX: u64 = 1_000;
 
+const BEHIND: &str = "its reads do not show the last write";
+
 /// Why the operator cannot go on.
 pub(crate) enum Outage {
     Halted(Halt),
@@ -216,6 +218,10 @@ impl<'r, 's> Service<'r, 's> {
     /// Sees whether a node answers. One that leaves reads to the leader must answer what else it is asked.
     fn ping(&mut self, node: ProcessId, probe: &Probe) -> Attempt<()> {
         Ok(match self.ask(probe.read.clone(), node)? {
+            // A node may answer such a read before it has joined the cluster.
+            Reply::Served(served) if self.server.has_stale_reads && served.value().is_none() => {
+                Err(BEHIND.into())
+            }
             Reply::Served(_) => Ok(()),
             Reply::NoEffect(_) if self.server.offer.offers(ClientOperation::State) => {
                 self.attempt(Job::State, node)?.map(drop)
@@ -254,11 +260,10 @@ impl<'r, 's> Service<'r, 's> {
                 probes.push(service.write()?);
             }
 
-            let behind = "its reads do not show the last write".to_string();
             Ok(match service.read(&probes[0].read, node)?.map(|served| served.value()) {
                 Ok(Some(value)) if probes.iter().any(|probe| probe.value == value) => Ok(Ok(())),
-                Ok(_) if service.nodes.contains(&node) || attempts < 8 => Err(behind),
-                Ok(_) => Ok(Err(behind)),
+                Ok(_) if service.nodes.contains(&node) || attempts < 8 => Err(BEHIND.into()),
+                Ok(_) => Ok(Err(BEHIND.into())),
                 Err(refusal) => Ok(Err(refusal)),
             })
         })

@@ -23,10 +23,10 @@ impl Driver<'_> {
         starting.retain(|node| !self.scenario.down.contains(&node.0));
         let interval = self.server().server.start_interval;
         for process in starting.iter().copied() {
-            if process != starting[0] && interval > Span::ZERO {
+            self.inject(&Fault::Restart { process })?;
+            if interval > Span::ZERO {
                 self.advance(interval)?;
             }
-            self.inject(&Fault::Restart { process })?;
         }
         self.check()?;
 

@@ -163,6 +163,7 @@ impl FromClient {
                 };
                 Self::Result(number.number(), reply)
             }
+
             [Value::Number(15), number, position, key, value] => {
                 let key = Bytes(key.bytes().into());
                 let entry = StreamEntry { position: position.number(), key, value: value_in(value) };

@@ -1,8 +1,10 @@
 //! Tests what is recognised in a program, and its network and storage.
 
+mod fake_server;
 mod inference;
 mod machine;
 mod script;
+mod servers;
 
 use super::description::{Description, DescriptionError};
 use super::value::Value;
