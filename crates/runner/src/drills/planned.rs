@@ -85,12 +85,8 @@ impl HealthyCluster<'_, '_> {
             if raft.is_some() || version.is_some() {
                 let nodes = Target::Node(node.0);
                 let raft = raft.clone().map(Box::new);
-                self.executor.step(&Step::RestartWith(RestartWith {
-                    nodes,
-                    raft,
-                    settings: None,
-                    version,
-                }))?;
+                let restart = RestartWith { nodes, raft, settings: None, version };
+                self.executor.step(&Step::RestartWith(restart))?;
             }
             self.restart(node)?;
             self.settle()?;

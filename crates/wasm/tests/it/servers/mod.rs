@@ -1,5 +1,6 @@
 //! Whole servers. Only `examples/httpstore` runs in the gate.
 
+mod clients;
 mod httpstore;
 mod reports;
 
