@@ -3,7 +3,6 @@
 //!
 //! Owns the state that steps, the liveness check and drills share. Must not depend on any of them.
 
-use crate::adapter::program::Standing;
 use crate::adapter::{ELECTION, HEARTBEAT, Request};
 use crate::build::clients::Clients;
 use crate::damage::Damages;
@@ -251,8 +250,7 @@ impl<'s> Driver<'s> {
             && process.0 < self.scenario.nodes
             && !self.sim.is_up(process)
         {
-            // Only `join` starts a server that has no cluster.
-            if self.memory.is_opaque && self.knowledge().standings[process.index()] == Standing::Spare {
+            if self.memory.is_opaque && !self.prepare_start(process) {
                 self.result.add_effect(false);
                 return Ok(());
             }

@@ -9,7 +9,7 @@ use crate::servers::{Outage, Service};
 use seaworthy_checker::violation::{Facts, Property};
 use seaworthy_scenario::Core as Asked;
 use sim_core::record::MarkKind;
-use sim_core::{ProcessId, Span};
+use sim_core::{Fault, ProcessId, Span};
 
 impl Liveness<'_, '_> {
     pub(super) fn check_servers(&mut self) -> Result<(), Halt> {
@@ -19,6 +19,13 @@ impl Liveness<'_, '_> {
         self.driver.annotate(MarkKind::Liveness, "end: heal everything, then check liveness");
 
         let members = self.driver.knowledge().nodes(Standing::may_be_member);
+        // A server may find damage at any time, and then stop. Its restart waives what rests on its disk.
+        for process in members.iter().copied() {
+            if self.driver.sim.is_up(process) && !self.driver.damages.of(process).is_empty() {
+                self.driver.inject(&Fault::Kill { process })?;
+            }
+        }
+
         let down: Vec<ProcessId> =
             members.iter().copied().filter(|node| !self.driver.sim.is_up(*node)).collect();
         let stragglers = self.longest_delay();

@@ -40,6 +40,13 @@ impl Driver<'_> {
         self.check()
     }
 
+    /// Forgets that a server has led. Returns whether it may start: one without a cluster needs a `join`.
+    pub(crate) fn prepare_start(&mut self, node: ProcessId) -> bool {
+        let known = self.knowledge();
+        known.leaders.retain(|leader| *leader != node);
+        known.standings[node.index()] != Standing::Spare
+    }
+
     fn await_first_write(&mut self, nodes: Vec<ProcessId>, must_serve: bool) -> Result<(), Halt> {
         let within = self.patience();
         match Service::new(self, nodes, within).await_all() {

@@ -8,6 +8,7 @@ use super::server::{Caller, ConnectedServer, Placement};
 use super::value::Value;
 use crate::Unavailable;
 use crate::adapter::{self, Acknowledgements, ClientConfig, Durable, LOG, NodeConfig, ProcessConfig};
+use crate::build::clients::Clients;
 use crate::kind::{Files, NodeKind, Recovered, RunningNode, no_previous};
 use core::fmt;
 use seaworthy_checker::cluster_state::NodeState;
@@ -20,6 +21,9 @@ use seaworthy_text::diagnostics::did_you_mean;
 use seaworthy_text::escaped;
 use sim_core::{FileId, Span, VirtualTime};
 use std::sync::Arc;
+
+/// The most clients of a server. Each needs tens of megabytes.
+const CLIENTS_MAX: usize = 32;
 
 /// A program with the settings of one scenario.
 #[derive(Clone)]
@@ -53,6 +57,10 @@ impl ProgramKind {
             return Err(refuse(
                 "has its own format on disk, so a scenario cannot set `initial` or `past`".into(),
             ));
+        }
+
+        if node.abilities().is_opaque && Clients::of(scenario).all().count() > CLIENTS_MAX {
+            return Err(refuse(format!("runs each client as a program, and takes at most {CLIENTS_MAX}")));
         }
 
         let chosen = &scenario.program.settings;

@@ -79,6 +79,19 @@ fn clients_and_steps_find_the_only_node_that_serves() {
 }
 
 #[test]
+fn a_restarted_leader_no_longer_counts_as_one() {
+    let steps = r#""steps": [{ "reboot": "leader" }, { "assert": { "no_leader": {} } }]"#;
+    passes(&Fake::new(STORE, only_the_leader), steps);
+}
+
+#[test]
+fn the_number_of_clients_is_limited() {
+    passes(&healthy(), r#""workload": { "clients": 32 }, "steps": []"#);
+    let error = healthy().run(r#""workload": { "clients": 33 }, "steps": []"#).unwrap_err();
+    assert!(error.message.contains("at most 32"), "{}", error.message);
+}
+
+#[test]
 fn a_call_appends_to_a_log_and_reads_a_position() {
     let steps = r#""steps": [{ "call": { "op": { "append": { "key": "x", "value": "a" } }, "expect": "ok" } },
         { "call": { "op": { "get": "k2" }, "expect": { "value": "a" } } },
