@@ -168,6 +168,11 @@ impl Tally {
         {
             add_to(&mut self.judged, property.name(), count, is_first);
         }
+        if self.is_opaque() {
+            for (property, count) in Property::OUTSIDE.into_iter().zip(outcome.outside_checks) {
+                add_to(&mut self.judged, property.name(), count, is_first);
+            }
+        }
 
         let mut digest = Digest::new();
         digest.pair(self.digest, outcome.digest);

@@ -3,6 +3,7 @@
 mod clients;
 mod httpstore;
 mod reports;
+mod search;
 
 use crate::support::{CommandOutput, Package, go, program};
 
