@@ -121,7 +121,7 @@ impl Capsule {
         if !self.breaks(&outcome) {
             // The expectations of a file need not hold in a varied run.
             let other =
-                outcome.violation().map(|found| found.property).filter(|it| *it != Property::Expectation);
+                outcome.violation().filter(|found| !found.is_failed_step()).map(|found| found.property);
             return Ok(other.map_or(Nearby::Passes, Nearby::FailsOtherwise));
         }
 
