@@ -24,11 +24,16 @@ const COSTLY_HANG: u64 = 150_000;
 /// The least cost of a run of an opaque node, which takes about a second: a shrink pays for 200.
 const OPAQUE_RUN: u64 = 40_000;
 
+/// The election timeouts that this cost pays for. A run that waits in vain for service lasts far longer.
+const OPAQUE_TIMEOUTS: u64 = 40;
+
 /// Counts the cost of the runs of one search.
 #[derive(Debug)]
 pub(crate) enum Meter {
     Cheap,
-    Opaque,
+    Opaque {
+        timeout_ns: u64,
+    },
     Costly {
         nodes: u64,
     },
@@ -51,7 +56,7 @@ impl Meter {
 
         let abilities = build::abilities(scenario);
         if abilities.is_opaque {
-            Self::Opaque
+            Self::Opaque { timeout_ns: scenario.raft.election_timeout.0.nanos().max(1) }
         } else if abilities.is_costly {
             Self::Costly { nodes: scenario.nodes.into() }
         } else {
@@ -63,7 +68,10 @@ impl Meter {
     pub(crate) fn cost(&mut self, outcome: &Outcome) -> u64 {
         match self {
             Self::Cheap => outcome.stats.events,
-            Self::Opaque => outcome.stats.events.max(OPAQUE_RUN),
+            Self::Opaque { timeout_ns } => {
+                let timeouts = (outcome.at.nanos() / *timeout_ns).max(OPAQUE_TIMEOUTS);
+                outcome.stats.events.max(timeouts.saturating_mul(OPAQUE_RUN) / OPAQUE_TIMEOUTS)
+            }
             Self::Costly { nodes } => {
                 let hangs = breaches(outcome).filter(|found| has_run_away(found)).count() as u64;
                 outcome.stats.events * COSTLY_EVENT + *nodes * COSTLY_START + hangs * COSTLY_HANG

@@ -208,11 +208,14 @@ impl Capsule {
         let reproduction = shrunk.and_then(MinimalReproduction::of);
         // This build may have a different failure.
         let found = reproduction.filter(|found| self.is_same_failure(&found.violation));
-        let is_found = found.is_some();
-        if is_found {
-            self.story = found;
+        let Some(found) = found else { return Ok(false) };
+
+        // Its stalls were drawn again, and may be at other lines than those of the whole run.
+        if abilities(&found.scenario).is_opaque {
+            self.functions.extend(stalling_functions(&found.scenario, self.limits())?);
         }
-        Ok(is_found)
+        self.story = Some(found);
+        Ok(true)
     }
 
     /// Returns the file name: the property and the digest of the run.

@@ -82,7 +82,9 @@ fn find_reproduction(
 ) -> Result<Exit, Failure> {
     let stop = interrupt::listen();
     let earlier = capsule.story.as_ref().map(|reproduction| reproduction.scenario.steps.len());
-    let found = shrink_until(&stop, capsule, output).map_err(|error| Failure::file(&args.file, error))?;
+    let result = stop.unless_abandoned(shrink_until(&stop, capsule, output));
+    interrupt::stop_listening();
+    let found = result.map_err(|error| Failure::file(&args.file, error))? == Some(true);
 
     let exit = if stop.is_set() { Exit::Interrupted } else { Exit::Clean };
     if stop.is_set() {

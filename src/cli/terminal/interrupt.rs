@@ -25,6 +25,13 @@ pub(crate) fn listen() -> StopFlag {
     stop
 }
 
+/// Lets the next signal end the program, once no partial result is left to keep.
+pub(crate) fn stop_listening() {
+    for number in SIGNALS.into_iter().filter(|number| !is_ignored(*number)) {
+        let _ = flag::register_conditional_shutdown(number, Exit::Interrupted as i32, Arc::new(true.into()));
+    }
+}
+
 /// Lets a write beyond `ulimit -f` fail with an error, instead of killing the program.
 pub(crate) fn survive_size_limit() {
     #[cfg(unix)]

@@ -1,7 +1,7 @@
 //! Draws scenarios for a server that only its clients see. Knows only what the server declares.
 //!
 //! A campaign has hundreds of such runs, not millions. Faults hide each other's bugs, because a cluster
-//! without a leader writes nothing. So each run repeats one to three kinds of fault, while clients work. All
+//! without a leader writes nothing. So each run repeats one to three kinds of fault under load. Their
 //! times are shares of the shortest election timeout. Every fault is within Raft's model.
 
 mod faults;
@@ -13,7 +13,7 @@ use crate::timeline::Timeline;
 use crate::{random_node, stream_for};
 use faults::Fault;
 use seaworthy_kv::{Mix, Workload};
-use seaworthy_node::{Declaration, ServerOffer};
+use seaworthy_node::{Declaration, Implementation, ServerOffer};
 use seaworthy_scenario::{Drawn, Keep, Scenario, Seed, Target};
 use sim_core::{Latency, RandomStream, Span};
 
@@ -42,11 +42,15 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &S
         scenario.program.settings.insert(setting.name.clone(), value.clone());
     }
 
+    let current = seaworthy_node::find(&node.label());
+    let wants_upgrade = node.previous().is_some() && stream_for(seed, "versions").below(4) > 0;
+    let previous = current.as_ref().filter(|_| wants_upgrade).and_then(Implementation::previous);
+
     let faults = Fault::draw_kinds(&mut stream, scenario.nodes);
     let horizon = scenario.raft.election_timeout.0.times(stream.between(6, 12));
     let mut drawing = Drawing { server, stream, scenario, timeline: Timeline::default(), faults, horizon };
-    if node.previous().is_some() && stream_for(seed, "versions").below(4) > 0 {
-        drawing.upgrade();
+    if let Some(previous) = previous {
+        drawing.upgrade(previous.declaration());
     }
     drawing.environment();
     drawing.workload();
@@ -98,7 +102,10 @@ impl Drawing<'_> {
     }
 
     fn environment(&mut self) {
-        let up_to = |millis: &u64| Latency::Uniform(Span::from_micros(100), Span::from_millis(*millis));
+        let most = self.percent(2);
+        let least = Span::from_micros(100).min(most);
+        let up_to = |millis: &u64| Latency::Uniform(least, Span::from_millis(*millis).min(most));
+
         let Scenario { network, storage, .. } = &mut self.scenario;
         network.latency = up_to(self.stream.pick(&[1, 2, 5]));
         storage.write = up_to(self.stream.pick(&[1, 5]));

@@ -1,7 +1,7 @@
 //! What an operator does to a server during the faults.
 
 use super::Drawing;
-use seaworthy_node::ServerOffer;
+use seaworthy_node::{Declaration, ServerOffer};
 use seaworthy_scenario::{Administer, RestartWith, Step, Target, Version};
 use sim_core::Span;
 
@@ -10,7 +10,15 @@ const MEMBERSHIP: [&str; 2] = [ServerOffer::REMOVE, ServerOffer::JOIN];
 impl Drawing<'_> {
     /// Begins with the previous version, and upgrades all nodes or some, one after the other. No node goes
     /// back, because few servers promise to read the files of a later version.
-    pub(super) fn upgrade(&mut self) {
+    pub(super) fn upgrade(&mut self, previous: &Declaration) {
+        if previous.server().is_none_or(|server| !server.sizes.contains(&self.scenario.nodes)) {
+            return;
+        }
+        // If the previous version lacks a value, each version has its own default.
+        self.scenario.program.settings.retain(|name, value| {
+            previous.settings().iter().any(|setting| setting.name == *name && setting.values.contains(value))
+        });
+
         let restart = |nodes, version| {
             Step::RestartWith(RestartWith { nodes, raft: None, settings: None, version: Some(version) })
         };

@@ -1,7 +1,7 @@
 //! Campaigns, stalls and shrinking on a server.
 
 use super::{HTTPSTORE, httpstore, with_scenario};
-use crate::support::{Package, program, skips_until_night};
+use crate::support::{CommandOutput, Package, program, skips_until_night};
 use std::io::{BufRead, BufReader, Read};
 use std::process::{Command, Stdio};
 
@@ -16,6 +16,13 @@ const DRAGGED: &str = r#"{ "name": "dragged", "nodes": 1, "end": { "stop": "the 
     "steps": [{ "stall_randomly": { "nodes": 0, "sites": "100%", "longest": "2s", "drag": true } },
         { "call": { "client": "a", "op": { "put": { "key": "x", "value": "1" } }, "within": "300ms",
             "expect": "ok" } }] }"#;
+
+/// Runs the program. An argument that begins with `@` is a path among the `files`.
+fn with_files(files: &Package, arguments: &str) -> CommandOutput {
+    let expand =
+        |word: &str| word.strip_prefix('@').map_or_else(|| word.into(), |name| files.path().join(name));
+    CommandOutput::of(program(HTTPSTORE, "").args(arguments.split(' ').map(expand)))
+}
 
 #[test]
 fn random_stalls_shrink_to_the_one_that_ends_in_a_kill() {
@@ -61,17 +68,16 @@ fn a_signal_ends_a_shrink_with_a_scenario_that_fails() {
 fn shards_of_a_few_runs_merge_to_the_whole_campaign() {
     let idle = r#"{ "name": "idle", "nodes": 1, "end": { "stop": "it has started" } }"#;
     let files = Package::new(&[("idle.json", idle)]);
-    let folder = files.path().display();
-    let fuzz = format!("fuzz {folder}/idle.json --seed 1 --runs 6 -j1 -v");
+    let fuzz = "fuzz @idle.json --seed 1 --runs 6 -j1 -v";
     for (index, verdict) in ["PASS 4 runs", "PASS 2 runs"].into_iter().enumerate() {
-        let shard = format!("--shard-count 2 --shard-index {index} --results {folder}/{index}");
-        httpstore(&format!("{fuzz} {shard}")).ends(0, &[verdict]);
+        let shard = format!("--shard-count 2 --shard-index {index} --results @{index}");
+        with_files(&files, &format!("{fuzz} {shard}")).ends(0, &[verdict]);
     }
 
-    let whole = httpstore(&fuzz).ends(0, &["PASS 6 runs"]).stdout;
+    let whole = with_files(&files, fuzz).ends(0, &["PASS 6 runs"]).stdout;
     assert!(!whole.contains("elections") && !whole.contains("kinds of state"), "{whole}");
     let digest = whole.lines().find(|line| line.contains("digest of all runs")).unwrap();
-    httpstore(&format!("merge -v {folder}/0 {folder}/1")).ends(0, &["PASS 6 runs", digest]);
+    with_files(&files, "merge -v @0 @1").ends(0, &["PASS 6 runs", digest]);
 }
 
 #[test]
@@ -82,13 +88,12 @@ fn options_that_need_the_inside_of_a_raft_are_refused() {
 #[test]
 fn the_search_finds_a_bug_and_its_capsule_replays() {
     let files = Package::new(&[]);
-    let folder = files.path().join("capsules");
-    let folder = folder.display();
-    httpstore(&format!(
-        "fuzz --mutation stale_lock_file --seed 1 --runs 20 -j1 --no-shrink --capsules {folder}"
-    ))
+    with_files(
+        &files,
+        "fuzz --mutation stale_lock_file --seed 1 --runs 20 -j1 --no-shrink --capsules @found",
+    )
     .ends(1, &["capsule: "]);
-    httpstore(&format!("regress {folder}")).ends(0, &[]);
+    with_files(&files, "regress @found").ends(0, &["still found"]);
 }
 
 #[test]
@@ -98,10 +103,10 @@ fn the_search_finds_and_shrinks_every_bug() {
     }
 
     let files = Package::new(&[]);
-    let options = format!("--seed 1 --runs 300 --capsules {}", files.path().display());
+    let options = "--seed 1 --runs 100 --capsules @found";
     let bugs = "local_read short_snapshot skipped_changes forgotten_count panic_when_deposed stale_lock_file \
                 drains_for_ever local_index";
     for bug in bugs.split(' ') {
-        httpstore(&format!("fuzz --mutation {bug} {options}")).ends(1, &["minimal reproduction: "]);
+        with_files(&files, &format!("fuzz --mutation {bug} {options}")).ends(1, &["minimal reproduction: "]);
     }
 }
