@@ -73,9 +73,12 @@ impl Driver<'_> {
         let Some(result) = self.sim.observer().requests.call_result(open.client, open.number) else {
             return Err(failed(Facts::CallNotReturned {}));
         };
+
+        let servers = self.evaluator().servers();
+        let has_connected = servers.is_some_and(|it| !it.unconnected.contains(&(open.client, open.number)));
         match &open.expect {
             // The client of a server keeps trying, because a refusal may also mean that the node is starting.
-            Some(CallAnswer::NotLeader) if self.memory.is_opaque && result.outcome == Outcome::Refused => {
+            Some(CallAnswer::NotLeader) if has_connected && result.outcome == Outcome::Refused => {
                 Ok(result.clone())
             }
             Some(expected) if !is_met(expected, result, open.to_one) => {

@@ -41,7 +41,9 @@ impl Liveness<'_, '_> {
         let serving = self.driver.knowledge().serving();
         let has_quorum = serving.len() * 2 > members.len();
         let mut service = Service::new(self.driver, serving, within);
-        match service.await_all().and_then(|()| service.read_back()) {
+        let written = service.await_write();
+        let has_quorum = has_quorum || written.is_ok();
+        match written.and_then(|probe| service.read_back(&probe)) {
             Ok(()) => Ok(()),
             Err(Outage::Halted(halt)) => Err(halt),
             Err(Outage::Unserved { .. }) if !has_quorum => {

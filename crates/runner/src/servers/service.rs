@@ -40,7 +40,7 @@ impl From<Halt> for Outage {
 type Attempt<T> = Result<Result<T, String>, Outage>;
 
 /// A write of the operator that was acknowledged.
-struct Probe {
+pub(crate) struct Probe {
     value: Bytes,
     /// A read that finds the value, once a node has it.
     read: Job,
@@ -69,30 +69,37 @@ impl<'r, 's> Service<'r, 's> {
         Self { server: driver.server(), driver, nodes, candidates, patience, limit }
     }
 
-    /// Waits until the cluster takes a write, and every node answers.
-    pub(crate) fn await_all(&mut self) -> Result<(), Outage> {
+    /// Waits until the cluster is set up and takes a write.
+    pub(crate) fn await_write(&mut self) -> Result<Probe, Outage> {
         if !self.driver.knowledge().is_set_up && self.server.offer.offers(ClientOperation::Setup) {
             self.retry_on_any(|service, node| service.attempt(Job::Setup, node))?;
         }
         self.driver.knowledge().is_set_up = true;
+        self.write()
+    }
 
-        let probe = self.write()?;
+    /// Waits until every node answers.
+    pub(crate) fn await_nodes(&mut self, probe: &Probe) -> Result<(), Outage> {
         for node in self.nodes.clone() {
-            self.retry(Some(node), |service| service.ping(node, &probe))?;
+            self.retry(Some(node), |service| service.ping(node, probe))?;
         }
         Ok(())
     }
 
-    /// Reads everything from one node. If replicas cannot be compared, also from each other one that serves
-    /// reads.
-    pub(crate) fn read_back(&mut self) -> Result<(), Outage> {
+    /// Reads everything from one node, waits for the others, and compares the replicas. If the client cannot,
+    /// it reads everything from each other node that serves reads.
+    pub(crate) fn read_back(&mut self, probe: &Probe) -> Result<(), Outage> {
         let first = self.retry_on_any(|service, node| Ok(service.read_all(node)?.map(|()| node)))?;
+        self.await_nodes(probe)?;
         if self.server.offer.offers(ClientOperation::State) {
             return self.compare_replicas();
         }
 
         for node in self.nodes.clone().into_iter().filter(|node| *node != first) {
-            self.read_all(node)?.ok();
+            if self.read_all(node)?.is_err() {
+                let caveat = "the replicas that refuse reads were not checked: the client has no `State`";
+                self.driver.knowledge().warnings.insert(caveat.into());
+            }
         }
         Ok(())
     }
@@ -169,7 +176,11 @@ impl<'r, 's> Service<'r, 's> {
         })
     }
 
-    fn ask(&mut self, job: Job, node: ProcessId) -> Result<Reply, Halt> {
+    fn ask(&mut self, mut job: Job, node: ProcessId) -> Result<Reply, Halt> {
+        // A watch may have shown more entries since the last attempt.
+        if let Job::Read { positions, is_complete: true } = &mut job {
+            *positions = self.positions();
+        }
         let began = self.driver.sim.now();
         let reply = self.driver.operate(Task { job, node, limit: self.limit })?;
 
@@ -256,7 +267,7 @@ impl<'r, 's> Service<'r, 's> {
         self.retry(Some(node), |service| {
             // A late write of an earlier probe may have replaced the value.
             attempts += 1;
-            if attempts % 8 == 0 {
+            if attempts % 8 == 0 && !service.server.offer.is_log() {
                 probes.push(service.write()?);
             }
 
@@ -278,7 +289,7 @@ impl<'r, 's> Service<'r, 's> {
         }
 
         let reads = if is_log {
-            vec![Job::Read { positions: self.positions(), is_complete: true }]
+            vec![Job::Read { positions: Vec::new(), is_complete: true }]
         } else {
             let keys = self.driver.knowledge().keys.clone().into_iter();
             keys.map(|(key, name)| on_key(key, name, Action::Get, ReadKind::Log)).collect()

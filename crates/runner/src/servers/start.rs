@@ -49,7 +49,8 @@ impl Driver<'_> {
 
     fn await_first_write(&mut self, nodes: Vec<ProcessId>, must_serve: bool) -> Result<(), Halt> {
         let within = self.patience();
-        match Service::new(self, nodes, within).await_all() {
+        let mut service = Service::new(self, nodes, within);
+        match service.await_write().and_then(|probe| service.await_nodes(&probe)) {
             Ok(()) => self.annotate(MarkKind::Check, "waited until the cluster serves"),
             Err(Outage::Halted(halt)) => return Err(halt),
             Err(Outage::Unserved { node, error }) if must_serve => {

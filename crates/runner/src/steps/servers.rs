@@ -58,7 +58,8 @@ impl Executor<'_> {
             if self.driver.sim.is_up(process) {
                 let caption = format_args!("node {process} still runs {GRACE} after SIGTERM");
                 self.driver.annotate(MarkKind::Action, caption);
-                self.driver.knowledge().unstopped.insert(process);
+                let warning = format!("node {process} did not exit after SIGTERM, and was killed");
+                self.driver.knowledge().warnings.insert(warning);
                 self.driver.inject(&Fault::Kill { process })?;
             }
         }

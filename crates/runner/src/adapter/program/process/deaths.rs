@@ -5,6 +5,7 @@ use crate::adapter::program::Notebook;
 use crate::adapter::program::server::knowledge;
 use seaworthy_checker::record::{Note, ProgramNote};
 use seaworthy_program::{Death, DeathKind};
+use seaworthy_text::escaped;
 use sim_core::PanicReport;
 
 /// Ends the process with a panic in the program's code.
@@ -44,6 +45,11 @@ impl ProgramProcess {
         }
 
         if self.may_end(*kind, fx) {
+            if *kind != DeathKind::Exit {
+                let warning =
+                    format!("node {}, which may be no member, ended: {}", fx.id(), escaped(message));
+                knowledge(fx).warnings.insert(warning);
+            }
             fx.note(ProgramNote::Exited(message.as_str().into()).into());
         } else if fx.tree().is_damaged() || (self.files.excuses_exit() && kind.is_on_purpose()) {
             // That is the right answer to a disk that fails.

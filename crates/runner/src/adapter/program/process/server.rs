@@ -107,8 +107,11 @@ impl ProgramProcess {
     /// Returns whether this is a server that may end in this way: after SIGTERM, or as no member.
     pub(super) fn may_end(&self, kind: DeathKind, fx: Fx<'_, '_>) -> bool {
         let node = fx.id().index();
-        let is_outside = knowledge(fx).standings.get(node).is_some_and(|own| *own != Standing::Member);
-        (self.is_terminating && kind == DeathKind::Exit) || (is_outside && kind.is_on_purpose())
+        match knowledge(fx).standings.get(node) {
+            None | Some(Standing::Member) => self.is_terminating && kind == DeathKind::Exit,
+            Some(Standing::Joining) => kind == DeathKind::Exit,
+            Some(Standing::Uncertain | Standing::Removed | Standing::Spare) => kind.is_on_purpose(),
+        }
     }
 
     /// Returns what it is doing, if this is a client.

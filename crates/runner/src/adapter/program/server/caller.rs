@@ -216,6 +216,12 @@ impl Caller {
                 knowledge(fx).keys.insert(call.key, call.key_name.clone());
             }
         }
+        // A read of the newest entry must find it.
+        if let Job::Read { positions, is_complete } = &mut task.job {
+            *is_complete |=
+                !self.server.has_stale_reads && positions.first() == knowledge(fx).positions.last();
+        }
+
         fx.note(ClientNote::Asks(task.node).into());
         records::begin(&task.job, fx);
 
@@ -238,7 +244,11 @@ impl Caller {
 
         match &mut self.source {
             Source::Workload(worker) => worker.learn(&job, &reply, now, fx),
-            Source::Scripts(scripts) => drop(scripts.pop_front()),
+            Source::Scripts(scripts) => {
+                scripts.pop_front();
+                let call = (fx.id(), self.calls);
+                knowledge(fx).unconnected.extend(matches!(reply, Reply::Unconnected(_)).then_some(call));
+            }
             Source::Operator => {
                 knowledge(fx).reply = Some(reply);
                 return;

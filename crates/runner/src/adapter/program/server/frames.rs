@@ -26,7 +26,7 @@ pub(crate) enum Job {
     /// The client fills in its own numbers.
     Key(Call),
     Append(Bytes),
-    /// Reads these positions. If `is_complete`, they cover the log, and the node has caught up.
+    /// Reads these positions. If `is_complete`, the node must show each known entry from the first on.
     Read {
         positions: Vec<u64>,
         is_complete: bool,

@@ -45,8 +45,10 @@ pub(crate) struct Knowledge {
     pub(crate) joined: BTreeSet<ProcessId>,
     /// The nodes that the last `call` step could reach.
     pub(crate) reachable: Vec<ProcessId>,
-    /// The nodes that have not exited after SIGTERM.
-    pub(crate) unstopped: BTreeSet<ProcessId>,
+    /// The `call` steps that ended without a connection, by client and number.
+    pub(crate) unconnected: BTreeSet<(ProcessId, u64)>,
+    /// What was excused or left out, in words.
+    pub(crate) warnings: BTreeSet<String>,
 
     pub(crate) is_set_up: bool,
     /// The number of writes that the operator has tried.
@@ -118,9 +120,7 @@ impl Knowledge {
         if let Some(Tally { has_succeeded: false, last_error, .. }) = &self.watches {
             caveats.push(format!("the client's `Watch` reported no event{last_error}"));
         }
-        for node in &self.unstopped {
-            caveats.push(format!("node {node} did not exit after SIGTERM, and was killed"));
-        }
+        caveats.extend(self.warnings.iter().cloned());
         caveats
     }
 }

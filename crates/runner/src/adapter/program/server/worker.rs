@@ -18,7 +18,7 @@ const POSITION: u32 = 34;
 const MOVE_ONE_IN: u64 = 16;
 
 /// Reads of a log go to this many of its newest entries.
-const RECENT: usize = 8;
+const RECENT: usize = 3;
 
 /// The shortest pause after an error, in nanoseconds. An error may take no time.
 const PAUSE_MIN: u64 = 5_000_000;

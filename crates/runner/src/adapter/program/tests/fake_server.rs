@@ -25,6 +25,7 @@ pub(super) enum Deed {
     Serve,
     Return(&'static str),
     Refuse,
+    NotConnect,
     Fail,
     Hang,
     Panic,
@@ -100,6 +101,7 @@ impl Fake {
             Deed::Return(value) => (0, vec![value.into()]),
             Deed::Refuse => (1, vec!["not the leader".into()]),
             Deed::Fail => (2, vec!["broken".into()]),
+            Deed::NotConnect => (3, vec!["refused".into()]),
             Deed::Hang => return Ok(()),
             Deed::Panic => return Err(death(DeathKind::Panic)),
         };

@@ -92,6 +92,37 @@ fn the_number_of_clients_is_limited() {
 }
 
 #[test]
+fn a_node_without_a_connection_has_not_refused_a_call() {
+    let fake = Fake::new(STORE, |it| when(it.key == "x", NotConnect));
+    let steps = r#""steps": [{ "call": { "op": { "get": "x" }, "to": 0, "expect": "not_leader" } }]"#;
+    assert_eq!(failure(&fake, steps).rule_id(), Some(RuleId::UnexpectedCallResult));
+}
+
+#[test]
+fn only_a_stale_read_may_miss_the_newest_entry() {
+    let lagging = |it: &Asked| when(it.operation == "Read" && it.at == 1, Return(""));
+    let steps = r#""steps": [{ "sleep": "1s" }, { "call": { "op": { "get": "k1" } } }]"#;
+    passes(&Fake::new("Append Read StaleReads", lagging), steps);
+    assert_eq!(failure(&Fake::new(LOG, lagging), steps).rule_id(), Some(RuleId::EntryLost));
+}
+
+#[test]
+fn replicas_that_nothing_reads_get_a_caveat() {
+    let caveats = passes(&Fake::new("Put Get", only_the_leader), WORK).program_caveats;
+    assert!(caveats.concat().contains("no `State`"), "{caveats:?}");
+}
+
+#[test]
+fn a_panic_is_a_caveat_after_a_removal_and_a_failure_after_a_join() {
+    let fake = Fake { at_signal: Some(DeathKind::Panic), ..healthy() };
+    let steps = r#""steps": [{ "administer": { "operation": "remove", "node": 2 } }, { "shutdown": 2 }]"#;
+    assert_eq!(passes(&fake, steps).program_caveats.len(), 1);
+
+    let joining = format!(r#""members": {{ "voters": [0, 1] }}, {}"#, steps.replace("remove", "join"));
+    assert_eq!(failure(&fake, &joining).property, Property::NoPanic);
+}
+
+#[test]
 fn a_call_appends_to_a_log_and_reads_a_position() {
     let steps = r#""steps": [{ "call": { "op": { "append": { "key": "x", "value": "a" } }, "expect": "ok" } },
         { "call": { "op": { "get": "k2" }, "expect": { "value": "a" } } },
