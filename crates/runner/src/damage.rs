@@ -94,7 +94,10 @@ impl Driver<'_> {
             self.note_repair((node, file));
         }
         let disk = &crate::state_of(&self.sim, node).durable;
-        if disk.term > 0 || disk.vote.is_some() || disk.log.last_index() > 0 || disk.snapshot.is_some() {
+        let has_data =
+            disk.term > 0 || disk.vote.is_some() || disk.log.last_index() > 0 || disk.snapshot.is_some();
+        // No record shows what a server has stored.
+        if has_data || self.memory.is_opaque {
             self.note_loss(node, Cause::WipedDisk);
         }
     }

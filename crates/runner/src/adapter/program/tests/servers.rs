@@ -123,6 +123,15 @@ fn a_panic_is_a_caveat_after_a_removal_and_a_failure_after_a_join() {
 }
 
 #[test]
+fn a_wiped_member_waives_what_rests_on_its_disk() {
+    let fake = Fake::new(STORE, |it| when(it.operation == "State" && it.node == 1, Return("a")));
+    let outcome = passes(&fake, r#""steps": [{ "kill": 1 }, { "wipe": 1 }]"#);
+    for property in [Property::Linearizability, Property::ReplicaConsistency, Property::NoPanic] {
+        assert!(outcome.is_waived(property), "{property}");
+    }
+}
+
+#[test]
 fn a_call_appends_to_a_log_and_reads_a_position() {
     let steps = r#""steps": [{ "call": { "op": { "append": { "key": "x", "value": "a" } }, "expect": "ok" } },
         { "call": { "op": { "get": "k2" }, "expect": { "value": "a" } } },
