@@ -2,6 +2,7 @@
 
 mod clients;
 mod httpstore;
+mod large;
 mod reports;
 mod search;
 
