@@ -16,6 +16,9 @@ func deviceCall(c *call) (int, syscall.Errno) {
 		return 0, openPipe((*[2]int32)(c.pointer(0)), c.int(1))
 	case syscall.SYS_OPENAT, syscall.SYS_FSTATAT, syscall.SYS_READLINKAT, syscall.SYS_FACCESSAT:
 	default:
+		if movesProvided(c) {
+			return 0, syscall.EBUSY
+		}
 		return 0, unknown
 	}
 
@@ -24,7 +27,7 @@ func deviceCall(c *call) (int, syscall.Errno) {
 		return copy(c.bytes(2), "/node"), 0
 	}
 	found, errno := deviceAt(path)
-	if file := providedAt(c, path); file != nil {
+	if file := providedAt(c, 0); file != nil {
 		if c.number == syscall.SYS_OPENAT && c.int(2)&(syscall.O_ACCMODE|syscall.O_TRUNC) != 0 {
 			return 0, syscall.EROFS
 		}

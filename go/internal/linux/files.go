@@ -54,6 +54,8 @@ type file struct {
 	inode       int64
 	isDirectory bool
 	description *description
+	// listed counts the configuration files that the listing of a directory has passed.
+	listed int
 }
 
 // request makes a call for the file, or for paths that begin at it.
@@ -246,10 +248,14 @@ func (f *file) serve(c *call) (int, syscall.Errno) {
 	case syscall.SYS_PREAD64, syscall.SYS_PWRITE64, syscall.SYS_PREADV, syscall.SYS_PWRITEV:
 		return f.transfer(c, c.int(3))
 	case syscall.SYS_LSEEK:
+		f.listed = 0
 		position, _, errno := f.request(diskSeek, c.int(1), c.int(2), nil, "")
 		return position, errno
 	case syscall.SYS_GETDENTS64:
 		_, data, errno := f.request(diskList, c.int(2), 0, nil, "")
+		if errno == 0 && len(data) == 0 {
+			data = f.listProvided()
+		}
 		return copy(c.bytes(1), data), errno
 	case syscall.SYS_FSTATFS:
 		return 0, f.space("", (*syscall.Statfs_t)(c.pointer(1)))

@@ -3,6 +3,7 @@
 package linux
 
 import (
+	"encoding/binary"
 	"path"
 	"strings"
 	"syscall"
@@ -18,8 +19,7 @@ func Provide(name, text string) {
 	provided = append(provided, providedFile{path.Join("/", name), text})
 }
 
-// MountProvided gives each configuration file its directories and an empty file on the disk, so that listings have it.
-// It ignores errors, since the file can be read without those.
+// MountProvided creates the directories of the configuration files. It ignores errors, since the files can be read without them.
 func MountProvided() {
 	var root file
 	for _, one := range provided {
@@ -28,32 +28,61 @@ func MountProvided() {
 				root.request(diskMakeDirectory, 0o755, 0, []byte(one.path[:end]), "")
 			}
 		}
-		if opened, errno := root.openAt(one.path, syscall.O_CREAT, 0o444); errno == 0 {
-			opened.request(diskClose, 0, 0, nil, "")
-		}
 	}
 }
 
-// providedAt returns the configuration file that a call names, or nil.
-func providedAt(c *call, name string) *systemFile {
+// providedAt returns the configuration file that a call names by a directory at this position and a path after it, or nil.
+func providedAt(c *call, position int) *systemFile {
+	if len(provided) == 0 {
+		return nil
+	}
+
+	base, name, errno := c.path(position, false)
 	for _, one := range provided {
-		if path.Base(one.path) == path.Base(name) && one.path == absolute(c, name) {
+		if errno == 0 && path.Base(one.path) == path.Base(name) && one.path == base.absolute(name) {
 			return &systemFile{text: one.text}
 		}
 	}
 	return nil
 }
 
-// absolute returns the whole path of a name that begins at the directory in the first argument.
-func absolute(c *call, name string) string {
-	base, _, errno := c.path(0, false)
-	if errno != 0 {
-		return ""
+// movesProvided reports whether a call would remove, rename or replace a configuration file.
+func movesProvided(c *call) bool {
+	switch c.number {
+	case syscall.SYS_UNLINKAT:
+		return providedAt(c, 0) != nil
+	case syscall.SYS_RENAMEAT, syscall.SYS_RENAMEAT2:
+		return providedAt(c, 0) != nil || providedAt(c, 2) != nil
 	}
+	return false
+}
 
+// absolute returns the whole path of a name that begins at the directory.
+func (f *file) absolute(name string) string {
 	var directory []byte
-	if base.handle != 0 && !strings.HasPrefix(name, "/") {
-		_, directory, _ = base.request(diskPath, 0, 0, nil, "")
+	if f.handle != 0 && !strings.HasPrefix(name, "/") {
+		_, directory, _ = f.request(diskPath, 0, 0, nil, "")
 	}
 	return path.Join("/", string(directory), name)
+}
+
+// listProvided returns the directory's next configuration file as a linux_dirent64, or nil.
+func (f *file) listProvided() []byte {
+	const lengthAt, kindAt, nameAt, firstInode = 16, 18, 19, 1 << 40
+
+	for f.listed < len(provided) {
+		directory, name := path.Split(provided[f.listed].path)
+		f.listed++
+		if path.Clean(directory) != f.absolute(".") {
+			continue
+		}
+
+		entry := make([]byte, (nameAt+len(name)+8)&^7)
+		binary.LittleEndian.PutUint64(entry, uint64(firstInode+f.listed))
+		binary.LittleEndian.PutUint16(entry[lengthAt:], uint16(len(entry)))
+		entry[kindAt] = syscall.DT_REG
+		copy(entry[nameAt:], name)
+		return entry
+	}
+	return nil
 }

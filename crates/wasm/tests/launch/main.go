@@ -27,6 +27,10 @@ func main() {
 		fmt.Println(drawn)
 	case "write":
 		fmt.Println(os.WriteFile("/etc/a.conf", nil, 0o600))
+		fmt.Println(os.Remove("etc/a.conf"))
+		fmt.Println(os.Rename("new", "etc/a.conf"))
+	case "list":
+		fmt.Println(os.ReadDir("etc"))
 	case "seek":
 		seek()
 

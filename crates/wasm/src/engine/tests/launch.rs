@@ -31,7 +31,20 @@ fn list(items: &[String]) -> String {
     format!("\x03{}{}", char::from(items.len() as u8), items.concat())
 }
 
-/// Runs the server on a disk that fails every call. It gets SIGTERM when it rests for more than a second.
+/// Answers a call for a disk on which every path is the empty directory `/etc`.
+fn answer(call: &[u8]) -> String {
+    const PATH: u8 = 7;
+    const OPEN: u8 = 9;
+
+    let data = match call[7] / 2 {
+        PATH => "/etc".into(),
+        OPEN => "\x01".repeat(16),
+        _ => String::new(),
+    };
+    list(&[number(4), number(call[5] / 2), text(&list(&[number(0), number(1), text(&data)]))])
+}
+
+/// Runs the server. It gets SIGTERM when it rests for more than a second.
 /// Returns its lines, and then how it has ended.
 fn run(mode: &str, random: u64) -> Vec<String> {
     let mut node = Node { random, ..Node::of(&SERVER) };
@@ -45,10 +58,7 @@ fn run(mode: &str, random: u64) -> Vec<String> {
         for output in &node.outputs {
             match output {
                 Output::Line(line) => lines.push(line.clone()),
-                Output::Frame(call) => {
-                    let failure = list(&[number(5), number(0), text("")]);
-                    frames += &list(&[number(4), number(call[5] / 2), text(&failure)]);
-                }
+                Output::Frame(call) => frames += &answer(call),
                 _ => {}
             }
         }
@@ -69,7 +79,16 @@ fn run(mode: &str, random: u64) -> Vec<String> {
 #[test]
 fn init_functions_see_the_arguments_the_environment_and_the_files() {
     assert_eq!(run("return", 0), ["[return] red port <nil>", "exit with status 0"]);
-    assert_eq!(run("write", 0)[1], "open /etc/a.conf: read-only file system");
+}
+
+#[test]
+fn a_configuration_file_cannot_be_changed() {
+    let errors = [
+        "open /etc/a.conf: read-only file system",
+        "remove etc/a.conf: device or resource busy",
+        "rename new etc/a.conf: device or resource busy",
+    ];
+    assert_eq!(run("write", 0)[1..4], errors);
 }
 
 #[test]
@@ -97,7 +116,7 @@ fn a_server_starts_and_ends_as_on_linux() {
     go.args(["build", "-buildvcs=false", "-o"]).arg(&program).current_dir(folder().with_file_name("launch"));
     assert!(go.status().unwrap().success());
 
-    for mode in ["return", "exit", "seek", "handle", "ignore"] {
+    for mode in ["return", "exit", "seek", "list", "handle", "ignore"] {
         let native =
             Command::new(&program).arg(mode).env("COLOUR", "red").current_dir(&home).output().unwrap();
         let status = native.status.code().unwrap_or_else(|| 128 + native.status.signal().unwrap());
