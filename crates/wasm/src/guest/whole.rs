@@ -67,6 +67,7 @@ fn check_main(package: &Package, server: &str, directory: &Path) -> Result<(), S
             let why = error.err.split([';', '\n']).next().unwrap_or_default();
             Err(format!("cannot find the server {server}: {why}\n{advice}"))
         }
+
         _ if package.name != "main" => Err(format!(
             "the server {server} is the package `{}`, expected `main`\n{SEE_SERVERS}",
             package.name
@@ -154,12 +155,11 @@ pub(crate) fn with_progress<T: Send>(
 
         let start = std::time::Instant::now();
         let mut due = PROGRESS_INTERVAL;
-        let mut count = 1;
         loop {
             match steps.recv_timeout(due.saturating_sub(start.elapsed())) {
-                Ok(()) => count += 1,
+                Ok(()) => {}
                 Err(RecvTimeoutError::Timeout) => {
-                    progress(&format!("{what}: step {count} after {} s", due.as_secs()));
+                    progress(&format!("{what}: {} s so far", due.as_secs()));
                     due += PROGRESS_INTERVAL;
                 }
                 Err(RecvTimeoutError::Disconnected) => break,

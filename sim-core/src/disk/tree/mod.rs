@@ -299,6 +299,7 @@ impl Tree {
             landed,
             due: self.next_due,
         });
+
         let bytes =
             |all: &[PendingChange]| all.iter().map(|one| one.change.bytes().len() as u64).sum::<u64>();
         while self.pending.len() > PENDING_MAX || bytes(&self.pending) > BYTES_MAX {
