@@ -73,6 +73,12 @@ fn system_calls(package: &Package) -> Option<String> {
     })
 }
 
+/// Gives a body to the `dup2` that old versions of x/sys/unix only declare for arm64.
+fn with_dup2(source: &str) -> String {
+    const DECLARED: &str = "\nfunc dup2(oldfd int, newfd int) error";
+    source.replace(&format!("{DECLARED}\n"), &format!("{DECLARED} {{ return Dup3(oldfd, newfd, 0) }}\n"))
+}
+
 fn needs_assembly(package: &Package) -> bool {
     // A file without a function only allows declarations without a body.
     let has_code =
@@ -203,7 +209,7 @@ impl Build<'_> {
         }
 
         for name in added {
-            let source = self.read(&wanted.dir.join(name))?;
+            let source = with_dup2(&self.read(&wanted.dir.join(name))?);
             self.write(&directory.join(neutral_name(name)), &without_conditions(&source))?;
         }
         system_calls(wanted).map_or(Ok(()), |source| self.write(&directory.join("seaworthy.go"), &source))
@@ -243,6 +249,13 @@ mod tests {
         ] {
             assert_eq!(without_conditions(&format!("{header}{body}")), format!("{expected}{body}"));
         }
+    }
+
+    #[test]
+    fn only_a_dup2_without_a_body_gets_one() {
+        let complete = with_dup2("package unix\nfunc dup2(oldfd int, newfd int) error\n");
+        assert!(complete.ends_with("error { return Dup3(oldfd, newfd, 0) }\n"));
+        assert_eq!(with_dup2(&complete), complete);
     }
 
     #[test]
