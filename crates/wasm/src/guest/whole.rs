@@ -69,7 +69,8 @@ fn check_main(package: &Package, server: &str, directory: &Path) -> Result<(), S
         }
 
         _ if package.name != "main" => Err(format!(
-            "the server {server} is the package `{}`, expected `main`\n{SEE_SERVERS}",
+            "the server {server} is the package `{}`, expected `main`\n\
+             a path in `server` starts at the directory of the client; {SEE_SERVERS}",
             package.name
         )),
         _ => Ok(()),

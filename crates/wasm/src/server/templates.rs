@@ -31,14 +31,13 @@ struct Mistake<'a> {
 }
 
 impl<'a> Mistake<'a> {
-    fn new(template: &'a Template, error: &minijinja::Error, table: &ServerTable) -> Self {
+    fn new(template: &'a Template, error: &minijinja::Error) -> Self {
         let detail = error.detail().map(|detail| format!(": {detail}")).unwrap_or_default();
         let message = match error.kind() {
             ErrorKind::OutOfFuel => format!("this template takes more than {FUEL} steps"),
             ErrorKind::WriteFailure => format!("the templates of a node give more than {SIZE_MAX} bytes"),
-            ErrorKind::UndefinedError => {
-                let names: Vec<&str> = variables(table, &Placement::default()).into_keys().collect();
-                format!("undefined value in a template{detail}\nthe variables are: {}", names.join(", "))
+            ErrorKind::SyntaxError => {
+                format!("syntax error in a template{detail}\nthe syntax is Jinja's, such as {{{{ ip }}}}")
             }
             kind => format!("{kind} in a template{detail}"),
         };
@@ -65,10 +64,13 @@ impl Templates {
 
         let named = table.environment.iter().chain(&table.files).map(|(_, template)| template);
         for template in table.arguments.iter().chain(named) {
-            let mistake = |error| Mistake::new(template, &error, table);
+            let mistake = |error| Mistake::new(template, &error);
             compiled.add_template_owned(template.text.clone(), template.text.clone()).map_err(mistake)?;
             let used = compiled.get_template(&template.text).map_err(mistake)?.undeclared_variables(true);
-            check_names(template, &used.into_iter().collect(), table)?;
+            let is_global =
+                |name: &str| name == "loop" || compiled.globals().any(|(global, _)| global == name);
+            let used = used.into_iter().filter(|path| !path.split('.').next().is_some_and(is_global));
+            check_names(template, &used.collect(), table)?;
         }
 
         let templates = Self { table: table.clone(), compiled };
@@ -93,7 +95,7 @@ impl Templates {
             if let Err(error) =
                 compiled.and_then(|one| one.render_captured_to(&context, &mut output).map(drop))
             {
-                let mut mistake = Mistake::new(template, &error, &self.table);
+                let mut mistake = Mistake::new(template, &error);
                 mistake.message += &format!("\nthis is for node {} of {}", placement.node, placement.count);
                 return Err(mistake);
             }
@@ -114,9 +116,9 @@ impl Templates {
     }
 }
 
-/// Leaves out an empty result, unless the template itself is empty.
+/// Leaves out a blank result, unless the template itself is blank.
 fn kept(template: &Template, result: String) -> Option<String> {
-    (!result.is_empty() || template.text.is_empty()).then_some(result)
+    (!result.trim().is_empty() || template.text.trim().is_empty()).then_some(result)
 }
 
 /// Does the same for an argument or a variable.
@@ -128,32 +130,43 @@ fn word(template: &Template, result: String) -> Result<Option<String>, Mistake<'
     Ok(kept(template, result))
 }
 
-/// Checks the settings and bugs that a template names, also in branches that no sample takes.
+/// Checks the names that a template uses, also in branches that no sample takes.
 fn check_names<'a>(
     template: &'a Template,
     used: &BTreeSet<String>,
     table: &ServerTable,
 ) -> Result<(), Mistake<'a>> {
     for path in used {
-        let (group, name, known): (_, _, Vec<&str>) = match path.split_once('.') {
-            Some((group @ "settings", name)) => {
-                (group, name, table.settings.iter().map(|one| &*one.name).collect())
+        let names: Vec<&str> = path.split('.').collect();
+        let (what, name, known): (_, _, Vec<&str>) = match names[..] {
+            ["settings", name, ..] => {
+                ("setting", name, table.settings.iter().map(|one| &*one.name).collect())
             }
-            Some((group @ "bugs", name)) => {
-                (group, name, table.bugs.iter().map(|(name, _)| &**name).collect())
-            }
-            _ => continue,
+            ["bugs", name, ..] => ("bug", name, table.bugs.iter().map(|(name, _)| &**name).collect()),
+            // The library also lists a variable that the template sets within a branch.
+            _ if find_word(&template.text, "set").is_some() => continue,
+            _ => ("variable", names[0], variables(table, &Placement::default()).into_keys().collect()),
         };
 
         if !known.contains(&name) {
-            let continues = |c: char| c.is_ascii_alphanumeric() || c == '_';
-            let mut parts = template.text.match_indices(path).map(|(start, _)| start..start + path.len());
-            let part = parts.find(|part| !template.text[part.end..].starts_with(continues));
-            let message = format!("`{group}` has no `{}`{}", short(name), did_you_mean(name, known));
-            return Err(Mistake { template, part, message });
+            let all = if known.is_empty() { "none".to_string() } else { known.join(", ") };
+            let advice = did_you_mean(name, known);
+            let message = format!("undefined {what} `{}`{advice}\nthe {what}s are: {all}", short(name));
+            return Err(Mistake { template, part: find_word(&template.text, path), message });
         }
     }
     Ok(())
+}
+
+/// Returns the first occurrence of a whole word within a tag.
+fn find_word(text: &str, word: &str) -> Option<Range<usize>> {
+    let continues = |c: char| c.is_ascii_alphanumeric() || c == '_';
+    text.match_indices(word).map(|(start, _)| start..start + word.len()).find(|part| {
+        let before = &text[..part.start];
+        let is_in_tag =
+            before.rfind("{{").max(before.rfind("{%")) > before.rfind("}}").max(before.rfind("%}"));
+        is_in_tag && !before.ends_with(continues) && !text[part.end..].starts_with(continues)
+    })
 }
 
 /// Returns every node of every size, at each kind of start, and a node with each other value and each bug.

@@ -47,6 +47,7 @@ fn each_variable_has_its_value() {
             "{% for h in hosts if h != host %}{{ h }}:1{{ ',' if not loop.last }}{% endfor %}",
             "node0:1,node1:1",
         ),
+        ("{% if id %}{% set a = range(2) %}{% endif %}{{ a | join }}", "01"),
         ("{% raw %}{{ .Name }}{% endraw %}\n", "{{ .Name }}\n"),
     ] {
         assert_eq!(launch(&table(&[text]), 3).expect("it starts").arguments, [result]);
@@ -55,7 +56,7 @@ fn each_variable_has_its_value() {
 
 #[test]
 fn an_empty_result_is_left_out_and_an_empty_string_is_kept() {
-    let nothing = "{% if restart %}x{% endif %}";
+    let nothing = "{% if restart %}x{% endif %}\n";
     let mut table = table(&[nothing, ""]);
     table.environment = vec![("a".into(), template(nothing)), ("b".into(), template(""))];
     table.files.clone_from(&table.environment);
