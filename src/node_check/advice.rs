@@ -238,19 +238,20 @@ mistakes! {
     // Of whole servers.
     ServerEnds "server_ends"
         "Compare `arguments`, `environment` and `files` in the project file with the log. If a node exits \
-         because it cannot join yet, set `start_interval`.";
+         because it cannot join yet, set `start_interval`. Its peers cannot reach it on localhost.";
     NoService "no_service"
         "Let each node listen on its `host` or on 0.0.0.0, not on localhost, and at the ports that its \
          peers and `Connect` use. If a follower refuses reads, return `client.ErrNoEffect`. If the server \
-         needs more time, raise `election_timeout`.";
+         needs more time, raise `election_timeout`. If a node has failed to join, set `start_interval`.";
     UnnamedLeader "unnamed_leader"
         "Let `Leader` return whether the node of its connection leads, not whether it knows a leader.";
     FailingOperation "failing_operation"
         "Fix that operation in the client file, or remove it. A key or a position without a value is no \
-         error: return an empty string.";
+         error: return an empty string. `State` must not return one.";
     WrongAnswer "wrong_answer"
         "Return values as they were written, and never send a write twice. Set `StaleReads` if a read may \
-         be old. If the client is right, you have found a bug in the server, and --skip goes on.";
+         be old. If the log shows that a node has failed to join, set `start_interval`. Otherwise you \
+         have found a bug in the server, and --skip goes on.";
     LocalState "local_state"
         "Let `State` return only replicated data, in a fixed order, without names or times of the node.";
     NoRestart "no_restart"

@@ -48,6 +48,8 @@ func send(ctx context.Context, method, url, body string) (string, error) {
 
 	answer, err := io.ReadAll(response.Body)
 	switch {
+	case response.Request.Method != method:
+		return "", fmt.Errorf("a redirect has changed %s to %s", method, response.Request.Method)
 	case method == http.MethodGet && response.StatusCode == http.StatusNotFound:
 		return "", nil
 	case response.StatusCode >= 300:

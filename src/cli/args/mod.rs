@@ -88,9 +88,9 @@ pub(crate) enum Format {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Write a first scenario, adapter or property test
+    /// Write a first scenario, adapter, server setup or test
     Init(Init),
-    /// Find the mistakes in the adapter of your Raft
+    /// Find the mistakes in your adapter or server setup
     CheckNode(CheckNode),
     /// Run scenarios, and check every property of Raft
     Run(Run),

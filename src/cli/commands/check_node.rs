@@ -47,14 +47,16 @@ impl Verdict {
         match self {
             Self::Failed(Report { mistake, what, log, advice, command }) => {
                 let advice: String = advice.iter().map(|text| format!("  {text}\n")).collect();
+                // With a server's log comes the whole violation, which may have several lines.
+                let what = if log.is_empty() {
+                    escaped(what)
+                } else {
+                    what.lines().map(escaped).collect::<Vec<_>>().join("\n  ")
+                };
                 let log: String =
                     log.iter().map(|line| format!("  {}\n", escaped(&line.replace('\t', "  ")))).collect();
-                let text = format!(
-                    "{}\n  {}\n{log}mistake: {}\n{advice}",
-                    line(step.shows),
-                    escaped(what),
-                    mistake.id()
-                );
+                let text =
+                    format!("{}\n  {what}\n{log}mistake: {}\n{advice}", line(step.shows), mistake.id());
                 print_result(&text, true, output)?;
                 output.line(&format!("see the run: {command}"))
             }

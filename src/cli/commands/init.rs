@@ -162,11 +162,18 @@ fn server(folder: &Path, main: &str, output: &mut Output) -> Result<Exit, Failur
         (folder.join("seaworthy.toml"), table),
         (folder.join("seaworthy/client.go"), template!("server/client.go")),
     ];
-    check_new(&files)?;
-    write_all(&files, output)?;
+    let (project, table) = &files[0];
+    let has_project = project.is_file();
+    let new = &files[usize::from(has_project)..];
+    check_new(new)?;
+    write_all(new, output)?;
 
+    if has_project {
+        output.line(&format!("add this to {}:\n", shown(project)))?;
+        output.raw(format!("{table}\n").as_bytes())?;
+    }
     if !output.quiet {
-        output.line("change the first to the flags of your server, and the second to its API")?;
+        output.line("change the table to the flags of your server, and the client to its API")?;
         if !is_local {
             output
                 .line(&format!("if the server is in another module, run: go get -tool {}", quoted(main)))?;

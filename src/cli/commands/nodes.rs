@@ -13,6 +13,10 @@ use crate::text::{escaped, wrap};
 /// Returns what `nodes` says about a node besides its features, each text with its label.
 fn declared_rows(node: &Declaration) -> Vec<(&'static str, String)> {
     let mut rows = Vec::new();
+    if let Some(offer) = node.server() {
+        rows.push(("sizes", offer.sizes.iter().map(u16::to_string).collect::<Vec<_>>().join(", ")));
+    }
+
     for setting in node.settings() {
         let values = setting.values.iter().enumerate();
         let values =
@@ -49,6 +53,8 @@ pub(crate) fn nodes(args: &NodeArgs, context: &Context, output: &mut Output) -> 
         let differences =
             differences.map(|difference| ("differs", format!("{}: {difference}", difference.name())));
         let rows = [("supports", features(true)), ("lacks", features(false))].into_iter().chain(differences);
+        // The Raft of an opaque node may have any feature.
+        let rows = rows.filter(|_| !node.abilities().is_opaque);
         let rows: Vec<_> = rows.chain(declared_rows(node)).filter(|(_, text)| !text.is_empty()).collect();
 
         let indent = rows.iter().map(|(label, _)| label.len() + 4).fold(LABEL, usize::max);

@@ -81,15 +81,14 @@ pub(super) fn take(
     let transcript = Transcript::new(records.iter().map(|(_, record)| record), nodes);
 
     // What the client gets is the subject of the next step.
-    let belongs_here =
-        |violation: &&Violation| step.name != START || violation.rule_id() != Some(RuleId::NoFirstWrite);
+    let belongs_here = |violation: &&Violation| step.name != START || violation.property == Property::NoPanic;
     let violation = outcome.violation().filter(belongs_here);
     let failing = transcript.failing_operation().filter(|_| step.name == CLIENTS);
     let (mistake, what) = match (violation, failing) {
         (_, Some(what)) if violation.is_none_or(|one| one.property == Property::Convergence) => {
             (Mistake::FailingOperation, what)
         }
-        (Some(violation), _) => (mistake(step, violation), violation.first_line()),
+        (Some(violation), _) => (mistake(step, violation), violation.what.clone()),
         (None, _) => return Ok(Verdict::Passed(outcome.notes)),
     };
 

@@ -77,6 +77,8 @@ impl<'a> Transcript<'a> {
             ClientNote::Request(Request::Append(_)) => self.begin(client, "Append"),
             ClientNote::Request(Request::ReadLog { .. }) => self.begin(client, "Read"),
             ClientNote::Request(Request::State) => self.begin(client, "State"),
+            // Empty states would always be equal.
+            ClientNote::Answer(Answer::State(state)) => self.end(client, !state.0.is_empty()),
             ClientNote::Answer(answer) => self.end(client, *answer != Answer::Unknown),
             ClientNote::Error(error) => {
                 if let Some(operation) = self.open.get(&client).copied() {
