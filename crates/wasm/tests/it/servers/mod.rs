@@ -1,8 +1,10 @@
 //! Whole servers. Only `examples/httpstore` runs in the gate.
 
 mod clients;
+mod connecting;
 mod httpstore;
 mod large;
+mod project;
 mod reports;
 mod search;
 
