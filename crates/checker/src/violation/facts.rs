@@ -452,6 +452,10 @@ rules! {
         WatchGap "watch_gap" Safety {
             stream: Stream, first: Sighting, second: Sighting, skipped: Option<Box<Sighting>>
         }
+        /// The log has the value of `first` at `second` too, and so more often than it was appended.
+        EntryRepeated "entry_repeated" Safety { first: Sighting, second: Sighting }
+        /// A `read` that may be stale has a value that no call has written to its key.
+        ValueInvented "value_invented" Safety { read: Sighting }
     }
     ReplicaConsistency {
         /// The `calls` found `state` on the node, where the node `other` has `other_state`.

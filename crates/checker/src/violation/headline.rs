@@ -191,6 +191,8 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
         PositionWentBack if is(word(&Stream::Keys)) => ("The revision of the store went back", RISING),
         PositionWentBack => ("The end of the log went back", RISING),
         EntryInvented => ("returned an entry that no client wrote", "Every entry comes from a write."),
+        ValueInvented => ("returned a value that no client wrote", "Every value comes from a write."),
+        EntryRepeated => ("One append is in the log twice", "An append takes effect at most once."),
         LogOutOfOrder => ("returned the log out of order", "The positions in a log rise."),
         WatchWentBack => ("A watch went back", WATCH),
         WatchGap => ("A watch skipped an entry", WATCH),

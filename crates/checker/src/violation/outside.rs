@@ -16,7 +16,7 @@ pub struct Sighting {
     pub at: VirtualTime,
     /// The node that the client asked.
     pub node: Option<ProcessId>,
-    /// The position.
+    /// The position. 0 if the server names none.
     pub position: u64,
     /// The entry there, if the client wrote or saw it.
     pub content: Option<String>,
@@ -48,11 +48,12 @@ impl Facts {
             | Self::PositionReused { first, second, .. }
             | Self::PositionWentBack { first, second, .. }
             | Self::LogOutOfOrder { first, second }
+            | Self::EntryRepeated { first, second }
             | Self::WatchWentBack { first, second, .. } => vec![first, second],
             Self::WatchGap { first, second, skipped, .. } => {
                 skipped.as_deref().into_iter().chain([first, second]).collect()
             }
-            Self::EntryInvented { entry, .. } => vec![entry],
+            Self::EntryInvented { entry, .. } | Self::ValueInvented { read: entry } => vec![entry],
             _ => Vec::new(),
         }
     }
@@ -76,6 +77,11 @@ impl Facts {
                 second.entry(*stream), first.earlier(*stream)),
             Self::EntryInvented { stream, entry } =>
                 format!("{node} returned {}, which no client has written", entry.entry(*stream)),
+            Self::ValueInvented { read } => format!(
+                "{node} returned {}, which no client has written",
+                read.content.as_deref().unwrap_or("a value")),
+            Self::EntryRepeated { first, second } =>
+                format!("{node} returned {}, but {}", second.entry(Stream::Log), first.earlier(Stream::Log)),
             Self::LogOutOfOrder { first, second } => format!(
                 "{node} returned a log with {} after {}",
                 second.entry(Stream::Log), first.entry(Stream::Log)),

@@ -435,6 +435,7 @@ impl Facts {
 
             EntryLost { .. } | PositionReused { .. } | PositionWentBack { .. } | EntryInvented { .. }
             | LogOutOfOrder { .. } | WatchWentBack { .. } | WatchGap { .. } | QuietReplicasDiffer { .. }
+            | EntryRepeated { .. } | ValueInvented { .. }
             | NoFirstWrite { .. } | NoService { .. } | NotRestarted { .. }
             | ClientAssertion { .. } => self.outside_sentence(subject),
         }

@@ -86,7 +86,7 @@ fn log_history(seed: u64, is_faulty: bool) -> Run {
 }
 
 #[test]
-fn the_oracle_and_its_reference_agree_and_every_rule_is_broken() {
+fn the_oracle_and_its_reference_agree_and_every_rule_of_a_log_is_broken() {
     let mut rules = BTreeSet::new();
     for seed in 0..400 {
         assert_eq!(signature(&log_history(seed, false)), "", "{seed}");
@@ -98,7 +98,7 @@ fn the_oracle_and_its_reference_agree_and_every_rule_is_broken() {
     }
 
     let all = RuleId::ALL.iter().copied().filter(|rule| rule.property() == Property::StreamConsistency);
-    assert_eq!(rules, all.collect());
+    assert_eq!(rules, all.filter(|rule| *rule != RuleId::ValueInvented).collect());
 }
 
 /// One key of a correct store.

@@ -47,6 +47,7 @@ struct OpenCall {
 enum Purpose {
     Write(Content),
     Get,
+    StaleGet(Bytes),
     ReadLog { from: u64, is_complete: bool },
     State,
     Unchecked,
@@ -85,12 +86,13 @@ impl Outside {
                 let key = Bytes(call.key_text().into_bytes().into());
                 let purpose = match &call.action {
                     Action::Get if call.read != ReadKind::Local => Purpose::Get,
+                    Action::Get => Purpose::StaleGet(key),
                     Action::Put(new) | Action::Cas(_, new) => {
                         Purpose::Write(Content::Value(key, new.clone()))
                     }
                     Action::Append(_) => Purpose::Write(Content::AnyValue(key)),
                     Action::Delete => Purpose::Write(Content::Deletion(key)),
-                    Action::Get | Action::Execute(_) | Action::Query(_) => Purpose::Unchecked,
+                    Action::Execute(_) | Action::Query(_) => Purpose::Unchecked,
                 };
                 self.begin(stamp, process, Stream::Keys, purpose);
             }
@@ -173,11 +175,25 @@ impl Outside {
     }
 
     fn end_call(&mut self, stamp: Stamp, process: ProcessId, back: &Return, violations: &mut Violations) {
-        let Some((call, revision)) = self.close(process).zip(back.index) else { return };
-        let sighting = call.sighting(stamp.at, revision);
+        let Some(call) = self.close(process) else { return };
+        let sighting = call.sighting(stamp.at, back.index.unwrap_or(0));
+        if let Purpose::Write(content) = &call.purpose
+            && matches!(back.outcome, Outcome::Refused | Outcome::Mismatch(_))
+            && let failed @ Err(_) = self.keys.withdraw(content)
+        {
+            report(failed, stamp, violations);
+        }
 
         let written = match (call.purpose, &back.outcome) {
-            (Purpose::Unchecked, _) | (_, Outcome::Unknown | Outcome::Refused) => return,
+            (Purpose::StaleGet(key), Outcome::Read(Some(value))) => {
+                let check = self.keys.stale_read(sighting, &Content::Value(key, value.clone()));
+                return report(check, stamp, violations);
+            }
+            _ if back.index.is_none() => return,
+
+            (Purpose::Unchecked | Purpose::StaleGet(_), _) | (_, Outcome::Unknown | Outcome::Refused) => {
+                return;
+            }
             // To delete an absent key takes no revision.
             (Purpose::Write(Content::Deletion(_)), Outcome::Done) => None,
             (Purpose::Write(content), Outcome::Done | Outcome::Length(_) | Outcome::Deleted(true)) => {

@@ -3,9 +3,9 @@
 //! An entry is *known* once a write has returned its position, or a read or a watch has shown it. A write
 //! with an unknown outcome may appear at any position, or never.
 //!
-//! Not asserted: that positions are consecutive, unless a watch says so; that a value appears only once,
-//! since client libraries retry; that a watch or an incomplete read is up to date; anything but the order of
-//! changes to keys that no call writes.
+//! Not asserted: that positions are consecutive, unless a watch says so; that a write to a key has only one
+//! revision; that a watch or an incomplete read is up to date; anything but the order of changes to keys that
+//! no call writes.
 //!
 //! Cost: O(log n) for each entry that a client sees, plus the skips of watches beyond a new entry.
 
@@ -94,8 +94,12 @@ impl Watch {
 #[derive(Clone, Debug, Hash)]
 pub(super) struct StreamState {
     stream: Stream,
-    /// By key: what calls have begun to write.
-    written: BTreeMap<Bytes, BTreeSet<Content>>,
+    /// The keys that calls have begun to write.
+    keys: BTreeSet<Bytes>,
+    /// The number of calls that may have written each content.
+    written: BTreeMap<Content, usize>,
+    /// Where each content was seen, once for each position.
+    copies: BTreeMap<Content, Vec<Sighting>>,
     known: BTreeMap<u64, KnownEntry>,
     highest: Option<Sighting>,
     /// Consecutive entries of a watch with positions between them, by the second position and the first.
@@ -106,7 +110,9 @@ impl StreamState {
     pub(super) const fn new(stream: Stream) -> Self {
         Self {
             stream,
+            keys: BTreeSet::new(),
             written: BTreeMap::new(),
+            copies: BTreeMap::new(),
             known: BTreeMap::new(),
             highest: None,
             skips: BTreeMap::new(),
@@ -120,11 +126,42 @@ impl StreamState {
 
     /// Notes that a call begins to write this.
     pub(super) fn allow(&mut self, content: &Content) {
-        self.written.entry(content.key().clone()).or_default().insert(content.clone());
+        self.keys.insert(content.key().clone());
+        *self.written.entry(content.clone()).or_default() += 1;
+    }
+
+    /// Notes that such a call has had no effect, and checks that no client has seen one.
+    pub(super) fn withdraw(&mut self, content: &Content) -> Check {
+        self.written.insert(content.clone(), self.writers(content).saturating_sub(1));
+        match self.copies.get(content).filter(|_| !self.is_written(content)) {
+            Some(all) => Err(Facts::EntryInvented { stream: self.stream, entry: all[0].clone() }.into()),
+            None => Ok(()),
+        }
+    }
+
+    /// Checks the value of a read that may be stale.
+    pub(super) fn stale_read(&self, read: Sighting, content: &Content) -> Check {
+        if self.is_written(content) {
+            return Ok(());
+        }
+        Err(Facts::ValueInvented { read: Sighting { content: Some(content.text()), ..read } }.into())
+    }
+
+    fn writers(&self, content: &Content) -> usize {
+        self.written.get(content).copied().unwrap_or(0)
+    }
+
+    fn is_written(&self, content: &Content) -> bool {
+        let any_value = Content::AnyValue(content.key().clone());
+        self.writers(content) > 0 || (self.writers(&any_value) > 0 && content.fits(&any_value))
     }
 
     pub(super) fn forget_positions(&mut self) {
-        *self = Self { written: core::mem::take(&mut self.written), ..Self::new(self.stream) };
+        *self = Self {
+            keys: core::mem::take(&mut self.keys),
+            written: core::mem::take(&mut self.written),
+            ..Self::new(self.stream)
+        };
     }
 
     /// Checks the position that a call returns. `floor` was the highest one when the call began.
@@ -227,14 +264,10 @@ impl StreamState {
 
     /// Checks an entry that a read or a watch shows.
     fn shown(&mut self, stamp: Stamp, sighting: &Sighting, content: Content) -> Check {
-        let any_value = Content::AnyValue(content.key().clone());
-        let is_written = match self.written.get(content.key()) {
-            Some(all) => all.contains(&content) || (all.contains(&any_value) && content.fits(&any_value)),
-            None if self.stream == Stream::Keys => return Ok(()),
-            None => false,
-        };
-
-        if !is_written {
+        if self.stream == Stream::Keys && !self.keys.contains(content.key()) {
+            return Ok(());
+        }
+        if !self.is_written(&content) {
             return Err(Facts::EntryInvented { stream: self.stream, entry: sighting.clone() }.into());
         }
         self.learn(stamp, sighting, content)
@@ -252,6 +285,13 @@ impl StreamState {
                 *known = KnownEntry { content, sighting: sighting.clone(), since: known.since };
             }
             return Ok(());
+        }
+
+        let writers = self.writers(&content);
+        let copies = self.copies.entry(content.clone()).or_default();
+        copies.push(sighting.clone());
+        if stream == Stream::Log && copies.len() > writers {
+            return Err(Facts::EntryRepeated { first: copies[0].clone(), second: sighting.clone() }.into());
         }
 
         self.known.insert(position, KnownEntry { content, sighting: sighting.clone(), since: stamp.number });

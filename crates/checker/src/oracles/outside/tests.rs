@@ -22,7 +22,7 @@ pub(super) fn entry(position: u64, key: &str, value: &str) -> StreamEntry {
 
 pub(super) fn servers() -> Run {
     let rules = NodeRules { program: Some(Recognition::opaque(Vec::new())), ..NodeRules::default() };
-    run(3).is_told(Directive::Rules(vec![rules; 3]))
+    run(3).directed(Directive::Rules(vec![rules; 3]))
 }
 
 /// Returns the signature of the first violation without its property, or an empty text.
@@ -32,12 +32,12 @@ pub(super) fn signature(run: &Run) -> String {
 }
 
 impl Run {
-    fn is_told(self, directive: Directive) -> Self {
+    fn directed(self, directive: Directive) -> Self {
         self.record(Record::Declared { note: directive.into() })
     }
 
     pub(super) fn verdict(&self) -> Option<Violation> {
-        self.clone().is_told(Directive::End { failure: None }).judge().verdict().first().cloned()
+        self.clone().directed(Directive::End { failure: None }).judge().verdict().first().cloned()
     }
 
     pub(super) fn calls(self, action: Action, outcome: Outcome, index: Option<u64>) -> Self {
@@ -83,11 +83,13 @@ fn three_appends() -> Run {
 fn a_read_has_all_acknowledged_entries_and_perhaps_the_unknown_ones() {
     let read = |is_complete, entries| signature(&three_appends().reads_log(is_complete, entries));
     assert_eq!(read(true, &[(1, "a"), (4, "c")]), "");
-    assert_eq!(read(true, &[(1, "a"), (2, "b"), (4, "c"), (u64::MAX, "b")]), "");
+    assert_eq!(read(true, &[(1, "a"), (4, "c"), (u64::MAX, "b")]), "");
+    assert_eq!(signature(&three_appends().publishes("a", Some(5))), "");
     assert_eq!(read(false, &[(1, "a")]), "");
 
     assert_eq!(read(true, &[(1, "a")]), "entry_lost");
     assert_eq!(read(false, &[(4, "c")]), "entry_lost");
+    assert_eq!(read(false, &[(1, "a"), (2, "b"), (3, "b")]), "entry_repeated");
     assert_eq!(read(false, &[(1, "b")]), "position_reused log");
     assert_eq!(read(false, &[(1, "a"), (2, "z")]), "entry_invented log");
     assert_eq!(read(false, &[(4, "c"), (1, "a")]), "log_out_of_order");
@@ -120,7 +122,7 @@ fn a_waiver_or_a_recovery_excuses_a_loss() {
     let properties = Property::OUTSIDE.to_vec();
     let waiver = Directive::Waiver { properties, cause: Cause::WipedDisk, because: String::new() };
     for directive in [waiver, Directive::NewHistory { values: Vec::new() }] {
-        assert_eq!(signature(&three_appends().is_told(directive).reads_log(true, &[(1, "a")])), "");
+        assert_eq!(signature(&three_appends().directed(directive).reads_log(true, &[(1, "a")])), "");
     }
 }
 
@@ -167,6 +169,28 @@ fn a_watch_has_every_change_once_and_in_order() {
 }
 
 #[test]
+fn a_watch_has_no_write_that_was_without_effect() {
+    let seen = |outcome| {
+        let run = servers().calls(Action::Put(bytes("a")), outcome, None);
+        signature(&run.watches(Stream::Keys, None, false).sees(entry(1, "k0", "a")))
+    };
+    assert_eq!([Outcome::Unknown, Outcome::Refused].map(seen), ["", "entry_invented keys"]);
+}
+
+#[test]
+fn a_read_that_may_be_stale_still_has_a_written_value() {
+    let read = |value| {
+        let call =
+            Call { client: 0, number: 1, key: 0, key_name: None, action: Action::Get, read: ReadKind::Local };
+        let back =
+            Return { client: 0, number: 1, outcome: Outcome::Read(Some(bytes(value))), index: Some(1) };
+        let run = servers().puts("a", 1).puts("b", 2).note(CALLER, Note::Call(Box::new(call)));
+        signature(&run.note(CALLER, Note::Return(Box::new(back))))
+    };
+    assert_eq!(["a", "z"].map(read), ["", "value_invented"]);
+}
+
+#[test]
 fn a_gap_is_found_when_the_skipped_entry_becomes_known() {
     let run =
         three_appends().watches(Stream::Log, None, false).sees(entry(1, "", "a")).sees(entry(4, "", "c"));
@@ -178,7 +202,7 @@ fn a_gap_is_found_when_the_skipped_entry_becomes_known() {
 fn replicas_may_lag_until_they_are_compared_and_the_minority_is_named() {
     let has = |run: Run, node, state| run.requests(node, Request::State, Answer::State(bytes(state)));
     let nodes = Vec::from_iter(ProcessId::all(3));
-    let compared = |run: Run| run.is_told(Directive::CompareReplicas(nodes.clone()));
+    let compared = |run: Run| run.directed(Directive::CompareReplicas(nodes.clone()));
     let lagging = has(has(has(servers(), 0, "x=1\ny=1\nz=1"), 1, "x=1\ny=2\nz=1"), 2, "x=1\ny=2\nz=1");
     assert!(lagging.verdict().is_none() && !lagging.judge().replicas_agree(&nodes));
 

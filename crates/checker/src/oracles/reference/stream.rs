@@ -6,7 +6,7 @@ use sim_core::Stamp;
 /// A request with the indexes of its beginning and its end.
 type Exchange<'a> = (usize, &'a Request, usize, &'a Answer);
 
-/// Returns the number of the first record with which the history is not consistent.
+/// Returns the number of the first record with which the history is not consistent. Values must be unique.
 pub(in crate::oracles) fn first_breach(history: &[(Stamp, Record)]) -> Option<u64> {
     (0..history.len()).find(|last| !holds(&history[..=*last])).map(|last| history[last].0.number)
 }
@@ -51,7 +51,7 @@ fn holds(history: &[(Stamp, Record)]) -> bool {
     }
 
     let is_written = seen.iter().all(|(_, _, value)| value.is_some_and(|value| written.contains(&value)));
-    let is_unique = seen.iter().all(|one| seen.iter().all(|other| one.1 != other.1 || one.2 == other.2));
+    let is_unique = seen.iter().all(|one| seen.iter().all(|other| (one.1 == other.1) == (one.2 == other.2)));
     let is_next = |(from, to): &(u64, u64)| from < to && !seen.iter().any(|(_, at, _)| from < at && at < to);
     let is_right = |(begin, request, _, answer): &Exchange<'_>| match (request, answer) {
         (_, Answer::Appended(position)) => !exchanges.iter().any(|(.., ended, other)| {
