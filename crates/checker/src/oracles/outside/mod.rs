@@ -100,6 +100,8 @@ impl Outside {
 
             Note::Program(note) => match &**note {
                 ProgramNote::Client(note) => self.client_note(stamp, process, note, violations),
+                // Go's package `flag` prints its usage after the reason, and a logger may print a stack.
+                ProgramNote::Printed(line) if line.starts_with([' ', '\t']) || line.starts_with("Usage") => {}
                 ProgramNote::Printed(line) => {
                     self.last_lines.insert(process, (stamp.at, line.clone()));
                 }
