@@ -74,7 +74,7 @@ impl PlannedStall {
 
 /// Stalls at a random part of the sites. The first visits of a site stall most, so that rare code, such as
 /// winning an election, stalls as often as the heartbeat.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RandomStalls {
     /// Chooses the sites. Nodes with the same number have the same sites.
     pub sites_seed: u64,
@@ -84,15 +84,20 @@ pub struct RandomStalls {
     pub sites: Ratio,
     /// The longest stall.
     pub longest: Span,
-    /// [Names](crate::Frame::is) of frames that a site must have in this order, innermost first.
-    pub frames: Vec<String>,
     /// The share of the stalls that end in a kill.
     pub kills: Ratio,
 }
 
-impl RandomStalls {
+/// Random stalls at the sites that have certain frames.
+#[derive(Clone, Debug)]
+struct StallsAt {
+    random: RandomStalls,
+    frames: Vec<String>,
+}
+
+impl StallsAt {
     fn chooses(&self, key: u64, site: &Site) -> bool {
-        is_within(mix(self.sites_seed, key), self.sites) && site.has_frames(&self.frames)
+        is_within(mix(self.random.sites_seed, key), self.random.sites) && site.has_frames(&self.frames)
     }
 }
 
@@ -105,8 +110,8 @@ pub struct Stalls {
     planned: Vec<PlannedStall>,
     /// The planned stalls that were ended before a thread reached them.
     dropped: Vec<PlannedStall>,
-    random: Option<RandomStalls>,
-    drags: Vec<RandomStalls>,
+    random: Option<StallsAt>,
+    drags: Vec<StallsAt>,
     /// The index of the drag of each site that was visited, by its key.
     dragged: BTreeMap<u64, Option<usize>>,
     /// How often each chosen site was visited, by its key.
@@ -133,12 +138,17 @@ impl Stalls {
 
     /// Begins random stalls, in place of earlier ones. `None` ends them.
     pub fn set_random(&mut self, random: Option<RandomStalls>) {
-        self.random = random;
+        self.random = random.map(|random| StallsAt { random, frames: Vec::new() });
     }
 
-    /// Adds drags to earlier ones. They come only before a call, and never end in a kill.
-    pub fn add_drags(&mut self, drags: RandomStalls) {
-        self.drags.push(drags);
+    /// Begins random stalls in place of earlier ones, only at sites that [have](Site::has_frames) `frames`.
+    pub fn set_random_at(&mut self, random: RandomStalls, frames: Vec<String>) {
+        self.random = Some(StallsAt { random, frames });
+    }
+
+    /// Adds drags at sites that have `frames`. They come only before a call, and never end in a kill.
+    pub fn add_drags(&mut self, random: RandomStalls, frames: Vec<String>) {
+        self.drags.push(StallsAt { random, frames });
         self.dragged.clear();
     }
 
@@ -160,7 +170,7 @@ impl Stalls {
 
     /// Changes which later visits stall at random, and for how long.
     pub fn reseed(&mut self, seed: u64) {
-        for random in self.random.iter_mut().chain(&mut self.drags) {
+        for StallsAt { random, .. } in self.random.iter_mut().chain(&mut self.drags) {
             random.seed = mix(random.seed, seed);
         }
     }
@@ -204,7 +214,7 @@ impl Stalls {
     }
 
     fn random_span(&mut self, key: u64, site: &Site) -> Option<(StallKind, Span)> {
-        let random = self.random.as_ref().filter(|random| random.chooses(key, site))?;
+        let random = self.random.as_ref().filter(|random| random.chooses(key, site))?.random;
         let visits = self.visits.entry(key).or_default();
         *visits += 1;
 
@@ -219,7 +229,7 @@ impl Stalls {
             return None;
         }
         let find = || self.drags.iter().rposition(|drags| drags.chooses(key, site));
-        let drags = &self.drags[(*self.dragged.entry(key).or_insert_with(find))?];
+        let drags = self.drags[(*self.dragged.entry(key).or_insert_with(find))?].random;
 
         // Keyed by the time, so that a drag keeps its length when other sites lose theirs.
         let draw = mix(mix(drags.seed, key), self.instant.0);
@@ -241,7 +251,7 @@ mod tests {
 
     fn random(percent: u32, longest: Span) -> RandomStalls {
         let sites = Ratio::from_percent(percent);
-        RandomStalls { sites_seed: 1, seed: 2, sites, longest, frames: Vec::new(), kills: Ratio::ZERO }
+        RandomStalls { sites_seed: 1, seed: 2, sites, longest, kills: Ratio::ZERO }
     }
 
     /// Visits 1,000 sites at one instant.
@@ -254,7 +264,7 @@ mod tests {
     fn drags_come_at_every_visit_and_stay_the_same_if_their_site_is_named() {
         let longest = Span::from_millis(32);
         let mut stalls = Stalls::default();
-        stalls.add_drags(random(10, longest));
+        stalls.add_drags(random(10, longest), Vec::new());
 
         let first = visit_all(&mut stalls, 1);
         let second = visit_all(&mut stalls, 2);
@@ -267,7 +277,7 @@ mod tests {
         assert!(stalls.is_idle());
         for stall in &first[..2] {
             let frames = vec![stall.site.frames[0].to_string()];
-            stalls.add_drags(RandomStalls { frames, ..random(100, longest) });
+            stalls.add_drags(random(100, longest), frames);
         }
         assert_eq!(visit_all(&mut stalls, 1), first[..2]);
     }

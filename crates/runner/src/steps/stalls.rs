@@ -83,15 +83,15 @@ impl Executor<'_> {
 
         for node in nodes {
             let seed = first ^ u64::from(node.0);
-            let random = RandomStalls { sites_seed, seed, sites, longest, frames: stall.at.0.clone(), kills };
+            let random = RandomStalls { sites_seed, seed, sites, longest, kills };
             let stalls = self.driver.stalls(node);
             if sites == Ratio::ZERO {
                 stalls.set_random(None);
                 stalls.end_drags();
             } else if stall.drag {
-                stalls.add_drags(random);
+                stalls.add_drags(random, stall.at.0.clone());
             } else {
-                stalls.set_random(Some(random));
+                stalls.set_random_at(random, stall.at.0.clone());
             }
         }
         Ok(())
