@@ -25,16 +25,18 @@ impl Checker {
             }),
         });
 
-        let unasked = scenario.expect == Expect::Violation(Property::Convergence)
-            && matches!(scenario.end, End::Stop(_));
         self.under("expect", |c| {
-            c.wrong_if(unasked, || {
-                "`convergence` is only checked at a live end: expected `\"end\": \"live\"` with it".to_owned()
-            });
             if let Expect::Violation(property) = scenario.expect {
+                let is_of_liveness = matches!(property, Property::Convergence | Property::ReplicaConsistency);
+                c.wrong_if(is_of_liveness && matches!(scenario.end, End::Stop(_)), || {
+                    format!(
+                        "`{property}` is only checked at a live end: expected `\"end\": \"live\"` with it"
+                    )
+                });
+
                 let has_drills = matches!(&scenario.end, End::Live(live) if !live.drills.is_empty());
                 let is_forced = property == Property::PlannedChange && forces_a_cluster(&scenario.steps);
-                let needs_drills = property.needs_live_end() && property != Property::Convergence;
+                let needs_drills = property.needs_live_end() && !is_of_liveness;
                 c.wrong_if(needs_drills && !has_drills && !is_forced, || {
                     format!(
                         "only drills check `{property}`: expected `\"end\": {{\"live\": {{\"drills\": \

@@ -81,6 +81,14 @@ fn shards_of_a_few_runs_merge_to_the_whole_campaign() {
 }
 
 #[test]
+fn a_reproduction_may_expect_unequal_replicas_at_a_live_end() {
+    let fields = r#""name": "unequal", "nodes": 3, "expect": { "violation": "replica_consistency" }"#;
+    with_scenario("validate", &format!("{{ {fields} }}")).ends(0, &[]);
+    let stopped = format!(r#"{{ {fields}, "end": {{ "stop": "early" }} }}"#);
+    with_scenario("validate", &stopped).ends(3, &["only checked at a live end"]);
+}
+
+#[test]
 fn options_that_need_the_inside_of_a_raft_are_refused() {
     httpstore("fuzz --strategy reactive").ends(2, &["--strategy", "whole server"]);
 }
