@@ -238,7 +238,7 @@ mistakes! {
     // Of whole servers.
     ServerEnds "server_ends"
         "Compare `arguments`, `environment` and `files` in the project file with the log. If a node exits \
-         because it cannot join yet, set `start_interval`. Its peers cannot reach it on localhost.";
+         because it cannot join yet, set `start_interval`. On localhost, its peers cannot reach it.";
     NoService "no_service"
         "Let each node listen on its `host` or on 0.0.0.0, not on localhost, and at the ports that its \
          peers and `Connect` use. If a follower refuses reads, return `client.ErrNoEffect`. If the server \

@@ -104,8 +104,10 @@ fn no_code_asks_whether_a_node_is_a_program() {
 }
 
 /// The modules of `src/cli`. Each may import only later ones.
-const CLI_LAYERS: [&str; 10] =
-    ["commands", "limits", "reports", "input", "nodes", "context", "terminal", "args", "edition", "exit"];
+const CLI_LAYERS: [&str; 11] = [
+    "commands", "limits", "reports", "input", "nodes", "context", "terminal", "args", "edition", "server",
+    "exit",
+];
 
 #[test]
 fn commands_use_what_they_share_and_nothing_uses_a_command() {

@@ -183,6 +183,7 @@ impl StepValue for Redirect {
 /// serve and may exit. `join` takes a node that is no member, and starts it with an empty disk.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(example = serde_json::json!({ "operation": "compact", "node": "leader" }))]
 pub struct Administer {
     /// The name of the operation.
     pub operation: Name,
