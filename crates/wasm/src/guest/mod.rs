@@ -133,6 +133,8 @@ pub(crate) fn directory(named: &Path) -> Result<PathBuf, String> {
 
 /// A package with all that Go needs to list or build it.
 struct Build<'a> {
+    /// Our files for Go's standard library, until they are in the overlay.
+    runtime: Vec<(PathBuf, String)>,
     go: Toolchain,
     /// The directory as the user named it.
     named: &'a Path,
@@ -159,8 +161,11 @@ impl<'a> Build<'a> {
         go.leave_module_cache(scratch.path()).map_err(|error| cache.unusable(&error))?;
         let modules = modules::add(&mut go, &directory, scratch.path(), busy);
         let modules = modules.map_err(|errors| diagnosis::of_modules(&errors, named))?;
+        let runtime = crate::overlay::files(&go.environment.goroot)
+            .map_err(|why| format!("{why}\n{}", toolchain::INSTALL))?;
 
         let mut build = Self {
+            runtime,
             go,
             named,
             directory,
@@ -285,8 +290,8 @@ impl<'a> Build<'a> {
         // Go lists faster before the overlay covers its standard library.
         let further = self.list_all(Platform::Linux, &[], &record.further, busy).unwrap_or_default();
 
-        let runtime = crate::overlay::files(&self.go.environment.goroot);
-        self.add(runtime.map_err(|why| format!("{why}\n{}", toolchain::INSTALL))?)?;
+        let runtime = core::mem::take(&mut self.runtime);
+        self.add(runtime)?;
         Ok(Previous { name, record, further })
     }
 

@@ -2,7 +2,6 @@
 
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
-use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::io::{self, BufRead, BufReader, Read, Seek};
 use std::path::{Path, PathBuf};
@@ -32,15 +31,15 @@ pub(super) struct Environment {
     /// Empty or `off` outside a workspace.
     gowork: PathBuf,
     goflags: String,
-    /// The values of [`SETTINGS`].
-    #[serde(flatten)]
-    others: BTreeMap<String, String>,
+    goexperiment: String,
+    gofips140: String,
+    gowasm: String,
 }
 
 impl Environment {
     /// Returns all that decides what Go makes of given files.
     pub(super) fn settings(&self) -> String {
-        format!("{} {} {:?}", self.goversion, self.goflags, self.others)
+        format!("{:?}", [&self.goversion, &self.goflags, &self.goexperiment, &self.gofips140, &self.gowasm])
     }
 
     /// Returns the path of `go.work`, if the package is in a workspace.
