@@ -271,6 +271,19 @@ impl<P: Process> Effects<'_, P> {
         }
     }
 
+    /// Takes the number of the request that is being handled, in order to [reply](Self::reply) now or later.
+    /// Returns `None` in other handlers, and once it is taken.
+    pub const fn take_request(&mut self) -> Option<u64> {
+        self.world.current_request.take()
+    }
+
+    /// Tells the observer which note answers a request, or that it is handled without one. Adds no record.
+    pub fn reply(&mut self, request: u64, answer: Option<&P::Note>) {
+        if !self.has_stopped() {
+            self.observer.observe_reply(request, answer);
+        }
+    }
+
     /// Returns a random number below `bound`: a function of the seed, this process, `purpose` and `which`.
     /// The same arguments give the same number again.
     #[must_use]

@@ -89,11 +89,10 @@ pub trait Observer<F, N> {
     /// Receives a record.
     fn observe(&mut self, stamp: Stamp, record: &Record<F, N>);
 
-    /// Learns which process handles a [request](crate::Simulation::request) during the records that follow,
-    /// or that none does any more. A request is no record, so a trace does not have this.
-    fn set_asked_process(&mut self, process: Option<crate::ProcessId>) {
-        let _ = process;
-    }
+    /// Receives the [reply](crate::Effects::reply) of a process to the request with this number. Without an
+    /// answer, the process has handled the request and says nothing so far. A request is no record, so a
+    /// trace does not have this.
+    fn observe_reply(&mut self, _request: u64, _answer: Option<&N>) {}
 }
 
 /// Ignores all records.
@@ -128,9 +127,9 @@ impl<F, N, A: Observer<F, N>, B: Observer<F, N>> Observer<F, N> for (A, B) {
         }
     }
 
-    fn set_asked_process(&mut self, process: Option<crate::ProcessId>) {
-        self.0.set_asked_process(process);
-        self.1.set_asked_process(process);
+    fn observe_reply(&mut self, request: u64, answer: Option<&N>) {
+        self.0.observe_reply(request, answer);
+        self.1.observe_reply(request, answer);
     }
 }
 
@@ -143,7 +142,7 @@ impl<F, N, O: Observer<F, N> + ?Sized> Observer<F, N> for &mut O {
         (**self).observe(stamp, record);
     }
 
-    fn set_asked_process(&mut self, process: Option<crate::ProcessId>) {
-        (**self).set_asked_process(process);
+    fn observe_reply(&mut self, request: u64, answer: Option<&N>) {
+        (**self).observe_reply(request, answer);
     }
 }

@@ -9,7 +9,7 @@ use crate::{DiskView, DropReason, Effects, Observer, Process, ProcessId, Record,
 
 impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     pub(crate) fn handle_panic(&mut self, report: PanicReport) {
-        self.observer.set_asked_process(None);
+        self.world.current_request = None;
         let Some(process) = self.world.acting.take() else {
             // No process was running, so this is a bug in the simulator or the observer, not in the protocol.
             panic!("{} (at {})", report.message, report.place);
@@ -41,11 +41,15 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         self.end_handler(process);
     }
 
-    /// Lets a process handle a request, and tells the observer which records belong to that.
-    pub(crate) fn run_request(&mut self, process: ProcessId, request: P::Request) {
-        self.observer.set_asked_process(Some(process));
-        self.run_handler(process, |state, fx| state.on_request(request, fx));
-        self.observer.set_asked_process(None);
+    /// Lets a process handle a request, and replies in its place if it does not.
+    pub(crate) fn run_request(&mut self, process: ProcessId, number: u64, request: P::Request) {
+        self.run_handler(process, |state, fx| {
+            fx.world.current_request = Some(number);
+            state.on_request(request, fx);
+            if let Some(number) = fx.take_request() {
+                fx.reply(number, None);
+            }
+        });
     }
 
     /// Crashes a process if it stopped during its handler.
@@ -274,7 +278,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             Scheduled::Synced { life: issued_in, write, outcome, .. } if up && issued_in == life => {
                 self.run_sync_handler(process, write, outcome);
             }
-            Scheduled::Request { request, .. } if up => self.run_request(process, request),
+            Scheduled::Request { number, request, .. } if up => self.run_request(process, number, request),
             Scheduled::Synced { .. } | Scheduled::Request { .. } => {}
             Scheduled::Vacant | Scheduled::Cancelled | Scheduled::Sockets { .. } => {
                 unreachable!("they are handled above")

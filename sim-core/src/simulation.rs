@@ -154,19 +154,31 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         Ok(())
     }
 
+    /// Returns the number that the next request gets. Its [reply](Observer::observe_reply) has that number.
+    #[must_use]
+    pub const fn next_request(&self) -> u64 {
+        self.world.next_request
+    }
+
+    const fn number_request(&mut self) -> u64 {
+        self.world.next_request += 1;
+        self.world.next_request - 1
+    }
+
     /// Sends a request to a process now. Returns false if the process is down; a paused process handles the
     /// request when it is resumed.
     pub fn request(&mut self, process: ProcessId, request: P::Request) -> bool {
+        let number = self.number_request();
         let Some(status) = self.world.status.get(process.index()) else { return false };
         if !status.up {
             return false;
         }
         if status.paused {
-            let slot = self.world.store(Scheduled::Request { process, request });
+            let slot = self.world.store(Scheduled::Request { process, number, request });
             self.world.push_backlog(process, SLAB | slot);
             return true;
         }
-        if let Err(report) = catch(|| self.run_request(process, request)) {
+        if let Err(report) = catch(|| self.run_request(process, number, request)) {
             self.handle_panic(report);
         }
         true
@@ -180,7 +192,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     pub fn request_at(&mut self, at: VirtualTime, process: ProcessId, request: P::Request) {
         assert!(process.0 < self.world.count, "there is no process {process}");
         let at = at.max(self.world.now);
-        let slot = self.world.store(Scheduled::Request { process, request });
+        let number = self.number_request();
+        let slot = self.world.store(Scheduled::Request { process, number, request });
         self.world.requests += 1;
         // Each request has its own tie-break. Otherwise the slab index, which depends on unrelated events,
         // would order requests that are due at the same time.

@@ -54,6 +54,7 @@ pub(crate) enum Scheduled<P: Process> {
     },
     Request {
         process: ProcessId,
+        number: u64,
         request: P::Request,
     },
     /// A deadline of a machine's sockets, or their events that wait for a paused process.
@@ -128,6 +129,10 @@ pub(crate) struct World<P: Process> {
     pub(crate) digest_on: bool,
     /// The number of scheduled requests.
     pub(crate) requests: u32,
+    /// The number that the next request gets, scheduled or not.
+    pub(crate) next_request: u64,
+    /// The request that the acting process handles, until it takes the number.
+    pub(crate) current_request: Option<u64>,
     pub(crate) notebook: Notebook,
 }
 
@@ -158,6 +163,8 @@ impl<P: Process> World<P> {
             checkpoints: Checkpoints::default(),
             digest_on: true,
             requests: 0,
+            next_request: 0,
+            current_request: None,
             notebook: Notebook::default(),
         }
     }

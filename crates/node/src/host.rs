@@ -1,11 +1,11 @@
 //! What a node can do.
 
-#[cfg(doc)]
-use crate::{Convention, Event, Start};
 use crate::{
-    Entry, LocalTime, LogIndex, NodeId, Payload, PersistId, ReadId, Refusal, Report, Snapshot, Term,
+    Action, Entry, LocalTime, LogIndex, NodeId, Payload, PersistId, ReadId, Refusal, Report, Snapshot, Term,
     TimeoutRange, Timer, Write,
 };
+#[cfg(doc)]
+use crate::{Convention, Event, Start};
 use std::sync::Arc;
 
 /// The server around a node. `M` is the type of the node's messages.
@@ -90,6 +90,17 @@ pub trait Host<M> {
 
     /// Answers the current proposal: the node sent it on to the leader.
     fn forward(&mut self, to: NodeId);
+
+    /// Takes the number of the scenario's request that the current event brings. From then on only
+    /// [`Host::reply`] tells the scenario its answer. For the layer that adapts conventions.
+    #[doc(hidden)]
+    fn take_request(&mut self) -> Option<u64> {
+        None
+    }
+
+    /// Tells the scenario which action answers a request, or that the node has handled it without one.
+    #[doc(hidden)]
+    fn reply(&mut self, _request: u64, _answer: Option<&Action<M>>) {}
 
     /// Serves a read as soon as the state machine has applied everything up to `index`.
     fn serve_read(&mut self, id: ReadId, index: LogIndex);

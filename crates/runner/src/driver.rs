@@ -266,7 +266,6 @@ impl<'s> Driver<'s> {
 
     /// Sends a request to a process. Returns false if the process is down.
     pub(crate) fn request(&mut self, process: ProcessId, request: Request) -> bool {
-        self.track_request(process, &request);
         self.sim.request(process, request)
     }
 

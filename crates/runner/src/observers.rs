@@ -53,8 +53,8 @@ impl Observer<MessageFacts, Note> for Observers<'_> {
         }
     }
 
-    fn set_asked_process(&mut self, process: Option<sim_core::ProcessId>) {
-        self.idle.set_asked_process(process);
-        self.caller.set_asked_process(process);
+    fn observe_reply(&mut self, request: u64, answer: Option<&Note>) {
+        self.requests.observe_reply(request, answer);
+        self.idle.observe_reply(request, answer);
     }
 }

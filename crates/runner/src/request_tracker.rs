@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, VecDeque};
 /// The number of recently applied commands to remember.
 const RECENT_MAX: usize = 4096;
 
-/// The immediate reply of a node to a request.
+/// The reply of a node to a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum NodeReply {
     /// The node appended the command.
@@ -102,8 +102,9 @@ impl CallResult {
 /// Tracks proposals, reads and client calls.
 #[derive(Clone, Debug)]
 pub struct RequestTracker {
-    /// The latest reply of each node.
-    replies: Vec<Option<NodeReply>>,
+    /// The number of the latest request that a step has made to a node.
+    awaited: Option<u64>,
+    reply: Option<NodeReply>,
     /// The applied index of each node since it started.
     applied: Vec<u64>,
     /// The indexes and hashes of recently applied commands, by the first node to apply each, in log order.
@@ -142,7 +143,8 @@ impl RequestTracker {
     pub(crate) fn new(nodes: u16, tracks_servers: bool) -> Self {
         let nodes = usize::from(nodes);
         Self {
-            replies: vec![None; nodes],
+            awaited: None,
+            reply: None,
             applied: vec![0; nodes],
             recent: VecDeque::new(),
             halted: vec![false; nodes],
@@ -182,14 +184,15 @@ impl RequestTracker {
         later.filter(|(_, applied)| *applied == command).map(|(index, _)| *index).next()
     }
 
-    /// Forgets the latest reply of a node, so that only its next reply counts.
-    pub(crate) fn forget_reply(&mut self, node: ProcessId) {
-        self.replies[node.index()] = None;
+    /// Waits for the reply to this request, and to no other.
+    pub(crate) const fn await_reply(&mut self, request: u64) {
+        self.awaited = Some(request);
+        self.reply = None;
     }
 
-    /// Returns the latest reply of a node.
-    pub(crate) fn reply(&self, node: ProcessId) -> Option<NodeReply> {
-        self.replies[node.index()]
+    /// Returns the awaited reply, once it has come.
+    pub(crate) const fn reply(&self) -> Option<NodeReply> {
+        self.reply
     }
 
     /// Whether a node stopped because its disk failed.
@@ -253,9 +256,6 @@ impl RequestTracker {
         let node = process.index();
         match note {
             _ if self.operator == Some(process) => {}
-            Note::Accepted { .. } => self.set_reply(process, NodeReply::Accepted),
-            Note::Forwarded { .. } => self.set_reply(process, NodeReply::Forwarded),
-            Note::Refused { why, .. } => self.set_reply(process, NodeReply::Refused(*why)),
             Note::StorageFailed { .. } | Note::StorageCorrupt { .. } | Note::InvalidSnapshot { .. } => {
                 self.halted[node] = true
             }
@@ -354,10 +354,6 @@ impl RequestTracker {
         }
     }
 
-    fn set_reply(&mut self, node: ProcessId, reply: NodeReply) {
-        self.replies[node.index()] = Some(reply);
-    }
-
     fn begin_read(&mut self, node: ProcessId, read: u64, kind: ReadKind) {
         let group = ReadGroup { era: self.era, node, kind, outcome: ReadOutcome::Pending };
         *self.reads.entry(group).or_default() += 1;
@@ -419,6 +415,16 @@ impl Observer<MessageFacts, Note> for RequestTracker {
         if self.tracks_servers { WITH_SERVERS } else { BASE }
     }
 
+    fn observe_reply(&mut self, request: u64, answer: Option<&Note>) {
+        if self.awaited == Some(request) {
+            self.reply = answer.map(|note| match note {
+                Note::Refused { why, .. } => NodeReply::Refused(*why),
+                Note::Forwarded { .. } => NodeReply::Forwarded,
+                _ => NodeReply::Accepted,
+            });
+        }
+    }
+
     #[inline]
     fn observe(&mut self, stamp: Stamp, record: &Record) {
         match record {
@@ -443,6 +449,7 @@ impl Observer<MessageFacts, Note> for RequestTracker {
                     | Note::Role { .. }
                     | Note::Term { .. }
                     | Note::Vote { .. }
+                    | Note::Accepted { .. }
                     | Note::Proposed { .. },
                 ..
             } => {}

@@ -16,6 +16,17 @@ pub enum Change {
     Remove(NodeId),
 }
 
+impl Change {
+    /// Returns whether a configuration with these voters and learners is as the change wants it.
+    pub fn is_made(self, is_voter: impl Fn(NodeId) -> bool, is_learner: impl Fn(NodeId) -> bool) -> bool {
+        match self {
+            Self::AddVoter(node) => is_voter(node),
+            Self::AddLearner(node) => is_learner(node),
+            Self::Remove(node) => !is_voter(node) && !is_learner(node),
+        }
+    }
+}
+
 /// How to change from one set of voters to another.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Transition {

@@ -4,8 +4,8 @@ use super::on;
 use crate::support::{bulk, play, scenario};
 use seaworthy::Run;
 use seaworthy::node::{
-    Action, Actions, Builtin, BuiltinSettings, Convention, Declaration, Event, Feature, Host, Implementation,
-    MessageFacts, Node, NodeId, Payload, PersistId, Refusal, Start, Timer, register,
+    Action, Actions, Builtin, BuiltinSettings, Change, Convention, Declaration, Event, Feature, Host,
+    Implementation, MessageFacts, Node, NodeId, Payload, PersistId, Refusal, Start, Timer, register,
 };
 use std::collections::BTreeMap;
 
@@ -45,6 +45,7 @@ impl SynchronousServer {
                         self.node.handle(Event::Durable(self.writes), &mut self.actions);
                     }
                     (Action::Refuse(reason), Some(command)) => self.refused.push((command.clone(), reason)),
+                    (Action::Refuse(reason), None) => host.refuse(reason),
                     (Action::Accept(..), _) => {}
                     (Action::SetTimer(timer, range), _) => host.set_timer(timer, range),
                     (Action::RearmTimer(timer), _) => host.rearm_timer(timer),
@@ -204,6 +205,79 @@ fn a_later_answer_settles_only_its_own_request() {
     for name in ["deferring", "blocked"] {
         let idle = play(&on(name, scenario(fields))).idle_steps;
         assert_eq!(Vec::from_iter(idle.iter().map(|it| it.step.as_str())), ["steps[5]"], "{name}");
+    }
+}
+
+#[test]
+fn a_transfer_that_waits_for_a_write_counts_by_its_later_answer() {
+    let node = Declaration::new("writing", "1").with_features([Feature::OptionalNoop, Feature::Transfer]);
+    register(Implementation::new::<SynchronousServer>(node.with_conventions(NEEDED), ()));
+
+    // Node 1 refuses, and a node whose write never ends has not seen the request.
+    for (from, last, lines) in [(0, "release_writes", 0), (1, "release_writes", 1), (0, "crash", 1)] {
+        let fields = format!(
+            r#""steps": [{{ "elect": 0 }}, {{ "sleep": "100ms" }}, {{ "hold_writes": {from} }},
+            {{ "propose": "a" }}, {{ "sleep": "30ms" }},
+            {{ "transfer": {{ "from": {from}, "to": 2, "expect": "any" }} }},
+            {{ "{last}": {from} }}, {{ "sleep": "100ms" }}]"#
+        );
+        let idle = play(&on("writing", scenario(&fields))).idle_steps;
+        assert_eq!(Vec::from_iter(idle.iter().map(|it| it.step.as_str())), ["steps[5]"][..lines], "{fields}");
+    }
+}
+
+/// The built-in node, which drops some requests without a word, and sees the others only at its next event.
+struct Dropping(Slow);
+
+impl Node for Dropping {
+    type Message = Raft;
+    type Settings = ();
+
+    fn start((): &(), start: &Start, host: &mut impl Host<Raft>) -> Self {
+        Self(Slow::start(&(), start, host))
+    }
+
+    fn handle(&mut self, event: Event<Raft>, host: &mut impl Host<Raft>) {
+        match &event {
+            Event::Propose(command) if command.as_slice() == b"dropped" => {}
+            Event::Change(request) if request.changes[..] == [Change::Remove(NodeId(1))] => {}
+            Event::Change(_) => self.0.1.push(event),
+            _ => self.0.handle(event, host),
+        }
+    }
+
+    fn leader(&self) -> Option<NodeId> {
+        self.0.leader()
+    }
+
+    fn describe(message: &Raft) -> MessageFacts {
+        Builtin::describe(message)
+    }
+}
+
+#[test]
+fn a_step_does_not_take_the_acceptance_of_another_request_for_its_own() {
+    let features = [Feature::OptionalNoop, Feature::ConfigurationChanges];
+    let node = Declaration::new("dropping", "1").with_features(features);
+    register(Implementation::new::<Dropping>(node.with_conventions([Convention::LateAnswers]), ()));
+
+    let proposals = [r#""propose": { "command": "a""#, r#""propose": { "command": "dropped""#];
+    let changes = [r#""change": { "changes": "-2""#, r#""change": { "changes": "-1""#];
+    for [taken, dropped] in [proposals, changes] {
+        for (first, second, expected, passes) in [
+            (taken, dropped, "accepted", false),
+            (taken, dropped, "refused", true),
+            (dropped, taken, "accepted", true),
+            (dropped, taken, "refused", false),
+        ] {
+            let fields = format!(
+                r#""steps": [{{ "elect": 0 }}, {{ "propose": "first" }}, {{ "sleep": "200ms" }},
+                {{ {first}, "expect": "any" }} }}, {{ {second}, "expect": "{expected}" }} }}]"#
+            );
+            let run = play(&on("dropping", scenario(&fields)));
+            let broken = run.violation().map(|it| it.property.name());
+            assert_eq!(broken, (!passes).then_some("expectation"), "{fields}: {:?}", run.violation());
+        }
     }
 }
 

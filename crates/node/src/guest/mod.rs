@@ -93,7 +93,7 @@ impl Guest {
             None => Some(event),
         };
         if let Some(event) = event {
-            node.handle(event, &mut self.actions);
+            node.handle(event, host, &mut self.actions);
         }
         self.perform(host);
     }
@@ -110,6 +110,7 @@ impl Guest {
                 self.step(Event::Durable(write), host);
             }
             let Phase::Running(node) = &mut self.phase else { return };
+            node.pass_on_replies(host);
             if !node.advance(&mut self.actions) {
                 return;
             }

@@ -131,3 +131,12 @@ pub(super) const fn effect(effect: seaworthy_kv::Effect) -> Effect {
         seaworthy_kv::Effect::Stale { .. } | seaworthy_kv::Effect::Expired { .. } => Effect::Ignored,
     }
 }
+
+/// Records an answer. It is the reply to the request that is being handled, if that still needs one.
+#[inline]
+pub(super) fn answer(fx: &mut Effects<'_, AnyProcess>, note: Note) {
+    if let Some(request) = fx.take_request() {
+        fx.reply(request, Some(&note));
+    }
+    fx.note(note);
+}

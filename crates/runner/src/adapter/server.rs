@@ -9,8 +9,8 @@ use super::{Acknowledgements, Answered, AnyProcess, BATCH, ELECTION, HEARTBEAT, 
 use seaworthy_checker::record::{Hash64, Note};
 use seaworthy_kv::{Answer, Machine};
 use seaworthy_node::{
-    Durable, Entry, Host, LocalTime, LogIndex, NodeId, Payload, PersistId, ReadId, Refusal, Report, Role,
-    Snapshot, Term, TimeoutRange, Timer, Write,
+    Action, Durable, Entry, Host, LocalTime, LogIndex, NodeId, Payload, PersistId, ReadId, Refusal, Report,
+    Role, Snapshot, Term, TimeoutRange, Timer, Write,
 };
 use sim_core::{DeathKind, DiskView, Effects, Span, TimerId};
 use std::sync::Arc;
@@ -167,6 +167,11 @@ pub(super) fn refused(reason: Refusal) -> Answer {
     }
 }
 
+fn refusal_note(reason: Refusal) -> Note {
+    let (leader, why) = notes::refusal(reason);
+    Note::Refused { leader, why }
+}
+
 const fn timer_id(timer: Timer) -> TimerId {
     match timer {
         Timer::Election => ELECTION,
@@ -263,23 +268,35 @@ impl<M: Into<Message>> Host<M> for ServerHost<'_, '_> {
     #[inline]
     fn accept(&mut self, index: LogIndex, term: Term) {
         bug_hook!(self.server.service.options.mutation => on_accepted(&mut self.server.service, index));
-        self.fx.note(Note::Accepted { index: index.0, term: term.0 });
+        notes::answer(self.fx, Note::Accepted { index: index.0, term: term.0 });
     }
 
     fn refuse(&mut self, reason: Refusal) {
         self.server.refusal = Some(reason);
-        let (leader, why) = notes::refusal(reason);
-        notes::rare(self.fx, Note::Refused { leader, why });
+        notes::answer(self.fx, refusal_note(reason));
     }
 
     fn refuse_proposal(&mut self, command: &Payload, reason: Refusal) {
-        let (leader, why) = notes::refusal(reason);
-        notes::rare(self.fx, Note::Refused { leader, why });
+        notes::answer(self.fx, refusal_note(reason));
         self.server.service.refuse(Hash64::of_command(command.as_slice()), &refused(reason), self.fx);
     }
 
     fn forward(&mut self, to: NodeId) {
-        notes::rare(self.fx, Note::Forwarded { to: process(to) });
+        notes::answer(self.fx, Note::Forwarded { to: process(to) });
+    }
+
+    fn take_request(&mut self) -> Option<u64> {
+        self.fx.take_request()
+    }
+
+    fn reply(&mut self, request: u64, answer: Option<&Action<M>>) {
+        let note = answer.and_then(|answer| match *answer {
+            Action::Accept(index, term) => Some(Note::Accepted { index: index.0, term: term.0 }),
+            Action::Refuse(reason) | Action::RefuseProposal(_, reason) => Some(refusal_note(reason)),
+            Action::Forward(to) => Some(Note::Forwarded { to: process(to) }),
+            _ => None,
+        });
+        self.fx.reply(request, note.as_ref());
     }
 
     fn serve_read(&mut self, id: ReadId, index: LogIndex) {

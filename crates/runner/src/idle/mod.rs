@@ -25,15 +25,17 @@ impl Driver<'_> {
         &mut self.sim.observer_mut().idle
     }
 
-    /// Tracks a request that is about to be sent.
-    pub(crate) fn track_request(&mut self, node: ProcessId, request: &Request) {
-        if self.idle().is_on() && node.0 < self.scenario.nodes && self.sim.is_up(node) {
-            let is_late = self.kinds[node].declaration().follows(Convention::LateAnswers);
-            let is_paused = self.sim.is_paused(node);
+    pub(crate) fn answers_late(&self, node: ProcessId) -> bool {
+        self.kinds[node].declaration().follows(Convention::LateAnswers)
+    }
 
-            let answers = self.idle().answers.entry(node).or_default();
-            answers.is_late = is_late;
-            answers.add(request, is_paused);
+    /// Tracks a request that a step is about to send to a node.
+    pub(crate) fn track_request(&mut self, node: ProcessId, request: &Request) {
+        let number = self.sim.next_request();
+        self.sim.observer_mut().requests.await_reply(number);
+        if self.idle().is_on() {
+            let is_late = self.answers_late(node);
+            self.idle().answers.add(number, node, request, is_late);
         }
     }
 

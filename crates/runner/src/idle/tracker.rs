@@ -1,6 +1,6 @@
 //! Sums up what each step of the file has done, over all of its rounds.
 
-use super::answers::Answers;
+use super::answers::{Answers, Settled};
 use super::{IdleReason, IdleStep, Trigger};
 use seaworthy_checker::record::{MessageFacts, Note, Record, StepRefusal, StepResult};
 use seaworthy_scenario::{Drawn, Scenario, Step};
@@ -48,9 +48,7 @@ pub struct IdleTracker {
     current: Option<CurrentStep>,
     /// The triggers that can still fire, each with the path of its step.
     waiting: Vec<(String, Trigger)>,
-    pub(super) answers: BTreeMap<ProcessId, Answers>,
-    /// The process that is handling a request.
-    asked: Option<ProcessId>,
+    pub(super) answers: Answers,
     /// By their numbers.
     open_rounds: BTreeMap<u64, Round>,
     /// The number of the current round.
@@ -121,6 +119,7 @@ impl IdleTracker {
 
     /// Begins a request that at least one node must take.
     pub(crate) fn begin_round(&mut self) {
+        self.settle_rounds();
         self.round += 1;
         self.is_round_taken = false;
     }
@@ -149,10 +148,10 @@ impl IdleTracker {
         }
     }
 
-    /// Adds the latest request to a node, which has not refused it so far.
-    pub(crate) fn await_answer(&mut self, node: ProcessId) {
+    /// Adds the latest request, which its node has not refused so far.
+    pub(crate) fn await_answer(&mut self) {
         let Some(step) = self.current.as_mut().filter(|_| !self.is_round_taken) else { return };
-        if !self.answers.get_mut(&node).is_some_and(|answers| answers.await_latest(self.round)) {
+        if !self.answers.await_latest(self.round) {
             return self.meet_expectation();
         }
 
@@ -161,12 +160,9 @@ impl IdleTracker {
         self.open_rounds.entry(self.round).or_insert_with(new).undecided += 1;
     }
 
-    /// Updates the requests to a node, and the rounds that wait for them.
-    fn update_answers(&mut self, node: ProcessId, update: impl FnOnce(&mut Answers)) {
-        let answers = self.answers.entry(node).or_default();
-        update(answers);
-
-        for (number, refusal) in core::mem::take(&mut answers.settled) {
+    /// Passes the results of requests to their rounds. All nodes of the current round must have been asked.
+    fn settle_rounds(&mut self) {
+        for (number, Settled { node, refusal }) in core::mem::take(&mut self.answers.settled) {
             let Some(mut round) = self.open_rounds.remove(&number) else { continue };
             round.undecided -= 1;
             if refusal.is_some() && round.undecided > 0 {
@@ -224,9 +220,8 @@ impl IdleTracker {
 
     /// Returns the idle steps. Unless the run `is_complete`, a trigger might still have fired.
     pub(super) fn finish(&mut self, is_complete: bool) -> impl Iterator<Item = IdleStep> {
-        for node in Vec::from_iter(self.answers.keys().copied()) {
-            self.update_answers(node, |answers| answers.give_up(!is_complete));
-        }
+        self.answers.give_up(None, !is_complete);
+        self.settle_rounds();
 
         self.give_up(|_| is_complete);
         while !self.waiting.is_empty() {
@@ -245,11 +240,8 @@ impl IdleTracker {
         }
 
         match record {
-            Record::Noted { process, note } if Answers::needs(note) => {
-                self.update_answers(*process, |answers| answers.observe(note));
-            }
             Record::Crashed { process, .. } | Record::Panicked { process, .. } => {
-                self.update_answers(*process, |answers| answers.give_up(false));
+                self.answers.give_up(Some(*process), false);
             }
             Record::Injected { fault } => {
                 self.give_up(|trigger| trigger.is_ended_by(fault));
@@ -274,13 +266,7 @@ impl Observer<MessageFacts, Note> for IdleTracker {
         }
     }
 
-    fn set_asked_process(&mut self, process: Option<ProcessId>) {
-        if let Some(node) = self.asked.take() {
-            self.update_answers(node, Answers::end_request);
-        }
-        if let Some(node) = process.filter(|_| self.is_on()) {
-            self.asked = process;
-            self.update_answers(node, Answers::begin_request);
-        }
+    fn observe_reply(&mut self, request: u64, answer: Option<&Note>) {
+        self.answers.observe_reply(request, answer);
     }
 }

@@ -1,5 +1,6 @@
 //! Steps about the configuration and leadership.
 
+use crate::Cluster;
 use crate::adapter::{self, ChangeRequest, Request, node_id};
 use crate::kind::running;
 use crate::request_tracker::NodeReply;
@@ -112,10 +113,15 @@ impl Executor<'_> {
 
     fn ask_for_transfer(&mut self, node: ProcessId, request: Request, expected: Answer) -> Result<(), Halt> {
         self.await_unblocked(node, expected)?;
-        let response = match self.ask(node, request) {
-            Response::Silent => Response::Replied(NodeReply::Accepted),
-            response => response,
-        };
+        let mut response = self.ask(node, request);
+        if response == Response::Silent {
+            let reply = |sim: &Cluster<'_>| sim.observer().requests.reply();
+            if expected.is_refusal() && self.driver.answers_late(node) {
+                self.await_node(node, |sim| reply(sim).is_some())?;
+            }
+            response = Response::Replied(reply(&self.driver.sim).unwrap_or(NodeReply::Accepted));
+        }
+
         self.expect(node, "the transfer", response, expected)
     }
 

@@ -32,7 +32,7 @@ use core::fmt;
 use seaworthy_checker::record::wording::named_processes;
 use seaworthy_checker::record::{Directive, Refusal, StepRefusal};
 use seaworthy_checker::violation::{self, Facts};
-use seaworthy_node::{Convention, Difference};
+use seaworthy_node::Difference;
 use seaworthy_scenario::{Answer, Nodes, Step, Target};
 use sim_core::{Fault, ProcessId, Span};
 
@@ -113,7 +113,7 @@ impl<'s> Executor<'s> {
 
     /// Sends a request to a node and returns its immediate response.
     fn ask(&mut self, node: ProcessId, request: Request) -> Response {
-        self.driver.sim.observer_mut().requests.forget_reply(node);
+        self.driver.track_request(node, &request);
         if let Request::Unreachable { node: follower } | Request::SendSnapshot { to: follower } = request {
             self.driver.direct(Directive::RepeatAllowed { follower });
         }
@@ -123,7 +123,7 @@ impl<'s> Executor<'s> {
         if self.driver.sim.is_paused(node) {
             return Response::Paused;
         }
-        self.driver.sim.observer().requests.reply(node).map_or(Response::Silent, Response::Replied)
+        self.driver.sim.observer().requests.reply().map_or(Response::Silent, Response::Replied)
     }
 
     /// Sends a request that needs the leader. If it must be accepted, a leader with [`Difference::SlowStart`]
@@ -138,9 +138,7 @@ impl<'s> Executor<'s> {
         loop {
             self.await_unblocked(node, expected)?;
             let mut response = self.ask(node, request());
-            if response == Response::Silent
-                && self.driver.kinds[node].declaration().follows(Convention::LateAnswers)
-            {
+            if response == Response::Silent && self.driver.answers_late(node) {
                 response = self.await_answer(node, expected)?;
             }
 
@@ -166,7 +164,7 @@ impl<'s> Executor<'s> {
     /// Waits for the late answer of a leader, if it matters. A request that stays unanswered counts as
     /// refused.
     fn await_answer(&mut self, node: ProcessId, expected: Answer) -> Result<Response, Halt> {
-        let reply = |sim: &Cluster<'_>| sim.observer().requests.reply(node);
+        let reply = |sim: &Cluster<'_>| sim.observer().requests.reply();
         if expected != Answer::Any && self.driver.evaluator().node(node).leads() {
             self.await_node(node, |sim| reply(sim).is_some())?;
         }
@@ -209,7 +207,7 @@ impl<'s> Executor<'s> {
 
             self.driver.result.add_request(node, response.refusal());
             match response {
-                Response::Paused => self.driver.idle().await_answer(node),
+                Response::Paused => self.driver.idle().await_answer(),
                 Response::Silent => self.driver.idle().meet_expectation(),
                 Response::Down | Response::Replied(_) => {}
             }
@@ -224,7 +222,7 @@ impl<'s> Executor<'s> {
     /// Returns whether a node has ignored the request of a step, before which the run had this many records.
     fn is_ignored(&self, step: &Step, node: ProcessId, records: u64) -> bool {
         let state = self.driver.evaluator().node(node);
-        let may_act_later = self.driver.kinds[node].declaration().follows(Convention::LateAnswers)
+        let may_act_later = self.driver.answers_late(node)
             || running(&self.driver.sim, node).is_some_and(RunningNode::is_blocked);
 
         match step {
@@ -263,7 +261,7 @@ impl<'s> Executor<'s> {
         };
         if is_met {
             if response.refusal().is_none() {
-                self.driver.idle().await_answer(node);
+                self.driver.idle().await_answer();
             } else if expected != Answer::Any {
                 self.driver.idle().meet_expectation();
             }

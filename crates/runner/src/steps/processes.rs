@@ -183,7 +183,7 @@ impl Executor<'_> {
         let last = state.log.last_index();
         let among = Target::nodes(staying.iter().map(|it| it.0));
         self.step(&Step::HandOver(HandOver { from: Target::Node(node.0), among, expect: Answer::Any }))?;
-        if let Some(NodeReply::Refused(_)) = self.driver.sim.observer().requests.reply(node) {
+        if let Some(NodeReply::Refused(_)) = self.driver.sim.observer().requests.reply() {
             return Ok(());
         }
 

@@ -16,11 +16,13 @@ impl Executor<'_> {
         for node in nodes {
             for to in to.iter().copied().filter(|to| *to != node) {
                 self.driver.result.add_effect(true);
+                self.driver.idle().begin_round();
                 let why = match self.ask(node, Request::SendSnapshot { to }) {
                     Response::Replied(NodeReply::Refused(why)) => reason(why),
                     Response::Down => "it is down",
                     Response::Paused => "it is paused",
                     Response::Silent | Response::Replied(NodeReply::Accepted | NodeReply::Forwarded) => {
+                        self.driver.idle().await_answer();
                         continue;
                     }
                 };

@@ -19,7 +19,9 @@ mod ticks;
 
 use super::GuestSettings;
 use super::instance::Instance;
-use crate::{Action, Actions, Convention, Envelope, Event, Feature, LogIndex, NodeId, Report, Role, Start};
+use crate::{
+    Action, Actions, Convention, Envelope, Event, Feature, Host, LogIndex, NodeId, Report, Role, Start,
+};
 use answers::Answers;
 use connections::Connections;
 use numbering::Numbering;
@@ -96,11 +98,17 @@ impl AdaptedNode {
 
     /// Takes an event. Call [`Self::advance`] afterwards.
     #[inline]
-    pub(super) fn handle(&mut self, event: Event<Envelope>, out: &mut Actions<Envelope>) {
+    pub(super) fn handle(
+        &mut self,
+        event: Event<Envelope>,
+        host: &mut impl Host<Envelope>,
+        out: &mut Actions<Envelope>,
+    ) {
         if self.is_plain {
             return self.instance.handle(event, out);
         }
-        self.answers.arrive(&event);
+
+        self.answers.arrive(&event, host.take_request());
         match &event {
             Event::Durable(_) if self.blocks => {
                 self.is_blocked = false;
@@ -113,6 +121,14 @@ impl AdaptedNode {
             _ => {}
         }
         self.inbox.push_back(event);
+    }
+
+    /// Tells the host which requests of the scenario the node has handled since the last call.
+    #[inline]
+    pub(super) fn pass_on_replies(&mut self, host: &mut impl Host<Envelope>) {
+        while let Some((request, answer)) = self.answers.replies.pop_front() {
+            host.reply(request, answer.as_ref());
+        }
     }
 
     /// Lets the node handle its next event. Returns false if there is none, or the node blocks.
@@ -164,6 +180,8 @@ impl AdaptedNode {
             }
             self.answers.pass(action, self.leads, &mut self.outbox);
         }
+        self.answers.end();
+
         if let Some(ticker) = &mut self.ticker {
             ticker.set_timers(self.own.now, self.leads, &mut self.outbox);
         }

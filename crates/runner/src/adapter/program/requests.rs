@@ -4,7 +4,7 @@ use super::frames::{ToProgram, command_text};
 use super::process::{Fx, known};
 use super::value::Value;
 use super::{Notebook, ProgramProcess};
-use crate::adapter::notes::{process, read_kind};
+use crate::adapter::notes::{self, process, read_kind};
 use crate::adapter::service::{Reader, answer_to};
 use crate::adapter::{Answered, Change, Reading, Request};
 use seaworthy_checker::cluster_state::NodeState;
@@ -13,40 +13,63 @@ use seaworthy_kv::{self as kv, Answer, Body};
 use sim_core::ProcessId;
 use std::collections::BTreeMap;
 
-/// The number of requests that are remembered. A program may never answer one.
+/// The number of requests of clients that are remembered. A program may never answer one.
 const OPEN_MAX: usize = 256;
 
 #[derive(Clone, Copy, Debug)]
 enum OpenRequest {
     Command(Hash64),
-    Change,
+    Change(Change),
     Transfer,
     Read(Reader),
+}
+
+impl OpenRequest {
+    /// Returns whether a note has a configuration as this change wants it.
+    fn is_made_in(&self, note: &Note) -> bool {
+        let (Self::Change(change), Note::Members { members, .. }) = (self, note) else { return false };
+        let is_voter = |node| members.voters.contains(&process(node));
+        change.is_made(is_voter, |node| members.learners.contains(&process(node)))
+    }
 }
 
 /// The requests that a program has not answered, by number.
 #[derive(Clone, Debug, Default)]
 pub(super) struct OpenRequests {
     open: BTreeMap<u64, OpenRequest>,
+    /// The numbers that the simulator has given to those of steps.
+    of_steps: BTreeMap<u64, u64>,
     last: u64,
 }
 
 impl OpenRequests {
     fn add(&mut self, open: OpenRequest) -> u64 {
+        if self.open.len() - self.of_steps.len() >= OPEN_MAX
+            && let Some(&oldest) = self.open.keys().find(|number| !self.of_steps.contains_key(number))
+        {
+            self.open.remove(&oldest);
+        }
+
         self.last += 1;
         self.open.insert(self.last, open);
-        if self.open.len() > OPEN_MAX {
-            self.open.pop_first();
-        }
         self.last
+    }
+
+    /// Records the answer to a request, and passes it to the step that has made it.
+    pub(super) fn answer(&mut self, number: u64, note: Note, fx: Fx<'_, '_>) {
+        self.open.remove(&number);
+        if let Some(request) = self.of_steps.remove(&number) {
+            fx.reply(request, Some(&note));
+        }
+        fx.note(note);
     }
 
     pub(super) fn reads(&self) -> usize {
         self.open.values().filter(|open| matches!(open, OpenRequest::Read(_))).count()
     }
 
-    /// Returns the acceptance that a note implies: a leader has a requested command or change in its log.
-    pub(super) fn accepted(&mut self, note: &Note, node: &NodeState) -> Option<Note> {
+    /// Returns the request that a leader has in its log by this note, and its acceptance.
+    pub(super) fn accepted(&self, note: &Note, node: &NodeState) -> Option<(u64, Note)> {
         let (index, command) = match *note {
             Note::Append { index, term, command } if term == node.term => (index, Some(command)),
             Note::Members { index, .. } => (index, None),
@@ -55,12 +78,16 @@ impl OpenRequests {
 
         let is_it = |open: &OpenRequest| match open {
             OpenRequest::Command(own) => command == Some(*own),
-            OpenRequest::Change => command.is_none(),
+            OpenRequest::Change(_) => command.is_none(),
             OpenRequest::Transfer | OpenRequest::Read(_) => false,
         };
-        let number = *self.open.iter().find(|(_, open)| node.leads() && is_it(open))?.0;
-        self.open.remove(&number);
-        Some(Note::Accepted { index, term: node.term })
+        let candidates = self.open.iter().filter(|(_, open)| node.leads() && is_it(open));
+
+        // A step may repeat a request that the program has dropped.
+        let of_steps = candidates.clone().filter(|(number, _)| self.of_steps.contains_key(number));
+        let latest = of_steps.max_by_key(|(_, open)| open.is_made_in(note));
+        let number = *latest.or_else(|| candidates.clone().next())?.0;
+        Some((number, Note::Accepted { index, term: node.term }))
     }
 }
 
@@ -102,11 +129,11 @@ impl ProgramProcess {
                     [Change::AddVoter(node)] => (0, node),
                     [Change::AddLearner(node)] => (1, node),
                     [Change::Remove(node)] => (2, node),
-                    _ => return fx.note(Note::Refused { leader: None, why: Refusal::BadChange }),
+                    _ => return notes::answer(fx, Note::Refused { leader: None, why: Refusal::BadChange }),
                 };
 
                 let fields = [Value::Number(kind), process(node).into()];
-                self.ask(ToProgram::Change, OpenRequest::Change, fields, fx);
+                self.ask(ToProgram::Change, OpenRequest::Change(request.changes[0]), fields, fx);
             }
             Request::Snapshot => {
                 ToProgram::Snapshot.write(&mut self.frames, []);
@@ -125,6 +152,13 @@ impl ProgramProcess {
         fx: Fx<'_, '_>,
     ) {
         let number = self.requests.add(open);
+        if !matches!(open, OpenRequest::Read(_))
+            && let Some(request) = fx.take_request()
+        {
+            self.requests.of_steps.insert(number, request);
+            fx.reply(request, None);
+        }
+
         frame.write(&mut self.frames, [number.into()].into_iter().chain(fields));
         self.run(fx);
     }
@@ -150,7 +184,8 @@ impl ProgramProcess {
     }
 
     pub(super) fn on_read_ready(&mut self, number: u64, index: u64, fx: Fx<'_, '_>) {
-        if let Some(OpenRequest::Read(reader)) = self.requests.open.remove(&number) {
+        if let Some(&OpenRequest::Read(reader)) = self.requests.open.get(&number) {
+            self.requests.open.remove(&number);
             fx.note(Note::ReadReady { read: number, index });
             self.machine.read_at(index, reader);
         }
@@ -172,7 +207,7 @@ impl ProgramProcess {
             return;
         }
 
-        fx.note(Note::Refused { leader, why });
+        self.requests.answer(number, Note::Refused { leader, why }, fx);
         if let OpenRequest::Command(command) = open {
             self.machine.answer(command, &answer, 0, fx);
         }

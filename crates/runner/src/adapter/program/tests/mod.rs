@@ -3,6 +3,7 @@
 mod fake_server;
 mod inference;
 mod machine;
+mod requests;
 mod script;
 mod servers;
 

@@ -57,6 +57,7 @@ pub(super) struct Script {
     pub(super) counts_from_zero: bool,
     pub(super) has_status: bool,
     pub(super) is_slowed: bool,
+    pub(super) features: &'static [&'static str],
     pub(super) timing: [u64; 3],
     /// The kind and the message of a panic, if they are not the usual ones.
     pub(super) death: Option<(DeathKind, &'static str)>,
@@ -194,7 +195,7 @@ impl Script {
             ("counts_from_zero", self.counts_from_zero.into()),
             ("describes_writes", false.into()),
             ("has_status", self.has_status.into()),
-            ("features", empty()),
+            ("features", Value::list(self.features.iter().copied())),
             ("differences", empty()),
             ("timing", timing),
             ("settings", empty()),
