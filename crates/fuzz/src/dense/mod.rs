@@ -79,6 +79,8 @@ struct Drawing {
     timeline: Timeline,
     /// Decides which crashes are only kills, in a run that has any.
     kills: Option<RandomStream>,
+    /// Decides which requests an operator repeats.
+    retries: RandomStream,
 }
 
 /// Draws the scenario of a seed.
@@ -96,7 +98,8 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration) -> Scenari
     let mut kills = stream_for(seed, "kills");
     let kills = (has_kills(node) && kills.coin()).then_some(kills);
 
-    let mut drawing = Drawing { stream, scenario, timeline: Timeline::default(), kills };
+    let retries = stream_for(seed, "retries");
+    let mut drawing = Drawing { stream, scenario, timeline: Timeline::default(), kills, retries };
     let horizon = drawing.between(1_500, 3_500);
     drawing.options(node);
     drawing.environment(node);
@@ -269,6 +272,36 @@ impl Drawing {
         Step::KillAt(KillAt { node, operation, when })
     }
 
+    /// Repeats some requests, as an operator does once they time out. Often their node is unreachable, which
+    /// makes them last, or the leader is cut off during the last try.
+    fn retry(&mut self, request: &Step, node: u16, mut at: Span, horizon: Span) {
+        let tries = *self.retries.pick(&[0, 0, 0, 1, 2, 3]);
+        if tries == 0 {
+            return;
+        }
+
+        let isolate = |nodes| Step::Isolate(Isolate { nodes, in_flight: InFlight::Drop });
+        if self.retries.coin() {
+            let before = Span::from_nanos(at.nanos() - self.percent(100).nanos());
+            self.timeline.at(before, isolate(Target::node(node)));
+        }
+
+        let mut last = at;
+        for _ in 0..tries {
+            let gap = self.retries.between(101, 150);
+            at = at.plus(self.percent(gap));
+            if at < horizon {
+                self.timeline.at(at, request.clone());
+                last = at;
+            }
+        }
+
+        if self.retries.coin() {
+            self.timeline.at(last, if_led(vec![isolate(Target::Leader)]));
+        }
+        self.timeline.at(last.plus(self.percent(300)).min(horizon), Step::Heal);
+    }
+
     fn happen(&mut self, happening: Happening, at: Span, horizon: Span) {
         let node = self.node();
         let hits_leader = self.stream.coin();
@@ -338,6 +371,9 @@ impl Drawing {
         };
 
         if let Some(step) = step {
+            if matches!(happening, Happening::Transfer | Happening::Change) {
+                self.retry(&step, node, at, horizon);
+            }
             self.timeline.at(at, step);
         }
         if let Some(undo) = undo
@@ -349,104 +385,4 @@ impl Drawing {
 }
 
 #[cfg(test)]
-mod tests {
-    use crate::{Strategy, draw_for};
-    use seaworthy_node::{Declaration, Feature, Program, Setting, TimeoutRange};
-    use seaworthy_scenario::{Scenario, Step};
-    use sim_core::Span;
-
-    fn declaration(timing: Option<(u64, TimeoutRange)>, features: &[Feature]) -> Declaration {
-        let mut program = Program::default();
-        program.settings = vec![Setting { name: "mode".into(), values: vec!["a".into(), "b".into()] }];
-        program.timing = timing;
-        Declaration::new("some", "1").with_features(features.iter().copied()).with_program(program)
-    }
-
-    #[test]
-    fn scenarios_for_a_program_are_valid_and_reproducible_and_vary_its_settings() {
-        let node = declaration(None, Feature::ALL);
-        let mut stalling = 0;
-        let mut set = 0;
-        for seed in 0..200 {
-            let scenario = draw_for(Strategy::Portfolio, seed, &node);
-            assert_eq!(scenario, draw_for(Strategy::Portfolio, seed, &node));
-            let read = Scenario::parse("drawn.json", &scenario.to_json());
-            assert_eq!(read.unwrap_or_else(|error| panic!("{seed}: {}", error.render(false, 100))), scenario);
-            stalling += u32::from(matches!(scenario.steps[0], Step::StallRandomly(_)));
-            set += scenario.program.settings.len();
-        }
-        assert!((120..180).contains(&stalling) && (50..110).contains(&set), "{stalling} and {set} of 200");
-    }
-
-    #[test]
-    fn a_program_gets_the_faults_that_it_has_to_survive() {
-        let steps = [
-            "propose",
-            "crash",
-            "crash_at",
-            "kill",
-            "kill_at",
-            "pause",
-            "campaign",
-            "cut",
-            "fail_write",
-            "isolate",
-        ];
-        let drawn = |declare: fn(&mut Program)| {
-            let mut program = Program::default();
-            declare(&mut program);
-            let node = Declaration::new("some", "1").with_program(program);
-            let all: String =
-                (0..100).map(|seed| draw_for(Strategy::Portfolio, seed, &node).to_json()).collect();
-            // The options of the storage have a field `crash` too.
-            let all = all.replace("\"crash\": \"lose\"", "").replace("\"crash\": \"prefix\"", "");
-            let texts = steps.map(|step| (step, format!("\"{step}\":"))).into_iter();
-            let texts = texts.chain([("torn", "\"torn\": true".into()), ("clients", "\"workload\"".into())]);
-            texts.filter(|(_, text)| all.contains(text)).map(|(step, _)| step).collect::<Vec<_>>().join(" ")
-        };
-
-        assert_eq!(drawn(|_| ()), "propose crash crash_at pause campaign cut isolate clients");
-        assert_eq!(
-            drawn(|it| it.has_files = true),
-            "propose crash crash_at kill kill_at pause campaign cut fail_write isolate torn clients"
-        );
-        assert_eq!(drawn(|it| it.has_course_faults = true), "propose crash crash_at isolate clients");
-        assert_eq!(
-            drawn(|it| (it.has_course_faults, it.lacks_persistence) = (true, true)),
-            "propose isolate clients"
-        );
-        assert_eq!(
-            drawn(|it| (it.lacks_commands, it.lacks_persistence) = (true, true)),
-            "pause campaign cut isolate"
-        );
-    }
-
-    #[test]
-    fn the_length_of_a_run_follows_the_timing_of_the_program() {
-        let node = declaration(
-            Some((1_000_000_000, TimeoutRange { min_ns: 5_000_000_000, max_ns: 9_000_000_000 })),
-            &[],
-        );
-        for seed in 0..20 {
-            let scenario = draw_for(Strategy::Portfolio, seed, &node);
-            let sleeps = scenario.steps.iter().filter_map(|step| match step {
-                Step::Sleep(seaworthy_scenario::Sleep::For(span)) => Some(*span),
-                _ => None,
-            });
-            assert!(sleeps.fold(Span::ZERO, Span::plus) >= Span::from_secs(50));
-        }
-    }
-
-    #[test]
-    fn a_node_that_is_only_costly_gets_these_scenarios_without_stalls_or_calls() {
-        let node = Declaration::new("some", "1").with_abilities(|it| it.is_costly = true);
-        for seed in 0..20 {
-            let mut dense = super::draw(seed, None, &node);
-            assert!(!dense.steps.iter().any(|step| matches!(step, Step::StallRandomly(_))));
-            assert_eq!(dense.program.call_timeout, None);
-
-            seaworthy_runner::adapt(&mut dense, &node);
-            assert_eq!(draw_for(Strategy::Portfolio, seed, &node), dense);
-        }
-    }
-}
+mod tests;
