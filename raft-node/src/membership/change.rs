@@ -17,7 +17,7 @@ pub enum Change {
 }
 
 impl Change {
-    /// Returns whether a configuration with these voters and learners is as the change wants it.
+    /// Returns whether the node has its new role in a configuration with these voters and learners.
     pub fn is_made(self, is_voter: impl Fn(NodeId) -> bool, is_learner: impl Fn(NodeId) -> bool) -> bool {
         match self {
             Self::AddVoter(node) => is_voter(node),

@@ -226,6 +226,19 @@ fn a_transfer_that_waits_for_a_write_counts_by_its_later_answer() {
     }
 }
 
+#[test]
+fn each_late_refusal_without_a_command_has_its_reason() {
+    register(Implementation::new::<Slow>(
+        Declaration::new("nameless", "1").with_conventions([Convention::LateAnswers]),
+        (),
+    ));
+    let fields = r#""steps": [{ "elect": 0 }, { "propose": { "to": 1, "command": "a" } }, { "sleep": "200ms" },
+        { "propose": { "to": 1, "command": "b" } }, { "sleep": "200ms" }]"#;
+
+    let idle = play(&on("nameless", scenario(fields))).idle_steps;
+    assert_eq!(idle.iter().filter(|it| it.to_string().contains("was refused")).count(), 2, "{idle:?}");
+}
+
 /// The built-in node, which drops some requests without a word, and sees the others only at its next event.
 struct Dropping(Slow);
 

@@ -87,7 +87,7 @@ impl Answers {
         }
     }
 
-    /// Gives up the requests to a node, or to all. If answers `may_come`, silence counts against none.
+    /// Gives up the requests to a node, or to all. If answers `may_come`, they count as taken.
     pub(super) fn give_up(&mut self, node: Option<ProcessId>, may_come: bool) {
         for (number, request) in self.open.clone() {
             if node.is_none_or(|node| node == request.node) {

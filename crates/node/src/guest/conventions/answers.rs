@@ -5,8 +5,8 @@ use crate::{
 };
 use std::collections::VecDeque;
 
-/// The number of unanswered requests from which those of clients are forgotten. A node may drop any number
-/// without a word.
+/// The most unanswered requests to remember, except that those of steps are always kept. A node may drop any
+/// number without a word.
 const OPEN_MAX: usize = 1024;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,19 +27,18 @@ impl Request {
         }
     }
 
-    fn may_be_in(&self, entry: &Entry) -> bool {
+    fn is_in(&self, entry: &Entry) -> bool {
         match (self, &entry.kind) {
             (Self::Proposal(command), EntryKind::Command(appended)) => command == appended,
-            (Self::Change(_), EntryKind::Change(_)) => true,
+            (Self::Change(changes), EntryKind::Change(members)) if changes.is_empty() => !members.is_joint(),
+            (Self::Change(changes), EntryKind::Change(members)) => {
+                let is_voter = |node| members.voters().contains(&node);
+                let is_learner =
+                    |node| members.learners().contains(&node) || members.learners_next().contains(&node);
+                changes.iter().all(|change| change.is_made(is_voter, is_learner))
+            }
             _ => false,
         }
-    }
-
-    /// Returns whether an entry has a configuration as this change wants it.
-    fn is_made_in(&self, entry: &Entry) -> bool {
-        let (Self::Change(changes), EntryKind::Change(members)) = (self, &entry.kind) else { return false };
-        let is_voter = |node| members.voters().contains(&node);
-        changes.iter().all(|change| change.is_made(is_voter, |node| members.learners().contains(&node)))
     }
 }
 
@@ -92,6 +91,8 @@ impl Answers {
         self.has_inferred = false;
         let Some(request) = self.of_node.clone() else { return };
 
+        // No answer can name such a request once it is not the latest.
+        self.open.retain(|open| open.request != Request::Other);
         if self.open.len() >= OPEN_MAX
             && let Some(oldest) = self.open.iter().position(|open| open.number.is_none())
         {
@@ -102,8 +103,11 @@ impl Answers {
 
     /// Notes that the node has handled its event.
     pub(super) fn end(&mut self) {
-        if !self.are_late || self.of_node == Some(Request::Other) {
+        if !self.are_late {
             self.close(self.of_node.clone(), None);
+        } else if self.of_node == Some(Request::Other) {
+            let unanswered = self.open.back().filter(|open| open.request == Request::Other);
+            self.reply(unanswered.and_then(|open| open.number), None);
         }
     }
 
@@ -119,9 +123,9 @@ impl Answers {
         match &action {
             Action::Accept(..) if self.has_inferred && self.of_node.is_some() => return,
             Action::Accept(..) if self.of_node == Some(Request::Other) => {}
-            // Such an answer names no request, but only one can be meant.
-            Action::Refuse(_) | Action::Forward(_) if self.of_node.is_none() && self.open.len() == 1 => {
-                let number = self.open[0].number.take();
+            // A late answer that names no request counts for the latest one.
+            Action::Refuse(_) | Action::Forward(_) if self.of_node.is_none() => {
+                let number = self.open.pop_back().and_then(|open| open.number);
                 self.reply(number, Some(&action));
             }
             Action::Accept(..) | Action::Refuse(_) | Action::Forward(_) => {
@@ -157,8 +161,7 @@ impl Answers {
         }
 
         // The latest one, because a step may repeat a request that the node has dropped.
-        let candidates = self.open.iter().enumerate().filter(|(_, open)| open.request.may_be_in(entry));
-        let (position, _) = candidates.max_by_key(|(_, open)| open.request.is_made_in(entry))?;
+        let position = self.open.iter().rposition(|open| open.request.is_in(entry))?;
         let OpenRequest { request, number } = self.open.remove(position)?;
         self.has_inferred |= Some(request) == self.of_node;
         self.last_accepted = (entry.term, index);

@@ -25,11 +25,16 @@ enum OpenRequest {
 }
 
 impl OpenRequest {
-    /// Returns whether a note has a configuration as this change wants it.
-    fn is_made_in(&self, note: &Note) -> bool {
-        let (Self::Change(change), Note::Members { members, .. }) = (self, note) else { return false };
-        let is_voter = |node| members.voters.contains(&process(node));
-        change.is_made(is_voter, |node| members.learners.contains(&process(node)))
+    /// Returns whether a note shows this request in a log.
+    fn is_in(&self, note: &Note) -> bool {
+        match (self, note) {
+            (Self::Command(own), Note::Append { command, .. }) => own == command,
+            (Self::Change(change), Note::Members { members, .. }) => {
+                let is_voter = |node| members.voters.contains(&process(node));
+                change.is_made(is_voter, |node| members.learners.contains(&process(node)))
+            }
+            _ => false,
+        }
     }
 }
 
@@ -37,7 +42,7 @@ impl OpenRequest {
 #[derive(Clone, Debug, Default)]
 pub(super) struct OpenRequests {
     open: BTreeMap<u64, OpenRequest>,
-    /// The numbers that the simulator has given to those of steps.
+    /// The simulator's number for each request that a step has made.
     of_steps: BTreeMap<u64, u64>,
     last: u64,
 }
@@ -68,25 +73,18 @@ impl OpenRequests {
         self.open.values().filter(|open| matches!(open, OpenRequest::Read(_))).count()
     }
 
-    /// Returns the request that a leader has in its log by this note, and its acceptance.
+    /// Returns the request that a note shows in a leader's log, and its acceptance.
     pub(super) fn accepted(&self, note: &Note, node: &NodeState) -> Option<(u64, Note)> {
-        let (index, command) = match *note {
-            Note::Append { index, term, command } if term == node.term => (index, Some(command)),
-            Note::Members { index, .. } => (index, None),
+        let index = match *note {
+            Note::Append { index, term, .. } if term == node.term => index,
+            Note::Members { index, .. } => index,
             _ => return None,
         };
-
-        let is_it = |open: &OpenRequest| match open {
-            OpenRequest::Command(own) => command == Some(*own),
-            OpenRequest::Change(_) => command.is_none(),
-            OpenRequest::Transfer | OpenRequest::Read(_) => false,
-        };
-        let candidates = self.open.iter().filter(|(_, open)| node.leads() && is_it(open));
+        let mut candidates = self.open.iter().filter(|(_, open)| node.leads() && open.is_in(note));
 
         // A step may repeat a request that the program has dropped.
-        let of_steps = candidates.clone().filter(|(number, _)| self.of_steps.contains_key(number));
-        let latest = of_steps.max_by_key(|(_, open)| open.is_made_in(note));
-        let number = *latest.or_else(|| candidates.clone().next())?.0;
+        let of_step = candidates.clone().rfind(|(number, _)| self.of_steps.contains_key(number));
+        let number = *of_step.or_else(|| candidates.next())?.0;
         Some((number, Note::Accepted { index, term: node.term }))
     }
 }
