@@ -92,7 +92,7 @@ pub trait Host<M> {
     fn forward(&mut self, to: NodeId);
 
     /// Takes the number of the scenario's request that the current event brings. From then on only
-    /// [`Host::reply`] tells the scenario its answer. For the layer that adapts conventions.
+    /// [`Host::reply_to_step`] tells the scenario its answer. For the layer that adapts conventions.
     #[doc(hidden)]
     fn take_request(&mut self) -> Option<u64> {
         None
@@ -100,7 +100,7 @@ pub trait Host<M> {
 
     /// Tells the scenario which action answers a request, or that the node has handled it without one.
     #[doc(hidden)]
-    fn reply(&mut self, _request: u64, _answer: Option<&Action<M>>) {}
+    fn reply_to_step(&mut self, _request: u64, _answer: Option<&Action<M>>) {}
 
     /// Serves a read as soon as the state machine has applied everything up to `index`.
     fn serve_read(&mut self, id: ReadId, index: LogIndex);

@@ -44,9 +44,11 @@ impl SynchronousServer {
                         self.writes = host.persist(&write);
                         self.node.handle(Event::Durable(self.writes), &mut self.actions);
                     }
+
                     (Action::Refuse(reason), Some(command)) => self.refused.push((command.clone(), reason)),
                     (Action::Refuse(reason), None) => host.refuse(reason),
                     (Action::Accept(..), _) => {}
+
                     (Action::SetTimer(timer, range), _) => host.set_timer(timer, range),
                     (Action::RearmTimer(timer), _) => host.rearm_timer(timer),
                     (Action::CancelTimer(timer), _) => host.cancel_timer(timer),

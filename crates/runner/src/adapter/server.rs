@@ -289,7 +289,7 @@ impl<M: Into<Message>> Host<M> for ServerHost<'_, '_> {
         self.fx.take_request()
     }
 
-    fn reply(&mut self, request: u64, answer: Option<&Action<M>>) {
+    fn reply_to_step(&mut self, request: u64, answer: Option<&Action<M>>) {
         let note = answer.and_then(|answer| match *answer {
             Action::Accept(index, term) => Some(Note::Accepted { index: index.0, term: term.0 }),
             Action::Refuse(reason) | Action::RefuseProposal(_, reason) => Some(refusal_note(reason)),

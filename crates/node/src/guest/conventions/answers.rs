@@ -21,7 +21,7 @@ impl Request {
     fn of(event: &Event<Envelope>) -> Option<Self> {
         match event {
             Event::Propose(command) => Some(Self::Proposal(command.clone())),
-            Event::Change(request) => Some(Self::Change(request.changes.to_vec())),
+            Event::Change(request) => Some(Self::Change(request.changes.clone())),
             Event::Transfer { .. } | Event::HandOver { .. } | Event::SendSnapshot { .. } => Some(Self::Other),
             _ => None,
         }
@@ -92,7 +92,10 @@ impl Answers {
         let Some(request) = self.of_node.clone() else { return };
 
         // No answer can name such a request once it is not the latest.
-        self.open.retain(|open| open.request != Request::Other);
+        if self.open.back().is_some_and(|open| open.request == Request::Other) {
+            self.open.pop_back();
+        }
+
         if self.open.len() >= OPEN_MAX
             && let Some(oldest) = self.open.iter().position(|open| open.number.is_none())
         {

@@ -127,7 +127,7 @@ impl AdaptedNode {
     #[inline]
     pub(super) fn pass_on_replies(&mut self, host: &mut impl Host<Envelope>) {
         while let Some((request, answer)) = self.answers.replies.pop_front() {
-            host.reply(request, answer.as_ref());
+            host.reply_to_step(request, answer.as_ref());
         }
     }
 
