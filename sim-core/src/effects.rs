@@ -4,7 +4,9 @@ use crate::disk::WriteKind;
 use crate::disk::tree::{Attributes, Change, Inode, Scope, Tree};
 use crate::storage::MOUNTED;
 use crate::world::{DynObserver, World};
-use crate::{DiskError, FileId, Latency, LocalTime, Process, ProcessId, Span, TimerId, VirtualTime, WriteId};
+use crate::{
+    DiskError, FileId, Latency, LocalTime, Process, ProcessId, Reply, Span, TimerId, VirtualTime, WriteId,
+};
 
 /// What a process can do while it handles an event: send messages, write files, set timers. Each call takes
 /// effect at once.
@@ -277,10 +279,10 @@ impl<P: Process> Effects<'_, P> {
         self.world.current_request.take()
     }
 
-    /// Tells the observer which note answers a request, or that it is handled without one. Adds no record.
-    pub fn reply(&mut self, request: u64, answer: Option<&P::Note>) {
+    /// Tells the observer what has become of a request. Adds no record.
+    pub fn reply(&mut self, request: u64, reply: Reply<'_, P::Note>) {
         if !self.has_stopped() {
-            self.observer.observe_reply(request, answer);
+            self.observer.observe_reply(request, reply);
         }
     }
 

@@ -73,10 +73,11 @@ pub use fault::{Fault, InFlight};
 pub use id::{FileId, MessageId, ProcessId, TimerId, WriteId, with_names};
 pub use inject::FaultError;
 pub use latency::{Latency, LinkQuality};
+#[doc(inline)]
+pub use observer::Reply;
 pub use plan::{FaultMix, FaultPlan, PlannedFault};
 pub use process::{Label, Process};
 pub use ratio::Ratio;
-#[doc(inline)]
 pub use record::{Observer, Record, Stamp};
 pub use simulation::{Settings, Simulation, Step};
 pub use stream::RandomStream;

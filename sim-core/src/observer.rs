@@ -89,11 +89,30 @@ pub trait Observer<F, N> {
     /// Receives a record.
     fn observe(&mut self, stamp: Stamp, record: &Record<F, N>);
 
-    /// Receives the [reply](crate::Effects::reply) of a process to the request with this number. Without an
-    /// answer, the process has handled the request and says nothing so far. A request is no record, so a
-    /// trace does not have this.
-    fn observe_reply(&mut self, _request: u64, _answer: Option<&N>) {}
+    /// Receives the [reply](crate::Effects::reply) of a process to the request with this number. A request is
+    /// no record, so a trace does not have this.
+    fn observe_reply(&mut self, _request: u64, _reply: Reply<'_, N>) {}
 }
+
+/// What a process says about a request. It may reply several times, and the answer comes last.
+#[derive(Debug)]
+pub enum Reply<'a, N> {
+    /// It has handled the request, and has no answer so far.
+    Handled,
+    /// It has an answer that fits both this request and another one. Which of them gets it is a guess.
+    Ambiguous,
+    /// This note answers the request.
+    Answer(&'a N),
+}
+
+// Deriving these would demand that notes can be copied.
+impl<N> Clone for Reply<'_, N> {
+    fn clone(&self) -> Self {
+        *self
+    }
+}
+
+impl<N> Copy for Reply<'_, N> {}
 
 /// Ignores all records.
 impl<F, N> Observer<F, N> for () {
@@ -127,9 +146,9 @@ impl<F, N, A: Observer<F, N>, B: Observer<F, N>> Observer<F, N> for (A, B) {
         }
     }
 
-    fn observe_reply(&mut self, request: u64, answer: Option<&N>) {
-        self.0.observe_reply(request, answer);
-        self.1.observe_reply(request, answer);
+    fn observe_reply(&mut self, request: u64, reply: Reply<'_, N>) {
+        self.0.observe_reply(request, reply);
+        self.1.observe_reply(request, reply);
     }
 }
 
@@ -142,7 +161,7 @@ impl<F, N, O: Observer<F, N> + ?Sized> Observer<F, N> for &mut O {
         (**self).observe(stamp, record);
     }
 
-    fn observe_reply(&mut self, request: u64, answer: Option<&N>) {
-        (**self).observe_reply(request, answer);
+    fn observe_reply(&mut self, request: u64, reply: Reply<'_, N>) {
+        (**self).observe_reply(request, reply);
     }
 }

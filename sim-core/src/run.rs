@@ -5,7 +5,7 @@ use crate::panics::{PanicReport, catch};
 use crate::queue::Key;
 use crate::simulation::Simulation;
 use crate::world::{Condition, Halt, SLAB, Scheduled, Stage, Status, TAG, TIMER, WRITE, World};
-use crate::{DiskView, DropReason, Effects, Observer, Process, ProcessId, Record, TimerId};
+use crate::{DiskView, DropReason, Effects, Observer, Process, ProcessId, Record, Reply, TimerId};
 
 impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     pub(crate) fn handle_panic(&mut self, report: PanicReport) {
@@ -47,7 +47,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             fx.world.current_request = Some(number);
             state.on_request(request, fx);
             if let Some(number) = fx.take_request() {
-                fx.reply(number, None);
+                fx.reply(number, Reply::Handled);
             }
         });
     }

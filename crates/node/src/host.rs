@@ -102,6 +102,10 @@ pub trait Host<M> {
     #[doc(hidden)]
     fn reply_to_step(&mut self, _request: u64, _answer: Option<&Action<M>>) {}
 
+    /// Tells the scenario that an answer fits both this request and another one.
+    #[doc(hidden)]
+    fn mark_step_ambiguous(&mut self, _request: u64) {}
+
     /// Serves a read as soon as the state machine has applied everything up to `index`.
     fn serve_read(&mut self, id: ReadId, index: LogIndex);
 

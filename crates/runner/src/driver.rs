@@ -198,6 +198,7 @@ impl<'s> Driver<'s> {
         if !self.sim.observer().judge.violations().is_empty() {
             return Err(Halt::Found);
         }
+        self.check_assumed_refusals()?;
         self.check_open_calls()
     }
 

@@ -59,6 +59,7 @@ mod outcome;
 mod predicates;
 mod provoke;
 mod recorder;
+mod replies;
 mod request_tracker;
 mod run;
 mod run_stats;

@@ -5,7 +5,7 @@ use crate::adapter::AnyProcess;
 use crate::{DynObserver, IdleTracker, RequestTracker, StatsCollector};
 use seaworthy_checker::oracles::Judge;
 use seaworthy_checker::record::{MessageFacts, Note, Record};
-use sim_core::{Interest, Observer, Simulation, Stamp};
+use sim_core::{Interest, Observer, Reply, Simulation, Stamp};
 
 /// A simulated cluster with everything that observes it.
 pub type Cluster<'w> = Simulation<AnyProcess, Observers<'w>>;
@@ -53,8 +53,8 @@ impl Observer<MessageFacts, Note> for Observers<'_> {
         }
     }
 
-    fn observe_reply(&mut self, request: u64, answer: Option<&Note>) {
-        self.requests.observe_reply(request, answer);
-        self.idle.observe_reply(request, answer);
+    fn observe_reply(&mut self, request: u64, reply: Reply<'_, Note>) {
+        self.requests.replies.observe(request, reply);
+        self.idle.observe_reply(request, reply);
     }
 }

@@ -3,9 +3,9 @@
 //! It observes the records next to the checks. Must not depend on steps, nor check anything. It keeps counts,
 //! open requests and the requests of steps, so that its size does not grow with the run.
 
+use crate::replies::Replies;
 use seaworthy_checker::record::{
-    Action, Answer, ClientNote, Hash64, MessageFacts, Note, Outcome, ProgramNote, ReadKind, Record, Refusal,
-    Request,
+    Action, Answer, ClientNote, Hash64, MessageFacts, Note, Outcome, ProgramNote, ReadKind, Record, Request,
 };
 use seaworthy_scenario::{CallOutcome, OperationKind, ReadOutcome};
 use sim_core::{Interest, Observer, ProcessId, RecordKind, Span, Stamp, VirtualTime};
@@ -13,17 +13,6 @@ use std::collections::{BTreeMap, VecDeque};
 
 /// The number of recently applied commands to remember.
 const RECENT_MAX: usize = 4096;
-
-/// The reply of a node to a request.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum NodeReply {
-    /// The node appended the command.
-    Accepted,
-    /// The node forwarded the request to the leader.
-    Forwarded,
-    /// The node refused the request.
-    Refused(Refusal),
-}
 
 /// The key by which reads are counted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -102,9 +91,7 @@ impl CallResult {
 /// Tracks proposals, reads and client calls.
 #[derive(Clone, Debug)]
 pub struct RequestTracker {
-    /// The number of the latest request that a step has made to a node.
-    awaited: Option<u64>,
-    reply: Option<NodeReply>,
+    pub(crate) replies: Replies,
     /// The applied index of each node since it started.
     applied: Vec<u64>,
     /// The indexes and hashes of recently applied commands, by the first node to apply each, in log order.
@@ -143,8 +130,7 @@ impl RequestTracker {
     pub(crate) fn new(nodes: u16, tracks_servers: bool) -> Self {
         let nodes = usize::from(nodes);
         Self {
-            awaited: None,
-            reply: None,
+            replies: Replies::default(),
             applied: vec![0; nodes],
             recent: VecDeque::new(),
             halted: vec![false; nodes],
@@ -182,17 +168,6 @@ impl RequestTracker {
     pub(crate) fn index_after(&self, after: u64, command: Hash64) -> Option<u64> {
         let later = self.recent.iter().rev().take_while(|(index, _)| *index > after);
         later.filter(|(_, applied)| *applied == command).map(|(index, _)| *index).next()
-    }
-
-    /// Waits for the reply to this request, and to no other.
-    pub(crate) const fn await_reply(&mut self, request: u64) {
-        self.awaited = Some(request);
-        self.reply = None;
-    }
-
-    /// Returns the awaited reply, once it has come.
-    pub(crate) const fn reply(&self) -> Option<NodeReply> {
-        self.reply
     }
 
     /// Whether a node stopped because its disk failed.
@@ -413,16 +388,6 @@ impl Observer<MessageFacts, Note> for RequestTracker {
         const BASE: Interest = Interest::of(&[RecordKind::Noted, RecordKind::Booted, RecordKind::Crashed]);
         const WITH_SERVERS: Interest = BASE.union(Interest::of(&[RecordKind::Delivered]));
         if self.tracks_servers { WITH_SERVERS } else { BASE }
-    }
-
-    fn observe_reply(&mut self, request: u64, answer: Option<&Note>) {
-        if self.awaited == Some(request) {
-            self.reply = answer.map(|note| match note {
-                Note::Refused { why, .. } => NodeReply::Refused(*why),
-                Note::Forwarded { .. } => NodeReply::Forwarded,
-                _ => NodeReply::Accepted,
-            });
-        }
     }
 
     #[inline]

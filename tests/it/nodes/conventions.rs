@@ -204,9 +204,10 @@ fn a_later_answer_settles_only_its_own_request() {
     let fields = r#""steps": [{ "elect": 0 }, { "sleep": "100ms" }, { "propose": "a" }, { "propose": "b" },
         { "transfer": { "to": 1, "expect": "any" } }, { "propose": { "to": 0, "command": "c" } },
         { "sleep": "100ms" }]"#;
-    for name in ["deferring", "blocked"] {
+    // The first node names no command, so its refusal fits the transfer too.
+    for (name, lines) in [("deferring", &["steps[4]", "steps[5]"][..]), ("blocked", &["steps[5]"])] {
         let idle = play(&on(name, scenario(fields))).idle_steps;
-        assert_eq!(Vec::from_iter(idle.iter().map(|it| it.step.as_str())), ["steps[5]"], "{name}");
+        assert_eq!(Vec::from_iter(idle.iter().map(|it| it.step.as_str())), lines, "{name}");
     }
 }
 
@@ -294,6 +295,106 @@ fn a_step_does_not_take_the_acceptance_of_another_request_for_its_own() {
             assert_eq!(broken, (!passes).then_some("expectation"), "{fields}: {:?}", run.violation());
         }
     }
+}
+
+/// Returns the broken property and the lines of idle steps, for steps that follow the election of node 0.
+fn verdict_with_late_answers<N: Node<Settings = ()>>(name: &str, steps: &str) -> Vec<String> {
+    let features = [Feature::OptionalNoop, Feature::ConfigurationChanges, Feature::Transfer];
+    let node = Declaration::new(name, "1").with_features(features);
+    register(Implementation::new::<N>(node.with_conventions([Convention::LateAnswers]), ()));
+
+    let fields =
+        format!(r#""steps": [{{ "elect": 0 }}, {{ "sleep": "200ms" }}, {steps}, {{ "sleep": "500ms" }}]"#);
+    let run = play(&on(name, scenario(&fields)));
+    let failure = run.violation().map(|it| it.what.clone());
+    failure.into_iter().chain(run.idle_steps.iter().map(|it| format!("{} {it}", it.step))).collect()
+}
+
+#[test]
+fn the_late_refusal_of_a_follower_meets_only_its_own_reason() {
+    for (reason, passes) in [("refused", true), ("not_leader", true), ("transferring", false)] {
+        let step = format!(r#"{{ "propose": {{ "to": 1, "command": "a", "expect": "{reason}" }} }}"#);
+        let verdict = verdict_with_late_answers::<Slow>("late-follower", &step);
+        assert_eq!(verdict.is_empty(), passes, "{reason}: {verdict:?}");
+    }
+}
+
+#[test]
+fn silence_meets_only_a_reason_that_fits_the_role() {
+    for (node, reason, passes) in [
+        (0, "transferring", true),
+        (0, "not_leader", false),
+        (1, "transferring", false),
+        (1, "not_leader", true),
+    ] {
+        let step =
+            format!(r#"{{ "propose": {{ "to": {node}, "command": "dropped", "expect": "{reason}" }} }}"#);
+        let verdict = verdict_with_late_answers::<Dropping>("silent", &step);
+        assert_eq!(verdict.is_empty(), passes, "{step}: {verdict:?}");
+    }
+}
+
+/// The built-in node, which keeps proposals until it leads.
+struct Queuing(Builtin, NodeId, Vec<Event<Raft>>);
+
+impl Node for Queuing {
+    type Message = Raft;
+    type Settings = ();
+
+    fn start((): &(), start: &Start, host: &mut impl Host<Raft>) -> Self {
+        Self(Builtin::start(&BuiltinSettings::default(), start, host), start.id, Vec::new())
+    }
+
+    fn handle(&mut self, event: Event<Raft>, host: &mut impl Host<Raft>) {
+        match event {
+            Event::Propose(_) => self.2.push(event),
+            event => self.0.handle(event, host),
+        }
+        if self.0.leader() == Some(self.1) {
+            for event in self.2.drain(..) {
+                self.0.handle(event, host);
+            }
+        }
+    }
+
+    fn leader(&self) -> Option<NodeId> {
+        self.0.leader()
+    }
+
+    fn describe(message: &Raft) -> MessageFacts {
+        Builtin::describe(message)
+    }
+}
+
+#[test]
+fn an_acceptance_after_silence_fails_the_step_that_expected_a_refusal() {
+    let refused = r#"{ "propose": { "to": 1, "command": "a", "expect": "refused" } }"#;
+    let verdict = |steps: &str| verdict_with_late_answers::<Queuing>("queuing", steps);
+
+    let once = verdict(&format!(r#"{refused}, {{ "transfer": {{ "to": 1 }} }}"#));
+    assert!(once[0].starts_with("steps[2]") && once[0].contains("accept"), "{once:?}");
+
+    // It is open which of two equal commands an entry belongs to.
+    let twice = verdict(&format!(r#"{refused}, {refused}, {{ "transfer": {{ "to": 1 }} }}"#));
+    let line = "`propose` is not checked: an answer of node 1 fits several open requests";
+    assert_eq!(twice, [2, 3].map(|step| format!("steps[{step}] {line}")));
+}
+
+#[test]
+fn a_refusal_without_a_command_decides_no_step_while_several_requests_are_open() {
+    let steps = r#"{ "propose": { "to": 1, "command": "dropped" } },
+        { "change": { "to": 1, "changes": "-2", "expect": "change_pending" } }"#;
+    let line = "is not checked: an answer of node 1 fits several open requests";
+    assert_eq!(
+        verdict_with_late_answers::<Dropping>("ambiguous", steps),
+        [format!("steps[2] `propose` {line}"), format!("steps[3] `change` {line}")]
+    );
+}
+
+#[test]
+fn a_change_that_names_a_node_twice_is_accepted_by_its_last_part() {
+    let step = r#"{ "change": { "changes": "-2 +2", "expect": "accepted" } }"#;
+    assert_eq!(verdict_with_late_answers::<Dropping>("named-twice", step), [""; 0]);
 }
 
 /// Node 0 sends one message to node 1 at its start, and another one whenever it learns that their connection

@@ -3,7 +3,7 @@
 use super::AnyProcess;
 use raft_node::{Configuration, Entry, EntryKind, Event, NodeId, RoleKind};
 use seaworthy_checker::record::{Effect, Hash64, Members, Note, ReadKind, Refusal, Role};
-use sim_core::{Effects, ProcessId};
+use sim_core::{Effects, ProcessId, Reply};
 
 /// Returns the process of a node.
 pub(super) const fn process(node: NodeId) -> ProcessId {
@@ -136,7 +136,7 @@ pub(super) const fn effect(effect: seaworthy_kv::Effect) -> Effect {
 #[inline]
 pub(super) fn answer(fx: &mut Effects<'_, AnyProcess>, note: Note) {
     if let Some(request) = fx.take_request() {
-        fx.reply(request, Some(&note));
+        fx.reply(request, Reply::Answer(&note));
     }
     fx.note(note);
 }

@@ -12,7 +12,7 @@ use seaworthy_node::{
     Action, Durable, Entry, Host, LocalTime, LogIndex, NodeId, Payload, PersistId, ReadId, Refusal, Report,
     Role, Snapshot, Term, TimeoutRange, Timer, Write,
 };
-use sim_core::{DeathKind, DiskView, Effects, Span, TimerId};
+use sim_core::{DeathKind, DiskView, Effects, Reply, Span, TimerId};
 use std::sync::Arc;
 
 /// A server without its Raft node.
@@ -296,7 +296,11 @@ impl<M: Into<Message>> Host<M> for ServerHost<'_, '_> {
             Action::Forward(to) => Some(Note::Forwarded { to: process(to) }),
             _ => None,
         });
-        self.fx.reply(request, note.as_ref());
+        self.fx.reply(request, note.as_ref().map_or(Reply::Handled, Reply::Answer));
+    }
+
+    fn mark_step_ambiguous(&mut self, request: u64) {
+        self.fx.reply(request, Reply::Ambiguous);
     }
 
     fn serve_read(&mut self, id: ReadId, index: LogIndex) {

@@ -1,17 +1,13 @@
 //! Follows the requests of steps until it is certain whether their nodes have taken them.
 
+use super::IdleReason;
 use crate::adapter::Request;
 use seaworthy_checker::record::{Note, StepRefusal};
-use sim_core::ProcessId;
+use sim_core::{ProcessId, Reply};
 use std::collections::BTreeMap;
 
-/// Whether a node has taken a request.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Settled {
-    pub(super) node: ProcessId,
-    /// Why it has not.
-    pub(super) refusal: Option<StepRefusal>,
-}
+/// Why a node has not taken a request, or may not have. `None` if it has.
+pub(super) type Settled = Option<IdleReason>;
 
 #[derive(Clone, Copy, Debug)]
 struct OpenRequest {
@@ -21,14 +17,26 @@ struct OpenRequest {
     /// Whether the node may still answer after it has handled the request.
     is_late: bool,
     is_handled: bool,
+    /// Whether an answer has fitted both this request and another one.
+    is_ambiguous: bool,
     /// The round of a step that waits for the answer.
     round: Option<u64>,
 }
 
 impl OpenRequest {
-    /// Returns why the request is not taken if the node says no more.
-    fn refusal_by_silence(&self) -> Option<StepRefusal> {
-        (self.needs_answer || !self.is_handled).then_some(StepRefusal::Unanswered)
+    /// Returns the result of the request if it is not taken.
+    const fn refused(&self, why: StepRefusal) -> IdleReason {
+        if self.is_ambiguous {
+            IdleReason::AmbiguousAnswer(self.node)
+        } else {
+            IdleReason::Refused { node: self.node, why }
+        }
+    }
+
+    /// Returns the result of the request if the node says no more.
+    fn result_of_silence(&self) -> Settled {
+        let is_refused = self.needs_answer || !self.is_handled || self.is_ambiguous;
+        is_refused.then(|| self.refused(StepRefusal::Unanswered))
     }
 }
 
@@ -51,39 +59,45 @@ impl Answers {
         }
 
         let needs_answer = matches!(request, Request::Propose { .. } | Request::Change(_));
-        self.open.insert(number, OpenRequest { node, needs_answer, is_late, is_handled: false, round: None });
+        let request =
+            OpenRequest { node, needs_answer, is_late, is_handled: false, is_ambiguous: false, round: None };
+        self.open.insert(number, request);
         self.latest = number;
         self.early = None;
     }
 
     /// Lets a round wait for the result of the latest request. Returns false if the node has taken it.
     pub(super) fn await_latest(&mut self, round: u64) -> bool {
-        match (self.open.get_mut(&self.latest), self.early) {
+        match (self.open.get_mut(&self.latest), &self.early) {
             (Some(request), _) => request.round = Some(round),
-            (None, Some(early)) if early.refusal.is_some() => self.settled.push((round, early)),
+            (None, Some(early @ Some(_))) => self.settled.push((round, early.clone())),
             (None, _) => return false,
         }
         true
     }
 
-    pub(super) fn observe_reply(&mut self, number: u64, answer: Option<&Note>) {
+    pub(super) fn observe_reply(&mut self, number: u64, reply: Reply<'_, Note>) {
         let Some(request) = self.open.get_mut(&number) else { return };
         request.is_handled = true;
 
-        let refusal = match answer {
-            Some(Note::Refused { why, .. }) => Some(StepRefusal::Answered(*why)),
-            Some(_) => None,
-            None if request.is_late => return,
-            None => request.refusal_by_silence(),
+        let result = match reply {
+            Reply::Answer(Note::Refused { why, .. }) => Some(request.refused(StepRefusal::Answered(*why))),
+            Reply::Answer(_) => None,
+            Reply::Ambiguous => {
+                request.is_ambiguous = true;
+                return;
+            }
+            Reply::Handled if request.is_late => return,
+            Reply::Handled => request.result_of_silence(),
         };
-        self.settle(number, refusal);
+        self.settle(number, result);
     }
 
-    fn settle(&mut self, number: u64, refusal: Option<StepRefusal>) {
-        let Some(OpenRequest { node, round, .. }) = self.open.remove(&number) else { return };
-        match round {
-            Some(round) => self.settled.push((round, Settled { node, refusal })),
-            None => self.early = Some(Settled { node, refusal }),
+    fn settle(&mut self, number: u64, result: Settled) {
+        let Some(request) = self.open.remove(&number) else { return };
+        match request.round {
+            Some(round) => self.settled.push((round, result)),
+            None => self.early = Some(result),
         }
     }
 
@@ -91,7 +105,7 @@ impl Answers {
     pub(super) fn give_up(&mut self, node: Option<ProcessId>, may_come: bool) {
         for (number, request) in self.open.clone() {
             if node.is_none_or(|node| node == request.node) {
-                self.settle(number, request.refusal_by_silence().filter(|_| !may_come));
+                self.settle(number, request.result_of_silence().filter(|_| !may_come));
             }
         }
     }

@@ -33,6 +33,8 @@ pub enum IdleReason {
         /// Its reason.
         why: StepRefusal,
     },
+    /// This node gave an answer that fits both its request and another one.
+    AmbiguousAnswer(ProcessId),
     /// Its client call was refused, or got no answer.
     NotServed,
     /// It had nothing to act on, or its node ignored it.
@@ -73,6 +75,9 @@ impl fmt::Display for IdleStep {
                     write!(f, "was refused by node {node}: {}", crate::steps::reason(*why))
                 }
             },
+            IdleReason::AmbiguousAnswer(node) => {
+                write!(f, "is not checked: an answer of node {node} fits several open requests")
+            }
             IdleReason::NotServed => f.write_str("was refused or got no answer"),
             IdleReason::NoEffect if self.verb == "restart" => {
                 f.write_str("had no effect: it starts only nodes that are down, unlike `reboot`")

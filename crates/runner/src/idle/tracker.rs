@@ -1,10 +1,10 @@
 //! Sums up what each step of the file has done, over all of its rounds.
 
-use super::answers::{Answers, Settled};
+use super::answers::Answers;
 use super::{IdleReason, IdleStep, Trigger};
-use seaworthy_checker::record::{MessageFacts, Note, Record, StepRefusal, StepResult};
+use seaworthy_checker::record::{MessageFacts, Note, Record, StepResult};
 use seaworthy_scenario::{Drawn, Scenario, Step};
-use sim_core::{Interest, Observer, ProcessId, RecordKind, Stamp};
+use sim_core::{Interest, Observer, ProcessId, RecordKind, Reply, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What a step of the file has done so far.
@@ -100,12 +100,24 @@ impl IdleTracker {
         let progress = self.progress(path, verb);
         match reason {
             None => progress.is_done = true,
-            Some(reason @ (IdleReason::Refused { .. } | IdleReason::NotServed | IdleReason::Unfinished)) => {
+            Some(
+                reason @ (IdleReason::Refused { .. }
+                | IdleReason::AmbiguousAnswer(_)
+                | IdleReason::NotServed
+                | IdleReason::Unfinished),
+            ) => {
                 progress.refusal.get_or_insert(reason);
             }
             Some(reason) => {
                 progress.doubt.get_or_insert(reason);
             }
+        }
+    }
+
+    /// Adds why a step that has ended did nothing.
+    pub(crate) fn add_later(&mut self, path: String, reason: IdleReason) {
+        if let Some(progress) = self.steps.get_mut(&path) {
+            progress.refusal.get_or_insert(reason);
         }
     }
 
@@ -162,22 +174,22 @@ impl IdleTracker {
 
     /// Passes the results of requests to their rounds. All nodes of the current round must have been asked.
     fn settle_rounds(&mut self) {
-        for (number, Settled { node, refusal }) in core::mem::take(&mut self.answers.settled) {
+        for (number, reason) in core::mem::take(&mut self.answers.settled) {
             let Some(mut round) = self.open_rounds.remove(&number) else { continue };
             round.undecided -= 1;
-            if refusal.is_some() && round.undecided > 0 {
+            if reason.is_some() && round.undecided > 0 {
                 self.open_rounds.insert(number, round);
             } else {
                 let verb = self.steps[&round.path].verb;
-                self.add(round.path, verb, refusal.map(|why| IdleReason::Refused { node, why }));
+                self.add(round.path, verb, reason);
             }
         }
     }
 
-    /// Adds a request of the current step that no node has taken.
-    pub(crate) fn refuse(&mut self, node: ProcessId, why: StepRefusal) {
+    /// Adds a request of the current step that no node has certainly taken.
+    pub(crate) fn refuse(&mut self, reason: IdleReason) {
         if let Some(step) = &self.current {
-            self.add(step.path.clone(), step.verb, Some(IdleReason::Refused { node, why }));
+            self.add(step.path.clone(), step.verb, Some(reason));
         }
     }
 
@@ -266,7 +278,7 @@ impl Observer<MessageFacts, Note> for IdleTracker {
         }
     }
 
-    fn observe_reply(&mut self, request: u64, answer: Option<&Note>) {
-        self.answers.observe_reply(request, answer);
+    fn observe_reply(&mut self, request: u64, reply: Reply<'_, Note>) {
+        self.answers.observe_reply(request, reply);
     }
 }

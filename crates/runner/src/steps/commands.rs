@@ -1,7 +1,8 @@
 //! Steps that propose commands.
 
 use crate::adapter::Request;
-use crate::request_tracker::NodeReply;
+use crate::idle::IdleReason;
+use crate::replies::NodeReply;
 use crate::steps::Response;
 use crate::{Executor, Halt};
 use seaworthy_checker::record::Hash64;
@@ -35,13 +36,15 @@ impl Executor<'_> {
                 let response = self.propose_to(*node, &command, propose)?;
                 refusal = refusal.or_else(|| Some((*node, response.refusal()?)));
                 is_taken |= response.refusal().is_none();
-                if response == Response::Replied(NodeReply::Accepted) && !accepted.contains(node) {
+                let may_be_accepted =
+                    matches!(response, Response::Replied(NodeReply::Accepted) | Response::Ambiguous);
+                if may_be_accepted && !accepted.contains(node) {
                     accepted.push(*node);
                 }
             }
 
             if let Some((node, why)) = refusal.filter(|_| !is_taken && propose.expect == Answer::Any) {
-                self.driver.idle().refuse(node, why);
+                self.driver.idle().refuse(IdleReason::Refused { node, why });
             }
         }
         self.bind_result(propose.bind.as_ref(), accepted, "no node accepted the command")

@@ -1,9 +1,8 @@
 //! Steps about the configuration and leadership.
 
-use crate::Cluster;
 use crate::adapter::{self, ChangeRequest, Request, node_id};
 use crate::kind::running;
-use crate::request_tracker::NodeReply;
+use crate::replies::NodeReply;
 use crate::steps::Response;
 use crate::{Executor, Halt, state_of};
 use seaworthy_checker::record::Refusal;
@@ -114,12 +113,11 @@ impl Executor<'_> {
     fn ask_for_transfer(&mut self, node: ProcessId, request: Request, expected: Answer) -> Result<(), Halt> {
         self.await_unblocked(node, expected)?;
         let mut response = self.ask(node, request);
+        if response == Response::Silent && expected.is_refusal() && self.driver.answers_late(node) {
+            response = self.await_reply(node)?;
+        }
         if response == Response::Silent {
-            let reply = |sim: &Cluster<'_>| sim.observer().requests.reply();
-            if expected.is_refusal() && self.driver.answers_late(node) {
-                self.await_node(node, |sim| reply(sim).is_some())?;
-            }
-            response = Response::Replied(reply(&self.driver.sim).unwrap_or(NodeReply::Accepted));
+            response = Response::Replied(NodeReply::Accepted);
         }
 
         self.expect(node, "the transfer", response, expected)

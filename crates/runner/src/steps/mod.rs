@@ -25,8 +25,9 @@ mod stalls;
 pub(super) use reads::read_kind;
 
 use crate::adapter::Request;
+use crate::idle::IdleReason;
 use crate::kind::{RunningNode, running};
-use crate::request_tracker::NodeReply;
+use crate::replies::{AssumedRefusal, NodeReply};
 use crate::{Cluster, Driver, Executor, Halt};
 use core::fmt;
 use seaworthy_checker::record::wording::named_processes;
@@ -45,6 +46,10 @@ enum Response {
     Paused,
     /// The node did not reply at once.
     Silent,
+    /// The node answers late, and its silence so far counts as the expected refusal.
+    Unanswered,
+    /// The node gave an answer that fits both this request and another one.
+    Ambiguous,
     /// The node replied.
     Replied(NodeReply),
 }
@@ -55,7 +60,11 @@ impl Response {
         match self {
             Self::Down => Some(StepRefusal::Down),
             Self::Replied(NodeReply::Refused(why)) => Some(StepRefusal::Answered(why)),
-            Self::Paused | Self::Silent | Self::Replied(NodeReply::Accepted | NodeReply::Forwarded) => None,
+            Self::Unanswered => Some(StepRefusal::Unanswered),
+            Self::Paused
+            | Self::Silent
+            | Self::Ambiguous
+            | Self::Replied(NodeReply::Accepted | NodeReply::Forwarded) => None,
         }
     }
 }
@@ -123,7 +132,7 @@ impl<'s> Executor<'s> {
         if self.driver.sim.is_paused(node) {
             return Response::Paused;
         }
-        self.driver.sim.observer().requests.reply().map_or(Response::Silent, Response::Replied)
+        self.driver.received().reply.map_or(Response::Silent, Response::Replied)
     }
 
     /// Sends a request that needs the leader. If it must be accepted, a leader with [`Difference::SlowStart`]
@@ -138,7 +147,7 @@ impl<'s> Executor<'s> {
         loop {
             self.await_unblocked(node, expected)?;
             let mut response = self.ask(node, request());
-            if response == Response::Silent && self.driver.answers_late(node) {
+            if response == Response::Silent && expected != Answer::Any && self.driver.answers_late(node) {
                 response = self.await_answer(node, expected)?;
             }
 
@@ -161,21 +170,32 @@ impl<'s> Executor<'s> {
         })
     }
 
-    /// Waits for the late answer of a leader, if it matters. A request that stays unanswered counts as
-    /// refused.
+    /// Waits for the late answer to a proposal or change, and decides what silence means.
     fn await_answer(&mut self, node: ProcessId, expected: Answer) -> Result<Response, Halt> {
-        let reply = |sim: &Cluster<'_>| sim.observer().requests.reply();
-        if expected != Answer::Any && self.driver.evaluator().node(node).leads() {
-            self.await_node(node, |sim| reply(sim).is_some())?;
+        let leads = self.driver.evaluator().node(node).leads();
+        let is_implied = match expected {
+            Answer::Refused => true,
+            Answer::NotLeader => !leads,
+            _ => leads && expected.is_refusal(),
+        };
+
+        // A follower may drop requests without a word. Waiting for it would only delay the next steps.
+        if is_implied && !leads {
+            return Ok(Response::Unanswered);
         }
 
-        Ok(match reply(&self.driver.sim) {
+        let response = self.await_reply(node)?;
+        Ok(if response == Response::Silent && is_implied { Response::Unanswered } else { response })
+    }
+
+    /// Waits for the reply of a node to the latest request.
+    fn await_reply(&mut self, node: ProcessId) -> Result<Response, Halt> {
+        self.await_node(node, |sim| sim.observer().requests.replies.latest.reply.is_some())?;
+
+        let received = self.driver.received();
+        Ok(match received.reply {
+            _ if received.is_ambiguous => Response::Ambiguous,
             Some(reply) => Response::Replied(reply),
-            None if expected.is_refusal() => {
-                // The result keeps its first refusal, so it does not claim the reason that is implied here.
-                self.driver.result.add_request(node, Some(StepRefusal::Unanswered));
-                Response::Replied(NodeReply::Refused(refusal(expected).unwrap_or(Refusal::Busy)))
-            }
             None => Response::Silent,
         })
     }
@@ -209,7 +229,7 @@ impl<'s> Executor<'s> {
             match response {
                 Response::Paused => self.driver.idle().await_answer(),
                 Response::Silent => self.driver.idle().meet_expectation(),
-                Response::Down | Response::Replied(_) => {}
+                Response::Down | Response::Unanswered | Response::Ambiguous | Response::Replied(_) => {}
             }
             if response == Response::Down {
                 let what = format!("node {node} is down and cannot {}: `restart` it first", step.verb());
@@ -252,46 +272,34 @@ impl<'s> Executor<'s> {
     ) -> Result<(), Halt> {
         self.driver.result.add_request(node, response.refusal());
 
-        let is_met = match (expected, response) {
-            (Answer::Any, _) | (Answer::Accepted, Response::Replied(NodeReply::Accepted)) => true,
-            (Answer::Forwarded, Response::Replied(NodeReply::Forwarded)) => true,
-            (Answer::Refused, Response::Replied(NodeReply::Refused(_))) => true,
-            (_, Response::Replied(NodeReply::Refused(why))) => refusal(expected) == Some(why),
-            (_, Response::Down | Response::Paused | Response::Silent | Response::Replied(_)) => false,
-        };
-        if is_met {
-            if response.refusal().is_none() {
-                self.driver.idle().await_answer();
-            } else if expected != Answer::Any {
-                self.driver.idle().meet_expectation();
+        let unexpected = match response {
+            Response::Unanswered => {
+                let path = self.driver.path.text();
+                let refusal = AssumedRefusal { path, node, request: what.to_string(), expected };
+                self.driver.sim.observer_mut().requests.replies.assume(refusal);
+                None
             }
-            return Ok(());
+            Response::Ambiguous => {
+                self.driver.idle().refuse(IdleReason::AmbiguousAnswer(node));
+                None
+            }
+            _ if expected == Answer::Any => None,
+            Response::Replied(reply) => (!reply.meets(expected)).then(|| reply.into()),
+            Response::Down => Some(violation::Response::Down),
+            Response::Paused => Some(violation::Response::Paused),
+            Response::Silent => Some(violation::Response::Silent),
+        };
+        if let Some(response) = unexpected {
+            let facts = Facts::UnexpectedResponse { request: what.to_string(), response };
+            return Err(self.driver.failed(Some(node), facts));
         }
-        let response = match response {
-            Response::Down => violation::Response::Down,
-            Response::Paused => violation::Response::Paused,
-            Response::Silent => violation::Response::Silent,
-            Response::Replied(NodeReply::Accepted) => violation::Response::Accepted,
-            Response::Replied(NodeReply::Forwarded) => violation::Response::Forwarded,
-            Response::Replied(NodeReply::Refused(why)) => {
-                violation::Response::Refused(reason(why).to_string())
-            }
-        };
-        Err(self.driver.failed(Some(node), Facts::UnexpectedResponse { request: what.to_string(), response }))
-    }
-}
 
-/// Returns the only refusal that meets an expected answer, if there is one.
-const fn refusal(answer: Answer) -> Option<Refusal> {
-    match answer {
-        Answer::NotLeader => Some(Refusal::NotLeader),
-        Answer::Transferring => Some(Refusal::Transferring),
-        Answer::TooMuchUncommitted => Some(Refusal::TooMuchUncommitted),
-        Answer::TooMuchUnapplied => Some(Refusal::TooMuchUnapplied),
-        Answer::ChangePending => Some(Refusal::ChangePending),
-        Answer::NoCommitInTerm => Some(Refusal::NoCommitInTerm),
-        Answer::BadChange => Some(Refusal::BadChange),
-        Answer::Accepted | Answer::Refused | Answer::Any | Answer::Forwarded => None,
+        if response.refusal().is_none() {
+            self.driver.idle().await_answer();
+        } else if expected != Answer::Any {
+            self.driver.idle().meet_expectation();
+        }
+        Ok(())
     }
 }
 

@@ -3,7 +3,7 @@
 use super::marks::mark_kind;
 use crate::adapter::{ELECTION, HEARTBEAT, Request};
 use crate::build::{clocks, disks};
-use crate::request_tracker::NodeReply;
+use crate::replies::NodeReply;
 use crate::{Executor, Halt, state_of};
 use seaworthy_scenario::{
     Answer, Crash, CrashAt, CrashPoint, HandOver, Keep, KillAt, Nodes, OperationRef, SetClock, SetCrashMode,
@@ -183,7 +183,7 @@ impl Executor<'_> {
         let last = state.log.last_index();
         let among = Target::nodes(staying.iter().map(|it| it.0));
         self.step(&Step::HandOver(HandOver { from: Target::Node(node.0), among, expect: Answer::Any }))?;
-        if let Some(NodeReply::Refused(_)) = self.driver.sim.observer().requests.reply() {
+        if let Some(NodeReply::Refused(_)) = self.driver.received().reply {
             return Ok(());
         }
 

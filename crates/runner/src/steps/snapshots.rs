@@ -2,7 +2,7 @@
 
 use crate::adapter::Request;
 use crate::kind::running;
-use crate::request_tracker::NodeReply;
+use crate::replies::NodeReply;
 use crate::steps::{Response, reason};
 use crate::{Executor, Halt};
 use seaworthy_scenario::{Nodes, SendSnapshot, Step, Target};
@@ -21,7 +21,10 @@ impl Executor<'_> {
                     Response::Replied(NodeReply::Refused(why)) => reason(why),
                     Response::Down => "it is down",
                     Response::Paused => "it is paused",
-                    Response::Silent | Response::Replied(NodeReply::Accepted | NodeReply::Forwarded) => {
+                    Response::Silent
+                    | Response::Unanswered
+                    | Response::Ambiguous
+                    | Response::Replied(NodeReply::Accepted | NodeReply::Forwarded) => {
                         self.driver.idle().await_answer();
                         continue;
                     }

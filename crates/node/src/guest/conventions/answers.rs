@@ -3,7 +3,7 @@
 use crate::{
     Action, Change, Entry, EntryKind, Envelope, Event, LogIndex, LogWrite, Payload, Report, Term, Write,
 };
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 /// The most unanswered requests to remember, except that those of steps are always kept. A node may drop any
 /// number without a word.
@@ -35,7 +35,10 @@ impl Request {
                 let is_voter = |node| members.voters().contains(&node);
                 let is_learner =
                     |node| members.learners().contains(&node) || members.learners_next().contains(&node);
-                changes.iter().all(|change| change.is_made(is_voter, is_learner))
+
+                // The last change of a node wins.
+                let last: BTreeMap<_, _> = changes.iter().map(|change| (change.node(), change)).collect();
+                last.values().all(|change| change.is_made(is_voter, is_learner))
             }
             _ => false,
         }
@@ -58,6 +61,8 @@ pub(super) struct Answers {
     of_host: Option<Request>,
     /// The request in the node's current event.
     of_node: Option<Request>,
+    /// Whether that request is the last of `open`.
+    is_current_open: bool,
     /// The number of each request in the inbox.
     queued: VecDeque<Option<u64>>,
     /// Oldest first. Only late answers leave one open after its event.
@@ -68,6 +73,8 @@ pub(super) struct Answers {
     last_accepted: (Term, LogIndex),
     /// The requests of the scenario that the node has handled, each with its answer if it has one.
     pub(super) replies: VecDeque<(u64, Option<Action<Envelope>>)>,
+    /// The requests of the scenario that an answer has fitted together with another request.
+    pub(super) ambiguous: Vec<u64>,
 }
 
 impl Answers {
@@ -88,13 +95,9 @@ impl Answers {
     /// Notes the event that the node handles next.
     pub(super) fn begin(&mut self, event: &Event<Envelope>) {
         self.of_node = Request::of(event);
+        self.is_current_open = self.of_node.is_some();
         self.has_inferred = false;
         let Some(request) = self.of_node.clone() else { return };
-
-        // No answer can name such a request once it is not the latest.
-        if self.open.back().is_some_and(|open| open.request == Request::Other) {
-            self.open.pop_back();
-        }
 
         if self.open.len() >= OPEN_MAX
             && let Some(oldest) = self.open.iter().position(|open| open.number.is_none())
@@ -107,10 +110,9 @@ impl Answers {
     /// Notes that the node has handled its event.
     pub(super) fn end(&mut self) {
         if !self.are_late {
-            self.close(self.of_node.clone(), None);
-        } else if self.of_node == Some(Request::Other) {
-            let unanswered = self.open.back().filter(|open| open.request == Request::Other);
-            self.reply(unanswered.and_then(|open| open.number), None);
+            self.close_current(None);
+        } else if self.is_current_open && self.of_node == Some(Request::Other) {
+            self.reply(self.open.back().and_then(|open| open.number), None);
         }
     }
 
@@ -126,16 +128,15 @@ impl Answers {
         match &action {
             Action::Accept(..) if self.has_inferred && self.of_node.is_some() => return,
             Action::Accept(..) if self.of_node == Some(Request::Other) => {}
-            // A late answer that names no request counts for the latest one.
-            Action::Refuse(_) | Action::Forward(_) if self.of_node.is_none() => {
-                let number = self.open.pop_back().and_then(|open| open.number);
-                self.reply(number, Some(&action));
+            Action::Refuse(_) | Action::Forward(_) => {
+                self.close(|_| true, Some(&action));
             }
-            Action::Accept(..) | Action::Refuse(_) | Action::Forward(_) => {
-                self.close(self.of_node.clone(), Some(&action));
-            }
+            Action::Accept(..) => self.close_current(Some(&action)),
             Action::RefuseProposal(command, _) => {
-                self.close(Some(Request::Proposal(command.clone())), Some(&action));
+                self.close(
+                    |request| matches!(request, Request::Proposal(own) if own == command),
+                    Some(&action),
+                );
             }
             Action::Persist(Write { log: Some(LogWrite { first, entries }), .. })
             | Action::Report(Report::Appended { first, entries })
@@ -163,22 +164,38 @@ impl Answers {
             return None;
         }
 
-        // The latest one, because a step may repeat a request that the node has dropped.
-        let position = self.open.iter().rposition(|open| open.request.is_in(entry))?;
-        let OpenRequest { request, number } = self.open.remove(position)?;
+        let acceptance = Action::Accept(index, entry.term);
+        let request = self.close(|request| request.is_in(entry), Some(&acceptance))?;
         self.has_inferred |= Some(request) == self.of_node;
         self.last_accepted = (entry.term, index);
-
-        let acceptance = Action::Accept(index, entry.term);
-        self.reply(number, Some(&acceptance));
         Some(acceptance)
     }
 
-    fn close(&mut self, request: Option<Request>, answer: Option<&Action<Envelope>>) {
-        let position = self.open.iter().rposition(|open| Some(&open.request) == request.as_ref());
-        if let Some(open) = position.and_then(|position| self.open.remove(position)) {
-            self.reply(open.number, answer);
+    /// Answers the request of the node's current event, if that is still open.
+    fn close_current(&mut self, answer: Option<&Action<Envelope>>) {
+        if self.is_current_open {
+            self.close(|_| true, answer);
         }
+    }
+
+    /// Gives an answer to the latest open request that it fits, and returns that request. The latest is the
+    /// likeliest, because a step may repeat a request that the node has dropped.
+    fn close(
+        &mut self,
+        fits: impl Fn(&Request) -> bool,
+        answer: Option<&Action<Envelope>>,
+    ) -> Option<Request> {
+        let position = self.open.iter().rposition(|open| fits(&open.request))?;
+        if self.is_current_open && position + 1 == self.open.len() {
+            self.is_current_open = false;
+        } else if self.open.range(..position).any(|open| fits(&open.request)) {
+            let candidates = self.open.iter().filter(|open| fits(&open.request));
+            self.ambiguous.extend(candidates.filter_map(|open| open.number));
+        }
+
+        let OpenRequest { request, number } = self.open.remove(position)?;
+        self.reply(number, answer);
+        Some(request)
     }
 
     fn reply(&mut self, number: Option<u64>, answer: Option<&Action<Envelope>>) {

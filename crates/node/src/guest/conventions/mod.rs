@@ -126,6 +126,9 @@ impl AdaptedNode {
     /// Tells the host which requests of the scenario the node has handled since the last call.
     #[inline]
     pub(super) fn pass_on_replies(&mut self, host: &mut impl Host<Envelope>) {
+        while let Some(request) = self.answers.ambiguous.pop() {
+            host.mark_step_ambiguous(request);
+        }
         while let Some((request, answer)) = self.answers.replies.pop_front() {
             host.reply_to_step(request, answer.as_ref());
         }

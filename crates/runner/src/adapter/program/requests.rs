@@ -10,7 +10,7 @@ use crate::adapter::{Answered, Change, Reading, Request};
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::record::{Hash64, Note, ReadKind, Refusal};
 use seaworthy_kv::{self as kv, Answer, Body};
-use sim_core::ProcessId;
+use sim_core::{ProcessId, Reply};
 use std::collections::BTreeMap;
 
 /// The number of requests of clients that are remembered. A program may never answer one.
@@ -61,10 +61,10 @@ impl OpenRequests {
     }
 
     /// Records the answer to a request, and passes it to the step that has made it.
-    pub(super) fn answer(&mut self, number: u64, note: Note, fx: Fx<'_, '_>) {
+    fn answer(&mut self, number: u64, note: Note, fx: Fx<'_, '_>) {
         self.open.remove(&number);
         if let Some(request) = self.of_steps.remove(&number) {
-            fx.reply(request, Some(&note));
+            fx.reply(request, Reply::Answer(&note));
         }
         fx.note(note);
     }
@@ -73,20 +73,39 @@ impl OpenRequests {
         self.open.values().filter(|open| matches!(open, OpenRequest::Read(_))).count()
     }
 
-    /// Returns the request that a note shows in a leader's log, and its acceptance.
-    pub(super) fn accepted(&self, note: &Note, node: &NodeState) -> Option<(u64, Note)> {
+    /// Returns the acceptance that follows from a note about a leader's log, if it shows an open request.
+    pub(super) fn accepted(&self, note: &Note, node: &NodeState) -> Option<Acceptance> {
         let index = match *note {
             Note::Append { index, term, .. } if term == node.term => index,
             Note::Members { index, .. } => index,
             _ => return None,
         };
-        let mut candidates = self.open.iter().filter(|(_, open)| node.leads() && open.is_in(note));
+
+        let shown = self.open.iter().filter(|(_, open)| node.leads() && open.is_in(note));
+        let candidates: Vec<u64> = shown.map(|(number, _)| *number).collect();
+        (!candidates.is_empty())
+            .then_some(Acceptance { candidates, note: Note::Accepted { index, term: node.term } })
+    }
+
+    /// Answers one of the requests that an entry shows.
+    pub(super) fn accept(&mut self, Acceptance { candidates, note }: Acceptance, fx: Fx<'_, '_>) {
+        if candidates.len() > 1 {
+            for request in candidates.iter().filter_map(|number| self.of_steps.get(number)) {
+                fx.reply(*request, Reply::Ambiguous);
+            }
+        }
 
         // A step may repeat a request that the program has dropped.
-        let of_step = candidates.clone().rfind(|(number, _)| self.of_steps.contains_key(number));
-        let number = *of_step.or_else(|| candidates.next())?.0;
-        Some((number, Note::Accepted { index, term: node.term }))
+        let of_step = candidates.iter().rfind(|number| self.of_steps.contains_key(number));
+        self.answer(*of_step.unwrap_or(&candidates[0]), note, fx);
     }
+}
+
+/// An entry that a leader has made for a request.
+pub(super) struct Acceptance {
+    /// The open requests that fit it, oldest first. There is at least one.
+    candidates: Vec<u64>,
+    note: Note,
 }
 
 fn leader(fx: Fx<'_, '_>) -> Option<ProcessId> {
@@ -154,7 +173,7 @@ impl ProgramProcess {
             && let Some(request) = fx.take_request()
         {
             self.requests.of_steps.insert(number, request);
-            fx.reply(request, None);
+            fx.reply(request, Reply::Handled);
         }
 
         frame.write(&mut self.frames, [number.into()].into_iter().chain(fields));

@@ -187,8 +187,8 @@ impl ProgramProcess {
             }
             let accepted = self.requests.accepted(&note, known(fx));
             fx.note(note);
-            if let Some((request, acceptance)) = accepted {
-                self.requests.answer(request, acceptance, fx);
+            if let Some(acceptance) = accepted {
+                self.requests.accept(acceptance, fx);
             }
         }
     }

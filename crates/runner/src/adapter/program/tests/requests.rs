@@ -47,9 +47,9 @@ fn the_answer_to_another_request_neither_meets_nor_fails_an_expectation() {
 }
 
 #[test]
-fn a_repeated_command_is_accepted_although_the_first_was_dropped() {
+fn one_entry_for_two_equal_commands_decides_neither_step() {
     let asked = leading().step(&propose("a", "any")).step(&propose("a", "accepted"));
-    assert_eq!(idle_steps(&asked.append((0, 1), 1, (0, 0), &[(1, "cmd:a")])), ["steps[2]"]);
+    assert_eq!(idle_steps(&asked.append((0, 1), 1, (0, 0), &[(1, "cmd:a")])), ["steps[2]", "steps[3]"]);
 }
 
 #[test]
