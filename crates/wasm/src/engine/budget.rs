@@ -45,6 +45,8 @@ pub(super) struct Budget {
     served: u64,
     /// Whether the loop that has spent them is known to be endless.
     is_endless: bool,
+    /// The goroutine that has left the native stack last, and the least size of its stack since then.
+    unwound: Option<(u64, u64)>,
     samples: i64,
     /// What the samples have in common, outermost frame first, for each function in which a goroutine began.
     loops: BTreeMap<String, Vec<Frame>>,
@@ -94,11 +96,6 @@ impl Budget {
             // Go does not check the stack in a function without a frame.
             return Err(limits::of_stack(walker.stack(memory, cursor, FRAMES_MAX).frames));
         }
-        if cursor.sp.saturating_add(DEEP) < high && guard < high {
-            // The size of native frames depends on the machine, so they must never be the limit. This guard
-            // makes the next function ask for more stack, which unwinds the native one.
-            write(memory, goroutine + 16, &high.to_le_bytes());
-        }
 
         self.spent = self.spent.saturating_add(left.unsigned_abs());
         if self.is_exhausted(memory) {
@@ -107,8 +104,31 @@ impl Budget {
             portion = if self.samples < CLOSE_SAMPLES { 0 } else { self.samples.min(portion) };
         }
 
+        if guard < high && self.must_unwind(goroutine, high.saturating_sub(cursor.sp), portion) {
+            // The size of native frames depends on the machine, so they must never be the limit. This guard
+            // makes the next function ask for more stack, which unwinds the native one.
+            write(memory, goroutine + 16, &high.to_le_bytes());
+        }
+
         self.spent = self.spent.saturating_add(portion.unsigned_abs());
         if self.samples < SAMPLES { Ok(portion) } else { Err(self.death()) }
+    }
+
+    /// Returns whether a goroutine with `depth` bytes on its stack has to leave the native stack now.
+    ///
+    /// One that gets no portion asks again as soon as it is back, so it would never get further. It leaves
+    /// only if its stack has grown since the last time.
+    fn must_unwind(&mut self, goroutine: u64, depth: u64, portion: i64) -> bool {
+        let mut allowed = DEEP;
+        if let Some((_, least)) = self.unwound.as_mut().filter(|(last, _)| *last == goroutine) {
+            *least = depth.min(*least);
+            allowed += if portion == 0 { *least } else { 0 };
+        }
+
+        if depth > allowed {
+            self.unwound = Some((goroutine, depth));
+        }
+        depth > allowed
     }
 
     /// Keeps the frames that stay the same, and the first line that is seen of the function in which the

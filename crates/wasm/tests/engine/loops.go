@@ -29,6 +29,15 @@ func isSetUnderLock() bool {
 	return isSet
 }
 
+// deeply calls a function below a large frame, so that the engine keeps unwinding the native stack.
+//
+//go:noinline
+func deeply(call func()) byte {
+	var large [40_000]byte
+	call()
+	return large[counter&1]
+}
+
 // Each of these ends after set, or after a second.
 var pollers = map[string]func(){
 	"variable": func() {
@@ -52,6 +61,17 @@ var pollers = map[string]func(){
 	"gosched": func() {
 		for !isSet {
 			runtime.Gosched()
+		}
+	},
+	"deep": func() {
+		deeply(func() {
+			for !isSetUnderLock() {
+			}
+		})
+	},
+	"diving": func() {
+		for !isSetUnderLock() {
+			deeply(runtime.Gosched)
 		}
 	},
 	"default": func() {

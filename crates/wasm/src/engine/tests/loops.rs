@@ -3,8 +3,10 @@
 use super::{MILLISECOND, Node, SECOND, line, lines, load};
 use seaworthy_program::DeathKind;
 
-const POLLERS: [&str; 9] =
-    ["variable", "atomic", "mutex", "relock", "gosched", "default", "syscall", "now", "since"];
+const POLLERS: [&str; 11] = [
+    "variable", "atomic", "mutex", "relock", "gosched", "deep", "diving", "default", "syscall", "now",
+    "since",
+];
 
 #[test]
 fn a_goroutine_that_polls_needs_few_steps_and_sees_a_change_at_once() {
