@@ -48,12 +48,27 @@ pub(super) struct Call {
     pub(super) own: Option<Frame>,
 }
 
+impl Call {
+    /// Returns whether a goroutine may pause inside the function, or `None` if that depends on the caller.
+    fn allows_pause(&self) -> Option<bool> {
+        const UNINTERRUPTED: [&str; 6] = ["internal", "reflect", "runtime", "seaworthy", "sync", "syscall"];
+
+        let path = self.name.split('[').next().unwrap_or_default();
+        if self.own.is_some() || path.split_once('/').is_some_and(|(host, _)| host.contains('.')) {
+            return Some(true);
+        }
+        path.split(['/', '.']).next().is_some_and(|root| UNINTERRUPTED.contains(&root)).then_some(false)
+    }
+}
+
 /// What a program counter stands for.
 pub(super) struct Location {
     /// The distance from the stack pointer to the return address. The outermost function has none.
     pub(super) frame_size: Option<u32>,
     /// The function and those that are inlined there, innermost first, without generated wrappers.
     pub(super) calls: Vec<Call>,
+    /// Whether a goroutine may pause here, or `None` if that depends on the caller.
+    pub(super) allows_pause: Option<bool>,
 }
 
 /// The tables of one module.
@@ -141,8 +156,12 @@ impl Symbols {
             let Some(entry) = inlined else { break };
             at = half(&self.data, entry + 8)?.into();
         }
+
         // The flags mark the outermost function of a stack, and functions that switch stacks.
-        Some(Location { frame_size: self.value(layout, sizes?, position).filter(|_| flags & 3 == 0), calls })
+        let frame_size = self.value(layout, sizes?, position).filter(|_| flags & 3 == 0);
+        // A loop may begin with an inlined call, such as `Lock`. Only the function around it counts.
+        let allows_pause = calls.last().and_then(Call::allows_pause);
+        Some(Location { frame_size, calls, allows_pause })
     }
 
     /// Returns the address of the description of the function at this offset in the text.

@@ -12,7 +12,7 @@ use super::budget::Budget;
 use super::memory::{word, words, write};
 use super::rewrite::{IN_LOOP, REGISTERS, REGISTERS_SIZE};
 use super::stack::{Cursor, Walker};
-use super::symbols::{Call, Layout};
+use super::symbols::Layout;
 use pace::Pace;
 use shared::Field;
 use std::collections::BTreeMap;
@@ -35,17 +35,6 @@ pub(super) struct Checkpoint<'a> {
     id: u64,
     stack: Range<u64>,
     holds_lock: bool,
-}
-
-/// Returns whether a goroutine may pause inside a function, or `None` if that depends on the caller.
-fn allows_pause(call: &Call) -> Option<bool> {
-    const UNINTERRUPTED: [&str; 6] = ["internal", "reflect", "runtime", "seaworthy", "sync", "syscall"];
-
-    let path = call.name.split('[').next().unwrap_or_default();
-    if call.own.is_some() || path.split_once('/').is_some_and(|(host, _)| host.contains('.')) {
-        return Some(true);
-    }
-    path.split(['/', '.']).next().is_some_and(|root| UNINTERRUPTED.contains(&root)).then_some(false)
 }
 
 impl<'a> Checkpoint<'a> {
@@ -74,8 +63,7 @@ impl<'a> Checkpoint<'a> {
     fn can_pause(&mut self) -> bool {
         let mut is_allowed = None;
         self.walker.walk(self.memory, self.cursor, |_, place| {
-            // A loop may begin with an inlined call, such as `Lock`. Only the function around it counts.
-            is_allowed = place.calls.last().and_then(allows_pause);
+            is_allowed = place.allows_pause;
             is_allowed.is_none()
         });
         is_allowed == Some(true) && self.cursor.sp >= self.stack.start.saturating_add(STACK_MIN)

@@ -56,8 +56,10 @@ pub(super) struct Watch {
     pub(super) goroutine: u64,
     pub(super) purpose: Purpose,
     checkpoints: u32,
-    /// The loops that it has passed, and whether it has passed them again.
-    seen: BTreeMap<Start, bool>,
+    /// The loops that it has passed.
+    seen: BTreeSet<Start>,
+    /// The outermost one that it has passed again.
+    outermost: Option<Start>,
     round: Option<Round>,
 }
 
@@ -88,7 +90,7 @@ fn change(old: &[u8], new: &[u8], lead: u64) -> Option<Change> {
 
 impl Watch {
     pub(super) const fn new(goroutine: u64, purpose: Purpose) -> Self {
-        Self { goroutine, purpose, checkpoints: 0, seen: BTreeMap::new(), round: None }
+        Self { goroutine, purpose, checkpoints: 0, seen: BTreeSet::new(), outermost: None, round: None }
     }
 
     /// Looks at a checkpoint of any goroutine.
@@ -103,17 +105,14 @@ impl Watch {
         }
 
         let start = (at.stack.end.saturating_sub(at.cursor.sp), at.cursor.pc);
-        let outermost = self.seen.iter().find(|(_, repeats)| **repeats).map(|(start, _)| *start);
         let is_wanted = match self.purpose {
             Purpose::Catch => polling.contains_key(&at.cursor.pc),
             _ if self.checkpoints <= WINDOW => {
-                if self.seen.contains_key(&start) || at.can_pause() {
-                    self.seen.entry(start).and_modify(|repeats| *repeats = true).or_default();
-                }
+                self.note_loop(at, start);
                 false
             }
-            Purpose::Probe => outermost == Some(start),
-            Purpose::Preempt => outermost == Some(start) || self.checkpoints > 2 * WINDOW,
+            Purpose::Probe => self.outermost == Some(start),
+            Purpose::Preempt => self.outermost == Some(start) || self.checkpoints > 2 * WINDOW,
         };
 
         if !is_wanted || !at.can_pause() {
@@ -122,6 +121,19 @@ impl Watch {
             Progress::Arrived
         } else {
             self.compare(at, polling).unwrap_or(Progress::Failed)
+        }
+    }
+
+    fn note_loop(&mut self, at: &mut Checkpoint<'_>, start: Start) {
+        // Most rounds are those of inner loops, which no longer matter.
+        if self.outermost.is_some_and(|outermost| outermost <= start) {
+            return;
+        }
+
+        if self.seen.contains(&start) {
+            self.outermost = Some(start);
+        } else if at.can_pause() {
+            self.seen.insert(start);
         }
     }
 
