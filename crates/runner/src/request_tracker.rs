@@ -321,6 +321,7 @@ impl RequestTracker {
                         Outcome::Read(entries.first().and_then(|it| it.value.clone()))
                     }
                     Answer::Appended(_) => Outcome::Done,
+                    Answer::Refused => Outcome::Refused,
                     _ => Outcome::Unknown,
                 };
                 self.end_call(stamp, process, number, outcome);

@@ -75,11 +75,13 @@ impl<'a> Transcript<'a> {
     fn add_of_client(&mut self, client: ProcessId, note: &'a ClientNote) {
         match note {
             ClientNote::Request(Request::Append(_)) => self.begin(client, "Append"),
-            ClientNote::Request(Request::ReadLog { .. }) => self.begin(client, "Read"),
+            ClientNote::Request(Request::ReadLog { .. } | Request::ReadEntry(_)) => {
+                self.begin(client, "Read")
+            }
             ClientNote::Request(Request::State) => self.begin(client, "State"),
             // Empty states would always be equal.
             ClientNote::Answer(Answer::State(state)) => self.end(client, !state.0.is_empty()),
-            ClientNote::Answer(answer) => self.end(client, *answer != Answer::Unknown),
+            ClientNote::Answer(answer) => self.end(client, answer.is_served()),
             ClientNote::Error(error) => {
                 if let Some(operation) = self.open.get(&client).copied() {
                     self.attempts(operation).last_error = Some(error);

@@ -55,6 +55,8 @@ pub enum Request {
         /// Whether the answer must reach every entry that a client knows of. Otherwise it may end early.
         is_complete: bool,
     },
+    /// Reads this position of the log. The answer must have its entry if a client knows of one.
+    ReadEntry(u64),
     /// Runs the administrative operation with this name.
     Administer(Box<str>),
     /// Reads the state of the node's own replica.
@@ -69,12 +71,22 @@ pub enum Answer {
     Done,
     /// It has failed or timed out. It may have taken effect, may do so later, or never.
     Unknown,
+    /// It has had no effect, and never will.
+    Refused,
     /// The value is in the log at this position.
     Appended(u64),
     /// The entries, in the order in which the server gave them.
     Entries(Vec<StreamEntry>),
     /// The state. Reports show the first line in which two states differ.
     State(Bytes),
+}
+
+impl Answer {
+    /// Returns whether the server has done what was asked.
+    #[must_use]
+    pub const fn is_served(&self) -> bool {
+        !matches!(self, Self::Unknown | Self::Refused)
+    }
 }
 
 /// A sequence whose entries have rising positions.
@@ -166,6 +178,7 @@ impl Encode for Request {
                 digest.word(2);
                 digest.text(name);
             }
+            Self::ReadEntry(position) => digest.pair(3, *position),
             Self::State => digest.word(4),
         }
     }
@@ -184,6 +197,7 @@ impl Encode for Answer {
                 }
             }
 
+            Self::Refused => digest.word(4),
             Self::State(state) => {
                 digest.word(5);
                 digest.bytes(&state.0);

@@ -293,6 +293,7 @@ impl Request {
         match self {
             Self::Append(new) => format!("append {} to the log", value(Some(new), ascii)),
             Self::ReadLog { from, .. } => format!("read the log from position {from}"),
+            Self::ReadEntry(position) => format!("read position {position} of the log"),
             Self::Administer(name) => format!("run {}", quoted(name, ascii)),
             Self::State => "read the replica".to_string(),
         }
@@ -306,6 +307,7 @@ impl Answer {
         match self {
             Self::Done => "succeeds".to_string(),
             Self::Unknown => "has an unknown outcome".to_string(),
+            Self::Refused => "is refused".to_string(),
             Self::Appended(position) => format!("succeeds at position {position}"),
             Self::Entries(entries) => match entries.as_slice() {
                 [] => "returns no entry".to_string(),

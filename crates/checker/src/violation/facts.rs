@@ -351,6 +351,8 @@ rules! {
         NoService "no_service" Liveness { within: Span, error: String }
         /// The restarted node did not serve `within` this time. The client last got `error`.
         NotRestarted "not_restarted" Liveness { within: Span, error: String }
+        /// A watch showed no new write `within` this time. `error` ended its last attempt, if any did.
+        WatchSilent "watch_silent" Liveness { within: Span, error: String }
     }
     Expectation {
         /// The `predicate` of an `assert` did not hold.
@@ -454,6 +456,8 @@ rules! {
         }
         /// The log has the value of `first` at `second` too, and so more often than it was appended.
         EntryRepeated "entry_repeated" Safety { first: Sighting, second: Sighting }
+        /// The change of a key at `first` is at `second` too, and so has more revisions than calls made it.
+        WriteRepeated "write_repeated" Safety { first: Sighting, second: Sighting }
         /// A `read` that may be stale has a value that no call has written to its key.
         ValueInvented "value_invented" Safety { read: Sighting }
     }

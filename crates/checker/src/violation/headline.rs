@@ -193,6 +193,7 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
         EntryInvented => ("returned an entry that no client wrote", "Every entry comes from a write."),
         ValueInvented => ("returned a value that no client wrote", "Every value comes from a write."),
         EntryRepeated => ("One append is in the log twice", "An append takes effect at most once."),
+        WriteRepeated => ("One write has two revisions", "A write takes effect at most once."),
         LogOutOfOrder => ("returned the log out of order", "The positions in a log rise."),
         WatchWentBack => ("A watch went back", WATCH),
         WatchGap => ("A watch skipped an entry", WATCH),
@@ -201,6 +202,7 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
         NoFirstWrite => ("The cluster serves no first write", "A new cluster serves its clients."),
         NoService => ("Service does not return after healing", "A healed cluster serves its clients."),
         NotRestarted => ("does not start again", "A node starts from its own files, and serves again."),
+        WatchSilent => ("A watch stays silent", "In a healed cluster, a watch reports new writes."),
         ClientAssertion => ("An assertion of the client does not hold", "The assertions of the client hold."),
     }
 }

@@ -49,6 +49,7 @@ impl Facts {
             | Self::PositionWentBack { first, second, .. }
             | Self::LogOutOfOrder { first, second }
             | Self::EntryRepeated { first, second }
+            | Self::WriteRepeated { first, second }
             | Self::WatchWentBack { first, second, .. } => vec![first, second],
             Self::WatchGap { first, second, skipped, .. } => {
                 skipped.as_deref().into_iter().chain([first, second]).collect()
@@ -82,6 +83,8 @@ impl Facts {
                 read.content.as_deref().unwrap_or("a value")),
             Self::EntryRepeated { first, second } =>
                 format!("{node} returned {}, but {}", second.entry(Stream::Log), first.earlier(Stream::Log)),
+            Self::WriteRepeated { first, second } => format!(
+                "{node} returned {}, but {}", second.entry(Stream::Keys), first.earlier(Stream::Keys)),
             Self::LogOutOfOrder { first, second } => format!(
                 "{node} returned a log with {} after {}",
                 second.entry(Stream::Log), first.entry(Stream::Log)),
@@ -103,6 +106,9 @@ impl Facts {
                 format!("after healing, {node} did not serve within {}{}", duration(*within), last(error)),
             Self::NotRestarted { within, error } =>
                 format!("{node} restarted, but did not serve within {}{}", duration(*within), last(error)),
+            Self::WatchSilent { within, error } => format!(
+                "after healing, a watch on {node} reported no new write within {}{}",
+                duration(*within), last(error)),
             Self::ClientAssertion { name, details } =>
                 format!("the assertion \"{name}\" failed{}", last(details)),
             _ => unreachable!("`sentence` words the other rules"),

@@ -435,8 +435,8 @@ impl Facts {
 
             EntryLost { .. } | PositionReused { .. } | PositionWentBack { .. } | EntryInvented { .. }
             | LogOutOfOrder { .. } | WatchWentBack { .. } | WatchGap { .. } | QuietReplicasDiffer { .. }
-            | EntryRepeated { .. } | ValueInvented { .. }
-            | NoFirstWrite { .. } | NoService { .. } | NotRestarted { .. }
+            | EntryRepeated { .. } | WriteRepeated { .. } | ValueInvented { .. }
+            | NoFirstWrite { .. } | NoService { .. } | NotRestarted { .. } | WatchSilent { .. }
             | ClientAssertion { .. } => self.outside_sentence(subject),
         }
     }

@@ -217,6 +217,7 @@ fn quoted(facts: &Facts) -> (String, Option<&str>) {
         | Facts::NoFirstWrite { error: text, .. }
         | Facts::NoService { error: text, .. }
         | Facts::NotRestarted { error: text, .. }
+        | Facts::WatchSilent { error: text, .. }
         | Facts::ClientAssertion { name: text, .. }
         | Facts::ClientsNotDone { reason: text, .. }
         | Facts::UnexpectedReadResult { result: text, .. }

@@ -1,5 +1,5 @@
 //! The liveness check for opaque servers: after healing, the cluster must take a write and every member must
-//! serve. Then everything is read back, and the replicas are compared.
+//! serve. Then everything is read back, the replicas are compared, and each watch must report a new write.
 
 use super::{Core, Liveness, not_only_a_quorum};
 use crate::Halt;
@@ -43,8 +43,15 @@ impl Liveness<'_, '_> {
         let mut service = Service::new(self.driver, serving, within);
         let written = service.await_write();
         let has_quorum = has_quorum || written.is_ok();
-        match written.and_then(|probe| service.read_back(&probe)) {
-            Ok(()) => Ok(()),
+        let read = written.and_then(|probe| service.read_back(&probe));
+        match read.and_then(|()| service.find_silent_watch()) {
+            Ok(None) => Ok(()),
+            Ok(Some(client)) => {
+                let watcher = self.driver.knowledge().watchers[&client].clone();
+                Err(self
+                    .driver
+                    .failed(Some(watcher.node), Facts::WatchSilent { within, error: watcher.error }))
+            }
             Err(Outage::Halted(halt)) => Err(halt),
             Err(Outage::Unserved { .. }) if !has_quorum => {
                 let why = "a quorum may need a node whose `join` or `remove` has an unknown outcome";

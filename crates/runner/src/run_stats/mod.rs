@@ -19,7 +19,7 @@ pub use situations::{Estimate, Situations};
 use disks::Disks;
 use seaworthy_checker::oracles::Judge;
 use seaworthy_checker::record::{
-    Answer, ClientNote, Members, MessageFacts, Note, Outcome, ProgramNote, Record, Role,
+    ClientNote, Members, MessageFacts, Note, Outcome, ProgramNote, Record, Role,
 };
 use seaworthy_checker::violation::Property;
 use sim_core::{CrashMode, DiskQuality, Interest, Observer, ProcessId, RecordKind, Stamp, VirtualTime};
@@ -238,7 +238,7 @@ impl StatsCollector {
                 self.calls.call(now, process);
             }
             ClientNote::Answer(answer) => {
-                let is_answer = *answer != Answer::Unknown;
+                let is_answer = answer.is_served();
                 self.stats.answers += u64::from(is_answer);
                 self.calls.end(now, process, is_answer);
             }

@@ -104,6 +104,28 @@ impl<'r, 's> Service<'r, 's> {
         Ok(())
     }
 
+    /// Writes until the watch of each client has reported one of these writes, unless its node need not serve.
+    /// Returns a client whose watch has not done so in time.
+    pub(crate) fn find_silent_watch(&mut self) -> Result<Option<ProcessId>, Outage> {
+        let mut silent = Vec::from_iter(self.driver.knowledge().watchers.keys().copied());
+        let mut values = Vec::new();
+        let deadline = self.driver.sim.now().after(self.patience);
+        let mut pause = PAUSES.0;
+
+        // A watch may begin after any of the writes.
+        while !silent.is_empty() && self.driver.sim.now() < deadline {
+            values.push(Some(self.write()?.value));
+            self.driver.advance(pause)?;
+            pause = longer(pause);
+
+            let watchers = &self.driver.knowledge().watchers;
+            silent.retain(|client| {
+                self.nodes.contains(&watchers[client].node) && !values.contains(&watchers[client].last_value)
+            });
+        }
+        Ok(silent.first().copied())
+    }
+
     fn compare_replicas(&mut self) -> Result<(), Outage> {
         let nodes = self.nodes.clone();
         let agreed = self.retry(None, |service| {
@@ -142,7 +164,7 @@ impl<'r, 's> Service<'r, 's> {
                 Err(error) if is_last => return Err(Outage::Unserved { node, error }),
                 Err(_) => self.driver.advance(pause)?,
             }
-            pause = Span::from_nanos(pause.nanos() * 3 / 2).min(PAUSES.1);
+            pause = longer(pause);
 
             // A supervisor starts a new member again if it has come too early.
             for process in self.driver.knowledge().nodes(|standing| standing == Standing::Joining) {
@@ -312,6 +334,11 @@ impl<'r, 's> Service<'r, 's> {
             _ => known.iter().copied().collect(),
         }
     }
+}
+
+/// Returns the pause that follows this one.
+fn longer(pause: Span) -> Span {
+    Span::from_nanos(pause.nanos() * 3 / 2).min(PAUSES.1)
 }
 
 const fn on_key(key: u64, key_name: Option<Box<str>>, action: Action, read: ReadKind) -> Job {

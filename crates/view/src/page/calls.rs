@@ -1,7 +1,7 @@
 //! Client calls: their start, end, and effect.
 
 use super::data::{index_or_none, number, process};
-use seaworthy_checker::record::{Answer, ClientNote, Effect, Hash64, Note, Outcome, Record};
+use seaworthy_checker::record::{ClientNote, Effect, Hash64, Note, Outcome, Record};
 use sim_core::ProcessId;
 use std::collections::BTreeMap;
 
@@ -26,7 +26,7 @@ impl Calls {
             (Note::Return(back), _) => {
                 self.end(*client, at, !matches!(back.outcome, Outcome::Unknown | Outcome::Refused))
             }
-            (_, Some((_, ClientNote::Answer(answer)))) => self.end(*client, at, *answer != Answer::Unknown),
+            (_, Some((_, ClientNote::Answer(answer)))) => self.end(*client, at, answer.is_served()),
 
             (Note::Submitted { command, .. }, _) => {
                 if let Some(row) = self.open.get(client) {

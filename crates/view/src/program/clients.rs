@@ -114,7 +114,7 @@ impl Exchanges {
                 self.end(stamp, *process, words.result(back), is_served);
             }
             (_, Some(ClientNote::Answer(answer))) => {
-                self.end(stamp, *process, answer.describe(), *answer != Answer::Unknown)
+                self.end(stamp, *process, answer.describe(), answer.is_served())
             }
 
             (_, Some(ClientNote::Asks(node))) => {

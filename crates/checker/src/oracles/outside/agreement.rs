@@ -42,6 +42,9 @@ fn serve(request: &Request, log: &mut Vec<StreamEntry>, rng: &mut RandomStream) 
             let end = if *is_complete { log.len() } else { index_below(rng, log.len() + 1) };
             Answer::Entries(log[..end].iter().filter(|entry| entry.position >= *from).cloned().collect())
         }
+        Request::ReadEntry(position) => {
+            Answer::Entries(log.iter().filter(|entry| entry.position == *position).cloned().collect())
+        }
         Request::Administer(_) | Request::State => Answer::Done,
     }
 }
@@ -66,12 +69,18 @@ fn log_history(seed: u64, is_faulty: bool) -> Run {
         let note = match open[client].take() {
             None => {
                 let read = Request::ReadLog { from: rng.below(5), is_complete: rng.below(2) == 0 };
-                let request =
-                    if rng.below(4) == 0 { read } else { Request::Append(bytes(&step.to_string())) };
+                let request = match rng.below(8) {
+                    0 | 1 => read,
+                    2 => Request::ReadEntry(rng.below(8)),
+                    _ => Request::Append(bytes(&step.to_string())),
+                };
                 open[client] = Some((request.clone(), None));
                 ClientNote::Request(request)
             }
             Some(_) if rng.below(8) == 0 => ClientNote::Answer(Answer::Unknown),
+            Some((_, answer)) if (is_faulty || answer.is_none()) && rng.below(20) == 0 => {
+                ClientNote::Answer(Answer::Refused)
+            }
             Some((_, Some(answer))) => ClientNote::Answer(answer),
 
             Some((request, None)) => {
@@ -98,7 +107,10 @@ fn the_oracle_and_its_reference_agree_and_every_rule_of_a_log_is_broken() {
     }
 
     let all = RuleId::ALL.iter().copied().filter(|rule| rule.property() == Property::StreamConsistency);
-    assert_eq!(rules, all.filter(|rule| *rule != RuleId::ValueInvented).collect());
+    assert_eq!(
+        rules,
+        all.filter(|rule| !matches!(rule, RuleId::ValueInvented | RuleId::WriteRepeated)).collect()
+    );
 }
 
 /// One key of a correct store.

@@ -48,7 +48,11 @@ enum Purpose {
     Write(Content),
     Get,
     StaleGet(Bytes),
-    ReadLog { from: u64, is_complete: bool },
+    /// The answer must reach every known entry up to the position `due`.
+    ReadLog {
+        from: u64,
+        due: Option<u64>,
+    },
     State,
     Unchecked,
 }
@@ -127,7 +131,10 @@ impl Outside {
                     Request::Append(ref value) => {
                         Purpose::Write(Content::Value(Bytes::default(), value.clone()))
                     }
-                    Request::ReadLog { from, is_complete } => Purpose::ReadLog { from, is_complete },
+                    Request::ReadLog { from, is_complete } => {
+                        Purpose::ReadLog { from, due: is_complete.then_some(u64::MAX) }
+                    }
+                    Request::ReadEntry(from) => Purpose::ReadLog { from, due: Some(from) },
                     Request::State => Purpose::State,
                     Request::Administer(_) => Purpose::Unchecked,
                 };
@@ -224,9 +231,12 @@ impl Outside {
                     violations,
                 );
             }
-            (Purpose::ReadLog { from, is_complete }, Answer::Entries(entries)) => {
+            (Purpose::Write(content), Answer::Refused) => {
+                report(self.log.withdraw(content), stamp, violations)
+            }
+            (Purpose::ReadLog { from, due }, Answer::Entries(entries)) => {
                 let read = call.sighting(stamp.at, *from);
-                report(self.log.read(stamp, read, entries, *is_complete), stamp, violations);
+                report(self.log.read(stamp, read, entries, *due), stamp, violations);
             }
             (Purpose::State, _) => self.replicas.answered(call.node, call.record, answer),
             _ => {}

@@ -3,9 +3,8 @@
 //! An entry is *known* once a write has returned its position, or a read or a watch has shown it. A write
 //! with an unknown outcome may appear at any position, or never.
 //!
-//! Not asserted: that positions are consecutive, unless a watch says so; that a write to a key has only one
-//! revision; that a watch or an incomplete read is up to date; anything but the order of changes to keys that
-//! no call writes.
+//! Not asserted: that positions are consecutive, unless a watch says so; that a watch or an incomplete read
+//! is up to date; anything but the order of changes to keys that no call writes.
 //!
 //! Cost: O(log n) for each entry that a client sees, plus the skips of watches beyond a new entry.
 
@@ -190,13 +189,14 @@ impl StreamState {
         Ok(())
     }
 
-    /// Checks the answer to a read of the log from the position of `read` on.
+    /// Checks the answer to a read of the log from the position of `read` on. It must reach the position
+    /// `due`.
     pub(super) fn read(
         &mut self,
         stamp: Stamp,
         read: Sighting,
         entries: &[StreamEntry],
-        is_complete: bool,
+        due: Option<u64>,
     ) -> Check {
         let mut last: Option<Sighting> = None;
         for entry in entries {
@@ -212,7 +212,8 @@ impl StreamState {
         // A client reads one position after another, so it may pass one that is filled meanwhile.
         let is_lost = |known: &&KnownEntry| {
             let found = entries.binary_search_by_key(&known.sighting.position, |entry| entry.position);
-            known.since < read.record && found.is_err_and(|next| is_complete || next < entries.len())
+            let is_due = Some(known.sighting.position) <= due;
+            known.since < read.record && found.is_err_and(|next| is_due || next < entries.len())
         };
         let mut lost = self.known.range(read.position..).map(|(_, known)| known).filter(is_lost);
         let Some(entry) = lost.next().map(|known| known.sighting.clone()) else { return Ok(()) };
@@ -288,10 +289,17 @@ impl StreamState {
         }
 
         let writers = self.writers(&content);
+        // An append to a key can result in any value, also more than once.
+        let is_countable = self.writers(&Content::AnyValue(content.key().clone())) == 0;
         let copies = self.copies.entry(content.clone()).or_default();
         copies.push(sighting.clone());
-        if stream == Stream::Log && copies.len() > writers {
-            return Err(Facts::EntryRepeated { first: copies[0].clone(), second: sighting.clone() }.into());
+        if is_countable && copies.len() > writers {
+            let first = copies[0].clone();
+            let second = sighting.clone();
+            return Err(Box::new(match stream {
+                Stream::Log => Facts::EntryRepeated { first, second },
+                Stream::Keys => Facts::WriteRepeated { first, second },
+            }));
         }
 
         self.known.insert(position, KnownEntry { content, sighting: sighting.clone(), since: stamp.number });

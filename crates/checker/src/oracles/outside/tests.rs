@@ -96,6 +96,33 @@ fn a_read_has_all_acknowledged_entries_and_perhaps_the_unknown_ones() {
 }
 
 #[test]
+fn a_read_of_one_position_has_its_entry_however_old_it_is() {
+    let read = |position, entries| {
+        signature(&three_appends().requests(1, Request::ReadEntry(position), Answer::Entries(entries)))
+    };
+    assert_eq!(read(1, vec![entry(1, "", "a")]), "");
+    assert_eq!(read(2, Vec::new()), "");
+    assert_eq!(read(1, Vec::new()), "entry_lost");
+}
+
+#[test]
+fn the_log_has_no_append_that_was_refused() {
+    let refused = || servers().requests(0, Request::Append(bytes("a")), Answer::Refused);
+    assert_eq!(signature(&refused().reads_log(true, &[])), "");
+    assert_eq!(signature(&refused().reads_log(true, &[(1, "a")])), "entry_invented log");
+    assert_eq!(signature(&refused().publishes("a", None).reads_log(true, &[(1, "a")])), "");
+}
+
+#[test]
+fn a_write_has_one_revision() {
+    let seen_again = |run: Run| signature(&run.watches(Stream::Keys, None, false).sees(entry(3, "k0", "a")));
+    let once = || servers().puts("a", 2);
+    assert_eq!(seen_again(once()), "write_repeated");
+    assert_eq!(seen_again(once().calls(Action::Put(bytes("a")), Outcome::Unknown, None)), "");
+    assert_eq!(seen_again(once().calls(Action::Append(bytes("")), Outcome::Unknown, None)), "");
+}
+
+#[test]
 fn a_read_may_lack_an_entry_that_becomes_known_while_it_runs() {
     let request = ClientNote::Request(Request::ReadLog { from: 0, is_complete: true });
     let run = servers().note(WATCHER, request.into()).publishes("a", Some(1)).publishes("b", Some(2));

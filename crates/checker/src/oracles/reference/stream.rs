@@ -43,6 +43,7 @@ fn holds(history: &[(Stamp, Record)]) -> bool {
     for (_, request, end, answer) in &exchanges {
         match (request, answer) {
             (Request::Append(value), Answer::Appended(position)) => seen.push((*end, *position, Some(value))),
+            (Request::Append(value), Answer::Refused) => written.retain(|other| other != &value),
             (_, Answer::Entries(all)) => {
                 seen.extend(all.iter().map(|it| (*end, it.position, it.value.as_ref())))
             }
@@ -64,6 +65,10 @@ fn holds(history: &[(Stamp, Record)]) -> bool {
             });
             all.is_sorted_by(|one, next| one.position < next.position)
                 && due.all(|(_, at, _)| all.iter().any(|entry| entry.position == *at))
+        }
+        (Request::ReadEntry(position), Answer::Entries(all)) => {
+            let is_known = seen.iter().any(|(since, at, _)| at == position && since < begin);
+            all.len() == 1 || (all.is_empty() && !is_known)
         }
         _ => true,
     };

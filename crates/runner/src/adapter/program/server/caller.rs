@@ -18,6 +18,9 @@ use std::sync::Arc;
 /// The time after which a `call` step is tried again, or a new watch begins.
 const RETRY: u64 = 100_000_000;
 
+/// How often that time doubles for watches that end without an event.
+const DOUBLINGS_MAX: u32 = 4;
+
 /// How long a watch may take to connect.
 const CONNECT_MAX: Span = Span::from_secs(5);
 
@@ -66,6 +69,10 @@ pub(in crate::adapter::program) struct Caller {
     last_number: u64,
     open: Option<OpenTask>,
     watch: Attempt,
+    /// The number of watches that have ended. Each new one goes to the next node.
+    ended_watches: usize,
+    /// How many have ended since the last event.
+    empty_watches: u32,
     /// The task that asks each node whether it leads.
     polls: BTreeMap<ProcessId, u64>,
     /// The frames for the next step of the instance.
@@ -104,6 +111,8 @@ impl Caller {
             last_number: 0,
             open: None,
             watch: Attempt::None,
+            ended_watches: 0,
+            empty_watches: 0,
             polls: BTreeMap::new(),
             frames: Vec::new(),
         }
@@ -216,14 +225,9 @@ impl Caller {
                 knowledge(fx).keys.insert(call.key, call.key_name.clone());
             }
         }
-        // A read of the newest entry must find it.
-        if let Job::Read { positions, is_complete } = &mut task.job {
-            *is_complete |=
-                !self.server.has_stale_reads && positions.first() == knowledge(fx).positions.last();
-        }
 
         fx.note(ClientNote::Asks(task.node).into());
-        records::begin(&task.job, fx);
+        records::begin(&task.job, self.server.has_stale_reads, fx);
 
         let attempt = Attempt::Running(self.send(&task));
         let deadline = now.saturating_add(task.duration_max().nanos());
@@ -258,13 +262,24 @@ impl Caller {
     }
 
     fn begin_watch(&mut self, fx: Fx<'_, '_>) {
-        let node = member(self.id.into(), fx);
+        let node = member(usize::from(self.id) + self.ended_watches, fx);
         let stream = if self.server.offer.is_log() { Stream::Log } else { Stream::Keys };
         fx.note(ClientNote::Asks(node).into());
         fx.note(ClientNote::WatchBegins { stream, from: None, is_dense: self.server.is_dense }.into());
 
-        knowledge(fx).note_watch();
+        let client = fx.id();
+        knowledge(fx).begin_watch(client, node);
         self.watch = Attempt::Running(self.send(&Task { job: Job::Watch, node, limit: CONNECT_MAX }));
+    }
+
+    fn end_watch(&mut self, error: Option<&str>, now: u64, fx: Fx<'_, '_>) {
+        let client = fx.id();
+        knowledge(fx).end_watch(client, error);
+        fx.note(ClientNote::WatchEnds(error.map(Into::into)).into());
+
+        self.watch = Attempt::Due(now.saturating_add(RETRY << self.empty_watches.min(DOUBLINGS_MAX)));
+        self.ended_watches += 1;
+        self.empty_watches += 1;
     }
 
     /// Acts on a frame. Results that come after their deadlines are dropped.
@@ -274,18 +289,16 @@ impl Caller {
                 fx.note(ClientNote::AssertionFailed { name: name.into(), details: details.into() }.into());
             }
             FromClient::Event(number, entry) if self.watch == Attempt::Running(number) => {
-                knowledge(fx).count(&Job::Watch, None);
+                let client = fx.id();
+                self.empty_watches = 0;
+                knowledge(fx).add_event(client, &entry);
                 knowledge(fx).positions.extend(self.server.offer.is_log().then_some(entry.position));
                 fx.note(ClientNote::Watched(entry).into());
             }
             FromClient::Event(..) => {}
 
             FromClient::Result(number, reply) if self.watch == Attempt::Running(number) => {
-                if reply.error().is_some() {
-                    knowledge(fx).count(&Job::Watch, reply.error());
-                }
-                fx.note(ClientNote::WatchEnds(reply.error().map(Into::into)).into());
-                self.watch = Attempt::Due(now.saturating_add(RETRY));
+                self.end_watch(reply.error(), now, fx);
             }
             FromClient::Result(number, reply) => match self.polls.iter().find(|(_, poll)| **poll == number) {
                 Some((node, _)) => drop(knowledge(fx).claims.insert(*node, reply)),

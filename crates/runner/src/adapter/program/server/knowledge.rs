@@ -3,6 +3,7 @@
 use super::{Job, Reply};
 use crate::adapter::program::Notebook;
 use crate::adapter::program::process::Fx;
+use seaworthy_checker::record::{Bytes, StreamEntry};
 use seaworthy_text::escaped;
 use sim_core::{ProcessId, VirtualTime};
 use std::collections::{BTreeMap, BTreeSet};
@@ -37,6 +38,17 @@ struct Tally {
     last_error: String,
 }
 
+/// How far the watches of one client have come.
+#[derive(Clone, Debug)]
+pub(crate) struct Watcher {
+    /// The node of its latest watch.
+    pub(crate) node: ProcessId,
+    /// The value in its last event that had one.
+    pub(crate) last_value: Option<Bytes>,
+    /// The last error that has ended one of its watches since that event.
+    pub(crate) error: String,
+}
+
 /// The part of the [`Notebook`] for servers. It is empty for other programs.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Knowledge {
@@ -69,8 +81,8 @@ pub(crate) struct Knowledge {
     pub(crate) positions: BTreeSet<u64>,
     /// The calls of the scenario's clients, by operation.
     tallies: BTreeMap<String, Tally>,
-    /// Their watches. An event counts as a success.
-    watches: Option<Tally>,
+    /// Their watches, by client.
+    pub(crate) watchers: BTreeMap<ProcessId, Watcher>,
 }
 
 pub(in crate::adapter::program) fn knowledge<'a>(fx: Fx<'a, '_>) -> &'a mut Knowledge {
@@ -89,19 +101,30 @@ impl Knowledge {
         self.nodes(|standing| standing == Standing::Member || (is_certain && standing == Standing::Joining))
     }
 
-    pub(super) fn note_watch(&mut self) {
-        self.watches.get_or_insert_default();
+    pub(super) fn begin_watch(&mut self, client: ProcessId, node: ProcessId) {
+        let first = Watcher { node, last_value: None, error: String::new() };
+        self.watchers.entry(client).or_insert(first).node = node;
+    }
+
+    pub(super) fn add_event(&mut self, client: ProcessId, entry: &StreamEntry) {
+        if let Some(watcher) = self.watchers.get_mut(&client).filter(|_| entry.value.is_some()) {
+            watcher.last_value.clone_from(&entry.value);
+            watcher.error.clear();
+        }
+    }
+
+    pub(super) fn end_watch(&mut self, client: ProcessId, error: Option<&str>) {
+        if let Some((watcher, error)) = self.watchers.get_mut(&client).zip(error) {
+            watcher.error = error.into();
+        }
     }
 
     pub(super) fn count(&mut self, job: &Job, error: Option<&str>) {
-        let tally = match job {
-            Job::Watch => self.watches.get_or_insert_default(),
-            job => self.tallies.entry(job.name().into()).or_default(),
-        };
+        let tally = self.tallies.entry(job.name().into()).or_default();
         match error {
             Some(error) => {
                 tally.failures += 1;
-                tally.last_error = format!("; the last error: {}", escaped(error));
+                tally.last_error = last_error(error);
             }
             None => tally.has_succeeded = true,
         }
@@ -117,10 +140,16 @@ impl Knowledge {
             }
         }
 
-        if let Some(Tally { has_succeeded: false, last_error, .. }) = &self.watches {
-            caveats.push(format!("the client's `Watch` reported no event{last_error}"));
+        let has_event = self.watchers.values().any(|watcher| watcher.last_value.is_some());
+        if let Some(watcher) = self.watchers.values().next().filter(|_| !has_event) {
+            caveats.push(format!("the client's `Watch` reported no event{}", last_error(&watcher.error)));
         }
         caveats.extend(self.warnings.iter().cloned());
         caveats
     }
+}
+
+/// Returns the end of a caveat.
+fn last_error(error: &str) -> String {
+    if error.is_empty() { String::new() } else { format!("; the last error: {}", escaped(error)) }
 }

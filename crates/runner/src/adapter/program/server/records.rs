@@ -6,13 +6,16 @@ use seaworthy_checker::record::{
     Action, Answer, Call, ClientNote, Note, Outcome, Request, Return, StreamEntry,
 };
 
-pub(super) fn begin(job: &Job, fx: Fx<'_, '_>) {
+pub(super) fn begin(job: &Job, has_stale_reads: bool, fx: Fx<'_, '_>) {
     let request = match job {
         Job::Key(call) => return fx.note(Note::Call(Box::new(call.clone()))),
         Job::Append(value) => Request::Append(value.clone()),
-        Job::Read { positions, is_complete } => {
-            Request::ReadLog { from: positions.first().copied().unwrap_or(0), is_complete: *is_complete }
-        }
+        Job::Read { positions, is_complete } => match positions[..] {
+            [position] if !has_stale_reads && !is_complete => Request::ReadEntry(position),
+            _ => {
+                Request::ReadLog { from: positions.first().copied().unwrap_or(0), is_complete: *is_complete }
+            }
+        },
         Job::State => Request::State,
         Job::Setup => Request::Administer("setup".into()),
         Job::Administer { name, .. } => Request::Administer(name.as_str().into()),
@@ -29,7 +32,8 @@ pub(super) fn end(job: &Job, reply: &Reply, fx: Fx<'_, '_>) {
     let note = match (job, reply) {
         (Job::Key(call), _) => Note::Return(Box::new(returned(call, reply))),
         (_, Reply::Served(served)) => ClientNote::Answer(answer(job, served, fx)).into(),
-        _ => ClientNote::Answer(Answer::Unknown).into(),
+        (_, Reply::NoEffect(_) | Reply::Unconnected(_)) => ClientNote::Answer(Answer::Refused).into(),
+        (_, Reply::Unknown(_)) => ClientNote::Answer(Answer::Unknown).into(),
     };
     fx.note(note);
 }

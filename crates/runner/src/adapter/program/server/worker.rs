@@ -13,11 +13,12 @@ use sim_core::ProcessId;
 const THINK: u32 = 32;
 const MOVE: u32 = 33;
 const POSITION: u32 = 34;
+const DEPTH: u32 = 35;
 
 /// A client moves to the next node after one of this many successes.
 const MOVE_ONE_IN: u64 = 16;
 
-/// Reads of a log go to this many of its newest entries.
+/// Of four reads of a log, three go to this many of its newest entries, and one to any entry.
 const RECENT: usize = 3;
 
 /// The shortest pause after an error, in nanoseconds. An error may take no time.
@@ -88,11 +89,16 @@ impl Worker {
         let mut call = call(0, 0, choose(&self.workload, &self.last_seen, which, &mut KeyedDraws(fx)));
 
         if server.offer.is_log() {
-            let recent: Vec<u64> = knowledge(fx).positions.iter().rev().take(RECENT).copied().collect();
-            let drawn = fx.draw(POSITION, self.begun, recent.len().max(1) as u64);
-            call.key = usize::try_from(drawn).ok().and_then(|drawn| recent.get(drawn)).map_or(1, |it| *it);
+            call.key = self.position_to_read(fx);
         }
         Task { job: job_of(call, server), node: member(self.turn, fx), limit: self.workload.give_up }
+    }
+
+    fn position_to_read(&self, fx: Fx<'_, '_>) -> u64 {
+        let known = knowledge(fx).positions.len();
+        let among = if fx.draw(DEPTH, self.begun, 4) == 0 { known } else { known.min(RECENT) };
+        let drawn = usize::try_from(fx.draw(POSITION, self.begun, among.max(1) as u64)).unwrap_or(0);
+        knowledge(fx).positions.iter().nth_back(drawn).map_or(1, |position| *position)
     }
 
     pub(super) fn learn(&mut self, job: &Job, reply: &Reply, now: u64, fx: Fx<'_, '_>) {

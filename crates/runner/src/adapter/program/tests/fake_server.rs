@@ -49,11 +49,20 @@ pub(super) struct Fake {
     /// The node that exits two seconds after the beginning.
     pub(super) exiting: Option<u64>,
     pub(super) world: Arc<Mutex<World>>,
+    /// The task that watches the log, and the number of entries that it has passed.
+    pub(super) watch: Option<(u64, usize)>,
 }
 
 impl Fake {
     pub(super) fn new(fields: &'static str, deed: fn(&Asked) -> Deed) -> Self {
-        Self { fields, deed, at_signal: Some(DeathKind::Exit), exiting: None, world: Arc::default() }
+        Self {
+            fields,
+            deed,
+            at_signal: Some(DeathKind::Exit),
+            exiting: None,
+            world: Arc::default(),
+            watch: None,
+        }
     }
 
     pub(super) fn connect(&self, version: &'static str) -> Result<Implementation, ConnectError> {
@@ -91,12 +100,16 @@ impl Fake {
         Ok(outcome)
     }
 
-    fn answer(&self, task: &Value<'_>, now: u64, outputs: &mut Vec<Output>) -> Result<(), Death> {
+    fn answer(&mut self, task: &Value<'_>, now: u64, outputs: &mut Vec<Output>) -> Result<(), Death> {
         let [operation, key] = [2, 5].map(|field| task.at(&[field]).text());
         let asked = Asked { operation, node: task.at(&[3]).number(), key, at: now / 1_000_000_000 };
         let mut world = self.world.lock().unwrap();
 
         let (status, values) = match (self.deed)(&asked) {
+            Deed::Serve if asked.operation == "Watch" => {
+                self.watch = Some((task.at(&[1]).number(), world.log.len()));
+                return Ok(());
+            }
             Deed::Serve => (0, world.serve(&asked, task)),
             Deed::Return(value) => (0, vec![value.into()]),
             Deed::Refuse => (1, vec!["not the leader".into()]),
@@ -111,6 +124,19 @@ impl Fake {
         let values = Value::list(values.iter().map(String::as_str));
         emit([Value::Number(14), task.at(&[1]).clone(), Value::Number(status), values, position], outputs);
         Ok(())
+    }
+
+    /// Reports the new entries of the log. Returns when to look again.
+    fn report_entries(&mut self, now: u64, outputs: &mut Vec<Output>) -> Option<u64> {
+        let (task, passed) = self.watch.as_mut()?;
+        for value in &self.world.lock().unwrap().log[*passed..] {
+            *passed += 1;
+            emit(
+                [15.into(), (*task).into(), (*passed as u64).into(), "".into(), value.as_str().into()],
+                outputs,
+            );
+        }
+        Some(now + 50_000_000)
     }
 }
 
@@ -177,7 +203,7 @@ impl Instance for Fake {
 
         match self.exiting.map(|_| 2_000_000_000) {
             Some(time) if time <= input.now => Err(death(DeathKind::Exit)),
-            timer => Ok(timer),
+            timer => Ok(timer.or(self.report_entries(input.now, outputs))),
         }
     }
 

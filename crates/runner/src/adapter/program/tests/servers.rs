@@ -99,9 +99,46 @@ fn a_node_without_a_connection_has_not_refused_a_call() {
 }
 
 #[test]
-fn only_a_stale_read_may_miss_the_newest_entry() {
+fn a_watch_must_report_a_new_write_at_the_end() {
+    const WATCHED: &str = "Append Read Watch";
+    passes(&Fake::new(WATCHED, |_| Serve), WORK);
+
+    let silent = Fake::new(WATCHED, |it| when(it.operation == "Watch" && it.node == 1, Hang));
+    let found = failure(&silent, WORK);
+    assert_eq!((found.rule_id(), found.node), (Some(RuleId::WatchSilent), Some(ProcessId(1))));
+
+    let broken = failure(&Fake::new(WATCHED, |it| when(it.operation == "Watch", Fail)), WORK);
+    assert!(broken.what.ends_with("broken"), "{broken}");
+}
+
+#[test]
+fn a_watch_that_fails_moves_on_and_is_repeated_ever_more_slowly() {
+    let refuses = |it: &Asked| when(it.operation == "Watch" && (it.node != 2 || it.at < 20), Refuse);
+    let fake = Fake::new("Append Read Watch", refuses);
+    passes(&fake, WORK);
+
+    let attempts = fake.world.lock().unwrap().asked.iter().filter(|it| it.operation == "Watch").count();
+    assert!((20..50).contains(&attempts), "{attempts}");
+}
+
+#[test]
+fn an_append_that_was_refused_must_not_be_in_the_log() {
+    let steps = r#""steps": [{ "sleep": "1s" },
+        { "call": { "op": { "put": { "key": "x", "value": "a" } }, "to": 0, "expect": "not_leader" } },
+        { "call": { "op": { "get": "k2" } } }]"#;
+    let fake = Fake::new(LOG, |it| match (it.operation.as_str(), it.at) {
+        ("Append", 1..) => Refuse,
+        ("Read", 1..) => Return("a"),
+        _ => Serve,
+    });
+    assert_eq!(failure(&fake, steps).rule_id(), Some(RuleId::EntryInvented));
+}
+
+#[test]
+fn only_a_stale_read_may_miss_an_entry() {
     let lagging = |it: &Asked| when(it.operation == "Read" && it.at == 1, Return(""));
-    let steps = r#""steps": [{ "sleep": "1s" }, { "call": { "op": { "get": "k1" } } }]"#;
+    let steps = r#""steps": [{ "call": { "op": { "put": { "key": "x", "value": "newer" } } } },
+        { "sleep": "1s" }, { "call": { "op": { "get": "k1" } } }]"#;
     passes(&Fake::new("Append Read StaleReads", lagging), steps);
     assert_eq!(failure(&Fake::new(LOG, lagging), steps).rule_id(), Some(RuleId::EntryLost));
 }
