@@ -119,7 +119,8 @@ impl Executor<'_> {
     }
 
     pub(super) fn slow_disk(&mut self, step: &Step, slow: &SlowDisk) -> Result<(), Halt> {
-        for process in self.annotate_step(step, &slow.nodes, "")? {
+        let rest = slow.write.map(|latency| format!(": a write takes {latency}")).unwrap_or_default();
+        for process in self.annotate_step(step, &slow.nodes, &rest)? {
             let usual = self.driver.sim.disk_quality(process);
             let quality = DiskQuality {
                 write: slow.write.unwrap_or(usual.write),

@@ -353,7 +353,7 @@ fn before_nodes(step: &Step) -> String {
         Step::Compact(_) => "compact the log of".to_string(),
         Step::SendSnapshot(_) => "send a snapshot from".to_string(),
         Step::DropAfter(_) => "drop the messages of".to_string(),
-        Step::SlowDisk(_) => "slow down the disk of".to_string(),
+        Step::SlowDisk(_) => "set the speed of the disk of".to_string(),
         Step::Wipe(_) => "wipe the disk of".to_string(),
         Step::Rot(_) => "rot a byte on the disk of".to_string(),
         _ => format!("{verb} on"),

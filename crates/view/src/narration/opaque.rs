@@ -9,7 +9,7 @@ use crate::program::files::losses;
 use crate::program::note_in;
 use crate::records::Records;
 use crate::selection::{Class, Weight, is_stall};
-use seaworthy_checker::record::{ClientNote, ProgramNote, Record};
+use seaworthy_checker::record::{ClientNote, Directive, ProgramNote, Record, StepResult};
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_text::time;
 use sim_core::record::MarkKind;
@@ -109,6 +109,9 @@ pub(super) fn sentences(run: Records<'_>, last: u64, is_verbose: bool) -> (Words
             {
                 add(plain(), true, Weight::Medium)
             }
+            _ if !is_verbose && has_no_effect(record) => {
+                sentences.pop_if(|step| step.at == stamp.at && step.mark.is_some());
+            }
             _ if record.mark_kind().is_some() || Class::of(record) == Class::Lifecycle => {
                 brief.describe(&words, *stamp, record, None, &mut sentences);
                 let phrase = about_files(&lines[index..], &words, &mut ends);
@@ -121,6 +124,11 @@ pub(super) fn sentences(run: Records<'_>, last: u64, is_verbose: bool) -> (Words
         }
     }
     (words, sentences)
+}
+
+/// Returns whether a record says that the step before it had nothing to act on.
+fn has_no_effect(record: &Record) -> bool {
+    matches!(Directive::of(record), Some(Directive::StepEnded { result: StepResult::NoEffect, .. }))
 }
 
 /// Says what the crash or restart that begins `lines` means for the files of its node. `ends` remembers, by

@@ -112,12 +112,16 @@ impl<'a> LossyCrash<'a> {
         chosen
     }
 
-    /// Returns whether an operation did more than make a directory, to a file that was not removed again.
+    /// Returns whether an operation did more than make a directory, to a file that was not removed again and
+    /// is more than reserved space.
     fn is_lasting(&self, one: &UnsyncedOperation) -> bool {
         let FileOperation { action, path, .. } = &one.operation;
-        let mut all = self.unsynced.iter().map(|other| &other.operation);
-        *action != FileAction::MakeDirectory
-            && !all.any(|other| other.action == FileAction::Remove && other.path == *path)
+        let of_file = self.unsynced.iter().map(|other| &other.operation).filter(|other| other.path == *path);
+        let has = |is_meant: fn(&FileAction) -> bool| of_file.clone().any(|other| is_meant(&other.action));
+
+        let is_reserve = has(|it| matches!(it, FileAction::Allocate(_)))
+            && !has(|it| !matches!(it, FileAction::Create | FileAction::Allocate(_)));
+        *action != FileAction::MakeDirectory && !has(|it| *it == FileAction::Remove) && !is_reserve
     }
 
     /// Returns whether such an operation was torn, or lost without a sync.
@@ -137,16 +141,17 @@ impl<'a> LossyCrash<'a> {
         format!("{} and crashes: {}", with_line(self.node, &worst.operation), fate(worst))
     }
 
-    /// Returns a heading, and what the node did with the affected files from the first damaged operation to
-    /// the crash. `restart` names a record.
+    /// Returns a heading, and what the node did with the files that matter from the first damaged operation
+    /// to the crash. `restart` names a record.
     pub(crate) fn table(&self, lines: &[(Stamp, Record)], restart: impl Fn(u64) -> String) -> Vec<String> {
+        let lasting = Vec::from_iter(self.unsynced.iter().filter(|one| self.is_lasting(one)));
         let is_affected = |path: &String| {
-            let mut operations = self.unsynced.iter().map(|one| &one.operation);
+            let mut operations = lasting.iter().map(|one| &one.operation);
             operations
                 .any(|it| it.path == *path || matches!(&it.action, FileAction::Rename(to) if to == path))
         };
 
-        let first = self.unsynced[0].operation.number;
+        let first = lasting[0].operation.number;
         let row = |(stamp, record): &(Stamp, Record)| {
             let (node, ProgramNote::File(operation)) = note_in(record)? else { return None };
             let is_before =
