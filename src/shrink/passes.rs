@@ -271,7 +271,8 @@ impl Search<'_> {
             (self.reducer.nearest, self.reducer.from) = *order;
             let mut plan = first.clone();
             if self.reducer.abilities.is_opaque {
-                opaque::shrink(self.reducer, &mut plan);
+                let blamed = self.run.outcome.violation().and_then(|violation| violation.node);
+                opaque::shrink(self.reducer, &mut plan, blamed);
             } else if self.reducer.abilities.owns_timers {
                 phases::shrink(self.reducer, &mut plan, self.run.stalls());
             } else {

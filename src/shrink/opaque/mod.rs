@@ -6,6 +6,7 @@
 //! steps a little later. The seed stays, and with it the first leader.
 
 mod stalls;
+mod windows;
 
 use super::plan::{Plan, TimedStep};
 use super::reducer::Reducer;
@@ -13,7 +14,7 @@ use super::{header, nodes};
 use crate::execute::build::node_of;
 use crate::scenario::{Sleep, Step};
 use core::cmp::Reverse;
-use sim_core::Span;
+use sim_core::{ProcessId, Span};
 use std::collections::BTreeMap;
 
 /// The number of rounds in a row that remove nothing, after which the search ends.
@@ -22,14 +23,14 @@ const IDLE_ROUNDS: u32 = 3;
 /// The most parts into which a round divides the steps.
 const PARTS_MAX: usize = 8;
 
-/// Simplifies a plan with the budget that is allowed now.
-pub(super) fn shrink(reducer: &mut Reducer, plan: &mut Plan) {
+/// Simplifies a plan with the budget that is allowed now. `blamed` is the node of the violation.
+pub(super) fn shrink(reducer: &mut Reducer, plan: &mut Plan, blamed: Option<ProcessId>) {
     let all = reducer.budget.left();
     let end = reducer.budget.events + all;
     let mut search = Search { reducer, plan, delay: Span::ZERO };
 
     search.reducer.budget.allow(all / 5 * 4);
-    search.remove_in_rounds();
+    search.remove_in_rounds(blamed);
 
     search.reducer.budget.allow(end.saturating_sub(search.reducer.budget.events));
     search.delay = Span::ZERO;
@@ -60,7 +61,7 @@ impl Search<'_> {
         self.reducer.fails(&candidate).map(|done| *self.plan = done).is_some()
     }
 
-    fn remove_in_rounds(&mut self) {
+    fn remove_in_rounds(&mut self, blamed: Option<ProcessId>) {
         self.cut_end();
 
         let mut idle = 0;
@@ -68,6 +69,9 @@ impl Search<'_> {
             let before = self.plan.actions();
             self.delay = Span::from_millis(round);
             self.remove_kinds();
+            if round == 0 {
+                windows::find(self.reducer, self.plan, blamed);
+            }
             if stalls::write_out(self.reducer, self.plan) {
                 self.remove_kinds();
             }
