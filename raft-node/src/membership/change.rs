@@ -17,13 +17,6 @@ pub enum Change {
 }
 
 impl Change {
-    /// Returns the node whose part changes.
-    #[must_use]
-    pub const fn node(self) -> NodeId {
-        let (Self::AddVoter(node) | Self::AddLearner(node) | Self::Remove(node)) = self;
-        node
-    }
-
     /// Returns whether the node has its new role in a configuration with these voters and learners.
     pub fn is_made(self, is_voter: impl Fn(NodeId) -> bool, is_learner: impl Fn(NodeId) -> bool) -> bool {
         match self {
@@ -151,7 +144,7 @@ struct MemberSets {
 
 impl MemberSets {
     fn change(&mut self, change: Change) {
-        let id = change.node();
+        let (Change::AddVoter(id) | Change::AddLearner(id) | Change::Remove(id)) = change;
         for set in [&mut self.voters, &mut self.learners, &mut self.learners_next] {
             set.retain(|member| *member != id);
         }

@@ -391,12 +391,6 @@ fn a_refusal_without_a_command_decides_no_step_while_several_requests_are_open()
     );
 }
 
-#[test]
-fn a_change_that_names_a_node_twice_is_accepted_by_its_last_part() {
-    let step = r#"{ "change": { "changes": ["-2", "+2"], "expect": "accepted" } }"#;
-    assert_eq!(verdict_with_late_answers::<Dropping>("named-twice", step), [""; 0]);
-}
-
 /// Node 0 sends one message to node 1 at its start, and another one whenever it learns that their connection
 /// broke.
 struct ResendingNode(Start);

@@ -3,7 +3,7 @@
 use crate::{
     Action, Change, Entry, EntryKind, Envelope, Event, LogIndex, LogWrite, Payload, Report, Term, Write,
 };
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 /// The most unanswered requests to remember, except that those of steps are always kept. A node may drop any
 /// number without a word.
@@ -35,10 +35,7 @@ impl Request {
                 let is_voter = |node| members.voters().contains(&node);
                 let is_learner =
                     |node| members.learners().contains(&node) || members.learners_next().contains(&node);
-
-                // The last change of a node wins.
-                let last: BTreeMap<_, _> = changes.iter().map(|change| (change.node(), change)).collect();
-                last.values().all(|change| change.is_made(is_voter, is_learner))
+                changes.iter().all(|change| change.is_made(is_voter, is_learner))
             }
             _ => false,
         }
