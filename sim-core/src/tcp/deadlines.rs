@@ -162,12 +162,22 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         let tcp = &self.world.tcp;
         let sockets = tcp.machines.iter().flat_map(|machine| &machine.sockets);
         let delays = sockets.map(|(id, socket)| {
-            let is_half_open = !socket.has_received_close && tcp.socket(id.other_end()).is_none();
-            let probe = socket.next_probe().filter(|_| is_half_open);
+            let probe = socket.next_probe().filter(|_| self.is_half_open(*id, socket));
             let wait = probe.map(|due| due.max(self.world.now).since(self.world.now));
             wait.filter(|wait| *wait <= RECOVERY_MAX).unwrap_or_default().plus(RETRANSMISSION)
         });
         delays.max().unwrap_or_default()
+    }
+
+    /// Returns whether a process has a connection whose other end is gone, without having learnt of that.
+    #[must_use]
+    pub fn has_half_open_connection(&self, process: ProcessId) -> bool {
+        let mut sockets = self.world.tcp.machines.get(process.index()).into_iter().flat_map(|it| &it.sockets);
+        sockets.any(|(id, socket)| self.is_half_open(*id, socket))
+    }
+
+    fn is_half_open(&self, id: SocketId, socket: &Socket<P::Message>) -> bool {
+        !socket.has_received_close && self.world.tcp.socket(id.other_end()).is_none()
     }
 
     /// Returns whether a process listens for connections.

@@ -238,9 +238,11 @@ fn the_time_for_recovery_covers_the_probe_of_a_half_open_connection() {
     sim.request(CLIENT, Call::KeepAlive);
     assert!(events(&mut sim, CLIENT).is_empty());
     assert_eq!(sim.socket_recovery(), ms(200));
+    assert!(!sim.has_half_open_connection(CLIENT));
 
     inject(&mut sim, Fault::Crash { process: SERVER });
     assert_eq!(sim.socket_recovery(), ms(5_102));
+    assert!(sim.has_half_open_connection(CLIENT));
 }
 
 #[test]

@@ -104,8 +104,8 @@ impl<'r, 's> Service<'r, 's> {
         Ok(())
     }
 
-    /// Writes until the watch of each client has reported one of these writes, unless its node need not serve.
-    /// Returns a client whose watch has not done so in time.
+    /// Writes until the watch of each client has reported one of these writes. Returns a client whose watch
+    /// has not done so in time, although its node must serve.
     pub(crate) fn find_silent_watch(&mut self) -> Result<Option<ProcessId>, Outage> {
         let mut silent = Vec::from_iter(self.driver.knowledge().watchers.keys().copied());
         let mut values = Vec::new();
@@ -118,6 +118,8 @@ impl<'r, 's> Service<'r, 's> {
             self.driver.advance(pause)?;
             pause = longer(pause);
 
+            // No server can reach a client that waits on a dead connection. With gRPC, that lasts two hours.
+            silent.retain(|client| !self.driver.sim.has_half_open_connection(*client));
             let watchers = &self.driver.knowledge().watchers;
             silent.retain(|client| {
                 self.nodes.contains(&watchers[client].node) && !values.contains(&watchers[client].last_value)
