@@ -1,6 +1,7 @@
 //! The faults of a server's run, each with the step that ends it.
 
 use super::Drawing;
+use crate::random_node;
 use crate::swarm::faults::crash_at;
 use seaworthy_node::ClientOperation;
 use seaworthy_scenario::{
@@ -64,10 +65,36 @@ impl Drawing<'_> {
         self.timeline.at(Span::ZERO, Step::StallRandomly(step));
     }
 
-    pub(super) fn add_faults(&mut self) {
+    /// Cuts one node off while the others take many writes, in a fifth of the runs with peers. The node then
+    /// has to catch up, perhaps from a snapshot. Returns when that absence ends.
+    pub(super) fn absence(&mut self, stream: &mut RandomStream) -> Span {
+        if self.scenario.nodes < 3 || stream.below(5) > 0 {
+            return Span::ZERO;
+        }
+
+        let node = Target::node(random_node(stream, self.scenario.nodes));
+        let groups = vec![node.clone(), Target::AllBut(Box::new(node))];
+        let begin = self.percent(stream.between(10, 50));
+        let end = begin.plus(self.percent(stream.between(400, 550)));
+        self.timeline.at(begin, Step::Partition(Partition { groups, in_flight: InFlight::Drop }));
+        self.timeline.at(end, Step::Heal);
+
+        // Clients must not wait long for that node.
+        let think = self.percent(10);
+        let give_up = self.percent(50);
+        if let Some(workload) = &mut self.scenario.workload {
+            workload.think.1 = think;
+            workload.timeout = give_up;
+            workload.give_up = give_up;
+        }
+        end
+    }
+
+    /// Adds the faults of the run, but none before `first`.
+    pub(super) fn add_faults(&mut self, first: Span) {
         let gap_max = *self.stream.pick(&[150, 300, 400]);
 
-        for at in self.moments(gap_max) {
+        for at in self.moments(gap_max).into_iter().filter(|at| *at >= first) {
             match *self.stream.pick(&self.faults) {
                 kind @ (Fault::Kill | Fault::PowerLoss) => self.crash(at, kind),
                 Fault::Shutdown => {

@@ -57,7 +57,8 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &S
     drawing.stalls();
     drawing.administration();
     drawing.replacement();
-    drawing.add_faults();
+    let back = drawing.absence(&mut stream_for(seed, "absence"));
+    drawing.add_faults(back);
 
     let mut scenario = Scenario { steps: drawing.timeline.steps(horizon), ..drawing.scenario };
     seaworthy_runner::adapt(&mut scenario, node);

@@ -2,7 +2,8 @@
 
 use crate::{Strategy, draw_for, within_model};
 use seaworthy_node::{ClientOperation, Declaration, Program, ServerOffer, Setting};
-use seaworthy_scenario::Scenario;
+use seaworthy_scenario::{Scenario, Sleep, Step};
+use sim_core::Span;
 
 fn drawn(operations: &[ClientOperation], administration: &[&str]) -> Vec<Scenario> {
     let mut program = Program::default();
@@ -56,4 +57,20 @@ fn nothing_is_drawn_that_the_client_does_not_offer() {
     for word in ["leader", "administer", "restart_with"] {
         assert_eq!(count(&scenarios, word), 0, "{word}");
     }
+}
+
+#[test]
+fn some_runs_begin_with_the_long_absence_of_one_node() {
+    let is_absence = |scenario: &&Scenario| {
+        let steps = &scenario.steps;
+        let from_partition = steps.iter().skip_while(|step| !matches!(step, Step::Partition(_)));
+        let until_healed = from_partition.take_while(|step| **step != Step::Heal);
+        let slept = until_healed.fold(Span::ZERO, |sum, step| match step {
+            Step::Sleep(Sleep::For(span)) => sum.plus(*span),
+            _ => sum,
+        });
+        slept >= scenario.raft.election_timeout.0.times(4)
+    };
+    let count = with_everything().iter().filter(is_absence).count();
+    assert!((35..70).contains(&count), "{count}");
 }
