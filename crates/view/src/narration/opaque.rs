@@ -99,7 +99,9 @@ pub(super) fn sentences(run: Records<'_>, last: u64, is_verbose: bool) -> (Words
             (_, Some(ProgramNote::Client(ClientNote::Asks(_) | ClientNote::Error(_)))) => {}
             (_, Some(ProgramNote::Client(_))) => add(plain(), false, Weight::Medium),
             (_, Some(ProgramNote::FileFailed(_))) => add(plain(), true, Weight::Medium),
-            (_, Some(ProgramNote::Printed(_))) if is_verbose => add(plain(), true, Weight::Medium),
+            (_, Some(ProgramNote::Printed(_) | ProgramNote::File(_))) if is_verbose => {
+                add(plain(), true, Weight::Medium)
+            }
             (_, Some(ProgramNote::Stalled(_) | ProgramNote::Continued(_))) => {
                 sentences.push(Sentence::new(*stamp, record, plain(), None, is_verbose && is_stall(record)));
             }

@@ -85,26 +85,66 @@ pub(crate) fn failures(violation: &Violation, lines: &[(Stamp, Record)]) -> Vec<
     all.drain(all.len().saturating_sub(CRASHES_MAX)..).map(|(.., text)| text).collect()
 }
 
+/// Returns whether one of `all` did more than make a directory, to a file that was not removed again and is
+/// more than reserved space.
+fn is_lasting(one: &UnsyncedOperation, all: &[UnsyncedOperation]) -> bool {
+    let FileOperation { action, path, .. } = &one.operation;
+    let of_file = all.iter().map(|other| &other.operation).filter(|other| other.path == *path);
+    let has = |is_meant: fn(&FileAction) -> bool| of_file.clone().any(|other| is_meant(&other.action));
+
+    let is_reserve = has(|it| matches!(it, FileAction::Allocate(_)))
+        && !has(|it| !matches!(it, FileAction::Create | FileAction::Allocate(_)));
+    *action != FileAction::MakeDirectory && !has(|it| *it == FileAction::Remove) && !is_reserve
+}
+
+/// Returns whether an operation was torn, or lost without a sync.
+fn may_matter(one: &UnsyncedOperation) -> bool {
+    is_torn(one) || (one.survival == Survival::Lost && one.why >= Unsynced::NoSync)
+}
+
 /// A crash that has lost or torn file operations.
 pub(crate) struct LossyCrash<'a> {
     node: ProcessId,
     /// The record of the restart, which shows the loss.
     restart: Stamp,
     unsynced: &'a [UnsyncedOperation],
+    /// Those that may explain the violation: the operations on files that it names, or else all lasting ones.
+    relevant: Vec<&'a UnsyncedOperation>,
+    /// Whether the violation names one of its files, as the error of a node that cannot start does.
+    is_named: bool,
 }
 
 impl<'a> LossyCrash<'a> {
+    fn new(
+        node: ProcessId,
+        restart: Stamp,
+        unsynced: &'a [UnsyncedOperation],
+        violation: &Violation,
+    ) -> Self {
+        let words =
+            Vec::from_iter(violation.what.split(|it: char| !it.is_alphanumeric() && !"._-".contains(it)));
+        let is_in_violation = |one: &&UnsyncedOperation| {
+            // A plain word, such as "log", is in many sentences.
+            let name = one.operation.path.rsplit('/').next().unwrap_or_default();
+            name.contains(['.', '_', '-']) && words.contains(&name)
+        };
+
+        let mut relevant = Vec::from_iter(unsynced.iter().filter(|one| is_lasting(one, unsynced)));
+        let is_named = relevant.iter().any(is_in_violation);
+        relevant.retain(|one| !is_named || is_in_violation(one));
+        Self { node, restart, unsynced, relevant, is_named }
+    }
+
     /// Returns those that may explain a violation, in order. Every correct program loses writes that it has
     /// not come to sync, so these are the suspect crashes, or else the last one of the violation's node.
     pub(crate) fn before(violation: &Violation, lines: &'a [(Stamp, Record)]) -> Vec<Self> {
         let of = |(restart, record): &'a (Stamp, Record)| match note_in(record)? {
-            (node, ProgramNote::Unsynced(unsynced)) if !unsynced.is_empty() => {
-                Some(Self { node, restart: *restart, unsynced })
-            }
+            (node, ProgramNote::Unsynced(unsynced)) => Some(Self::new(node, *restart, unsynced, violation)),
             _ => None,
         };
         let mut all: Vec<Self> = lines.iter().filter_map(of).collect();
-        all.retain(|crash| crash.unsynced.iter().any(|one| crash.is_lasting(one)));
+        let is_any_named = all.iter().any(|crash| crash.is_named);
+        all.retain(|crash| !crash.relevant.is_empty() && crash.is_named == is_any_named);
         all.sort_by_key(|one| (one.is_suspect(), violation.node == Some(one.node), one.restart.number));
         let count = all.iter().filter(|one| one.is_suspect()).count().clamp(1, CRASHES_MAX);
         let mut chosen = all.split_off(all.len().saturating_sub(count));
@@ -112,46 +152,27 @@ impl<'a> LossyCrash<'a> {
         chosen
     }
 
-    /// Returns whether an operation did more than make a directory, to a file that was not removed again and
-    /// is more than reserved space.
-    fn is_lasting(&self, one: &UnsyncedOperation) -> bool {
-        let FileOperation { action, path, .. } = &one.operation;
-        let of_file = self.unsynced.iter().map(|other| &other.operation).filter(|other| other.path == *path);
-        let has = |is_meant: fn(&FileAction) -> bool| of_file.clone().any(|other| is_meant(&other.action));
-
-        let is_reserve = has(|it| matches!(it, FileAction::Allocate(_)))
-            && !has(|it| !matches!(it, FileAction::Create | FileAction::Allocate(_)));
-        *action != FileAction::MakeDirectory && !has(|it| *it == FileAction::Remove) && !is_reserve
-    }
-
-    /// Returns whether such an operation was torn, or lost without a sync.
-    fn may_matter(&self, one: &UnsyncedOperation) -> bool {
-        self.is_lasting(one)
-            && (is_torn(one) || (one.survival == Survival::Lost && one.why >= Unsynced::NoSync))
-    }
-
     /// Returns whether it may have done harm.
     pub(crate) fn is_suspect(&self) -> bool {
-        self.unsynced.iter().any(|one| self.may_matter(one))
+        self.is_named || self.relevant.iter().any(|one| may_matter(one))
     }
 
     /// Returns one line about the crash.
     pub(crate) fn sentence(&self) -> String {
-        let worst = self.unsynced.iter().rfind(|one| self.may_matter(one)).unwrap_or(&self.unsynced[0]);
-        format!("{} and crashes: {}", with_line(self.node, &worst.operation), fate(worst))
+        let worst = self.relevant.iter().rfind(|one| may_matter(one)).unwrap_or(&self.relevant[0]);
+        format!("{}, and later crashes: {}", with_line(self.node, &worst.operation), fate(worst))
     }
 
     /// Returns a heading, and what the node did with the files that matter from the first damaged operation
     /// to the crash. `restart` names a record.
     pub(crate) fn table(&self, lines: &[(Stamp, Record)], restart: impl Fn(u64) -> String) -> Vec<String> {
-        let lasting = Vec::from_iter(self.unsynced.iter().filter(|one| self.is_lasting(one)));
         let is_affected = |path: &String| {
-            let mut operations = lasting.iter().map(|one| &one.operation);
+            let mut operations = self.relevant.iter().map(|one| &one.operation);
             operations
                 .any(|it| it.path == *path || matches!(&it.action, FileAction::Rename(to) if to == path))
         };
 
-        let first = lasting[0].operation.number;
+        let first = self.relevant[0].operation.number;
         let row = |(stamp, record): &(Stamp, Record)| {
             let (node, ProgramNote::File(operation)) = note_in(record)? else { return None };
             let is_before =

@@ -5,10 +5,12 @@ use super::{draw, options};
 use crate::{About, ExplainOptions, Records, TableOptions};
 use seaworthy_checker::oracles::Judge;
 use seaworthy_checker::record::{
-    Answer, Bytes, ClientNote, Directive, Frame, NodeRules, ProgramNote, Recognition, Record, Request, Site,
-    Stall, StallKind,
+    Answer, Bytes, ClientNote, Directive, FileAction, FileOperation, Frame, NodeRules, ProgramNote,
+    Recognition, Record, Request, Site, Stall, StallKind, StepResult, Unsynced, UnsyncedOperation,
 };
 use seaworthy_checker::violation::Violation;
+use sim_core::disk::tree::Survival;
+use sim_core::record::MarkKind;
 use sim_core::{Observer as _, Span};
 
 fn exchange(trace: &mut Trace, node: u16, request: Request, answer: Answer) {
@@ -91,4 +93,45 @@ fn no_view_claims_a_role_or_a_term() {
     let mut page = Vec::new();
     run.page(&About { violations: vec![violation], ..About::default() }, &mut page).unwrap();
     assert!(String::from_utf8(page).unwrap().contains(r#""is_opaque":true"#));
+}
+
+#[test]
+fn an_explanation_leaves_out_a_step_without_effect() {
+    let (mut trace, mut violation) = lost_log();
+    for (text, result) in [("crash node 1", Some(StepResult::NoEffect)), ("isolate node 2", None)] {
+        trace.push(Record::Captioned { kind: MarkKind::Action, text: text.into() });
+        if let Some(result) = result {
+            let ended = Directive::StepEnded { step: "steps[0]".into(), result };
+            trace.push(Record::Declared { note: ended.into() });
+        }
+    }
+    violation.record = trace.lines.len() as u64;
+
+    let text = Records::whole(3, &trace.lines).narrative(Some(&violation));
+    assert!(text.contains("isolate node 2") && !text.contains("crash node 1"), "{text}");
+}
+
+#[test]
+fn the_lost_file_of_a_failure_is_the_one_that_it_names_and_no_scratch_file() {
+    let write = || FileAction::Write { offset: 0, bytes: 9 };
+    let operations = [
+        (write(), "/MANIFEST-1"),
+        (write(), "/debug.txt"),
+        (FileAction::Create, "/0.tmp"),
+        (FileAction::Allocate(64), "/0.tmp"),
+    ];
+    let lost = (1..).zip(operations).map(|(number, (action, path))| UnsyncedOperation {
+        operation: FileOperation { number, action, path: path.into(), at: None },
+        survival: Survival::Lost,
+        why: Unsynced::NoSync,
+    });
+
+    let (mut trace, mut violation) = lost_log();
+    trace.note(2, ProgramNote::Unsynced(lost.collect()).into());
+    violation.record = trace.lines.len() as u64;
+    for (what, path) in [("corrupted [file=MANIFEST-1]", "/MANIFEST-1"), ("a write is lost", "/debug.txt")] {
+        violation.what = what.into();
+        let gist = Records::whole(3, &trace.lines).gist(&violation, 0);
+        assert!(gist[0].starts_with(&format!("node 2 writes 9 bytes to {path} ")), "{gist:?}");
+    }
 }
