@@ -247,7 +247,8 @@ mistakes! {
         "Let `Leader` return whether the node of its connection leads, not whether it knows a leader.";
     FailingOperation "failing_operation"
         "Fix that operation in the client file, or remove it. A key or a position without a value is no \
-         error: return an empty string. `State` must not return one.";
+         error: return an empty string. `State` must not return one. `Watch` must keep running, and call \
+         `report` for the changes of all keys.";
     WrongAnswer "wrong_answer"
         "Return values as they were written, and never send a write twice. Set `StaleReads` if a read may \
          be old. If the log shows that a node has failed to join, set `start_interval`. Otherwise you \

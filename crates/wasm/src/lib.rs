@@ -50,7 +50,7 @@ pub fn load(directory: &Path, part: Option<Lab>, progress: Progress<'_>) -> Resu
     let mut is_told = false;
     let mut busy = || {
         if !core::mem::replace(&mut is_told, true) {
-            progress("compiling the Go package for WebAssembly; the next start uses the result");
+            progress("compiling the Go package for WebAssembly; later commands reuse the result");
         }
     };
     let guest = cache.in_turn(&name, || {

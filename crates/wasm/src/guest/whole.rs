@@ -62,9 +62,10 @@ fn check_main(package: &Package, server: &str, directory: &Path) -> Result<(), S
             let advice = if server.starts_with('.') {
                 "expected the directory of a main package, relative to that of the client".to_string()
             } else {
-                format!("run `go get -tool {server}` in your module, or begin a directory with ./")
+                format!("run `go get -tool {server}` in your module; if it is a directory, write ./{server}")
             };
             let why = error.err.split([';', '\n']).next().unwrap_or_default();
+            let why = why.trim_end_matches(": import lookup disabled by -mod=readonly");
             Err(format!("cannot find the server {server}: {why}\n{advice}"))
         }
 
@@ -151,7 +152,7 @@ pub(crate) fn with_progress<T: Send>(
     std::thread::scope(|scope| {
         let worker = scope.spawn(move || work(&mut || sender.send(()).unwrap_or_default()));
         if steps.recv().is_ok() {
-            progress(&format!("{what}; the next start uses the result"));
+            progress(&format!("{what}; later commands reuse the result"));
         }
 
         let start = std::time::Instant::now();
@@ -188,6 +189,6 @@ mod tests {
         let mut lines = Vec::new();
         assert_eq!(with_progress("reading", &mut |line| lines.push(line.to_string()), |_| 7), 7);
         with_progress("compiling", &mut |line| lines.push(line.to_string()), |busy| busy());
-        assert_eq!(lines, ["compiling; the next start uses the result"]);
+        assert_eq!(lines, ["compiling; later commands reuse the result"]);
     }
 }

@@ -272,5 +272,6 @@ fn exits_differ_by_their_last_lines_but_not_by_times_and_ids() {
     assert_eq!(wal, exit(r#"{"ts":2,"msg":"cannot open WAL","error":"torn at 9","id":"b"}"#, true));
     assert_ne!(wal, exit(r#"{"ts":1,"msg":"cannot open WAL","error":"no file","id":"a"}"#, true));
     assert_eq!(exit("Usage of store:", true), exit("  -id string", true));
+    assert_eq!(exit("", true), exit("  -id string", true));
     assert_eq!(exit("elected", false), exit("deposed", false));
 }

@@ -129,7 +129,7 @@ fn a_server_starts_and_ends_as_on_linux() {
 fn a_server_must_be_one_main_package() {
     for (server, expected) in [
         ("./missing", "expected the directory of a main package"),
-        ("cmd/server", "or begin a directory with ./"),
+        ("cmd/server", "write ./cmd/server"),
         ("errors", "is the package `errors`, expected `main`"),
         ("./...", "has a pattern or a version"),
     ] {
