@@ -203,7 +203,7 @@ impl Instance for Fake {
 
         match self.exiting.map(|_| 2_000_000_000) {
             Some(time) if time <= input.now => Err(death(DeathKind::Exit)),
-            timer => Ok(timer.or(self.report_entries(input.now, outputs))),
+            timer => Ok(timer.or_else(|| self.report_entries(input.now, outputs))),
         }
     }
 
