@@ -1,10 +1,11 @@
 //! Follows the replies of nodes to the requests of steps that expect a certain answer.
 
+use crate::adapter::Request;
 use crate::idle::IdleReason;
 use crate::step_path::without_rounds;
 use crate::steps::reason;
 use crate::{Driver, Halt};
-use seaworthy_checker::record::{Note, Refusal};
+use seaworthy_checker::record::{Hash64, Note, Refusal};
 use seaworthy_checker::violation::{Facts, Response};
 use seaworthy_scenario::Answer;
 use sim_core::{ProcessId, Reply};
@@ -74,6 +75,8 @@ pub(crate) struct Received {
     pub(crate) reply: Option<NodeReply>,
     /// Whether an answer has fitted both this request and another one.
     pub(crate) is_ambiguous: bool,
+    /// The command, if the request is a proposal.
+    command: Option<Hash64>,
 }
 
 impl Received {
@@ -101,9 +104,20 @@ pub(crate) struct Replies {
 
 impl Replies {
     /// Waits for the reply to this request.
-    pub(crate) fn await_request(&mut self, number: u64) {
+    pub(crate) fn await_request(&mut self, number: u64, request: &Request) {
+        let command = match request {
+            Request::Propose { command, .. } => Some(Hash64::of_command(command.as_slice())),
+            _ => None,
+        };
         self.awaited = Some(number);
-        self.latest = Received::default();
+        self.latest = Received { command, ..Received::default() };
+
+        // Another node may forward this request to one that has dropped an equal one.
+        if let Request::Propose { .. } | Request::Change(_) = request {
+            for (_, earlier) in self.assumed.values_mut() {
+                earlier.is_ambiguous |= earlier.command == command;
+            }
+        }
     }
 
     /// Compares a later answer to the latest request with what its step has assumed.

@@ -381,6 +381,22 @@ fn an_acceptance_after_silence_fails_the_step_that_expected_a_refusal() {
 }
 
 #[test]
+fn the_entry_of_a_later_equal_proposal_does_not_fail_an_earlier_step() {
+    let steps = r#"{ "propose": { "to": 1, "command": "a", "expect": "refused" } },
+        { "propose": { "to": 0, "command": "a" } }, { "sleep": "100ms" }, { "transfer": { "to": 1 } }"#;
+    let verdict = verdict_with_late_answers::<Queuing>("equal-commands", steps);
+    assert!(verdict.len() == 1 && verdict[0].starts_with("steps[2] `propose` is not checked"), "{verdict:?}");
+}
+
+#[test]
+fn a_transfer_that_has_succeeded_leaves_later_refusals_to_their_own_steps() {
+    let steps = r#"{ "transfer": { "to": 1 } }, { "sleep": "300ms" },
+        { "propose": { "to": 0, "command": "a", "expect": "accepted" } }"#;
+    let verdict = verdict_with_late_answers::<Slow>("transferred", steps);
+    assert!(verdict.len() == 1 && !verdict[0].contains("is not checked"), "{verdict:?}");
+}
+
+#[test]
 fn a_refusal_without_a_command_decides_no_step_while_several_requests_are_open() {
     let steps = r#"{ "propose": { "to": 1, "command": "dropped" } },
         { "change": { "to": 1, "changes": "-2", "expect": "change_pending" } }"#;

@@ -32,7 +32,7 @@ impl Driver<'_> {
     /// Tracks a request that a step is about to send to a node.
     pub(crate) fn track_request(&mut self, node: ProcessId, request: &Request) {
         let number = self.sim.next_request();
-        self.sim.observer_mut().requests.replies.await_request(number);
+        self.sim.observer_mut().requests.replies.await_request(number, request);
         if self.idle().is_on() {
             let is_late = self.answers_late(node);
             self.idle().answers.add(number, node, request, is_late);

@@ -147,6 +147,9 @@ impl<'s> Executor<'s> {
         loop {
             self.await_unblocked(node, expected)?;
             let mut response = self.ask(node, request());
+            if expected != Answer::Any && self.driver.received().is_ambiguous {
+                response = Response::Ambiguous;
+            }
             if response == Response::Silent && expected != Answer::Any && self.driver.answers_late(node) {
                 response = self.await_answer(node, expected)?;
             }

@@ -60,6 +60,8 @@ pub(super) struct Answers {
     of_node: Option<Request>,
     /// Whether that request is the last of `open`.
     is_current_open: bool,
+    /// Whether the node led at its last action.
+    leads: bool,
     /// The number of each request in the inbox.
     queued: VecDeque<Option<u64>>,
     /// Oldest first. Only late answers leave one open after its event.
@@ -121,6 +123,10 @@ impl Answers {
         leads: bool,
         outbox: &mut VecDeque<Action<Envelope>>,
     ) {
+        if core::mem::replace(&mut self.leads, leads) && !leads {
+            self.forget_transfers();
+        }
+
         let mut accepted = Vec::new();
         match &action {
             Action::Accept(..) if self.has_inferred && self.of_node.is_some() => return,
@@ -153,6 +159,13 @@ impl Answers {
             (action, _) => action,
         });
         outbox.extend(accepted);
+    }
+
+    /// Closes the earlier requests that only a refusal would answer, because their leader has stepped down.
+    fn forget_transfers(&mut self) {
+        let current = if self.is_current_open { self.open.pop_back() } else { None };
+        self.open.retain(|open| open.request != Request::Other);
+        self.open.extend(current);
     }
 
     /// Accepts the request that a leader has put into this entry, if there is one.
