@@ -73,8 +73,8 @@ pub use fault::{Fault, InFlight};
 pub use id::{FileId, MessageId, ProcessId, TimerId, WriteId, with_names};
 pub use inject::FaultError;
 pub use latency::{Latency, LinkQuality};
-#[doc(inline)]
 pub use observer::Reply;
+#[doc(inline)]
 pub use plan::{FaultMix, FaultPlan, PlannedFault};
 pub use process::{Label, Process};
 pub use ratio::Ratio;

@@ -173,7 +173,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     #[must_use]
     pub fn has_half_open_connection(&self, process: ProcessId) -> bool {
         let mut sockets = self.world.tcp.machines.get(process.index()).into_iter().flat_map(|it| &it.sockets);
-        sockets.any(|(id, socket)| self.is_half_open(*id, socket))
+        sockets.any(|(id, socket)| socket.phase != Phase::Connecting && self.is_half_open(*id, socket))
     }
 
     fn is_half_open(&self, id: SocketId, socket: &Socket<P::Message>) -> bool {

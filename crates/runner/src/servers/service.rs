@@ -2,7 +2,7 @@
 //!
 //! It only makes calls. The oracles find what is lost or different in their records.
 
-use crate::adapter::program::{ConnectedServer, Job, Reply, Served, Standing, Task};
+use crate::adapter::program::{ConnectedServer, Job, Knowledge, Reply, Served, Standing, Task};
 use crate::{Driver, Halt};
 use seaworthy_checker::record::{Action, Bytes, Call, Directive, ReadKind};
 use seaworthy_node::ClientOperation;
@@ -109,20 +109,22 @@ impl<'r, 's> Service<'r, 's> {
     pub(crate) fn find_silent_watch(&mut self) -> Result<Option<ProcessId>, Outage> {
         let mut silent = Vec::from_iter(self.driver.knowledge().watchers.keys().copied());
         let mut values = Vec::new();
-        let deadline = self.driver.sim.now().after(self.patience);
         let mut pause = PAUSES.0;
+        // The time of the writes does not count, and a client may have to end its back-off first.
+        let mut left = self.patience.plus(PAUSES.1).nanos();
 
         // A watch may begin after any of the writes.
-        while !silent.is_empty() && self.driver.sim.now() < deadline {
+        while !silent.is_empty() && left > 0 {
             values.push(Some(self.write()?.value));
             self.driver.advance(pause)?;
+            left = left.saturating_sub(pause.nanos());
             pause = longer(pause);
 
             // No server can reach a client that waits on a dead connection. With gRPC, that lasts two hours.
             silent.retain(|client| !self.driver.sim.has_half_open_connection(*client));
             let watchers = &self.driver.knowledge().watchers;
             silent.retain(|client| {
-                self.nodes.contains(&watchers[client].node) && !values.contains(&watchers[client].last_value)
+                self.nodes.contains(&watchers[client].node) && !values.contains(&watchers[client].last_probe)
             });
         }
         Ok(silent.first().copied())
@@ -231,7 +233,8 @@ impl<'r, 's> Service<'r, 's> {
 
         self.retry_on_any(|service, node| {
             service.driver.knowledge().probes += 1;
-            let value = Bytes(format!("probe.{};", service.driver.knowledge().probes).as_bytes().into());
+            let text = format!("{}{};", Knowledge::PROBE_PREFIX, service.driver.knowledge().probes);
+            let value = Bytes(text.as_bytes().into());
             let write = if is_log {
                 Job::Append(value.clone())
             } else {

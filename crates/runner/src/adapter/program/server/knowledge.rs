@@ -43,9 +43,10 @@ struct Tally {
 pub(crate) struct Watcher {
     /// The node of its latest watch.
     pub(crate) node: ProcessId,
-    /// The value in its last event that had one.
-    pub(crate) last_value: Option<Bytes>,
-    /// The last error that has ended one of its watches since that event.
+    has_event: bool,
+    /// The value of the last write of the operator that it has seen.
+    pub(crate) last_probe: Option<Bytes>,
+    /// The last error that has ended one of its watches since its last event.
     pub(crate) error: String,
 }
 
@@ -90,6 +91,9 @@ pub(in crate::adapter::program) fn knowledge<'a>(fx: Fx<'a, '_>) -> &'a mut Know
 }
 
 impl Knowledge {
+    /// How each value that the operator writes begins.
+    pub(crate) const PROBE_PREFIX: &str = "probe.";
+
     pub(crate) fn nodes(&self, is_meant: impl Fn(Standing) -> bool) -> Vec<ProcessId> {
         let all = (0..).map(ProcessId).zip(&self.standings);
         all.filter(|(_, standing)| is_meant(**standing)).map(|(node, _)| node).collect()
@@ -102,14 +106,18 @@ impl Knowledge {
     }
 
     pub(super) fn begin_watch(&mut self, client: ProcessId, node: ProcessId) {
-        let first = Watcher { node, last_value: None, error: String::new() };
+        let first = Watcher { node, has_event: false, last_probe: None, error: String::new() };
         self.watchers.entry(client).or_insert(first).node = node;
     }
 
     pub(super) fn add_event(&mut self, client: ProcessId, entry: &StreamEntry) {
-        if let Some(watcher) = self.watchers.get_mut(&client).filter(|_| entry.value.is_some()) {
-            watcher.last_value.clone_from(&entry.value);
-            watcher.error.clear();
+        let Some(watcher) = self.watchers.get_mut(&client) else { return };
+        watcher.has_event = true;
+        watcher.error.clear();
+
+        // A server may follow each write with a change of its own.
+        if entry.value.as_ref().is_some_and(|value| value.0.starts_with(Self::PROBE_PREFIX.as_bytes())) {
+            watcher.last_probe.clone_from(&entry.value);
         }
     }
 
@@ -140,7 +148,7 @@ impl Knowledge {
             }
         }
 
-        let has_event = self.watchers.values().any(|watcher| watcher.last_value.is_some());
+        let has_event = self.watchers.values().any(|watcher| watcher.has_event);
         if let Some(watcher) = self.watchers.values().next().filter(|_| !has_event) {
             caveats.push(format!("the client's `Watch` reported no event{}", last_error(&watcher.error)));
         }

@@ -103,6 +103,12 @@ fn a_watch_must_report_a_new_write_at_the_end() {
     const WATCHED: &str = "Append Read Watch";
     passes(&Fake::new(WATCHED, |_| Serve), WORK);
 
+    // The end comes during the longest back-off.
+    let late = Fake::new(WATCHED, |it| when(it.operation == "Watch" && it.at < 4, Fail));
+    let hurried = r#""workload": { "clients": 1, "operations": 1 }, "steps": [{ "sleep": "3500ms" }],
+        "end": { "live": { "within": "100ms" } }"#;
+    passes(&late, hurried);
+
     let silent = Fake::new(WATCHED, |it| when(it.operation == "Watch" && it.node == 1, Hang));
     let found = failure(&silent, WORK);
     assert_eq!((found.rule_id(), found.node), (Some(RuleId::WatchSilent), Some(ProcessId(1))));
