@@ -76,7 +76,7 @@ impl Suspects {
 }
 
 /// Returns a scenario in which only the goroutine of a drag stalls, until its node is killed. Each `variant`
-/// has other calls, on another node.
+/// has other calls, and every second one another node.
 ///
 /// The clients work in a short burst, because many windows are open only while an earlier write is buffered.
 fn with_one_stall(scenario: &Scenario, drag: &RecordedStall, variant: u16) -> Scenario {
@@ -97,7 +97,7 @@ fn with_one_stall(scenario: &Scenario, drag: &RecordedStall, variant: u16) -> Sc
     scenario
 }
 
-/// Replaces all steps of a plan by one stall, if it has drags and one of them fails it like that.
+/// Replaces all steps of a plan by one stall, if a stall at the site of a drag causes the same failure.
 pub(super) fn find(reducer: &mut Reducer, plan: &mut Plan, blamed: Option<ProcessId>) {
     let scenario = plan.scenario();
     let has_drags = scenario.steps.iter().any(|step| matches!(step, Step::StallRandomly(it) if it.drag));

@@ -130,7 +130,7 @@ impl<'a> LossyCrash<'a> {
         };
 
         let mut relevant = Vec::from_iter(unsynced.iter().filter(|one| is_lasting(one, unsynced)));
-        let is_named = relevant.iter().any(is_in_violation);
+        let is_named = violation.node.is_none_or(|it| it == node) && relevant.iter().any(is_in_violation);
         relevant.retain(|one| !is_named || is_in_violation(one));
         Self { node, restart, unsynced, relevant, is_named }
     }
@@ -163,16 +163,27 @@ impl<'a> LossyCrash<'a> {
         format!("{}, and later crashes: {}", with_line(self.node, &worst.operation), fate(worst))
     }
 
+    /// Returns whether the table has an operation. A lost removal brings an old file back, so it counts too.
+    fn is_shown(&self, one: &UnsyncedOperation) -> bool {
+        let FileOperation { number, action, path, .. } = &one.operation;
+        let mut all = self.unsynced.iter().map(|other| &other.operation);
+        let is_old = !all.any(|other| other.action == FileAction::Create && other.path == *path);
+
+        self.relevant.iter().any(|other| other.operation.number == *number)
+            || (!self.is_named && *action == FileAction::Remove && is_old)
+    }
+
     /// Returns a heading, and what the node did with the files that matter from the first damaged operation
     /// to the crash. `restart` names a record.
     pub(crate) fn table(&self, lines: &[(Stamp, Record)], restart: impl Fn(u64) -> String) -> Vec<String> {
+        let shown = Vec::from_iter(self.unsynced.iter().filter(|one| self.is_shown(one)));
         let is_affected = |path: &String| {
-            let mut operations = self.relevant.iter().map(|one| &one.operation);
+            let mut operations = shown.iter().map(|one| &one.operation);
             operations
                 .any(|it| it.path == *path || matches!(&it.action, FileAction::Rename(to) if to == path))
         };
 
-        let first = self.relevant[0].operation.number;
+        let first = shown[0].operation.number;
         let row = |(stamp, record): &(Stamp, Record)| {
             let (node, ProgramNote::File(operation)) = note_in(record)? else { return None };
             let is_before =

@@ -122,7 +122,7 @@ impl Budget {
         let mut allowed = DEEP;
         if let Some((_, least)) = self.unwound.as_mut().filter(|(last, _)| *last == goroutine) {
             *least = depth.min(*least);
-            allowed += if portion == 0 { *least } else { 0 };
+            allowed = allowed.saturating_add(if portion == 0 { *least } else { 0 });
         }
 
         if depth > allowed {
