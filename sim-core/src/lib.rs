@@ -74,10 +74,10 @@ pub use id::{FileId, MessageId, ProcessId, TimerId, WriteId, with_names};
 pub use inject::FaultError;
 pub use latency::{Latency, LinkQuality};
 pub use observer::Reply;
-#[doc(inline)]
 pub use plan::{FaultMix, FaultPlan, PlannedFault};
 pub use process::{Label, Process};
 pub use ratio::Ratio;
+#[doc(inline)]
 pub use record::{Observer, Record, Stamp};
 pub use simulation::{Settings, Simulation, Step};
 pub use stream::RandomStream;
