@@ -255,11 +255,33 @@ func withSchema(w writer, t reflect.Type, depth int) writer {
 		fields := exported(t)
 		w = w.List(2).Number(kindStruct).List(len(fields))
 		for _, i := range fields {
-			w = withSchema(w.List(2).Text(t.Field(i).Name), t.Field(i).Type, depth+1)
+			w = withSchema(w.List(3).Text(t.Field(i).Name), t.Field(i).Type, depth+1).Texts(messageTypes(t.Field(i)))
 		}
 		return w
 	}
 	return w.List(1).Number(kindOther)
+}
+
+// messageTypes returns the names of the first values of a field that may say which message its struct is.
+func messageTypes(field reflect.StructField) (names []string) {
+	const valuesMax = 32
+	t := field.Type
+	if t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	value := reflect.New(t)
+	named, hasNames := value.Interface().(interface{ String() string })
+	if !hasNames || field.Name != "Type" && field.Name != "MsgType" || !value.Elem().CanInt() && !value.Elem().CanUint() {
+		return nil
+	}
+
+	// String may panic for a value after the last one.
+	defer func() { _ = recover() }()
+	for number := range valuesMax {
+		value.Elem().Set(reflect.ValueOf(number).Convert(t))
+		names = append(names, named.String())
+	}
+	return names
 }
 
 // encode returns the bytes of a value, or of what it points to.

@@ -1,5 +1,10 @@
 package sim
 
+import (
+	"maps"
+	"slices"
+)
+
 // field is a value with a name. The simulator's file description.rs refuses a missing or unknown name.
 type field struct {
 	name  string
@@ -44,6 +49,11 @@ func describe() {
 		field{"lacks", writer{}.Texts(p.Lacks)},
 		field{"has_course_faults", writer{}.Flag(p.CourseFaults)},
 		field{"is_lab", writer{}.Flag(p.IsLab)},
+		field{"operations", writer{}.Texts(slices.Sorted(maps.Keys(p.Operations)))},
+		field{"drills", writer{}.Texts(p.Drills)},
+		field{"has_stop", writer{}.Flag(p.Stop != nil)},
+		field{"ends_requests", writer{}.Flag(p.EndsRequests)},
+		field{"ends_heartbeats", writer{}.Flag(p.EndsHeartbeats)},
 	)
 	emit(append(frame(fromDescription, 1), description...))
 }

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"errors"
 	"time"
 
@@ -28,6 +29,13 @@ const (
 	toSnapshot
 	toContinue
 	toSocket
+	// The next four are those of whole servers.
+	_
+	_
+	_
+	_
+	toAdminister
+	toStop
 )
 
 // The kinds of frame to the simulator.
@@ -46,6 +54,7 @@ const (
 	fromSocket
 	fromWrote
 	fromWatch
+	fromEnded
 )
 
 // No lock guards the variables of this package: goroutines switch only where they block.
@@ -132,7 +141,11 @@ func receive(frames []byte) {
 			number, kind, node := r.Number(), Change(r.Number()), r.Number()
 			go ask(number, func() error { return change(kind, node) })
 		case toSnapshot:
-			go takeSnapshot()
+			go operate(r.Number(), takeSnapshot)
+		case toAdminister:
+			go operate(r.Number(), program.Operations[string(r.Bytes())])
+		case toStop:
+			go stop()
 		case toSocket:
 			linux.OnSocket(r.Socket())
 		case toContinue:
@@ -173,6 +186,24 @@ func ask(number int, request func() error) {
 	if err := request(); errors.Is(err, ErrNotLeader) || errors.Is(err, ErrBusy) {
 		emit(frame(fromRefused, 2).Number(number).Flag(errors.Is(err, ErrNotLeader)))
 	}
+	if program.EndsRequests {
+		emit(frame(fromEnded, 2).Number(number).Text(""))
+	}
+}
+
+// operate runs an operation, and reports its end.
+func operate(number int, operation func() error) {
+	<-started
+	failure := ""
+	if err := operation(); err != nil {
+		failure = cmp.Or(err.Error(), "an error without a text")
+	}
+	emit(frame(fromEnded, 2).Number(number).Text(failure))
+}
+
+func stop() {
+	<-started
+	program.Stop()
 }
 
 func read(number int) {
@@ -203,8 +234,9 @@ func change(kind Change, node int) error {
 	return program.Change(kind, node)
 }
 
-func takeSnapshot() {
-	if <-started; program.TakeSnapshot != nil {
+func takeSnapshot() error {
+	if program.TakeSnapshot != nil {
 		program.TakeSnapshot()
 	}
+	return nil
 }

@@ -42,6 +42,11 @@ type Program struct {
 	Change func(change Change, node int) error
 	// TakeSnapshot makes the Raft take a snapshot now. If it is set, the node also follows [Node.SnapshotAfter].
 	TakeSnapshot func()
+	// Operations are what else an operator does to a node, by name. The search mixes them in, and the step `administer` runs one.
+	// They must change neither the state machine nor the members.
+	Operations map[string]func() error
+	// Stop ends the Raft for the step `shutdown`. All goroutines in your code must then end.
+	Stop func()
 
 	// Status returns what the node believes. It is called between the Raft's own steps, so it must neither block nor lock.
 	// Without it, roles are inferred from calls and replies.
@@ -71,6 +76,12 @@ type Program struct {
 	// Features and Differences have the names that `seaworthy-go manual node-protocol` lists, such as "pre_vote" and
 	// "always_noop". The features that follow from the functions above are added.
 	Features, Differences []string
+	// EndsRequests says that every call of the functions above returns, at the latest once the cluster has recovered.
+	EndsRequests bool
+	// EndsHeartbeats says that a node sends none after its leadership, or to a member that it has removed. It needs Status.
+	EndsHeartbeats bool
+	// Drills names those of `seaworthy-go manual service` that the Raft passes, such as "transfer". The search draws them.
+	Drills []string
 	// Settings are choices that scenarios can make, and that the search varies.
 	Settings []Setting
 	// Bugs are mistakes that --mutation can switch on, to see that the search finds them.
@@ -180,6 +191,8 @@ func Register(p Program) {
 		panic("sim.Register needs Program.Start and Program.Propose")
 	case p.Change != nil && !p.DescribesWrites:
 		panic("Program.Change needs Program.DescribesWrites, which shows the configurations")
+	case p.EndsHeartbeats && p.Status == nil:
+		panic("Program.EndsHeartbeats needs Program.Status, which shows the end of a leadership")
 	}
 	if p.Version == "" {
 		p.Version = "0"

@@ -34,6 +34,16 @@ pub struct Program {
     /// Whether its timing is only a guess, so that the expectations of scenarios wait as long as a course's
     /// tester does.
     pub is_lab: bool,
+    /// The names of the operations that the step `administer` runs on one of its nodes.
+    pub operations: Vec<String>,
+    /// The names of the drills that it passes, which the search may draw.
+    pub drills: Vec<String>,
+    /// Whether it stops by itself when it is shut down, and leaves no thread behind.
+    pub has_stop: bool,
+    /// Whether it ends every request, at the latest once the cluster is healthy.
+    pub ends_requests: bool,
+    /// Whether its heartbeats end with its leadership, and with the removal of their receiver.
+    pub ends_heartbeats: bool,
     /// What its client offers, if it is a whole server.
     pub server: Option<ServerOffer>,
 }
@@ -85,6 +95,41 @@ impl Declaration {
     #[must_use]
     pub fn server(&self) -> Option<&ServerOffer> {
         self.program.as_ref()?.server.as_ref()
+    }
+
+    /// Returns the names of [its operations](Program::operations).
+    #[doc(hidden)]
+    #[must_use]
+    pub fn operations(&self) -> &[String] {
+        self.program.as_ref().map_or(&[], |program| &program.operations)
+    }
+
+    /// Returns the names of [the drills that it passes](Program::drills).
+    #[doc(hidden)]
+    #[must_use]
+    pub fn drills(&self) -> &[String] {
+        self.program.as_ref().map_or(&[], |program| &program.drills)
+    }
+
+    /// Returns whether it stops by itself when it is shut down.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn stops_itself(&self) -> bool {
+        self.program.as_ref().is_some_and(|program| program.has_stop || program.server.is_some())
+    }
+
+    /// Returns whether it [ends every request](Program::ends_requests).
+    #[doc(hidden)]
+    #[must_use]
+    pub fn ends_requests(&self) -> bool {
+        self.program.as_ref().is_some_and(|program| program.ends_requests)
+    }
+
+    /// Returns whether [its heartbeats end](Program::ends_heartbeats) with their purpose.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn ends_heartbeats(&self) -> bool {
+        self.program.as_ref().is_some_and(|program| program.ends_heartbeats)
     }
 
     /// Returns the [real parts](Program::real_parts) of a program that also has stand-ins.

@@ -128,7 +128,7 @@ impl Executor<'_> {
                 let one = seaworthy_scenario::DeliverOne { kind, term, nth, ..one };
                 (Step::DeliverOne(one), if is_exact { How::Exactly } else { How::Approximately })
             }
-            (Step::Shutdown(Nodes { nodes }), _) if !self.driver.memory.is_opaque => {
+            (Step::Shutdown(Nodes { nodes }), _) if !self.driver.kinds.stop_themselves() => {
                 self.driver.log_step(self.driver.now(), Step::Crash(Crash::of(nodes)), How::Exactly);
                 return result;
             }

@@ -1,8 +1,8 @@
 //! The events that an entry can demand before a violation, and the records that show them.
 
 use crate::record::{Members, MessageFacts, Note, ProgramNote, ReadKind, Record, Refusal, Role};
-use sim_core::ProcessId;
 use sim_core::record::MarkKind;
+use sim_core::{MessageId, ProcessId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
@@ -34,6 +34,8 @@ events! {
     OldSnapshotInstalled "old_snapshot_installed"
     EntryWithoutLeader "entry_without_leader"
     NonVoterCampaign "non_voter_campaign"
+    NonVoterAcknowledgement "non_voter_acknowledgement"
+    OldAcknowledgement "old_acknowledgement"
     LeaderRemoved "leader_removed"
     LeaseRead "lease_read"
     Transfer "transfer"
@@ -68,6 +70,9 @@ struct NodeState {
     is_leader: bool,
     /// `None` until it reports a configuration.
     is_voter: Option<bool>,
+    /// Its configuration, once it reports one.
+    members: Members,
+    term: u64,
     applied: u64,
     /// The last term in which it was a candidate or the leader.
     own_term: u64,
@@ -108,12 +113,19 @@ impl EventFinder {
             self.is_campaign_forced = kind == MarkKind::Trigger;
         }
         let Some(process) = record.process() else { return Vec::new() };
+        if let Record::Delivered { id, facts: MessageFacts::AppendEntriesAccepted { term, .. } } = record {
+            return self.events_of_acknowledgement(id, *term);
+        }
         let node = self.nodes.entry(process).or_default();
 
         let event = match record {
             Record::Noted { note, .. } => return self.events_of_note(process, note),
             Record::Booted { life, .. } => {
-                *node = NodeState { terms: core::mem::take(&mut node.terms), ..NodeState::default() };
+                *node = NodeState {
+                    terms: core::mem::take(&mut node.terms),
+                    term: node.term,
+                    ..NodeState::default()
+                };
                 (*life > 1).then_some(Event::Restart)
             }
             Record::Paused { .. } | Record::Resumed { .. } => Some(Event::Pause),
@@ -144,6 +156,19 @@ impl EventFinder {
         Vec::from_iter(event)
     }
 
+    fn events_of_acknowledgement(&mut self, id: &MessageId, term: u64) -> Vec<Event> {
+        let is_old = self.nodes.get(&id.from).is_some_and(|sender| sender.term > term);
+        let node = self.nodes.entry(id.to).or_default();
+        node.append = None;
+
+        let is_of_non_voter = node.is_voter.is_some() && !node.members.is_voter(id.from);
+        those([
+            (Event::Duplicate, id.copy > 0),
+            (Event::OldAcknowledgement, is_old),
+            (Event::NonVoterAcknowledgement, is_of_non_voter),
+        ])
+    }
+
     fn events_of_note(&mut self, process: ProcessId, note: &Note) -> Vec<Event> {
         let node = self.nodes.entry(process).or_default();
         match note {
@@ -162,7 +187,12 @@ impl EventFinder {
                     (Event::ForcedCampaign, campaigns && core::mem::take(&mut self.is_campaign_forced)),
                 ])
             }
+            Note::Term { term } => {
+                node.term = *term;
+                Vec::new()
+            }
             Note::Members { members, .. } => {
+                node.members = Members::clone(members);
                 if !members.voters.is_empty() {
                     let members: &Members = members;
                     self.has_config_changed |=

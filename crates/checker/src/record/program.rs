@@ -1,7 +1,7 @@
 //! The records of a node that is a whole program, with its own threads and storage.
 
 use crate::record::{ClientNote, Hash64};
-use crate::violation::Property;
+use crate::violation::{BrokenRule, Property};
 pub use seaworthy_program::{Frame, Site, Stall, StallKind, Thread};
 use serde::{Deserialize, Serialize};
 use sim_core::disk::tree::Survival;
@@ -41,6 +41,8 @@ pub enum ProgramNote {
     Exited(Box<str>),
     /// What a client of an opaque server does or sees.
     Client(ClientNote),
+    /// The program does not do what it has declared.
+    Broke(BrokenRule),
 }
 
 /// A storage operation on a file or a directory of a program.
@@ -150,6 +152,10 @@ impl Encode for ProgramNote {
             Self::Stack(_) => digest.word(5),
             Self::Threads(_) => digest.word(6),
             Self::Exited(_) => digest.word(21),
+            Self::Broke(broken) => {
+                digest.word(22);
+                digest.text(broken.0.rule_id().name());
+            }
             Self::Client(note) => {
                 digest.word(20);
                 note.encode(digest);

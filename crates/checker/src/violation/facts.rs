@@ -5,6 +5,7 @@
 //! A field that only explains is an `Option`, because older files lack it, and `without_prose` removes it.
 
 use super::as_value::Fields;
+use super::table::rules;
 use super::{
     Data, Detail, DiskVote, Goal, Kept, Limit, LogChange, Mark, Mismatch, Necessity, NodeAction, Property,
     Quorum, Response, SecondLeader, Sighting, SnapshotSource,
@@ -14,79 +15,6 @@ use core::fmt;
 use core::str::FromStr;
 use serde::{Deserialize, Serialize};
 use sim_core::{DeathKind, PanicReport, ProcessId, Span, VirtualTime};
-
-macro_rules! rules {
-    ($($property:ident {
-        $($(#[$doc:meta])* $rule:ident $id:literal $necessity:ident { $($field:ident: $type:ty),* })*
-    })*) => {
-        /// One way to violate a [`Property`].
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-        #[non_exhaustive]
-        pub enum RuleId {
-            $($(#[doc = concat!("See [`Facts::", stringify!($rule), "`].")] #[serde(rename = $id)] $rule,)*)*
-        }
-
-        /// A broken rule with its nodes, terms and indexes. "The node" is
-        /// [`Violation::node`](super::Violation::node).
-        #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-        #[serde(tag = "rule")]
-        #[non_exhaustive]
-        #[expect(missing_docs, reason = "the sentence of each variant explains its fields")]
-        pub enum Facts {
-            $($($(#[$doc])* #[serde(rename = $id)] $rule { $($field: $type),* },)*)*
-        }
-
-        impl RuleId {
-            /// Every rule, in the order of the properties.
-            pub const ALL: &[Self] = &[$($(Self::$rule,)*)*];
-
-            /// Returns the id in files and signatures. It is unique among all properties.
-            #[must_use]
-            pub const fn name(self) -> &'static str {
-                match self {
-                    $($(Self::$rule => $id,)*)*
-                }
-            }
-
-            /// Returns whether every Raft must keep the rule.
-            #[must_use]
-            pub const fn necessity(self) -> Necessity {
-                use super::necessity::{*, Necessity::*};
-                match self {
-                    $($(Self::$rule => $necessity,)*)*
-                }
-            }
-
-            /// Returns the property that the rule belongs to.
-            #[must_use]
-            pub const fn property(self) -> Property {
-                match self {
-                    $($(Self::$rule)|* => Property::$property,)*
-                }
-            }
-        }
-
-        impl Facts {
-            /// Returns the rule that was broken.
-            #[must_use]
-            pub const fn rule_id(&self) -> RuleId {
-                match self {
-                    $($(Self::$rule { .. } => RuleId::$rule,)*)*
-                }
-            }
-
-            #[cfg_attr(not(feature = "precompiled-readers"), inline)]
-            pub(super) fn from_fields(rule: RuleId, fields: &Fields<'_>) -> serde_json::Result<Self> {
-                match rule {
-                    $($(RuleId::$rule => {
-                        fields.allow_only(&[$(stringify!($field)),*])?;
-                        Ok(Self::$rule { $($field: fields.get(stringify!($field))?),* })
-                    })*)*
-                }
-            }
-        }
-    };
-}
 
 rules! {
     ElectionSafety {
@@ -99,6 +27,8 @@ rules! {
         TooFewVotes "too_few_votes" OWN_VOTE {
             term: u64, votes: Quorum, others: Option<Vec<(ProcessId, u64)>>
         }
+        /// The program leads `term`, but has no vote in its configuration at `index`, and knows that.
+        NonVoterLeads "non_voter_leads" Requested { term: u64, index: u64 }
     }
     DurableVote {
         /// The node decided for `second` in `term` after it had sent a vote for `first`.
@@ -141,6 +71,9 @@ rules! {
     LeaderCompleteness {
         /// The node leads `term` without the entry at `index`, committed in the term `committed_in`.
         LeaderLacksEntry "leader_lacks_entry" Safety { term: u64, index: u64, committed_in: u64 }
+        /// The program committed `index`, which is on no quorum of a recent configuration. `disks` are those
+        /// of the latest.
+        CommitWithoutVoters "commit_without_voters" Safety { index: u64, disks: Quorum }
     }
     StateMachineSafety {
         /// After `index`, the keys of the node differ from those of an independent model. `how` says in what.
@@ -397,10 +330,16 @@ rules! {
         /// The node accepted only `bytes` of commands while nothing else was uncommitted, but `before` at an
         /// earlier time.
         AcceptsLess "accepts_less" Requested { bytes: u64, before: u64 }
+        /// The program did not end a `request` `within` this time after the cluster had recovered.
+        RequestNeverEnds "request_never_ends" Requested { request: String, within: Span }
     }
     LeaderStability {
         /// The node lost the leadership of `term`, although a quorum could reach it.
         LeaderDeposed "leader_deposed" Requested { term: u64 }
+        /// The program still leads `term`, although it has heard from no quorum of voters `within` this time.
+        LeadsWithoutQuorum "leads_without_quorum" Requested { term: u64, within: Span }
+        /// The healed cluster elected `count` leaders until one stayed, more than `max`.
+        TooManyElections "too_many_elections" Requested { count: u64, max: u64 }
     }
     CatchUp {
         /// The node did not catch up `within` this time, with one write in each `pace`.
@@ -426,6 +365,10 @@ rules! {
         TooManyUnapplied "too_many_unapplied" Requested { count: u64, max: u64 }
         /// The node is idle and has `count` of what is `kept`, more than `max`.
         KeepsTooMuch "keeps_too_much" Requested { kept: Kept, count: u64, max: u64 }
+        /// The program keeps sending heartbeats of `term` `to` a node that it no longer leads.
+        NeedlessHeartbeats "needless_heartbeats" Requested { term: u64, to: ProcessId, is_removed: bool }
+        /// A thread of the program is still in `function`, `within` this time after it was told to stop.
+        ThreadOutlivesStop "thread_outlives_stop" Requested { function: String, within: Span }
     }
     ResendLimit {
         /// The node sent `data` again `count` times without a rejection or a timeout.
@@ -493,3 +436,11 @@ impl FromStr for RuleId {
 /// The facts of a violation, inside a record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BrokenRule(pub Box<Facts>);
+
+impl BrokenRule {
+    /// Wraps the facts of a violation.
+    #[must_use]
+    pub fn of(facts: Facts) -> Self {
+        Self(Box::new(facts))
+    }
+}

@@ -26,7 +26,7 @@
 //! | `explanations.rs` | which facts a replay ignores | yes |
 //! | `signature.rs` | which facts separate failures | no: files store signatures |
 //! | `headline.rs` | the headline and the rule in words | yes |
-//! | `sentence.rs`, `outside.rs`, `phrases.rs` | [`Violation::what`] and [`Violation::cause`] | yes |
+//! | `sentence.rs`, `outside.rs`, `promises.rs`, `phrases.rs` | [`Violation::what`] and [`Violation::cause`] | yes |
 //! | `old_texts.rs` | the rule of a violation that has only a text | no: it describes existing files |
 //!
 //! A digest must therefore take the signature of a violation, not its sentence.
@@ -41,9 +41,11 @@ pub(crate) mod old_texts;
 mod outside;
 mod parts;
 mod phrases;
+mod promises;
 mod property;
 mod sentence;
 mod signature;
+mod table;
 #[cfg(test)]
 mod tests;
 

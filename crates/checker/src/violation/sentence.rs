@@ -438,6 +438,10 @@ impl Facts {
             | EntryRepeated { .. } | WriteRepeated { .. } | ValueInvented { .. }
             | NoFirstWrite { .. } | NoService { .. } | NotRestarted { .. } | WatchSilent { .. }
             | ClientAssertion { .. } => self.outside_sentence(subject),
+
+            NonVoterLeads { .. } | CommitWithoutVoters { .. } | RequestNeverEnds { .. }
+            | LeadsWithoutQuorum { .. } | TooManyElections { .. } | NeedlessHeartbeats { .. }
+            | ThreadOutlivesStop { .. } => self.promise_sentence(&node),
         }
     }
 

@@ -184,6 +184,10 @@ fn words(facts: &Facts) -> Vec<String> {
         Facts::UnexpectedResponse { response, .. } => vec![word(response)],
         Facts::ReadNotServed { kind, .. } => vec![word(kind)],
         Facts::KeepsTooMuch { kept, .. } => vec![word(kept)],
+        Facts::RequestNeverEnds { request: name, .. } | Facts::ThreadOutlivesStop { function: name, .. } => {
+            vec![name.clone()]
+        }
+        Facts::NeedlessHeartbeats { is_removed, .. } => Vec::from_iter(flag(*is_removed, "removed")),
         Facts::ResentWithoutReason { data, .. } => vec![word(data)],
         Facts::TooMuchInFlight { limit, .. } | Facts::MessageTooLarge { limit, .. } => vec![word(limit)],
         // A stale read and a lost write both take a revision back.

@@ -225,6 +225,7 @@ impl ClientProcess {
             | Request::EndStalls
             | Request::ShowThreads
             | Request::Terminate
+            | Request::Administer(_)
             | Request::Operate(_)
             | Request::HoldApplies(_)
             | Request::ApplyOne => {}

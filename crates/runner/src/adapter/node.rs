@@ -354,6 +354,7 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
             | Request::ForgetSession
             | Request::EndStalls
             | Request::Terminate
+            | Request::Administer(_)
             | Request::Operate(_)
             | Request::ShowThreads => {}
         }

@@ -110,7 +110,7 @@ pub(super) fn with<T>(
     let replicas = fx.notebook::<SharedModel>().replicas.as_deref_mut()?;
     let result = action(replicas, at);
     if let Some(facts) = replicas.take_failure() {
-        notes::rare(fx, Note::MachineFailed(BrokenRule(Box::new(facts))));
+        notes::rare(fx, Note::MachineFailed(BrokenRule::of(facts)));
     }
     Some(result)
 }

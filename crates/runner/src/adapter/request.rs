@@ -66,8 +66,10 @@ pub enum Request {
     ShowThreads,
     /// Let a client give up its session, because a recovery may have lost it.
     ForgetSession,
-    /// Send SIGTERM to a whole server.
+    /// Send SIGTERM to a whole server, or let a program stop.
     Terminate,
+    /// Let a program run the operation with this name.
+    Administer(Box<str>),
     /// Let the operator of whole servers do this.
     #[doc(hidden)]
     Operate(Box<super::program::Task>),

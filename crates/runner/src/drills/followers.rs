@@ -27,7 +27,7 @@ impl HealthyCluster<'_, '_> {
         self.executor.driver.inject(&Fault::Isolate { process, in_flight: InFlight::Drop })?;
         self.pass(self.times.election.1.times(2))?;
         self.on(process, Step::Reconnect)?;
-        self.pass(self.times.election.1.plus(self.sim().socket_recovery()))?;
+        self.pass(self.times.election.1.plus(self.link_recovery()))?;
         self.write()
     }
 

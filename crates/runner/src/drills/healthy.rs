@@ -97,9 +97,9 @@ impl<'r, 's> HealthyCluster<'r, 's> {
     pub(super) fn begin(executor: &'r mut Executor<'s>, nodes: &[ProcessId]) -> Result<Self, Abort> {
         let running = nodes.iter().copied().filter(|node| executor.driver.sim.is_up(*node));
         let leaders = running.clone().filter(|node| state_of(&executor.driver.sim, *node).leads());
-        let leader = leaders
-            .max_by_key(|node| state_of(&executor.driver.sim, *node).term)
-            .expect("the liveness check ends with a leader");
+        // A request that was still open may have deposed it.
+        let leader = leaders.max_by_key(|node| state_of(&executor.driver.sim, *node).term);
+        let leader = leader.ok_or_else(|| Abort::lacks("a leader"))?;
         let NodeState { members: configuration, term, .. } = state_of(&executor.driver.sim, leader);
         require(configuration.is_voter(leader), "a leader that is a voter")?;
 
@@ -145,16 +145,28 @@ impl<'r, 's> HealthyCluster<'r, 's> {
             }
         }
 
-        // A dropped segment would block its connection, with all heartbeats, until it is sent again.
-        let recovery = driver.sim.socket_recovery();
+        // A dropped segment or call would hold up the next heartbeats.
+        let recovery = self.link_recovery();
         if recovery > Span::ZERO {
             return self.pass(recovery.plus(self.times.round_trip.times(2)));
         }
 
+        let driver = &mut self.executor.driver;
         driver.inject(&Fault::DropPending { from: None, to: None, kind: None })?;
         // In place of heartbeats that were just dropped.
         driver.sim.timer(self.leader, crate::adapter::HEARTBEAT).fire();
         self.pass(self.times.round_trip.times(2))
+    }
+
+    /// Returns the time for which a lost message may hold up the later ones: until TCP sends it again, or
+    /// until its call fails.
+    pub(super) fn link_recovery(&self) -> Span {
+        let call = self.executor.driver.scenario.program.call_timeout.unwrap_or(self.times.election.0);
+        self.sim().socket_recovery().plus(call.times(2 * u64::from(self.makes_calls())))
+    }
+
+    fn makes_calls(&self) -> bool {
+        self.executor.driver.kinds[self.leader].abilities().makes_calls
     }
 
     pub(super) const fn sim(&self) -> &Cluster<'s> {
@@ -222,6 +234,8 @@ impl<'r, 's> HealthyCluster<'r, 's> {
 
     /// Restarts a member. Damage from before the drills may show only now.
     pub(super) fn restart(&mut self, process: ProcessId) -> Result<(), Abort> {
+        // The node may campaign while the leader still waits for the reply to a lost call.
+        require(!self.makes_calls() || self.all_have(|raft| raft.pre_vote), "`pre_vote`")?;
         self.executor.driver.check()?;
         self.executor.driver.inject(&Fault::Restart { process })?;
         self.executor.driver.check()?;
@@ -263,7 +277,7 @@ impl<'r, 's> HealthyCluster<'r, 's> {
 
     /// Returns the time in which a member must catch up, even under load.
     pub(super) fn catch_up_time(&self) -> Span {
-        let contact = self.times.heartbeat.times(4).plus(self.sim().socket_recovery());
+        let contact = self.times.heartbeat.times(4).plus(self.link_recovery());
         self.times.pace().times(self.lag() + 4).plus(contact)
     }
 

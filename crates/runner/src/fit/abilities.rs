@@ -67,6 +67,7 @@ fn against_predicate(predicate: &Predicate, node: &Declaration) -> Option<&'stat
         }
         Predicate::LogLength(_) => compacted(),
         Predicate::Index(index) if index.which == Which::Base => compacted(),
+        Predicate::Entries(entries) if entries.which == Which::Base => compacted(),
         Predicate::Entries(entries)
             if entries.which == Which::Last && !node.checks(Property::LogMatching) =>
         {

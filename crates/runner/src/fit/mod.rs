@@ -25,13 +25,14 @@ const TRIALS: u64 = 8;
 /// Makes a scenario run on another node, and removes what that node cannot do: options, steps, learners and
 /// kinds of read.
 ///
-/// This suits drawn scenarios. It also removes their drills, unless the node declares [`Feature::Drills`].
+/// This suits drawn scenarios. It also removes their drills, unless the node declares them, or
+/// [`Feature::Drills`].
 pub fn adapt(scenario: &mut Scenario, node: &Declaration) {
     remove_lacking(scenario, node);
     if let End::Live(live) = &mut scenario.end
         && !node.has(Feature::Drills)
     {
-        live.drills.clear();
+        live.drills.retain(|drill| node.drills().contains(&drill.to_string()));
     }
 }
 

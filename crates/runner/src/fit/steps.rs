@@ -41,8 +41,16 @@ pub(crate) fn lacking(step: &Step, node: &Declaration) -> Option<Lack> {
         {
             Some(Lack::Other("cannot change its parts during a run"))
         }
-        Step::Administer(_) if node.server().is_none() => {
-            Some(Lack::Other("is not a whole server, and has no administrative operations"))
+        Step::Administer(administer)
+            if node.server().is_none()
+                && !node.operations().iter().any(|name| name == administer.operation.as_str()) =>
+        {
+            let has_any = !node.operations().is_empty();
+            Some(Lack::Other(if has_any {
+                "has no such operation"
+            } else {
+                "has no administrative operations"
+            }))
         }
         Step::Redirect(_) if node.follows(Convention::OrderedTransport) => {
             Some(Lack::Other("has an ordered transport"))

@@ -150,6 +150,16 @@ pub(crate) trait RunningNode {
         None
     }
 
+    /// Returns the function and the start of its oldest open request, if it declares that all of them end.
+    fn running_request(&self) -> Option<(&str, VirtualTime)> {
+        None
+    }
+
+    /// Returns the result of its latest administrative operation, if that has ended.
+    fn operation_result(&self) -> Option<Result<(), &str>> {
+        None
+    }
+
     /// Returns the number of reads that it has neither served nor refused.
     fn waiting_reads(&self) -> usize;
 
@@ -212,6 +222,11 @@ impl Kinds {
     /// Returns whether only clients see the nodes.
     pub(crate) fn are_opaque(&self) -> bool {
         self.0.first().is_some_and(|kind| kind.abilities().is_opaque)
+    }
+
+    /// Returns whether the nodes stop by themselves when they are shut down.
+    pub(crate) fn stop_themselves(&self) -> bool {
+        self.declarations().all(Declaration::stops_itself)
     }
 
     pub(crate) fn all_have(&self, feature: Feature) -> bool {

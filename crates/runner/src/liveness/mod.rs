@@ -2,7 +2,8 @@
 //! broken. The core must then elect a leader, commit, agree, answer its clients and become quiet.
 //!
 //! `core/` draws the core, `heal.rs` heals it, `converge/` checks its progress, `pending.rs` says what is
-//! missing, and `budget.rs` computes the time limit. Opaque servers have their own check, in `servers.rs`.
+//! missing, and `budget.rs` computes the time limit. `promises.rs` checks what a program declares about its
+//! recovery. Opaque servers have their own check, in `servers.rs`.
 
 mod budget;
 mod converge;
@@ -10,6 +11,7 @@ mod core;
 mod heal;
 mod pending;
 mod probe;
+mod promises;
 mod servers;
 
 pub(crate) use budget::snapshot_parts;
@@ -86,6 +88,7 @@ impl<'r, 's> Liveness<'r, 's> {
         }
 
         let mut core = self.core()?;
+        let elections_before = self.driver.sim.observer().stats.elections();
         match self.check_core(&core) {
             Err(Halt::Failed(violation))
                 if violation.property == Property::Convergence && self.is_outgrown(&core) =>
@@ -100,7 +103,12 @@ impl<'r, 's> Liveness<'r, 's> {
             result => result?,
         }
 
-        Ok(self.caveats.excused.is_none().then_some(core))
+        if self.caveats.excused.is_some() {
+            return Ok(None);
+        }
+        self.check_elections(&core, elections_before)?;
+        self.await_requests(&core)?;
+        Ok(Some(core))
     }
 
     /// Returns whether a configuration has come into force that the core was not chosen for. Another Raft may

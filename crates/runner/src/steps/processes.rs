@@ -134,6 +134,9 @@ impl Executor<'_> {
         for node in &nodes {
             self.leave_successor(*node, &nodes)?;
         }
+        if self.driver.kinds.stop_themselves() {
+            return self.terminate(&nodes);
+        }
 
         for process in &nodes {
             // The log has a shutdown in parts, with what happens between them.

@@ -1,10 +1,11 @@
-//! Steps on opaque servers: administrative operations, and shutdowns by a signal.
+//! Steps on whole programs and servers: administrative operations, and shutdowns that they do themselves.
 
 use super::marks::mark_kind;
 use crate::adapter::Request;
 use crate::adapter::program::{Job, Reply, Standing, Task};
+use crate::kind::running;
 use crate::servers::{needs_leader, targets_in};
-use crate::{Executor, Halt, fit};
+use crate::{Cluster, Executor, Halt, fit};
 use seaworthy_checker::record::StepRefusal;
 use seaworthy_node::ServerOffer;
 use seaworthy_scenario::{Administer, RestartWith, Step};
@@ -43,7 +44,7 @@ impl Executor<'_> {
         Ok(())
     }
 
-    /// Sends SIGTERM to servers, and kills those that do not exit. Their machines keep running.
+    /// Asks programs or servers to stop, and kills those that do not exit. Their machines keep running.
     pub(super) fn terminate(&mut self, nodes: &[ProcessId]) -> Result<(), Halt> {
         for process in nodes.iter().copied() {
             if self.driver.sim.is_paused(process) {
@@ -52,13 +53,20 @@ impl Executor<'_> {
             let is_up = self.driver.request(process, Request::Terminate);
             self.driver.result.add_effect(is_up);
         }
-        self.driver.await_state(GRACE, |sim| !nodes.iter().any(|node| sim.is_up(*node)))?;
+
+        let (request, grace) = if self.driver.memory.is_opaque {
+            ("SIGTERM", GRACE)
+        } else {
+            let limits = nodes.iter().map(|node| self.driver.request_limit(*node));
+            ("the call of `Stop`", limits.fold(GRACE, Span::max))
+        };
+        self.driver.await_state(grace, |sim| !nodes.iter().any(|node| sim.is_up(*node)))?;
 
         for process in nodes.iter().copied() {
             if self.driver.sim.is_up(process) {
-                let caption = format_args!("node {process} still runs {GRACE} after SIGTERM");
+                let caption = format_args!("node {process} still runs {grace} after {request}");
                 self.driver.annotate(MarkKind::Action, caption);
-                let warning = format!("node {process} did not exit after SIGTERM, and was killed");
+                let warning = format!("node {process} did not exit after {request}, and was killed");
                 self.driver.knowledge().warnings.insert(warning);
                 self.driver.inject(&Fault::Kill { process })?;
             }
@@ -67,16 +75,17 @@ impl Executor<'_> {
     }
 
     pub(super) fn administer(&mut self, step: &Step, administer: &Administer) -> Result<(), Halt> {
-        if !self.driver.memory.is_opaque {
-            return Err(self.driver.impossible("only a whole server has administrative operations"));
-        }
         let node = self.one(step, &administer.node)?;
+        if let Some(why) = fit::refusal(step, self.driver.kinds[node].declaration()) {
+            return Err(self.driver.impossible(why));
+        }
         let name = administer.operation.as_str();
         self.driver.annotate(mark_kind(step), format_args!("administer node {node}: {name}"));
 
         let limit = administer.within;
         let task = Task { job: Job::Administer { name: name.into(), subject: None }, node, limit };
         let reply = match name {
+            _ if !self.driver.memory.is_opaque => return self.administer_program(node, administer),
             ServerOffer::JOIN => self.add_server(node, limit)?,
             ServerOffer::REMOVE => self.remove_server(node, limit)?,
             _ if administer.wait => self.driver.operate(task)?,
@@ -98,6 +107,32 @@ impl Executor<'_> {
             Reply::Unknown(_) => self.driver.result.add_request(node, Some(StepRefusal::Unanswered)),
         }
         Ok(())
+    }
+
+    fn administer_program(&mut self, node: ProcessId, administer: &Administer) -> Result<(), Halt> {
+        let name = administer.operation.as_str();
+        let is_up = self.driver.request(node, Request::Administer(name.into()));
+        if !administer.wait {
+            self.driver.result.add_effect(is_up);
+            return Ok(());
+        }
+
+        // A paused node still has the result of an earlier operation.
+        let result = |sim: &Cluster<'_>| match running(sim, node) {
+            None => Some(Err("the node is down".to_string())),
+            Some(_) if sim.is_paused(node) => None,
+            Some(program) => program.operation_result().map(|result| result.map_err(escaped)),
+        };
+        self.driver.await_state(administer.within, |sim| result(sim).is_some())?;
+
+        let result = result(&self.driver.sim);
+        self.driver.result.add_effect(result == Some(Ok(())));
+        match result.unwrap_or_else(|| Err(format!("no result within {}", administer.within))) {
+            Err(error) if !administer.may_fail => {
+                Err(self.driver.impossible(format!("`{name}` failed: {error}")))
+            }
+            _ => Ok(()),
+        }
     }
 
     fn remove_server(&mut self, node: ProcessId, within: Span) -> Result<Reply, Halt> {

@@ -36,7 +36,13 @@ impl Checker {
 
                 let has_drills = matches!(&scenario.end, End::Live(live) if !live.drills.is_empty());
                 let is_forced = property == Property::PlannedChange && forces_a_cluster(&scenario.steps);
-                let needs_drills = property.needs_live_end() && !is_of_liveness;
+                // A whole program is held to what it declares in every run.
+                let may_be_declared = scenario.implementation.is_some()
+                    && matches!(
+                        property,
+                        Property::Availability | Property::LeaderStability | Property::BoundedState
+                    );
+                let needs_drills = property.needs_live_end() && !is_of_liveness && !may_be_declared;
                 c.wrong_if(needs_drills && !has_drills && !is_forced, || {
                     format!(
                         "only drills check `{property}`: expected `\"end\": {{\"live\": {{\"drills\": \

@@ -172,7 +172,7 @@ steps! {
         "stop_clients" StopClients(ClientSet);
         /// Waits until clients have finished all their operations.
         "await_clients" AwaitClients(AwaitClients);
-        /// Runs an administrative operation of a whole server.
+        /// Runs an administrative operation of a whole server, or one of the `Operations` of a Go program.
         "administer" Administer(Administer);
     }
     Links "Links" {
@@ -235,7 +235,8 @@ steps! {
         /// Starts crashed nodes from their durable state.
         "restart" Restart(Nodes);
         /// Shuts nodes down cleanly: pending writes become durable first. See also `transfer_on_shutdown`.
-        /// A whole server gets SIGTERM, and is killed if it still runs after 30s.
+        /// A whole server gets SIGTERM, and is killed if it still runs after 30s. A Go program gets a
+        /// call of its `Stop`, if it has one.
         "shutdown" Shutdown(Nodes);
         /// Crashes nodes and restarts them at once. Nodes that have crashed only start.
         "reboot" Reboot(Nodes);

@@ -179,8 +179,9 @@ impl StepValue for Redirect {
     }
 }
 
-/// Runs an administrative operation that the client of a whole server offers. After `remove`, a node need not
-/// serve and may exit. `join` takes a node that is no member, and starts it with an empty disk.
+/// Runs an administrative operation that a Go program or the client of a whole server offers. After `remove`,
+/// a server need not serve and may exit. `join` takes a server that is no member, and starts it with an empty
+/// disk.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(example = serde_json::json!({ "operation": "compact", "node": "leader" }))]

@@ -126,6 +126,7 @@ impl Words {
             ProgramNote::Printed(line) => return format!("prints {}", quoted(&clipped(line), self.ascii)),
             ProgramNote::Client(note) => return clients::in_words(note, self.ascii),
             ProgramNote::Exited(message) => format!("ends: {}", clipped(message)),
+            ProgramNote::Broke(broken) => format!("breaks the rule `{}`", broken.0.rule_id()),
             ProgramNote::Kept => "has its state so far counted as durable".to_string(),
             ProgramNote::Rewound { index: 0, .. } => "starts with an empty state machine".to_string(),
             ProgramNote::Rewound { index, .. } => format!("resets its state machine to index {index}"),

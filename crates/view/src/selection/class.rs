@@ -221,7 +221,7 @@ impl Class {
             ProgramNote::Client(ClientNote::Answer(_) | ClientNote::AssertionFailed { .. }) => {
                 Self::CallReturned
             }
-            ProgramNote::Client(_) | ProgramNote::Exited(_) => Self::Report,
+            ProgramNote::Client(_) | ProgramNote::Exited(_) | ProgramNote::Broke(_) => Self::Report,
         }
     }
 }

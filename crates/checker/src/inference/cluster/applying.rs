@@ -18,6 +18,7 @@ impl NodeInference<'_> {
         if !self.infer(Evidence::Applied { index, batch_end: index }) {
             return;
         }
+        self.check_commit_is_on_voters(index);
 
         let log = &self.all.cluster.nodes[self.id.index()].log;
         let committed = &mut self.all.committed;

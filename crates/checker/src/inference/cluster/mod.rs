@@ -18,6 +18,7 @@ mod messages;
 mod observations;
 #[cfg(test)]
 mod tests;
+mod voters;
 mod writes;
 
 pub use observations::{ObservedCall, ObservedWrite, Status, Visibility};
@@ -74,6 +75,8 @@ struct NodeHistory {
     exact_in: u64,
     /// The term in which its status began to say that it leads.
     won: Option<u64>,
+    /// The changes of the members that it was asked for since it started, less those that it has stored.
+    unstored_changes: u32,
     /// The leader that it has heard from last, with its term.
     leader: Option<(u64, ProcessId)>,
 }
@@ -312,6 +315,9 @@ impl NodeInference<'_> {
 
         let led = self.node().leader_of;
         self.note(Note::Role { role: Role::Leader, term });
+        if is_now {
+            self.check_leader_is_voter(term);
+        }
         if !is_now {
             self.note(Note::Role { role: before, term: led.unwrap_or_else(|| self.node().term) });
         }

@@ -38,6 +38,7 @@ impl NodeInference<'_> {
                     self.put(index, term, command);
                     if let Some(members) = members {
                         self.all.configurations.insert((index, term), members.clone());
+                        self.history().unstored_changes = self.history().unstored_changes.saturating_sub(1);
                     }
                     self.follow_configuration();
                 }

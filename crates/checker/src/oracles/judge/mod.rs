@@ -284,7 +284,10 @@ impl Judge {
             }
             Note::Program(note) => {
                 self.cluster.apply(stamp, record);
-                if **note == ProgramNote::Kept {
+                if let ProgramNote::Broke(broken) = &**note {
+                    self.violations
+                        .add(broken.0.rule_id().property(), stamp, process, || (*broken.0).clone());
+                } else if **note == ProgramNote::Kept {
                     show!(self, stamp, record, AfterWrite);
                     self.forget();
                 }

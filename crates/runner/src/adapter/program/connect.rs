@@ -12,6 +12,7 @@ use seaworthy_node::{
     BUILTIN, Convention, Declaration, Difference, Implementation, Program, Recognition, TimeoutRange,
 };
 use seaworthy_program::{Death, Input, Module, Output, Stalls};
+use seaworthy_scenario::{Drill, Name};
 use seaworthy_text::escaped;
 use std::sync::Arc;
 
@@ -117,11 +118,13 @@ pub fn implementation(module: Arc<dyn Module>) -> Result<Implementation, Connect
     let shows = Visibility {
         stores: description.describes_writes,
         status: description.has_status,
-        votes: methods.iter().any(|method| method.kind == MethodKind::Vote),
+        votes: methods.iter().any(|method| matches!(method.kind, MethodKind::Vote | MethodKind::Any)),
         entries: methods.iter().any(Method::shows_entries) && !methods.iter().any(Method::hides_entries),
     };
-    let shows_leader =
-        |method: &Method| method.kind == MethodKind::Append || (shows.votes && method.may_be_heartbeat());
+    let shows_leader = |method: &Method| {
+        matches!(method.kind, MethodKind::Append | MethodKind::Any)
+            || (shows.votes && method.may_be_heartbeat())
+    };
     if !shows.status && !methods.iter().any(shows_leader) {
         return Err(ConnectError::NoVisibleLeader);
     }
@@ -147,6 +150,23 @@ fn program(description: &Description<'_>) -> Result<Program, ConnectError> {
     program.has_course_faults = description.has_course_faults;
     program.real_parts = Some(escaped(&description.real_parts)).filter(|parts| !parts.is_empty());
     program.is_lab = description.is_lab;
+    program.has_stop = description.has_stop;
+    program.ends_requests = description.ends_requests;
+    program.ends_heartbeats = description.ends_heartbeats;
+
+    for name in &description.operations {
+        let invalid = |why: String| format!("`Program.Operations` has an invalid key: {}", escaped(&why));
+        name.parse::<Name>().map_err(|why| ConnectError::InvalidDeclaration(invalid(why)))?;
+    }
+    program.operations.clone_from(&description.operations);
+
+    let drills: Vec<String> = Drill::EACH.iter().map(ToString::to_string).collect();
+    if let Some(unknown) = description.drills.iter().find(|name| !drills.contains(name)) {
+        let why =
+            format!("`Program.Drills` has `{}`: expected one of {}", escaped(unknown), drills.join(", "));
+        return Err(ConnectError::InvalidDeclaration(why));
+    }
+    program.drills.clone_from(&description.drills);
 
     if let Some(empty) = description.settings.iter().find(|setting| setting.values.is_empty()) {
         return Err(ConnectError::EmptySetting(empty.name.clone()));

@@ -28,6 +28,11 @@ pub(super) struct Description<'a> {
     pub(super) lacks: Vec<String>,
     pub(super) has_course_faults: bool,
     pub(super) is_lab: bool,
+    pub(super) operations: Vec<String>,
+    pub(super) drills: Vec<String>,
+    pub(super) has_stop: bool,
+    pub(super) ends_requests: bool,
+    pub(super) ends_heartbeats: bool,
 }
 
 /// A method, with the types of its arguments and of its reply.
@@ -110,6 +115,11 @@ impl<'a> Description<'a> {
                 lacks: fields.texts("lacks")?,
                 has_course_faults: fields.flag("has_course_faults")?,
                 is_lab: fields.flag("is_lab")?,
+                operations: fields.texts("operations")?,
+                drills: fields.texts("drills")?,
+                has_stop: fields.flag("has_stop")?,
+                ends_requests: fields.flag("ends_requests")?,
+                ends_heartbeats: fields.flag("ends_heartbeats")?,
             })
         })
     }

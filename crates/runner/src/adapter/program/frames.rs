@@ -30,7 +30,7 @@ pub(super) enum ToProgram {
     Transfer,
     /// The number by which to refuse, the kind of change, and the node.
     Change,
-    /// No fields.
+    /// The number by which to end it.
     Snapshot,
     /// The number of a stall.
     Continue,
@@ -44,6 +44,10 @@ pub(super) enum ToProgram {
     Founders,
     /// See [`Task`](super::Task).
     Task,
+    /// The number by which to end it, and the name of the operation.
+    Administer,
+    /// No fields.
+    Stop,
 }
 
 impl ToProgram {
@@ -109,6 +113,11 @@ pub(super) enum FromProgram<'a> {
         number: u64,
         index: u64,
     },
+    /// The function for a request has returned, with the text of its error or an empty one.
+    Ended {
+        number: u64,
+        error: String,
+    },
     Status(Status),
     /// A call for the socket with this number.
     Socket(u64, SocketCall<'a>),
@@ -161,6 +170,7 @@ impl<'a> FromProgram<'a> {
             }
             12 => Self::Wrote { pairs: field(2).items(), meanings: meanings()? },
             13 => Self::Watch { number, name: field(2).text(), limit: field(3).number() },
+            14 => Self::Ended { number, error: field(2).text() },
             11 => {
                 let (socket, call) = SocketCall::read(frame.items().get(1..)?)?;
                 Self::Socket(socket, call)

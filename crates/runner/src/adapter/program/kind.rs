@@ -15,7 +15,7 @@ use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::external::EventKind;
 use seaworthy_checker::record::Members;
 use seaworthy_kv::Machine;
-use seaworthy_node::{Declaration, Implementation, Storage};
+use seaworthy_node::{Declaration, Difference, Feature, Implementation, Storage};
 use seaworthy_scenario::{File, Scenario};
 use seaworthy_text::diagnostics::did_you_mean;
 use seaworthy_text::escaped;
@@ -119,6 +119,19 @@ impl ProgramConfig {
     /// Returns the nanoseconds after which a call without a reply fails.
     pub(super) fn call_timeout(&self) -> u64 {
         self.kind.call_timeout.map_or(self.node.raft.options.election_timeout_ns.0, Span::nanos)
+    }
+
+    /// Returns what the program declares.
+    pub(super) fn declared(&self) -> &Declaration {
+        &self.kind.declaration
+    }
+
+    /// Returns whether the program declares that a leader without a quorum steps down, with these options.
+    pub(super) fn checks_quorum(&self) -> bool {
+        let node = self.declared();
+        let is_asked = node.has(Feature::CheckQuorum) && self.node.raft.options.check_quorum;
+        (is_asked || node.differs(Difference::AlwaysChecksQuorum))
+            && !node.differs(Difference::PausesWithoutQuorum)
     }
 
     /// Returns the initial configuration of the cluster.
@@ -245,6 +258,14 @@ impl RunningNode for ProgramProcess {
 
     fn watched_call(&self) -> Option<(&str, VirtualTime)> {
         self.oldest_watch()
+    }
+
+    fn running_request(&self) -> Option<(&str, VirtualTime)> {
+        self.requests.oldest_running()
+    }
+
+    fn operation_result(&self) -> Option<Result<(), &str>> {
+        self.requests.operation_result()
     }
 
     fn waiting_reads(&self) -> usize {

@@ -5,18 +5,19 @@
 //! name.
 
 use super::description::MethodDescription;
+use super::envelopes::Envelope;
 use super::frames::hash_in;
 use super::value::Value;
 use seaworthy_checker::inference::cluster::ObservedCall;
 use seaworthy_checker::record::MessageFacts;
 
 /// The positions that lead to a field, through nested structs.
-type Path = Vec<usize>;
+pub(super) type Path = Vec<usize>;
 
 /// The kinds of type in the description of a program.
-const NUMBER: u64 = 0;
-const BOOLEAN: u64 = 1;
-const LIST: u64 = 3;
+pub(super) const NUMBER: u64 = 0;
+pub(super) const BOOLEAN: u64 = 1;
+pub(super) const LIST: u64 = 3;
 const STRUCT: u64 = 4;
 
 /// The names of fields, in lower case and without underscores.
@@ -61,18 +62,21 @@ const HARMLESS: &[&str] = &[
 ];
 
 /// A field of a struct, or of a struct in it.
-struct Field<'a> {
+#[derive(Clone)]
+pub(super) struct Field<'a> {
     name: String,
-    path: Path,
+    pub(super) path: Path,
     of: &'a Value<'a>,
+    /// The names of its values from 0 on, if it is the type of a message.
+    pub(super) values: &'a Value<'a>,
 }
 
 /// The fields of a type, outer ones first.
-struct Fields<'a>(Vec<Field<'a>>);
+pub(super) struct Fields<'a>(Vec<Field<'a>>);
 
 impl<'a> Fields<'a> {
     fn of(of: &'a Value<'a>) -> Self {
-        let mut all = vec![Field { name: String::new(), path: Path::new(), of }];
+        let mut all = vec![Field { name: String::new(), path: Path::new(), of, values: &Value::Nil }];
         let mut next = 0;
         while let Some(outer) = all.get(next) {
             let path = outer.path.clone();
@@ -82,20 +86,38 @@ impl<'a> Fields<'a> {
                 name: field.at(&[0]).text(),
                 path: [&path[..], &[position]].concat(),
                 of: field.at(&[1]),
+                values: field.at(&[2]),
             }));
             next += 1;
         }
         Self(all.split_off(1))
     }
 
-    fn find(&self, kind: u64, names: &[&str]) -> Option<&Field<'a>> {
+    pub(super) fn find(&self, kind: u64, names: &[&str]) -> Option<&Field<'a>> {
         names
             .iter()
             .find_map(|name| self.0.iter().find(|field| field.is(kind) && plain(&field.name) == *name))
     }
 
-    fn path(&self, kind: u64, names: &[&str]) -> Option<Path> {
+    pub(super) fn path(&self, kind: u64, names: &[&str]) -> Option<Path> {
         self.find(kind, names).map(|field| field.path.clone())
+    }
+
+    /// Returns the fields of the struct that has this one.
+    pub(super) fn beside(&self, field: &Field<'_>) -> Self {
+        let outer = |field: &Field<'_>| field.path[..field.path.len() - 1].to_vec();
+        Self(self.0.iter().filter(|other| outer(other) == outer(field)).cloned().collect())
+    }
+
+    pub(super) fn count(&self, kind: u64) -> usize {
+        self.0.iter().filter(|field| field.is(kind)).count()
+    }
+
+    /// Returns the path of a number anywhere within the struct `outer`.
+    pub(super) fn path_within(&self, outer: &str, name: &str) -> Option<Path> {
+        let outer = self.find(STRUCT, &[outer])?;
+        let is_it = |field: &&Field<'_>| field.path.starts_with(&outer.path) && plain(&field.name) == name;
+        self.0.iter().find(is_it).map(|field| field.path.clone())
     }
 
     /// Returns a field that could make a request for a vote mean something else.
@@ -120,18 +142,24 @@ impl<'a> Fields<'a> {
 
     /// Returns whether a list may hold log entries.
     fn may_have_entries(&self) -> bool {
-        let has_terms = |list: &Field<'_>| Fields::of(list.of.at(&[1])).find(NUMBER, ENTRY_TERM).is_some();
+        let has_terms = |list: &Field<'_>| list.of_items().find(NUMBER, ENTRY_TERM).is_some();
         self.find(LIST, ENTRIES).is_some() || self.0.iter().any(|field| field.is(LIST) && has_terms(field))
     }
 }
 
-impl Field<'_> {
+impl<'a> Field<'a> {
+    /// Returns the fields of the items of a list.
+    pub(super) fn of_items(&self) -> Fields<'a> {
+        Fields::of(self.of.at(&[1]))
+    }
+
     fn is(&self, kind: u64) -> bool {
         self.of.at(&[0]).number() == kind
     }
 }
 
-fn plain(name: &str) -> String {
+/// Returns a name in lower case and without underscores.
+pub(super) fn plain(name: &str) -> String {
     name.replace('_', "").to_lowercase()
 }
 
@@ -143,6 +171,8 @@ pub(super) enum MethodKind {
     Append,
     Snapshot,
     TimeoutNow,
+    /// Any of them, in an [`Envelope`].
+    Any,
     Other,
 }
 
@@ -151,6 +181,7 @@ pub(super) enum MethodKind {
 pub(super) struct Method {
     pub(super) name: String,
     pub(super) kind: MethodKind,
+    pub(super) envelope: Option<Envelope>,
     /// Why a method that is named like a request for a vote does not count as one.
     pub(super) doubt: Option<String>,
     /// Whether its name or its fields are those of a request for a vote.
@@ -190,7 +221,7 @@ impl Method {
         let reply = Fields::of(description.reply);
         let word = plain(&name);
         let entries = asked.find(LIST, ENTRIES);
-        let entry = entries.map(|field| Fields::of(field.of.at(&[1])));
+        let entry = entries.map(Field::of_items);
         let has = |names| asked.find(NUMBER, names).is_some();
 
         let is_named_vote = word.contains("vote") && !word.contains("prevote");
@@ -206,7 +237,9 @@ impl Method {
         };
 
         let is_from_leader = has(PREVIOUS_INDEX) || has(LEADER_COMMIT);
+        let envelope = Envelope::of(&asked);
         let kind = match word {
+            _ if envelope.is_some() => MethodKind::Any,
             word if word.contains("timeoutnow") => MethodKind::TimeoutNow,
             _ if !has(TERM) || doubt.is_some() => MethodKind::Other,
             word if word.contains("prevote") => MethodKind::PreVote,
@@ -227,10 +260,13 @@ impl Method {
         let (index, term) = match kind {
             MethodKind::Vote | MethodKind::PreVote => (LAST_INDEX, LAST_TERM),
             MethodKind::Append => (PREVIOUS_INDEX, PREVIOUS_TERM),
-            MethodKind::Snapshot | MethodKind::TimeoutNow | MethodKind::Other => (SNAPSHOT_INDEX, &[][..]),
+            MethodKind::Snapshot | MethodKind::TimeoutNow | MethodKind::Any | MethodKind::Other => {
+                (SNAPSHOT_INDEX, &[][..])
+            }
         };
         Self {
             kind,
+            envelope,
             doubt,
             may_be_vote,
             may_have_entries: asked.may_have_entries() || reply.may_have_entries(),
@@ -255,11 +291,11 @@ impl Method {
 
     /// Returns whether calls of this method and their replies show the entries of a log.
     pub(super) const fn shows_entries(&self) -> bool {
-        matches!(self.kind, MethodKind::Append)
-            && self.has_position()
+        let is_complete = self.has_position()
             && self.entry_term.is_some()
             && !self.has_two_indexes
-            && self.is_granted.is_some()
+            && self.is_granted.is_some();
+        matches!(self.kind, MethodKind::Any) || (matches!(self.kind, MethodKind::Append) && is_complete)
     }
 
     /// Returns whether entries may travel in this method unseen.
@@ -274,6 +310,10 @@ impl Method {
 
     /// Returns what a call says. `shift` is 1 if the program counts entries from 0, else 0.
     pub(super) fn call(&self, arguments: &Value<'_>, shift: i64) -> ObservedCall {
+        if let Some(envelope) = &self.envelope {
+            return envelope.read(arguments, shift);
+        }
+
         let get = |path: &Option<Path>| field(arguments, path);
         let term = get(&self.term).number();
         let entries = get(&self.entries).items();
@@ -302,7 +342,7 @@ impl Method {
                 MessageFacts::InstallSnapshot { term, index, offset: 0, bytes: 0, done: true }
             }
             MethodKind::TimeoutNow => MessageFacts::TimeoutNow { term },
-            MethodKind::Other => MessageFacts::other(&self.name, term),
+            MethodKind::Any | MethodKind::Other => MessageFacts::other(&self.name, term),
         };
 
         let entries = entries.iter().filter(|_| self.shows_entries());
@@ -321,6 +361,7 @@ impl Method {
         let term = if agrees { call.term() } else { own };
 
         match call {
+            _ if self.envelope.is_some() => MessageFacts::other(&format!("{}Reply", self.name), 0),
             MessageFacts::RequestVote { .. } => MessageFacts::RequestVoteResponse { term, granted: agrees },
             MessageFacts::PreVote { .. } => MessageFacts::PreVoteResponse { term, granted: agrees },
             MessageFacts::AppendEntries { prev_index, entries, .. } if agrees => {
@@ -352,6 +393,8 @@ impl Method {
             MethodKind::Append => "terms and leaders",
             MethodKind::Snapshot => "leaders and snapshots",
             MethodKind::TimeoutNow => "transfers",
+            MethodKind::Any if shows_entries => "terms, votes, leaders and entries",
+            MethodKind::Any => "terms, votes and leaders",
             MethodKind::Other => return None,
         };
         Some(format!("{what} in {}", self.name))

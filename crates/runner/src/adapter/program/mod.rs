@@ -6,7 +6,7 @@
 //! | file | job |
 //! |---|---|
 //! | `value.rs`, `frames.rs` | the protocol; `go/sim` is its other end |
-//! | `description.rs`, `connect.rs`, `methods.rs` | what a program declares, and what is recognised in it |
+//! | `description.rs`, `connect.rs`, `methods.rs`, `envelopes.rs` | what a program declares, and what is recognised |
 //! | `process/`, `requests.rs` | turn events into frames, and frames into effects |
 //! | `calls.rs`, `journal.rs`, `machine.rs` | calls between nodes, storage, and the state machine with its clients |
 //! | `files/`, `sockets/` | the system calls for its files and its TCP |
@@ -17,6 +17,7 @@ mod calls;
 mod clocks;
 mod connect;
 mod description;
+mod envelopes;
 mod files;
 mod frames;
 mod journal;

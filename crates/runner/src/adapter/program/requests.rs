@@ -10,7 +10,7 @@ use crate::adapter::{Answered, Change, Reading, Request};
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::record::{Hash64, Note, ReadKind, Refusal};
 use seaworthy_kv::{self as kv, Answer, Body};
-use sim_core::{ProcessId, Reply};
+use sim_core::{ProcessId, Reply, VirtualTime};
 use std::collections::BTreeMap;
 
 /// The number of requests of clients that are remembered. A program may never answer one.
@@ -25,6 +25,16 @@ enum OpenRequest {
 }
 
 impl OpenRequest {
+    /// Returns the name of the program's function for it.
+    const fn function(self) -> &'static str {
+        match self {
+            Self::Command(_) => "Propose",
+            Self::Change(_) => "Change",
+            Self::Transfer => "Transfer",
+            Self::Read(_) => "Read",
+        }
+    }
+
     /// Returns whether a note shows this request in a log.
     fn is_in(&self, note: &Note) -> bool {
         match (self, note) {
@@ -38,16 +48,49 @@ impl OpenRequest {
     }
 }
 
+/// The latest administrative operation of a program.
+#[derive(Clone, Debug, Default)]
+enum Operation {
+    #[default]
+    None,
+    /// It has this number.
+    Running(u64),
+    /// It has returned this error, or an empty text.
+    Ended(String),
+}
+
 /// The requests that a program has not answered, by number.
 #[derive(Clone, Debug, Default)]
 pub(super) struct OpenRequests {
     open: BTreeMap<u64, OpenRequest>,
     /// The simulator's number for each request that a step has made.
     of_steps: BTreeMap<u64, u64>,
+    /// The function and the start of each request that has not returned, if the program ends all of them.
+    running: BTreeMap<u64, (Box<str>, VirtualTime)>,
+    operation: Operation,
     last: u64,
 }
 
 impl OpenRequests {
+    /// Notes that the function for a request has returned.
+    pub(super) fn end(&mut self, number: u64, error: String) {
+        self.running.remove(&number);
+        if matches!(self.operation, Operation::Running(latest) if latest == number) {
+            self.operation = Operation::Ended(error);
+        }
+    }
+
+    /// Returns the function and the start of the oldest request that must still return.
+    pub(super) fn oldest_running(&self) -> Option<(&str, VirtualTime)> {
+        self.running.values().next().map(|(function, began)| (&**function, *began))
+    }
+
+    /// Returns the result of the latest administrative operation, if it has ended.
+    pub(super) fn operation_result(&self) -> Option<Result<(), &str>> {
+        let Operation::Ended(error) = &self.operation else { return None };
+        Some(if error.is_empty() { Ok(()) } else { Err(error) })
+    }
+
     fn add(&mut self, open: OpenRequest) -> u64 {
         if self.open.len() - self.of_steps.len() >= OPEN_MAX
             && let Some(&oldest) = self.open.keys().find(|number| !self.of_steps.contains_key(number))
@@ -115,6 +158,10 @@ fn leader(fx: Fx<'_, '_>) -> Option<ProcessId> {
 
 impl ProgramProcess {
     pub(in crate::adapter) fn on_client(&mut self, from: ProcessId, request: &kv::Request, fx: Fx<'_, '_>) {
+        if self.is_stopping() {
+            return;
+        }
+
         self.machine.forget(from);
         match &request.body {
             Body::Log(command) => {
@@ -149,13 +196,18 @@ impl ProgramProcess {
                     _ => return notes::answer(fx, Note::Refused { leader: None, why: Refusal::BadChange }),
                 };
 
+                self.observe(fx, |node| node.is_asked_to_change());
                 let fields = [Value::Number(kind), process(node).into()];
                 self.ask(ToProgram::Change, OpenRequest::Change(request.changes[0]), fields, fx);
             }
             Request::Snapshot => {
-                ToProgram::Snapshot.write(&mut self.frames, []);
-                self.run(fx);
+                self.begin(ToProgram::Snapshot, "TakeSnapshot", [], fx);
             }
+            Request::Administer(name) => {
+                self.requests.operation = Operation::Running(self.requests.last + 1);
+                self.begin(ToProgram::Administer, &name, [(&*name).into()], fx);
+            }
+            Request::Terminate => self.stop(fx),
             // A program compacts and applies by itself, and has none of the other features.
             _ => {}
         }
@@ -176,6 +228,31 @@ impl ProgramProcess {
             fx.reply(request, Reply::Handled);
         }
 
+        self.send(frame, (number, open.function()), fields, fx);
+    }
+
+    /// Passes on a request that has no answer besides its end.
+    fn begin<'a>(
+        &mut self,
+        frame: ToProgram,
+        function: &str,
+        fields: impl IntoIterator<Item = Value<'a>>,
+        fx: Fx<'_, '_>,
+    ) {
+        self.requests.last += 1;
+        self.send(frame, (self.requests.last, function), fields, fx);
+    }
+
+    fn send<'a>(
+        &mut self,
+        frame: ToProgram,
+        (number, function): (u64, &str),
+        fields: impl IntoIterator<Item = Value<'a>>,
+        fx: Fx<'_, '_>,
+    ) {
+        if self.config.declared().ends_requests() && self.requests.running.len() < OPEN_MAX {
+            self.requests.running.insert(number, (function.into(), fx.now()));
+        }
         frame.write(&mut self.frames, [number.into()].into_iter().chain(fields));
         self.run(fx);
     }

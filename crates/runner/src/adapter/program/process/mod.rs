@@ -3,11 +3,13 @@
 
 mod deaths;
 mod network;
+mod promises;
 mod server;
 mod tcp;
 mod watches;
 
 use super::calls::Calls;
+use super::envelopes::Inbox;
 use super::files::Files;
 use super::frames::{FromProgram, ToProgram};
 use super::journal::{self, Journal};
@@ -59,6 +61,7 @@ pub struct ProgramProcess {
     watches: Vec<watches::Watch>,
     /// The time of its last step, unless that has left a stall or a write in progress.
     undelayed_since: Option<u64>,
+    promises: promises::Promises,
     /// The number of requests for votes that it may have sent.
     campaigns: u64,
     /// Whether it was asked to campaign during a write, and does so after it.
@@ -66,6 +69,7 @@ pub struct ProgramProcess {
     /// The frames for its next step.
     pub(super) frames: Vec<u8>,
     calls: Calls,
+    inbox: Inbox,
     sockets: Sockets,
     pub(super) acknowledgements: Acknowledgements,
     journal: Journal,
@@ -136,10 +140,12 @@ impl ProgramProcess {
             stalled: Vec::new(),
             watches: Vec::new(),
             undelayed_since: None,
+            promises: promises::Promises::default(),
             campaigns: 0,
             is_to_campaign: false,
             frames: Vec::new(),
             calls: Calls::default(),
+            inbox: Inbox::default(),
             sockets: Sockets::default(),
             acknowledgements: Acknowledgements::default(),
             journal,
@@ -177,7 +183,7 @@ impl ProgramProcess {
     }
 
     /// Passes observations to the inference, and records what follows from them.
-    fn observe(&mut self, fx: Fx<'_, '_>, evidence: impl FnOnce(&mut NodeInference<'_>)) {
+    pub(super) fn observe(&mut self, fx: Fx<'_, '_>, evidence: impl FnOnce(&mut NodeInference<'_>)) {
         let id = fx.id();
         let mut inference = fx.notebook::<Notebook>().inference.observe(id, self.config.kind.program.shows);
         evidence(&mut inference);
@@ -239,6 +245,7 @@ impl ProgramProcess {
             }
         }
         self.machine.serve(known(fx).applied, fx);
+        self.check_promises(fx);
         self.undelayed_since = (!self.is_delayed()).then_some(self.now);
 
         let next = self.next_deadline();
@@ -354,6 +361,7 @@ impl ProgramProcess {
             }
             FromProgram::Refused { number, is_not_leader } => self.on_refusal(number, is_not_leader, fx),
             FromProgram::ReadReady { number, index } => self.on_read_ready(number, index, fx),
+            FromProgram::Ended { number, error } => self.requests.end(number, error),
             FromProgram::Status(status) => self.observe(fx, |node| node.reports_status(status, before)),
             FromProgram::File { number, descriptor, call } => {
                 if let Some(answer) = self.files.call(number, descriptor, call, fx) {

@@ -45,7 +45,7 @@ impl ProgramProcess {
             invalid(&format!("a call to node {to}, which is not another node"), fx);
         }
 
-        let kind = self.observe_request((method, after), arguments, fx);
+        let kind = self.observe_request(to, (method, after), arguments, fx);
         self.calls.begin(number, self.now.saturating_add(self.config.call_timeout()));
         send(to, Packet { call: (self.life, number), kind, bytes: arguments.to_vec() }, fx);
     }
@@ -53,6 +53,7 @@ impl ProgramProcess {
     /// Records what a request shows that the node is about to send.
     pub(super) fn observe_request(
         &mut self,
+        to: ProcessId,
         (method, after): (u64, u64),
         arguments: &[u8],
         fx: Fx<'_, '_>,
@@ -76,9 +77,12 @@ impl ProgramProcess {
         } else {
             observed.facts
         };
-        if !is_stray {
+        if let Some(request) = self.inbox.request_for(to, observed.facts) {
+            self.observe(fx, |node| node.replies(to, &request, observed.facts));
+        } else if !is_stray {
             self.observe(fx, |node| node.calls(&observed));
         }
+        self.check_heartbeat(to, observed.facts, fx);
 
         PacketKind::Request { method, after, observed, shown }
     }
@@ -110,7 +114,7 @@ impl ProgramProcess {
             Some(value) => program.methods[*method].reply(observed.facts, &value, program.shift),
             None => MessageFacts::other("Error", 0),
         };
-        if is_ok {
+        if is_ok && program.methods[*method].envelope.is_none() {
             self.observe(fx, |node| node.replies(caller, observed, facts));
         }
 
@@ -126,7 +130,17 @@ impl ProgramProcess {
             }
             _ => None,
         });
-        terms.max().unwrap_or(0)
+        terms.fold(self.inbox.leader_term(), u64::max)
+    }
+
+    /// Notes a packet that has arrived.
+    pub(super) fn receive(&mut self, from: ProcessId, packet: &Packet) {
+        self.acknowledgements.note(from, packet.facts());
+        if let PacketKind::Request { method, observed, .. } = &packet.kind
+            && self.config.kind.program.methods.get(*method).is_some_and(|it| it.envelope.is_some())
+        {
+            self.inbox.add(from, observed);
+        }
     }
 
     fn pass_on(&mut self, number: u64, request: &Packet) {
@@ -138,8 +152,11 @@ impl ProgramProcess {
     }
 
     pub(in crate::adapter) fn on_packet(&mut self, from: ProcessId, packet: &Arc<Packet>, fx: Fx<'_, '_>) {
-        self.acknowledgements.note(from, packet.facts());
+        self.receive(from, packet);
+        self.promises.hear(from);
         match packet.kind {
+            // A process that stops has closed its port.
+            PacketKind::Request { .. } if self.is_stopping() => return,
             PacketKind::Request { after, .. } => {
                 let Some(number) = self.calls.arrive(from, packet, after) else { return };
                 self.pass_on(number, packet);

@@ -59,8 +59,9 @@ impl ProgramProcess {
             // A call of a node to itself shows nothing.
             (SocketCall::Request { .. } | SocketCall::Reply { .. }, Some(socket))
                 if socket.id.peer() == fx.id() => {}
-            (SocketCall::Request { id, method, arguments }, Some(_)) => {
-                let kind = self.observe_request((method, 0), arguments, fx);
+            (SocketCall::Request { id, method, arguments }, Some(socket)) => {
+                let to = socket.id.peer();
+                let kind = self.observe_request(to, (method, 0), arguments, fx);
                 self.tag_next_write(number, id, kind, fx);
             }
             (SocketCall::Reply { id, reply }, Some(socket)) => {
@@ -87,8 +88,11 @@ impl ProgramProcess {
         }
         let Some(number) = self.sockets.number_of(id) else { return };
 
+        if let Event::Data { .. } = event {
+            self.promises.hear(id.peer());
+        }
         if let Event::Data { tag: Some(Message::Program(packet)), .. } = event {
-            self.acknowledgements.note(id.peer(), packet.facts());
+            self.receive(id.peer(), packet);
             if let PacketKind::Request { method, .. } = packet.kind
                 && let Some(socket) = self.sockets.get(number)
             {

@@ -55,15 +55,17 @@ impl ProgramProcess {
 
     /// Returns when the calls are checked again, even if the program has no timer left.
     pub(super) fn next_watch_check(&self) -> Option<u64> {
-        let since = self.undelayed_since.filter(|_| !self.watches.is_empty())?;
+        let since = self.undelayed_since.filter(|_| !self.watches.is_empty() || self.is_stopping())?;
         Some(since.saturating_add(self.config.node.raft.options.election_timeout_ns.1))
     }
 
     /// Counts the time since the last step, and ends the process if a call has reached its limit.
     pub(super) fn check_watches(&mut self, now: u64, fx: Fx<'_, '_>) {
-        let Some((since, due)) = self.undelayed_since.zip(self.next_watch_check()) else { return };
+        let Some(since) = self.undelayed_since else { return };
+        let due = since.saturating_add(self.config.node.raft.options.election_timeout_ns.1);
         // A node that wakes later than it asked for was paused, or its clock has jumped.
         let elapsed = now.min(due).min(self.timer.unwrap_or(due)).saturating_sub(since);
+        self.promises.pass(elapsed);
         for watch in &mut self.watches {
             watch.taken = watch.taken.saturating_add(elapsed);
         }

@@ -1,8 +1,10 @@
 //! Tests what is recognised in a program, and its network and storage.
 
+mod envelopes;
 mod fake_server;
 mod inference;
 mod machine;
+mod promises;
 mod requests;
 mod script;
 mod servers;

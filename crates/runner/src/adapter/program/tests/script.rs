@@ -12,7 +12,7 @@ use seaworthy_scenario::Scenario;
 use std::sync::Arc;
 
 /// A method: its name, and the fields of its arguments and of its reply. A field is a number, or with `?` a
-/// boolean, with `$` a text, and with `[…]` a list of structs.
+/// boolean, with `$` a text, with `#` the type of a message, and with `[…]` a list of structs.
 pub(super) type Signature = [&'static str; 3];
 
 pub(super) const VOTE: Signature = ["RequestVote", "Term LastLogIndex LastLogTerm", "Term VoteGranted?"];
@@ -28,14 +28,17 @@ pub(super) fn numbers(all: &[i64]) -> Vec<Value<'static>> {
 
 fn struct_type(fields: impl Iterator<Item = &'static str>) -> Value<'static> {
     let field = |field: &'static str| {
-        let (name, of) = field.split_at(field.find(['?', '$', '[']).unwrap_or(field.len()));
+        let (name, of) = field.split_at(field.find(['?', '$', '#', '[', '{']).unwrap_or(field.len()));
+        let values = ["MsgApp", "MsgAppResp", "MsgVote", "MsgVoteResp", "MsgPreVoteResp"];
+        let values = Value::list(values.into_iter().filter(|_| of == "#"));
         let of = match of {
-            "" => Value::list([0]),
+            "" | "#" => Value::list([0]),
             "?" => Value::list([1]),
             "$" => Value::list([2]),
+            inner if inner.starts_with('{') => struct_type(inner.trim_matches(['{', '}']).split(',')),
             list => Value::list([3.into(), struct_type(list.trim_matches(['[', ']']).split(','))]),
         };
-        Value::list([name.into(), of])
+        Value::list([name.into(), of, values])
     };
     Value::list([4.into(), Value::list(fields.map(field))])
 }
@@ -58,6 +61,8 @@ pub(super) struct Script {
     pub(super) has_status: bool,
     pub(super) is_slowed: bool,
     pub(super) features: &'static [&'static str],
+    /// The flags of its description that are set, besides those above.
+    pub(super) declared: &'static [&'static str],
     pub(super) timing: [u64; 3],
     /// The kind and the message of a panic, if they are not the usual ones.
     pub(super) death: Option<(DeathKind, &'static str)>,
@@ -187,13 +192,14 @@ impl Script {
         let timing =
             record(&[("heartbeat_ns", heartbeat), ("election_min_ns", min), ("election_max_ns", max)]);
         let empty = || Value::List(Vec::new());
+        let flag = |name| (name, self.declared.contains(&name).into());
 
         vec![
             ("name", "script".into()),
             ("version", "0".into()),
             ("methods", Value::list(methods)),
             ("counts_from_zero", self.counts_from_zero.into()),
-            ("describes_writes", false.into()),
+            flag("describes_writes"),
             ("has_status", self.has_status.into()),
             ("features", Value::list(self.features.iter().copied())),
             ("differences", empty()),
@@ -206,6 +212,11 @@ impl Script {
             ("has_sockets", false.into()),
             ("has_course_faults", false.into()),
             ("is_lab", false.into()),
+            ("operations", empty()),
+            ("drills", empty()),
+            flag("has_stop"),
+            flag("ends_requests"),
+            flag("ends_heartbeats"),
         ]
     }
 

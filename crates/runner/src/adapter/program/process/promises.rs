@@ -1,0 +1,177 @@
+//! Holds a program to what it declares, also while faults last: a leader without a quorum steps down,
+//! heartbeats end with their purpose, and a stop ends all threads.
+//!
+//! Every limit counts only the time in which the node is not paused, and waits for no stall and no write.
+
+use super::{Fx, ProgramProcess, known};
+use crate::adapter::program::frames::ToProgram;
+use seaworthy_checker::record::{MessageFacts, ProgramNote};
+use seaworthy_checker::violation::{BrokenRule, Facts};
+use sim_core::{ProcessId, Span};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The longest election timeouts that a node has to notice a change. A leader that checks its quorum once
+/// in each shortest timeout needs up to two of those.
+const NOTICE_TIMEOUTS: u64 = 3;
+
+/// The heartbeats that may still leave after that time. Each may come from a thread that has slept.
+const LATE_HEARTBEATS_MAX: u32 = 10;
+
+/// The longest election timeouts that a stop may take.
+const STOP_TIMEOUTS: u64 = 10;
+
+/// The calls without a reply that a thread may wait for before it ends.
+const LOST_CALLS: u64 = 4;
+
+/// What a leader has heard since it last had a quorum.
+#[derive(Clone, Debug)]
+struct Contact {
+    /// Its term, and the index of its configuration.
+    leadership: (u64, u64),
+    since: u64,
+    heard: BTreeSet<ProcessId>,
+}
+
+/// The heartbeats of one term that go to one node without a purpose.
+#[derive(Clone, Copy, Debug)]
+struct Needless {
+    since: u64,
+    late: u32,
+}
+
+/// What these checks remember.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Promises {
+    /// The nanoseconds that have counted since the start. All other times are readings of it.
+    clock: u64,
+    contact: Option<Contact>,
+    /// By receiver and term.
+    needless: BTreeMap<(ProcessId, u64), Needless>,
+    stopping_since: Option<u64>,
+}
+
+impl Promises {
+    pub(super) const fn pass(&mut self, nanoseconds: u64) {
+        self.clock = self.clock.saturating_add(nanoseconds);
+    }
+
+    pub(super) fn hear(&mut self, from: ProcessId) {
+        if let Some(contact) = &mut self.contact {
+            contact.heard.insert(from);
+        }
+    }
+}
+
+impl ProgramProcess {
+    /// Returns whether the program was told to stop.
+    pub(in crate::adapter::program) const fn is_stopping(&self) -> bool {
+        self.promises.stopping_since.is_some()
+    }
+
+    fn report(&self, facts: Facts, fx: Fx<'_, '_>) {
+        self.show_threads(fx);
+        fx.note(ProgramNote::Broke(BrokenRule::of(facts)).into());
+    }
+
+    fn timeouts(&self, count: u64) -> u64 {
+        self.config.node.raft.options.election_timeout_ns.1.saturating_mul(count)
+    }
+
+    fn lost_calls(&self) -> u64 {
+        self.config.call_timeout().saturating_mul(LOST_CALLS)
+    }
+
+    /// Checks the promises after a step.
+    pub(super) fn check_promises(&mut self, fx: Fx<'_, '_>) {
+        if fx.has_stopped() {
+            return;
+        }
+        if self.is_stopping() {
+            self.check_stop(fx);
+        } else if self.config.kind.program.shows.status && self.config.checks_quorum() {
+            self.check_quorum(fx);
+        }
+    }
+
+    fn check_quorum(&mut self, fx: Fx<'_, '_>) {
+        let id = fx.id();
+        let limit = self.timeouts(NOTICE_TIMEOUTS);
+        let node = known(fx);
+        let Promises { clock, contact, .. } = &mut self.promises;
+        // Until a configuration is committed, a Raft may count the voters of the one before it.
+        if !node.leads() || node.members_index > node.commit {
+            *contact = None;
+            return;
+        }
+
+        let leadership = (node.term, node.members_index);
+        let lacks_quorum = |contact: &&Contact| {
+            contact.leadership == leadership
+                && !node.members.is_quorum(|voter| voter == id || contact.heard.contains(&voter))
+        };
+        let silent_for = contact.as_ref().filter(lacks_quorum).map(|contact| *clock - contact.since);
+        if silent_for.is_some_and(|silent_for| silent_for <= limit) {
+            return;
+        }
+
+        *contact = Some(Contact { leadership, since: *clock, heard: BTreeSet::new() });
+        if silent_for.is_some() {
+            self.report(
+                Facts::LeadsWithoutQuorum { term: leadership.0, within: Span::from_nanos(limit) },
+                fx,
+            );
+        }
+    }
+
+    /// Checks a request that the node is about to send.
+    pub(super) fn check_heartbeat(&mut self, to: ProcessId, request: MessageFacts, fx: Fx<'_, '_>) {
+        let MessageFacts::AppendEntries { term, entries: 0, .. } = request else { return };
+        if !self.config.declared().ends_heartbeats() {
+            return;
+        }
+
+        let node = known(fx);
+        let leads = node.leads() && node.term == term;
+        let is_removed = leads && !node.members.contains(to) && node.members_index <= node.commit;
+        let limit = self.timeouts(NOTICE_TIMEOUTS).saturating_add(self.lost_calls());
+        let Promises { clock, needless, .. } = &mut self.promises;
+        if leads && !is_removed {
+            needless.remove(&(to, term));
+            return;
+        }
+
+        let needless = needless.entry((to, term)).or_insert(Needless { since: *clock, late: 0 });
+        needless.late += u32::from(*clock - needless.since > limit);
+        if needless.late == LATE_HEARTBEATS_MAX + 1 {
+            self.report(Facts::NeedlessHeartbeats { term, to, is_removed }, fx);
+        }
+    }
+
+    /// Lets the program stop. It exits once it has no thread in its own code.
+    pub(in crate::adapter::program) fn stop(&mut self, fx: Fx<'_, '_>) {
+        if !self.is_stopping() {
+            self.promises.stopping_since = Some(self.promises.clock);
+            ToProgram::Stop.write(&mut self.frames, []);
+            self.run(fx);
+        }
+    }
+
+    fn check_stop(&mut self, fx: Fx<'_, '_>) {
+        let Some(since) = self.promises.stopping_since.filter(|_| !self.is_delayed()) else { return };
+        let limit = self.timeouts(STOP_TIMEOUTS).saturating_add(self.lost_calls());
+
+        let threads = self.threads();
+        if let Some(oldest) = threads.iter().find_map(|thread| thread.frames.first()) {
+            if self.promises.clock - since <= limit {
+                return;
+            }
+            let function = oldest.function.clone();
+            self.report(Facts::ThreadOutlivesStop { function, within: Span::from_nanos(limit) }, fx);
+        } else {
+            fx.note(ProgramNote::Exited("all its goroutines have stopped".into()).into());
+        }
+
+        fx.keep_machine_running();
+        fx.stop();
+    }
+}
