@@ -38,6 +38,11 @@ fn of_step(step: &Step, raft: &RaftOptions) -> Span {
     }
 }
 
+/// Estimates the time of all steps.
+pub(crate) fn of_steps(scenario: &Scenario) -> Span {
+    scenario.steps.iter().map(|step| of_step(step, &scenario.raft)).fold(Span::ZERO, Span::plus)
+}
+
 /// Removes the steps after `max`, and breaks off chains that would exceed it.
 pub(crate) fn limit(scenario: &mut Scenario, max: Span) {
     let spare = truncate(scenario, max);

@@ -21,16 +21,16 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
 /// [`Strategy::Explore`] or [`Strategy::Crashes`], searches around its run, and returns the scenario of a
 /// failing branch if there is one.
 ///
-/// The portfolio does not search around other nodes: most of them must be rebuilt for every event.
+/// The portfolio explores only the built-in node: most others must be rebuilt for every event.
 #[must_use]
 pub fn explored(strategy: Strategy, seed: u64, scenario: Scenario) -> Scenario {
     let is_asked = strategy != Strategy::Portfolio;
-    match strategy.of(seed) {
-        _ if !is_asked && scenario.implementation.is_some() => return scenario,
+    let drawn_by = Strategy::of_scenario(&scenario).filter(|_| !is_asked);
+    match drawn_by.unwrap_or_else(|| strategy.of(seed)) {
         Strategy::Crashes if is_asked || stream_for(seed, "sweep").below(SWEEP_RARITY) == 0 => {
             return crashes::sweep(&scenario, seed).unwrap_or(scenario);
         }
-        Strategy::Explore => {}
+        Strategy::Explore if is_asked || scenario.implementation.is_none() => {}
         _ => return scenario,
     }
     // The run itself reports a node that is not available.

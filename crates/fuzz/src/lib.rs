@@ -34,6 +34,7 @@ mod operations;
 mod plan;
 mod portfolio;
 mod priority;
+mod programs;
 mod race;
 mod reactive;
 mod scope;

@@ -3,14 +3,13 @@
 //! Owns their names and shares. No strategy knows about injected bugs.
 
 use crate::{
-    aimed, crashes, dense, explore, operations, priority, race, reactive, servers, sizes, splice, stream_for,
-    swarm,
+    aimed, crashes, dense, explore, operations, priority, programs, race, reactive, servers, sizes, splice,
+    stream_for, swarm,
 };
 use core::fmt;
 use core::str::FromStr;
-use seaworthy_node::{Declaration, Feature, Program};
+use seaworthy_node::{Declaration, Feature};
 use seaworthy_scenario::{Drawn, Scenario};
-use std::collections::BTreeMap;
 
 /// How scenarios are drawn.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -39,11 +38,13 @@ pub enum Strategy {
     /// A crash within an operation with several writes. [`explored`](crate::explored) tries every point and
     /// outcome.
     Crashes,
+    /// Long runs with a fault or a request every election timeout or two, at nodes in any role.
+    Dense,
 }
 
 impl Strategy {
     /// Every strategy, the portfolio first.
-    pub const ALL: [Self; 11] = [
+    pub const ALL: [Self; 12] = [
         Self::Portfolio,
         Self::Swarm,
         Self::Priority,
@@ -55,22 +56,40 @@ impl Strategy {
         Self::Sizes,
         Self::Operations,
         Self::Crashes,
+        Self::Dense,
     ];
 
     /// The shares of the strategies in the portfolio, in percent. `reactive` finds the bugs that need several
     /// steps in order. Only `swarm` has all faults of disks, and each of the others is the fastest for some
     /// bugs.
-    pub const SHARES: [(Self, u32); 10] = [
+    pub const SHARES: [(Self, u32); 11] = [
         (Self::Swarm, 20),
         (Self::Priority, 3),
         (Self::Race, 7),
         (Self::Aimed, 6),
         (Self::Splice, 3),
-        (Self::Reactive, 44),
+        (Self::Reactive, 43),
+        (Self::Dense, 1),
         (Self::Explore, 1),
         (Self::Sizes, 6),
         (Self::Operations, 7),
         (Self::Crashes, 3),
+    ];
+
+    /// The shares for a costly node. Its bugs often need a thread that stalls for as long as an election
+    /// takes, which is likely only in the long runs of `dense`. Those of `crashes` are the cheapest.
+    const COSTLY_SHARES: [(Self, u32); 11] = [
+        (Self::Swarm, 6),
+        (Self::Priority, 1),
+        (Self::Race, 2),
+        (Self::Aimed, 2),
+        (Self::Splice, 1),
+        (Self::Reactive, 31),
+        (Self::Dense, 36),
+        (Self::Explore, 1),
+        (Self::Sizes, 1),
+        (Self::Operations, 3),
+        (Self::Crashes, 16),
     ];
 
     /// Returns the name on the command line.
@@ -88,6 +107,7 @@ impl Strategy {
             Self::Sizes => "sizes",
             Self::Operations => "operations",
             Self::Crashes => "crashes",
+            Self::Dense => "dense",
         }
     }
 
@@ -100,12 +120,31 @@ impl Strategy {
     /// Returns the strategy that draws the scenario of `seed`: itself, or the one that the portfolio picks.
     #[must_use]
     pub fn of(self, seed: u64) -> Self {
+        self.of_node(seed, None)
+    }
+
+    /// Like [`Strategy::of`], for the built-in node or for `node`.
+    pub(crate) fn of_node(self, seed: u64, node: Option<&Declaration>) -> Self {
+        if self != Self::Portfolio {
+            return self;
+        }
+
+        let is_costly = node.is_some_and(|node| node.abilities().is_costly);
+        let shares = if is_costly { Self::COSTLY_SHARES } else { Self::SHARES };
+        let weights = shares.map(|(_, weight)| weight);
+        let picked = shares[stream_for(seed, "portfolio").weighted(&weights)].0;
+        node.map_or(picked, |node| picked.or_substitute(node))
+    }
+
+    /// Returns this strategy if it suits a node, and otherwise the one that gets its share.
+    fn or_substitute(self, node: &Declaration) -> Self {
         match self {
-            Self::Portfolio => {
-                let weights = Self::SHARES.map(|(_, weight)| weight);
-                Self::SHARES[stream_for(seed, "portfolio").weighted(&weights)].0
-            }
-            alone => alone,
+            Self::Sizes | Self::Operations if !node.has(Feature::Operations) => Self::Swarm,
+            // These make timers fire early.
+            Self::Reactive | Self::Explore | Self::Crashes if node.has_course_faults() => Self::Dense,
+            Self::Crashes if node.lacks_persistence() => Self::Dense,
+            Self::Explore if !node.abilities().can_be_explored() => Self::Reactive,
+            _ => self,
         }
     }
 }
@@ -155,14 +194,15 @@ pub(crate) fn draw_sized(strategy: Strategy, seed: u64, nodes: Option<u16>) -> S
         Strategy::Sizes => sizes::draw(seed, nodes),
         Strategy::Operations => operations::draw(seed, nodes),
         Strategy::Crashes => crashes::draw(seed, nodes),
+        Strategy::Dense => dense::draw(seed, nodes),
     };
     scenario.name = format!("fuzz_{strategy}");
     scenario.attachments.set(Drawn);
     scenario
 }
 
-/// Draws the scenario of a seed for a node, without what that node cannot do. For a costly node, the
-/// portfolio has scenarios of its own. For a node with a previous version, three of four scenarios have a
+/// Draws the scenario of a seed for a node, without what that node cannot do. A whole program also gets
+/// stalls, kills and its own settings. For a node with a previous version, three of four scenarios have a
 /// rolling upgrade or downgrade. A whole server has one strategy of its own.
 #[must_use]
 pub fn draw_for(strategy: Strategy, seed: u64, node: &Declaration) -> Scenario {
@@ -181,34 +221,19 @@ pub(crate) fn draw_sized_for(
     }
 
     // The parts come first, because they decide which faults a node can have.
-    let parts = draw_parts(seed, node);
+    let parts = programs::parts(seed, node);
     let node = &*node.with_settings(&parts);
 
-    let is_unwanted =
-        matches!(strategy.of(seed), Strategy::Sizes | Strategy::Operations) && !node.has(Feature::Operations);
-    let mut scenario = match strategy {
-        Strategy::Portfolio if node.abilities().is_costly => dense::draw(seed, nodes, node),
-        Strategy::Portfolio if is_unwanted => draw_sized(Strategy::Swarm, seed, nodes),
-        _ => draw_sized(strategy, seed, nodes),
-    };
+    let nodes = nodes.or_else(|| programs::size(seed, node));
+    let mut scenario = draw_sized(strategy.of_node(seed, Some(node)), seed, nodes);
     if node.previous().is_some() && stream_for(seed, "versions").below(4) > 0 {
         operations::add_upgrade(seed, &mut scenario);
     }
 
+    programs::fit(seed, &mut scenario, node);
     scenario.program.settings.extend(parts);
     seaworthy_runner::adapt(&mut scenario, node);
     scenario
-}
-
-/// Draws the setting that chooses between real parts and stand-ins, if the node has both.
-fn draw_parts(seed: u64, node: &Declaration) -> BTreeMap<String, String> {
-    if node.real_parts().is_none() {
-        return BTreeMap::new();
-    }
-
-    let (name, real) = Program::REAL_PARTS;
-    let is_real = stream_for(seed, "parts").below(Program::REAL_PARTS_ONE_IN) == 0;
-    BTreeMap::from([(name.into(), if is_real { real } else { "stand_ins" }.into())])
 }
 
 #[cfg(test)]
@@ -229,8 +254,9 @@ mod tests {
 
     #[test]
     fn the_portfolio_picks_each_strategy_according_to_its_share() {
-        let total: u32 = Strategy::SHARES.iter().map(|(_, share)| share).sum();
-        assert_eq!(total, 100);
+        for shares in [Strategy::SHARES, Strategy::COSTLY_SHARES] {
+            assert_eq!(shares.iter().map(|(_, share)| share).sum::<u32>(), 100);
+        }
         let picked: Vec<Strategy> =
             (0..10_000).map(|index| Strategy::Portfolio.of(run_seed(1, index))).collect();
         for (strategy, share) in Strategy::SHARES {

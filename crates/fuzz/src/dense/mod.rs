@@ -1,19 +1,18 @@
-//! Draws scenarios that are dense with faults, for a costly node. Knows only what the node declares.
+//! Long runs that are dense with faults and requests.
 //!
-//! Such a run costs a hundred times as much as one of a state machine, so it has more faults, and a short
-//! liveness check. Its bugs need a goroutine that stalls, or a call that is late, for as long as an election
-//! takes. All times are multiples of the shortest election timeout. As in `swarm`, each run leaves out a
-//! random part of the faults.
+//! They suit bugs that need a thread that stalls, or a call that is late, for as long as an election takes.
+//! All times are multiples of the shortest election timeout. As in `swarm`, each run leaves out a random part
+//! of the faults.
 
-use crate::swarm::work::{self, if_any, if_follows, if_led};
-use crate::swarm::{faults, members};
+use crate::swarm::work::{self, if_any, if_follows, if_led, if_role};
+use crate::swarm::{faults, members, service};
 use crate::timeline::Timeline;
 use crate::{random_node, step_of, stream_for};
-use seaworthy_node::{Declaration, Feature, Storage};
+use seaworthy_checker::record::Role;
 use seaworthy_scenario::{
-    Answer, Change, Crash, CrashAt, DiskOperation, End, FailWrite, Isolate, Keep, KillAt, Live, MemberChange,
-    MemberChanges, NetworkOptions, Nodes, Propose, Scenario, Seed, StallRandomly, Step, StorageOptions,
-    Target, Transfer,
+    Answer, Change, Connectivity, Core, Crash, DiskOperation, End, FailWrite, Isolate, Keep, Live,
+    MemberChange, MemberChanges, NetworkOptions, Nodes, Propose, Quorum, Read, ReadKind, Scenario, Seed,
+    Step, Target, Transfer,
 };
 use sim_core::{Fault, InFlight, Latency, ProcessId, RandomStream, Ratio, Span};
 
@@ -33,88 +32,58 @@ enum Happening {
     Snapshot,
     PowerLoss,
     DiskError,
+    Shutdown,
 }
 
-/// Each happening, with the feature that it needs.
-const HAPPENINGS: [(Happening, Option<Feature>); 13] = [
-    (Happening::Partition, None),
-    (Happening::Isolate, None),
-    (Happening::CutOneWay, None),
-    (Happening::Heal, None),
-    (Happening::Crash, None),
-    (Happening::CrashInWrite, None),
-    (Happening::Pause, None),
-    (Happening::Campaign, None),
-    (Happening::Transfer, Some(Feature::Transfer)),
-    (Happening::Change, Some(Feature::ConfigurationChanges)),
-    (Happening::Snapshot, Some(Feature::Snapshots)),
-    (Happening::PowerLoss, None),
-    (Happening::DiskError, None),
+const HAPPENINGS: [Happening; 14] = [
+    Happening::Partition,
+    Happening::Isolate,
+    Happening::CutOneWay,
+    Happening::Heal,
+    Happening::Crash,
+    Happening::CrashInWrite,
+    Happening::Pause,
+    Happening::Campaign,
+    Happening::Transfer,
+    Happening::Change,
+    Happening::Snapshot,
+    Happening::PowerLoss,
+    Happening::DiskError,
+    Happening::Shutdown,
 ];
-
-impl Happening {
-    /// Returns whether it tells anything about a node, and is among the faults that the node has to survive.
-    fn suits(self, node: &Declaration) -> bool {
-        let has_files = node.abilities().storage == Storage::OwnFiles;
-        match self {
-            Self::CutOneWay | Self::Pause | Self::Campaign => !node.has_course_faults(),
-            Self::Crash | Self::CrashInWrite => !node.lacks_persistence(),
-            Self::PowerLoss => has_files || (node.has_course_faults() && !node.lacks_persistence()),
-            Self::DiskError => has_files,
-            Self::Partition | Self::Isolate | Self::Heal | Self::Transfer | Self::Change | Self::Snapshot => {
-                true
-            }
-        }
-    }
-}
-
-/// Returns whether a kill can leave a node or its peers in a state that no crash does.
-fn has_kills(node: &Declaration) -> bool {
-    node.abilities().storage == Storage::OwnFiles || node.abilities().has_sockets
-}
 
 struct Drawing {
     stream: RandomStream,
     scenario: Scenario,
     timeline: Timeline,
-    /// Decides which crashes are only kills, in a run that has any.
-    kills: Option<RandomStream>,
     /// Decides which requests an operator repeats.
     retries: RandomStream,
 }
 
 /// Draws the scenario of a seed.
-pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration) -> Scenario {
+pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     let mut stream = stream_for(seed, "program");
     let nodes = nodes.unwrap_or_else(|| *stream.pick(&[3, 3, 5]));
-    let mut scenario = Scenario::new("fuzz_portfolio", nodes);
-    scenario.seed = Seed(seed);
-    scenario.attachments.set(seaworthy_scenario::Drawn);
-    if let Some((heartbeat, timeout)) = node.fixed_timing() {
-        scenario.raft.heartbeat = Span::from_nanos(heartbeat);
-        scenario.raft.election_timeout = (Span::from_nanos(timeout.min_ns), Span::from_nanos(timeout.max_ns));
-    }
-
-    let mut kills = stream_for(seed, "kills");
-    let kills = (has_kills(node) && kills.coin()).then_some(kills);
+    let scenario = Scenario::new("fuzz", nodes).seeded(Seed(seed));
 
     let retries = stream_for(seed, "retries");
-    let mut drawing = Drawing { stream, scenario, timeline: Timeline::default(), kills, retries };
+    let mut drawing = Drawing { stream, scenario, timeline: Timeline::default(), retries };
     let horizon = drawing.between(1_500, 3_500);
-    drawing.options(node);
-    drawing.environment(node);
-    if node.abilities().can_stall {
-        drawing.stalls();
-    }
-    if !node.lacks_commands() {
-        drawing.commands(horizon);
-    }
-    drawing.happenings(node, horizon);
+    drawing.options();
+    drawing.environment();
+    drawing.commands(horizon);
+    drawing.reads(horizon);
+    drawing.happenings(horizon);
+    drawing.end();
 
-    // A node may retry less and less often while the faults last.
-    let within = Some(horizon.times(2).plus(drawing.percent(6_000)));
-    let end = End::Live(Live { within, stable_for: Some(drawing.percent(100)), ..Live::default() });
-    Scenario { steps: drawing.timeline.steps(horizon), end, ..drawing.scenario }
+    service::draw(&mut stream_for(seed, "service"), &mut drawing.scenario);
+    Scenario { steps: drawing.timeline.steps(horizon), ..drawing.scenario }
+}
+
+/// Returns the nodes that act as leaders, also those that have lost their leadership.
+fn leaders() -> Target {
+    let others = Target::List(vec![Target::Followers, Target::Candidates, Target::Crashed]);
+    Target::AllBut(Box::new(others))
 }
 
 impl Drawing {
@@ -137,20 +106,8 @@ impl Drawing {
         random_node(&mut self.stream, self.scenario.nodes)
     }
 
-    fn options(&mut self, node: &Declaration) {
-        let call_timeout = self.one_of(&[100, 100, 300, 800]);
+    fn options(&mut self) {
         let Self { stream, scenario, .. } = self;
-        if node.abilities().makes_calls && call_timeout != scenario.raft.election_timeout.0 {
-            scenario.program.call_timeout = Some(call_timeout);
-        }
-
-        for setting in node.settings() {
-            if setting.values.len() > 1 && stream.below(5) < 2 {
-                let value = stream.pick(&setting.values[1..]);
-                scenario.program.settings.insert(setting.name.clone(), value.clone());
-            }
-        }
-
         let raft = &mut scenario.raft;
         raft.pre_vote = stream.below(4) == 0;
         raft.check_quorum = stream.coin();
@@ -160,8 +117,8 @@ impl Drawing {
         raft.snapshot_keep = *stream.pick(&[0, 1, 3, 10]) * u64::from(raft.snapshot_after.is_some());
     }
 
-    fn environment(&mut self, node: &Declaration) {
-        let usual = self.one_of(if node.has_course_faults() { &[1, 3, 6] } else { &[1, 3, 10, 25] });
+    fn environment(&mut self) {
+        let usual = self.one_of(&[1, 3, 10, 25]);
         let least = Span::from_micros(100);
         let slow = self.percent(350);
         let write = self.one_of(&[1, 3, 8]);
@@ -178,25 +135,18 @@ impl Drawing {
         let latency = mostly(usual, slow, &[0, 1, 4, 15]);
         scenario.storage.write = mostly(write, slow_write, &[0, 1, 3]);
 
-        scenario.storage.crash = *stream.pick(&[Keep::Lose, Keep::Prefix]);
-        if node.abilities().storage == Storage::OwnFiles {
-            scenario.storage.crash = *stream.pick(&[Keep::Lose, Keep::Prefix, Keep::Any]);
-            scenario.storage.torn = stream.coin();
-        } else if node.has_course_faults() {
-            scenario.storage =
-                StorageOptions { write: Latency::Constant(Span::from_micros(1)), ..Default::default() };
-        }
+        scenario.storage.crash = *stream.pick(&[Keep::Lose, Keep::Prefix, Keep::Any]);
+        scenario.storage.torn = stream.coin() && scenario.storage.crash != Keep::Lose;
 
         let loss = Ratio::from_percent(*stream.pick(&[0, 0, 2, 10]));
         scenario.network = NetworkOptions { latency, loss, ..NetworkOptions::default() };
     }
 
-    fn stalls(&mut self) {
-        let sites = Ratio::from_percent(*self.stream.pick(&[0, 3, 6, 12]));
-        let longest = self.one_of(&[100, 500, 500]);
-        if sites != Ratio::ZERO {
-            self.timeline.at(Span::ZERO, Step::StallRandomly(StallRandomly::of(Target::All, sites, longest)));
-        }
+    /// Heals only a quorum in some runs.
+    fn end(&mut self) {
+        let quorum = Core::Quorum(Quorum { connectivity: Connectivity::Full });
+        let core = if self.stream.below(4) == 0 { quorum } else { Core::All };
+        self.scenario.end = End::Live(Live { core, stable_for: Some(self.percent(100)), ..Live::default() });
     }
 
     /// Adds proposals, also to nodes that have lost their leadership, and in some runs clients.
@@ -218,21 +168,30 @@ impl Drawing {
                 break;
             }
 
-            let others = Target::List(vec![Target::Followers, Target::Candidates, Target::Crashed]);
-            let leaders = Target::AllBut(Box::new(others));
-            let propose = Propose { to: leaders.clone(), ..Propose::to_leader(format!("x{number}")) };
-            self.timeline.at(at, if_any(leaders, 1, vec![Step::Propose(propose)]));
+            let propose = Propose { to: leaders(), ..Propose::to_leader(format!("x{number}")) };
+            self.timeline.at(at, if_any(leaders(), 1, vec![Step::Propose(propose)]));
         }
     }
 
-    fn happenings(&mut self, node: &Declaration, horizon: Span) {
-        let weights = HAPPENINGS.map(|(happening, needs)| match happening {
-            _ if needs.is_some_and(|feature| !node.has(feature)) || !happening.suits(node) => 0,
+    /// Adds reads in half of the runs, each at one node that acts as a leader.
+    fn reads(&mut self, horizon: Span) {
+        let Some(gap) = *self.stream.pick(&[None, None, Some(30), Some(100)]) else { return };
+        let mut at = self.percent(200);
+        while at < horizon {
+            let node = Target::node(self.node());
+            let read = Read { at: node.clone(), within: Span::ZERO, ..Read::at_leader(ReadKind::ReadIndex) };
+            self.timeline.at(at, if_role(node, Role::Leader, vec![Step::Read(read)]));
+            at = at.plus(self.between(1, gap));
+        }
+    }
+
+    fn happenings(&mut self, horizon: Span) {
+        let weights = HAPPENINGS.map(|happening| match happening {
             Happening::Heal => *self.stream.pick(&[4, 8, 16]),
             _ => *self.stream.pick(&[0, 0, 1, 2, 8]),
         });
         let mut weighted = HAPPENINGS.iter().zip(weights);
-        if weighted.any(|((happening, _), weight)| *happening == Happening::Change && weight > 0) {
+        if weighted.any(|(happening, weight)| *happening == Happening::Change && weight > 0) {
             self.scenario.members = members::initial(&mut self.stream, self.scenario.nodes);
         }
 
@@ -243,33 +202,20 @@ impl Drawing {
             if at >= horizon {
                 break;
             }
-            let happening = HAPPENINGS[self.stream.weighted(&weights)].0;
+            let happening = HAPPENINGS[self.stream.weighted(&weights)];
             self.happen(happening, at, horizon);
         }
     }
 
-    fn is_kill(&mut self) -> bool {
-        self.kills.as_mut().is_some_and(|kills| kills.below(3) > 0)
-    }
-
-    fn crash_or_kill(&mut self, nodes: Target) -> Step {
-        if self.is_kill() { Step::Kill(Nodes { nodes }) } else { Step::Crash(Crash::of(nodes)) }
-    }
-
-    /// Returns the step for a crash point. What a kill there leaves unsynced is at stake only until the next
-    /// sync, so in some cases the power fails soon after the restart.
-    fn crash_or_kill_at(&mut self, crash: CrashAt, restart: Span, horizon: Span) -> Step {
-        if !self.is_kill() {
-            return Step::CrashAt(crash);
+    /// Returns a request to the leader, or in some cases to a node in any role.
+    fn request(&mut self, to: impl Fn(Target) -> Step) -> Step {
+        if self.stream.below(5) > 0 {
+            return if_led(vec![to(Target::Leader)]);
         }
-        let CrashAt { node, operation, when, .. } = crash;
 
-        let delay = self.kills.as_mut().and_then(|kills| kills.coin().then(|| kills.between(1, 60)));
-        if let Some(at) = delay.map(|delay| restart.plus(self.percent(delay))).filter(|at| *at < horizon) {
-            let nodes = if node == Target::Leader { Target::All } else { node.clone() };
-            self.timeline.at(at, Step::Reboot(Nodes { nodes }));
-        }
-        Step::KillAt(KillAt { node, operation, when })
+        let node = Target::node(self.node());
+        let asked = |role| if_role(node.clone(), role, vec![to(node.clone())]);
+        asked(*self.stream.pick(&[Role::Follower, Role::Candidate, Role::Leader]))
     }
 
     /// Repeats some requests, as an operator does once they time out. Often their node is unreachable, which
@@ -328,16 +274,15 @@ impl Drawing {
             }
             Happening::Heal => (Some(Step::Heal), None),
             Happening::Crash => {
-                (Some(aimed(self.crash_or_kill(victim))), Some(Step::Restart(nodes(Target::Crashed))))
+                (Some(aimed(Step::Crash(Crash::of(victim)))), Some(Step::Restart(nodes(Target::Crashed))))
             }
             Happening::CrashInWrite => {
                 later = later.plus(self.percent(100));
-                let crash = faults::crash_at(victim.clone(), self.stream.between(1, 8), &mut self.stream);
-                let step = self.crash_or_kill_at(crash, later, horizon);
-                (Some(aimed(step)), Some(Step::Restart(nodes(Target::Crashed))))
+                let crash = faults::crash_at(victim, self.stream.between(1, 8), &mut self.stream);
+                (Some(aimed(Step::CrashAt(crash))), Some(Step::Restart(nodes(Target::Crashed))))
             }
             Happening::PowerLoss => {
-                (Some(self.crash_or_kill(Target::All)), Some(Step::Restart(nodes(Target::Crashed))))
+                (Some(Step::Crash(Crash::of(Target::All))), Some(Step::Restart(nodes(Target::Crashed))))
             }
             Happening::DiskError => {
                 later = later.plus(self.percent(100));
@@ -345,14 +290,17 @@ impl Drawing {
                 let fail = FailWrite { nodes: victim, what, after: self.stream.below(4) };
                 (Some(aimed(Step::FailWrite(fail))), Some(Step::Restart(nodes(Target::Crashed))))
             }
+            Happening::Shutdown => {
+                (Some(aimed(Step::Shutdown(nodes(victim)))), Some(Step::Restart(nodes(Target::Crashed))))
+            }
             Happening::Pause => {
                 later = at.plus(self.between(1, 500));
                 (Some(aimed(Step::Pause(nodes(victim)))), Some(Step::Resume(nodes(Target::All))))
             }
             Happening::Campaign => (Some(if_follows(one.clone(), vec![Step::Campaign(one)])), None),
             Happening::Transfer => {
-                let transfer = Transfer { from: Target::Leader, to: one, expect: Answer::Any };
-                (Some(if_led(vec![Step::Transfer(transfer)])), None)
+                let transfer = |from| Step::Transfer(Transfer { from, to: one.clone(), expect: Answer::Any });
+                (Some(self.request(transfer)), None)
             }
             Happening::Change => {
                 let kinds = [
@@ -362,7 +310,7 @@ impl Drawing {
                     MemberChange::Remove,
                 ];
                 let change = Change::of_leader(MemberChanges(vec![self.stream.pick(&kinds)(one)]));
-                (Some(if_led(vec![Step::Change(change)])), None)
+                (Some(self.request(|to| Step::Change(Change { to, ..change.clone() }))), None)
             }
             Happening::Snapshot => (
                 Some(aimed(Step::Snapshot(nodes(if hits_leader { victim } else { Target::Followers })))),

@@ -32,7 +32,7 @@ pub(super) fn retain_within_model(scenario: &mut Scenario) {
 }
 
 /// Keeps only the faults of these kinds.
-pub(super) fn retain(scenario: &mut Scenario, allowed: &[FaultKind]) {
+pub(crate) fn retain(scenario: &mut Scenario, allowed: &[FaultKind]) {
     let allows = |needed: &[FaultKind]| needed.iter().all(|kind| allowed.contains(kind));
 
     retain_steps(&mut scenario.steps, &mut |step| {

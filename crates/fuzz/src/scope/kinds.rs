@@ -193,6 +193,7 @@ pub(super) const fn of_strategy(strategy: Strategy) -> &'static [FaultKind] {
         | Strategy::Splice
         | Strategy::Reactive
         | Strategy::Sizes
-        | Strategy::Operations => &[],
+        | Strategy::Operations
+        | Strategy::Dense => &[],
     }
 }

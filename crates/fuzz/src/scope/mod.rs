@@ -11,9 +11,10 @@ mod options;
 mod sizes;
 #[cfg(test)]
 mod tests;
-mod timing;
+pub(crate) mod timing;
 
 pub use error::ScopeError;
+pub(crate) use faults::retain as retain_faults;
 pub use faults::within_model;
 pub use kinds::FaultKind;
 
@@ -67,7 +68,7 @@ impl Scope {
 
         let nodes = self.draw_size(seed);
         let mut conflict = None;
-        for candidate in self.candidates(seed, nodes) {
+        for candidate in self.candidates(seed, nodes, node) {
             let mut scenario = match node {
                 Some(node) => draw_sized_for(self.strategy, candidate, nodes, node),
                 None => draw_sized(self.strategy, candidate, nodes),
@@ -86,7 +87,8 @@ impl Scope {
     /// excluded kind of fault.
     #[must_use]
     pub fn explored(&self, seed: u64, scenario: Scenario) -> Scenario {
-        match self.check_strategy(self.strategy.of(seed), Some(scenario.nodes)) {
+        let strategy = Strategy::of_scenario(&scenario).unwrap_or_else(|| self.strategy.of(seed));
+        match self.check_strategy(strategy, Some(scenario.nodes)) {
             Ok(()) => crate::explored(self.strategy, seed, scenario),
             Err(_) => scenario,
         }
@@ -135,18 +137,24 @@ impl Scope {
     }
 
     /// Returns the seeds to try, beginning with `seed` if its strategy suits the scope.
-    fn candidates(&self, seed: u64, nodes: Option<u16>) -> impl Iterator<Item = u64> {
+    fn candidates(
+        &self,
+        seed: u64,
+        nodes: Option<u16>,
+        node: Option<&Declaration>,
+    ) -> impl Iterator<Item = u64> {
         let seeds = |name| {
             let mut stream = stream_for(seed, name);
             core::iter::repeat_with(move || stream.bits())
         };
 
-        let own = self.strategy.of(seed);
-        let alike = seeds("scope alike").filter(move |other| self.strategy.of(*other) == own);
+        let strategy_of = move |seed| self.strategy.of_node(seed, node);
+        let own = strategy_of(seed);
+        let alike = seeds("scope alike").filter(move |other| strategy_of(*other) == own);
         let preferred = core::iter::once(seed).chain(alike).take(DRAWS_OF_OWN_STRATEGY);
 
         // This ends: `check` has accepted a single strategy, and most of the portfolio suits every scope.
-        let suits = move |other: &u64| self.check_strategy(self.strategy.of(*other), nodes).is_ok();
+        let suits = move |other: &u64| self.check_strategy(strategy_of(*other), nodes).is_ok();
         preferred.chain(seeds("scope any")).filter(suits).take(DRAWS_MAX)
     }
 
@@ -200,7 +208,7 @@ fn validate(scenario: &Scenario) -> Result<(), ScopeError> {
 }
 
 /// Keeps the steps that `keep` accepts, also inside conditions. Strategies draw no other nested steps.
-fn retain_steps(steps: &mut Vec<Step>, keep: &mut dyn FnMut(&mut Step) -> bool) {
+pub(crate) fn retain_steps(steps: &mut Vec<Step>, keep: &mut dyn FnMut(&mut Step) -> bool) {
     steps.retain_mut(|step| {
         let Step::If(condition) = step else {
             assert!(step.blocks().is_empty(), "strategies nest steps only in `if`");
@@ -214,7 +222,7 @@ fn retain_steps(steps: &mut Vec<Step>, keep: &mut dyn FnMut(&mut Step) -> bool) 
 }
 
 /// Visits all steps, also inside conditions.
-fn for_each_step(steps: &mut Vec<Step>, mut visit: impl FnMut(&mut Step)) {
+pub(crate) fn for_each_step(steps: &mut Vec<Step>, mut visit: impl FnMut(&mut Step)) {
     retain_steps(steps, &mut |step| {
         visit(step);
         true

@@ -12,9 +12,9 @@ use sim_core::{Bandwidth, Latency, Span};
 
 /// The factor that turns `from` into `to`.
 #[derive(Clone, Copy)]
-pub(super) struct Scale {
-    pub(super) from: Span,
-    pub(super) to: Span,
+pub(crate) struct Scale {
+    pub(crate) from: Span,
+    pub(crate) to: Span,
 }
 
 /// A value that contains times.
@@ -136,7 +136,7 @@ impl Timed for Pin {
 }
 
 /// Scales all times except those of the Raft options. Clock offsets and jumps stay: no timer depends on them.
-pub(super) fn scale(scenario: &mut Scenario, by: Scale) {
+pub(crate) fn scale(scenario: &mut Scenario, by: Scale) {
     scenario.network.scale(by);
     scenario.storage.scale(by);
     scenario.pins.scale(by);

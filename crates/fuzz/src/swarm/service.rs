@@ -22,7 +22,7 @@ pub(crate) const RARE_DRILLS: [Drill; 11] = [
     Drill::RoundTrips,
 ];
 
-pub(super) fn draw(stream: &mut RandomStream, scenario: &mut Scenario) {
+pub(crate) fn draw(stream: &mut RandomStream, scenario: &mut Scenario) {
     let Scenario { raft, end, .. } = scenario;
     let mut drill = None;
     if let End::Live(live) = end

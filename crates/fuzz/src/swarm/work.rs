@@ -62,7 +62,12 @@ pub(crate) fn if_any(of: Target, at_least: u64, then: Vec<Step>) -> Step {
 
 /// Returns steps that run if the node is a follower.
 pub(crate) fn if_follows(of: Target, then: Vec<Step>) -> Step {
-    let that = Predicate::Role(RoleIs { of, is: Role::Follower, term: None });
+    if_role(of, Role::Follower, then)
+}
+
+/// Returns steps that run if the node has a role.
+pub(crate) fn if_role(of: Target, is: Role, then: Vec<Step>) -> Step {
+    let that = Predicate::Role(RoleIs { of, is, term: None });
     Step::If(If { that, then, otherwise: Vec::new() })
 }
 

@@ -2,6 +2,8 @@
 //! turn with each outcome that the disk allows (Pillai et al., "All file systems are not created equal", OSDI
 //! 2014).
 
+mod election;
+
 use crate::swarm::work::{if_any, if_follows, if_led};
 use crate::swarm::{self, Features, MS};
 use crate::{LIMITS, one, stream_for};
@@ -70,6 +72,14 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     scenario.end = End::Live(Live { stable_for: Some(MS(1)), ..Live::default() });
 
     let mut steps = vec![campaign(0), sleep(20), write(stream, 0, "a"), sleep(20)];
+    let elections = &mut stream_for(seed, "crashes in elections");
+    if elections.coin() {
+        // Pre-votes keep most nodes with an old log from asking for votes.
+        scenario.raft.pre_vote &= elections.below(3) == 0;
+        steps.extend(election::draw(elections, nodes));
+        return scenario.steps(steps);
+    }
+
     if stream.coin() {
         steps.extend([
             if_all_up(nodes, Step::Snapshot(Nodes { nodes: Target::All })),

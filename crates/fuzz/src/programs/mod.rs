@@ -1,0 +1,205 @@
+//! Fits the scenario of any strategy to a whole program, and adds what only a program has: settings, stalls,
+//! kills and administrative operations. Knows only what the program declares.
+
+use crate::insert::insert;
+use crate::scope::timing::{self, Scale};
+use crate::scope::{FaultKind, for_each_step, retain_faults, retain_steps};
+use crate::swarm::work::if_led;
+use crate::{duration, random_node, stream_for};
+use seaworthy_node::{Declaration, Feature, Program, Storage};
+use seaworthy_scenario::{
+    Administer, Connectivity, Core, Crash, CrashAt, Cut, Drill, End, Ends, Held, Hold, InitialMembers,
+    KillAt, Nodes, RaftOptions, Scenario, Sleep, StallRandomly, Step, StorageOptions, Target,
+};
+use sim_core::{Latency, RandomStream, Ratio, Span};
+use std::collections::BTreeMap;
+
+/// The entries that stay in the log after a snapshot, in a run with a drill.
+const DRILL_SNAPSHOT_KEEP: u64 = 1_000;
+
+/// Draws the setting that chooses between real parts and stand-ins, if the node has both.
+pub(crate) fn parts(seed: u64, node: &Declaration) -> BTreeMap<String, String> {
+    if node.real_parts().is_none() {
+        return BTreeMap::new();
+    }
+
+    let (name, real) = Program::REAL_PARTS;
+    let is_real = stream_for(seed, "parts").below(Program::REAL_PARTS_ONE_IN) == 0;
+    BTreeMap::from([(name.into(), if is_real { real } else { "stand_ins" }.into())])
+}
+
+/// Draws the size of the cluster, if the node does not suit every size. Courses test only odd ones.
+pub(crate) fn size(seed: u64, node: &Declaration) -> Option<u16> {
+    let sizes: &[u16] = if node.has_course_faults() { &[3, 3, 5] } else { &[3, 3, 3, 3, 4, 5, 5] };
+    node.abilities().needs_three_voters.then(|| *stream_for(seed, "program size").pick(sizes))
+}
+
+/// Changes a drawn scenario as the abilities of a node ask for. Most nodes need nothing.
+pub(crate) fn fit(seed: u64, scenario: &mut Scenario, node: &Declaration) {
+    let stream = |name| stream_for(seed, name);
+    let abilities = node.abilities();
+
+    if let Some((_, timeout)) = node.fixed_timing() {
+        let to = Span::from_nanos(timeout.min_ns);
+        timing::scale(scenario, Scale { from: scenario.raft.election_timeout.0, to });
+        scenario.raft.election_timeout = (to, Span::from_nanos(timeout.max_ns));
+    }
+    if node.has_course_faults() {
+        retain_course_faults(scenario);
+    }
+
+    if abilities.is_costly && node.has(Feature::Learners) {
+        add_learners(&mut stream("learners"), scenario);
+    }
+    vary_settings(&mut stream("settings"), scenario, node);
+    if abilities.storage == Storage::OwnFiles || abilities.has_sockets {
+        add_kills(&mut stream("kills"), scenario);
+    }
+    add_operations(&mut stream("administer"), scenario, node);
+    add_drill(&mut stream("program drill"), scenario, node);
+    if abilities.can_stall {
+        add_stalls(&mut stream("stalls"), scenario);
+    }
+    if abilities.is_costly {
+        limit_recovery(scenario);
+    }
+}
+
+/// Returns a part of the shortest election timeout.
+const fn percent(scenario: &Scenario, percent: u64) -> Span {
+    Span::from_nanos(scenario.raft.election_timeout.0.nanos() / 100 * percent)
+}
+
+/// Keeps only crashes, partitions, and lost or late messages.
+fn retain_course_faults(scenario: &mut Scenario) {
+    retain_faults(scenario, &[FaultKind::Partitions, FaultKind::Messages, FaultKind::Crashes]);
+    retain_steps(&mut scenario.steps, &mut |step| {
+        let is_one_way = matches!(
+            step,
+            Step::Clog(_)
+                | Step::Cut(Cut { ends: Ends::OneWay { .. }, .. })
+                | Step::Hold(Hold { links: Held::OneWay { .. }, .. })
+        );
+        !is_one_way && !matches!(step, Step::Campaign(_) | Step::SetCrashMode(_))
+    });
+
+    let write = Latency::Constant(Span::from_micros(1));
+    scenario.storage = StorageOptions { write, ..StorageOptions::default() };
+    if let End::Live(live) = &mut scenario.end
+        && let Core::Quorum(quorum) = &mut live.core
+    {
+        quorum.connectivity = Connectivity::Full;
+    }
+}
+
+/// Leaves three voters in half of the larger clusters. A costly node has too few runs to get there by chance.
+fn add_learners(stream: &mut RandomStream, scenario: &mut Scenario) {
+    if scenario.nodes > 3 && scenario.past.is_none() && stream.coin() {
+        let learners = (3..scenario.nodes).collect();
+        scenario.members = Some(InitialMembers { voters: vec![0, 1, 2], learners });
+    }
+}
+
+fn vary_settings(stream: &mut RandomStream, scenario: &mut Scenario, node: &Declaration) {
+    let call_timeout = *stream.pick(&[None, None, Some(300), Some(800)]);
+    if node.abilities().makes_calls {
+        scenario.program.call_timeout = call_timeout.map(|share| percent(scenario, share));
+    }
+
+    for setting in node.settings() {
+        if setting.values.len() > 1 && stream.coin() {
+            let value = stream.pick(&setting.values[1..]);
+            scenario.program.settings.insert(setting.name.clone(), value.clone());
+        }
+    }
+}
+
+/// Turns most crashes into kills, in half of the runs.
+fn add_kills(stream: &mut RandomStream, scenario: &mut Scenario) {
+    if stream.coin() {
+        return;
+    }
+
+    let mut has_kill_in_write = false;
+    for_each_step(&mut scenario.steps, |step| match step.clone() {
+        Step::Crash(crash) if crash == Crash::of(crash.nodes.clone()) && stream.below(3) > 0 => {
+            *step = Step::Kill(Nodes { nodes: crash.nodes });
+        }
+        Step::CrashAt(CrashAt { node, operation, when, .. }) if stream.below(3) > 0 => {
+            *step = Step::KillAt(KillAt { node, operation, when });
+            has_kill_in_write = true;
+        }
+        _ => {}
+    });
+
+    // What a kill leaves unsynced is at stake only until the next sync, so the power fails soon after it.
+    for step in core::mem::take(&mut scenario.steps) {
+        let loses_power = has_kill_in_write && matches!(step, Step::Restart(_)) && stream.below(3) == 0;
+        scenario.steps.push(step);
+        if loses_power {
+            let soon = Step::Sleep(Sleep::For(percent(scenario, stream.between(1, 60))));
+            scenario.steps.extend([soon, Step::Reboot(Nodes { nodes: Target::All })]);
+        }
+    }
+}
+
+/// Adds a random part of the operations that the program offers, in half of the runs.
+fn add_operations(stream: &mut RandomStream, scenario: &mut Scenario, node: &Declaration) {
+    if node.operations().is_empty() || stream.coin() {
+        return;
+    }
+
+    let kinds: Vec<&String> = (0..stream.between(1, 3)).map(|_| stream.pick(node.operations())).collect();
+    let mut groups = Vec::new();
+    for _ in 0..stream.between(1, 8) {
+        let name = stream.pick(&kinds).parse().expect("a program has only valid names");
+        let any = Target::node(random_node(stream, scenario.nodes));
+        let asked = if stream.coin() { Target::Leader } else { any };
+
+        let step = Step::Administer(Administer { wait: false, ..Administer::of(name, asked.clone()) });
+        groups.push(vec![if asked == Target::Leader { if_led(vec![step]) } else { step }]);
+    }
+    insert(stream, &mut scenario.steps, groups);
+}
+
+/// Ends a quarter of the runs that heal all nodes with one of the drills that the program declares.
+fn add_drill(stream: &mut RandomStream, scenario: &mut Scenario, node: &Declaration) {
+    let declared: Vec<Drill> =
+        Drill::EACH.iter().copied().filter(|drill| node.drills().contains(&drill.to_string())).collect();
+    let End::Live(live) = &mut scenario.end else { return };
+    if declared.is_empty() {
+        return;
+    }
+
+    let has_same_options = scenario.node_options.is_empty()
+        && !scenario.steps.iter().any(|step| matches!(step, Step::RestartWith(_)));
+    live.drills.clear();
+    if live.core == Core::All && has_same_options && stream.below(4) == 0 {
+        live.drills.push(*stream.pick(&declared));
+        // With tiny limits, a Raft may need a heartbeat for each entry, and a snapshot for each follower.
+        scenario.raft.snapshot_keep = DRILL_SNAPSHOT_KEEP * u64::from(scenario.raft.snapshot_after.is_some());
+        scenario.raft.entries_per_append = RaftOptions::default().entries_per_append;
+    }
+}
+
+fn add_stalls(stream: &mut RandomStream, scenario: &mut Scenario) {
+    let sites = Ratio::from_percent(*stream.pick(&[0, 3, 6, 12]));
+    let longest = percent(scenario, *stream.pick(&[100, 500, 500]));
+    if sites != Ratio::ZERO {
+        scenario.steps.insert(0, Step::StallRandomly(StallRandomly::of(Target::All, sites, longest)));
+    }
+}
+
+/// Gives a healed cluster 60 election timeouts, and twice as long as the faults have lasted, because a node
+/// may retry less and less often. A bare quorum keeps the usual limit: perhaps only one node can win.
+fn limit_recovery(scenario: &mut Scenario) {
+    let within = duration::of_steps(scenario).times(2).plus(percent(scenario, 6_000));
+    if let End::Live(live) = &mut scenario.end
+        && live.core == Core::All
+    {
+        live.within = Some(within);
+    }
+}
+
+#[cfg(test)]
+mod tests;
