@@ -50,6 +50,9 @@ type Setup struct {
 	Configure func(*raft.Config)
 	// OpenStores opens your stores at each start of a node. The directory is on the node's simulated disk.
 	OpenStores func(directory string) (Stores, error)
+	// Close ends the goroutines of your FSM and stores, after the library's Shutdown. If you have either but no Close, the step
+	// `shutdown` kills the node, and does not check that all goroutines end.
+	Close func()
 	// Files is the kind of file system for your stores. The default is [sim.CommonFiles].
 	Files sim.Files
 }
@@ -63,6 +66,10 @@ type node struct {
 	transport *transport
 	// promised is the record of what the real stores have promised.
 	promised *store
+	// failures has the errors that the stores are about to return.
+	failures failures
+	// reloadable is the part of the configuration at the start that ReloadConfig can change.
+	reloadable raft.ReloadableConfig
 	// timeout bounds the wait for the main loop.
 	timeout time.Duration
 	// barrierTerm is the last term in which a barrier has passed.
@@ -77,16 +84,20 @@ func Register(setup Setup) {
 	if setup.Name == "" {
 		setup.Name = "hashicorp-raft"
 	}
-	n := &node{Setup: setup, transport: &transport{requests: make(chan raft.RPC)}}
+	n := &node{Setup: setup, transport: &transport{requests: make(chan raft.RPC)}, failures: failures{}}
 	program := sim.Program{
 		Name: setup.Name, Version: version(),
 		Start: n.start, Methods: n.transport.methods(), Propose: n.propose,
 		Read: n.read, Transfer: n.transfer, Change: n.change,
-		TakeSnapshot:    func() { n.raft.Snapshot() },
+		TakeSnapshot:    func() { _ = n.raft.Snapshot().Error() },
+		Operations:      n.operations(),
+		EndsRequests:    true,
+		EndsHeartbeats:  true,
+		Drills:          []string{"requests", "rejoin", "catch_up", "transfer", "failed_transfer"},
 		Status:          n.status,
 		DescribesWrites: true,
 		RealParts:       setup.realParts(),
-		Features:        []string{"pre_vote", "check_quorum", "learners", "entries_per_append"},
+		Features:        []string{"pre_vote", "check_quorum", "learners", "entries_per_append", "operations"},
 		Differences:     []string{"always_noop", "sticky_leader", "always_checks_quorum", "always_pre_votes", "bootstraps"},
 		Settings: []sim.Setting{
 			{Name: "pre_vote", Values: []string{"on", "off"}},
@@ -96,6 +107,9 @@ func Register(setup Setup) {
 			{Name: "leader_lease", Values: []string{"half", "whole"}},
 			{Name: "snapshot_interval", Values: []string{"short", "long"}},
 		},
+	}
+	if setup.Close != nil || setup.NewFSM == nil && setup.OpenStores == nil {
+		program.Stop = n.stop
 	}
 	if setup.OpenStores != nil {
 		program.Files = max(setup.Files, sim.CommonFiles)
@@ -179,7 +193,16 @@ func (n *node) start(options sim.Node) {
 	}
 
 	n.bootstrap(options, config, stores, transport)
+	stores = n.failures.inject(stores)
 	n.raft = must(raft.NewRaft(config, n.machine.fsm(), stores.Log, stores.Stable, stores.Snapshot, transport))
+	n.reloadable = n.raft.ReloadableConfig()
+}
+
+func (n *node) stop() {
+	must(0, n.raft.Shutdown().Error())
+	if n.Close != nil {
+		n.Close()
+	}
 }
 
 func (n *node) openTransport(options sim.Node) raft.Transport {
@@ -255,10 +278,10 @@ func (n *node) propose(command string) error {
 	return refusal(n.raft.ApplyLog(entry, n.timeout).Error())
 }
 
-// read does what Consul does for a consistent read: it waits for a barrier once in each term, and calls VerifyLeader.
+// read does what Consul does for a consistent read: it calls VerifyLeader once an entry of its term is committed, if need be a barrier.
 func (n *node) read() (int, error) {
 	term := n.store.term
-	if n.barrierTerm != term {
+	if n.barrierTerm != term && n.store.entries[n.raft.CommitIndex()].Term != term {
 		if err := n.raft.Barrier(n.timeout).Error(); err != nil {
 			return 0, refusal(err)
 		}

@@ -29,6 +29,8 @@ type machine struct {
 	timeout time.Duration
 	// shown is the result of [sim.Program.State] for the next report.
 	shown string
+	// lastIndex is the index of the last command or snapshot that it has got.
+	lastIndex uint64
 }
 
 // head begins a snapshot. State is the hash of the user's state.
@@ -94,6 +96,7 @@ func (m *machine) applied(entry *raft.Log, isLast bool) {
 		m.shown = strconv.FormatUint(m.ownState(), 16)
 	}
 	sim.Applied(int(entry.Index), string(entry.Extensions))
+	m.lastIndex = entry.Index
 }
 
 func (m *machine) Apply(entry *raft.Log) (result any) {
@@ -165,11 +168,13 @@ func (m *machine) Restore(from io.ReadCloser) error {
 		m.shown = fmt.Sprintf("%x instead of %x", state, head.State)
 	}
 	sim.Restored(int(head.Index), store)
+	m.lastIndex = head.Index
 	return nil
 }
 
 // knownSink is a sink of a stand-in, or the wrapper of a real one.
 type knownSink interface {
+	raft.SnapshotSink
 	// index returns the last index of the snapshot.
 	index() uint64
 	// hasFailed returns whether the store has returned an error.

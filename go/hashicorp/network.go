@@ -24,7 +24,7 @@ const (
 // openNetwork returns the library's own transport, on the simulated TCP.
 func openNetwork(options sim.Node) raft.Transport {
 	config := raft.NetworkTransportConfig{
-		Stream:  streams{must(net.Listen("tcp", port)), nodeAddress(addressOf(options.ID))},
+		Stream:  streams{must(net.Listen("tcp", port)), nodeAddress(addressOf(options.ID)), new([]net.Conn)},
 		MaxPool: poolSize, Timeout: options.CallTimeout, Logger: newLogger(),
 	}
 	if options.Settings["pipelining"] == "off" {
@@ -53,6 +53,16 @@ func (a nodeAddress) String() string { return string(a) }
 type streams struct {
 	net.Listener
 	own nodeAddress
+	// accepted has the connections that it has accepted.
+	accepted *[]net.Conn
+}
+
+// Close also closes the accepted connections, as the end of the process would. NetworkTransport leaves that to their peers.
+func (s streams) Close() error {
+	for _, tcp := range *s.accepted {
+		_ = tcp.Close()
+	}
+	return s.Listener.Close()
 }
 
 func (s streams) Addr() net.Addr { return s.own }
@@ -62,6 +72,7 @@ func (s streams) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+	*s.accepted = append(*s.accepted, tcp)
 	return &connection{Conn: tcp, report: (*connection).reportReply}, nil
 }
 

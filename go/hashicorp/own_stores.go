@@ -27,7 +27,7 @@ type Stores struct {
 // record has. What it has beyond that becomes a promise too, because the library acts on it without writing it again. That
 // happens only after the library's first write, that of its term, which may sync the rest.
 
-// broken ends the node because a store has broken its promise.
+// broken ends the node because a store or the library has broken its promise.
 func broken(format string, values ...any) { panic(fmt.Sprintf(format, values...)) }
 
 // shownPrefix begins the keys that mark a promise for which no write has returned.
@@ -54,8 +54,10 @@ type ownLog struct {
 	failed map[uint64]bool
 }
 
-func (l ownLog) IsMonotonic() bool {
-	monotonic, ok := l.LogStore.(raft.MonotonicLogStore)
+func (l ownLog) IsMonotonic() bool { return isMonotonic(l.LogStore) }
+
+func isMonotonic(log raft.LogStore) bool {
+	monotonic, ok := log.(raft.MonotonicLogStore)
 	return ok && monotonic.IsMonotonic()
 }
 

@@ -202,6 +202,7 @@ fn an_upgrade_finds_a_store_that_cannot_read_its_old_files() {
     let search = "fuzz --seed 1 --runs 4 --no-harm";
     upgrade(root().join(STORES), "fuzz --seed 1 --runs 4 --no-capsule").ends(0, &[]);
     let renamed = stores_with("Key, Value  []byte ", "Key []byte `json:\"Name,omitempty\"`\nValue []byte ");
+    renamed.write("filestore/seaworthy.toml", include_str!("../../../../examples/hashicorp/seaworthy.toml"));
     let directory = renamed.path().join("filestore");
     go(&directory, search).ends(0, &[]);
     upgrade(directory.clone(), search).ends(1, &["the stable store has 0 as"]);

@@ -14,7 +14,7 @@ const REAL: &str = "it runs on the real NetworkTransport, raft-boltdb/v2, LogCac
 const MIXED: &str = "random runs have stand-ins, or one in 8 the real NetworkTransport";
 
 /// Each finding, and what `explain` must say about it.
-const FINDINGS: [(&str, &str); 16] = [
+const FINDINGS: [(&str, &str); 21] = [
     ("heartbeat_makes_second_leader", "stalled for 600 ms before `Info` at raft.go:469"),
     ("heartbeat_lowers_term", "wrote an older term"),
     ("transfer_never_ends", "raft.go:1002"),
@@ -31,6 +31,11 @@ const FINDINGS: [(&str, &str); 16] = [
     ("candidate_remembers_leader", "node 1 refuses node 2 its pre-vote"),
     ("unstored_configuration_used", "gets a disk error"),
     ("failed_write_comes_back", "after one of term 3"),
+    ("half_written_vote", "without the entry"),
+    ("non_voter_confirms_stale_read", "stale"),
+    ("old_reply_confirms_read", "stale"),
+    ("future_outlives_shutdown", "still has a goroutine in (*deferError).Error"),
+    ("failed_write_after_truncation", "failed to get log entry"),
 ];
 
 /// The signatures of the issues 695, 696 and 697.
@@ -57,7 +62,7 @@ fn without_expectation(name: &str) -> String {
 fn each_finding_fails_and_is_explained() {
     let files = fs::read_dir(root().join(EXAMPLE).join("findings")).unwrap().count();
     assert_eq!(files, FINDINGS.len());
-    go(EXAMPLE, "run findings").ends(0, &["16 scenarios passed", REAL]);
+    go(EXAMPLE, "run findings").ends(0, &["21 scenarios passed", REAL]);
 
     // Each explanation costs a start and several runs.
     let count = if skips_until_night("the explanations of the later findings") { 3 } else { FINDINGS.len() };
@@ -422,8 +427,9 @@ fn each_bug_of_a_state_machine_fails_with_its_cause() {
 fn the_project_file_does_not_hide_a_state_machine_that_never_unlocks() {
     for seed in bulk(1..2, 1..11) {
         let arguments = format!("fuzz --seed {seed} --runs 150 --no-capsule");
+        // The limit for the call or a drill fails first. Both name the line.
         on_state_machine(&Package::new(&[]), &arguments, true)
-            .ends(1, &["the FSM's", "has not returned", "has no raft-boltdb", "\n  this run has "]);
+            .ends(1, &["counter.go:", "has no raft-boltdb", "\n  this run has "]);
     }
 
     if !skips_until_night("the same state machine passes if it unlocks") {
