@@ -1,6 +1,7 @@
 //! What a command gets besides its arguments and its output: the edition, and the nodes that it has started.
 
-use crate::cli::edition::{Edition, program};
+use crate::cli::CodeCoverage;
+use crate::cli::edition::{Counting, Edition, program};
 use crate::cli::terminal::output::Output;
 use crate::node::Implementation;
 use crate::report::Replay;
@@ -36,11 +37,28 @@ pub(crate) struct Context {
     /// The node of `--previous`.
     previous: OnceLock<Connection>,
     has_own_raft: OnceLock<bool>,
+    code_coverage: OnceLock<Arc<CodeCoverage>>,
 }
 
 impl Context {
     pub(crate) const fn new(edition: Edition) -> Self {
-        Self { edition, node: OnceLock::new(), previous: OnceLock::new(), has_own_raft: OnceLock::new() }
+        Self {
+            edition,
+            node: OnceLock::new(),
+            previous: OnceLock::new(),
+            has_own_raft: OnceLock::new(),
+            code_coverage: OnceLock::new(),
+        }
+    }
+
+    /// Makes the first Go program that is built report the blocks that run, and returns where it does.
+    pub(crate) fn count_code(&self) -> &CodeCoverage {
+        self.code_coverage.get_or_init(Arc::default)
+    }
+
+    /// Returns where the next program reports them. A previous version does not.
+    pub(crate) fn counting(&self) -> Counting<'_> {
+        self.code_coverage.get().filter(|coverage| !coverage.is_declared())
     }
 
     pub(crate) fn set_has_own_raft(&self, has_own_raft: bool) {

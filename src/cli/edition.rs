@@ -1,9 +1,10 @@
 //! Which of the two programs runs. Only `seaworthy-go` can build a Go package, and passes a [`Go`] for that.
 
 use crate::cli::server::{ServerError, ServerTable};
-use crate::cli::{Exit, Failure};
+use crate::cli::{CodeCoverage, Exit, Failure};
 use crate::node::Implementation;
 use std::path::Path;
+use std::sync::Arc;
 
 /// What `seaworthy-go` adds to the command line. An error may have several lines, and need not be escaped.
 #[derive(Clone, Copy, Debug)]
@@ -16,8 +17,17 @@ pub struct Go {
     pub module: &'static [(&'static str, &'static str)],
 }
 
-/// Builds a server, and the client in a directory.
-pub type LoadServer = fn(&Path, &ServerTable, Progress<'_>) -> Result<GoNode, ServerError>;
+/// Where a program reports the blocks that run, if the user has asked for that.
+pub type Counting<'a> = Option<&'a Arc<CodeCoverage>>;
+
+/// Builds packages and servers, also with code coverage.
+#[derive(Clone, Copy, Debug)]
+pub struct Loaders {
+    /// Takes the place of [`Go::load`].
+    pub package: fn(&Path, Option<Lab>, Counting<'_>, Progress<'_>) -> Result<GoNode, String>,
+    /// Builds a server, and the client in a directory.
+    pub server: fn(&Path, &ServerTable, Counting<'_>, Progress<'_>) -> Result<GoNode, ServerError>,
+}
 
 /// What to test of a solution of the Raft lab of MIT 6.5840. Each includes the earlier ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, clap::ValueEnum)]
@@ -56,7 +66,7 @@ pub(crate) enum Edition {
     /// `seaworthy`, or a user's program with its command line.
     Plain,
     /// `seaworthy-go`.
-    Go(Go, Option<LoadServer>),
+    Go(Go, Option<Loaders>),
 }
 
 impl Edition {
@@ -80,10 +90,10 @@ impl Edition {
         Ok(go)
     }
 
-    /// Does the same for whole servers.
-    pub(crate) fn servers(self, what: &str) -> Result<LoadServer, Failure> {
-        let Self::Go(_, Some(load)) = self else { return Err(Self::needs_go(what)) };
-        Ok(load)
+    /// Does the same for whole servers and code coverage.
+    pub(crate) fn loaders(self, what: &str) -> Result<Loaders, Failure> {
+        let Self::Go(_, Some(loaders)) = self else { return Err(Self::needs_go(what)) };
+        Ok(loaders)
     }
 
     fn needs_go(what: &str) -> Failure {

@@ -16,9 +16,11 @@
 //! | `args` | the options and their help |
 //! | `edition` | `seaworthy` or `seaworthy-go` |
 //! | `server` | the table of a whole server, which `seaworthy-go` builds |
+//! | `code_coverage` | the blocks of a Go program that have run |
 //! | `exit` | exit codes and errors |
 
 mod args;
+mod code_coverage;
 mod commands;
 mod context;
 mod edition;
@@ -30,7 +32,8 @@ mod reports;
 mod server;
 mod terminal;
 
-pub use edition::{Go, GoNode, Lab, LoadServer, Progress};
+pub use code_coverage::{CodeBlock, CodeCoverage};
+pub use edition::{Counting, Go, GoNode, Lab, Loaders, Progress};
 pub use exit::Exit;
 pub(crate) use exit::Failure;
 pub use server::{ServerError, ServerTable, Template};
@@ -66,11 +69,11 @@ pub fn main_with(implementations: impl IntoIterator<Item = crate::node::Implemen
 
 /// Runs the program `seaworthy-go`.
 #[must_use]
-pub fn main_with_servers(go: Go, servers: LoadServer) -> ExitCode {
-    run(Edition::Go(go, Some(servers)))
+pub fn main_with_loaders(go: Go, loaders: Loaders) -> ExitCode {
+    run(Edition::Go(go, Some(loaders)))
 }
 
-/// Runs that program without whole servers.
+/// Runs that program without whole servers and code coverage.
 #[must_use]
 pub fn main_with_go(go: Go) -> ExitCode {
     run(Edition::Go(go, None))

@@ -23,7 +23,7 @@ fn directory(name: &str) -> PathBuf {
 }
 
 /// Every option that names an output, after a command that would run.
-const OUTPUTS: [&str; 15] = [
+const OUTPUTS: [&str; 16] = [
     "run scenario.json --junit",
     "run scenario.json --trace",
     "run scenario.json --html",
@@ -31,6 +31,7 @@ const OUTPUTS: [&str; 15] = [
     "fuzz scenario.json --runs 3 --junit",
     "merge results.ndjson --junit",
     "fuzz scenario.json --runs 3 --html",
+    "fuzz scenario.json --runs 3 --cover-profile",
     "merge results.ndjson --html",
     "merge results.ndjson --output",
     "replay 1 --scenario scenario.json --trace",

@@ -104,8 +104,18 @@ fn no_code_asks_whether_a_node_is_a_program() {
 }
 
 /// The modules of `src/cli`. Each may import only later ones.
-const CLI_LAYERS: [&str; 11] = [
-    "commands", "limits", "reports", "input", "nodes", "context", "terminal", "args", "edition", "server",
+const CLI_LAYERS: [&str; 12] = [
+    "commands",
+    "limits",
+    "reports",
+    "input",
+    "nodes",
+    "context",
+    "terminal",
+    "args",
+    "edition",
+    "server",
+    "code_coverage",
     "exit",
 ];
 

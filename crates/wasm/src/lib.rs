@@ -10,9 +10,8 @@ mod overlay;
 mod server;
 
 use cache::Cache;
-use guest::Guest;
-use guest::lab::Solution;
-use seaworthy::cli::{Go, GoNode, Lab, Progress};
+use guest::{Course, Guest, Options};
+use seaworthy::cli::{Counting, Go, GoNode, Lab, Loaders, Progress};
 use seaworthy_program::Module;
 use std::path::Path;
 use std::process::ExitCode;
@@ -27,7 +26,8 @@ const SEE_LABS: &str = "see `seaworthy-go manual labs`";
 #[must_use]
 pub fn main() -> ExitCode {
     let adapter = |directory: &Path| guest::adapter::first(directory, &Cache::open()?);
-    seaworthy::cli::main_with_servers(Go { load, adapter, module: guest::MODULE }, server::load)
+    let loaders = Loaders { package: load_package, server: server::load };
+    seaworthy::cli::main_with_loaders(Go { load, adapter, module: guest::MODULE }, loaders)
 }
 
 /// Builds the Go package in a directory, and returns its node. `part` is what to test of a solution of the
@@ -37,33 +37,43 @@ pub fn main() -> ExitCode {
 ///
 /// If the package cannot be built or started. The text says what to do.
 pub fn load(directory: &Path, part: Option<Lab>, progress: Progress<'_>) -> Result<GoNode, String> {
-    let lab = Solution::find(directory, part);
-    match &lab {
-        Some(solution) => progress(&solution.describe()),
+    load_package(directory, part, None, progress)
+}
+
+fn load_package(
+    directory: &Path,
+    part: Option<Lab>,
+    counting: Counting<'_>,
+    progress: Progress<'_>,
+) -> Result<GoNode, String> {
+    let cache = Cache::open()?;
+    let course = Course::find(directory, part, &cache, &mut || ())?;
+    match &course {
+        Some(course) => progress(&course.describe()),
         None if part.is_some() => return Err(format!("--lab needs a solution of the Raft lab\n{SEE_LABS}")),
         None => {}
     }
-    let directory = lab.as_ref().map_or(directory, |solution| &solution.directory);
+
+    let directory = course.as_ref().map_or(directory, |course| &course.directory);
     let package = guest::directory(directory)?;
-    let cache = Cache::open()?;
-    let name = cache::name(&[package.as_os_str().as_encoded_bytes()]);
+    let options = Options { course: course.as_ref(), is_counted: counting.is_some() };
+    let name = cache::name(&[package.as_os_str().as_encoded_bytes(), &[options.is_counted.into()]]);
     let mut is_told = false;
     let mut busy = || {
         if !core::mem::replace(&mut is_told, true) {
             progress("compiling the Go package for WebAssembly; later commands reuse the result");
         }
     };
-    let guest = cache.in_turn(&name, || {
-        guest::build(directory, lab.as_ref(), &cache, &format!("{name}.wasm"), &mut busy)
-    })?;
+    let guest = cache
+        .in_turn(&name, || guest::build(directory, options, &cache, &format!("{name}.wasm"), &mut busy))?;
 
-    let Compiled { module, digest } = compiled(&guest, &cache, &mut busy)?;
+    let Compiled { module, digest } = compiled(&guest, counting, &cache, &mut busy)?;
     report_cgo(&guest, progress);
     if !guest.has_adapter {
         progress("this package has no adapter, so hashicorp/raft runs with Seaworthy's state machine");
     }
     let node = seaworthy::adapter::program::implementation(module);
-    let manual = if lab.is_some() { SEE_LABS } else { guest::SEE_MANUAL };
+    let manual = if course.is_some() { SEE_LABS } else { guest::SEE_MANUAL };
     Ok(GoNode { node: node.map_err(|why| format!("{why}\n{manual}"))?, digest })
 }
 
@@ -75,10 +85,22 @@ struct Compiled {
 }
 
 /// Compiles a program, unless the cache has its code.
-fn compiled(guest: &Guest, cache: &Cache, busy: &mut dyn FnMut()) -> Result<Compiled, String> {
+fn compiled(
+    guest: &Guest,
+    counting: Counting<'_>,
+    cache: &Cache,
+    busy: &mut dyn FnMut(),
+) -> Result<Compiled, String> {
     let digest = cache::name(&[&guest.wasm]);
     let code = cache::name(&[&*digest, &*engine::version(), ENGINE_DIGEST].map(str::as_bytes)) + ".code";
-    let load = |file| engine::load(file, guest.own.clone(), guest.without_cgo.clone());
+    let coverage = counting.cloned().unwrap_or_default();
+    coverage.declare(guest.blocks.clone());
+    let load = |file| {
+        let coverage = coverage.clone();
+        let reach = Box::new(move |block| coverage.reach(block as usize));
+        engine::load(file, guest.own.clone(), guest.without_cgo.clone(), reach)
+    };
+
     let module = cache.in_turn(&code, || {
         if let Some(module) = cache.find(&code).and_then(|file| load(file).ok()) {
             return Ok(module);

@@ -72,6 +72,9 @@ pub(crate) struct Fuzz {
     /// Count the protocol states that are reached; costs time and memory
     #[arg(long, conflicts_with = "results")]
     pub(crate) coverage: bool,
+    /// Write which statements of a Go program have run, for `go tool cover`
+    #[arg(long, value_name = "FILE", conflicts_with = "results")]
+    pub(crate) cover_profile: Option<PathBuf>,
     #[command(flatten)]
     pub(crate) jobs: Jobs,
     /// Append the results to this file, or resume the campaign that it holds

@@ -3,6 +3,7 @@
 use crate::campaign_results::file::{ResultsFile, build_digest};
 use crate::campaign_results::{CHUNK, CHUNKS_MAX, Campaign, CampaignResults};
 use crate::cli::args::Fuzz;
+use crate::cli::code_coverage::{CodeCoverage, Profile};
 use crate::cli::context::Context;
 use crate::cli::input::{files, results};
 use crate::cli::nodes::Nodes;
@@ -43,6 +44,7 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     let shard = shard(args)?;
     check_bound(args, CHUNK)?;
     let bound = bound(args);
+    let code_coverage = args.cover_profile.as_ref().map(|_| context.count_code());
     let nodes = Nodes::new(&args.node, context, output)?;
     let scenario = scenario(args, &nodes, output)?;
 
@@ -54,6 +56,9 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     let seed = args.seed.or(of_file).map_or_else(Watch::new_seed, |seed| seed.0);
 
     let mut campaign = define(args, seed, scenario, &nodes)?;
+    if code_coverage.is_some_and(|coverage| !coverage.is_declared()) {
+        return Err(Failure::new(Exit::Usage, "--cover-profile needs a Go package or a whole server"));
+    }
     let mut results = match &mut file {
         Some(file) => {
             campaign.build = build_digest(context.package_digest());
@@ -102,8 +107,14 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     if summary.chunks > 0 {
         output.detail(&rate(results.runs() - earlier_runs, watch.elapsed()));
     }
+    // Shrinking makes more runs, which do not count.
+    let profile = code_coverage.map(CodeCoverage::profile);
+    if let Some((path, profile)) = args.cover_profile.as_deref().zip(profile.as_ref()) {
+        write_profile(path, profile, output);
+    }
 
     let input = ReportInput {
+        profile: profile.as_ref(),
         strategy: args.strategy,
         scenario: args.scenario.as_deref(),
         written: campaign.scenario.as_deref(),
@@ -119,6 +130,13 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
         output.info("interrupted; run the same command again to resume");
     }
     result
+}
+
+fn write_profile(path: &Path, profile: &Profile<'_>, output: &mut Output) {
+    match std::fs::write(path, profile.text()) {
+        Ok(()) => output.info(&format!("{}; the profile is in {}", profile.summary(), shown(path))),
+        Err(error) => output.not_written(Failure::file(path, error)),
+    }
 }
 
 fn shard(args: &Fuzz) -> Result<Shard, Failure> {

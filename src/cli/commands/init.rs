@@ -100,7 +100,7 @@ pub(crate) fn init(args: &Init, edition: Edition, output: &mut Output) -> Result
 
     let package = args.folder.as_deref().unwrap_or_else(|| Path::new("."));
     if let Some(main) = &args.server {
-        edition.servers("--server")?;
+        edition.loaders("--server")?;
         return server(package, main, output);
     }
 

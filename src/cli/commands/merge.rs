@@ -99,6 +99,7 @@ fn merge_files(args: &Merge, context: &Context, output: &mut Output) -> Result<E
 
     let canary = find_canary(strategy, campaign, output)?;
     let input = ReportInput {
+        profile: None,
         strategy,
         scenario: args.scenario.as_deref(),
         written: written.as_deref(),

@@ -1,6 +1,6 @@
 //! Finds and builds Go packages.
 
-use crate::cli::context::Started;
+use crate::cli::context::{Context, Started};
 use crate::cli::edition::{Edition, GoNode, Lab};
 use crate::cli::terminal::output::Output;
 use crate::cli::{Exit, Failure};
@@ -26,11 +26,14 @@ pub(crate) fn load(
     what: &str,
     directory: &Path,
     lab: Option<Lab>,
-    edition: Edition,
+    context: &Context,
     output: &mut Output,
 ) -> Result<Started, Failure> {
-    let build = edition.go(what)?.load;
-    let built = build(directory, lab, &mut |line| output.info(&escaped(line)));
+    let progress = &mut |line: &str| output.info(&escaped(line));
+    let built = match context.edition.loaders(what) {
+        Ok(loaders) => (loaders.package)(directory, lab, context.counting(), progress),
+        Err(_) => (context.edition.go(what)?.load)(directory, lab, progress),
+    };
     let GoNode { node, digest } = built.map_err(|why| failure(what, &why))?;
     Ok(Started { node, program: None, package_digest: Some(digest) })
 }

@@ -239,7 +239,7 @@ impl<'a> Nodes<'a> {
         } else if args.node_command.is_some() {
             launch(None, value, args.node_timeout).map_err(|why| refuse(Exit::BadInput, &why))?
         } else if self.go_name.get().is_some() {
-            go::load(&what, Path::new(value), args.lab, self.context.edition, output)?
+            go::load(&what, Path::new(value), args.lab, self.context, output)?
         } else if let Some(started) =
             start_named(&self.project, value, args.node_timeout, self.context, output)?
         {

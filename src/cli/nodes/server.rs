@@ -2,8 +2,8 @@
 
 use super::go;
 use super::project::{NamedNode, Project, Source, main_node};
-use crate::cli::context::Started;
-use crate::cli::edition::{Edition, GoNode};
+use crate::cli::context::{Context, Started};
+use crate::cli::edition::GoNode;
 use crate::cli::server::{ServerError, ServerTable};
 use crate::cli::terminal::output::Output;
 use crate::cli::{Exit, Failure};
@@ -17,11 +17,13 @@ pub(super) fn load(
     project: &Project,
     directory: &str,
     table: &ServerTable,
-    edition: Edition,
+    context: &Context,
     output: &mut Output,
 ) -> Result<Started, Failure> {
-    let build = edition.servers(what)?;
-    match build(&project.resolve(directory), table, &mut |line| output.info(&escaped(line))) {
+    let build = context.edition.loaders(what)?.server;
+    match build(&project.resolve(directory), table, context.counting(), &mut |line| {
+        output.info(&escaped(line))
+    }) {
         Ok(GoNode { node, digest }) => Ok(Started { node, program: None, package_digest: Some(digest) }),
         Err(ServerError::Build(why)) => Err(go::failure(what, &why)),
         Err(ServerError::Template { template, part, message }) => {

@@ -34,7 +34,7 @@ pub(crate) fn start_go(
     output: &mut Output,
 ) -> Result<Started, Failure> {
     let what = format!("--go {}", quoted(&argument(directory)));
-    go::load(&what, directory, lab, context.edition, output)
+    go::load(&what, directory, lab, context, output)
 }
 
 /// Starts the node that the project file has for `--node`, unless this program has a node of that name.
@@ -61,12 +61,10 @@ pub(super) fn start_entry(
     match source {
         Source::Command { command, timeout: own } => launch(project.directory(), command, timeout.or(*own))
             .map_err(|why| Failure::new(Exit::BadInput, format!("{}: {why}", what(command)))),
-        Source::Go(package) => {
-            go::load(&what(package), &project.resolve(package), None, context.edition, output)
-        }
+        Source::Go(package) => go::load(&what(package), &project.resolve(package), None, context, output),
         Source::Server { directory, table } => {
             let what = format!("the server {name} in {}", project.name());
-            server::load(&what, project, directory, table, context.edition, output)
+            server::load(&what, project, directory, table, context, output)
         }
     }
 }

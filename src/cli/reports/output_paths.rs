@@ -63,7 +63,9 @@ impl<'a> Paths<'a> {
             }
             Command::Fuzz(args) => {
                 let paths = paths.input(args.scenario.as_ref()).report(&args.report);
-                paths.output("--results", args.results.as_ref())
+                paths
+                    .output("--results", args.results.as_ref())
+                    .output("--cover-profile", args.cover_profile.as_ref())
             }
             Command::Merge(args) => {
                 let paths = Self { inputs: args.files.clone(), ..paths }.input(args.scenario.as_ref());

@@ -1,6 +1,7 @@
 //! What a running program can reach: the state of its step, and the functions of the module `seaworthy` that
 //! it imports.
 
+use super::Reach;
 use super::budget::{Budget, Overdrawn};
 use super::console::Console;
 use super::death;
@@ -18,8 +19,8 @@ use wasmtime::{Caller, Global, Linker, Memory, Val};
 
 pub(super) const MODULE: &str = "seaworthy";
 /// The functions that [`define`] adds.
-pub(super) const FUNCTIONS: [&str; 9] =
-    ["describe", "refuel", "resume", "visit", "dying", "die", "receive", "send", "identity"];
+pub(super) const FUNCTIONS: [&str; 10] =
+    ["describe", "refuel", "resume", "visit", "dying", "die", "receive", "send", "identity", "reach"];
 
 /// The units of work that a frame counts as, since the simulator handles it. Two bytes count as one more.
 const FRAME_UNITS: usize = 500;
@@ -200,8 +201,11 @@ fn stop(caller: &mut Caller<'_, Host>, reason: Stop) -> wasmtime::Error {
     wasmtime::Error::msg("the program has died")
 }
 
-/// Adds the functions that the overlay and the package `seaworthy/internal/host` import.
-pub(super) fn define(linker: &mut Linker<Host>) -> wasmtime::Result<()> {
+/// Adds the functions that the overlay and the package `seaworthy/internal/host` import, and the one with
+/// which counted code reports a block.
+pub(super) fn define(linker: &mut Linker<Host>, reach: Reach) -> wasmtime::Result<()> {
+    linker.func_wrap(MODULE, "reach", move |block: u32| reach(block))?;
+
     linker.func_wrap(MODULE, "describe", |mut caller: Caller<'_, Host>, address: u32| {
         serve(&mut caller, |memory, host| {
             let report = words(memory, address.into()).ok_or(Stop::BadAddress)?;

@@ -1,5 +1,6 @@
 //! The program and its instances. An instance is a snapshot, and borrows a machine from its first step on.
 
+use super::Reach;
 use super::host::{self, Host};
 use super::limits;
 use super::machine::{Machine, Snapshot};
@@ -80,9 +81,10 @@ impl Program {
         module: &wasmtime::Module,
         own: Vec<String>,
         without_cgo: Vec<String>,
+        reach: Reach,
     ) -> wasmtime::Result<Self> {
         let mut linker = Linker::new(module.engine());
-        host::define(&mut linker)?;
+        host::define(&mut linker, reach)?;
         wasi::define(&mut linker)?;
         let linked = linker.instantiate_pre(module)?;
         let no_symbols = Symbols::new(Box::default(), Vec::new());

@@ -31,6 +31,9 @@ use std::num::NonZeroUsize;
 use std::sync::{Arc, LazyLock};
 use wasmtime::{Config, Engine};
 
+/// Gets the number of a block of counted code when an instance first runs it.
+pub(crate) type Reach = Box<dyn Fn(u32) + Send + Sync>;
+
 fn engine() -> Result<&'static Engine, String> {
     static ENGINE: LazyLock<wasmtime::Result<Engine>> = LazyLock::new(|| {
         let mut config = Config::new();
@@ -90,13 +93,14 @@ pub(crate) fn load(
     file: File,
     own: Vec<String>,
     without_cgo: Vec<String>,
+    reach: Reach,
 ) -> Result<Arc<dyn Module>, String> {
     let engine = engine()?;
     #[expect(unsafe_code, reason = "wasmtime cannot check machine code")]
     // SAFETY: the file is from `compile`. It is in the user's own cache, which is as trusted as the programs
     // that they run.
     let module = unsafe { wasmtime::Module::deserialize_open_file(engine, file) };
-    match module.and_then(|module| instance::Program::new(&module, own, without_cgo)) {
+    match module.and_then(|module| instance::Program::new(&module, own, without_cgo, reach)) {
         Ok(program) => Ok(Arc::new(program)),
         Err(error) => Err(format!("cannot load the compiled program: {error:#}")),
     }

@@ -1,7 +1,6 @@
 //! The adapter that `seaworthy-go init` writes.
 
-use super::lab::Solution;
-use super::{Build, HASHICORP, NO_FILES, SEE_MANUAL, has_adapter};
+use super::{Build, Course, HASHICORP, NO_FILES, SEE_MANUAL, has_adapter};
 use crate::cache::Cache;
 use std::path::Path;
 
@@ -22,8 +21,8 @@ fn receiver(source: &str, fits: impl Fn(&str) -> bool) -> Option<&str> {
 
 /// Returns the text of a first adapter for the package in a directory.
 pub(crate) fn first(directory: &Path, cache: &Cache) -> Result<String, String> {
-    if Solution::find(directory, None).is_some() {
-        return Err("the Raft lab needs no adapter: run `seaworthy-go fuzz`".to_string());
+    if Course::find(directory, None, cache, &mut || ())?.is_some() {
+        return Err("the Raft of a course needs no adapter: run `seaworthy-go fuzz`".to_string());
     }
 
     let build = Build::new(directory, cache, &mut || ())?;

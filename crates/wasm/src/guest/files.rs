@@ -41,7 +41,8 @@ impl Build<'_> {
         super::modules::read(&self.on_disk(path))
     }
 
-    fn on_disk(&self, path: &Path) -> PathBuf {
+    /// Returns the file that has that text.
+    pub(super) fn on_disk(&self, path: &Path) -> PathBuf {
         self.overlay.get(path).map_or(path, PathBuf::as_path).into()
     }
 

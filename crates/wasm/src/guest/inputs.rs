@@ -4,6 +4,7 @@
 
 use super::{Build, Package};
 use crate::cache::{self, Cache};
+use seaworthy::cli::CodeBlock;
 use serde::{Deserialize, Serialize};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -22,6 +23,9 @@ pub(super) struct Record {
     /// Its packages that the user's does not import on Linux, such as those of a generated adapter.
     pub(super) further: Vec<String>,
     pub(super) without_cgo: Vec<String>,
+    /// The blocks that it reports, if it is counted.
+    #[serde(default)]
+    pub(super) blocks: Vec<CodeBlock>,
     /// The checksum of the program, which is a file of its own.
     pub(super) checksum: u32,
 }
@@ -82,6 +86,7 @@ impl Build<'_> {
         let workspace = contents(&self.scratch.path().join("go.work"));
         let mut lines =
             vec![BUILDER_DIGEST.into(), self.go.environment.settings(), self.bolt_tag.into(), workspace];
+        lines.extend(self.counted.iter().cloned());
         lines
             .extend(self.overlay.iter().map(|(path, copy)| format!("{} {}", path.display(), contents(copy))));
         self.digest(&lines)

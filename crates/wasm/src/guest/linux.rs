@@ -3,6 +3,7 @@
 //! Go's WebAssembly has pointers of 64 bits, so the structs of linux/arm64 fit it. Only the runtime, and
 //! packages that would need assembly, keep their own files.
 
+use super::counting::CountedFile;
 use super::toolchain::{Busy, Platform};
 use super::whole::{PROCESS, SERVER};
 use super::{Build, GENERATED, HOST, Package};
@@ -115,7 +116,9 @@ impl Build<'_> {
 
         let server = self.server.clone();
         let is_server = |package: &Package| server.as_ref() == Some(&package.import_path);
-        let differs = |it: &&Choice| it.given.go_files != it.wanted.go_files || is_server(&it.wanted);
+        let differs = |it: &&Choice| {
+            it.given.go_files != it.wanted.go_files || is_server(&it.wanted) || self.counts(&it.wanted)
+        };
 
         // No overlay may change the module cache. And in a workspace, Go would write the absolute path of a
         // replacement into the program.
@@ -140,15 +143,29 @@ impl Build<'_> {
                 self.write(&path, &format!("package main\nimport _ \"{SERVER}\"\n"))?;
             }
 
-            match moved {
-                Some(directory) => self.place(given, wanted, &directory)?,
+            let counted = self.counts(wanted).then(|| self.counted_files(given, wanted, moved.as_deref()));
+            match &moved {
+                Some(directory) => self.place(given, wanted, directory)?,
                 None if given.go_files != wanted.go_files => self.place(given, wanted, &wanted.dir)?,
                 None if given.import_path == "runtime" => self.hide_system(given)?,
                 None => {}
             }
+            if let Some(files) = counted.filter(|files| !files.is_empty()) {
+                self.count(wanted, moved.as_deref().unwrap_or(&wanted.dir), &files, busy)?;
+            }
         }
         self.save_overlay()?;
         Ok(choices.into_values().map(|choice| choice.wanted).collect())
+    }
+
+    /// Returns the files of a package that the user has written, except the adapter.
+    fn counted_files(&self, given: &Package, wanted: &Package, moved: Option<&Path>) -> Vec<CountedFile> {
+        let is_unchanged = |name: &&String| !self.overlay.contains_key(&wanted.dir.join(name));
+        let file = |name: &String| {
+            let built = if given.go_files.contains(name) { name.clone() } else { neutral_name(name) };
+            CountedFile { path: moved.unwrap_or(&wanted.dir).join(built), name: name.clone() }
+        };
+        wanted.go_files.iter().filter(is_unchanged).filter(|name| *name != "seaworthy.go").map(file).collect()
     }
 
     /// Chooses the files of each package, by its path.

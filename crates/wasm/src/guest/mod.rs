@@ -1,24 +1,27 @@
 //! Builds a Go package for WebAssembly, with the user's Go and modules. It changes none of their files.
 
 pub(crate) mod adapter;
+mod counting;
+mod course;
 mod diagnosis;
 mod files;
 mod inputs;
-pub(crate) mod lab;
 mod linux;
 mod modules;
+mod outline;
 #[cfg(test)]
 mod tests;
 mod toolchain;
 pub(crate) mod whole;
 
+pub(crate) use course::Course;
 pub(crate) use linux::original_name;
 pub(crate) use modules::MODULE;
 
 use crate::cache::Cache;
 use inputs::Record;
-use lab::Solution;
 use modules::Module;
+use seaworthy::cli::CodeBlock;
 use serde::Deserialize;
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
@@ -62,6 +65,22 @@ pub(crate) struct Guest {
     pub(crate) without_cgo: Vec<String>,
     /// The version of a server's module. It is empty for other programs, and for the user's own module.
     pub(crate) version: String,
+    /// The blocks of code that it reports when they run.
+    pub(crate) blocks: Vec<CodeBlock>,
+}
+
+/// How to build a package.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Options<'a> {
+    /// The course that has given it its layout.
+    pub(crate) course: Option<&'a Course>,
+    /// Whether it reports the blocks that run.
+    pub(crate) is_counted: bool,
+}
+
+/// Returns whether a module is the user's, or may be a Raft.
+fn is_own_or_raft(module: &Module) -> bool {
+    module.main || module.path.to_lowercase().contains("raft")
 }
 
 /// What a build takes over from the last one.
@@ -151,11 +170,19 @@ struct Build<'a> {
     bolt_tag: &'static str,
     /// The import path of the main package, if it is a server.
     server: Option<String>,
+    /// The paths of the modules and packages that report their blocks, and those blocks.
+    counted: BTreeSet<String>,
+    blocks: Vec<CodeBlock>,
 }
 
 impl<'a> Build<'a> {
     fn new(named: &'a Path, cache: &'a Cache, busy: Busy<'_>) -> Result<Self, String> {
-        let directory = directory(named)?;
+        Self::of_copy(named, named, cache, busy)
+    }
+
+    /// Begins to build the directory `copy`. Messages name the files in the user's directory instead.
+    fn of_copy(named: &'a Path, copy: &Path, cache: &'a Cache, busy: Busy<'_>) -> Result<Self, String> {
+        let directory = directory(copy)?;
         let scratch = cache.scratch()?;
         let mut go = Toolchain::find(&directory, busy)?;
         go.leave_module_cache(scratch.path()).map_err(|error| cache.unusable(&error))?;
@@ -176,6 +203,8 @@ impl<'a> Build<'a> {
             with_cgo: Vec::new(),
             bolt_tag: "",
             server: None,
+            counted: BTreeSet::new(),
+            blocks: Vec::new(),
         };
         build.add(modules)?;
         Ok(build)
@@ -319,14 +348,15 @@ impl<'a> Build<'a> {
                 inputs: is_complete.then_some(inputs),
                 further: inputs::unlisted(&used, surveyed),
                 without_cgo: self.with_cgo.into_iter().map(|one| one.import_path).collect(),
+                blocks: self.blocks,
                 checksum: crc32c::crc32c(&wasm),
             };
             record.store(self.cache, name)?;
             wasm
         };
 
-        let without_cgo = record.without_cgo;
-        Ok(Guest { wasm, without_cgo, own: Vec::new(), has_adapter: true, version: String::new() })
+        let Record { without_cgo, blocks, .. } = record;
+        Ok(Guest { wasm, without_cgo, blocks, own: Vec::new(), has_adapter: true, version: String::new() })
     }
 
     /// Returns the program. The cache has the previous one as `name`, which Go reuses if it is up to date.
@@ -357,15 +387,16 @@ impl<'a> Build<'a> {
 /// Builds the package in a directory. `name` is its file in the cache.
 pub(crate) fn build(
     directory: &Path,
-    lab: Option<&Solution>,
+    Options { course, is_counted }: Options<'_>,
     cache: &Cache,
     name: &str,
     busy: Busy<'_>,
 ) -> Result<Guest, String> {
-    let mut build = Build::new(directory, cache, busy)?;
+    let built = course.map_or_else(|| directory.into(), Course::built);
+    let mut build = Build::of_copy(directory, &built, cache, busy)?;
     let environment = &build.go.environment;
     let (imported, package) = build.survey(busy)?;
-    let has_adapter = lab.is_some() || has_adapter(&imported);
+    let has_adapter = course.is_some() || has_adapter(&imported);
     if !has_adapter {
         let is_empty = package.go_files.is_empty() && package.ignored_go_files.is_empty();
         let uses_hashicorp = build.uses_hashicorp(&imported)?;
@@ -386,20 +417,27 @@ pub(crate) fn build(
     }
 
     let previous = build.begin(name, busy)?;
-    if let Some(solution) = lab {
-        build.add(solution.overlay(&build.directory, (&package.name, &package.import_path))?)?;
+    if let Some(course) = course {
+        build.add(course.overlay(&build.directory, (&package.name, &package.import_path))?)?;
     }
     let target = build.generate(&package, has_adapter)?;
 
     let surveyed: Vec<_> = imported.iter().chain([&package]).collect();
-    let built = build.finish(target, previous, &surveyed, lab.is_some(), busy)?;
+    if is_counted && course.is_some() {
+        build.counted.insert(package.import_path.clone());
+    } else if is_counted {
+        let own =
+            surveyed.iter().map(|one| &one.module).filter(|module| has_adapter && is_own_or_raft(module));
+        build.counted = own.map(|module| module.path.clone()).chain([HASHICORP.to_string()]).collect();
+        build.counted.remove("seaworthy");
+    }
+    let built = build.finish(target, previous, &surveyed, course.is_some(), busy)?;
 
     // What the adapter's package imports may be the user's store.
     let is_direct = |one: &Package| {
-        lab.is_none() && !one.module.path.is_empty() && package.imports.contains(&one.import_path)
+        course.is_none() && !one.module.path.is_empty() && package.imports.contains(&one.import_path)
     };
-    let is_own =
-        |one: &&Package| one.module.main || one.module.path.to_lowercase().contains("raft") || is_direct(one);
+    let is_own = |one: &&Package| is_own_or_raft(&one.module) || is_direct(one);
     let own = imported.iter().chain([&package]).filter(|_| has_adapter).filter(is_own).map(|one| &one.module);
     let own: BTreeSet<&str> =
         own.map(|module| &*module.path).filter(|path| *path != "seaworthy").chain([HASHICORP]).collect();

@@ -23,7 +23,13 @@ fn built(files: &Files, directory: &str, cache: Option<&Cache>) -> Result<Guest,
     let before = files.files();
     let parent = Files::new(&[]);
     let own = Cache::open_in(parent.path()).expect("the directory is ours");
-    let guest = build(&files.path().join(directory), None, cache.unwrap_or(&own), "app.wasm", &mut || ());
+    let guest = build(
+        &files.path().join(directory),
+        Options::default(),
+        cache.unwrap_or(&own),
+        "app.wasm",
+        &mut || (),
+    );
     assert!(files.files() == before, "the build changed the user's files");
     guest
 }
@@ -86,7 +92,9 @@ fn an_edit_of_a_dependency_is_noticed_and_the_place_of_the_files_does_not_matter
     assert!(built(&copy, "app", None).unwrap().wasm == first.wasm);
 
     let mut is_busy = false;
-    let again = build(&files.path().join("app"), None, &cache, "app.wasm", &mut || is_busy = true).unwrap();
+    let again =
+        build(&files.path().join("app"), Options::default(), &cache, "app.wasm", &mut || is_busy = true)
+            .unwrap();
     assert!(again.wasm == first.wasm && !is_busy);
     files.write("lib/lib.go", &marking("libraft", "other library"));
     assert!(holds(&built(&files, "app", Some(&cache)).unwrap(), "other library"));

@@ -1,7 +1,7 @@
 //! Builds a whole server from its unchanged main package, and its client as a second program.
 
 use super::toolchain::{Busy, Platform};
-use super::{Build, GENERATED, Guest, Package, diagnosis};
+use super::{Build, GENERATED, Guest, Module, Package, diagnosis, is_own_or_raft};
 use crate::cache::Cache;
 use seaworthy::cli::Progress;
 use serde_json::json;
@@ -83,6 +83,7 @@ fn check_main(package: &Package, server: &str, directory: &Path) -> Result<(), S
 pub(crate) fn server(
     directory: &Path,
     server: &str,
+    is_counted: bool,
     cache: &Cache,
     name: &str,
     busy: Busy<'_>,
@@ -107,6 +108,11 @@ pub(crate) fn server(
     build.server = Some(main.import_path.clone());
     let previous = build.begin(name, busy)?;
     let surveyed: Vec<_> = packages.iter().collect();
+    if is_counted {
+        let is_of_server = |module: &Module| repository(&module.path) == repository(&main.module.path);
+        let counted = own_modules(&surveyed, |one| is_of_server(&one.module) || is_own_or_raft(&one.module));
+        build.counted.extend(counted);
+    }
     let built = build.finish(&main.import_path, previous, &surveyed, false, busy)?;
     let own = own_modules(&surveyed, |one| belongs_to(&main.module.path, &one.module.path));
     Ok(Guest { own, version: main.module.version, ..built })

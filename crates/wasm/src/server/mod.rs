@@ -8,7 +8,7 @@ use crate::cache::{self, Cache};
 use crate::guest::{self, Guest, whole};
 use crate::{Compiled, compiled};
 use seaworthy::adapter::program::{Server, server_implementation};
-use seaworthy::cli::{GoNode, Progress, ServerError, ServerTable, Template};
+use seaworthy::cli::{Counting, GoNode, Progress, ServerError, ServerTable, Template};
 use std::path::Path;
 use std::sync::Arc;
 use templates::Templates;
@@ -20,21 +20,23 @@ const LOCAL: &str = "local";
 pub(crate) fn load(
     directory: &Path,
     table: &ServerTable,
+    counting: Counting<'_>,
     progress: Progress<'_>,
 ) -> Result<GoNode, ServerError> {
     let templates = Templates::checked(table)?;
-    connect(directory, table, templates, progress).map_err(ServerError::Build)
+    connect(directory, table, templates, counting, progress).map_err(ServerError::Build)
 }
 
 fn connect(
     directory: &Path,
     table: &ServerTable,
     templates: Templates,
+    counting: Counting<'_>,
     progress: Progress<'_>,
 ) -> Result<GoNode, String> {
     // The client comes first: it takes less time, and has more errors.
-    let (_, client) = build(directory, None, progress)?;
-    let (guest, server) = build(directory, Some(&table.package), progress)?;
+    let (_, client) = build(directory, None, None, progress)?;
+    let (guest, server) = build(directory, Some(&table.package), counting, progress)?;
 
     let of_module = guest.version.strip_prefix('v');
     let version = table.version.as_deref().or(of_module).or(table.variant.as_deref()).unwrap_or(LOCAL);
@@ -59,6 +61,7 @@ fn connect(
 fn build(
     directory: &Path,
     server: Option<&str>,
+    counting: Counting<'_>,
     progress: Progress<'_>,
 ) -> Result<(Guest, Compiled), String> {
     let package = guest::directory(directory)?;
@@ -66,17 +69,17 @@ fn build(
     let role = if server.is_some() { "server" } else { "client" };
     let name = cache::name(&[
         package.as_os_str().as_encoded_bytes(),
-        role.as_bytes(),
+        if counting.is_some() { b"counted" } else { role.as_bytes() },
         server.unwrap_or_default().as_bytes(),
     ]);
     let file = format!("{name}.wasm");
 
     let (guest, code) = whole::with_progress(&format!("compiling the {role}"), progress, |busy| {
         let guest = cache.in_turn(&name, || match server {
-            Some(server) => whole::server(directory, server, &cache, &file, busy),
+            Some(server) => whole::server(directory, server, counting.is_some(), &cache, &file, busy),
             None => whole::client(directory, &cache, &file, busy),
         })?;
-        compiled(&guest, &cache, busy).map(|code| (guest, code))
+        compiled(&guest, counting, &cache, busy).map(|code| (guest, code))
     })?;
     crate::report_cgo(&guest, progress);
     Ok((guest, code))

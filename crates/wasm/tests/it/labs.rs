@@ -85,6 +85,56 @@ fn a_whole_solution_of_any_year_passes_from_any_of_its_folders_and_stays_unchang
 }
 
 #[test]
+fn a_lab_from_before_modules_passes_and_stays_unchanged() {
+    for import in bulk(&["../labrpc"][..], &["../labrpc", "labrpc"]) {
+        let package = lab(2021, |solution| without(solution, &["D"]).replace("MODULE/labrpc", import));
+        let path = |name| package.path().join(name);
+        std::fs::remove_file(path("src/go.mod")).unwrap();
+        std::fs::remove_file(path("threaded/go.mod")).unwrap();
+        std::fs::rename(path("threaded"), path("src/threaded")).unwrap();
+        // Without a module, Go 1.21 is the language.
+        for file in path("src/threaded").read_dir().unwrap().map(|file| file.unwrap().path()) {
+            let text = std::fs::read_to_string(&file).unwrap();
+            if !text.contains("//go:build") {
+                std::fs::write(file, format!("//go:build go1.24\n\n{text}")).unwrap();
+            }
+        }
+
+        let text = std::fs::read_to_string(path("src/raft/raft.go")).unwrap();
+        let line = text.lines().find(|line| line.starts_with("\tthreaded \"")).unwrap();
+        let text = text.replace(line, "threaded \"../threaded\"");
+        package.write(
+            "src/raft/raft.go",
+            &text
+                .replace("type Raft struct {", "type (\nRaft struct {")
+                .replace("history\n}\n\nfunc encode", "history\n})\nfunc encode"),
+        );
+
+        let before = package.files();
+        go(package.path(), "fuzz --seed 1 --runs 10 --no-capsule")
+            .ends(0, &["persistence (C); not snapshots"]);
+        assert_eq!(package.files(), before);
+
+        package.write("src/raft/wrong.go", "package raft\nvar wrong int = \"text\"\n");
+        go(package.path(), "fuzz").ends(3, &["src/raft/wrong.go:2"]);
+    }
+}
+
+#[test]
+fn a_raft_with_the_layout_of_the_tutorial_needs_no_adapter() {
+    let files =
+        [("go.mod", "module example.com/raft\ngo 1.24\n"), ("raft.go", include_str!("../tutorial/raft.txt"))];
+    let package = Package::new(&files);
+    let before = package.files();
+
+    go(package.path(), "run example:leader_disconnect_reconnect_5 example:crash_then_restart_leader")
+        .ends(0, &["the layout of eliben/raft", "2 scenarios passed"]);
+    go(package.path(), &format!("fuzz --seed 1 --runs {} --no-capsule", bulk(15, 1_000)))
+        .ends(0, &["on eliben@0", "leaders and entries in AppendEntries"]);
+    assert_eq!(package.files(), before);
+}
+
+#[test]
 fn the_scenarios_of_the_course_wait_for_a_solution_and_ignore_the_size_of_its_log() {
     let package = lab(2025, str::to_string);
     let examples =

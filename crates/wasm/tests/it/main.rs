@@ -10,6 +10,7 @@ mod linux;
 mod messages;
 mod network;
 mod package;
+mod promises;
 mod released;
 mod schedule;
 mod servers;

@@ -8,6 +8,7 @@ mod page;
 use crate::SIM_VERSION;
 use crate::campaign_results::{Campaign, CampaignResults, FailedRun, Group};
 use crate::cli::args::{Format, ReportOptions};
+use crate::cli::code_coverage::Profile;
 use crate::cli::edition::program;
 use crate::cli::nodes::Nodes;
 use crate::cli::reports::play::{all_as, look_at_warning};
@@ -93,6 +94,8 @@ pub(crate) struct ReportInput<'a> {
     pub(crate) canary: Option<u64>,
     /// The protocol states that were reached, if they were counted.
     pub(crate) states: Option<&'a States>,
+    /// The blocks of a Go program that have run, if they were counted.
+    pub(crate) profile: Option<&'a Profile<'a>>,
     pub(crate) extent: &'a Extent,
     pub(crate) nodes: &'a Nodes<'a>,
     pub(crate) stop: &'a StopFlag,

@@ -4,6 +4,7 @@
 
 use super::{Extent, FailureKind, ReportInput, mostly_accepted, ranges, recognition, warnings};
 use crate::campaign_results::CampaignResults;
+use crate::cli::code_coverage::Profile;
 use crate::fuzz::Tally;
 use crate::report;
 use crate::search::AcceptedRuns;
@@ -77,7 +78,23 @@ pub(super) fn write(
     if tally.runs > 0 {
         add_reach(&mut page, &tally);
     }
+    if let Some(profile) = input.profile {
+        add_code(&mut page, profile);
+    }
     std::fs::write(path, page.finish())
+}
+
+fn add_code(page: &mut Document, profile: &Profile<'_>) {
+    let unreached = profile.unreached_functions();
+    let count = counted(unreached.values().map(Vec::len).sum::<usize>(), "function");
+    page.heading("Code that never ran");
+    page.paragraph(&Content::Text(format!("No run reached {count}; {}.", profile.summary())));
+
+    let row = |(file, functions): (&str, Vec<&str>)| (file.to_string(), Content::Text(functions.join(", ")));
+    let rows: Vec<_> = unreached.into_iter().map(row).collect();
+    if !rows.is_empty() {
+        page.table(["file", "functions"], &rows);
+    }
 }
 
 fn failure(kind: &FailureKind<'_>, page: &Path) -> Vec<Content> {

@@ -8,14 +8,21 @@ const SIGTERM: u8 = 15;
 fn build(server: &str) -> Result<crate::guest::Guest, String> {
     let scratch = tempfile::tempdir().expect("there is a temporary folder");
     let cache = crate::Cache::open_in(scratch.path()).expect("the folder is ours");
-    crate::guest::whole::server(&folder().with_file_name("launch"), server, &cache, "a.wasm", &mut || ())
+    crate::guest::whole::server(
+        &folder().with_file_name("launch"),
+        server,
+        false,
+        &cache,
+        "a.wasm",
+        &mut || (),
+    )
 }
 
 static SERVER: LazyLock<Arc<dyn Module>> = LazyLock::new(|| {
     let guest = build(".").expect("it builds");
     let mut file = tempfile::tempfile().expect("there is a temporary file");
     file.write_all(&engine::compile(&guest.wasm).expect("it compiles")).expect("it is writable");
-    engine::load(file, guest.own, Vec::new()).expect("it loads")
+    engine::load(file, guest.own, Vec::new(), Box::new(drop)).expect("it loads")
 });
 
 // Frames with small numbers and lengths are ASCII.

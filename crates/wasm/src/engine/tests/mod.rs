@@ -27,7 +27,9 @@ pub(crate) fn goroot() -> PathBuf {
 static WASM: LazyLock<Vec<u8>> = LazyLock::new(|| {
     let scratch = tempfile::tempdir().expect("there is a temporary folder");
     let cache = crate::Cache::open_in(scratch.path()).expect("the folder is ours");
-    crate::guest::build(&folder(), None, &cache, "engine.wasm", &mut || ()).expect("it builds").wasm
+    crate::guest::build(&folder(), Default::default(), &cache, "engine.wasm", &mut || ())
+        .expect("it builds")
+        .wasm
 });
 
 /// Loads the program, without the machines and caches of other tests.
@@ -36,7 +38,7 @@ fn load() -> Arc<dyn Module> {
     let mut file = tempfile::tempfile().expect("there is a temporary file");
     file.write_all(&COMPILED).expect("it is writable");
     let own = vec!["seaworthy/enginetest".into(), "seaworthy/in".into()];
-    super::load(file, own, vec!["example.com/sqlite".into()]).expect("it loads")
+    super::load(file, own, vec!["example.com/sqlite".into()], Box::new(drop)).expect("it loads")
 }
 
 /// Returns the file and line with the comment `// line NAME`.
@@ -147,6 +149,9 @@ fn a_module_that_is_not_for_this_engine_is_refused() {
     assert!(super::compile(&WASM[..WASM.len() / 2]).unwrap_err().contains("cannot run the program"));
     let mut file = tempfile::tempfile().unwrap();
     file.write_all(b"something else").unwrap();
-    assert!(super::load(file, Vec::new(), Vec::new()).is_err_and(|error| error.starts_with("cannot load")));
+    assert!(
+        super::load(file, Vec::new(), Vec::new(), Box::new(drop))
+            .is_err_and(|error| error.starts_with("cannot load"))
+    );
     assert_eq!(super::version(), super::version());
 }

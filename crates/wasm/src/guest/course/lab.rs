@@ -4,17 +4,19 @@
 //! changes only `ClientEnd.Call`, and adds a write to the methods of `Persister` that save. `go/lab` does the
 //! rest.
 
-use super::modules::Overlay;
+use super::{connected, has_adapter, hidden, outlines, sources};
+use crate::cache::Cache;
+use crate::guest::modules::Overlay;
+use crate::guest::outline::Outline;
+use crate::guest::toolchain::Busy;
 use seaworthy::cli::Lab;
 use serde_json::json;
 use std::collections::BTreeSet;
-use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Where the Raft is, from the directories in which a student works.
 const PLACES: [&str; 7] = [".", "raft1", "raft", "src/raft1", "src/raft", "../raft1", "../raft"];
 
-const IMPORT: &str = "import seaworthylab \"seaworthy/lab\"";
 const CALL: &str = " *ClientEnd) Call(";
 const PERSISTER: &str = "type Persister struct";
 
@@ -23,54 +25,8 @@ const PARTS: [(Lab, &str, &str); 4] = [
     (Lab::Elections, "elections (A)", ""),
     (Lab::Log, "the log (B)", "no code sets CommandValid"),
     (Lab::Persistence, "persistence (C)", "no code saves and decodes the state"),
-    (Lab::Snapshots, "snapshots (D)", "no code sets SnapshotValid"),
+    (Lab::Snapshots, "snapshots (D)", "no code has Snapshot and sets SnapshotValid"),
 ];
-
-/// The Go files of a package, except its tests, each with its text.
-fn sources(directory: &Path) -> Vec<(PathBuf, String)> {
-    let paths = directory.read_dir().into_iter().flatten().flatten().map(|entry| entry.path());
-    let is_built =
-        |name: &str| name.ends_with(".go") && !name.ends_with("_test.go") && !name.starts_with(['.', '_']);
-    let paths: BTreeSet<PathBuf> =
-        paths.filter(|path| is_built(&path.file_name().unwrap_or_default().to_string_lossy())).collect();
-    let read = |path: PathBuf| {
-        let text = String::from_utf8_lossy(&fs::read(&path).ok()?).trim_start_matches('\u{feff}').to_string();
-        (!text.lines().any(|line| line.trim_end() == "//go:build ignore")).then_some((path, text))
-    };
-    paths.into_iter().filter_map(read).collect()
-}
-
-/// Returns a source without its comments and white space.
-fn code(source: &str) -> String {
-    let mut code = String::new();
-    let mut rest = source;
-    while let Some(first) = rest.chars().next() {
-        let through =
-            |start: usize, end: &str| rest[start..].find(end).map_or(rest.len(), |at| start + at + end.len());
-        let length = match first {
-            '/' if rest.starts_with("//") => through(2, "\n"),
-            '/' if rest.starts_with("/*") => through(2, "*/"),
-            '`' => through(1, "`"),
-            '"' | '\'' => {
-                let mut is_escaped = false;
-                let ends = |c: char| {
-                    let was_escaped = is_escaped;
-                    is_escaped = c == '\\' && !was_escaped;
-                    c == first && !was_escaped
-                };
-                rest[1..].find(ends).map_or(rest.len(), |at| at + 2)
-            }
-            _ => first.len_utf8(),
-        };
-
-        let (token, after) = rest.split_at(length);
-        if !first.is_whitespace() && (first != '/' || length == 1) {
-            code += token;
-        }
-        rest = after;
-    }
-    code
-}
 
 /// Returns the last part for which a solution has code.
 fn last_part(code: &str) -> Lab {
@@ -96,56 +52,69 @@ fn called(code: &str) -> BTreeSet<&str> {
     if names.iter().any(|name| name.is_empty() || name.starts_with('%')) { BTreeSet::new() } else { names }
 }
 
-/// Returns a file of the course that stacks leave out, so that they begin at the student's line.
-fn hidden(source: &str) -> String {
-    format!("//line /course/files.go:1\n{source}")
-}
-
-/// Returns a file of the course that imports our package, with `change` applied to each line, and more code.
-fn connected(source: &str, change: impl Fn(&str) -> Option<String>, more: &str) -> String {
-    let line = |line: &str| match line.strip_prefix("package ") {
-        Some(_) => format!("{line}\n{IMPORT}\n"),
-        None => change(line).unwrap_or_else(|| line.to_string()) + "\n",
-    };
-    hidden(&source.lines().map(line).collect::<String>()) + more
-}
-
 /// A solution of the lab.
-pub(crate) struct Solution {
-    /// The directory of its Raft.
-    pub(crate) directory: PathBuf,
+pub(super) struct Solution {
     /// The code of the student, and that of the course in the same package.
     own: String,
     course: String,
     /// The last part that is tested.
     part: Lab,
     is_chosen: bool,
+    /// Whether it imports the course's packages as before Go had modules.
+    pub(super) needs_module: bool,
 }
 
 impl Solution {
-    /// Returns the solution that a directory holds, or is a part of. A package with an adapter is none.
-    pub(crate) fn find(named: &Path, chosen: Option<Lab>) -> Option<Self> {
-        let has_adapter =
-            |all: &[(PathBuf, String)]| all.iter().any(|(_, text)| text.contains("\"seaworthy/"));
-        let at = |place: &str| {
+    /// Returns the solution that a directory holds, or is a part of, with the directory of its Raft.
+    pub(super) fn find(
+        named: &Path,
+        chosen: Option<Lab>,
+        cache: &Cache,
+        busy: Busy<'_>,
+    ) -> Result<Option<(PathBuf, Self)>, String> {
+        for place in PLACES {
             let directory = if place == "." { named.to_path_buf() } else { named.join(place) };
-            let all = directory.join("../labrpc").is_dir().then(|| sources(&directory))?;
-            let is_course = |code: &String| {
-                ["\"testing\"", ")applierSnap(", "typePersisterstruct"].iter().any(|it| code.contains(it))
-            };
-            let (course, own): (Vec<String>, Vec<String>) =
-                all.iter().map(|(_, text)| code(text)).partition(is_course);
-            let own = own.concat();
-            let course = course.concat();
-            let part = chosen.unwrap_or_else(|| last_part(&own));
-            let is_raft = own.contains("funcMake(") && own.contains("typeRaftstruct") && !has_adapter(&all);
-            is_raft.then_some(Self { directory, own, course, part, is_chosen: chosen.is_some() })
+            if directory.join("../labrpc").is_dir()
+                && !has_adapter(&directory)
+                && let Some(solution) = Self::of(&outlines(&directory, cache, busy)?, chosen)
+            {
+                return Ok(Some((directory, solution)));
+            }
+        }
+        Ok(None)
+    }
+
+    fn of(files: &[Outline], chosen: Option<Lab>) -> Option<Self> {
+        let is_course = |file: &&Outline| {
+            file.imports.iter().any(|path| path == "testing")
+                || file.functions.iter().any(|function| function.name == "applierSnap")
+                || file.has_type("Persister") && !file.has_type("Raft")
         };
-        PLACES.into_iter().find_map(at).filter(|_| !has_adapter(&sources(named)))
+        let (course, own): (Vec<&Outline>, Vec<&Outline>) = files.iter().partition(is_course);
+        let function = |receiver, name| own.iter().find_map(|file| file.function(receiver, name));
+        if function("", "Make").is_none() || !own.iter().any(|file| file.has_type("Raft")) {
+            return None;
+        }
+
+        let code = |files: &[&Outline]| files.iter().map(|file| &*file.code).collect::<String>();
+        // Until 2020, each student chose how the key/value lab asks for a snapshot.
+        let takes_snapshots =
+            function("Raft", "Snapshot").is_some_and(|it| it.parameters == ["int", "[]byte"]);
+        let last =
+            last_part(&code(&own)).min(if takes_snapshots { Lab::Snapshots } else { Lab::Persistence });
+
+        let mut imports = files.iter().flat_map(|file| &file.imports);
+        Some(Self {
+            own: code(&own),
+            course: code(&course),
+            part: chosen.unwrap_or(last),
+            is_chosen: chosen.is_some(),
+            needs_module: imports.any(|path| path == "labrpc" || path == "../labrpc"),
+        })
     }
 
     /// Says what is tested, and why no more.
-    pub(crate) fn describe(&self) -> String {
+    pub(super) fn describe(&self, directory: &Path) -> String {
         let tested: Vec<&str> =
             PARTS.iter().filter(|(part, ..)| *part <= self.part).map(|(_, name, _)| *name).collect();
         let rest = match PARTS.get(tested.len()) {
@@ -153,7 +122,7 @@ impl Solution {
             None if self.part == Lab::AllFaults => ", with more faults than the course assumes".to_string(),
             _ => String::new(),
         };
-        let place = self.directory.strip_prefix(".").unwrap_or(&self.directory).display().to_string();
+        let place = directory.strip_prefix(".").unwrap_or(directory).display().to_string();
         let place = if place.is_empty() { place } else { format!(" in {place}") };
         format!("the Raft lab{place}: testing {}{rest}", tested.join(", "))
     }
@@ -194,8 +163,10 @@ impl Solution {
         overlay.extend(
             others.filter(|(path, _)| *path != persister).map(|(path, source)| (path, hidden(&source))),
         );
-        overlay
-            .push((persister, connected(&source, saving, include_str!("../../templates/lab_persister.txt"))));
+        overlay.push((
+            persister,
+            connected(&source, saving, include_str!("../../../templates/lab_persister.txt")),
+        ));
 
         let called: Vec<String> = called(&self.own).iter().map(|name| json!(name).to_string()).collect();
         let values = [
@@ -207,7 +178,7 @@ impl Solution {
             ("$skips", &self.course.contains("m.CommandIndex>lastApplied").to_string()),
             ("$called", &called.join(", ")),
         ];
-        let template = include_str!("../../templates/lab.txt").to_string();
+        let template = include_str!("../../../templates/lab.txt").to_string();
         overlay.push((
             directory.join("seaworthy.go"),
             values.iter().fold(template, |text, (name, value)| text.replace(name, value)),
@@ -228,15 +199,6 @@ mod tests {
     use super::*;
 
     #[test]
-    fn comments_are_no_code_and_strings_are_no_comments() {
-        let source = "a := b / c // \"x\r\n/* y\n */ f(\"// \\\" é\", '\\'', '\"', `\\`, \"\\\\\") /* open";
-        assert_eq!(code(source), "a:=b/cf(\"// \\\" é\",'\\'','\"',`\\`,\"\\\\\")");
-        for cut in (0..source.len()).filter(|cut| source.is_char_boundary(*cut)) {
-            assert!(code(&source[..cut]).len() <= cut);
-        }
-    }
-
-    #[test]
     fn a_part_counts_when_it_and_all_before_it_have_code() {
         let applies = "ch <- ApplyMsg{CommandValid: true, SnapshotValid: false}";
         let saves = "rf.persister.Save(state, nil); d.Decode(&term)";
@@ -245,13 +207,13 @@ mod tests {
                 "type ApplyMsg struct { CommandValid bool }; if m.CommandValid == true {}".to_string(),
                 Lab::Elections,
             ),
-            (format!("// {applies}\n{saves}"), Lab::Elections),
-            (format!("{applies}\n// {saves}"), Lab::Log),
+            (saves.to_string(), Lab::Elections),
+            (applies.to_string(), Lab::Log),
             (format!("{applies}; rf.persister.Save(state, nil); m.SnapshotValid = true"), Lab::Log),
             (format!("{applies}; {saves}"), Lab::Persistence),
             (format!("m.CommandValid = valid; {saves}; m.SnapshotValid = true"), Lab::Snapshots),
         ] {
-            assert_eq!(last_part(&code(&source)), part, "{source}");
+            assert_eq!(last_part(&source.replace(' ', "")), part, "{source}");
         }
     }
 

@@ -1,0 +1,105 @@
+//! What a program declares, and the profile of its code. `examples/threaded` has another adapter here.
+
+use crate::support::{CommandOutput, Package, go, program, root};
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::LazyLock;
+
+/// The package, compiled once for all tests.
+static PROGRAM: LazyLock<PathBuf> = LazyLock::new(|| {
+    let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("promises");
+    fs::create_dir_all(&directory).expect("the directory is ours");
+    for file in root().join("examples/threaded").read_dir().expect("it is there").flatten() {
+        if file.path().is_file() {
+            fs::copy(file.path(), directory.join(file.file_name())).expect("the directory is ours");
+        }
+    }
+
+    let adapter = include_str!("../promises/seaworthy.go");
+    fs::write(directory.join("seaworthy.go"), adapter).expect("the directory is ours");
+    go(&directory, "nodes").ends(0, &[]);
+    directory
+});
+
+/// Runs a scenario of three nodes with these further fields.
+fn run(fields: &str, options: &str) -> CommandOutput {
+    let package = Package::new(&[("s.json", &format!(r#"{{ "name": "s", "nodes": 3, {fields} }}"#))]);
+    CommandOutput::of(program(&*PROGRAM, &format!("run {options}")).arg(package.path().join("s.json")))
+}
+
+#[test]
+fn a_request_must_end_once_the_cluster_has_recovered() {
+    let steps = r#""steps": [{ "elect": 0 }, { "propose": { "to": 1, "command": "x" } }]"#;
+    run(steps, "").ends(0, &["PASS"]);
+    run(steps, "--mutation follower_waits").ends(1, &["`Propose` had not returned on node 1"]);
+}
+
+#[test]
+fn only_a_cluster_with_pre_vote_must_recover_in_few_elections() {
+    let with =
+        |pre_vote| format!(r#""raft": {{ "pre_vote": {pre_vote} }}, "steps": [{{ "sleep": "10ms" }}]"#);
+    run(&with(true), "").ends(0, &["PASS"]);
+    run(&with(true), "--mutation mute_leaders").ends(1, &["FAIL leader_stability", "11 times are allowed"]);
+    run(&with(false), "--mutation mute_leaders").ends(0, &["PASS"]);
+}
+
+#[test]
+fn a_goroutine_that_outlives_the_stop_is_named() {
+    let steps = r#""steps": [{ "elect": 0 }, { "shutdown": 1 }]"#;
+    run(steps, "").ends(1, &["FAIL bounded_state", "node 1 still has a goroutine in "]);
+}
+
+#[test]
+fn a_step_gets_the_result_of_its_operation() {
+    let step = |name: &str, more: &str| {
+        let operation = format!(r#"{{ "operation": "{name}", "node": 1, "within": "1s"{more} }}"#);
+        run(&format!(r#""steps": [{{ "administer": {operation} }}]"#), "--view table")
+    };
+
+    step("greet", "").ends(0, &["hello", "PASS"]);
+    step("refuse", "").ends(1, &["`refuse` failed: not today"]);
+    step("refuse", r#", "may_fail": true"#).ends(0, &["PASS"]);
+    step("hang", "").ends(1, &["no result within 1s"]);
+    step("hang", r#", "wait": false"#).ends(1, &["`hang` had not returned on node 1"]);
+    assert!(step("other", "").stdout.contains("has no such operation"));
+}
+
+#[test]
+fn a_profile_is_read_by_go_and_changes_no_run() {
+    let files = Package::new(&[("s.json", r#"{ "name": "s", "nodes": 3, "steps": [{ "elect": 0 }] }"#)]);
+    let file = |name| files.path().join(name);
+    let fuzz = || {
+        let mut fuzz = program(&*PROGRAM, "fuzz --seed 1 --runs 4 -v");
+        fuzz.arg(file("s.json"));
+        fuzz
+    };
+    let digest = |ran: &CommandOutput| {
+        let mut lines = ran.stdout.lines().chain(ran.stderr.lines());
+        lines.find(|line| line.contains("digest of all runs")).expect("it is verbose").to_string()
+    };
+    let counted = || {
+        let ran =
+            CommandOutput::of(fuzz().arg("--cover-profile").arg(file("p")).arg("--html").arg(file("h")));
+        (digest(&ran.ends(0, &["the runs executed "])), fs::read_to_string(file("p")).unwrap())
+    };
+
+    let first = counted();
+    assert_eq!(first.0, digest(&CommandOutput::of(&mut fuzz())));
+    assert_eq!(first, counted());
+
+    let mut cover = Command::new("go");
+    let read =
+        CommandOutput::of(cover.args(["tool", "cover", "-func"]).arg(file("p")).current_dir(&*PROGRAM));
+    let share = |name: &str| {
+        let row = read.stdout.lines().find(|row| row.split_whitespace().nth(1) == Some(name));
+        row.and_then(|row| row.split_whitespace().last())
+    };
+    assert_eq!(share("InstallSnapshot"), Some("0.0%"), "{read:?}");
+    assert!(share("RequestVote").is_some_and(|share| share != "0.0%"), "{read:?}");
+
+    let page = fs::read_to_string(file("h")).unwrap();
+    assert!(page.contains("(*Node).InstallSnapshot") && !page.contains("(*Node).RequestVote"));
+    CommandOutput::of(&mut program(files.path(), "fuzz --node builtin --runs 1 --cover-profile p"))
+        .ends(2, &["--cover-profile needs a Go package"]);
+}

@@ -1,0 +1,125 @@
+//! The blocks of a Go program that the runs of a command have executed.
+
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::fmt::Write;
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+/// Statements that run one after the other, as `go tool cover` groups them.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CodeBlock {
+    /// The import path of its package, and the name of its file.
+    pub file: String,
+    /// The line and the column at which it begins.
+    pub start: (u32, u32),
+    /// The line and the column at which it ends.
+    pub end: (u32, u32),
+    /// The number of its statements.
+    pub statements: u32,
+    /// The name and the first line of the function around it.
+    pub function: Option<(String, u32)>,
+}
+
+/// Collects the blocks that run. All threads share it.
+#[derive(Debug, Default)]
+pub struct CodeCoverage(OnceLock<Vec<(CodeBlock, AtomicBool)>>);
+
+impl CodeCoverage {
+    /// Sets the blocks of the program. Only the first call counts.
+    pub fn declare(&self, blocks: Vec<CodeBlock>) {
+        self.0.get_or_init(|| blocks.into_iter().map(|block| (block, AtomicBool::new(false))).collect());
+    }
+
+    /// Notes that the block at this position has run.
+    pub fn reach(&self, position: usize) {
+        if let Some((_, is_reached)) = self.0.get().and_then(|blocks| blocks.get(position)) {
+            is_reached.store(true, Ordering::Relaxed);
+        }
+    }
+
+    /// Returns whether a program has declared its blocks.
+    pub(crate) fn is_declared(&self) -> bool {
+        self.0.get().is_some()
+    }
+
+    /// Returns what has run so far.
+    pub(crate) fn profile(&self) -> Profile<'_> {
+        let blocks = self.0.get().into_iter().flatten();
+        Profile(blocks.map(|(block, is_reached)| (block, is_reached.load(Ordering::Relaxed))).collect())
+    }
+}
+
+/// The blocks of a program, each with whether it has run.
+pub(crate) struct Profile<'a>(Vec<(&'a CodeBlock, bool)>);
+
+impl Profile<'_> {
+    /// Returns the file that `go tool cover` reads.
+    pub(crate) fn text(&self) -> String {
+        let mut text = "mode: set\n".to_string();
+        for (CodeBlock { file, start, end, statements, .. }, is_reached) in &self.0 {
+            let range = format!("{}.{},{}.{}", start.0, start.1, end.0, end.1);
+            let _ = writeln!(text, "{file}:{range} {statements} {}", u8::from(*is_reached));
+        }
+        text
+    }
+
+    /// Says how many statements have run.
+    pub(crate) fn summary(&self) -> String {
+        let statements = |(block, _): &(&CodeBlock, bool)| u64::from(block.statements);
+        let all: u64 = self.0.iter().map(statements).sum();
+        let reached: u64 = self.0.iter().filter(|(_, is_reached)| *is_reached).map(statements).sum();
+        format!("the runs executed {reached} of {all} statements ({}%)", reached * 100 / all.max(1))
+    }
+
+    /// Returns the functions that have never run, by file.
+    pub(crate) fn unreached_functions(&self) -> BTreeMap<&str, Vec<&str>> {
+        let mut functions = BTreeMap::new();
+        for (block, is_reached) in &self.0 {
+            if let Some((name, line)) = &block.function {
+                *functions.entry((block.file.as_str(), *line, name.as_str())).or_insert(false) |= is_reached;
+            }
+        }
+
+        let mut by_file = BTreeMap::<_, Vec<_>>::new();
+        for ((file, _, name), _) in functions.into_iter().filter(|(_, is_reached)| !is_reached) {
+            by_file.entry(file).or_default().push(name);
+        }
+        by_file
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_function_is_reached_by_any_of_its_blocks() {
+        let block = |line, statements, function: Option<(&str, u32)>| CodeBlock {
+            file: "m/a.go".into(),
+            start: (line, 2),
+            end: (line, 9),
+            statements,
+            function: function.map(|(name, line)| (name.to_string(), line)),
+        };
+        let coverage = CodeCoverage::default();
+        let used = Some(("used", 2));
+        coverage.declare(vec![
+            block(1, 1, None),
+            block(2, 1, used),
+            block(3, 3, used),
+            block(5, 4, Some(("f", 5))),
+        ]);
+        coverage.reach(2);
+        coverage.reach(4);
+
+        let profile = coverage.profile();
+        assert_eq!(profile.summary(), "the runs executed 3 of 9 statements (33%)");
+        assert_eq!(profile.unreached_functions(), BTreeMap::from([("m/a.go", vec!["f"])]));
+        assert!(
+            profile
+                .text()
+                .starts_with("mode: set\nm/a.go:1.2,1.9 1 0\nm/a.go:2.2,2.9 1 0\nm/a.go:3.2,3.9 3 1\n")
+        );
+    }
+}
