@@ -37,6 +37,7 @@ pub(crate) fn collect(
         evidence: Evidence::new(),
         finder: EventFinder::default(),
         events: BTreeMap::new(),
+        stalled: Vec::new(),
     };
     Run::unchecked(scenario).seed(seed).limits(limits).observer(&mut collector).run()?;
 
@@ -94,20 +95,27 @@ pub(crate) fn without_numbers(line: &str) -> String {
     characters.into_iter().take(CHARACTERS_MAX).collect()
 }
 
-/// Returns whether a thread of a cluster that makes no progress hangs.
-fn is_stuck(thread: &Thread) -> bool {
-    matches!(thread.waits_in.as_str(), "Lock" | "RLock")
-}
-
 struct Collector<'a> {
     violation: &'a Violation,
     evidence: Evidence,
     finder: EventFinder,
     /// The age of the last event of each kind on each node.
     events: BTreeMap<(ProcessId, Event), u64>,
+    /// The node and the innermost frame of each stall that has not ended.
+    stalled: Vec<(ProcessId, Frame)>,
 }
 
 impl Collector<'_> {
+    /// Returns whether a thread of a cluster that makes no progress hangs. On a node that was not healed, it
+    /// may only be stalled before its lock.
+    fn is_stuck(&self, node: ProcessId, thread: &Thread) -> bool {
+        matches!(thread.waits_in.as_str(), "Lock" | "RLock") && self.stall_at(node, &thread.frames).is_none()
+    }
+
+    fn stall_at(&self, node: ProcessId, frames: &[Frame]) -> Option<usize> {
+        self.stalled.iter().position(|(its, frame)| *its == node && frames.first() == Some(frame))
+    }
+
     fn add(&mut self, kind: EvidenceKind, name: &str, age: u64) {
         let names = self.evidence.entry(kind).or_default();
         let least = names.entry(name.to_string()).or_insert(age);
@@ -128,8 +136,16 @@ impl Collector<'_> {
     fn add_note(&mut self, node: ProcessId, note: &ProgramNote, age: u64) {
         match note {
             ProgramNote::Printed(line) => self.add(EvidenceKind::Printed, &without_numbers(line), age),
-            ProgramNote::Stalled(stall) => self.add_frames(EvidenceKind::Stall, &stall.site.frames, age),
-            ProgramNote::Continued(site) => self.add_frames(EvidenceKind::Stall, &site.frames, age),
+            ProgramNote::Stalled(stall) => {
+                self.add_frames(EvidenceKind::Stall, &stall.site.frames, age);
+                self.stalled.extend(stall.site.frames.first().map(|frame| (node, frame.clone())));
+            }
+            ProgramNote::Continued(site) => {
+                self.add_frames(EvidenceKind::Stall, &site.frames, age);
+                if let Some(position) = self.stall_at(node, &site.frames) {
+                    self.stalled.remove(position);
+                }
+            }
 
             // An earlier panic was excused.
             ProgramNote::Stack(frames) if age == 0 && self.violation.node == Some(node) => {
@@ -139,8 +155,8 @@ impl Collector<'_> {
                 let has_no_progress = self.violation.rule_id() == Some(RuleId::NoProgress);
                 for thread in threads {
                     self.add_frames(EvidenceKind::Blocked, &thread.frames, age);
-                    if let Some(frame) = thread.frames.first().filter(|_| has_no_progress && is_stuck(thread))
-                    {
+                    let hangs = has_no_progress && self.is_stuck(node, thread);
+                    if let Some(frame) = thread.frames.first().filter(|_| hangs) {
                         self.add(EvidenceKind::Stuck, &frame.function, age);
                     }
                 }
@@ -162,6 +178,7 @@ impl Observer<MessageFacts, Note> for Collector<'_> {
 
         match record {
             Record::Noted { process, note: Note::Program(note) } => self.add_note(*process, note, age),
+            Record::Booted { process, .. } => self.stalled.retain(|(node, _)| node != process),
             // Only the last read can be the stale one.
             Record::Noted { process, note: Note::ReadReady { .. } }
                 if stamp.number <= self.violation.record =>
