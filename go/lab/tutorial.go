@@ -20,8 +20,7 @@ type Tutorial struct {
 	Loop func(next func())
 }
 
-// tutorialStorage is the tutorial's Storage. Its harness never crashes a node between the three writes of a state, so these take
-// no time.
+// tutorialStorage is the tutorial's Storage. As in its harness, a write takes no time.
 type tutorialStorage struct{}
 
 func (tutorialStorage) Set(key string, value []byte) { sim.Wrote(sim.Put(key, value)) }
