@@ -5,6 +5,7 @@ import (
 	"encoding/gob"
 	"reflect"
 
+	"seaworthy/internal/host"
 	"seaworthy/sim"
 )
 
@@ -42,6 +43,7 @@ func (s *service) start(node sim.Node) {
 	}
 	persister := reflect.ValueOf(s.NewPersister(sim.Read(stateKey), snapshot))
 	s.messages = reflect.MakeChan(reflect.ChanOf(reflect.BothDir, create.Type().In(3).Elem()), 0)
+	host.TraceSenders(s.messages.UnsafePointer())
 	s.raft = create.Call([]reflect.Value{ends, reflect.ValueOf(node.ID), persister, s.messages})[0].Interface()
 	s.Keep(s.raft)
 	s.interval = node.SnapshotAfter

@@ -95,6 +95,7 @@ func (t *Tutorial) argument(wanted reflect.Type, node sim.Node) reflect.Value {
 
 	channel := reflect.MakeChan(reflect.ChanOf(reflect.BothDir, wanted.Elem()), 0)
 	if isCommitChannel(wanted) {
+		host.TraceSenders(channel.UnsafePointer())
 		go t.Loop(func() { readCommit(channel) })
 	} else {
 		// The module waits for this one before its first election.

@@ -103,6 +103,7 @@ func run(method int, arguments []byte) answer {
 
 func serve(number, method int, arguments []byte) {
 	result := run(method, arguments)
+	host.OriginOfReply()
 	emit(frame(fromReply, 3).Number(number).Flag(result.isOK).Bytes(result.data))
 }
 
@@ -132,6 +133,7 @@ func (s *Stream) Send(method string, arguments any) Pending {
 		// A call of a node to itself needs no network.
 		go func() { wake(number, run(position, data)) }()
 	} else {
+		host.Origin()
 		emit(frame(fromCall, 5).Number(number).Number(s.To).Number(position).Number(s.last).Bytes(data))
 		s.last = number
 	}

@@ -17,7 +17,8 @@ const UnknownState = "\x00unknown"
 func Applied(index int, command string) {
 	host.Point()
 	state := ownState()
-	emit(withState(frame(fromApplied, 3).Number(index).Text(command), state))
+	host.OriginOfEntry()
+	emit(withState(frame(fromApplied, 4).Number(index).Text(command), state))
 }
 
 // Snapshot returns the state after the last call of [Applied] or [Restored].
@@ -31,28 +32,33 @@ func Snapshot() []byte {
 func Restored(index int, snapshot []byte) {
 	host.Point()
 	state := ownState()
-	emit(withState(frame(fromRestored, 3).Number(index).Bytes(snapshot), state))
+	host.OriginOfEntry()
+	emit(withState(frame(fromRestored, 4).Number(index).Bytes(snapshot), state))
 }
 
-// withState writes the result of [ownState].
-func withState(w writer, hash int) writer {
-	if hash < 0 {
-		return w.None()
-	}
-	return w.Number(hash)
-}
+// The numbers of bytes at the beginning and at the end of a state that an explanation can show.
+const headMax, tailMax = 2048, 128
 
-// ownState returns the hash of [Program.State], or -1 if that is unknown.
-func ownState() int {
-	if program.State == nil {
-		return 0
-	}
-	state := program.State()
-	if state == UnknownState {
-		return -1
+// withState writes the hash of a state and its text. The hash is 0 without [Program.State].
+func withState(w writer, state string) writer {
+	switch {
+	case program.State == nil:
+		return w.Number(0).Text("")
+	case state == UnknownState:
+		return w.None().Text("")
 	}
 
 	hash := fnv.New64a()
 	hash.Write([]byte(state))
-	return int(hash.Sum64() >> 1)
+	if len(state) > headMax+tailMax {
+		state = state[:headMax] + "..." + state[len(state)-tailMax:]
+	}
+	return w.Number(int(hash.Sum64() >> 1)).Text(state)
+}
+
+func ownState() string {
+	if program.State == nil {
+		return ""
+	}
+	return program.State()
 }

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"syscall"
 
+	"seaworthy/internal/host"
 	"seaworthy/internal/linux"
 )
 
@@ -32,7 +33,10 @@ func hasSockets(p *Program) bool {
 // It does not block, and does nothing if conn is closed.
 func ReportRequest(conn syscall.Conn, id uint64, method string, arguments any) {
 	position, data := methodNamed(method), encode(arguments)
-	withDescriptor(conn, func(fd int) { linux.ReportRequest(fd, int(id&math.MaxInt), position, data) })
+	withDescriptor(conn, func(fd int) {
+		host.Origin()
+		linux.ReportRequest(fd, int(id&math.MaxInt), position, data)
+	})
 }
 
 // ReportReply says that the next write to conn begins the reply to the oldest unanswered request with this id on it, or an error
@@ -44,7 +48,10 @@ func ReportReply(conn syscall.Conn, id uint64, reply any, err error) {
 	if err == nil {
 		data = encode(reply)
 	}
-	withDescriptor(conn, func(fd int) { linux.ReportReply(fd, int(id&math.MaxInt), data) })
+	withDescriptor(conn, func(fd int) {
+		host.OriginOfReply()
+		linux.ReportReply(fd, int(id&math.MaxInt), data)
+	})
 }
 
 // Unanswered returns the method of the oldest reported request that has arrived on conn and has no reply, or "".

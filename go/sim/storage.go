@@ -79,6 +79,9 @@ func emitWrite(kind, number int, parts []Part) {
 		}
 	}
 
+	if changes < len(parts) {
+		host.Origin()
+	}
 	w := frame(kind, 3).Number(number).List(changes)
 	for _, part := range parts {
 		if part.value != nil {

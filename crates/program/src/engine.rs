@@ -78,6 +78,8 @@ pub enum Output {
     Line(String),
     /// The next frame comes from a call in this line, if its own code has made the call.
     At(Option<Frame>),
+    /// These calls in its own code, innermost first, cause the next message, write or applied entry.
+    Origin(Vec<Frame>),
     /// A thread stalled. It waits until a frame names its `id`.
     Stalled {
         /// The number of the stall, which is unique in this instance.

@@ -89,6 +89,9 @@ pub struct Thread {
     pub waits_in: String,
     /// The program's own frames, innermost first.
     pub frames: Vec<Frame>,
+    /// Whether it is known to hold a lock.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub holds_lock: bool,
 }
 
 #[cfg(test)]

@@ -39,6 +39,8 @@ pub(super) struct Words {
     pub(super) is_opaque: bool,
     /// See [`Records::shows_disks`](crate::Records::shows_disks).
     pub(super) shows_disks: bool,
+    /// See [`Records::shows_logs`](crate::Records::shows_logs).
+    pub(super) shows_logs: bool,
     /// See [`past_leaders`](crate::program::past_leaders).
     pub(super) past_leaders: BTreeSet<u64>,
     pub(super) kills: crate::kills::Kills,
@@ -69,6 +71,7 @@ impl Words {
             has_inferred_records: false,
             is_opaque: false,
             shows_disks: true,
+            shows_logs: true,
             past_leaders: BTreeSet::new(),
             kills: crate::kills::Kills::default(),
             exchanges: Exchanges::default(),

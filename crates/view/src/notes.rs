@@ -17,12 +17,26 @@ impl Words {
     /// Describes a note, as what its process does.
     pub(super) fn note(&self, process: ProcessId, note: &Note) -> Phrase {
         let text = match note {
+            Note::Apply { index, command, .. } if !self.shows_logs => {
+                format!("applies index {index}: {}", self.command(*command))
+            }
+            Note::Snapshot(facts) if !self.shows_logs => {
+                format!("takes a snapshot up to index {}", facts.index)
+            }
+            Note::Installed(facts) if !self.shows_logs => {
+                format!("installs a snapshot up to index {}", facts.index)
+            }
+
             // The checks assume that the node has kept what it has shown.
             Note::Recovered { term, vote, last_index, .. } if !self.shows_disks => {
-                format!("had earlier shown {}", state(*term, *vote, Some(*last_index)))
+                format!("had earlier shown {}", state(*term, *vote, self.shows_logs.then_some(*last_index)))
             }
             Note::RecoveredBase { base } if !self.shows_disks => {
                 format!("had compacted its log up to index {base}")
+            }
+            // It may have won long before its first call.
+            Note::Role { role: Role::Leader, term } if !self.shows_disks => {
+                format!("acts as leader in term {term}")
             }
             // The term of a program can go back.
             Note::Term { term } if !self.shows_disks => format!("is in term {term}"),

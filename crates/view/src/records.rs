@@ -114,6 +114,7 @@ impl<'a> Records<'a> {
     pub(crate) fn words(&self, full: bool, ascii: bool) -> Words {
         let mut words = Words::new(self.nodes, full, ascii);
         words.shows_disks = self.shows_disks();
+        words.shows_logs = self.shows_logs();
         words.is_opaque = self.is_opaque();
         words.has_inferred_records = self.has_inferred_records();
         // Records do not declare this ability. All nodes with inferred records have it.

@@ -33,6 +33,8 @@ type simGoroutine struct {
 	// The end of its pause, the step in which that began, and whether any later step ends it.
 	until, step int64
 	wakesEarly  bool
+	// The place at which it has last set the answer of a reply, or 0.
+	answer uintptr
 }
 
 const (

@@ -25,6 +25,7 @@ const ADDED: &[(&str, &str)] = &[
     ("runtime/seaworthy_system.go", include_str!("../overlay/system.go")),
     ("runtime/seaworthy_clock.go", include_str!("../overlay/clock.go")),
     ("runtime/seaworthy_process.go", include_str!("../overlay/process.go")),
+    ("runtime/seaworthy_origins.go", include_str!("../overlay/origins.go")),
     ("time/seaworthy.go", include_str!("../overlay/time.go")),
     ("math/rand/seaworthy.go", include_str!("../overlay/rand.go")),
 ];
@@ -47,7 +48,7 @@ const NEEDED: &[(&str, &[Patch])] = &[
             ),
             After("func runqget(pp *p) (gp *g, inheritTime bool) {", "if sim.shuffles { simShuffle(pp) }"),
             After("func Gosched() {", "simShared.contact = 1; if simShared.isProbed != 0 { return }"),
-            After("func gdestroy(gp *g) {", "gp.sim.locks = 0"),
+            After("func gdestroy(gp *g) {", "gp.sim.locks = 0; gp.sim.answer = 0"),
             After("func doInit(ts []*initTask) {", "if simDefers(ts) { return }"),
         ],
     ),
@@ -111,6 +112,14 @@ const NEEDED: &[(&str, &[Patch])] = &[
             After(
                 "func chanrecv(c *hchan, ep unsafe.Pointer, block bool) (selected, received bool) {",
                 CONTACT,
+            ),
+            After(
+                "func send(c *hchan, sg *sudog, ep unsafe.Pointer, unlockf func(), skip int) {",
+                "if c == simTraced { simNoteSender(getg()) }",
+            ),
+            After(
+                "func recv(c *hchan, sg *sudog, ep unsafe.Pointer, unlockf func(), skip int) {",
+                "if c == simTraced { simNoteSender(sg.g) }",
             ),
         ],
     ),

@@ -6,6 +6,8 @@
 // For other targets the package compiles, so that editors and go vet work, but no step ever comes.
 package host
 
+import "unsafe"
+
 var (
 	onReceive = func([]byte) {}
 	onIdle    = func() {}
@@ -33,6 +35,18 @@ func Continue(id uint32) { resume(id) }
 
 // Position tells the simulator the line of the program's own code that causes the next frame.
 func Position() { point(4) }
+
+// Origin tells the simulator the calls in the program's own code that cause the next message or write.
+func Origin() { point(5) }
+
+// TraceSenders makes the goroutines that send on an unbuffered channel the origin of what its receiver applies.
+func TraceSenders(channel unsafe.Pointer) { traceSenders(channel) }
+
+// OriginOfEntry is [Origin] for the next applied entry or snapshot.
+func OriginOfEntry() { point(7) }
+
+// OriginOfReply is [Origin] for the next reply: the line in which the goroutine has last set an answer, such as VoteGranted.
+func OriginOfReply() { reportAnswer() }
 
 // Print writes to the standard output (1) or the standard error (2).
 func Print(stream int, text []byte) { printTo(stream, text) }

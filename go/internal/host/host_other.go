@@ -2,8 +2,12 @@
 
 package host
 
+import "unsafe"
+
 func emit([]byte)                      {}
 func point(uint32)                     {}
+func traceSenders(unsafe.Pointer)      {}
+func reportAnswer()                    {}
 func resume(uint32)                    {}
 func printTo(int, []byte)              {}
 func fillRandomly([]byte)              {}

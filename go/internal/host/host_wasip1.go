@@ -16,6 +16,12 @@ func nextTimer() int64
 //go:linkname point runtime.simPoint
 func point(kind uint32)
 
+//go:linkname traceSenders runtime.simTraceSenders
+func traceSenders(channel unsafe.Pointer)
+
+//go:linkname reportAnswer runtime.simReportAnswer
+func reportAnswer()
+
 //go:linkname resume runtime.simContinue
 func resume(id uint32)
 

@@ -21,6 +21,8 @@ type outline struct {
 	Imports   []string   `json:",omitempty"`
 	Types     []string   `json:",omitempty"`
 	Functions []function `json:",omitempty"`
+	// Assignments are the statements that set an exported field, also in a literal.
+	Assignments []assignment `json:",omitempty"`
 	// Code has the tokens of the file, without comments and white space.
 	Code string
 }
@@ -33,6 +35,12 @@ type function struct {
 	Parameters []string `json:",omitempty"`
 	// First and Last are its lines in the file, whatever a //line comment says.
 	First, Last int
+}
+
+// assignment is a statement that sets a field. It begins at the byte Offset, where a statement can be inserted.
+type assignment struct {
+	Field  string
+	Offset int
 }
 
 func main() {
@@ -79,7 +87,62 @@ func describe(source []byte) outline {
 			}
 		}
 	}
+
+	ast.Inspect(file, func(node ast.Node) bool {
+		for _, statement := range statementsOf(node) {
+			for _, field := range fieldsSetBy(statement) {
+				result.Assignments = append(result.Assignments, assignment{field, files.PositionFor(statement.Pos(), false).Offset})
+			}
+		}
+		return true
+	})
 	return result
+}
+
+// statementsOf returns the statements of a block or a case.
+func statementsOf(node ast.Node) []ast.Stmt {
+	switch node := node.(type) {
+	case *ast.BlockStmt:
+		return node.List
+	case *ast.CaseClause:
+		return node.Body
+	case *ast.CommClause:
+		return node.Body
+	}
+	return nil
+}
+
+// fieldsSetBy returns the exported fields that an assignment sets, or that the literals of an assignment, a return or a
+// send name.
+func fieldsSetBy(statement ast.Stmt) (fields []string) {
+	add := func(name *ast.Ident) {
+		if name.IsExported() {
+			fields = append(fields, name.Name)
+		}
+	}
+
+	switch statement := statement.(type) {
+	case *ast.AssignStmt:
+		for _, target := range statement.Lhs {
+			if selector, isField := target.(*ast.SelectorExpr); isField {
+				add(selector.Sel)
+			}
+		}
+	case *ast.ReturnStmt, *ast.SendStmt:
+	default:
+		return nil
+	}
+
+	ast.Inspect(statement, func(node ast.Node) bool {
+		if pair, isPair := node.(*ast.KeyValueExpr); isPair {
+			if name, isName := pair.Key.(*ast.Ident); isName {
+				add(name)
+			}
+		}
+		_, isFunction := node.(*ast.FuncLit)
+		return !isFunction
+	})
+	return fields
 }
 
 func describeFunction(declaration *ast.FuncDecl, files *token.FileSet, source []byte) function {

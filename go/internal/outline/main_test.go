@@ -2,6 +2,7 @@ package main
 
 import (
 	"reflect"
+	"strings"
 	"testing"
 )
 
@@ -32,6 +33,20 @@ func TestDeclarationsAreFoundInAnyForm(t *testing.T) {
 			`func(l*List[T])Add(one,otherT,rest[]byte,){print("// text",1)}`,
 	}
 	if got := describe([]byte(source)); !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestAStatementThatSetsAFieldIsFound(t *testing.T) {
+	const handler = `package raft
+func f() {
+	r.term, r.Granted = 1, true
+	if r.Skipped = true; ok { return &Reply{Success: true, other: func() { r.Inner = 1 }} }
+	switch { case ok: trace(Event{Success: true}); send <- Reply{Term: 1} }
+}`
+	at := func(text string) int { return strings.Index(handler, text) }
+	want := []assignment{{"Granted", at("r.term")}, {"Success", at("return")}, {"Inner", at("r.Inner")}, {"Term", at("send")}}
+	if got := describe([]byte(handler)).Assignments; !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v", got)
 	}
 }

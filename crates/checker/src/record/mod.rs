@@ -25,8 +25,8 @@ pub use members::Members;
 pub use note::{Effect, Note, Refusal, SnapshotFacts};
 pub use outside::{Answer, ClientNote, Request, Stream, StreamEntry};
 pub use program::{
-    FileAction, FileOperation, Frame, ProgramNote, Recognition, Site, Stall, StallKind, Thread, Unsynced,
-    UnsyncedOperation,
+    FileAction, FileOperation, Frame, ProgramNote, Recognition, Site, Stall, StallKind, StateTexts, Thread,
+    Unsynced, UnsyncedOperation,
 };
 pub use sim_core::DeathKind;
 pub use step_result::{StepRefusal, StepResult};

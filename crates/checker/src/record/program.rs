@@ -5,7 +5,7 @@ use crate::violation::{BrokenRule, Property};
 pub use seaworthy_program::{Frame, Site, Stall, StallKind, Thread};
 use serde::{Deserialize, Serialize};
 use sim_core::disk::tree::Survival;
-use sim_core::{Digest, Encode};
+use sim_core::{Digest, Encode, ProcessId};
 
 /// What only a program notes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -43,6 +43,22 @@ pub enum ProgramNote {
     Client(ClientNote),
     /// The program does not do what it has declared.
     Broke(BrokenRule),
+    /// These calls, innermost first, cause what the node does until its next such note or the end of the
+    /// instant. Empty if that is unknown.
+    Origin(Vec<Frame>),
+    /// The program's own state machine differs from that of another node after the same commands.
+    States(StateTexts),
+}
+
+/// Two states as a program writes them, without their middle if they are long.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StateTexts {
+    /// The state of the node.
+    pub own: String,
+    /// The node that got there first.
+    pub other: ProcessId,
+    /// Its state.
+    pub of_other: String,
 }
 
 /// A storage operation on a file or a directory of a program.
@@ -152,6 +168,8 @@ impl Encode for ProgramNote {
             Self::Stack(_) => digest.word(5),
             Self::Threads(_) => digest.word(6),
             Self::Exited(_) => digest.word(21),
+            Self::Origin(_) => digest.word(23),
+            Self::States(_) => digest.word(24),
             Self::Broke(broken) => {
                 digest.word(22);
                 digest.text(broken.0.rule_id().name());

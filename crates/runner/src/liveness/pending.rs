@@ -51,14 +51,22 @@ impl Liveness<'_, '_> {
         let name = format!("the leader (node {leader})");
         let term = state.term;
         let last = state.log.last_index();
-        let hides_log = !self.driver.kinds[leader].declaration().checks(Property::LogMatching);
+        // Calls show only a part of a log, and nothing of a snapshot before it is restored.
+        let node = self.driver.kinds[leader].declaration();
+        let hides_log = !node.checks(Property::LogMatching) || !node.checks(Property::MonotonicDurableTerm);
+        let applied = |node| state_of(&self.driver.sim, node).applied;
 
         match pending {
-            Pending::Refused if hides_log => format!("{name} does not apply a new command"),
-            Pending::Log(node) if hides_log => {
+            Pending::Refused | Pending::Command if hides_log => {
+                format!("{name} does not apply a new command")
+            }
+            Pending::Log(node) | Pending::Commit(node, _) | Pending::Applied(node, _)
+                if hides_log && applied(node) != state.applied =>
+            {
                 format!(
-                    "node {node} has applied up to index {}, but {name} up to index {last}",
-                    state_of(&self.driver.sim, node).applied
+                    "node {node} has applied up to index {}, but {name} up to index {}",
+                    applied(node),
+                    state.applied
                 )
             }
             Pending::NoLeader | Pending::Deposed => {

@@ -284,6 +284,8 @@ impl Observer<MessageFacts, Note> for StatsCollector {
                         | ProgramNote::Rewound { .. }
                         | ProgramNote::Printed(_)
                         | ProgramNote::File(_)
+                        | ProgramNote::Origin(_)
+                        | ProgramNote::States(_)
                 ) {
                     self.keep_as_evidence(stamp, record);
                 }

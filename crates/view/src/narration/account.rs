@@ -8,7 +8,7 @@ use super::progress::Progress;
 use super::sentences::{Sentence, sentences};
 use super::{Evidence, ExplainOptions, opaque};
 use crate::likelihood::{PointOfNoReturn, course};
-use crate::program::NOT_CHECKED;
+use crate::program::{NOT_CHECKED, states};
 use crate::records::Records;
 use seaworthy_checker::record::Record;
 use seaworthy_checker::violation::Violation;
@@ -51,7 +51,7 @@ impl Account {
         let last = violation.map_or(u64::MAX, |violation| last_record(run, violation));
         let (words, mut sentences) = sentences(run, last, options.is_verbose);
         let counted = violation.and_then(|violation| QuorumMessages::of(run, violation));
-        let decisive =
+        let mut decisive =
             violation.map(|found| decisive::records(run, found, counted.as_ref())).unwrap_or_default();
         let evidence = violation.map(|violation| Evidence::new(run, violation, &decisive, options));
         let stalls = evidence.iter().flat_map(|evidence| &evidence.stalls);
@@ -73,6 +73,7 @@ impl Account {
         let wait =
             visible.map(|violation| FailedWait::of(run, violation, repeated.as_ref())).unwrap_or_default();
         decide(&mut sentences, wait.refusals.iter().copied());
+        decisive.extend(&wait.refusals);
         let progress = waited.map(|violation| Progress::of(run, violation)).unwrap_or_default();
         let heading = repeated.as_ref().map(|repeated| progress.heading(repeated.second_half));
 
@@ -108,8 +109,8 @@ impl Account {
         if let Some((finding, evidence)) = finding.as_mut().zip(evidence.as_ref()) {
             finding.stack = evidence.stack();
         }
-        let evidence =
-            evidence.map(|it| it.lines(|record| up_to(&sentences, record) as u64)).unwrap_or_default();
+        let number = |record| up_to(&sentences, record) as u64;
+        let evidence = evidence.map(|it| it.lines(&decisive, &words, number)).unwrap_or_default();
         Self { caveats, events, wait, likelihood, evidence, finding }
     }
 }
@@ -164,6 +165,7 @@ impl Finding {
                 .iter()
                 .map(|cause| format!("Cause: {}.", escaped(cause)))
                 .chain(counted)
+                .chain(states::lines(run, violation))
                 .collect(),
             stack: Vec::new(),
             rule: format!("Broken rule of {}: {}", violation.property, violation.rule()),

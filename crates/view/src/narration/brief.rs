@@ -76,6 +76,9 @@ impl Shortener {
             }
             Note::PersistSnapshot { write, .. } => holds(write, "its snapshot".to_string()),
             Note::PersistCompacted { write, .. } => holds(write, "its compaction".to_string()),
+            // These only follow from what the node applies, and its messages may have other indexes.
+            Note::Append { .. } | Note::Truncate { .. } | Note::Commit { .. } if !words.shows_logs => {}
+            Note::Apply { .. } if !words.shows_logs => return false,
             // The entry that the node appends has the command.
             Note::Proposed { .. } | Note::Accepted { .. } | Note::Submitted { .. } => {}
             Note::Members { index: 0, members } => {

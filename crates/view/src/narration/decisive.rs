@@ -63,6 +63,8 @@ pub(super) fn records(
     let named = NamedInFacts::by(violation);
     let calls = violation.conflicting_calls();
     let is_about_votes = matches!(violation.property, Property::ElectionSafety | Property::DurableVote);
+    let has_racing_appliers =
+        run.has_inferred_records() && violation.property == Property::StateMachineSafety;
     let is_named = |process: ProcessId| named.nodes.contains(&process.0.into());
 
     let mut found = BTreeSet::new();
@@ -141,6 +143,10 @@ pub(super) fn records(
                 _ if !is_named(*process) => {}
                 Note::Truncate { .. } => keep_last(("truncate", node, 0)),
                 Note::Installed(_) => keep_last(("install", node, 0)),
+                // Another goroutine may have applied it, and too early.
+                Note::Apply { .. } if has_racing_appliers && *number < violation.record => {
+                    keep_last(("apply", node, 0))
+                }
                 Note::Snapshot(facts) if named.indexes.contains(&facts.index) => {
                     keep_last(("snapshot", node, 0))
                 }

@@ -1,15 +1,17 @@
-//! What the failure of a whole program shows besides its events: its last printed lines, the stalls that
-//! matter, what crashes did to its files, the goroutines of a stuck node, and the stack with which it ended.
+//! What the failure of a whole program shows besides its events: source lines, logs, printed lines, the
+//! stalls that matter, what crashes did to its files, the goroutines of a stuck node, and its last stack.
 
 use super::decisive::{self, QuorumMessages};
+use super::suspects::{self, Suspect};
 use super::{ExplainOptions, aligned};
-use crate::describe::many;
+use crate::describe::{Words, many};
 use crate::program::files::{LossyCrash, failures};
 use crate::program::goroutines::Goroutines;
 use crate::program::stalls::{self, Stalled};
 use crate::program::{clipped, note_in, output, past_leaders, stack};
 use crate::records::Records;
 use core::cmp::Reverse;
+use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::record::wording::joined;
 use seaworthy_checker::record::{Note, ProgramNote, Record, Role};
 use seaworthy_checker::violation::{Facts, Property, Violation};
@@ -41,6 +43,7 @@ pub(crate) struct Evidence<'a> {
     /// The number of the others.
     other_stalls: usize,
     drags: Vec<Stalled>,
+    suspects: Vec<Suspect>,
 }
 
 impl<'a> Evidence<'a> {
@@ -86,6 +89,7 @@ impl<'a> Evidence<'a> {
             other_stalls: count - stalls.len(),
             stalls,
             drags,
+            suspects: suspects::nodes(run, violation, decisive),
         }
     }
 
@@ -96,8 +100,26 @@ impl<'a> Evidence<'a> {
     }
 
     /// Returns all but the stack. `number` says which event shows a record.
-    pub(super) fn lines(&self, number: impl Fn(u64) -> u64) -> Vec<String> {
-        let mut lines = self.printed();
+    pub(super) fn lines(
+        &self,
+        decisive: &BTreeSet<u64>,
+        words: &Words,
+        number: impl Fn(u64) -> u64,
+    ) -> Vec<String> {
+        let mut lines = suspects::source_lines(self.run, (decisive, &self.suspects), words, &number);
+        for suspect in &self.suspects {
+            let event = number(suspect.record);
+            lines.extend(suspect.log(self.run, self.violation, event));
+            if self.violation.node != Some(suspect.node) {
+                lines.extend(self.printed(
+                    Some(suspect.node),
+                    suspect.record,
+                    &format!(" up to event {event}"),
+                ));
+            }
+        }
+        lines.extend(self.printed(self.violation.node, self.violation.record, ""));
+
         for (stall, spanned) in &self.stalls {
             let spanned = Vec::from_iter(spanned.iter().map(|it| number(*it)).collect::<BTreeSet<u64>>());
             let spans = match spanned.len() {
@@ -115,6 +137,7 @@ impl<'a> Evidence<'a> {
                 Some(end) if stall.leads_to(self.violation) => {
                     format!("The goroutine went on at {end}, the instant of the violation.")
                 }
+                Some(end) if stall.is_cut_short() => format!("The stall was ended early, at {end}."),
                 Some(end) if stall.has_gone_on => format!("The goroutine went on at {end}."),
                 Some(end) => format!("The goroutine never went on: its node went down at {end}."),
             };
@@ -166,11 +189,11 @@ impl<'a> Evidence<'a> {
         (!leaders.is_empty()).then(|| format!("Meanwhile {}.", joined(&leaders)))
     }
 
-    /// Returns the last lines that the node of the violation has printed, or all nodes. Lines that differ
-    /// only in their numbers are counted.
-    fn printed(&self) -> Vec<String> {
+    /// Returns the last lines that one node or all have printed up to the record `last`, which `until` names.
+    /// Lines that differ only in their numbers are counted.
+    fn printed(&self, only: Option<ProcessId>, last: u64, until: &str) -> Vec<String> {
         if self.run.is_opaque() && !self.is_verbose {
-            let lane = |node| output::lane(self.run, node, self.violation.record);
+            let lane = |node| output::lane(self.run, node, last);
             return ProcessId::all(self.run.nodes).flat_map(lane).collect();
         }
 
@@ -180,10 +203,11 @@ impl<'a> Evidence<'a> {
         }
 
         let letters = |line: &'a str| line.chars().filter(|c| !c.is_ascii_digit());
+        let records = self.run.up_to(last);
         let mut last: Vec<(VirtualTime, ProcessId, &str, u64)> = Vec::new();
-        for (stamp, record) in self.run.up_to(self.violation.record).iter().rev() {
+        for (stamp, record) in records.iter().rev() {
             let Some((node, ProgramNote::Printed(line))) = note_in(record) else { continue };
-            if self.violation.node.is_some_and(|own| own != node) {
+            if only.is_some_and(|own| own != node) {
                 continue;
             }
             match last.iter().position(|(_, its, later, _)| *its == node && letters(later).eq(letters(line)))
@@ -200,8 +224,8 @@ impl<'a> Evidence<'a> {
                 let more = if *more > 0 { format!(" (after {more} like it)") } else { String::new() };
                 format!("  {at}  node {node}: {}{more}", escaped(&clipped(line)))
             });
-        let who = self.violation.node.map_or_else(|| "the nodes".to_string(), |node| format!("node {node}"));
-        let heading = (!last.is_empty()).then(|| format!("The last lines that {who} printed:"));
+        let who = only.map_or_else(|| "the nodes".to_string(), |node| format!("node {node}"));
+        let heading = (!last.is_empty()).then(|| format!("The last lines that {who} printed{until}:"));
         heading.into_iter().chain(lines).collect()
     }
 
@@ -234,8 +258,8 @@ impl<'a> Evidence<'a> {
             state.apply(*stamp, record);
         }
         let known = || nodes.iter().filter_map(|it| Some((it.node, state.node(it.node)?)));
-        let Some((leader, ahead)) = known().max_by_key(|(_, node)| (node.leads(), node.term, node.applied))
-        else {
+        let rank = |node: &NodeState| (node.leads(), node.term, node.role == Role::Candidate, node.applied);
+        let Some((leader, ahead)) = known().max_by_key(|(_, node)| rank(node)) else {
             return Vec::new();
         };
         let lagging =

@@ -3,7 +3,8 @@
 //! `account.rs` collects the parts, for a terminal and for the HTML report. `sentences.rs` words the events
 //! and `brief.rs` shortens them. `decisive.rs` finds those that are always listed, and `listing.rs` fills the
 //! rest of a screen. `loops.rs` and `obstacles.rs` say why a cluster is stuck. `evidence.rs` adds what only a
-//! whole program shows, and `opaque.rs` has the events of servers that only clients see.
+//! whole program shows, `suspects.rs` finds its source lines and logs, and `opaque.rs` has the events of
+//! servers that only clients see.
 
 mod account;
 mod brief;
@@ -16,6 +17,7 @@ mod opaque;
 mod progress;
 mod requests;
 mod sentences;
+mod suspects;
 mod votes;
 
 pub(crate) use account::Account;

@@ -64,8 +64,12 @@ struct Traffic {
     links: BTreeMap<(ProcessId, ProcessId), Link>,
     campaigns: u64,
     leaders: u64,
+    /// The voters whose votes have reached each candidate in time, by its term.
+    votes: BTreeMap<ProcessId, BTreeMap<u64, BTreeSet<ProcessId>>>,
     /// In which record nodes have stopped by themselves, at any time, and why.
     stopped: BTreeMap<ProcessId, (u64, String)>,
+    /// The record and the index of the last snapshot that each program has acknowledged since its start.
+    snapshots: BTreeMap<ProcessId, (u64, u64)>,
     /// The first record of the loop with each kind of refusal, by the link of the request.
     first_refusals: BTreeMap<(Refused, (ProcessId, ProcessId)), u64>,
 }
@@ -81,7 +85,7 @@ pub(crate) struct FailedWait {
     pub(crate) obstacles: Vec<String>,
     /// The first record in which a healed node has stopped for good.
     pub(crate) stop: Option<u64>,
-    /// The records that show the refusals among the obstacles.
+    /// The records that show the refusals among the obstacles, and snapshots that are not used.
     pub(super) refusals: Vec<u64>,
 }
 
@@ -96,12 +100,15 @@ impl FailedWait {
             let reason = votes.observe(*stamp, record);
             cluster.apply(record);
             traffic.note_stops(stamp.number, record);
+            if run.has_inferred_records() {
+                traffic.note_snapshots(stamp.number, record);
+            }
             if repeated.is_some_and(|repeated| stamp.number >= repeated.begin) {
                 traffic.note_refusal(stamp.number, record, &votes);
             }
             if repeated.is_some_and(|repeated| stamp.number >= repeated.second_half) {
                 began.get_or_insert(stamp.at);
-                traffic.count(record, reason);
+                traffic.count(record, reason, &votes.state);
             }
         }
 
@@ -118,7 +125,18 @@ impl FailedWait {
         if !votes.unknown_logs.is_empty() {
             return wait;
         }
+        let is_unused =
+            |node: &ProcessId, index| votes.state.node(*node).is_some_and(|it| it.applied < index);
+        traffic.snapshots.retain(|node, (_, index)| is_unused(node, *index));
+        wait.refusals.extend(traffic.snapshots.values().map(|(record, _)| *record).take(REFUSALS_MAX));
+
         wait.nodes = nodes(run, &votes.state, &cluster);
+        wait.nodes.extend(traffic.snapshots.iter().map(|(node, (_, index))| {
+            format!(
+                "  node {node} has acknowledged a snapshot up to index {index}, which has not reached its \
+                 state machine"
+            )
+        }));
         let Some(began) = began else { return wait };
 
         let is_stuck = violation.property == Property::Convergence;
@@ -132,9 +150,10 @@ impl FailedWait {
         // A scenario may wait for anything, so its obstacle may be another one.
         let what = if is_stuck { "Why the cluster is stuck" } else { "What keeps failing" };
         let heading = format!("{what} (counted from {} on):", time(began.nanos()));
-        wait.refusals = traffic.lasting_refusals();
+        let lasting = traffic.lasting_refusals();
         // A diagram labels a message if its arrival is decisive.
-        wait.refusals.extend(wait.refusals.first().and_then(|sent| delivery(run, violation, *sent)));
+        let arrival = lasting.first().and_then(|sent| delivery(run, violation, *sent));
+        wait.refusals.extend(lasting.into_iter().chain(arrival));
         wait.obstacles = listed(&heading, traffic.obstacles(&votes.state, run.shows_disks()));
         wait
     }
@@ -239,6 +258,22 @@ impl Traffic {
         }
     }
 
+    fn note_snapshots(&mut self, number: u64, record: &Record) {
+        match record {
+            Record::Sent {
+                id,
+                facts: MessageFacts::InstallSnapshotResponse { index, installed: true, .. },
+                ..
+            } => {
+                self.snapshots.insert(id.from, (number, *index));
+            }
+            Record::Crashed { process, .. } | Record::Panicked { process, .. } => {
+                self.snapshots.remove(process);
+            }
+            _ => {}
+        }
+    }
+
     fn note_refusal(&mut self, number: u64, record: &Record, votes: &Votes) {
         let Record::Sent { id, facts, .. } = record else { return };
         let refused = match facts {
@@ -269,7 +304,7 @@ impl Traffic {
         alike.take(REFUSALS_MAX).map(|(_, number)| *number).collect()
     }
 
-    fn count(&mut self, record: &Record, reason: Option<String>) {
+    fn count(&mut self, record: &Record, reason: Option<String>, state: &ClusterState) {
         match record {
             Record::Noted { note: Note::Role { role: Role::Leader, .. }, .. } => self.leaders += 1,
             Record::Noted { note: Note::Role { role: Role::Candidate, .. }, .. } => self.campaigns += 1,
@@ -286,6 +321,13 @@ impl Traffic {
                         link.with_entries += u64::from(*entries > 0);
                     }
                     MessageFacts::InstallSnapshot { .. } => link.chunks += 1,
+                    MessageFacts::RequestVoteResponse { term, granted: true }
+                        if state
+                            .node(id.to)
+                            .is_some_and(|it| (it.role, it.term) == (Role::Candidate, *term)) =>
+                    {
+                        self.votes.entry(id.to).or_default().entry(*term).or_default().insert(id.from);
+                    }
                     _ => {}
                 }
             }
@@ -318,6 +360,16 @@ impl Traffic {
         }
     }
 
+    /// Describes a node that keeps getting enough votes while no node begins to lead.
+    fn unused_wins(&self, node: ProcessId, state: &ClusterState) -> Option<String> {
+        let members = &state.node(node)?.members;
+        let are_enough = |voters: &&BTreeSet<_>| members.is_quorum(|it| it == node || voters.contains(&it));
+        let wins = self.votes[&node].values().filter(are_enough).count();
+        (self.leaders == 0 && wins > 1).then(|| {
+            format!("node {node} receives the votes of a quorum in {wins} terms, but acts as leader in none")
+        })
+    }
+
     fn obstacles(&self, state: &ClusterState, are_logs_known: bool) -> Vec<String> {
         let mut found: Vec<_> =
             self.stopped.iter().map(|(node, (_, why))| format!("node {node} has stopped: {why}")).collect();
@@ -330,6 +382,7 @@ impl Traffic {
         } else if self.campaigns == 0 && !state.nodes.iter().any(NodeState::leads) {
             found.push("no node leads, and none starts an election".to_string());
         }
+        found.extend(self.votes.keys().filter_map(|node| self.unused_wins(*node, state)));
 
         let mut refusals = Vec::new();
         for ((from, to), link) in &self.links {

@@ -1,4 +1,4 @@
-//! The goroutines of a node: those with equal stacks in one group, and those that wait for a lock first.
+//! The goroutines of a node: those with equal stacks in one group, and those that hold or want a lock first.
 
 use super::{frame_in_words, note_in, stack, stalls};
 use crate::describe::many;
@@ -45,7 +45,12 @@ impl Group<'_> {
     }
 
     fn place(&self) -> String {
-        self.thread.frames.first().map(|frame| format!(" at {}", frame_in_words(frame))).unwrap_or_default()
+        let at = self.thread.frames.first().map(|frame| format!(" at {}", frame_in_words(frame)));
+        at.unwrap_or_default() + self.held()
+    }
+
+    const fn held(&self) -> &'static str {
+        if self.thread.holds_lock { ", with a lock held" } else { "" }
     }
 }
 
@@ -81,7 +86,7 @@ impl<'a> Goroutines<'a> {
             }
         }
 
-        groups.sort_by_key(|group| group.wait);
+        groups.sort_by_key(|group| (!group.thread.holds_lock, group.wait));
         Self { node, groups }
     }
 
@@ -134,7 +139,7 @@ impl<'a> Goroutines<'a> {
                 if group.thread.frames.len() < 2 || (group.wait == Wait::Idle && !is_full) {
                     lines.push(escaped(&(head + &group.place())));
                 } else {
-                    lines.push(escaped(&(head + ":")));
+                    lines.push(escaped(&(head + group.held() + ":")));
                     lines.extend(stack(
                         &group.thread.frames,
                         if is_full { usize::MAX } else { FRAMES_MAX },
@@ -157,7 +162,7 @@ fn count(groups: &[Group<'_>]) -> u64 {
 
 impl Records<'_> {
     /// Lists the goroutines that a node has after a record: those with equal stacks together, and those that
-    /// wait for a lock first.
+    /// hold a lock or wait for one first.
     #[must_use]
     pub fn goroutines(self, record: u64, node: ProcessId, threads: &[Thread]) -> Vec<String> {
         Goroutines::new(self, record, node, threads).lines(true)

@@ -6,8 +6,10 @@
 pub(crate) mod clients;
 pub(crate) mod files;
 pub(crate) mod goroutines;
+pub(crate) mod origins;
 pub(crate) mod output;
 pub(crate) mod stalls;
+pub(crate) mod states;
 
 use crate::describe::{Words, many};
 use crate::records::Records;
@@ -135,7 +137,11 @@ impl Words {
                 Some(frame) => format!("goes on at {frame} after its stall"),
                 None => "goes on after its stall".to_string(),
             },
-            ProgramNote::Stack(frames) => {
+            ProgramNote::Origin(frames) if frames.is_empty() => {
+                "runs code with no known source line".to_string()
+            }
+            ProgramNote::States(texts) => format!("has a different state from node {}", texts.other),
+            ProgramNote::Stack(frames) | ProgramNote::Origin(frames) => {
                 let frames: Vec<String> = frames.iter().map(frame_in_words).collect();
                 format!("is at {}", frames.join(", called from "))
             }
@@ -173,8 +179,18 @@ impl<'a> Records<'a> {
     /// writes mean.
     #[must_use]
     pub fn shows_disks(self) -> bool {
+        self.checks(Property::MonotonicDurableTerm)
+    }
+
+    /// Returns whether the records show the logs. If the entries in the calls of a program are not
+    /// recognised, its records have only what it applies, with guessed terms.
+    pub(crate) fn shows_logs(self) -> bool {
+        self.checks(Property::LogMatching)
+    }
+
+    fn checks(self, property: Property) -> bool {
         let mut unchecked = self.recognition().into_iter().flat_map(|it| &it.unchecked);
-        !unchecked.any(|(properties, _)| properties.contains(&Property::MonotonicDurableTerm))
+        !unchecked.any(|(properties, _)| properties.contains(&property))
     }
 
     /// Returns the stack of the goroutine that ended its program, if that is the violation.

@@ -38,6 +38,13 @@ impl Stalled {
         self.end.filter(|_| !self.has_gone_on).map(|end| end.number)
     }
 
+    /// Returns whether the goroutine went on well before its time, because the faults have ended. Less than
+    /// that may be the drift of its clock.
+    pub(crate) fn is_cut_short(&self) -> bool {
+        let is_early = |end: Stamp| end.at.since(self.begin.at).nanos() < self.stall.span.nanos() / 10 * 9;
+        self.has_gone_on && self.end.is_some_and(is_early)
+    }
+
     /// Returns whether a record comes during the stall.
     pub(crate) fn spans(&self, record: u64) -> bool {
         self.begin.number < record && self.end.is_none_or(|end| record < end.number)

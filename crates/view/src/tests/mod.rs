@@ -9,6 +9,7 @@ mod programs;
 mod selection;
 mod servers;
 mod summary;
+mod suspects;
 pub(super) mod trace;
 mod words;
 

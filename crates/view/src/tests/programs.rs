@@ -13,21 +13,26 @@ use sim_core::Span;
 
 const STALL: &str = "node 1: stalled for 420 ms before `Lock` at raft.go:312";
 
-fn frames(lines: &[u32]) -> Vec<Frame> {
+pub(super) fn frames(lines: &[u32]) -> Vec<Frame> {
     lines
         .iter()
         .map(|line| Frame { function: format!("f{line}"), file: "raft.go".into(), line: *line })
         .collect()
 }
 
-fn site(line: u32) -> Site {
+pub(super) fn site(line: u32) -> Site {
     Site { call: "Lock".into(), is_after: false, frames: frames(&[line, 7]) }
 }
 
 impl Trace {
     /// Starts three programs, whose writes have no known meaning.
-    fn of_programs() -> Self {
-        let unchecked = vec![(vec![Property::MonotonicDurableTerm], "it does not say".to_string())];
+    pub(super) fn of_programs() -> Self {
+        Self::of_programs_without(vec![Property::MonotonicDurableTerm])
+    }
+
+    /// Starts three programs in which these properties are not checked.
+    pub(super) fn of_programs_without(properties: Vec<Property>) -> Self {
+        let unchecked = vec![(properties, "it does not say".to_string())];
         let program = Some(Recognition { recognised: vec!["votes in Ask".into()], unchecked });
         let mut trace = Self::new(3);
         let rules = Directive::Rules(vec![NodeRules { program, ..NodeRules::default() }; 3]);
@@ -35,25 +40,25 @@ impl Trace {
         trace
     }
 
-    fn wake(&mut self, millis: u64, node: u16) -> &mut Self {
+    pub(super) fn wake(&mut self, millis: u64, node: u16) -> &mut Self {
         self.at(millis * 1_000).push(Record::TimerFired { process: p(node), timer: WAKE })
     }
 
-    fn does(&mut self, node: u16, note: ProgramNote) -> &mut Self {
+    pub(super) fn does(&mut self, node: u16, note: ProgramNote) -> &mut Self {
         self.note(node, note.into())
     }
 
-    fn stall(&mut self, node: u16, site: Site, millis: u64) -> &mut Self {
+    pub(super) fn stall(&mut self, node: u16, site: Site, millis: u64) -> &mut Self {
         let stall = Stall { site, nth: 1, span: Span::from_millis(millis), kind: Default::default() };
         self.does(node, ProgramNote::Stalled(stall))
     }
 
     /// Returns a violation at the last record.
-    fn violates(&self, node: Option<u16>, facts: Facts) -> Violation {
+    pub(super) fn violates(&self, node: Option<u16>, facts: Facts) -> Violation {
         Violation::of(facts, self.lines[self.lines.len() - 1].0, node.map(p))
     }
 
-    fn records(&self) -> Records<'_> {
+    pub(super) fn records(&self) -> Records<'_> {
         Records::whole(self.nodes, &self.lines)
     }
 }
@@ -177,7 +182,11 @@ fn the_text_of_a_program_stays_text() {
         Some(1),
         Facts::Panicked { message: "boom".into(), location: "a.go:1".into(), death: None },
     );
-    let threads = ["Lock", hostile].map(|call| Thread { waits_in: call.into(), frames: frames.clone() });
+    let threads = ["Lock", hostile].map(|call| Thread {
+        waits_in: call.into(),
+        frames: frames.clone(),
+        holds_lock: false,
+    });
     trace.does(2, ProgramNote::Threads(threads.into()));
     for (name, text) in views(&trace, &violation) {
         assert!(!text.contains('\u{1b}') && !text.contains("\nFAIL"), "{name}: {text}");
@@ -223,7 +232,8 @@ fn a_stuck_node_shows_its_goroutines_in_groups_with_locks_first() {
     let facts = Facts::NoProgress { goal: Goal::Commit, within: Span::from_secs(1), obstacle: "none".into() };
     let violation = trace.violates(None, facts);
 
-    let thread = |call: &str, line| Thread { waits_in: call.into(), frames: frames(&[line, 7]) };
+    let thread =
+        |call: &str, line| Thread { waits_in: call.into(), frames: frames(&[line, 7]), holds_lock: false };
     trace.mark("convergence: no").does(0, ProgramNote::Threads(vec![thread("select", 10)]));
     let threads = [("select", 10), ("Lock", 40), ("send", 20), ("Lock", 30), ("Lock", 30)];
     trace.does(2, ProgramNote::Threads(threads.map(|(call, line)| thread(call, line)).into()));
@@ -283,7 +293,7 @@ fn a_violation_is_shown_with_what_the_program_did() {
     let (mut trace, violation) = late_leader("");
     trace.does(1, ProgramNote::Kept).send(1, 0, heartbeat(2));
     let text = trace.records().narrative(Some(&violation));
-    assert!(text.contains("becomes leader in term 2; sends a heartbeat (term 2) to node 0.\n"), "{text}");
+    assert!(text.contains("acts as leader in term 2; sends a heartbeat (term 2) to node 0.\n"), "{text}");
     assert_eq!(trace.records().showing(violation.record + 1), violation.record, "not at the bookkeeping");
 }
 
@@ -319,7 +329,11 @@ fn without_blocked_goroutines_the_leader_and_a_node_that_lags_are_shown() {
     for node in 0..3 {
         trace.does(
             node,
-            ProgramNote::Threads(vec![Thread { waits_in: "select".into(), frames: frames(&[1]) }]),
+            ProgramNote::Threads(vec![Thread {
+                waits_in: "select".into(),
+                frames: frames(&[1]),
+                holds_lock: false,
+            }]),
         );
     }
     let text = trace.records().narrative(Some(&violation));

@@ -13,7 +13,7 @@ use super::rewrite::{IN_LOOP, INTERRUPT, REGISTERS_SIZE};
 use super::sites::{Point, Sites, Visit};
 use super::stack::{Cursor, FRAMES_MAX, Stack, Walker};
 use super::symbols::Symbols;
-use seaworthy_program::{Death, DeathKind, Output, Stalls};
+use seaworthy_program::{Death, DeathKind, Frame, Output, Stalls};
 use std::sync::Arc;
 use wasmtime::{Caller, Global, Linker, Memory, Val};
 
@@ -39,6 +39,8 @@ pub(super) struct InstanceState {
     pub(super) instant: Option<u64>,
     /// Whether time has passed outside a computation.
     pub(super) has_waited: bool,
+    /// The own frames of the last sender on the traced channel.
+    sender: Option<Vec<Frame>>,
 }
 
 /// The engine's side of one machine.
@@ -137,10 +139,8 @@ impl Host {
 
     /// Returns the number of the stall if the goroutine must wait, and 0 otherwise.
     fn visit(&mut self, memory: &[u8], visit: Visit) -> u32 {
-        if visit.point == Point::Position {
-            let frame =
-                self.sites.find(&mut self.walker, memory, visit, |_, site| site.frames.first().cloned());
-            self.outputs.push(Output::At(frame));
+        if !visit.point.can_stall() {
+            self.locate(memory, visit);
             return 0;
         }
         let stall =
@@ -149,6 +149,27 @@ impl Host {
         self.kept.stalls += 1;
         self.outputs.push(Output::Stalled { id: self.kept.stalls, stall });
         self.kept.stalls
+    }
+
+    /// Passes on where a goroutine is.
+    fn locate(&mut self, memory: &[u8], visit: Visit) {
+        let frames = match (visit.point, &self.kept.sender) {
+            (Point::Line, _) => self.walker.line(memory, visit.cursor),
+            (Point::Delivery, Some(sender)) => sender.clone(),
+            _ => {
+                let own = self.sites.find(&mut self.walker, memory, visit, |_, site| Some(site.clone()));
+                if visit.point == Point::Position {
+                    return self.outputs.push(Output::At(own.and_then(|site| site.frames.first().cloned())));
+                }
+                own.map(|site| site.frames.clone()).unwrap_or_default()
+            }
+        };
+
+        if visit.point == Point::Handoff {
+            self.kept.sender = Some(frames);
+        } else {
+            self.outputs.push(Output::Origin(frames));
+        }
     }
 }
 
@@ -236,7 +257,7 @@ pub(super) fn define(linker: &mut Linker<Host>, reach: Reach) -> wasmtime::Resul
     })?;
 
     let visit = |mut caller: Caller<'_, Host>, pc: u64, sp: u32, depth: u32, kind: u32| {
-        let matters = |point: &&Point| **point == Point::Position || !caller.data().stalls.is_idle();
+        let matters = |point: &&Point| !point.can_stall() || !caller.data().stalls.is_idle();
         let Some(&point) = Point::ALL.get(kind as usize).filter(matters) else {
             return Ok(0);
         };

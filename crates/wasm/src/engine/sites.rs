@@ -17,23 +17,44 @@ pub(super) enum Point {
     After,
     BeforeLock,
     AfterUnlock,
-    /// No stall point: the program only says where it is.
+    /// No stall point, like all that follow: the program only says where it is.
     Position,
+    /// The goroutine causes the next frame.
+    Origin,
+    /// A value on the traced channel passes from this goroutine to its receiver.
+    Handoff,
+    /// The sender of the last such value causes the next frame, or else this goroutine.
+    Delivery,
+    /// The next frame has its origin in this line, which is no longer on a stack.
+    Line,
 }
 
 impl Point {
-    pub(super) const ALL: [Self; 5] =
-        [Self::Before, Self::After, Self::BeforeLock, Self::AfterUnlock, Self::Position];
+    pub(super) const ALL: [Self; 9] = [
+        Self::Before,
+        Self::After,
+        Self::BeforeLock,
+        Self::AfterUnlock,
+        Self::Position,
+        Self::Origin,
+        Self::Handoff,
+        Self::Delivery,
+        Self::Line,
+    ];
+
+    pub(super) const fn can_stall(self) -> bool {
+        matches!(self, Self::Before | Self::After | Self::BeforeLock | Self::AfterUnlock)
+    }
 
     /// Returns whether this is a stall point although a function with this name lies between it and the
     /// program's own code.
     fn counts_inside(self, name: &str) -> bool {
         match self {
-            Self::Before | Self::After | Self::Position => true,
             // Our own packages switch goroutines only where they say so. A pool locks only after a
             // collection.
             Self::BeforeLock => !name.starts_with("seaworthy/") && !name.starts_with("sync.(*Pool)"),
             Self::AfterUnlock => name.starts_with("sync.") && name.ends_with("Unlock"),
+            _ => true,
         }
     }
 }

@@ -84,6 +84,22 @@ impl Stack {
         }
     }
 
+    /// Returns the goroutine with this stack. Its number of `locks` includes one that it waits for.
+    fn into_thread(mut self, locks: u64) -> Thread {
+        let is_locking = self.inner.iter().any(|name| name.starts_with("sync.") && name.ends_with("Lock"));
+        // A library such as `encoding/gob` may hold a lock of its own while it waits.
+        let is_plain = |name: &String| ["runtime.", "sync.", "time."].iter().any(|it| name.starts_with(it));
+        let is_direct = self.inner.last().is_some_and(is_plain)
+            || self.inner.iter().any(|name| name.starts_with("seaworthy/sim.Pending"));
+        let holds_lock = is_direct && locks > is_locking.into();
+
+        // A lock of the adapter's own, such as that of its state machine, may be why the node is stuck.
+        if !matches!(self.call().as_str(), "Lock" | "RLock") {
+            self.hide_adapter();
+        }
+        Thread { waits_in: self.call(), frames: self.frames, holds_lock }
+    }
+
     /// Returns what the innermost own frame calls, as its source code says it.
     pub(super) fn call(&self) -> String {
         match self.inner.last().map_or("", String::as_str) {
@@ -146,6 +162,16 @@ impl Walker {
         stack
     }
 
+    /// Returns the own frames of a single function, with those that are inlined there.
+    pub(super) fn line(&mut self, memory: &[u8], at: Cursor) -> Vec<Frame> {
+        let mut stack = Stack::default();
+        self.walk(memory, at, |_, place| {
+            stack.extend(&place.calls);
+            false
+        });
+        stack.frames
+    }
+
     /// Returns the goroutines with own frames, oldest first. Between two steps all of them are parked.
     pub(super) fn threads(&mut self, memory: &[u8]) -> Vec<Thread> {
         let Some(layout) = self.symbols.layout().copied() else { return Vec::new() };
@@ -153,20 +179,16 @@ impl Walker {
         let parked = |goroutine: u64| {
             let [id, status, pc, sp] = layout.fields.map(|offset| goroutine.saturating_add(offset));
             let cursor = Cursor::calling(word(memory, pc)?, word(memory, sp)?);
-            (u64::from(half(memory, status)?) == layout.waiting).then_some((word(memory, id)?, cursor))
+            let locks = word(memory, goroutine.saturating_add(layout.locks))?;
+            (u64::from(half(memory, status)?) == layout.waiting)
+                .then_some((word(memory, id)?, (cursor, locks)))
         };
 
         let goroutines = (0..count).map_while(|index| word(memory, list.checked_add(8 * index)?));
-        let cursors: BTreeMap<u64, Cursor> = goroutines.filter_map(parked).collect();
-        let stacks = cursors.into_values().map(|cursor| self.stack(memory, cursor, FRAMES_MAX));
-        let own = stacks.filter(|stack| !stack.frames.is_empty());
-        let thread = |mut stack: Stack| {
-            // A lock of the adapter's own, such as that of its state machine, may be why the node is stuck.
-            if !matches!(stack.call().as_str(), "Lock" | "RLock") {
-                stack.hide_adapter();
-            }
-            Thread { waits_in: stack.call(), frames: stack.frames }
-        };
-        own.map(thread).collect()
+        let parked: BTreeMap<u64, (Cursor, u64)> = goroutines.filter_map(parked).collect();
+        let stacks =
+            parked.into_values().map(|(cursor, locks)| (self.stack(memory, cursor, FRAMES_MAX), locks));
+        let own = stacks.filter(|(stack, _)| !stack.frames.is_empty());
+        own.map(|(stack, locks)| stack.into_thread(locks)).collect()
     }
 }

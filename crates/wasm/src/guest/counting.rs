@@ -1,6 +1,7 @@
 //! Makes a program report each block of the user's code when it first runs. `go tool cover` finds the blocks,
 //! and keeps every statement in its line.
 
+use super::linux::OwnFile;
 use super::outline::{self, Outline};
 use super::toolchain::{self, Busy};
 use super::{Build, Package};
@@ -12,14 +13,6 @@ const COUNTERS: &str = "seaworthyCounters";
 
 /// The file that a counted package gets. Stacks leave out a file whose name begins like this.
 const REPORTER: &str = "seaworthy_generated_counting.go";
-
-/// A file whose blocks are counted.
-pub(super) struct CountedFile {
-    /// Where the build finds it.
-    pub(super) path: PathBuf,
-    /// Its name in the user's package.
-    pub(super) name: String,
-}
 
 /// Returns the code that reports the blocks of a package, whose first one has the number `first`.
 fn reporter(package: &str, first: usize, count: usize) -> String {
@@ -80,7 +73,7 @@ fn name_functions(blocks: &mut [CodeBlock], outline: &Outline) {
 impl Build<'_> {
     /// Returns whether the blocks of a package are counted.
     pub(super) fn counts(&self, package: &Package) -> bool {
-        self.counted.iter().any(|path| *path == package.module.path || *path == package.import_path)
+        self.is_counted && self.has_raft(package)
     }
 
     /// Lets some files of a package in `directory` report their blocks, and adds those to the build's.
@@ -88,14 +81,19 @@ impl Build<'_> {
         &mut self,
         package: &Package,
         directory: &Path,
-        files: &[CountedFile],
+        files: &[OwnFile],
         busy: Busy<'_>,
     ) -> Result<(), String> {
+        let files: Vec<_> = files.iter().filter(|file| file.name != "seaworthy.go").collect();
+        if files.is_empty() {
+            return Ok(());
+        }
+
         let copies: Vec<PathBuf> = files.iter().map(|file| self.on_disk(&file.path)).collect();
         let outlines = outline::of(&copies, self.cache, busy)?;
 
         let first = self.blocks.len();
-        for ((CountedFile { path, name }, copy), outline) in files.iter().zip(&copies).zip(&outlines) {
+        for ((OwnFile { path, name }, copy), outline) in files.into_iter().zip(&copies).zip(&outlines) {
             let mut command = self.go.command(&["tool", "cover", "-mode=set", "-var", COUNTERS]);
             // The build reports an error in the file.
             let Ok(output) = toolchain::run(command.arg(copy), busy) else { continue };

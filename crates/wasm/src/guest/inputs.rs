@@ -86,7 +86,7 @@ impl Build<'_> {
         let workspace = contents(&self.scratch.path().join("go.work"));
         let mut lines =
             vec![BUILDER_DIGEST.into(), self.go.environment.settings(), self.bolt_tag.into(), workspace];
-        lines.extend(self.counted.iter().cloned());
+        lines.push(format!("{:?} {}", self.rafts, self.is_counted));
         lines
             .extend(self.overlay.iter().map(|(path, copy)| format!("{} {}", path.display(), contents(copy))));
         self.digest(&lines)

@@ -3,12 +3,11 @@
 //! Go's WebAssembly has pointers of 64 bits, so the structs of linux/arm64 fit it. Only the runtime, and
 //! packages that would need assembly, keep their own files.
 
-use super::counting::CountedFile;
 use super::toolchain::{Busy, Platform};
 use super::whole::{PROCESS, SERVER};
 use super::{Build, GENERATED, HOST, Package};
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// What ends the name of a file that was named for Linux or a processor. Go sees no condition in it.
 const RENAMED: &str = "_.go";
@@ -20,6 +19,14 @@ const CONDITIONS: [&str; 3] = ["_linux", "_arm64", "_riscv64"];
 struct Choice {
     given: Package,
     wanted: Package,
+}
+
+/// A file that the user has written.
+pub(super) struct OwnFile {
+    /// Where the build finds it.
+    pub(super) path: PathBuf,
+    /// Its name in the user's package.
+    pub(super) name: String,
 }
 
 /// Returns a name for a file that every platform builds.
@@ -143,29 +150,48 @@ impl Build<'_> {
                 self.write(&path, &format!("package main\nimport _ \"{SERVER}\"\n"))?;
             }
 
-            let counted = self.counts(wanted).then(|| self.counted_files(given, wanted, moved.as_deref()));
+            let own = self.has_raft(wanted).then(|| self.own_files(given, wanted, moved.as_deref()));
             match &moved {
                 Some(directory) => self.place(given, wanted, directory)?,
                 None if given.go_files != wanted.go_files => self.place(given, wanted, &wanted.dir)?,
                 None if given.import_path == "runtime" => self.hide_system(given)?,
                 None => {}
             }
-            if let Some(files) = counted.filter(|files| !files.is_empty()) {
-                self.count(wanted, moved.as_deref().unwrap_or(&wanted.dir), &files, busy)?;
+            if let Some(files) = own {
+                self.instrument(wanted, moved.as_deref().unwrap_or(&wanted.dir), files, busy)?;
             }
         }
         self.save_overlay()?;
         Ok(choices.into_values().map(|choice| choice.wanted).collect())
     }
 
-    /// Returns the files of a package that the user has written, except the adapter.
-    fn counted_files(&self, given: &Package, wanted: &Package, moved: Option<&Path>) -> Vec<CountedFile> {
+    /// Adds reports of blocks and answers to the files of a package, which the build finds in `directory`.
+    fn instrument(
+        &mut self,
+        package: &Package,
+        directory: &Path,
+        files: Vec<OwnFile>,
+        busy: Busy<'_>,
+    ) -> Result<(), String> {
+        // This comes first, because a block has the columns of the user's file.
+        if self.counts(package) {
+            self.count(package, directory, &files, busy)?;
+        }
+        // A server reports no replies, and no overlay may change the module cache.
+        if self.server.is_some() || self.go.environment.is_cached(&package.dir) {
+            return Ok(());
+        }
+        self.mark_answers(&package.name, directory, files.into_iter().map(|file| file.path), busy)
+    }
+
+    /// Returns the files of a package that the user has written.
+    fn own_files(&self, given: &Package, wanted: &Package, moved: Option<&Path>) -> Vec<OwnFile> {
         let is_unchanged = |name: &&String| !self.overlay.contains_key(&wanted.dir.join(name));
         let file = |name: &String| {
             let built = if given.go_files.contains(name) { name.clone() } else { neutral_name(name) };
-            CountedFile { path: moved.unwrap_or(&wanted.dir).join(built), name: name.clone() }
+            OwnFile { path: moved.unwrap_or(&wanted.dir).join(built), name: name.clone() }
         };
-        wanted.go_files.iter().filter(is_unchanged).filter(|name| *name != "seaworthy.go").map(file).collect()
+        wanted.go_files.iter().filter(is_unchanged).map(file).collect()
     }
 
     /// Chooses the files of each package, by its path.

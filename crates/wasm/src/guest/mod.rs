@@ -1,6 +1,7 @@
 //! Builds a Go package for WebAssembly, with the user's Go and modules. It changes none of their files.
 
 pub(crate) mod adapter;
+mod answers;
 mod counting;
 mod course;
 mod diagnosis;
@@ -170,8 +171,12 @@ struct Build<'a> {
     bolt_tag: &'static str,
     /// The import path of the main package, if it is a server.
     server: Option<String>,
-    /// The paths of the modules and packages that report their blocks, and those blocks.
-    counted: BTreeSet<String>,
+    /// The paths of the modules and packages that have the Raft.
+    rafts: BTreeSet<String>,
+    /// The files whose answers are marked, each with the file that has its text without marks.
+    unmarked: Vec<(PathBuf, PathBuf)>,
+    /// Whether the Raft reports its blocks, and those blocks.
+    is_counted: bool,
     blocks: Vec<CodeBlock>,
 }
 
@@ -203,7 +208,9 @@ impl<'a> Build<'a> {
             with_cgo: Vec::new(),
             bolt_tag: "",
             server: None,
-            counted: BTreeSet::new(),
+            rafts: BTreeSet::new(),
+            unmarked: Vec::new(),
+            is_counted: false,
             blocks: Vec::new(),
         };
         build.add(modules)?;
@@ -267,6 +274,11 @@ impl<'a> Build<'a> {
             return Err(diagnosis::of_own_code(format!("{pos}: {err}").trim_start_matches(": "), self.named));
         }
         Ok((imported, package))
+    }
+
+    /// Returns whether a package is the user's, or may be a part of the Raft.
+    fn has_raft(&self, package: &Package) -> bool {
+        self.rafts.iter().any(|path| *path == package.module.path || *path == package.import_path)
     }
 
     fn uses_hashicorp(&self, imported: &[Package]) -> Result<bool, String> {
@@ -339,7 +351,12 @@ impl<'a> Build<'a> {
             wasm
         } else {
             let used = self.use_linux_files(target, busy)?;
-            let wasm = self.compile(target, name, is_lab, busy)?;
+            let mut wasm = self.compile(target, name, is_lab, busy);
+            // Errors must name the user's own files and columns.
+            if wasm.is_err() && self.unmark()? {
+                wasm = self.compile(target, name, is_lab, busy);
+            }
+            let wasm = wasm?;
 
             // The user may have saved a file during the build.
             let is_complete =
@@ -423,13 +440,14 @@ pub(crate) fn build(
     let target = build.generate(&package, has_adapter)?;
 
     let surveyed: Vec<_> = imported.iter().chain([&package]).collect();
-    if is_counted && course.is_some() {
-        build.counted.insert(package.import_path.clone());
-    } else if is_counted {
+    build.is_counted = is_counted;
+    if course.is_some() {
+        build.rafts.insert(package.import_path.clone());
+    } else {
         let own =
             surveyed.iter().map(|one| &one.module).filter(|module| has_adapter && is_own_or_raft(module));
-        build.counted = own.map(|module| module.path.clone()).chain([HASHICORP.to_string()]).collect();
-        build.counted.remove("seaworthy");
+        build.rafts = own.map(|module| module.path.clone()).chain([HASHICORP.to_string()]).collect();
+        build.rafts.remove("seaworthy");
     }
     let built = build.finish(target, previous, &surveyed, course.is_some(), busy)?;
 

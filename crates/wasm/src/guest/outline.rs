@@ -17,8 +17,18 @@ pub(super) struct Outline {
     pub(super) imports: Vec<String>,
     pub(super) types: Vec<String>,
     pub(super) functions: Vec<Function>,
+    pub(super) assignments: Vec<Assignment>,
     /// Its tokens, without comments and white space.
     pub(super) code: String,
+}
+
+/// A statement that sets an exported field, also in a literal.
+#[derive(Debug, Default, Deserialize, Serialize)]
+#[serde(default, rename_all = "PascalCase")]
+pub(super) struct Assignment {
+    pub(super) field: String,
+    /// The byte at which the statement begins. A statement can be inserted there.
+    pub(super) offset: usize,
 }
 
 /// A function or a method.

@@ -111,7 +111,8 @@ pub(crate) fn server(
     if is_counted {
         let is_of_server = |module: &Module| repository(&module.path) == repository(&main.module.path);
         let counted = own_modules(&surveyed, |one| is_of_server(&one.module) || is_own_or_raft(&one.module));
-        build.counted.extend(counted);
+        build.rafts.extend(counted);
+        build.is_counted = true;
     }
     let built = build.finish(&main.import_path, previous, &surveyed, false, busy)?;
     let own = own_modules(&surveyed, |one| belongs_to(&main.module.path, &one.module.path));

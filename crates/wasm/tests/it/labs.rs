@@ -117,6 +117,11 @@ fn a_lab_from_before_modules_passes_and_stays_unchanged() {
 
         package.write("src/raft/wrong.go", "package raft\nvar wrong int = \"text\"\n");
         go(package.path(), "fuzz").ends(3, &["src/raft/wrong.go:2"]);
+        package.write(
+            "src/raft/wrong.go",
+            "package raft\nfunc f(r *struct{ Success bool }) { r.Success = 1 }\n",
+        );
+        go(package.path(), "fuzz").ends(3, &["src/raft/wrong.go:2:49: cannot use 1"]);
     }
 }
 
@@ -214,4 +219,25 @@ fn a_snapshot_with_a_wrong_index_fails_the_tester() {
     let package = lab(2024, |solution| solution.replace(index, &format!("{index} + 1")));
     package.write("install.json", INSTALL);
     go(package.path(), "run install.json").ends(1, &["the lab's tester, which got an ApplyMsg"]);
+}
+
+#[test]
+fn an_entry_that_comes_twice_names_both_lines_that_sent_it() {
+    // The first send waits for the tester, and the tester waits for the second.
+    let entry = r#"ApplyMsg{CommandValid: true, Command: "cmd:x", CommandIndex: 1}"#;
+    let first = format!("go func() {{ applyCh <- {entry} }}(); time.Sleep(1)");
+    let second = format!(
+        "go func() {{ time.Sleep(1e6); select {{ case applyCh <- {entry}: case <-time.After(9): }} }}()"
+    );
+    let package =
+        lab(2025, |solution| solution.replace("\treturn rf\n", &format!("{first}\n{second}\nreturn rf\n")));
+
+    let text = std::fs::read_to_string(package.path().join("src/raft1/raft.go")).unwrap();
+    let place = |code: &str| {
+        format!("raft.go:{}  Make.func", 1 + text.lines().position(|line| line == code).unwrap())
+    };
+    package.write("s.json", r#"{ "name": "s", "nodes": 3, "steps": [{ "sleep": "1s" }] }"#);
+    let explain =
+        || go(package.path(), "explain s.json").ends(0, &["out of order", &place(&first), &place(&second)]);
+    assert_eq!(explain().stdout, explain().stdout);
 }

@@ -83,12 +83,32 @@ fn a_deadlock_and_an_endless_loop_are_plain_in_the_short_report() {
             .go(&format!("fuzz --mutation {bug} --seed 1 --runs 500 --jobs 1 --no-shrink --capsules {bug}"))
     };
     fuzz("blocking_wake_up").ends(1, &["wait for a lock", "waits to send on a channel at leader.go:"]);
-    project
-        .go("explain blocking_wake_up --quick")
-        .ends(0, &["goroutines:\n", "for a lock", "(*Node).wakeLeader\n"]);
+    project.go("explain blocking_wake_up --quick").ends(
+        0,
+        &[
+            "goroutines:\n",
+            "for a lock",
+            "(*Node).wakeLeader\n",
+            "1 waits to send on a channel, with a lock held:",
+        ],
+    );
     let ran =
         fuzz("endless_search").ends(1, &["hung in an endless or busy loop", "  (*Node).startOfConflict\n"]);
     assert!(!ran.stdout.contains("panicked"), "{}", ran.stdout);
+}
+
+#[test]
+fn a_wrong_vote_reply_or_entry_is_explained_with_its_line() {
+    for (bug, file, code) in [
+        ("missing_sync", "election.go", "reply.Granted = true"),
+        ("reply_before_write", "follower.go", "reply.Success = true"),
+        ("racing_appliers", "applier.go", "Machine.Apply("),
+    ] {
+        let source = fs::read_to_string(root().join("examples/threaded").join(file)).unwrap();
+        let line = 1 + source.lines().position(|line| line.contains(code)).unwrap();
+        go("examples/threaded", &format!("explain scenarios/{bug}.json --mutation {bug} --quick"))
+            .ends(0, &[&format!("\n    {file}:{line} ")]);
+    }
 }
 
 #[test]

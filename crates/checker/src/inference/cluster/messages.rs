@@ -2,7 +2,8 @@
 
 use super::entries::Position;
 use super::{NodeInference, ObservedCall, remember};
-use crate::record::{MessageFacts, Role};
+use crate::record::{MessageFacts, ProgramNote, Role};
+use crate::violation::{BrokenRule, Facts};
 use sim_core::ProcessId;
 
 impl NodeInference<'_> {
@@ -44,6 +45,7 @@ impl NodeInference<'_> {
                 if granted {
                     self.votes(term, caller);
                     remember(&mut self.history().granted, term);
+                    self.all.histories[caller.index()].supporters.insert(self.id, term);
                     if term == self.node().term && !self.shows.status && !self.node().leads() {
                         self.set_role(Role::Follower);
                     }
@@ -91,6 +93,21 @@ impl NodeInference<'_> {
         };
         (self.node().role, self.node().term) == (Role::Candidate, term)
             && self.all.founders.is_quorum(has_voted)
+    }
+
+    /// Reports a new leader that has needed its own vote, and has also voted for another node.
+    pub(super) fn check_own_vote(&mut self, term: u64) {
+        let first = self.id;
+        let node = self.node();
+        let Some(second) = node.vote.filter(|vote| *vote != first && node.term == term) else { return };
+
+        let history = &self.all.histories[first.index()];
+        let supports = |voter| history.supporters.get(&voter) == Some(&term);
+        let voters = &self.all.founders;
+        let is_needed = !voters.is_quorum(supports) && voters.is_quorum(|it| it == first || supports(it));
+        if self.shows.votes && history.asked_in == term && is_needed {
+            self.note(ProgramNote::Broke(BrokenRule::of(Facts::VotedTwice { term, first, second })));
+        }
     }
 
     /// Returns whether a request for votes may be a recent one.

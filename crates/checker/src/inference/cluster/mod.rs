@@ -69,13 +69,15 @@ struct NodeHistory {
     led: Vec<u64>,
     /// The terms in which it has granted its vote since it started.
     granted: Vec<u64>,
+    /// The nodes that have granted it their votes, each with the last term in which it did.
+    supporters: BTreeMap<ProcessId, u64>,
     /// The last term in which it asked for votes.
     asked_in: u64,
     /// The last term in which it did so with a log that is known.
     exact_in: u64,
     /// The term in which its status began to say that it leads.
     won: Option<u64>,
-    /// The changes of the members that it was asked for since it started, less those that it has stored.
+    /// The changes of the members that it was asked for since it started, and has neither stored nor refused.
     unstored_changes: u32,
     /// The leader that it has heard from last, with its term.
     leader: Option<(u64, ProcessId)>,
@@ -303,6 +305,7 @@ impl NodeInference<'_> {
         }
         if is_new {
             remember(&mut self.history().led, term);
+            self.check_own_vote(term);
         }
 
         // Unless it has shown where its log ends, it may have stored entries that no reply has shown.
@@ -317,8 +320,7 @@ impl NodeInference<'_> {
         self.note(Note::Role { role: Role::Leader, term });
         if is_now {
             self.check_leader_is_voter(term);
-        }
-        if !is_now {
+        } else {
             self.note(Note::Role { role: before, term: led.unwrap_or_else(|| self.node().term) });
         }
     }

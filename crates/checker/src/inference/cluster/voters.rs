@@ -44,6 +44,12 @@ impl NodeInference<'_> {
         self.history().unstored_changes += 1;
     }
 
+    /// The node has stored such a change, or refused it.
+    pub fn settles_change(&mut self) {
+        let unstored = &mut self.history().unstored_changes;
+        *unstored = unstored.saturating_sub(1);
+    }
+
     fn may_have_unknown_configuration(&self) -> bool {
         let mut nodes = self.all.cluster.nodes.iter().zip(&self.all.histories);
         nodes.any(|(node, history)| node.leads() && history.unstored_changes > 0)

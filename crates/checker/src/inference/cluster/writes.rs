@@ -38,7 +38,9 @@ impl NodeInference<'_> {
                     self.put(index, term, command);
                     if let Some(members) = members {
                         self.all.configurations.insert((index, term), members.clone());
-                        self.history().unstored_changes = self.history().unstored_changes.saturating_sub(1);
+                        if self.history().led.contains(&term) {
+                            self.settles_change();
+                        }
                     }
                     self.follow_configuration();
                 }

@@ -4,6 +4,7 @@
 
 use super::files::Call;
 use super::sockets::SocketCall;
+use super::states::OwnState;
 use super::value::Value;
 use seaworthy_checker::inference::cluster::{ObservedWrite, Status};
 use seaworthy_checker::record::{Hash64, Members};
@@ -91,11 +92,10 @@ pub(super) enum FromProgram<'a> {
         name: String,
         limit: u64,
     },
-    /// `state` is the hash of the program's own state machine, unless it does not know that.
     Applied {
         index: u64,
         command: Option<Vec<u8>>,
-        state: Option<u64>,
+        state: OwnState<'a>,
     },
     WantsSnapshot {
         number: u64,
@@ -103,7 +103,7 @@ pub(super) enum FromProgram<'a> {
     Restored {
         index: u64,
         snapshot: &'a [u8],
-        state: Option<u64>,
+        state: OwnState<'a>,
     },
     Refused {
         number: u64,
@@ -139,7 +139,10 @@ impl<'a> FromProgram<'a> {
         let field = |position: usize| frame.at(&[position]);
         let number = field(1).number();
         let index = field(1).shifted(shift);
-        let state = || (!matches!(field(3), Value::Nil)).then(|| field(3).number());
+        let state = || OwnState {
+            hash: (!matches!(field(3), Value::Nil)).then(|| field(3).number()),
+            text: field(4).bytes(),
+        };
         let meanings = || field(3).items().iter().map(|one| read_meaning(one, shift)).collect::<Option<_>>();
 
         Some(match field(0).number() {

@@ -7,7 +7,7 @@ use super::frames::FromProgram;
 use super::value::Value;
 use crate::adapter::{AnyProcess, LOG};
 use seaworthy_checker::inference::cluster::ObservedWrite;
-use seaworthy_checker::record::Note;
+use seaworthy_checker::record::{Frame, Note};
 use sim_core::{Digest, DiskError, Effects, WriteId};
 use std::collections::{BTreeMap, VecDeque};
 
@@ -25,6 +25,8 @@ pub(super) struct PendingWrite {
     /// Its number in the journal.
     pub(super) number: u64,
     pub(super) meanings: Vec<ObservedWrite>,
+    /// The calls that have made it.
+    pub(super) origin: Vec<Frame>,
 }
 
 #[derive(Clone, Debug)]
@@ -132,7 +134,7 @@ impl Journal {
     pub(super) fn write(
         &mut self,
         (waiter, frame): (u64, &[u8]),
-        meanings: Vec<ObservedWrite>,
+        (meanings, origin): (Vec<ObservedWrite>, Vec<Frame>),
         epoch: u64,
         fx: &mut Effects<'_, AnyProcess>,
     ) {
@@ -146,7 +148,7 @@ impl Journal {
         self.last += 1;
         check(fx.append(LOG, &record(self.last, frame)), fx);
         let sync = fx.sync(epoch);
-        self.pending.push_back(PendingWrite { sync, waiter, number: self.last, meanings });
+        self.pending.push_back(PendingWrite { sync, waiter, number: self.last, meanings, origin });
     }
 
     pub(super) fn is_writing(&self) -> bool {

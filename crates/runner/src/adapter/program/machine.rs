@@ -3,32 +3,13 @@
 //! The program says what it applies, and the store is here. So clients and their checks work with any
 //! program.
 
+use super::states::{FirstStates, OwnState};
 use crate::adapter::notes::effect;
 use crate::adapter::service::{Reader, answer_to};
 use crate::adapter::{Answered, AnyProcess};
 use seaworthy_checker::record::{Effect, Hash64};
 use seaworthy_kv::{Answer, Config, Machine, RequestId, Response};
 use sim_core::{Effects, ProcessId};
-use std::collections::BTreeMap;
-
-/// The program's own state after each command, by the hash of the store.
-pub(super) type FirstStates = BTreeMap<u64, FirstState>;
-
-/// The hash of the program's own state machine after one command. No node knows it within a batch.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct FirstState {
-    /// The hash in the record of the first node that got there, with which the checks compare all others.
-    recorded: u64,
-    /// The hash on the first node that knew it.
-    known: Option<u64>,
-}
-
-impl FirstState {
-    /// Returns the hash to record for a node: the first one, unless its own differs from the known one.
-    fn hash_to_record(self, own: Option<u64>) -> u64 {
-        self.recorded ^ own.map_or(0, |own| own ^ self.known.unwrap_or(0))
-    }
-}
 
 #[derive(Clone, Debug)]
 pub(super) struct StateMachine {
@@ -55,34 +36,28 @@ impl StateMachine {
         Hash64(self.store.hash() ^ if self.store.applied() == 0 { 0 } else { self.own })
     }
 
-    /// Applies a command. `own` is the hash of the program's state machine after it.
+    /// Applies a command on a node. `own` is the program's state after it.
     pub(super) fn apply(
         &mut self,
-        index: u64,
+        (node, index): (ProcessId, u64),
         command: &[u8],
-        own: Option<u64>,
+        own: OwnState<'_>,
         first: &mut FirstStates,
     ) -> (Effect, Response) {
         let applied = self.store.apply(index, command);
-        self.own = match own {
-            // The program has no state machine of its own.
-            Some(0) => 0,
-            _ => {
-                let new = FirstState { recorded: own.unwrap_or(0), known: own };
-                let first = first.entry(self.store.hash()).or_insert(new);
-                first.known = first.known.or(own);
-                first.hash_to_record(own)
-            }
-        };
+        if own.hash != Some(0) {
+            first.add(self.store.hash(), node, own);
+        }
+        self.own = first.hash_to_record(self.store.hash(), own);
 
         (effect(applied.effect), applied.response)
     }
 
     /// Replaces the store by a snapshot. Returns false if no store wrote these bytes.
-    pub(super) fn restore(&mut self, snapshot: &[u8], own: Option<u64>, first: &FirstStates) -> bool {
+    pub(super) fn restore(&mut self, snapshot: &[u8], own: OwnState<'_>, first: &FirstStates) -> bool {
         let Ok(store) = Machine::restore(snapshot) else { return false };
         self.store = store;
-        self.own = first.get(&self.store.hash()).map(|first| first.hash_to_record(own)).or(own).unwrap_or(0);
+        self.own = first.hash_to_record(self.store.hash(), own);
         true
     }
 

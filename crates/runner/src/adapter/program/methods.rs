@@ -163,6 +163,14 @@ pub(super) fn plain(name: &str) -> String {
     name.replace('_', "").to_lowercase()
 }
 
+/// Returns whether a field with this name may say that a reply grants a vote or accepts entries. That
+/// leaves out `Voted`, which a stored state has too.
+#[must_use]
+pub fn is_answer_field(name: &str) -> bool {
+    let name = plain(name);
+    name != "voted" && GRANTED.iter().chain(SUCCESS).any(|known| *known == name)
+}
+
 /// The message of Raft that a method carries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum MethodKind {
@@ -188,6 +196,8 @@ pub(super) struct Method {
     may_be_vote: bool,
     may_have_entries: bool,
     pub(super) has_two_indexes: bool,
+    /// The field of its reply that is named like an answer, but is not a boolean.
+    pub(super) odd_answer: Option<String>,
     term: Option<Path>,
     /// The entry before the new ones, the last one of a candidate, or that of a snapshot: its index and term.
     position: (Option<Path>, Option<Path>),
@@ -229,10 +239,14 @@ impl Method {
         let booleans = reply.0.iter().filter(|field| field.is(BOOLEAN)).count();
         let success = reply.path(BOOLEAN, SUCCESS).filter(|_| !word.contains("vote") || booleans == 1);
         let is_granted = reply.path(BOOLEAN, GRANTED).or(success);
+        let odd_answer = reply.0.iter().find(|field| !field.is(BOOLEAN) && is_answer_field(&field.name));
         let doubt = match asked.unknown_in_vote() {
             _ if !is_named_vote => None,
             _ if !has(TERM) => Some(format!("{name} has no field `Term`")),
-            _ if is_granted.is_none() => Some(format!("the reply to {name} has no field `VoteGranted`")),
+            _ if is_granted.is_none() => Some(match odd_answer {
+                Some(field) => format!("the field `{}` in the reply to {name} is not a `bool`", field.name),
+                None => format!("the reply to {name} has no field `VoteGranted`"),
+            }),
             other => other.map(|field| format!("the field `{field}` of {name} may mark a pre-vote")),
         };
 
@@ -275,6 +289,7 @@ impl Method {
             entries: entries.map(|field| field.path.clone()),
             entry_term: entry.as_ref().and_then(|entry| entry.path(NUMBER, ENTRY_TERM)),
             has_two_indexes: entry.as_ref().is_some_and(Fields::has_two_indexes),
+            odd_answer: odd_answer.filter(|_| is_granted.is_none()).map(|field| field.name.clone()),
             commit: asked.path(NUMBER, LEADER_COMMIT).or_else(|| asked.path(NUMBER, COMMIT)),
             is_pre_vote: asked.path(BOOLEAN, PRE_VOTE),
             is_transfer: asked.path(BOOLEAN, TRANSFER),

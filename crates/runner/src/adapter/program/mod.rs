@@ -8,7 +8,8 @@
 //! | `value.rs`, `frames.rs` | the protocol; `go/sim` is its other end |
 //! | `description.rs`, `connect.rs`, `methods.rs`, `envelopes.rs` | what a program declares, and what is recognised |
 //! | `process/`, `requests.rs` | turn events into frames, and frames into effects |
-//! | `calls.rs`, `journal.rs`, `machine.rs` | calls between nodes, storage, and the state machine with its clients |
+//! | `calls.rs`, `journal.rs` | calls between nodes, and storage |
+//! | `machine.rs`, `states.rs` | the state machine with its clients, and the states of its own |
 //! | `files/`, `sockets/` | the system calls for its files and its TCP |
 //! | `server/` | a whole server, which only its own clients see, and those clients |
 //! | `clocks.rs` | its wall clock, and the time that its initialisers see |
@@ -28,6 +29,7 @@ mod process;
 mod requests;
 mod server;
 mod sockets;
+mod states;
 #[cfg(test)]
 mod tests;
 mod value;
@@ -37,6 +39,7 @@ pub use connect::{ConnectError, implementation};
 pub use description::DescriptionError;
 pub use kind::ProgramConfig;
 pub(crate) use kind::ProgramKind;
+pub use methods::is_answer_field;
 pub use process::ProgramProcess;
 #[cfg(doc)]
 use seaworthy_program::Module;
@@ -65,7 +68,7 @@ pub(crate) struct Notebook {
     pub(crate) servers: Knowledge,
     stalls: Vec<Stalls>,
     clocks: clocks::Clocks,
-    first_states: machine::FirstStates,
+    first_states: states::FirstStates,
     /// The keys of `sim.Wrote`, which are on no disk.
     reported_keys: BTreeMap<ProcessId, journal::Pairs>,
     installs: BTreeMap<ProcessId, Installs>,

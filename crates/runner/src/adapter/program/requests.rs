@@ -302,8 +302,10 @@ impl ProgramProcess {
         }
 
         self.requests.answer(number, Note::Refused { leader, why }, fx);
-        if let OpenRequest::Command(command) = open {
-            self.machine.answer(command, &answer, 0, fx);
+        match open {
+            OpenRequest::Command(command) => self.machine.answer(command, &answer, 0, fx),
+            OpenRequest::Change(_) => self.observe(fx, |node| node.settles_change()),
+            OpenRequest::Transfer | OpenRequest::Read(_) => {}
         }
     }
 }

@@ -1,8 +1,10 @@
 //! A program as a process of the simulator: turns events into frames, and what the program does into effects
 //! and records.
 
+mod applying;
 mod deaths;
 mod network;
+mod origins;
 mod promises;
 mod server;
 mod tcp;
@@ -21,12 +23,12 @@ use super::value::Value;
 use super::{Notebook, ProgramConfig, clocks};
 use crate::adapter::{Acknowledgements, AnyProcess, LOG};
 use core::fmt;
+use core::mem::take;
 use deaths::{beyond_limit, die, invalid};
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::inference::cluster::NodeInference;
 use seaworthy_checker::record::timers::WAKE;
-use seaworthy_checker::record::{Effect, Hash64, Note, ProgramNote, Site};
-use seaworthy_kv::Answer;
+use seaworthy_checker::record::{Note, ProgramNote, Site};
 use seaworthy_program::{Death, DeathKind, Input, Instance, Output, StallKind};
 use sim_core::{DiskError, DiskView, Effects, Span, WriteId};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -62,6 +64,7 @@ pub struct ProgramProcess {
     /// The time of its last step, unless that has left a stall or a write in progress.
     undelayed_since: Option<u64>,
     promises: promises::Promises,
+    origins: origins::Origins,
     /// The number of requests for votes that it may have sent.
     campaigns: u64,
     /// Whether it was asked to campaign during a write, and does so after it.
@@ -141,6 +144,7 @@ impl ProgramProcess {
             watches: Vec::new(),
             undelayed_since: None,
             promises: promises::Promises::default(),
+            origins: origins::Origins::default(),
             campaigns: 0,
             is_to_campaign: false,
             frames: Vec::new(),
@@ -278,6 +282,7 @@ impl ProgramProcess {
                 _ if fx.has_stopped() => return,
                 Output::Frame(frame) => self.act(&frame, fx),
                 Output::At(frame) => self.files.at = frame,
+                Output::Origin(frames) => self.origins.next = frames,
                 Output::Line(line) => fx.note(ProgramNote::Printed(line.into()).into()),
                 Output::Stalled { id, stall } => {
                     let until = self.now.saturating_add(stall.span.nanos());
@@ -305,9 +310,9 @@ impl ProgramProcess {
             invalid("a frame cannot be read, or names a node that cannot exist", fx)
         };
 
-        let before = self.machine.state();
-        let applies = matches!(frame, FromProgram::Applied { .. } | FromProgram::Restored { .. });
-        let leader_term = if applies { self.leader_term() } else { 0 };
+        let origin = self.origins.of(&frame);
+        self.note_origin(origin, fx);
+
         match frame {
             FromProgram::Description(_) => {}
             FromProgram::Call { number, to, method, after, arguments } => {
@@ -316,7 +321,8 @@ impl ProgramProcess {
             FromProgram::Reply { number, is_ok, reply } => self.reply(number, is_ok, reply, fx),
             FromProgram::Socket(socket, call) => self.call_socket(socket, call, fx),
             FromProgram::Write { number, meanings, .. } => {
-                self.journal.write((number, bytes), meanings, known(fx).term, fx)
+                let origin = take(&mut self.origins.next);
+                self.journal.write((number, bytes), (meanings, origin), known(fx).term, fx);
             }
             FromProgram::Wrote { pairs, meanings } => {
                 let id = fx.id();
@@ -324,45 +330,16 @@ impl ProgramProcess {
                 self.observe(fx, |node| node.stored(&meanings));
             }
             FromProgram::Watch { number, name, limit } => self.watch(number, &name, limit, fx),
-            FromProgram::Applied { index, command: None, .. } => {
-                self.observe(fx, |node| {
-                    node.applies((index, Hash64::NOOP), (before, before), Effect::Carried, leader_term)
-                });
-            }
-            FromProgram::Applied { index: 0, .. } => {
-                invalid("the node applies a command before the first index: set `Program.CountsFromZero`", fx)
-            }
-            FromProgram::Applied { index, command: Some(command), state } => {
-                let first = &mut fx.notebook::<Notebook>().first_states;
-                let (effect, response) = self.machine.apply(index, &command, state, first);
-                let hash = Hash64::of_command(&command);
-                let after = self.machine.state();
-                self.observe(fx, |node| node.applies((index, hash), (before, after), effect, leader_term));
-                self.machine.answer(hash, &Answer::Done(response), index, fx);
-            }
-            FromProgram::WantsSnapshot { number } => {
-                self.done(number, &self.machine.store().snapshot());
-                if !self.config.kind.program.shows.stores {
-                    let applied = known(fx).applied;
-                    self.observe(fx, |node| node.took_snapshot(applied));
-                }
-            }
-            FromProgram::Restored { index, snapshot, state } => {
-                if !self.machine.restore(snapshot, state, &fx.notebook::<Notebook>().first_states) {
-                    invalid("the node restores a snapshot that no state machine wrote", fx);
-                }
-
-                let state = self.machine.state();
-                let id = fx.id();
-                let own = known(fx).log.term_at(index);
-                self.observe(fx, |node| node.restores(index, state, leader_term));
-                let has_conflict = own.is_some() && own != known(fx).log.term_at(index);
-                fx.notebook::<Notebook>().count_install(id, index, has_conflict);
-            }
+            FromProgram::Applied { index, command, state } => self.apply(index, command, state, fx),
+            FromProgram::WantsSnapshot { number } => self.take_snapshot(number, fx),
+            FromProgram::Restored { index, snapshot, state } => self.restore(index, snapshot, state, fx),
             FromProgram::Refused { number, is_not_leader } => self.on_refusal(number, is_not_leader, fx),
             FromProgram::ReadReady { number, index } => self.on_read_ready(number, index, fx),
             FromProgram::Ended { number, error } => self.requests.end(number, error),
-            FromProgram::Status(status) => self.observe(fx, |node| node.reports_status(status, before)),
+            FromProgram::Status(status) => {
+                let state = self.machine.state();
+                self.observe(fx, |node| node.reports_status(status, state));
+            }
             FromProgram::File { number, descriptor, call } => {
                 if let Some(answer) = self.files.call(number, descriptor, call, fx) {
                     self.done(number, &answer);
@@ -393,6 +370,7 @@ impl ProgramProcess {
             return false;
         } else {
             while let Some(write) = self.journal.take_durable(sync) {
+                self.note_origin(write.origin, fx);
                 self.observe(fx, |node| node.wrote(write.number, &write.meanings));
                 self.done(write.waiter, &[]);
             }

@@ -71,3 +71,16 @@ fn a_follower_has_the_entries_that_it_acknowledges() {
     let second_leader = elect(answered(1, 0).apply(0, 1, "cmd:a"), 2, 2);
     send(second_leader, (2, 1), [APPEND, 2, 0, 0, 0, 0], &[]).breaks(RuleId::LeaderLacksEntry);
 }
+
+#[test]
+fn the_indexes_of_an_envelope_may_count_from_zero() {
+    let mut script = Script::of(&[STEP]);
+    script.counts_from_zero = true;
+    let script = send(script, (0, 1), [VOTE, 1, 0, -1, -1, 0], &[]);
+    let script = send(script, (1, 0), [VOTED, 1, 0, -1, -1, 0], &[]);
+    let script = send(script, (0, 1), [APPEND, 1, 0, -1, -1, 0], &[(1, "cmd:a")]);
+    let script = send(script, (1, 0), [APPENDED, 1, 0, 0, -1, 0], &[]);
+
+    let index = |note: &Note| if let Note::Append { index, .. } = note { Some(*index) } else { None };
+    assert_eq!(script.passes().of(1, index), [1]);
+}

@@ -274,3 +274,12 @@ fn the_entries_before_the_first_election_may_have_several_terms() {
         }
     }
 }
+
+#[test]
+fn a_winner_that_votes_again_before_its_first_heartbeat_has_voted_twice() {
+    let leads = |script: Script| script.vote((2, 0), 1, (0, 0)).append((0, 1), 1, (0, 0), &[]);
+    leads(Script::raft().vote((0, 1), 1, (0, 0))).breaks(VotedTwice);
+
+    let refused = Script::raft().call((0, 1), 0, &[1, 0, 0], &[1, 0]);
+    leads(refused).breaks(TooFewVotes);
+}

@@ -2,7 +2,9 @@
 
 use super::script::Script;
 use crate::adapter::program::value::Value;
+use seaworthy_checker::record::{Note, ProgramNote, StateTexts};
 use seaworthy_checker::violation::RuleId;
+use sim_core::ProcessId;
 
 /// Each node in turn applies one command, with this state or within a batch.
 fn with_states(states: [Option<u64>; 3]) -> Script {
@@ -28,6 +30,20 @@ fn all_nodes_that_know_their_state_after_a_command_are_compared() {
         script(7).passes();
         script(8).breaks(RuleId::StatesDiffer);
     }
+}
+
+#[test]
+fn a_state_that_differs_is_recorded_with_the_first_one() {
+    let applies = |script: Script, (node, hash, text): (u64, u64, &str)| {
+        script.frame(node, [4.into(), 1.into(), "cmd:a".into(), hash.into(), text.into()])
+    };
+    let leader = Script::raft().vote((0, 1), 1, (0, 0)).append((0, 1), 1, (0, 0), &[(1, "cmd:a")]);
+    let script = [(1, 7, "a=1"), (2, 7, "a=1"), (0, 8, "a=2")].into_iter().fold(leader, applies);
+
+    let run = script.breaks(RuleId::StatesDiffer);
+    let texts = StateTexts { own: "a=2".into(), other: ProcessId(1), of_other: "a=1".into() };
+    let expected = Note::from(ProgramNote::States(texts));
+    assert_eq!(run.of(0, |note| (*note == expected).then_some(())).len(), 1);
 }
 
 #[test]
