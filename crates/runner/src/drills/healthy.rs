@@ -161,7 +161,7 @@ impl<'r, 's> HealthyCluster<'r, 's> {
     /// Returns the time for which a lost message may hold up the later ones: until TCP sends it again, or
     /// until its call fails.
     pub(super) fn link_recovery(&self) -> Span {
-        let call = self.executor.driver.scenario.program.call_timeout.unwrap_or(self.times.election.0);
+        let call = self.executor.driver.call_timeout(self.leader);
         self.sim().socket_recovery().plus(call.times(2 * u64::from(self.makes_calls())))
     }
 

@@ -22,9 +22,13 @@ const REQUEST_CALLS: u64 = 4;
 impl Driver<'_> {
     /// Returns how long a request to a program may take.
     pub(crate) fn request_limit(&self, node: ProcessId) -> Span {
-        let (shortest, longest) = self.options_of(node.0).election_timeout;
-        let call = self.scenario.program.call_timeout.unwrap_or(shortest);
-        longest.times(REQUEST_TIMEOUTS).plus(call.times(REQUEST_CALLS))
+        let (_, longest) = self.options_of(node.0).election_timeout;
+        longest.times(REQUEST_TIMEOUTS).plus(self.call_timeout(node).times(REQUEST_CALLS))
+    }
+
+    /// Returns the time after which a call of a program fails.
+    pub(crate) fn call_timeout(&self, node: ProcessId) -> Span {
+        self.scenario.program.call_timeout.unwrap_or_else(|| self.options_of(node.0).election_timeout.0)
     }
 }
 
