@@ -54,6 +54,7 @@ func describe() {
 		field{"has_stop", writer{}.Flag(p.Stop != nil)},
 		field{"ends_requests", writer{}.Flag(p.EndsRequests)},
 		field{"ends_heartbeats", writer{}.Flag(p.EndsHeartbeats)},
+		field{"starts_elections", writer{}.Flag(p.StartsElections)},
 	)
 	emit(append(frame(fromDescription, 1), description...))
 }

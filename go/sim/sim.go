@@ -78,8 +78,11 @@ type Program struct {
 	Features, Differences []string
 	// EndsRequests says that every call of the functions above returns, at the latest once the cluster has recovered.
 	EndsRequests bool
-	// EndsHeartbeats says that a node sends none after its leadership, or to a member that it has removed. It needs Status.
+	// EndsHeartbeats says that a node sends no AppendEntries after its leadership, and no heartbeat to a member that it has
+	// removed. It needs Status.
 	EndsHeartbeats bool
+	// StartsElections says that every voter starts an election when it hears from no node. It needs Status.
+	StartsElections bool
 	// Drills names those of `seaworthy-go manual service` that the Raft passes, such as "transfer". The search draws them.
 	Drills []string
 	// Settings are choices that scenarios can make, and that the search varies.
@@ -191,8 +194,8 @@ func Register(p Program) {
 		panic("sim.Register needs Program.Start and Program.Propose")
 	case p.Change != nil && !p.DescribesWrites:
 		panic("Program.Change needs Program.DescribesWrites, which shows the configurations")
-	case p.EndsHeartbeats && p.Status == nil:
-		panic("Program.EndsHeartbeats needs Program.Status, which shows the end of a leadership")
+	case (p.EndsHeartbeats || p.StartsElections) && p.Status == nil:
+		panic("Program.EndsHeartbeats and Program.StartsElections need Program.Status, which shows the role")
 	}
 	if p.Version == "" {
 		p.Version = "0"

@@ -44,6 +44,8 @@ pub struct Program {
     pub ends_requests: bool,
     /// Whether its heartbeats end with its leadership, and with the removal of their receiver.
     pub ends_heartbeats: bool,
+    /// Whether each of its voters starts an election when it hears from no node.
+    pub starts_elections: bool,
     /// What its client offers, if it is a whole server.
     pub server: Option<ServerOffer>,
 }
@@ -130,6 +132,13 @@ impl Declaration {
     #[must_use]
     pub fn ends_heartbeats(&self) -> bool {
         self.program.as_ref().is_some_and(|program| program.ends_heartbeats)
+    }
+
+    /// Returns whether [its voters start elections](Program::starts_elections) in time.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn starts_elections(&self) -> bool {
+        self.program.as_ref().is_some_and(|program| program.starts_elections)
     }
 
     /// Returns the [real parts](Program::real_parts) of a program that also has stand-ins.

@@ -340,6 +340,8 @@ rules! {
         LeadsWithoutQuorum "leads_without_quorum" Requested { term: u64, within: Span }
         /// The healed cluster elected `count` leaders until one stayed, more than `max`.
         TooManyElections "too_many_elections" Requested { count: u64, max: u64 }
+        /// The program is a voter that has heard from no node `within` this time, but starts no election.
+        VoterNeverCampaigns "voter_never_campaigns" Requested { within: Span }
     }
     CatchUp {
         /// The node did not catch up `within` this time, with one write in each `pace`.

@@ -182,6 +182,8 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
             "With CheckQuorum, a leader that hears from no quorum of voters steps down (thesis §6.2)."),
         TooManyElections => ("The healed cluster elects one leader after another",
             "With PreVote, a node that returns does not depose a healthy leader (thesis §9.6)."),
+        VoterNeverCampaigns => ("started no election without a leader",
+            "A voter that hears from no leader for an election timeout starts an election (Raft §5.2)."),
         NeedlessHeartbeats => ("kept sending heartbeats without a purpose",
             "Heartbeats end with the leadership, and with the removal of their receiver."),
         ThreadOutlivesStop => ("did not stop all its goroutines", "A stop ends every goroutine of a node."),

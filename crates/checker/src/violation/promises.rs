@@ -20,6 +20,9 @@ impl Facts {
                 duration(*within)),
             Self::TooManyElections { count, max } =>
                 format!("the healed cluster elected a leader {count} times; {max} times are allowed"),
+            Self::VoterNeverCampaigns { within } => format!(
+                "{node} is a voter and has heard from no node for {}, but starts no election",
+                duration(*within)),
             Self::NeedlessHeartbeats { term, to, is_removed } => format!(
                 "{node} keeps sending heartbeats of term {term} to node {to}, although it {}",
                 if *is_removed { "has removed that node" } else { "no longer leads that term" }),

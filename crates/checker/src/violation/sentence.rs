@@ -441,7 +441,7 @@ impl Facts {
 
             NonVoterLeads { .. } | CommitWithoutVoters { .. } | RequestNeverEnds { .. }
             | LeadsWithoutQuorum { .. } | TooManyElections { .. } | NeedlessHeartbeats { .. }
-            | ThreadOutlivesStop { .. } => self.promise_sentence(&node),
+            | VoterNeverCampaigns { .. } | ThreadOutlivesStop { .. } => self.promise_sentence(&node),
         }
     }
 

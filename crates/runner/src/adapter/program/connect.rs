@@ -153,6 +153,7 @@ fn program(description: &Description<'_>) -> Result<Program, ConnectError> {
     program.has_stop = description.has_stop;
     program.ends_requests = description.ends_requests;
     program.ends_heartbeats = description.ends_heartbeats;
+    program.starts_elections = description.starts_elections;
 
     for name in &description.operations {
         let invalid = |why: String| format!("`Program.Operations` has an invalid key: {}", escaped(&why));
@@ -288,7 +289,14 @@ fn unchecked_in_calls(
         );
         let twice = name(|method| method.has_two_indexes)
             .map(|name| format!("the entries of {name} have two indexes"));
-        (vec![LogMatching, LeaderCompleteness], twice.unwrap_or(why))
+        let odd = methods.iter().filter(|method| method.hides_entries()).find_map(|method| {
+            Some(format!(
+                "the field `{}` in the reply to {} is not a `bool`",
+                method.odd_answer.as_ref()?,
+                method.name
+            ))
+        });
+        (vec![LogMatching, LeaderCompleteness], twice.or(odd).unwrap_or(why))
     });
 
     // Only a request for votes shows where the log of a new leader ends.

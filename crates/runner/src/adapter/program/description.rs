@@ -33,6 +33,7 @@ pub(super) struct Description<'a> {
     pub(super) has_stop: bool,
     pub(super) ends_requests: bool,
     pub(super) ends_heartbeats: bool,
+    pub(super) starts_elections: bool,
 }
 
 /// A method, with the types of its arguments and of its reply.
@@ -120,6 +121,7 @@ impl<'a> Description<'a> {
                 has_stop: fields.flag("has_stop")?,
                 ends_requests: fields.flag("ends_requests")?,
                 ends_heartbeats: fields.flag("ends_heartbeats")?,
+                starts_elections: fields.flag("starts_elections")?,
             })
         })
     }

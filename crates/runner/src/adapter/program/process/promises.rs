@@ -1,11 +1,11 @@
-//! Holds a program to what it declares, also while faults last: a leader without a quorum steps down,
-//! heartbeats end with their purpose, and a stop ends all threads.
+//! Holds a program to what it declares, also while faults last: a leader without a quorum steps down, a voter
+//! without a leader campaigns, heartbeats end with their purpose, and a stop ends all threads.
 //!
 //! Every limit counts only the time in which the node is not paused, and waits for no stall and no write.
 
 use super::{Fx, ProgramProcess, known};
 use crate::adapter::program::frames::ToProgram;
-use seaworthy_checker::record::{MessageFacts, ProgramNote};
+use seaworthy_checker::record::{MessageFacts, ProgramNote, Role};
 use seaworthy_checker::violation::{BrokenRule, Facts};
 use sim_core::{ProcessId, Span};
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,6 +13,10 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The longest election timeouts that a node has to notice a change. A leader that checks its quorum once
 /// in each shortest timeout needs up to two of those.
 const NOTICE_TIMEOUTS: u64 = 3;
+
+/// The shortest and the longest election timeouts for which a voter may be silent, together. One that looks
+/// at its last contact once in each random timeout needs two of those.
+const SILENT_TIMEOUTS: (u64, u64) = (3, 2);
 
 /// The heartbeats that may still leave after that time. Each may come from a thread that has slept.
 const LATE_HEARTBEATS_MAX: u32 = 10;
@@ -45,6 +49,8 @@ pub(super) struct Promises {
     /// The nanoseconds that have counted since the start. All other times are readings of it.
     clock: u64,
     contact: Option<Contact>,
+    /// Since when a voter has followed without hearing anything, and its requests for votes until then.
+    silence: Option<(u64, u64)>,
     /// By receiver and term.
     needless: BTreeMap<(ProcessId, u64), Needless>,
     stopping_since: Option<u64>,
@@ -55,7 +61,13 @@ impl Promises {
         self.clock = self.clock.saturating_add(nanoseconds);
     }
 
+    /// Returns whether a check needs a step of the program, even if that has no timer.
+    pub(super) const fn is_waiting(&self) -> bool {
+        self.stopping_since.is_some() || self.silence.is_some()
+    }
+
     pub(super) fn hear(&mut self, from: ProcessId) {
+        self.silence = None;
         if let Some(contact) = &mut self.contact {
             contact.heard.insert(from);
         }
@@ -87,9 +99,37 @@ impl ProgramProcess {
             return;
         }
         if self.is_stopping() {
-            self.check_stop(fx);
-        } else if self.config.kind.program.shows.status && self.config.checks_quorum() {
+            return self.check_stop(fx);
+        }
+
+        if self.config.kind.program.shows.status && self.config.checks_quorum() {
             self.check_quorum(fx);
+        }
+        if self.config.declared().starts_elections() {
+            self.check_silence(fx);
+        }
+    }
+
+    fn check_silence(&mut self, fx: Fx<'_, '_>) {
+        let id = fx.id();
+        let shortest = self.config.node.raft.options.election_timeout_ns.0;
+        let limit =
+            shortest.saturating_mul(SILENT_TIMEOUTS.0).saturating_add(self.timeouts(SILENT_TIMEOUTS.1));
+        let node = known(fx);
+        let Promises { clock, silence, .. } = &mut self.promises;
+        // Until a configuration is committed, a Raft may go by the one before it.
+        if node.role != Role::Follower || !node.members.is_voter(id) || node.members_index > node.commit {
+            *silence = None;
+            return;
+        }
+
+        match *silence {
+            Some((since, campaigns)) if campaigns == self.campaigns && *clock - since > limit => {
+                *silence = None;
+                self.report(Facts::VoterNeverCampaigns { within: Span::from_nanos(limit) }, fx);
+            }
+            Some((_, campaigns)) if campaigns == self.campaigns => {}
+            _ => *silence = Some((*clock, self.campaigns)),
         }
     }
 
@@ -125,13 +165,18 @@ impl ProgramProcess {
 
     /// Checks a request that the node is about to send.
     pub(super) fn check_heartbeat(&mut self, to: ProcessId, request: MessageFacts, fx: Fx<'_, '_>) {
-        let MessageFacts::AppendEntries { term, entries: 0, .. } = request else { return };
+        let MessageFacts::AppendEntries { term, entries, .. } = request else { return };
         if !self.config.declared().ends_heartbeats() {
             return;
         }
 
         let node = known(fx);
         let leads = node.leads() && node.term == term;
+        // A leader may try for long to tell a node of its removal.
+        if leads && entries > 0 {
+            return;
+        }
+
         let is_removed = leads && !node.members.contains(to) && node.members_index <= node.commit;
         let limit = self.timeouts(NOTICE_TIMEOUTS).saturating_add(self.lost_calls());
         let Promises { clock, needless, .. } = &mut self.promises;

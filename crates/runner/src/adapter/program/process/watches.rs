@@ -55,7 +55,8 @@ impl ProgramProcess {
 
     /// Returns when the calls are checked again, even if the program has no timer left.
     pub(super) fn next_watch_check(&self) -> Option<u64> {
-        let since = self.undelayed_since.filter(|_| !self.watches.is_empty() || self.is_stopping())?;
+        let since =
+            self.undelayed_since.filter(|_| !self.watches.is_empty() || self.promises.is_waiting())?;
         Some(since.saturating_add(self.config.node.raft.options.election_timeout_ns.1))
     }
 

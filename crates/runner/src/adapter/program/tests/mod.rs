@@ -96,6 +96,8 @@ fn logs_are_not_checked_if_an_entry_can_travel_unseen() {
     let logs = [LogMatching, LeaderCompleteness];
     let without_terms = ["AppendEntries", "Term PrevLogIndex PrevLogTerm Entries[Command$]", APPEND[2]];
     loses(&[VOTE, without_terms], &logs, "AppendEntries may carry entries");
+    let not_bool = "`Success` in the reply to AppendEntries is not a `bool`";
+    loses(&[VOTE, ["AppendEntries", APPEND[1], "Term Success"]], &logs, not_bool);
     loses(&[VOTE, ["AppendEntries", APPEND[1], "Term Code"]], &logs, "a reply with `Success`");
     loses(
         &[VOTE, ["AppendEntries", "Term PrevLogIndex PrevLogTerm Data$", APPEND[2]]],

@@ -59,6 +59,33 @@ fn heartbeats_end_with_the_leadership_if_that_is_declared() {
 }
 
 #[test]
+fn entries_end_with_the_leadership_too() {
+    let sends = |script| {
+        (0..80).fold(script, |it: Script, _| it.send((0, 1), (1, (0, 0)), &[(1, "cmd:a")], (&[], 0)).wait(4))
+    };
+    sends(status(leading(&["ends_heartbeats"]), false, 0)).breaks(RuleId::NeedlessHeartbeats);
+    sends(leading(&["ends_heartbeats"])).passes();
+}
+
+#[test]
+fn a_voter_that_hears_nothing_campaigns_if_that_is_declared() {
+    let led = |declared, members| {
+        let mut script = leading(declared);
+        script.features = &["learners"];
+        script.options = members;
+        heartbeats(script, 1, &[1, 1])
+    };
+    let declared = &["starts_elections"];
+
+    assert_eq!(
+        led(declared, "").breaks(RuleId::VoterNeverCampaigns).outcome.violations[0].node.unwrap().0,
+        2
+    );
+    led(&[], "").passes();
+    led(declared, r#""members": { "voters": [0, 1], "learners": [2] },"#).passes();
+}
+
+#[test]
 fn a_program_without_threads_exits_when_it_is_shut_down() {
     let steps = r#"{ "shutdown": 0 }, { "assert": { "count": { "of": "crashed", "equals": 1 } } }"#;
     let run = leading(&["has_stop"]).step(steps).passes();
@@ -102,4 +129,7 @@ fn a_learner_does_not_count_for_a_commit() {
     // The leader may use its next configuration before it writes it.
     let removal = r#"{ "change": { "to": 0, "changes": "-1", "expect": "any" } }"#;
     committed_on(leader().step(removal), 2).passes();
+
+    let refused = leader().step(removal).frame(0, numbers(&[7, 1, 0]));
+    committed_on(refused, 2).breaks(RuleId::CommitWithoutVoters);
 }

@@ -217,6 +217,7 @@ impl Script {
             flag("has_stop"),
             flag("ends_requests"),
             flag("ends_heartbeats"),
+            flag("starts_elections"),
         ]
     }
 
