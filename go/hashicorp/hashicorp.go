@@ -24,7 +24,6 @@ import (
 	"math"
 	"runtime/debug"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -60,10 +59,16 @@ type Setup struct {
 // node is this instance's Raft.
 type node struct {
 	Setup
+	id        raft.ServerID
 	raft      *raft.Raft
 	machine   *machine
 	store     *store
 	transport *transport
+	// network is the real transport, or nil.
+	network network
+	// closesTransportFirst says that a stop closes it before the library's Shutdown does.
+	closesTransportFirst bool
+	isStopping           bool
 	// promised is the record of what the real stores have promised.
 	promised *store
 	// failures has the errors that the stores are about to return.
@@ -106,11 +111,18 @@ func Register(setup Setup) {
 			{Name: "batch_apply", Values: []string{"off", "on"}},
 			{Name: "leader_lease", Values: []string{"half", "whole"}},
 			{Name: "snapshot_interval", Values: []string{"short", "long"}},
+			{Name: "log_cache", Values: []string{"off", "on"}},
+			{Name: "monotonic_log", Values: []string{"off", "on"}},
+			{Name: "batching_fsm", Values: []string{"off", "on"}},
+			{Name: "notify_channel", Values: []string{"off", "on"}},
+			{Name: "closes_first", Values: []string{"raft", "transport"}},
 		},
 	}
 	if setup.Close != nil || setup.NewFSM == nil && setup.OpenStores == nil {
 		program.Stop = n.stop
 	}
+	// The main loop may wait for the user's code.
+	program.StartsElections = setup.NewFSM == nil && setup.OpenStores == nil
 	if setup.OpenStores != nil {
 		program.Files = max(setup.Files, sim.CommonFiles)
 	}
@@ -132,12 +144,6 @@ func version() string {
 	}
 	return "devel"
 }
-
-func idOf(node int) raft.ServerID           { return raft.ServerID(strconv.Itoa(node)) }
-func addressOf(node int) raft.ServerAddress { return raft.ServerAddress(strconv.Itoa(node)) }
-
-// nodeOf returns the node with this id or address.
-func nodeOf[T ~string](name T) int { return must(strconv.Atoi(string(name))) }
 
 func must[T any](value T, err error) T {
 	if err != nil {
@@ -173,10 +179,14 @@ func configuration(options sim.Node) *raft.Config {
 
 func (n *node) start(options sim.Node) {
 	config := configuration(options)
+	if options.Settings["notify_channel"] == "on" {
+		config.NotifyCh = n.followLeadership()
+	}
 	if n.Configure != nil {
 		n.Configure(config)
 	}
 
+	n.id = config.LocalID
 	n.timeout = config.ElectionTimeout
 	n.store = openStore()
 	// Scenarios for the stand-ins count the writes of the record among the operations of the disk.
@@ -184,21 +194,28 @@ func (n *node) start(options sim.Node) {
 	if options.HasRealParts() {
 		n.promised = n.store.instant()
 	}
-	stores := n.openStores(options.HasRealParts())
+	stores := n.openStores(options)
 	transport := n.openTransport(options)
+	n.network, _ = transport.(network)
+	n.closesTransportFirst = options.Settings["closes_first"] == "transport"
 
 	n.machine = &machine{state: n.State, timeout: cmp.Or(n.FSMTimeout, 5*time.Second)}
 	if n.NewFSM != nil {
 		n.machine.own = n.NewFSM()
 	}
+	n.machine.takesBatches = options.Settings["batching_fsm"] == "on"
 
 	n.bootstrap(options, config, stores, transport)
-	stores = n.failures.inject(stores)
+	n.recoverIfSafe(*config, stores, transport)
 	n.raft = must(raft.NewRaft(config, n.machine.fsm(), stores.Log, stores.Stable, stores.Snapshot, transport))
 	n.reloadable = n.raft.ReloadableConfig()
 }
 
 func (n *node) stop() {
+	n.isStopping = true
+	if n.network != nil && n.closesTransportFirst {
+		must(0, n.network.Close())
+	}
 	must(0, n.raft.Shutdown().Error())
 	if n.Close != nil {
 		n.Close()
@@ -298,19 +315,19 @@ func (n *node) read() (int, error) {
 }
 
 func (n *node) transfer(to int) error {
-	return refusal(n.raft.LeadershipTransferToServer(idOf(to), addressOf(to)).Error())
+	server, _ := member(n.raft, to)
+	return refusal(n.raft.LeadershipTransferToServer(server.ID, server.Address).Error())
 }
 
 func (n *node) change(change sim.Change, node int) error {
-	id := idOf(node)
-	isVoter := func(server raft.Server) bool { return server.ID == id && server.Suffrage == raft.Voter }
+	server, _ := member(n.raft, node)
 	switch {
 	case change == sim.AddVoter:
-		return refusal(n.raft.AddVoter(id, addressOf(node), 0, n.timeout).Error())
+		return refusal(n.raft.AddVoter(server.ID, server.Address, 0, n.timeout).Error())
 	case change == sim.Remove:
-		return refusal(n.raft.RemoveServer(id, 0, n.timeout).Error())
-	case slices.ContainsFunc(n.raft.GetConfiguration().Configuration().Servers, isVoter):
-		return refusal(n.raft.DemoteVoter(id, 0, n.timeout).Error())
+		return refusal(n.raft.RemoveServer(server.ID, 0, n.timeout).Error())
+	case server.Suffrage == raft.Voter:
+		return refusal(n.raft.DemoteVoter(server.ID, 0, n.timeout).Error())
 	}
-	return refusal(n.raft.AddNonvoter(id, addressOf(node), 0, n.timeout).Error())
+	return refusal(n.raft.AddNonvoter(server.ID, server.Address, 0, n.timeout).Error())
 }

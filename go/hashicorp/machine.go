@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"hash/fnv"
 	"io"
-	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -27,6 +26,8 @@ type machine struct {
 	state func(raft.FSM) string
 	// timeout is [Setup.FSMTimeout].
 	timeout time.Duration
+	// takesBatches makes it a [raft.BatchingFSM] if the user has no state machine.
+	takesBatches bool
 	// shown is the result of [sim.Program.State] for the next report.
 	shown string
 	// lastIndex is the index of the last command or snapshot that it has got.
@@ -42,8 +43,13 @@ type (
 	storingMachine  struct{ *machine }
 )
 
-// fsm returns the machine with the optional interfaces of the user's. Ours alone is a [raft.ConfigurationStore].
+// fsm returns the machine with the optional interfaces of the user's. Ours alone is a [raft.ConfigurationStore], or
+// takes batches.
 func (m *machine) fsm() raft.FSM {
+	if m.own == nil && m.takesBatches {
+		return batchingMachine{m}
+	}
+
 	switch m.own.(type) {
 	case raft.BatchingFSM:
 		return batchingMachine{m}
@@ -92,11 +98,12 @@ func hasCause(err, cause error) bool {
 // applied reports a command. The user's state is that after the command only if it was the last entry of its batch.
 func (m *machine) applied(entry *raft.Log, isLast bool) {
 	m.shown = sim.UnknownState
-	if isLast {
-		m.shown = strconv.FormatUint(m.ownState(), 16)
+	if isLast && m.state != nil {
+		m.shown = fmt.Sprintf("%s (after the command %.60q)", m.state(m.own), entry.Data)
 	}
 	sim.Applied(int(entry.Index), string(entry.Extensions))
 	m.lastIndex = entry.Index
+	noteApplied(entry.Index)
 }
 
 func (m *machine) Apply(entry *raft.Log) (result any) {
@@ -114,7 +121,10 @@ func (m batchingMachine) ApplyBatch(entries []*raft.Log) []any {
 	for i, entry := range entries {
 		plain[i] = withoutOurs(entry)
 	}
-	results := m.own.(raft.BatchingFSM).ApplyBatch(plain)
+	results := make([]any, len(entries))
+	if m.own != nil {
+		results = m.own.(raft.BatchingFSM).ApplyBatch(plain)
+	}
 
 	for i, entry := range entries {
 		if entry.Type == raft.LogCommand {
@@ -164,8 +174,8 @@ func (m *machine) Restore(from io.ReadCloser) error {
 
 	// Nodes are compared after commands, and a configuration may have changed the state since. So the snapshot is the measure.
 	m.shown = sim.UnknownState
-	if state := m.ownState(); state != head.State {
-		m.shown = fmt.Sprintf("%x instead of %x", state, head.State)
+	if m.ownState() != head.State {
+		m.shown = m.state(m.own) + " (after Restore)"
 	}
 	sim.Restored(int(head.Index), store)
 	m.lastIndex = head.Index

@@ -21,6 +21,12 @@ const (
 	poolSize = 3
 )
 
+// network has the methods of [raft.NetworkTransport] that an application calls.
+type network interface {
+	raft.WithClose
+	CloseStreams()
+}
+
 // openNetwork returns the library's own transport, on the simulated TCP.
 func openNetwork(options sim.Node) raft.Transport {
 	config := raft.NetworkTransportConfig{
@@ -31,11 +37,11 @@ func openNetwork(options sim.Node) raft.Transport {
 		config.MaxRPCsInFlight = 1
 	}
 
-	network := raft.NewNetworkTransportWithConfig(&config)
+	transport := raft.NewNetworkTransportWithConfig(&config)
 	if options.Settings["heartbeat_fast_path"] == "off" {
-		return withoutFastPath{network}
+		return withoutFastPath{transport}
 	}
-	return network
+	return transport
 }
 
 // withoutFastPath passes heartbeats to the main loop, like all other requests.
@@ -53,7 +59,7 @@ func (a nodeAddress) String() string { return string(a) }
 type streams struct {
 	net.Listener
 	own nodeAddress
-	// accepted has the connections that it has accepted.
+	// accepted has the connections that it has accepted, and that are still open.
 	accepted *[]net.Conn
 }
 
@@ -73,15 +79,18 @@ func (s streams) Accept() (net.Conn, error) {
 		return nil, err
 	}
 	*s.accepted = append(*s.accepted, tcp)
-	return &connection{Conn: tcp, report: (*connection).reportReply}, nil
+	return &connection{Conn: tcp, report: (*connection).reportReply, accepted: s.accepted}, nil
 }
 
 func (streams) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+	if hasMoved(to) {
+		return nil, errMoved
+	}
 	tcp, err := net.DialTimeout("tcp", sim.Host(nodeOf(to))+port, timeout)
 	if err != nil {
 		return nil, err
 	}
-	return &connection{Conn: tcp, report: (*connection).reportRequest}, nil
+	return &connection{Conn: tcp, report: (*connection).reportRequest, dialed: to}, nil
 }
 
 // wireMethod is a method of NetworkTransport, with functions that return an empty request and an empty reply.
@@ -116,9 +125,22 @@ type connection struct {
 	report func(*connection, []byte) bool
 	// partial is the beginning of a message that is larger than the transport's buffer.
 	partial []byte
+	// Either dialed is the address of the other end, or accepted is that of [streams].
+	dialed   raft.ServerAddress
+	accepted *[]net.Conn
+}
+
+func (c *connection) Close() error {
+	if c.accepted != nil {
+		*c.accepted = slices.DeleteFunc(slices.Clone(*c.accepted), func(other net.Conn) bool { return other == c.Conn })
+	}
+	return c.Conn.Close()
 }
 
 func (c *connection) Write(data []byte) (int, error) {
+	if c.dialed != "" && hasMoved(c.dialed) {
+		return 0, errMoved
+	}
 	if c.report == nil || len(data) == 0 {
 		return c.Conn.Write(data)
 	}

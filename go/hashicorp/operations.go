@@ -14,15 +14,19 @@ import (
 // operations returns what an operator or an application does besides commands, reads, transfers and changes of the members.
 func (n *node) operations() map[string]func() error {
 	all := map[string]func() error{
-		"apply":     n.applyEmpty,
-		"backup":    n.backup,
-		"barrier":   n.barrier,
-		"bootstrap": n.bootstrapAgain,
-		"hand_over": func() error { return n.raft.LeadershipTransfer().Error() },
-		"inspect":   n.inspect,
-		"observe":   n.observeEvents,
-		"old_api":   n.callOldAPI,
-		"reload":    n.reload,
+		"apply":         n.applyEmpty,
+		"backup":        n.backup,
+		"move":          n.move,
+		"recover":       n.askForRecovery,
+		"restore":       n.rehearseRestore,
+		"barrier":       n.barrier,
+		"bootstrap":     n.bootstrapAgain,
+		"close_streams": n.closeStreams,
+		"hand_over":     func() error { return n.raft.LeadershipTransfer().Error() },
+		"inspect":       n.inspect,
+		"observe":       n.observeEvents,
+		"old_api":       n.callOldAPI,
+		"reload":        n.reload,
 	}
 	for _, call := range failingCalls {
 		all["fail_"+call] = func() error {
@@ -61,25 +65,30 @@ func (n *node) callOldAPI() error {
 
 // backup takes a snapshot and reads it, as `consul snapshot save` does.
 func (n *node) backup() error {
+	_, _, err := n.takeBackup()
+	return err
+}
+
+func (n *node) takeBackup() (*raft.SnapshotMeta, []byte, error) {
 	applied := n.machine.lastIndex
 	future := n.raft.Snapshot()
 	if err := future.Error(); err != nil {
-		return err
+		return nil, nil, err
 	}
 	meta, contents, err := future.Open()
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
 	defer contents.Close()
 
-	size, err := io.Copy(io.Discard, contents)
-	if err == nil && size != meta.Size {
-		broken("Snapshot has returned %d bytes, but its metadata say %d", size, meta.Size)
+	data, err := io.ReadAll(contents)
+	if err == nil && int64(len(data)) != meta.Size {
+		broken("Snapshot has returned %d bytes, but its metadata say %d", len(data), meta.Size)
 	}
 	if meta.Index < applied && n.machine.lastIndex >= applied {
 		broken("Snapshot has returned the state at index %d, although index %d was applied before the call", meta.Index, applied)
 	}
-	return err
+	return meta, data, err
 }
 
 // barrier checks that all commands that were committed before the call are applied after it.
@@ -111,6 +120,31 @@ func (n *node) bootstrapAgain() error {
 		return nil
 	}
 	return err
+}
+
+// closeStreams drops the connections of the real transport, as Consul does when its certificates change.
+func (n *node) closeStreams() error {
+	if n.network == nil {
+		return errors.New("the stand-in for the transport has no connections")
+	}
+	n.network.CloseStreams()
+	return nil
+}
+
+// followLeadership returns a NotifyCh, and checks that each gain of the leadership on it is followed by its loss.
+func (n *node) followLeadership() chan<- bool {
+	changes := make(chan bool, 1)
+	go func() {
+		leads := false
+		for next := range changes {
+			// The library may leave out a value when it stops.
+			if next == leads && !n.isStopping {
+				broken("NotifyCh has got %t, which is no change", next)
+			}
+			leads = next
+		}
+	}()
+	return changes
 }
 
 // inspect prints all that a page of metrics shows.

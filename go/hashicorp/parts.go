@@ -81,17 +81,25 @@ func withLibraryStores(stores Stores) Stores {
 }
 
 // openStores returns the stores of a node that starts: the user's, else the library's, else stand-ins.
-func (n *node) openStores(isReal bool) Stores {
+func (n *node) openStores(options sim.Node) Stores {
 	var own Stores
 	if n.OpenStores != nil {
 		own = must(n.OpenStores("/"))
 	}
-	if !isReal || !n.usesLibraryStores() {
-		return n.observe(own)
+	opened := own
+	hasLibraryStores := options.HasRealParts() && n.usesLibraryStores()
+	if hasLibraryStores {
+		opened = withLibraryStores(own)
 	}
 
-	stores := n.observe(withLibraryStores(own))
-	if own.Log == nil {
+	stores := n.observe(opened)
+	if opened.Log == nil && options.Settings["monotonic_log"] == "on" {
+		stores.Log = monotonicLog{n.store}
+	}
+
+	// A failure is that of the store below the cache.
+	stores = n.failures.inject(stores)
+	if own.Log == nil && (hasLibraryStores || options.Settings["log_cache"] == "on") {
 		stores.Log = must(raft.NewLogCache(cachedEntries, stores.Log))
 	}
 	return stores

@@ -5,6 +5,7 @@ package hashicorp
 import (
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"strconv"
 	"strings"
 
@@ -195,4 +196,18 @@ func (s *store) GetUint64(key []byte) (uint64, error) {
 		return 0, err
 	}
 	return binary.BigEndian.Uint64(value), nil
+}
+
+// monotonicLog makes the stand-in behave like raft-wal: it has no gaps, and overwrites nothing.
+type monotonicLog struct{ *store }
+
+func (monotonicLog) IsMonotonic() bool { return true }
+
+func (l monotonicLog) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{entry}) }
+
+func (l monotonicLog) StoreLogs(entries []*raft.Log) error {
+	if last := must(l.LastIndex()); last > 0 && entries[0].Index != last+1 {
+		return fmt.Errorf("non-monotonic log entries: tried to append index %d after %d", entries[0].Index, last)
+	}
+	return l.store.StoreLogs(entries)
 }

@@ -80,28 +80,35 @@ func (*transport) EncodePeer(_ raft.ServerID, address raft.ServerAddress) []byte
 }
 func (*transport) DecodePeer(data []byte) raft.ServerAddress { return raft.ServerAddress(data) }
 
+func call(to raft.ServerAddress, method string, request, reply any) error {
+	if hasMoved(to) {
+		return errMoved
+	}
+	return sim.Call(nodeOf(to), method, request, reply)
+}
+
 func (*transport) AppendEntries(
 	_ raft.ServerID, to raft.ServerAddress, request *raft.AppendEntriesRequest, reply *raft.AppendEntriesResponse,
 ) error {
-	return sim.Call(nodeOf(to), "AppendEntries", request, reply)
+	return call(to, "AppendEntries", request, reply)
 }
 
 func (*transport) RequestVote(
 	_ raft.ServerID, to raft.ServerAddress, request *raft.RequestVoteRequest, reply *raft.RequestVoteResponse,
 ) error {
-	return sim.Call(nodeOf(to), "RequestVote", request, reply)
+	return call(to, "RequestVote", request, reply)
 }
 
 func (*transport) RequestPreVote(
 	_ raft.ServerID, to raft.ServerAddress, request *raft.RequestPreVoteRequest, reply *raft.RequestPreVoteResponse,
 ) error {
-	return sim.Call(nodeOf(to), "RequestPreVote", request, reply)
+	return call(to, "RequestPreVote", request, reply)
 }
 
 func (*transport) TimeoutNow(
 	_ raft.ServerID, to raft.ServerAddress, request *raft.TimeoutNowRequest, reply *raft.TimeoutNowResponse,
 ) error {
-	return sim.Call(nodeOf(to), "TimeoutNow", request, reply)
+	return call(to, "TimeoutNow", request, reply)
 }
 
 func (*transport) InstallSnapshot(
@@ -111,7 +118,7 @@ func (*transport) InstallSnapshot(
 	if err != nil {
 		return err
 	}
-	return sim.Call(nodeOf(to), "InstallSnapshot", &snapshotCall{*request, data}, reply)
+	return call(to, "InstallSnapshot", &snapshotCall{*request, data}, reply)
 }
 
 func (t *transport) AppendEntriesPipeline(_ raft.ServerID, to raft.ServerAddress) (raft.AppendPipeline, error) {
@@ -119,11 +126,21 @@ func (t *transport) AppendEntriesPipeline(_ raft.ServerID, to raft.ServerAddress
 		return nil, raft.ErrPipelineReplicationNotSupported
 	}
 	stream := sim.Stream{To: nodeOf(to)}
-	return newPipeline(func(request *raft.AppendEntriesRequest) pending { return stream.Send("AppendEntries", request) }), nil
+	return newPipeline(func(request *raft.AppendEntriesRequest) pending {
+		if hasMoved(to) {
+			return lost{}
+		}
+		return stream.Send("AppendEntries", request)
+	}), nil
 }
 
 // pending is a call that waits for its reply.
 type pending interface{ Wait(reply any) error }
+
+// lost is a call that has reached no node.
+type lost struct{}
+
+func (lost) Wait(any) error { return sim.ErrNoReply }
 
 // errBroken is the result of using a connection after a timeout.
 var errBroken = errors.New("use of closed network connection")

@@ -14,7 +14,7 @@ const REAL: &str = "it runs on the real NetworkTransport, raft-boltdb/v2, LogCac
 const MIXED: &str = "random runs have stand-ins, or one in 8 the real NetworkTransport";
 
 /// Each finding, and what `explain` must say about it.
-const FINDINGS: [(&str, &str); 21] = [
+const FINDINGS: [(&str, &str); 22] = [
     ("heartbeat_makes_second_leader", "stalled for 600 ms before `Info` at raft.go:469"),
     ("heartbeat_lowers_term", "wrote an older term"),
     ("transfer_never_ends", "raft.go:1002"),
@@ -36,6 +36,7 @@ const FINDINGS: [(&str, &str); 21] = [
     ("old_reply_confirms_read", "stale"),
     ("future_outlives_shutdown", "still has a goroutine in (*deferError).Error"),
     ("failed_write_after_truncation", "failed to get log entry"),
+    ("late_snapshot_empties_log", "(*Raft).removeOldLogs"),
 ];
 
 /// The signatures of the issues 695, 696 and 697.
@@ -62,7 +63,8 @@ fn without_expectation(name: &str) -> String {
 fn each_finding_fails_and_is_explained() {
     let files = fs::read_dir(root().join(EXAMPLE).join("findings")).unwrap().count();
     assert_eq!(files, FINDINGS.len());
-    go(EXAMPLE, "run findings").ends(0, &["21 scenarios passed", REAL]);
+    go(EXAMPLE, "run findings").ends(0, &["22 scenarios passed"]);
+    go(EXAMPLE, "run findings/pipeline_deadlock.json").ends(0, &[REAL]);
 
     // Each explanation costs a start and several runs.
     let count = if skips_until_night("the explanations of the later findings") { 3 } else { FINDINGS.len() };
@@ -112,6 +114,28 @@ fn entries_that_bolt_keeps_after_a_failed_write_are_no_gap() {
     let package = Package::new(&[("gap.json", gap)]);
     CommandOutput::of(program(EXAMPLE, "run --seeds 0..3 --no-accept").arg(package.path()))
         .ends(0, &["PASS"]);
+}
+
+#[test]
+fn a_member_moves_a_backup_is_restored_and_a_node_recovers() {
+    let text = r#"{ "name": "PARTS", "nodes": 3, "program": { "settings": { "parts": "PARTS" } }, "steps": [
+        { "sleep": "50ms" }, { "elect": 0 }, { "sleep": "300ms" },
+        { "administer": { "operation": "recover", "node": 1 } },
+        { "administer": { "operation": "move", "node": 0 } }, { "propose": "a" },
+        { "until": { "that": { "committed": { "command": "a", "on": 3 } } } }, { "sleep": "100ms" },
+        { "administer": { "operation": "restore", "node": 0 } }, { "reboot": 1 }, { "sleep": "300ms" },
+        { "assert": { "role": { "of": 0, "is": "leader", "term": 2 } } }] }"#;
+    for parts in ["real", "stand_ins"] {
+        let package = Package::new(&[("s.json", &text.replace("PARTS", parts))]);
+        let run = || {
+            let mut run = program(EXAMPLE, "run --no-accept --view full --width 300");
+            CommandOutput::of(run.arg(package.path().join("s.json"))).ends(
+                0,
+                &["updating peer", "initial configuration index=1 ", "compacts its log up to index 4"],
+            )
+        };
+        assert_eq!(run().stdout, run().stdout);
+    }
 }
 
 #[test]
@@ -438,4 +462,12 @@ fn the_project_file_does_not_hide_a_state_machine_that_never_unlocks() {
         package.write("seaworthy.go", &source.replace("keeps_lock", "batches"));
         campaign(&package, 1, 150).ends(0, &["PASS"]);
     }
+}
+
+#[test]
+fn states_that_differ_are_shown_with_their_command() {
+    let package = Package::new(&[]);
+    write_scenario(&package, "s", "first_of_batch", "stand_ins", CATCH_UP);
+    on_state_machine(&package, "explain scenarios/s.json --quick", false)
+        .ends(0, &["The state of node 2: {", "} (after the command \"add\")"]);
 }
