@@ -64,7 +64,7 @@ impl Meter {
         }
     }
 
-    /// Returns the cost of the run that has just ended. It is at least the number of its events.
+    /// Returns the cost of the run that has just ended.
     pub(crate) fn cost(&mut self, outcome: &Outcome) -> u64 {
         match self {
             Self::Cheap => outcome.stats.events,
@@ -73,28 +73,13 @@ impl Meter {
                 outcome.stats.events.max(timeouts.saturating_mul(OPAQUE_RUN) / OPAQUE_TIMEOUTS)
             }
             Self::Costly { nodes } => {
-                let stats = &outcome.stats;
                 let hangs = breaches(outcome).filter(|found| has_run_away(found)).count() as u64;
-                of_costly_events(stats.events, stats.delivered + stats.writes)
-                    + *nodes * COSTLY_START
-                    + hangs * COSTLY_HANG
+                outcome.stats.events * COSTLY_EVENT + *nodes * COSTLY_START + hangs * COSTLY_HANG
             }
             #[cfg(feature = "cli")]
             Self::Child(child) => child.cost(outcome),
         }
     }
-}
-
-/// Returns the cost of the events of a costly node, of which `busy` are deliveries and writes. Events beyond
-/// twice that number count as idle polls, and cost 1. Otherwise a Raft that polls gets too few runs.
-const fn of_costly_events(all: u64, busy: u64) -> u64 {
-    let polls = all.saturating_sub(2 * busy);
-    (all - polls) * COSTLY_EVENT + polls
-}
-
-#[test]
-fn only_the_timers_of_a_node_that_polls_cost_less() {
-    assert_eq!([of_costly_events(200, 100), of_costly_events(1_000, 100)], [800, 1_600]);
 }
 
 /// Returns the violations of a run, those of waived properties too: a hang takes as long if it fails nothing.

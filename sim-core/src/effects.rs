@@ -317,6 +317,14 @@ impl<P: Process> Effects<'_, P> {
         self.world.keeps_machine |= !self.has_stopped();
     }
 
+    /// Counts the current timer among the [polls](crate::Stats::polls) instead of the events, so that it uses
+    /// up no limit of events. Call it at most once in a handler, and not for every timer.
+    pub const fn count_as_poll(&mut self) {
+        self.world.stats.polls += 1;
+        // The event is added after its handler.
+        self.world.stats.events = self.world.stats.events.saturating_sub(1);
+    }
+
     /// Stops this process as a crash would. It stays down until it is restarted.
     pub fn stop(&mut self) {
         self.world.halt(None, false);

@@ -7,6 +7,8 @@ use crate::{MessageId, ProcessId};
 pub struct Stats {
     /// Events executed: deliveries, timers, completed syncs and requests.
     pub events: u64,
+    /// Timers that a process has [counted as polls](crate::Effects::count_as_poll). `events` leaves them out.
+    pub polls: u64,
     /// Messages delivered.
     pub delivered: u64,
     /// Messages lost, for any reason.
@@ -38,6 +40,7 @@ impl Stats {
         let by_sender = vec![Traffic::default(); usize::from(processes) * kinds];
         Self {
             events: 0,
+            polls: 0,
             delivered: 0,
             dropped: 0,
             duplicated: 0,

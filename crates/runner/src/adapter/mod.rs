@@ -311,7 +311,7 @@ impl Process for AnyProcess {
                 node.on_timer(timer, fx);
                 node.reconnect(fx);
             }
-            Self::Program(node) => node.on_timer(fx),
+            Self::Program(node) => node.on_wake(fx),
             Self::Client(client) => client.on_timer(timer, fx),
             Self::Refused => {}
         }

@@ -12,7 +12,7 @@ mod triggers;
 
 use crate::{Cluster, Executor, Halt, fit};
 use seaworthy_scenario::{Provoke, Reaction, Step, Trigger};
-use sim_core::{ProcessId, RandomStream, Span, VirtualTime};
+use sim_core::{ProcessId, RandomStream, Span, Stats, VirtualTime};
 use traffic::Traffic;
 
 /// How often a trigger or an action is drawn again if it is not possible now.
@@ -182,8 +182,9 @@ impl<'r, 's> Chain<'r, 's> {
         let span = match self.draws.weighted(&[20, 8, 5, 3, 2]) {
             0 => return Ok(()),
             1 => {
-                let end = self.sim().stats().events + self.draws.between(1, 6);
-                return self.wait(self.round_trip, &|sim| sim.stats().events >= end).map(drop);
+                let executed = |stats: &Stats| stats.events + stats.polls;
+                let end = executed(self.sim().stats()) + self.draws.between(1, 6);
+                return self.wait(self.round_trip, &|sim| executed(sim.stats()) >= end).map(drop);
             }
             2 => self.draws.span(Span::ZERO, self.round_trip.times(2)),
             3 => self.draws.span(Span::ZERO, heartbeats),

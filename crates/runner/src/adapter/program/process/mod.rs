@@ -39,6 +39,10 @@ const RANDOM: u32 = 19;
 /// The most steps per event. The simulator answers some frames at once, so a program could ask for ever.
 const STEPS_MAX: u32 = 100_000;
 
+/// The wake-ups in a row without any output that count as events, and one in how many of the later ones does.
+/// If all counted, a Raft that polls would reach the limit of a run, and get few runs in a shrink.
+const IDLE_WAKE_UPS: (u64, u64) = (2, 16);
+
 pub(super) type Fx<'a, 'w> = &'a mut Effects<'w, AnyProcess>;
 
 /// A node that is a whole program.
@@ -54,6 +58,8 @@ pub struct ProgramProcess {
     wall_offset: u64,
     /// The number of steps at that instant.
     steps: u64,
+    /// The number of its wake-ups since a step had frames or outputs.
+    idle_wake_ups: u64,
     /// The program's next timer.
     timer: Option<u64>,
     /// The time for which [`WAKE`] is set.
@@ -138,6 +144,7 @@ impl ProgramProcess {
             ahead: 0,
             wall_offset: clocks::wall_offset(life, fx),
             steps: 0,
+            idle_wake_ups: 0,
             timer: None,
             wake: None,
             stalled: Vec::new(),
@@ -274,6 +281,9 @@ impl ProgramProcess {
         stalls.set_time(true_time);
         let input = Input { now: self.now, wall_offset: self.wall_offset, random, frames: &self.frames };
         let result = self.instance.get().step(input, stalls, &mut outputs);
+        if !self.frames.is_empty() || !outputs.is_empty() {
+            self.idle_wake_ups = 0;
+        }
         self.frames.clear();
 
         for output in outputs {
@@ -352,7 +362,19 @@ impl ProgramProcess {
         ToProgram::Done.write(&mut self.frames, [number.into(), answer.into()]);
     }
 
-    pub(in crate::adapter) fn on_timer(&mut self, fx: Fx<'_, '_>) {
+    pub(in crate::adapter) fn on_wake(&mut self, fx: Fx<'_, '_>) {
+        self.idle_wake_ups += 1;
+        self.on_timer(fx);
+
+        // A server has its own limits.
+        let (counted, one_in) = IDLE_WAKE_UPS;
+        let is_poll = self.idle_wake_ups > counted && !self.idle_wake_ups.is_multiple_of(one_in);
+        if is_poll && self.config.kind.program.server.is_none() {
+            fx.count_as_poll();
+        }
+    }
+
+    fn on_timer(&mut self, fx: Fx<'_, '_>) {
         self.wake = None;
         self.run(fx);
     }

@@ -73,3 +73,14 @@ fn too_many_watched_calls_are_a_limit_of_the_simulator() {
     let error = watch(full, 1_025, 3_600).try_on(3).err().expect("the run has no verdict");
     assert!(error.message.contains("more than 1024 calls of `sim.Watch`"));
 }
+
+#[test]
+fn a_program_that_polls_reaches_the_limit_of_events_much_later() {
+    let mut script = Script::raft();
+    script.polls = true;
+    script.options = r#""events_max": 1000,"#;
+
+    let stats = script.clone().wait(200).passes().outcome.stats;
+    assert!(stats.events + stats.polls >= 5_990, "{stats:?}");
+    assert!(!script.wait(2_000).run_on(3).outcome.violations.is_empty());
+}

@@ -60,6 +60,8 @@ pub(super) struct Script {
     pub(super) counts_from_zero: bool,
     pub(super) has_status: bool,
     pub(super) is_slowed: bool,
+    /// Whether each node wakes up every millisecond.
+    pub(super) polls: bool,
     pub(super) features: &'static [&'static str],
     /// The flags of its description that are set, besides those above.
     pub(super) declared: &'static [&'static str],
@@ -368,7 +370,8 @@ impl Instance for Actor {
             }
             outputs.push(Output::Frame(frame));
         }
-        Ok(self.due.iter().map(|(at, _)| *at).min())
+        let poll = self.script.polls.then_some(input.now + 1_000_000);
+        Ok(self.due.iter().map(|(at, _)| *at).chain(poll).min())
     }
 
     fn copy(&self) -> Box<dyn Instance> {
