@@ -154,7 +154,8 @@ impl DurableVote {
             .then_some((Facts::SentTwoVotes { term, first, second: candidate }, has_given_up || is_decided));
 
         let is_late = ballot.durable.is_none() && node.durable.term > term;
-        let has_moved_on = has_given_up && node.durable.term > term;
+        let is_repeated = ballot.has_given_up && first == candidate;
+        let has_moved_on = (has_given_up || is_repeated) && node.durable.term > term;
         let is_durable = node.durable.term >= term && ballot.durable == Some(candidate);
         let is_safe = is_durable || (is_late && node.differences.late_sends);
         let early = (!is_safe).then(|| {

@@ -283,3 +283,9 @@ fn a_winner_that_votes_again_before_its_first_heartbeat_has_voted_twice() {
     let refused = Script::raft().call((0, 1), 0, &[1, 0, 0], &[1, 0]);
     leads(refused).breaks(TooFewVotes);
 }
+
+#[test]
+fn a_candidate_that_has_moved_on_may_repeat_a_late_vote() {
+    let asks = |script: Script, term| script.call((0, 1), 0, &[term, 0, 0], &[term, 0]);
+    asks(asks(Script::raft(), 1), 2).vote((2, 0), 1, (0, 0)).vote((2, 0), 1, (0, 0)).passes();
+}
