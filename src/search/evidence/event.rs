@@ -213,7 +213,8 @@ impl EventFinder {
                 if node.term_at(*index) != Some(*term) {
                     node.terms.insert(*index, *term);
                 }
-                node.unchecked.take_if(|range| range.contains(index));
+                // A leader may append its own entry before it handles that message.
+                node.unchecked.take_if(|range| range.contains(index) && !node.is_leader);
 
                 let Some(last) = self.last_indexes.get_mut(term).filter(|last| **last < *index) else {
                     return Vec::new();
