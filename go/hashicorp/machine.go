@@ -174,7 +174,8 @@ func (m *machine) Restore(from io.ReadCloser) error {
 
 	// Nodes are compared after commands, and a configuration may have changed the state since. So the snapshot is the measure.
 	m.shown = sim.UnknownState
-	if m.ownState() != head.State {
+	// The author of the snapshot may be another version, which has a State.
+	if m.state != nil && m.ownState() != head.State {
 		m.shown = m.state(m.own) + " (after Restore)"
 	}
 	sim.Restored(int(head.Index), store)

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"hash/fnv"
+	"strings"
 
 	"seaworthy/internal/host"
 )
@@ -51,7 +52,8 @@ func withState(w writer, state string) writer {
 	hash := fnv.New64a()
 	hash.Write([]byte(state))
 	if len(state) > headMax+tailMax {
-		state = state[:headMax] + "..." + state[len(state)-tailMax:]
+		// A cut within a character would make reports escape the whole text.
+		state = strings.ToValidUTF8(state[:headMax]+"..."+state[len(state)-tailMax:], "?")
 	}
 	return w.Number(int(hash.Sum64() >> 1)).Text(state)
 }
