@@ -219,6 +219,12 @@ fn a_summary_names_the_first_and_the_last_leaders() {
 }
 
 #[test]
+fn the_start_of_the_nodes_alone_checks_nothing() {
+    assert!(!holds("append mark", &[]).says_anything());
+    assert!(!holds("append mark", &[r#"a mark "text":"x""#]).says_anything());
+}
+
+#[test]
 fn every_checked_property_names_the_events_that_it_needs() {
     let nothing = holds("mark", &[r#"a mark "text":"x""#]);
     assert!(nothing.properties.iter().all(|checked| matches!(checked.how, How::Untold { .. })));

@@ -130,6 +130,8 @@ fn check_named(
     ahead.fill(1);
     converter.begin(ahead.waiting().next().map_or(VirtualTime::ZERO, |event| event.at));
 
+    // The start of the nodes is checked too, but says nothing about the events.
+    let at_start: Vec<_> = converter.judge().counts().collect();
     let mut causes = vec![Cause::default(); converter.judge().violations().len()];
     let mut notes = Vec::new();
     let mut count = 0;
@@ -150,7 +152,7 @@ fn check_named(
     let how = |(property, times)| {
         let how = match (coverage::why_unchecked(property, header), times) {
             (Some(why), _) => How::Untold { why },
-            (None, 0) => How::Idle,
+            (None, times) if at_start.contains(&(property, times)) => How::Idle,
             (None, times) => How::Judged { times, but: coverage::limitation(property, header, silent_boots) },
         };
         Checked { property, how }
