@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	neturl "net/url"
 	"strings"
 
 	"seaworthy/client"
@@ -20,15 +21,16 @@ func init() {
 		Connect: func(ctx context.Context, node client.Node) (string, error) {
 			return "http://" + node.Host + ":8000", nil
 		},
+		// The keys "." and ".." cannot be part of a path.
 		// An error means that the write may have happened. Never send it again.
 		Put: func(ctx context.Context, url, key, value string) error {
-			_, err := send(ctx, http.MethodPut, url+"/keys/"+key, value)
+			_, err := send(ctx, http.MethodPut, url+"/keys/"+neturl.PathEscape(key), value)
 			return err
 		},
 
 		// Get returns "" for a key without a value.
 		Get: func(ctx context.Context, url, key string) (string, error) {
-			return send(ctx, http.MethodGet, url+"/keys/"+key, "")
+			return send(ctx, http.MethodGet, url+"/keys/"+neturl.PathEscape(key), "")
 		},
 		// Set this if your server does not promise that a read sees every earlier write.
 		StaleReads: false,

@@ -46,7 +46,8 @@ fn write(path: &Path, text: &str) -> String {
 fn scenario() -> String {
     format!(
         r#"{{ "name": "hostile", "shows": "s{LINE}", "nodes": 3, "steps": [{{ "note": "c{LINE}" }},
-            {{ "until": {{ "that": "single_leader" }} }}, {{ "propose": "p{HARM}" }}, {{ "assert": "no_leader" }}],
+            {{ "until": {{ "that": "single_leader" }} }}, {{ "propose": "p{HARM}" }},
+            {{ "call": {{ "get": "k{HARM}" }} }}, {{ "assert": "no_leader" }}],
             "end": {{ "stop": "e{LINE}" }} }}"#
     )
 }

@@ -21,7 +21,7 @@ fn invalid_arguments_are_refused_at_their_line() {
     refused("no node 3", || Cluster::new(3).select(3));
     refused("no node 3", || Cluster::new(3).node(3).term());
     refused("leadr", || Cluster::new(3).isolate("leadr"));
-    refused("is not a key", || Cluster::new(3).get("A B"));
+    refused("a key of 0 characters", || Cluster::new(3).get(""));
     refused("invalid step", || Cluster::new(3).step(json!({ "crush": 0 })));
     refused("is empty", || Cluster::new(3).random(0..0));
     refused("too long", || Cluster::new(3).advance(secs(1 << 30)));

@@ -105,10 +105,10 @@ fn invalid_calls_are_refused() {
         |fields: &str, words: &[&str]| steps_refused(&format!("{{ \"call\": {{ {fields} }} }}"), words);
 
     call("\"op\": §{}", &["an empty object", "one key"]);
-    call("\"op\": { §\"set\": 1 }", &["unknown word `set`", "`get`"]);
+    call("\"op\": { §\"set\": 1 }", &["unknown operation `set`", "`get`"]);
     call("\"op\": { \"get\": §true }", &["a key"]);
     call("\"op\": { \"put\": §{ \"key\": \"x\" } }", &["`value` is missing"]);
-    call("\"op\": { \"put\": { \"key\": §\"X\", \"value\": \"1\" } }", &["`X` is not a key"]);
+    call("\"op\": { \"put\": { \"key\": §\"\", \"value\": \"1\" } }", &["a key of 0 characters"]);
     call(
         &format!("\"op\": {{ \"put\": {{ \"key\": \"x\", \"value\": §\"{}\" }} }}", "1".repeat(1_001)),
         &["a value of 1001 bytes", "at most 1000"],
@@ -132,7 +132,7 @@ fn invalid_calls_are_refused() {
         "\"value\": §{ \"of\": 0, \"key\": \"x\", \"equals\": \"1\", \"absent\": true }",
         &["has no value"],
     );
-    asked("\"value\": { \"of\": 0, \"key\": §\"\", \"absent\": true }", &["is not a key"]);
+    asked("\"value\": { \"of\": 0, \"key\": §\"\", \"absent\": true }", &["a key of 0 characters"]);
     with_clients_refused(
         "{ \"assert\": { \"calls\": { \"by\": §0, \"at_least\": 1 } } }",
         &["`0` is no client"],

@@ -30,7 +30,7 @@ fn invalid_reads_and_snapshots_are_refused() {
     steps_refused("{ \"read\": §{} }", &["`kind` is missing"]);
     steps_refused("{ \"read\": { \"kind\": §\"leese\" } }", &["`lease`"]);
     steps_refused("{ \"read\": { \"kind\": \"lease\", \"within\": §\"-1s\" } }", &["not a duration"]);
-    steps_refused("{ \"read\": { \"kind\": \"lease\", \"key\": §\"X y\" } }", &["`X y` is not a key"]);
+    steps_refused("{ \"read\": { \"kind\": \"lease\", \"key\": §\"\" } }", &["a key of 0 characters"]);
     steps_refused(
         "{ \"read\": { \"kind\": \"lease\", \"expect\": \"refused\", \"at_least_index\": §3 } }",
         &["has no index"],
@@ -135,7 +135,7 @@ fn invalid_predicates_are_refused() {
     asked("\"members\": { \"of\": 0, \"voters\": [0, §9] }", &["there is no node 9"]);
     asked("\"in_config\": { \"nodes\": §9 }", &["there is no node 9"]);
     asked("\"not_in_config\": { \"nodes\": 3, \"as\": §\"boss\" }", &["unknown word `boss`", "`voter`"]);
-    asked("\"joint\": §{}", &["`of` is missing"]);
+    asked("\"joint\": §{}", &["`nodes` is missing"]);
 
     asked("\"halted\": { \"of\": §9 }", &["there is no node 9"]);
     asked("\"reads\": §{ \"kind\": \"lease\" }", &["nothing to check"]);

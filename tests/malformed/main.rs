@@ -6,6 +6,7 @@ mod beginnings;
 mod clients;
 mod faults;
 mod refused;
+mod several;
 mod typed;
 
 use refused::{assert_reported, field_refused, refused, steps_refused};
@@ -189,10 +190,7 @@ fn unknown_names_are_refused() {
     );
     steps_refused("{ \"until\": { \"that\": §\"single_laeder\" } }", &["`single_leader`"]);
     steps_refused("{ \"assert\": { §\"comitted\": \"x\" } }", &["unknown predicate", "`committed`"]);
-    steps_refused(
-        "{ \"assert\": { \"no_leader\": {}, §\"bind\": \"a\" } }",
-        &["beside a bare predicate", "\"that\""],
-    );
+    steps_refused("{ \"assert\": { \"no_leader\": {}, §\"synced\": {} } }", &["one predicate", "`all`"]);
     steps_refused(
         "{ \"assert\": { \"all\": [{ \"single_leader\": { §\"isnt\": 0 } }] } }",
         &["unknown field `isnt`"],

@@ -30,12 +30,14 @@ pub(crate) fn assert_reported(error: &ScenarioError, file: &str, line: usize, co
     assert!(error.to_string().starts_with(&format!("{file}:{line}:{column}: ")), "{error}");
 }
 
-/// Asserts that the text is refused with one error at the mark.
+/// Asserts that the text is refused with one error at the mark. It may also lack a name and nodes.
 #[track_caller]
 pub(crate) fn refused(marked: &str, words: &[&str]) {
     let (line, column, text) = place_of_mark(marked);
     let Err(error) = Scenario::parse("bad.json", &text) else { panic!("it was accepted:\n{text}") };
-    assert_eq!(error.problems().len(), 1, "{error}");
+    // What the whole file lacks is reported at its start.
+    let others = error.problems().iter().skip(1).filter(|other| (other.line(), other.column()) != (1, 1));
+    assert_eq!(others.count(), 0, "{error}");
     assert_reported(&error, "bad.json", line, column, words);
 }
 

@@ -95,7 +95,7 @@ fn a_proposed_line_never_changes_a_value() {
         (r#"{ "crash": "!leader" }"#, "for example"),
         (r#"{ "crash": "followers 2" }"#, "for example"),
         (r#"{ "campaign": { "count": 2 } }"#, "for example"),
-        (r#"{ "call": { "op": { "get": "clé" } } }"#, "for example"),
+        (r#"{ "mark": "clé" }"#, "for example"),
         (
             r#"{ "type": "drop_messages", "kind": "PreVote" }"#,
             r#"write { "drop_pending": { "kind": "PreVote" } }"#,

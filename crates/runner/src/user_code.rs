@@ -64,7 +64,7 @@ pub(crate) fn replicas(scenario: &Scenario) -> Result<Option<Box<dyn Replicas>>,
         return Err(Unavailable { name, message });
     }
     if needed.machine && build::abilities(scenario).owns_state_machine {
-        let message = "a whole program cannot run the state machine of a Rust test".to_string();
+        let message = "a Go program cannot run the state machine of a Rust test".to_string();
         return Err(Unavailable { name: "machine".to_string(), message });
     }
 

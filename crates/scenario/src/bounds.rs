@@ -21,6 +21,7 @@ pub struct Count {
     pub at_most: Option<u64>,
     /// Exactly this many.
     #[serde(alias = "exactly", skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("also" = "exactly"))]
     pub equals: Option<u64>,
 }
 
@@ -36,12 +37,6 @@ shorthand!(
 );
 
 fn count_number(schema: &mut schemars::Schema) {
-    // An alias of `equals`: schemars does not see aliases of serde.
-    if let Some(properties) = schema.get_mut("properties").and_then(serde_json::Value::as_object_mut)
-        && let Some(equals) = properties.get("equals").cloned()
-    {
-        properties.insert("exactly".to_owned(), equals);
-    }
     or(schema, &serde_json::json!({ "type": "integer", "minimum": 0 }));
 }
 

@@ -8,13 +8,13 @@
 //!
 //! let text = r#"{ "name": "restart", "nodes": 3, "steps": [
 //!     { "until": "single_leader" },
-//!     { "crash": "leader" }
+//!     { "crahs": "leader" }
 //! ] }"#;
 //! // An error names the line, the column and what was expected.
-//! let error = Scenario::parse("restart.json", text).expect_err("`until` needs `that`");
-//! assert_eq!(error.problems()[0].line(), 2);
+//! let error = Scenario::parse("restart.json", text).expect_err("a step is misspelt");
+//! assert_eq!(error.problems()[0].line(), 3);
 //!
-//! let text = text.replace("\"single_leader\"", "{ \"that\": \"single_leader\" }");
+//! let text = text.replace("crahs", "crash");
 //! let mut scenario = Scenario::parse("restart.json", &text).expect("the scenario is valid");
 //! scenario.steps.push(Step::Restart(Nodes { nodes: Target::Crashed }));
 //! assert_eq!(scenario.check(), Ok(()));
@@ -36,6 +36,7 @@ mod drill;
 mod end;
 mod form;
 mod initial;
+mod inline;
 mod message_kind;
 mod name;
 mod network;
@@ -51,6 +52,7 @@ mod reference;
 mod round;
 mod schema;
 mod seed;
+mod shortest;
 mod shorthand;
 mod signed;
 mod steps;
@@ -95,6 +97,8 @@ pub use seaworthy_text::diagnostics::{FileError as ScenarioError, Problem};
 #[doc(hidden)]
 pub use compat::*;
 pub use seed::Seed;
+#[doc(hidden)]
+pub use shortest::shortest;
 pub use signed::{Drift, Jump};
 pub use steps::*;
 pub use storage::{DiskOptions, Keep, StorageOptions};

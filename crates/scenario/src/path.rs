@@ -28,6 +28,15 @@ impl fmt::Display for Path {
     }
 }
 
+/// Returns the other name under which a file may have a field.
+fn other_name(field: &str) -> Option<&'static str> {
+    match field {
+        "of" | "among" | "at" | "node" | "to" | "from" => Some("nodes"),
+        "during" => Some("for"),
+        _ => None,
+    }
+}
+
 impl Path {
     /// Returns where the value is in the text (its key, if `at_key`), and its path as written.
     ///
@@ -40,19 +49,21 @@ impl Path {
         for segment in &self.0 {
             match (segment, value) {
                 (Segment::Key(name), Value::Object(object)) => {
-                    let property = object.properties.iter().find(|property| property.name.as_str() == name);
-                    let Some(property) = property else { continue };
+                    let Some(property) = object.get(name).or_else(|| object.get(other_name(name)?)) else {
+                        continue;
+                    };
                     value = &property.value;
                     key = Some(property);
+                    written.0.push(Segment::Key(property.name.as_str().to_owned()));
                 }
                 (Segment::Index(index), Value::Array(array)) => {
                     let Some(element) = array.elements.get(*index) else { continue };
                     value = element;
                     key = None;
+                    written.0.push(segment.clone());
                 }
-                _ => continue,
+                _ => {}
             }
-            written.0.push(segment.clone());
         }
 
         match key {

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::Span;
 use std::collections::BTreeMap;
 
-/// The options of nodes that are whole programs, such as a Raft in Go. Other nodes ignore them.
+/// The options of nodes that are Go programs. Other nodes ignore them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ProgramOptions {

@@ -49,7 +49,7 @@ macro_rules! in_rounds {
 
             fn in_round(&self, round: u32) -> Self {
                 let text = self.as_str().replace(ROUND, &round.to_string());
-                text.parse().expect("the digits of a round are plain, and shorter than `{round}`")
+                text.parse().expect("a name may have digits, and they are shorter than `{round}`")
             }
         }
     )+};

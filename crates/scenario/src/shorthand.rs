@@ -11,7 +11,13 @@ use serde::de::{DeserializeSeed, EnumAccess, Error, IgnoredAny, MapAccess, Varia
 use serde::{Deserialize, Deserializer, forward_to_deserialize_any};
 
 /// Implements `Serialize` and `Deserialize` for a struct with a full form and a short one.
+///
+/// With `$take`, the short form is also written. Do not add that to a type: draws and signatures are made
+/// from the written text.
 macro_rules! shorthand {
+    ($type:ident, $expected:literal, $short:ty, |$value:ident| $make:expr) => {
+        $crate::shorthand::shorthand!($type, $expected, $short, |$value| $make, |_full| None);
+    };
     ($type:ident, $expected:literal, $short:ty, |$value:ident| $make:expr, |$full:ident| $take:expr) => {
         impl serde::Serialize for $type {
             fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
@@ -44,11 +50,7 @@ macro_rules! shorthand {
 /// Implements `Serialize` and `Deserialize` for an enum whose variants may be written as a bare word.
 macro_rules! tagged {
     ($type:ident, $expected:literal) => {
-        impl serde::Serialize for $type {
-            fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-                <$type>::serialize(self, serializer)
-            }
-        }
+        $crate::shorthand::written_in_full!($type);
 
         $crate::form::read_forms!(
             $type,
@@ -59,7 +61,18 @@ macro_rules! tagged {
     };
 }
 
-pub(crate) use {shorthand, tagged};
+/// Implements `Serialize` with the derived function.
+macro_rules! written_in_full {
+    ($type:ident) => {
+        impl serde::Serialize for $type {
+            fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+                <$type>::serialize(self, serializer)
+            }
+        }
+    };
+}
+
+pub(crate) use {shorthand, tagged, written_in_full};
 
 /// Reads the bare word `w` as `{"w": {}}`, or as the unit variant `w`.
 pub(crate) struct Word<'a, E>(&'a str, PhantomData<E>);
@@ -268,15 +281,15 @@ pub(crate) fn or_word(schema: &mut schemars::Schema, words: &[&str]) {
     or(schema, &serde_json::json!({ "enum": words }));
 }
 
-/// Reads a value whose key has already been read as the variant with that name.
+/// An object with one entry, whose key has already been read.
 pub(crate) struct KnownVariant<'a, D> {
-    key: &'a str,
-    value: D,
+    key: Option<&'a str>,
+    value: Option<D>,
 }
 
 impl<'a, D> KnownVariant<'a, D> {
     pub(crate) const fn new(key: &'a str, value: D) -> Self {
-        Self { key, value }
+        Self { key: Some(key), value: Some(value) }
     }
 }
 
@@ -284,47 +297,32 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for KnownVariant<'_, D> {
     type Error = D::Error;
 
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, D::Error> {
-        visitor.visit_enum(self)
+        visitor.visit_map(self)
+    }
+
+    fn deserialize_enum<V: Visitor<'de>>(
+        self,
+        _: &'static str,
+        _: &'static [&'static str],
+        visitor: V,
+    ) -> Result<V::Value, D::Error> {
+        visitor.visit_enum(Single::new(self, "one key"))
     }
 
     forward_to_deserialize_any! {
         bool i8 i16 i32 i64 i128 u8 u16 u32 u64 u128 f32 f64 char str string bytes byte_buf option unit
-        unit_struct newtype_struct seq tuple tuple_struct map struct enum identifier ignored_any
+        unit_struct newtype_struct seq tuple tuple_struct map struct identifier ignored_any
     }
 }
 
-impl<'de, D: Deserializer<'de>> EnumAccess<'de> for KnownVariant<'_, D> {
-    type Error = D::Error;
-    type Variant = KnownValue<D>;
-
-    fn variant_seed<V: DeserializeSeed<'de>>(self, seed: V) -> Result<(V::Value, KnownValue<D>), D::Error> {
-        Ok((seed.deserialize(StrDeserializer::new(self.key))?, KnownValue(self.value)))
-    }
-}
-
-/// The value of a [`KnownVariant`] key.
-pub(crate) struct KnownValue<D>(D);
-
-impl<'de, D: Deserializer<'de>> VariantAccess<'de> for KnownValue<D> {
+impl<'de, D: Deserializer<'de>> MapAccess<'de> for KnownVariant<'_, D> {
     type Error = D::Error;
 
-    fn unit_variant(self) -> Result<(), D::Error> {
-        Nothing::deserialize(self.0).map(|Nothing| ())
+    fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, D::Error> {
+        self.key.take().map(|key| seed.deserialize(StrDeserializer::new(key))).transpose()
     }
 
-    fn newtype_variant_seed<T: DeserializeSeed<'de>>(self, seed: T) -> Result<T::Value, D::Error> {
-        seed.deserialize(self.0)
-    }
-
-    fn tuple_variant<V: Visitor<'de>>(self, length: usize, visitor: V) -> Result<V::Value, D::Error> {
-        self.0.deserialize_tuple(length, visitor)
-    }
-
-    fn struct_variant<V: Visitor<'de>>(
-        self,
-        fields: &'static [&'static str],
-        visitor: V,
-    ) -> Result<V::Value, D::Error> {
-        self.0.deserialize_struct("", fields, visitor)
+    fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, D::Error> {
+        seed.deserialize(self.value.take().expect("serde asks for a value once, after its key"))
     }
 }

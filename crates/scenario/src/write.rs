@@ -1,5 +1,6 @@
-//! Writes scenarios as people do: without defaults, and with one step per line.
+//! Writes scenarios as people do: without defaults, and with one step per line in its shortest form.
 
+use crate::shortest::shortest;
 use crate::{NetworkOptions, RaftOptions, Scenario, StorageOptions};
 use serde::Serialize;
 use serde_json::ser::{Formatter, Serializer};
@@ -61,7 +62,7 @@ impl Scenario {
             let written = match value {
                 Value::Array(steps) if key == "steps" && !steps.is_empty() => {
                     let steps: Vec<String> =
-                        steps.iter().map(|step| format!("    {}", one_line(step))).collect();
+                        steps.iter().map(|step| format!("    {}", shortest(&one_line(step)))).collect();
                     format!("[\n{}\n  ]", steps.join(",\n"))
                 }
                 value => one_line(value),

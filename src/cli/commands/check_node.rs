@@ -84,7 +84,7 @@ pub(crate) fn check_node(args: &CheckNode, context: &Context, output: &mut Outpu
 
     if node.abilities().has_inferred_records && !node.abilities().is_opaque {
         let message = format!(
-            "check-node checks what an adapter reports, and {} is a whole program, which reports nothing\n\
+            "check-node checks what an adapter reports, and {} is a Go program, which reports nothing\n\
              see what is recognised in it: {}\nthen search for failures: {}",
             node.label(),
             replay.command("nodes", None),

@@ -210,7 +210,7 @@ fn define(
     let first = scenario_of(&campaign, args.strategy, seed).0;
     build::mutation(&first)?;
     if args.strategy == Strategy::Explore && !build::abilities(&first).can_be_explored() {
-        let message = "--strategy explore cannot hold the timers of a whole program: leave the option out";
+        let message = "--strategy explore cannot hold the timers of a Go program: leave the option out";
         return Err(Failure::new(Exit::Usage, message));
     }
     Ok(campaign)

@@ -10,7 +10,7 @@ use std::sync::Mutex;
 
 /// Returns whether `value` matches `schema`. Panics on keywords that our schema does not use yet, so that
 /// none is ignored.
-fn matches_schema(schema: &Value, value: &Value, root: &Value) -> bool {
+pub(super) fn matches_schema(schema: &Value, value: &Value, root: &Value) -> bool {
     let Some(keywords) = schema.as_object() else {
         return schema.as_bool().expect("a schema is an object or a bool");
     };
@@ -32,6 +32,7 @@ fn matches_schema(schema: &Value, value: &Value, root: &Value) -> bool {
         "enum" => rule.as_array().expect("a list").contains(value),
         "const" => rule == value,
         "anyOf" => rule.as_array().expect("a list").iter().any(|one| matches_schema(one, value, root)),
+        "allOf" => rule.as_array().expect("a list").iter().all(|one| matches_schema(one, value, root)),
         "oneOf" => {
             rule.as_array().expect("a list").iter().filter(|one| matches_schema(one, value, root)).count()
                 == 1
@@ -260,6 +261,10 @@ fn the_schema_and_the_reader_accept_the_same_scenarios() {
         with_steps(json!([{ "call": { "op": { "get": "x" }, "expect": "value" } }])),
         with_steps(json!([{ "assert": "members" }])),
         with_steps(json!(["change"])),
+        with_steps(json!([{ "until": { "within": "1s" } }])),
+        with_steps(json!([{ "until": { "that": "synced", "no_leader": 0 } }])),
+        with_steps(json!([{ "always": { "synced": 0, "for": "1s", "during": "1s" } }])),
+        with_steps(json!([{ "assert": { "synced": { "nodes": 0, "among": 0 } } }])),
     ] {
         assert!(!matches_schema(&schema, &bad, &schema), "the schema accepts {bad}");
         assert!(!is_valid(&bad), "the reader accepts {bad}");

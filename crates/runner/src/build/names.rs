@@ -64,7 +64,7 @@ pub fn mutation(scenario: &Scenario) -> Result<Option<Bug>, Unavailable> {
         let shown: Vec<String> = names().map(escaped).collect();
         let node = node.declaration().name();
         let hint = did_you_mean(name, shown.iter().map(String::as_str));
-        let message = format!("{node} is a whole program, and has no injected bug `{}`{hint}", escaped(name));
+        let message = format!("{node} is a Go program, and has no injected bug `{}`{hint}", escaped(name));
         return Err(Unavailable { name: name.clone(), message });
     }
 

@@ -70,7 +70,7 @@ impl<'s> Course<'s> {
         let kinds = build::kinds(scenario, &BTreeMap::new())?;
         if let Some(node) = kinds.declarations().find(|node| !node.abilities().can_be_explored()) {
             let message = format!(
-                "{} is a whole program: `explore` cannot hold its timers, or try each order of its threads\n\
+                "{} is a Go program: `explore` cannot hold its timers, or try each order of its threads\n\
                  `fuzz` varies them at random",
                 node.name()
             );

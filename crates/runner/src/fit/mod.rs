@@ -154,11 +154,11 @@ fn in_words(lack: Lack, node: &Declaration) -> String {
             format!("{name} {}", Difference::AlwaysNoop)
         }
         Lack::Feature(feature) => format!("{name} lacks {feature}"),
-        Lack::Threads => format!("{name} is not a whole program, and has no threads to stall"),
+        Lack::Threads => format!("{name} is not a Go program, and has no threads to stall"),
         Lack::Ability(does) if node.abilities().is_opaque => {
             format!("{name} is a whole server, which {does}")
         }
-        Lack::Ability(does) => format!("{name} is a whole program, which {does}"),
+        Lack::Ability(does) => format!("{name} is a Go program, which {does}"),
         Lack::Other(does) => format!("{name} {does}"),
     }
 }

@@ -25,16 +25,13 @@ fn stalls_are_only_for_programs() {
         assert_eq!(skip_reason(&with, &program(None)), None);
         for node in [Builtin::implementation().declaration(), &Declaration::new("machine", "1")] {
             let reason = skip_reason(&with, node).unwrap();
-            assert_eq!(
-                reason,
-                format!("{} is not a whole program, and has no threads to stall", node.name())
-            );
+            assert_eq!(reason, format!("{} is not a Go program, and has no threads to stall", node.name()));
             let mut drawn = with.clone();
             adapt(&mut drawn, node);
             assert!(drawn.check().is_ok() && skip_reason(&drawn, node).is_none());
         }
         let violation = Run::new(&with).run().unwrap().violation().cloned().unwrap();
-        assert!(violation.what.contains("node 0 is not a whole program"), "{}", violation.what);
+        assert!(violation.what.contains("node 0 is not a Go program"), "{}", violation.what);
     }
 }
 
@@ -60,7 +57,7 @@ fn what_a_program_keeps_to_itself_skips_a_written_scenario_and_leaves_a_drawn_on
         let mut file = scenario(fields);
         let reason = skip_reason(&file, &node).unwrap_or_default();
         assert!(
-            reason.starts_with("whole is a whole program, which ") && reason.contains(why),
+            reason.starts_with("whole is a Go program, which ") && reason.contains(why),
             "{fields}: {reason}"
         );
 
@@ -83,7 +80,7 @@ fn fixed_timeouts_replace_those_of_a_scenario_unless_it_depends_on_them() {
     };
     assert_eq!(
         skip_reason(&elects("800ms"), &node).unwrap(),
-        "whole is a whole program, which has fixed timeouts"
+        "whole is a Go program, which has fixed timeouts"
     );
     let mut patient = elects("20s");
     assert_eq!(skip_reason(&patient, &node), None);

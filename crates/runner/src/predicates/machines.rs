@@ -76,8 +76,9 @@ impl Evaluator<'_> {
 
     /// Describes the value of a key at a node, for the record.
     pub(crate) fn value_read(&self, node: ProcessId, key: Option<&Key>) -> Option<String> {
-        let key = key?;
-        Some(match self.held(node, key)? {
+        let held = self.held(node, key?)?;
+        let key = key?.as_str().escape_debug();
+        Some(match held {
             Some(value) => format!(", {key} is {:?}", value.to_string()),
             None => format!(", {key} is absent"),
         })
@@ -93,7 +94,7 @@ impl Evaluator<'_> {
                 let found = self.held(node, &asked.key).flatten();
                 let found =
                     found.map_or_else(|| "absent".to_string(), |found| format!("{:?}", found.to_string()));
-                no!(explain, "{} at node {node} is {found}", asked.key);
+                no!(explain, "{} at node {node} is {found}", asked.key.as_str().escape_debug());
             }
         }
         Ok(None)

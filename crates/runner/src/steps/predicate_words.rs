@@ -171,7 +171,7 @@ impl PredicateWords<'_> {
             Predicate::Value(asked) => {
                 let value =
                     asked.equals.as_ref().map_or_else(|| "absent".to_string(), |text| format!("{text:?}"));
-                format!("\"{}\" is {value} on {}", asked.key, self.nodes(&asked.of))
+                format!("{:?} is {value} on {}", asked.key.as_str(), self.nodes(&asked.of))
             }
             Predicate::ClientsDone(asked) => is(asked.clients.as_ref().unwrap_or(&Target::Clients), "done"),
             Predicate::Calls(Calls { by, op, outcome, since: mark, at_least, at_most }) => format!(

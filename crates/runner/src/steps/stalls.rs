@@ -103,7 +103,7 @@ impl Executor<'_> {
         match nodes.iter().find(|node| !self.driver.kinds[**node].abilities().can_stall) {
             Some(node) => Err(self
                 .driver
-                .impossible(format!("node {node} is not a whole program, and has no threads to stall"))),
+                .impossible(format!("node {node} is not a Go program, and has no threads to stall"))),
             None => Ok(nodes),
         }
     }

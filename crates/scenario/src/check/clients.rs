@@ -53,16 +53,18 @@ impl Checker {
     pub(crate) fn client(&mut self, client: &Client) {
         match client {
             Client::Number(_) if !self.has_workload => {
-                self.wrong(format!("there is no {client}: the scenario has no workload, so expected none"));
+                self.undefined(format!(
+                    "there is no {client}: the scenario has no workload, so expected none"
+                ));
             }
             Client::Number(number) => {
                 let clients = self.clients;
-                self.wrong_if(*number >= clients, || {
-                    format!(
+                if *number >= clients {
+                    self.undefined(format!(
                         "there is no {client}: the workload has {clients} clients, so expected less than \
                          {clients}"
-                    )
-                });
+                    ));
+                }
             }
             Client::Name(name) => {
                 if self.is_caller(name) {
@@ -71,16 +73,15 @@ impl Checker {
 
                 let hint = self.nearest(name.as_str(), self.callers.iter().map(crate::Name::as_str));
                 let hint = hint.map_or_else(String::new, |word| format!("\ndid you mean `client {word}`?"));
-                self.wrong(format!("there is no {client}: expected a client that a `call` names{hint}"));
+                self.undefined(format!("there is no {client}: expected a client that a `call` names{hint}"));
             }
         }
     }
 
     pub(crate) fn any_clients(&mut self) {
-        let no_clients = !self.has_workload && self.callers.is_empty();
-        self.wrong_if(no_clients, || {
-            "there are no clients: expected a `workload`, or steps that `call`".to_owned()
-        });
+        if !self.has_workload && self.callers.is_empty() {
+            self.undefined("there are no clients: expected a `workload`, or steps that `call`");
+        }
     }
 
     /// Checks a target that must be clients.
@@ -103,7 +104,7 @@ impl Checker {
     /// Checks clients of the workload; by default all.
     pub(crate) fn workload_clients(&mut self, clients: Option<&Target>) {
         if !self.has_workload {
-            self.wrong("there are no clients to start or stop: expected a `workload`");
+            self.undefined("there are no clients to start or stop: expected a `workload`");
             return;
         }
         if let Some(target) = clients {
@@ -185,10 +186,11 @@ impl Checker {
 
     /// Checks a command or a query for the state machine of a test.
     fn for_machine(&mut self, json: &str) {
-        self.wrong_if(!self.has_machine, || {
-            "only the state machine of a Rust test takes this call: expected `test_code` with `machine`"
-                .to_owned()
-        });
+        if !self.has_machine {
+            self.undefined(
+                "only the state machine of a Rust test takes this call: expected `test_code` with `machine`",
+            );
+        }
         let length = json.len();
         self.wrong_if(length > JSON_MAX, || format!("{length} bytes of JSON: expected at most {JSON_MAX}"));
     }

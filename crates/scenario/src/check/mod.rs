@@ -31,6 +31,8 @@ pub struct Finding {
     pub(crate) path: Path,
     /// Whether the key is wrong, not the value.
     pub(crate) at_key: bool,
+    /// Whether the value refers to something that no other part of the scenario defines.
+    pub(crate) is_undefined: bool,
     /// The first line says what is wrong; further lines are help.
     pub message: String,
 }
@@ -38,7 +40,7 @@ pub struct Finding {
 impl Finding {
     /// Returns a finding about the value of a field of the scenario.
     pub(crate) fn of_field(field: &str, message: String) -> Self {
-        Self { path: Path(vec![Segment::Key(field.to_owned())]), at_key: false, message }
+        Self { path: Path(vec![Segment::Key(field.to_owned())]), at_key: false, is_undefined: false, message }
     }
 }
 
@@ -154,13 +156,22 @@ impl Checker {
         }
     }
 
+    /// Reports a reference to something that no other part of the scenario defines.
+    pub(crate) fn undefined(&mut self, message: impl Into<String>) {
+        let index = self.findings.len();
+        self.wrong(message);
+        if let Some(finding) = self.findings.get_mut(index) {
+            finding.is_undefined = true;
+        }
+    }
+
     pub(crate) fn wrong_key(&mut self, message: impl Into<String>) {
         self.find(message.into(), true);
     }
 
     pub(crate) fn find(&mut self, message: String, at_key: bool) {
         if self.findings.len() < SHOWN_MAX {
-            self.findings.push(Finding { path: self.path.clone(), at_key, message });
+            self.findings.push(Finding { path: self.path.clone(), at_key, is_undefined: false, message });
         } else {
             self.omitted += 1;
         }

@@ -135,7 +135,7 @@ impl Checker {
         };
         let why =
             if self.names_moment(name) { "is a mark, which names no node" } else { "is not bound here" };
-        self.wrong(format!(
+        self.undefined(format!(
             "`{name}` {why}: expected a target or a name that is bound on every path to this step\n{hint}"
         ));
     }
@@ -148,7 +148,7 @@ impl Checker {
         let known = self.known.iter().map(|known| known.name().as_str());
         let hint = self.nearest(name.as_str(), known);
         let hint = hint.map_or_else(String::new, |word| format!("\ndid you mean `{word}`?"));
-        self.wrong(format!(
+        self.undefined(format!(
             "`{name}` remembers no term: expected a name that is bound or marked on every path to here{hint}"
         ));
     }
@@ -165,7 +165,7 @@ impl Checker {
             Some(word) => format!("did you mean `{word}`?"),
             None => format!("{{\"mark\": \"{name}\"}} sets it"),
         };
-        self.wrong(format!(
+        self.undefined(format!(
             "`{name}` is not marked: expected a mark that is set on every path to here\n{hint}"
         ));
     }

@@ -13,6 +13,8 @@ use sim_core::Span;
 #[serde(deny_unknown_fields)]
 pub struct CountOf {
     /// The target whose nodes are counted.
+    #[serde(rename(deserialize = "nodes"), alias = "of")]
+    #[schemars(extend("also" = "of"))]
     pub of: Target,
     /// At least this many.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -125,6 +127,8 @@ pub struct Calls {
 pub struct Reads {
     /// Only reads requested from these nodes. Default: all nodes.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(rename(deserialize = "nodes"), alias = "at")]
+    #[schemars(extend("also" = "at"))]
     pub at: Option<Target>,
     /// Only reads of this kind.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -2,15 +2,18 @@
 
 use crate::bounds::TermRef;
 use crate::name::Name;
+use crate::shorthand::shorthand;
+use crate::steps::or_target;
 use crate::target::Target;
 use schemars::JsonSchema;
 use seaworthy_checker::record::Role;
 use serde::{Deserialize, Serialize};
 
 /// There is exactly one leader in the highest term among the nodes to check, and no term has two. `bind`
-/// names that leader and remembers its term.
+/// names that leader and remembers its term. Takes the nodes to check, or an object.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[serde(remote = "Self", default, deny_unknown_fields)]
+#[schemars(rename = "SingleLeader", transform = or_target)]
 pub struct SingleLeader {
     /// The leader is none of these.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -20,6 +23,8 @@ pub struct SingleLeader {
     pub is: Option<Target>,
     /// The nodes to check. Default: connected.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(rename(deserialize = "nodes"), alias = "among")]
+    #[schemars(extend("also" = "among"))]
     pub among: Option<Target>,
     /// Its term is above the one remembered under this name.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -29,22 +34,37 @@ pub struct SingleLeader {
     pub same_term_as: Option<Name>,
 }
 
-/// The nodes to check.
+shorthand!(SingleLeader, "a target, or an object such as {\"not\": 0}", Target, |nodes| SingleLeader {
+    among: Some(nodes),
+    ..SingleLeader::default()
+});
+
+/// The nodes to check. Takes a target, or an object with `nodes`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[serde(remote = "Self", default, deny_unknown_fields)]
+#[schemars(rename = "Among", transform = or_target)]
 pub struct Among {
     /// The nodes to check. Default: connected.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(rename(deserialize = "nodes"), alias = "among")]
+    #[schemars(extend("also" = "among"))]
     pub among: Option<Target>,
 }
 
+shorthand!(Among, "a target, or an object with `nodes`", Target, |nodes| Among { among: Some(nodes) });
+
 /// The nodes to check.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[serde(remote = "Self", deny_unknown_fields)]
+#[schemars(rename = "Of", transform = or_target)]
 pub struct Of {
     /// The nodes to check. Each must match.
+    #[serde(rename(deserialize = "nodes"), alias = "of")]
+    #[schemars(extend("also" = "of"))]
     pub of: Target,
 }
+
+shorthand!(Of, "a target, or an object with `nodes`", Target, |nodes| Of { of: nodes });
 
 /// The term of a node. At least one bound is required.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -52,6 +72,8 @@ pub struct Of {
 pub struct TermIs {
     /// The nodes to check. Each must match. Default: the single leader.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(rename(deserialize = "nodes"), alias = "of")]
+    #[schemars(extend("also" = "of"))]
     pub of: Option<Target>,
     /// The term is above this number or the term remembered under this name.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -69,6 +91,8 @@ pub struct TermIs {
 #[serde(deny_unknown_fields)]
 pub struct RoleIs {
     /// The nodes to check. Each must match.
+    #[serde(rename(deserialize = "nodes"), alias = "of")]
+    #[schemars(extend("also" = "of"))]
     pub of: Target,
     /// The role.
     pub is: Role,
@@ -82,6 +106,8 @@ pub struct RoleIs {
 #[serde(deny_unknown_fields)]
 pub struct VoteIs {
     /// The nodes to check. Each must match.
+    #[serde(rename(deserialize = "nodes"), alias = "of")]
+    #[schemars(extend("also" = "of"))]
     pub of: Target,
     /// The candidate it voted for, or null if it has not voted.
     #[serde(deserialize_with = "Option::deserialize")]

@@ -7,19 +7,28 @@ use crate::target::Target;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// A number of nodes have applied a command.
+/// All nodes, or a number of them, have applied a command: the command as text, or an object.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[serde(remote = "Self", deny_unknown_fields)]
+#[schemars(rename = "Committed", transform = command_text)]
 pub struct Committed {
     /// The command.
     pub command: String,
-    /// On how many nodes. Default: on every node of `among`.
+    /// On how many nodes. Default: on every node to check.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub on: Option<Count>,
     /// The nodes to check. Default: all.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(rename(deserialize = "nodes"), alias = "among")]
+    #[schemars(extend("also" = "among"))]
     pub among: Option<Target>,
 }
+
+shorthand!(Committed, "a command as text, or an object with `command`", String, |command| Committed {
+    command,
+    on: None,
+    among: None
+});
 
 /// No node has applied a command: the command as text, or an object.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -30,6 +39,8 @@ pub struct NotCommitted {
     pub command: String,
     /// The nodes to check. Default: all.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(rename(deserialize = "nodes"), alias = "among")]
+    #[schemars(extend("also" = "among"))]
     pub among: Option<Target>,
 }
 
@@ -51,6 +62,8 @@ fn command_text(schema: &mut schemars::Schema) {
 #[serde(deny_unknown_fields)]
 pub struct Entries {
     /// The nodes to check. Each must match.
+    #[serde(rename(deserialize = "nodes"), alias = "of")]
+    #[schemars(extend("also" = "of"))]
     pub of: Target,
     /// Up to which index: `commit`, `applied`, `last` (default), `base` or `snapshot`.
     #[serde(default = "Which::last", skip_serializing_if = "Which::is_last")]
@@ -66,9 +79,10 @@ pub struct Entries {
     pub count: Option<u64>,
 }
 
-/// A command is applied at an index on at least one node.
+/// A command is applied at an index on at least one node: the index, or an object.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[serde(remote = "Self", deny_unknown_fields)]
+#[schemars(rename = "CommittedAt", transform = or_index)]
 pub struct CommittedAt {
     /// The command. Absent: any command.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -78,11 +92,22 @@ pub struct CommittedAt {
     pub index: u64,
 }
 
+shorthand!(CommittedAt, "an index, or an object with `index`", u64, |index| CommittedAt {
+    command: None,
+    index
+});
+
+fn or_index(schema: &mut schemars::Schema) {
+    or(schema, &serde_json::json!({ "type": "integer", "minimum": 1 }));
+}
+
 /// An index of a node's log. At least one bound is required.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct IndexIs {
     /// The nodes to check. Each must match.
+    #[serde(rename(deserialize = "nodes"), alias = "of")]
+    #[schemars(extend("also" = "of"))]
     pub of: Target,
     /// The index is at least this.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -124,6 +149,8 @@ impl Which {
 #[serde(deny_unknown_fields)]
 pub struct Index {
     /// The nodes to check. Each must match.
+    #[serde(rename(deserialize = "nodes"), alias = "of")]
+    #[schemars(extend("also" = "of"))]
     pub of: Target,
     /// Which index: `commit`, `applied`, `last`, `base` or `snapshot`.
     pub which: Which,
@@ -144,6 +171,8 @@ pub struct Index {
 #[serde(deny_unknown_fields)]
 pub struct LastEntry {
     /// The nodes to check. Each must match.
+    #[serde(rename(deserialize = "nodes"), alias = "of")]
+    #[schemars(extend("also" = "of"))]
     pub of: Target,
     /// Its index; 0 for an empty log.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -158,6 +187,8 @@ pub struct LastEntry {
 #[serde(deny_unknown_fields)]
 pub struct Amount {
     /// The nodes to check. Each must match.
+    #[serde(rename(deserialize = "nodes"), alias = "of")]
+    #[schemars(extend("also" = "of"))]
     pub of: Target,
     /// At least this many.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -175,6 +206,8 @@ pub struct Amount {
 #[serde(deny_unknown_fields)]
 pub struct DiskBytes {
     /// The nodes to check. Each must match.
+    #[serde(rename(deserialize = "nodes"), alias = "of")]
+    #[schemars(extend("also" = "of"))]
     pub of: Target,
     /// Only this file. Default: all files.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -1,6 +1,7 @@
 //! Predicates about state machines and clients.
 
-use crate::steps::Key;
+use crate::shorthand::shorthand;
+use crate::steps::{Key, or_target};
 use crate::target::Target;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -10,6 +11,8 @@ use serde::{Deserialize, Serialize};
 #[serde(deny_unknown_fields)]
 pub struct ValueIs {
     /// The nodes to check. Each must match.
+    #[serde(rename(deserialize = "nodes"), alias = "of")]
+    #[schemars(extend("also" = "of"))]
     pub of: Target,
     /// The key.
     pub key: Key,
@@ -21,11 +24,17 @@ pub struct ValueIs {
     pub absent: bool,
 }
 
-/// Clients have finished: each call was answered or given up, and no other follows.
+/// Clients have finished: each call was answered or given up, and no other follows. Takes a target, or an
+/// object with `clients`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[serde(remote = "Self", default, deny_unknown_fields)]
+#[schemars(rename = "ClientsDone", transform = or_target)]
 pub struct ClientsDone {
     /// The clients to check. Default: clients.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub clients: Option<Target>,
 }
+
+shorthand!(ClientsDone, "a target, or an object with `clients`", Target, |clients| ClientsDone {
+    clients: Some(clients)
+});

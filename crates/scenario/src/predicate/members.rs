@@ -1,5 +1,7 @@
 //! Predicates about configurations.
 
+use crate::shorthand::shorthand;
+use crate::steps::or_target;
 use crate::target::Target;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -10,6 +12,8 @@ use serde::{Deserialize, Serialize};
 #[serde(deny_unknown_fields)]
 pub struct MembersAre {
     /// The nodes to check. Each must match.
+    #[serde(rename(deserialize = "nodes"), alias = "of")]
+    #[schemars(extend("also" = "of"))]
     pub of: Target,
     /// Checks the configuration in the log at this index, from 1, instead of the one in effect.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -39,9 +43,11 @@ pub enum Membership {
     Learner,
 }
 
-/// Whether nodes are in the configuration in effect on other nodes.
+/// Whether nodes are in the configuration in effect on other nodes. Takes a target, or an object with
+/// `nodes`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[serde(remote = "Self", deny_unknown_fields)]
+#[schemars(rename = "InConfig", transform = or_target)]
 pub struct InConfig {
     /// The nodes that are in it, or are not. Each must match.
     pub nodes: Target,
@@ -52,3 +58,9 @@ pub struct InConfig {
     #[serde(default, rename = "as", skip_serializing_if = "Option::is_none")]
     pub membership: Option<Membership>,
 }
+
+shorthand!(InConfig, "a target, or an object with `nodes`", Target, |nodes| InConfig {
+    nodes,
+    of: None,
+    membership: None
+});

@@ -15,7 +15,8 @@ pub use machines::{ClientsDone, ValueIs};
 pub use members::{InConfig, MembersAre, Membership};
 
 use crate::bounds::Count;
-use crate::shorthand::{or_word, tagged};
+use crate::inline::{InlineField, with_inline_field};
+use crate::shorthand::{or_word, tagged, written_in_full};
 use crate::target::Target;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -30,6 +31,8 @@ pub enum Predicate {
     /// None of the nodes to check is a leader.
     NoLeader(Among),
     /// The single leader of the connected nodes is this one.
+    #[serde(deserialize_with = "crate::steps::nodes")]
+    #[schemars(with = "crate::steps::Nodes")]
     LeaderIs(Target),
     /// The term of a node.
     Term(TermIs),
@@ -117,19 +120,25 @@ pub enum Predicate {
 
 /// A promise of the built-in node that Raft does not make, such as a number of messages.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[serde(remote = "Self", deny_unknown_fields)]
+#[schemars(rename = "BuiltinOnly")]
 pub struct BuiltinOnly {
     /// The predicate.
+    #[schemars(extend("inline" = "Predicate"))]
     pub that: Box<Predicate>,
     /// Why another correct Raft may differ, in one line of at most 200 characters.
     #[schemars(length(min = 1, max = 200))]
     pub why: String,
 }
 
-tagged!(
-    Predicate,
-    "one predicate, such as \"single_leader\" or {\"committed\": {\"command\": \"x\", \"on\": 3}}"
-);
+written_in_full!(BuiltinOnly);
+with_inline_field!(BuiltinOnly, THAT, "an object with a predicate and `why`");
+
+/// The field that holds a predicate.
+pub(crate) const THAT: InlineField =
+    InlineField { name: "that", variants: Predicate::NAMES, what: "predicate; `all` takes several" };
+
+tagged!(Predicate, "one predicate, such as \"single_leader\" or {\"committed\": \"x\"}");
 
 /// Describes a predicate, with the forms that are a bare word.
 fn words(schema: &mut schemars::Schema) {

@@ -7,6 +7,9 @@ use jsonc_parser::common::Range;
 use seaworthy_text::short;
 use serde::de::{Error, Expected, Unexpected};
 
+/// How the message about an unknown field begins.
+pub(crate) const UNKNOWN_FIELD: &str = "unknown field";
+
 /// The first value that does not fit, and where it is.
 #[derive(Debug)]
 pub(crate) struct Fault {
@@ -119,6 +122,7 @@ impl Error for Fault {
         let what = match expected {
             ["sleep", ..] => "step",
             ["single_leader", ..] => "predicate",
+            ["get", "put", ..] => "operation",
             ["election_safety", ..] => "property",
             ["RequestVote", ..] => "kind of message",
             _ => "word",
@@ -128,6 +132,10 @@ impl Error for Fault {
 
     fn unknown_field(field: &str, expected: &'static [&'static str]) -> Self {
         Self::unknown("field", field, expected)
+    }
+
+    fn duplicate_field(field: &'static str) -> Self {
+        Self::custom(format!("`{field}` is given under two of its names: expected only one"))
     }
 
     fn missing_field(field: &'static str) -> Self {

@@ -109,7 +109,8 @@ fn whole_list<'de, V: Visitor<'de>>(array: &Array<'_>, visitor: V) -> Result<V::
         Some(more) => {
             let found = array.elements.len();
             let expected = elements.next;
-            let fault = Fault::custom(format!("found a list of {found} values: expected {expected}"));
+            let mut fault = Fault::custom(format!("found a list of {found} values: expected {expected}"));
+            fault.clue = Clue::ShorterList;
             Err(fault.at(more.range()).within(Segment::Index(expected)))
         }
     }

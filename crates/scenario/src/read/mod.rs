@@ -7,6 +7,7 @@ mod located;
 mod step_line;
 mod syntax;
 
+pub(crate) use advice::best as nearest_word;
 pub use step_line::{index_of_step, line_of_step};
 
 use crate::check;
@@ -48,6 +49,14 @@ pub(crate) enum Clue {
     Missing(&'static str),
     /// A value of another type.
     OtherType,
+    /// A comma.
+    Comma,
+    /// The end of the list.
+    ShorterList,
+    /// Each key only once.
+    Repeated,
+    /// Something that another part of the scenario defines: a name, a client or a state machine.
+    Undefined,
 }
 
 impl Clue {
@@ -79,6 +88,16 @@ impl Flaw {
     const fn at(mut self, stage: Stage) -> Self {
         self.stage = stage;
         self
+    }
+
+    pub(crate) const fn expecting(mut self, clue: Clue) -> Self {
+        self.clue = clue;
+        self
+    }
+
+    /// Returns whether the scenario itself lacks a field.
+    fn lacks_top_field(&self) -> bool {
+        matches!(self.clue, Clue::Missing(_)) && self.label.is_empty()
     }
 
     /// Adds help. A line to write makes general advice superfluous.
@@ -162,7 +181,7 @@ impl Scenario {
     /// # Errors
     ///
     /// If the text is too large, is not JSON with comments, does not have the form of a scenario, or
-    /// contradicts itself. Contradictions are reported together, at most the first hundred.
+    /// contradicts itself. The problems are reported together, at most the first hundred.
     pub fn parse(name: &str, text: &str) -> Result<Self, ScenarioError> {
         Self::parse_with(name, text, |_| None)
     }
@@ -173,7 +192,9 @@ impl Scenario {
     pub fn irregular_spellings(text: &str) -> Vec<Spelling> {
         let text = without_mark(text);
         let read = |text: &str| flaws_in(text, |_| None);
-        let (respelt, _) = read_respelt(text, |_| None, &mut Advisor::new(&read));
+        let mut respelt = Respelt::new(text);
+        // The spellings before an error count too.
+        let _ = respelt.read(|_| None, &mut Advisor::new(&read));
         let spelling = |(range, regular): (Range<usize>, &str)| {
             let Excerpt { line, column, .. } = Excerpt::new("", text, range.start, range.end);
             Spelling { line, column, found: text[range].to_owned(), regular: regular.to_owned() }
@@ -186,19 +207,9 @@ impl Scenario {
             return Err(whole_file(name, &too_large(text.len() as u64)));
         }
         let text = without_mark(text);
-        let read = |text: &str| flaws_in(text, extra);
-        let mut advisor = Advisor::new(&read);
-        let (respelt, (flaws, omitted)) = match read_respelt(text, extra, &mut advisor) {
-            (_, Ok(scenario)) => return Ok(scenario),
-            (respelt, Err(wrong)) => (respelt, wrong),
-        };
-        let problem = |(index, flaw): (usize, &Flaw)| {
-            let help = (index < HELPED_MAX).then(|| advisor.help(&respelt.text, &flaws, index)).flatten();
-            let range = respelt.original(&flaw.range);
-            Flaw { range, ..flaw.clone() }.helped(help).problem(name, text)
-        };
-        let problems = flaws.iter().enumerate().take(check::SHOWN_MAX).map(problem).collect();
-        Err(ScenarioError::new(problems, omitted + flaws.len().saturating_sub(check::SHOWN_MAX)))
+        advice::read_all(text, extra).map_err(|(flaws, omitted)| {
+            ScenarioError::new(flaws.iter().map(|flaw| flaw.problem(name, text)).collect(), omitted)
+        })
     }
 
     /// Checks a scenario that was built rather than read. Each text of the error says where and what.
@@ -219,22 +230,8 @@ impl Scenario {
     }
 }
 
-/// How many problems of a file come with a line to write.
-const HELPED_MAX: usize = 10;
-
 /// A scenario, or what is wrong and the number of further problems.
 type Reading = Result<Scenario, (Vec<Flaw>, usize)>;
-
-/// Reads a text, and replaces irregular spellings until it is a scenario or has another flaw.
-fn read_respelt(text: &str, extra: ExtraCheck, advisor: &mut Advisor<'_>) -> (Respelt, Reading) {
-    let mut respelt = Respelt::new(text);
-    loop {
-        match read_once(&respelt.text, extra) {
-            Err((flaws, _)) if respelt.respell(&flaws[0], advisor) => {}
-            reading => return (respelt, reading),
-        }
-    }
-}
 
 fn flaws_in(text: &str, extra: ExtraCheck) -> Vec<Flaw> {
     read_once(text, extra).err().map(|(flaws, _)| flaws).unwrap_or_default()
@@ -343,14 +340,14 @@ fn typed<T: DeserializeOwned>(tree: &Value<'_>) -> Result<T, Flaw> {
     T::deserialize(located::Located(tree)).map_err(|fault| {
         let range = fault.range.unwrap_or_else(|| tree.range());
         let flaw = Flaw::new(range.start..range.end, fault.message.clone()).label(fault.path().to_string());
-        Flaw { clue: fault.clue, ..flaw.at(Stage::Types) }
+        flaw.at(Stage::Types).expecting(fault.clue)
     })
 }
 
 fn located_flaw(finding: &check::Finding, tree: &Value<'_>) -> Flaw {
     let (range, written) = finding.path.locate(tree, finding.at_key);
     let flaw = Flaw::new(range.start..range.end, finding.message.clone()).label(written.to_string());
-    flaw.at(Stage::Sense)
+    flaw.at(Stage::Sense).expecting(if finding.is_undefined { Clue::Undefined } else { Clue::None })
 }
 
 const DIRECTORY: &str = "this is a directory: expected a scenario file";

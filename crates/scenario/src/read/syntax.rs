@@ -1,6 +1,6 @@
 //! Parses text into a syntax tree: JSON with comments and trailing commas, and unique keys.
 
-use crate::read::{Flaw, lexical};
+use crate::read::{Clue, Flaw, lexical};
 use jsonc_parser::ast::Value;
 use jsonc_parser::common::{Range, Ranged};
 use jsonc_parser::errors::{ParseError, ParseErrorKind};
@@ -41,10 +41,8 @@ pub(crate) fn repeated_keys(value: &Value<'_>, flaws: &mut Vec<Flaw>) {
                 let key = property.name.as_str();
                 if !seen.insert(key) {
                     let range = property.name.range();
-                    flaws.push(Flaw::new(
-                        range.start..range.end,
-                        format!("`{key}` appears twice in this object: expected each key once"),
-                    ));
+                    let message = format!("`{key}` appears twice in this object: expected each key once");
+                    flaws.push(Flaw::new(range.start..range.end, message).expecting(Clue::Repeated));
                 }
 
                 repeated_keys(&property.value, flaws);
@@ -140,5 +138,6 @@ fn flaw(error: &ParseError, text: &str) -> Flaw {
         }
     };
 
-    Flaw::new(start..end, message)
+    let lacks_comma = matches!(error.kind(), ParseErrorKind::ExpectedComma);
+    Flaw::new(start..end, message).expecting(if lacks_comma { Clue::Comma } else { Clue::None })
 }

@@ -2,6 +2,7 @@
 
 use crate::reference::LibraryFile;
 use crate::reference::words::{alternatives, fields, properties, referred};
+use crate::shortest::shortest;
 use crate::write::one_line;
 use crate::{Predicate, Step};
 use serde::Serialize;
@@ -112,7 +113,7 @@ impl<'a> Examples<'a> {
     }
 
     fn add(&mut self, name: &'static str, file: &'a str, what: &impl Serialize) {
-        let text = with_bare_words(one_line(what));
+        let text = shortest(&one_line(what));
         // It is written between backticks.
         if !text.contains('`') {
             self.used.entry(name).or_default().push(Example { text, file });

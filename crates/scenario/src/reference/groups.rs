@@ -42,6 +42,7 @@ pub(super) fn of(kind: &str) -> &'static [Group] {
 
 /// Fields in the best order for reading, whatever they belong to. Others come last.
 const FIELDS: &[&str] = &[
+    "name",
     // The subject of a step or predicate.
     "that",
     "then",
@@ -52,6 +53,7 @@ const FIELDS: &[&str] = &[
     "key",
     "before",
     "after",
+    "nodes",
     "of",
     "which",
     "are",

@@ -8,9 +8,11 @@ mod groups;
 mod tests;
 mod words;
 
+use crate::schema::documented_schema;
+use crate::shortest::shortest;
 use crate::steps::GROUPS;
 use crate::write::one_line;
-use crate::{Scenario, Step, schema};
+use crate::{Scenario, Step};
 use examples::Examples;
 use groups::{Group, title};
 use serde_json::{Map, Value, json};
@@ -36,7 +38,7 @@ A scenario is one JSON object: who takes part, what happens, and what must hold.
   "steps": [
     { "until": { "that": "single_leader", "bind": "old" } },
     { "crash": "old" },
-    { "until": { "that": { "single_leader": { "not": "old" } }, "within": "3s" } },
+    { "until": { "single_leader": { "not": "old" }, "within": "3s" } },
     { "restart": "old" }
   ]
 }
@@ -46,10 +48,16 @@ A scenario is one JSON object: who takes part, what happens, and what must hold.
 - A *percentage* is text: `"10%"`, `"0.5%"`.
 - The nodes of a step or predicate are a [target](#target): `2`, `[0, 1]`, `"leader"`, `"all but leader"`, or a bound name.
 - Steps and predicates without options may be a single word: `"heal"`, `"synced"`.
+- If a step or predicate needs only one field, its value may stand alone: `{ "committed": "x" }`. So may the nodes of one that
+  needs no field: `{ "synced": [0, 1] }`.
+- A predicate may take the place of the field `that`, and an operation that of `op`:
+  `{ "until": { "committed": "x", "within": "2s" } }`.
+- `nodes` names the nodes that a step or predicate is about. `for` is how long something lasts, and `within` a time limit.
 - Comments (`//`, `/* */`) and commas before a closing bracket are allowed.
 - Other spellings are read too if they can mean only one thing: `"10 ms"`, `"node 1"`, `dropPending`, or one value where a
   list belongs. The JSON schema accepts only the regular spelling, which `seaworthy validate` shows. Everything else is an error.
-- An error shows the line to `write` instead, with your values, or else an example.
+- The errors of a file come together, each with the line to `write` instead, or else an example. An error in the JSON itself
+  can hide later ones, and so can a value that others refer to.
 
 Everything that a file leaves out has a default, which the tables show.
 "#;
@@ -68,7 +76,7 @@ pub struct LibraryFile {
 /// Returns the reference. Without example files there are no examples.
 #[must_use]
 pub fn reference(library: &[LibraryFile]) -> String {
-    let schema = schema();
+    let schema = documented_schema();
     let Some(definitions) = schema.get("$defs").and_then(Value::as_object) else {
         unreachable!("the types of a scenario have names");
     };
@@ -105,8 +113,8 @@ impl<'a> Page<'a> {
 
         self.text.push_str("# Scenario reference\n\n");
         self.paragraph(
-            "Every field, step and predicate of a scenario file. `seaworthy manual tutorial` is an \
-             introduction.",
+            "Every field, step and predicate of a scenario file. `seaworthy manual steps` has the usual \
+             ones.",
         );
         if !self.examples.files.is_empty() {
             self.text.push('\n');
@@ -231,7 +239,8 @@ impl<'a> Page<'a> {
         // The example scenarios run on the built-in node, so steps for programs bring their own examples.
         let own = definition.and_then(|takes| takes.get("examples")?.as_array()).into_iter().flatten();
         let own = own.map(|value| {
-            format!("- `{}`\n", one_line(&Step::from_json(&json!({ name: value }).to_string()).ok()))
+            let step = Step::from_json(&json!({ name: value }).to_string()).ok();
+            format!("- `{}`\n", shortest(&one_line(&step)))
         });
         let examples: String = examples.chain(own).collect();
         if !examples.is_empty() {

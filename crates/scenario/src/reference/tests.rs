@@ -3,7 +3,7 @@
 use super::*;
 
 fn names(kind: &str) -> Vec<String> {
-    let schema = schema();
+    let schema = documented_schema();
     let forms = alternatives(&schema["$defs"][kind]).iter().flat_map(alternatives);
     let name = |form: &Value| match form.get("const") {
         Some(word) => word.as_str().map(ToOwned::to_owned),
@@ -37,7 +37,8 @@ fn a_step_is_told_with_how_it_is_used_and_its_fields() {
     let library = [LibraryFile { path: "../scenarios/x.json".to_owned(), text: text.to_owned(), scenario }];
     let page = reference(&library);
     let until = section(&page, "#### `until`");
-    let beginning = "Waits until a predicate holds. The scenario fails if it does not in time.\n\n\
+    let beginning = "Waits until a predicate holds. The scenario fails if it does not in time. Takes the \
+        predicate, or an object.\n\n\
         - `{ \"until\": { \"that\": \"synced\", \"within\": \"2s\" } }` in [x.json](../scenarios/x.json)\n\n\
         | field |";
     assert!(until.starts_with(beginning), "{until}");

@@ -1,6 +1,7 @@
 //! Describes a schema in words: the kind of a value, and tables of its fields or forms.
 
 use crate::reference::groups::{rank, title};
+use crate::schema::ALSO;
 use serde_json::{Map, Value};
 use sim_core::text::{DURATION, PERCENTAGE};
 
@@ -154,7 +155,9 @@ pub(super) fn fields_table(schema: &Value, given: Option<ExampleFinder<'_>>) -> 
         let must = if is_required(schema, name) { ", required" } else { "" };
         let example = given.map(|given| format!(" `{}` |", cell(&given(name, field).unwrap_or_default())));
         let example = example.unwrap_or_default();
-        format!("| `{name}` | {}{must} |{example} {} |\n", kind(field), cell(&description(field)))
+        let also = field.get(ALSO).and_then(Value::as_str).map(|other| format!(" Also written `{other}`."));
+        let meaning = description(field) + &also.unwrap_or_default();
+        format!("| `{name}` | {}{must} |{example} {} |\n", kind(field), cell(&meaning))
     };
     let rows: String = fields(schema).into_iter().map(row).collect();
     let (heading, rule) = if given.is_some() { (" for example |", "---|") } else { ("", "") };

@@ -3,8 +3,9 @@
 use crate::check::Checker;
 use crate::defaults::{is_within_default, is_yes, within_default, yes};
 use crate::form::{as_text, schema};
+use crate::inline::{InlineField, with_inline_field};
 use crate::name::Name;
-use crate::shorthand::{or, shorthand, tagged};
+use crate::shorthand::{or, shorthand, tagged, written_in_full};
 use crate::steps::links::or_target;
 use crate::steps::{ReadKind, StepValue, WITHIN_DEFAULT};
 use crate::target::Target;
@@ -14,14 +15,14 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::Span;
 
-/// A key of the key-value store: 1 to 40 lower-case letters, digits and `_`. `k7` is key 7 of the workload;
-/// any other name is a key that the workload does not use.
+/// A key of the key-value store: any text of 1 to 1000 characters. `k7` is key 7 of the workload; any other
+/// text is a key that the workload does not use.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Key(String);
 
 impl Key {
     /// The longest key, in characters.
-    pub const LENGTH_MAX: usize = 40;
+    pub const LENGTH_MAX: usize = 1_000;
 
     /// Returns the key as text.
     #[must_use]
@@ -49,12 +50,9 @@ impl FromStr for Key {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        if !crate::round::is_plain(text) || text.is_empty() || text.len() > Self::LENGTH_MAX {
-            return Err(format!(
-                "`{}` is not a key: expected 1 to {} lower-case letters, digits and `_`",
-                seaworthy_text::escaped(&seaworthy_text::short(text)),
-                Self::LENGTH_MAX
-            ));
+        let length = text.chars().count();
+        if !(1..=Self::LENGTH_MAX).contains(&length) {
+            return Err(format!("a key of {length} characters: expected 1 to {}", Self::LENGTH_MAX));
         }
         Ok(Self(text.to_owned()))
     }
@@ -64,10 +62,10 @@ as_text!(Key, "a key, such as \"x\"");
 
 schema!(Key, {
     "type": "string",
-    "pattern": "^([a-z0-9_]|\\{round\\})+$",
+    "minLength": 1,
     "maxLength": Key::LENGTH_MAX,
-    "description": "A key: 1 to 40 lower-case letters, digits and `_`. `k7` is key 7 of the workload, any \
-        other name a key of its own.",
+    "description": "A key: any text of 1 to 1000 characters. `k7` is key 7 of the workload, and any other \
+        text a key of its own.",
 });
 
 /// The operation of a call.
@@ -225,7 +223,8 @@ pub enum CallOutcome {
 
 /// Lets a client make one call.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[serde(remote = "Self", deny_unknown_fields)]
+#[schemars(rename = "Call")]
 pub struct Call {
     /// The client that calls. Each name is one client with its own session and one call at a time; other
     /// steps refer to it as the target `client` with this name. Default caller.
@@ -234,8 +233,11 @@ pub struct Call {
     /// The only node to ask; must be one node.
     /// Absent: the client looks for the leader, as clients of a workload do.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(alias = "nodes")]
+    #[schemars(extend("also" = "nodes"))]
     pub to: Option<Target>,
     /// The operation.
+    #[schemars(extend("inline" = "Operation"))]
     pub op: Operation,
     /// How a `get` or `query` is served. Absent: through the log.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -254,6 +256,15 @@ pub struct Call {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bind: Option<Name>,
 }
+
+written_in_full!(Call);
+with_inline_field!(Call, OP, "an object with an operation, such as {\"get\": \"x\"}");
+
+const OP: InlineField = InlineField {
+    name: "op",
+    variants: &["get", "put", "cas", "append", "delete", "execute", "query"],
+    what: "operation",
+};
 
 impl Call {
     /// Returns a call by the default client, with `wait`.
@@ -300,8 +311,10 @@ shorthand!(
 );
 
 /// Waits until clients have finished all their operations. The scenario fails if they have not in time.
+/// Takes a target, or an object.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[serde(remote = "Self", default, deny_unknown_fields)]
+#[schemars(rename = "AwaitClients", transform = or_target)]
 pub struct AwaitClients {
     /// The clients. Default: clients.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -310,6 +323,10 @@ pub struct AwaitClients {
     #[serde(skip_serializing_if = "is_within_default")]
     pub within: Span,
 }
+
+shorthand!(AwaitClients, "a target, or an object with `clients` or `within`", Target, |clients| {
+    AwaitClients { clients: Some(clients), within: WITHIN_DEFAULT }
+});
 
 impl Default for AwaitClients {
     fn default() -> Self {
@@ -357,10 +374,10 @@ mod tests {
         let number = |text: &str| text.parse::<Key>().map(|key| key.number());
         assert_eq!(number("k7"), Ok(Some(7)));
         assert_eq!(number("k0"), Ok(Some(0)));
-        for other in ["x", "k", "k07", "k_7", "7", "k99999999999"] {
+        for other in ["x", "k", "k07", "k_7", "7", "k99999999999", "K7", "k+7", "user:1", "a b", "ä"] {
             assert_eq!(number(other), Ok(None), "{other}");
         }
-        for wrong in ["", "X", "a b", "ä", &"x".repeat(41)] {
+        for wrong in ["", &"x".repeat(1_001)] {
             assert!(number(wrong).is_err(), "{wrong}");
         }
     }

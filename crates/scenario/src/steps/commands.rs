@@ -20,6 +20,8 @@ const BYTES_MAX: u64 = 64 << 20;
 pub struct Propose {
     /// The nodes; each gets the command. Default: leader.
     #[serde(default = "leader", skip_serializing_if = "is_leader")]
+    #[serde(alias = "nodes")]
+    #[schemars(extend("also" = "nodes"))]
     pub to: Target,
     /// The command. With `count`, `x` becomes `x1`, `x2`, … `x<count>`.
     pub command: String,

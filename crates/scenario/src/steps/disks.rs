@@ -15,7 +15,7 @@ use sim_core::{Bandwidth, Latency};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum File {
-    /// The write-ahead log. For a whole program, all its files, from the oldest to the newest.
+    /// The write-ahead log. For a Go program, all its files, from the oldest to the newest.
     Log,
     /// The second copy of the newest part of the log.
     Tail,
@@ -31,7 +31,7 @@ pub enum DiskOperation {
     Append,
     /// An fsync.
     Fsync,
-    /// An fsync whose data a whole program can still read after a kill, although they are never stored.
+    /// An fsync whose data a Go program can still read after a kill, although they are never stored.
     CachedFsync,
 }
 
@@ -50,7 +50,7 @@ pub struct FailWrite {
 }
 
 /// Makes one future read of a disk fail. Our server reads its three files when it starts, and stops if one
-/// read fails. A whole program gets the error when it reads a file.
+/// read fails. A Go program gets the error when it reads a file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "Self", deny_unknown_fields)]
 #[schemars(rename = "FailRead", transform = or_target)]

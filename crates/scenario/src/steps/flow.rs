@@ -2,24 +2,23 @@
 
 use crate::check::Checker;
 use crate::defaults::{is_one, is_within_default, one, within_default};
-use crate::form::read_forms;
+use crate::inline::with_inline_field;
 use crate::name::Name;
-use crate::predicate::Predicate;
-use crate::shorthand::{or, shorthand};
+use crate::predicate::{Predicate, THAT};
+use crate::shorthand::{or, shorthand, written_in_full};
 use crate::steps::{Sleep, Step, StepValue};
 use crate::target::Target;
 use schemars::JsonSchema;
-use serde::de::value::StrDeserializer;
-use serde::de::{DeserializeSeed, Error, MapAccess};
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::{Deserialize, Serialize, Serializer};
 use sim_core::Span;
 
-/// Fails the scenario unless a predicate holds now: the predicate, or an object with `that`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+/// Fails the scenario unless a predicate holds now. Takes the predicate, or an object.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "Self", deny_unknown_fields)]
 #[schemars(rename = "Assert", transform = or_predicate)]
 pub struct Assert {
     /// The predicate.
+    #[schemars(extend("inline" = "Predicate"))]
     pub that: Predicate,
     /// Binds the node that the predicate is about (the leader of `single_leader`) to a name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -39,69 +38,12 @@ impl Serialize for Assert {
     }
 }
 
-/// The keys of [`Assert`] besides the names of predicates.
-const ASSERT_KEYS: &[&str] = &["that", "bind"];
-
-read_forms!(
+with_inline_field!(
     Assert,
-    "a predicate, or an object with `that`",
-    text =
-        |word| Deserialize::deserialize(StrDeserializer::new(word)).map(|that| Assert { that, bind: None }),
-    object = |map| read_assert(map),
+    THAT,
+    "a predicate, or an object with one",
+    text = |that| Assert { that, bind: None }
 );
-
-/// Reads an object with `that`, or a bare predicate.
-fn read_assert<'de, A: MapAccess<'de>>(mut map: A) -> Result<Assert, A::Error> {
-    let mut that = None;
-    let mut bind = None;
-    let mut bare = false;
-    while let Some(key) = map.next_key_seed(AssertKey { bare })? {
-        match key.as_str() {
-            "that" => that = Some(map.next_value()?),
-            "bind" => bind = map.next_value()?,
-            _ => {
-                bare = true;
-                that = Some(map.next_value_seed(Tagged(&key))?);
-            }
-        }
-    }
-    let that = that.ok_or_else(|| A::Error::missing_field("that"))?;
-    Ok(Assert { that, bind })
-}
-
-/// Reads a key of [`Assert`] or the name of a predicate, and refuses further keys after the latter.
-struct AssertKey {
-    bare: bool,
-}
-
-impl<'de> DeserializeSeed<'de> for AssertKey {
-    type Value = String;
-
-    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<String, D::Error> {
-        let key = String::deserialize(deserializer)?;
-        if self.bare {
-            return Err(D::Error::custom(format!(
-                "`{key}` does not belong beside a bare predicate: expected one predicate\nwith more than the \
-                 predicate, write {{\"that\": …, \"bind\": …}}"
-            )));
-        }
-        if ASSERT_KEYS.contains(&key.as_str()) || Predicate::NAMES.contains(&key.as_str()) {
-            return Ok(key);
-        }
-        Err(D::Error::unknown_variant(&key, Predicate::NAMES))
-    }
-}
-
-/// Reads the value after the name of a predicate.
-struct Tagged<'a>(&'a str);
-
-impl<'de> DeserializeSeed<'de> for Tagged<'_> {
-    type Value = Predicate;
-
-    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Predicate, D::Error> {
-        Predicate::deserialize(crate::shorthand::KnownVariant::new(self.0, deserializer))
-    }
-}
 
 /// Repeats steps.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -119,9 +61,10 @@ impl Repeat {
     pub(crate) const TIMES_MAX: u32 = 1_000;
 }
 
-/// One branch of a `choose`.
+/// One branch of a `choose`: a list of steps, or an object with `steps`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[serde(remote = "Self", deny_unknown_fields)]
+#[schemars(rename = "Branch", transform = or_steps)]
 pub struct Branch {
     /// The weight of this branch, 1 to 1000000. Default 1.
     #[serde(default = "one", skip_serializing_if = "is_one")]
@@ -131,11 +74,22 @@ pub struct Branch {
     pub steps: Vec<Step>,
 }
 
+shorthand!(Branch, "a list of steps, or an object with `steps`", Vec<Step>, |steps| Branch {
+    weight: 1,
+    steps
+});
+
+fn or_steps(schema: &mut schemars::Schema) {
+    or(schema, &serde_json::json!({ "type": "array", "items": { "$ref": "#/$defs/Step" } }));
+}
+
 /// Runs steps depending on a predicate.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[serde(remote = "Self", deny_unknown_fields)]
+#[schemars(rename = "If")]
 pub struct If {
     /// The predicate.
+    #[schemars(extend("inline" = "Predicate"))]
     pub that: Predicate,
     /// The steps if it holds now.
     pub then: Vec<Step>,
@@ -144,14 +98,20 @@ pub struct If {
     pub otherwise: Vec<Step>,
 }
 
+written_in_full!(If);
+with_inline_field!(If, THAT, "an object with a predicate and `then`");
+
 /// How long `until` waits by default.
 pub const WITHIN_DEFAULT: Span = Span::from_secs(5);
 
-/// Waits until a predicate holds. The scenario fails if it does not in time.
+/// Waits until a predicate holds. The scenario fails if it does not in time. Takes the predicate, or an
+/// object.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[serde(remote = "Self", deny_unknown_fields)]
+#[schemars(rename = "Until", transform = or_predicate)]
 pub struct Until {
     /// The predicate.
+    #[schemars(extend("inline" = "Predicate"))]
     pub that: Predicate,
     /// How long to wait. Default 5s.
     #[serde(default = "within_default", skip_serializing_if = "is_within_default")]
@@ -161,15 +121,30 @@ pub struct Until {
     pub bind: Option<Name>,
 }
 
+written_in_full!(Until);
+with_inline_field!(
+    Until,
+    THAT,
+    "a predicate, or an object with one",
+    text = |that| Until { that, within: WITHIN_DEFAULT, bind: None }
+);
+
 /// Lets time pass while a predicate must hold. The scenario fails as soon as it does not.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[serde(remote = "Self", deny_unknown_fields)]
+#[schemars(rename = "Always")]
 pub struct Always {
     /// The predicate.
+    #[schemars(extend("inline" = "Predicate"))]
     pub that: Predicate,
     /// How long.
+    #[serde(rename(deserialize = "for"), alias = "during")]
+    #[schemars(extend("also" = "during"))]
     pub during: Span,
 }
+
+written_in_full!(Always);
+with_inline_field!(Always, THAT, "an object with a predicate and `for`");
 
 /// Binds the current nodes of a target to a name.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -178,6 +153,8 @@ pub struct Bind {
     /// The name. Binding it again replaces its nodes.
     pub name: Name,
     /// The nodes. For a single leader, its term is remembered too.
+    #[serde(alias = "nodes")]
+    #[schemars(extend("also" = "nodes"))]
     pub to: Target,
 }
 
@@ -191,6 +168,8 @@ pub struct Pick {
     #[schemars(range(min = 1, max = 255))]
     pub count: u16,
     /// The nodes to choose from.
+    #[serde(alias = "nodes")]
+    #[schemars(extend("also" = "nodes"))]
     pub from: Target,
 }
 

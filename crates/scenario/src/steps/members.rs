@@ -135,6 +135,8 @@ impl Transition {
 pub struct Change {
     /// The nodes to ask. Default: leader.
     #[serde(default = "leader", skip_serializing_if = "is_leader")]
+    #[serde(alias = "nodes")]
+    #[schemars(extend("also" = "nodes"))]
     pub to: Target,
     /// The changes.
     pub changes: MemberChanges,
@@ -173,6 +175,8 @@ fn or_changes(schema: &mut schemars::Schema) {
 pub struct LeaveJoint {
     /// The nodes to ask. Default: leader.
     #[serde(default = "leader")]
+    #[serde(alias = "nodes")]
+    #[schemars(extend("also" = "nodes"))]
     pub to: Target,
     /// The answer that each node must give. Default: any.
     #[serde(default, skip_serializing_if = "Answer::is_any")]

@@ -130,6 +130,8 @@ pub struct Deliver {
 #[serde(deny_unknown_fields)]
 pub struct DropAfter {
     /// The senders.
+    #[serde(alias = "nodes")]
+    #[schemars(extend("also" = "nodes"))]
     pub from: Target,
     /// How many messages of each sender get through, at most 1000000.
     #[schemars(range(max = 1_000_000))]
@@ -137,17 +139,19 @@ pub struct DropAfter {
 }
 
 /// Removes pins, so that draws are random again: all pins, or those of a target.
-/// A target, or an object with `of`.
+/// A target, or an object with `nodes`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "Self", default, deny_unknown_fields)]
 #[schemars(rename = "Unpin", transform = or_target)]
 pub struct Unpin {
     /// Only pins of these nodes' timeouts and of messages that they send. Absent: all.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(rename(deserialize = "nodes"), alias = "of")]
+    #[schemars(extend("also" = "of"))]
     pub of: Option<Target>,
 }
 
-shorthand!(Unpin, "a target, or an object with `of`", Target, |of| Unpin { of: Some(of) }, |full| full
+shorthand!(Unpin, "a target, or an object with `nodes`", Target, |of| Unpin { of: Some(of) }, |full| full
     .of
     .as_ref());
 

@@ -81,14 +81,14 @@ macro_rules! binding {
 
 macro_rules! steps {
     ($($family:ident $group:literal {
-        $($(#[doc = $doc:literal])+ $verb:literal $name:ident $(($value:ty))?;)+
+        $($(#[$about:meta])+ $verb:literal $name:ident $(($value:ty))?;)+
     })+) => {
         /// One step: an object whose only key is the verb.
         #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
         #[serde(remote = "Self")]
         #[schemars(rename = "Step", transform = bare_verbs)]
         pub enum Step {
-            $($($(#[doc = $doc])+ #[serde(rename = $verb)] $name $(($value))?,)+)+
+            $($($(#[$about])+ #[serde(rename = $verb)] $name $(($value))?,)+)+
         }
 
         const VERBS: &[&str] = &[$($($verb),+),+];
@@ -255,7 +255,7 @@ steps! {
         /// Changes which writes that are not durable survive a crash.
         "set_crash_mode" SetCrashMode(SetCrashMode);
     }
-    Processes "Threads of whole programs" {
+    Processes "Threads of Go programs" {
         /// Stalls one thread at a lock, call or write.
         "stall" Stall(StallThread);
         /// Stalls threads at random.
@@ -275,9 +275,13 @@ steps! {
         /// Makes one node the leader. The scenario fails if it loses five elections. If followers refuse
         /// votes while they have a leader, their clocks first jump ahead by an election timeout; with
         /// `lease_reads`, that waives the checks of reads. A leader that declares `slow_start` also gets the
-        /// answers to its first messages. A whole program gets a transfer instead of the jump.
+        /// answers to its first messages. A Go program gets a transfer instead of the jump.
+        #[serde(deserialize_with = "nodes")]
+        #[schemars(with = "Nodes")]
         "elect" Elect(Target);
         /// Makes nodes start an election now.
+        #[serde(deserialize_with = "nodes")]
+        #[schemars(with = "Nodes")]
         "campaign" Campaign(Target);
         /// Requests a leadership transfer.
         "transfer" Transfer(Transfer);
@@ -434,6 +438,11 @@ pub struct Nodes {
 shorthand!(Nodes, "a target, or an object with `nodes`", Target, |nodes| Nodes { nodes }, |full| Some(
     &full.nodes
 ));
+
+/// Reads a target in the forms of [`Nodes`].
+pub(crate) fn nodes<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Target, D::Error> {
+    <Nodes as Deserialize>::deserialize(deserializer).map(|read| read.nodes)
+}
 
 impl StepValue for Nodes {
     fn check(&self, checker: &mut Checker) {

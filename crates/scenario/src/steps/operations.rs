@@ -35,7 +35,7 @@ pub struct RestartWith {
     /// The options that differ from those that the node began with. `{}` returns to those.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub raft: Option<Box<RaftChange>>,
-    /// The settings of a whole program that differ from those in `program`. `{}` returns to those.
+    /// The settings of a Go program that differ from those in `program`. `{}` returns to those.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"pipelining": "off"}]))]
     pub settings: Option<BTreeMap<String, String>>,
@@ -63,7 +63,7 @@ on_nodes!(RestartWith, nodes, |restart, c| {
 });
 
 /// Asks the leader to choose a successor and transfer its leadership: the candidates, or an object with
-/// `among`. A node without the feature `hand_over` is asked for a transfer to the voter that has acknowledged
+/// `nodes`. A node without the feature `hand_over` is asked for a transfer to the voter that has acknowledged
 /// the most to it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "Self", deny_unknown_fields)]
@@ -73,6 +73,8 @@ pub struct HandOver {
     #[serde(default = "leader", skip_serializing_if = "is_leader")]
     pub from: Target,
     /// The nodes that may become the leader.
+    #[serde(rename(deserialize = "nodes"), alias = "among")]
+    #[schemars(extend("also" = "among"))]
     pub among: Target,
     /// The answer that the node must give. Default: any.
     #[serde(default, skip_serializing_if = "Answer::is_any")]
@@ -81,7 +83,7 @@ pub struct HandOver {
 
 shorthand!(
     HandOver,
-    "a target, or an object with `among`",
+    "a target, or an object with `nodes`",
     Target,
     |among| HandOver { from: Target::Leader, among, expect: Answer::Any },
     |full| (is_leader(&full.from) && full.expect.is_any()).then_some(&full.among)
@@ -98,7 +100,7 @@ impl StepValue for HandOver {
     }
 }
 
-/// Replaces a member as an operator would: one node, or an object with `node`. Without `with`, the node is
+/// Replaces a member as an operator would: one node, or an object with `nodes`. Without `with`, the node is
 /// removed, stopped and wiped, and joins again. With it, the other node joins first, and the old one is
 /// removed and stopped. A new voter is a learner until it has caught up, if the implementation has learners.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -106,6 +108,8 @@ impl StepValue for HandOver {
 #[schemars(rename = "Replace", transform = or_target)]
 pub struct Replace {
     /// The member. Must be one node.
+    #[serde(rename(deserialize = "nodes"), alias = "node")]
+    #[schemars(extend("also" = "node"))]
     pub node: Target,
     /// The node that takes its place. Must be one node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -120,7 +124,7 @@ pub struct Replace {
     pub may_fail: bool,
 }
 
-shorthand!(Replace, "a target, or an object with `node`", Target, |node| Replace::of(node), |full| {
+shorthand!(Replace, "a target, or an object with `nodes`", Target, |node| Replace::of(node), |full| {
     (*full == Replace::of(full.node.clone())).then_some(&full.node)
 });
 
@@ -189,6 +193,8 @@ pub struct Administer {
     /// The name of the operation.
     pub operation: Name,
     /// The node to ask, or the one that joins or is removed. Must be one node.
+    #[serde(rename(deserialize = "nodes"), alias = "node")]
+    #[schemars(extend("also" = "node"))]
     pub node: Target,
     /// How long it may take. Default 5s.
     #[serde(default = "within_default", skip_serializing_if = "is_within_default")]

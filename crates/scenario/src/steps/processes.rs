@@ -112,6 +112,8 @@ impl CrashPoint {
 #[serde(deny_unknown_fields)]
 pub struct CrashAt {
     /// The node. Must be one node.
+    #[serde(rename(deserialize = "nodes"), alias = "node")]
+    #[schemars(extend("also" = "node"))]
     pub node: Target,
     /// The operation.
     pub operation: OperationRef,
@@ -130,6 +132,8 @@ pub struct CrashAt {
 #[serde(deny_unknown_fields)]
 pub struct KillAt {
     /// The node. Must be one node.
+    #[serde(rename(deserialize = "nodes"), alias = "node")]
+    #[schemars(extend("also" = "node"))]
     pub node: Target,
     /// The operation.
     pub operation: OperationRef,

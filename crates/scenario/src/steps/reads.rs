@@ -3,6 +3,7 @@
 use crate::check::Checker;
 use crate::defaults::{is_leader, is_within_default, leader, within_default};
 use crate::name::Name;
+use crate::shorthand::{or, shorthand};
 use crate::steps::{Key, StepValue, WITHIN_DEFAULT};
 use crate::target::Target;
 use schemars::JsonSchema;
@@ -57,12 +58,15 @@ pub enum ReadOutcome {
     Pending,
 }
 
-/// Requests a read that bypasses the log, and waits for its result.
+/// Requests a read that bypasses the log, and waits for its result: its kind, or an object with `kind`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[serde(remote = "Self", deny_unknown_fields)]
+#[schemars(rename = "Read", transform = or_kind)]
 pub struct Read {
     /// The nodes to ask. Default: leader.
     #[serde(default = "leader", skip_serializing_if = "is_leader")]
+    #[serde(rename(deserialize = "nodes"), alias = "at")]
+    #[schemars(extend("also" = "at"))]
     pub at: Target,
     /// How it is served: `read_index`, `lease`, `follower` or `local`.
     pub kind: ReadKind,
@@ -82,6 +86,14 @@ pub struct Read {
     /// Binds the nodes that served the read to a name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bind: Option<Name>,
+}
+
+shorthand!(Read, "a kind of read, such as \"read_index\", or an object with `kind`", ReadKind, |kind| {
+    Read::at_leader(kind)
+});
+
+fn or_kind(schema: &mut schemars::Schema) {
+    or(schema, &serde_json::json!({ "$ref": "#/$defs/ReadKind" }));
 }
 
 impl Read {

@@ -1,7 +1,9 @@
 //! How long to sleep.
 
 use crate::form::{read_forms, schema, with_expected};
+use schemars::JsonSchema;
 use serde::de::Error;
+use serde::de::value::MapAccessDeserializer;
 use serde::{Deserialize, Serialize, Serializer};
 use sim_core::{Span, SpanError};
 
@@ -35,9 +37,23 @@ read_forms!(
         .map_err(|error: SpanError| Error::custom(with_expected(&error, EXPECTED))),
     list = |range| <(Span, Span)>::deserialize(range)
         .map(|(shortest, longest)| Sleep::Between(shortest, longest)),
+    object = |map| SleepFor::deserialize(MapAccessDeserializer::new(map)).map(|read| Sleep::For(read.span)),
 );
+
+/// A duration under the name that it has in other steps.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct SleepFor {
+    /// How long.
+    #[serde(rename = "for")]
+    span: Span,
+}
 
 schema!(Sleep, |generator| {
     "description": "Lets time pass: a duration, or a range for a random one.",
-    "anyOf": [Span::json_schema(generator), <(Span, Span)>::json_schema(generator)],
+    "anyOf": [
+        Span::json_schema(generator),
+        <(Span, Span)>::json_schema(generator),
+        SleepFor::json_schema(generator),
+    ],
 });

@@ -12,7 +12,7 @@ use sim_core::{Ratio, Span};
 const FRAMES_MAX: usize = seaworthy_checker::record::Site::FRAMES_MAX;
 
 /// Stalls one thread of each node, the next time that one reaches a lock, call or write that matches. The
-/// other threads go on. The node may be down now. Only whole programs have threads: the scenario is skipped
+/// other threads go on. The node may be down now. Only Go programs have threads: the scenario is skipped
 /// for other nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]

@@ -83,7 +83,7 @@ fn explore_refuses_a_program() {
     write(&directory, r#""steps": [{ "sleep": "1s" }]"#);
     for command in ["explore s.json", "fuzz --strategy explore"] {
         let ran = on("threaded", &directory, command);
-        assert!(ran.code > 1 && ran.stderr.contains("whole program"), "{ran:?}");
+        assert!(ran.code > 1 && ran.stderr.contains("Go program"), "{ran:?}");
     }
 }
 

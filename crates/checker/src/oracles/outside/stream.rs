@@ -49,7 +49,7 @@ impl Content {
     fn text(&self) -> String {
         match self {
             Self::Value(key, value) => change(key, Some(value), true),
-            Self::AnyValue(key) => format!("an append to \"{key}\""),
+            Self::AnyValue(key) => format!("an append to {key:?}"),
             Self::Deletion(key) => change(key, None, true),
         }
     }

@@ -4,8 +4,10 @@
 
 use super::site::{Site, entry, object, parse, quoted, written};
 use super::{Edit, examples, spelling, syntax, text, words};
+use crate::Predicate;
 use crate::read::{Clue, Flaw, Stage};
 use jsonc_parser::ast::{Object, ObjectProp, Value};
+use jsonc_parser::common::Ranged;
 
 /// Objects that fields are often written outside of: `"latency"` for `"network": { "latency": … }`.
 const OUTER: [&str; 10] =
@@ -72,6 +74,11 @@ fn of_key(
             .map(|text| Edit::of(property, text)),
     );
 
+    // `{"value": 1}` is a wrapper rather than a misspelt field.
+    if key == "value" && parent.properties.len() == 1 {
+        fixes.push(Edit::of(parent, value.as_str()));
+    }
+
     // `timeout_ms` has the unit of its value.
     let with_unit =
         key.rsplit_once('_').and_then(|(name, unit)| Some((name, text::with_unit(&value, unit)?)));
@@ -85,7 +92,10 @@ fn of_key(
         None => fixes.extend(words::best(&key, expected).map(rename)),
     }
 
-    fixes.extend(ranges(parent).into_iter().map(|range| Edit::of(parent, range)));
+    fixes.extend(into_predicate(property, parent).map(|text| Edit::of(parent, text)));
+
+    let whole = if site.key() == Some("sleep") { of_object(parent, "sleep") } else { ranges(parent) };
+    fixes.extend(whole.into_iter().map(|text| Edit::of(parent, text)));
     for path in
         OUTER.iter().filter(|path| path.split(' ').next().is_some_and(|outer| expected.contains(&outer)))
     {
@@ -96,10 +106,31 @@ fn of_key(
     fixes
 }
 
+/// Moves a field that stands beside a predicate into it: `{"committed": "x", "nodes": "up"}`.
+fn into_predicate(field: &ObjectProp<'_>, parent: &Object<'_>) -> Option<String> {
+    let (first, rest) = parent.properties.split_first()?;
+    let moved = entry(field);
+    let (name, fields) = match (first.name.as_str(), &first.value) {
+        ("that", Value::StringLit(word)) => (word.value.as_ref(), vec![moved]),
+        ("committed", Value::StringLit(_)) => {
+            ("committed", vec![format!("\"command\": {}", written(&first.value)), moved])
+        }
+        (name, Value::Object(inner)) if Predicate::NAMES.contains(&name) => {
+            (name, inner.properties.iter().map(entry).chain([moved]).collect())
+        }
+        _ => return None,
+    };
+
+    let others = rest.iter().filter(|other| other.start() != field.start()).map(entry);
+    let entries: Vec<String> =
+        [format!("{}: {}", quoted(name), object(&fields))].into_iter().chain(others).collect();
+    (first.start() != field.start()).then(|| object(&entries))
+}
+
 /// Fixes steps whose verb is the value of one of ours: `{"put": …}` and `{"add_node": 3}`.
 fn of_request(key: &str, value: &str) -> Option<String> {
     if ["get", "put", "cas", "append", "delete"].contains(&key) && value.starts_with('{') {
-        return Some(format!("\"call\": {{ \"op\": {{ \"{key}\": {value} }} }}"));
+        return Some(format!("\"call\": {{ \"{key}\": {value} }}"));
     }
     let sign = match key.split_once('_')? {
         ("add", "learner") => "learner +",
@@ -204,14 +235,7 @@ fn of_value(site: &Site<'_, '_>, flaw: &Flaw) -> Vec<String> {
             names if key == "nodes" && site.links.len() == 2 => vec![names.len().to_string()],
             _ => Vec::new(),
         },
-        Value::Object(object) => match object.properties.as_slice() {
-            [only] if is_plain(only, key) => vec![written(&only.value)],
-            // `{"seconds": 5}`
-            [only] => Vec::from_iter(
-                text::with_unit(&written(&only.value), only.name.as_str()).map(|span| quoted(&span)),
-            ),
-            _ => ranges(object),
-        },
+        Value::Object(object) => of_object(object, key),
     };
 
     // The value may lack the key that it belongs under.
@@ -226,10 +250,22 @@ fn of_value(site: &Site<'_, '_>, flaw: &Flaw) -> Vec<String> {
             };
             keys.iter().copied().find(|key| expected.contains(key))
         }
-        Clue::Missing(_) | Clue::None => None,
+        _ => None,
     };
     fixes.extend(outer.map(|outer| format!("{{ \"{outer}\": {plain} }}")));
     fixes
+}
+
+/// Returns what to write instead of an object that belongs to the step or field `owner`.
+fn of_object(object: &Object<'_>, owner: &str) -> Vec<String> {
+    match object.properties.as_slice() {
+        [only] if is_plain(only, owner) => vec![written(&only.value)],
+        // `{"seconds": 5}`
+        [only] => Vec::from_iter(
+            text::with_unit(&written(&only.value), only.name.as_str()).map(|span| quoted(&span)),
+        ),
+        _ => ranges(object),
+    }
 }
 
 /// Returns a range of durations in the other order.

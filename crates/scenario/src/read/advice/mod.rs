@@ -3,18 +3,21 @@
 //! `fixes.rs` knows a few fixes for each kind of mistake. This module applies the first one that the reader
 //! accepts, and repeats that until the step or field is valid. It never takes a fix back: if it gets stuck,
 //! the advice is an example. So a line to "write" can be read, and has the user's values and no others.
-//! `spelling.rs` handles the mistakes that need no error at all.
+//! `spelling.rs` handles the mistakes that need no error at all, and `recovery.rs` reads on after an error.
 
 mod examples;
 mod fixes;
+mod recovery;
 mod site;
 mod spelling;
 mod syntax;
 mod text;
 mod words;
 
+pub(super) use recovery::read_all;
 pub(super) use spelling::Respelt;
-pub(super) use words::{best, listed};
+pub(crate) use words::best;
+pub(super) use words::listed;
 
 use crate::read::{Clue, Flaw, Stage};
 use core::fmt;
@@ -22,29 +25,29 @@ use core::ops::Range;
 use jsonc_parser::common::Ranged;
 use site::Site;
 
-/// Advice about one flaw.
+/// Advice about one flaw. Its `edits` follow it, one after the other; there may be none.
 pub(super) enum Help {
     /// A valid line with the user's values and no others.
-    Write(String),
+    Write { line: String, edits: Vec<Edit> },
     /// A valid line with values that the user must replace.
     Example(String),
     /// A sentence about text that is not JSON.
-    Syntax(String),
+    Syntax { sentence: String, edits: Vec<Edit> },
 }
 
 impl fmt::Display for Help {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Write(line) => write!(f, "write {line}"),
+            Self::Write { line, .. } => write!(f, "write {line}"),
             Self::Example(line) => write!(f, "for example {line}"),
-            Self::Syntax(sentence) => f.write_str(sentence),
+            Self::Syntax { sentence, .. } => f.write_str(sentence),
         }
     }
 }
 
 /// A replacement of a part of the text.
 #[derive(Clone, Debug)]
-struct Edit {
+pub(super) struct Edit {
     range: Range<usize>,
     text: String,
 }
@@ -80,6 +83,10 @@ impl Edited {
     /// Returns whether the edit removed `flaw`, one of `count`, and left no new flaw in its own text.
     fn removes(&self, flaw: &Flaw, count: usize) -> bool {
         let Some(next) = self.flaws.first() else { return true };
+        // Repeated keys are looked for only in a text that is JSON.
+        if flaw.stage == Stage::Syntax && next.clue == Clue::Repeated {
+            return true;
+        }
         if next.stage != flaw.stage {
             return next.stage > flaw.stage;
         }
@@ -144,13 +151,19 @@ impl<'r> Advisor<'r> {
             let help = syntax::fence(text)
                 .or_else(|| syntax::other_format(text, flaw))
                 .or_else(|| syntax::split_number(text, flaw));
-            if let Some(help) = help.or_else(|| syntax::line(text, flaw)) {
-                return Some(Help::Syntax(help));
+            if let Some(sentence) = help {
+                return Some(Help::Syntax { sentence, edits: Vec::new() });
+            }
+            if let Some(sentence) = syntax::line(text, flaw) {
+                let at = flaw.range.start;
+                let comma = (flaw.clue == Clue::Comma).then(|| Edit::new(at..at, ","));
+                return Some(Help::Syntax { sentence, edits: Vec::from_iter(comma) });
             }
         }
 
-        let lacks_top_field = matches!(flaw.clue, Clue::Missing(_)) && flaw.label.is_empty();
-        if !lacks_top_field && let Some(line) = self.fixed_line(text, flaw, flaws.len()) {
+        if !flaw.lacks_top_field()
+            && let Some(line) = self.fixed_line(text, flaw, flaws.len())
+        {
             return Some(line);
         }
 
@@ -165,21 +178,27 @@ impl<'r> Advisor<'r> {
         let mut flaw = flaw.clone();
         // A list of steps lacks the other fields of a scenario.
         let mut adds_values = text.trim_start().starts_with('[');
+        let mut edits = Vec::new();
+        // The fix for a text that is close to JSON writes all of it anew, so later positions would be lost.
+        let mut is_rewritten = false;
 
         for _ in 0..FIXES_MAX {
             adds_values |= matches!(flaw.clue, Clue::Missing(_));
             let helps = |edited: &Edited| {
                 edited.removes(&flaw, count) || (flaw.stage == Stage::Types && edited.has_right_shape())
             };
+            is_rewritten |= flaw.stage == Stage::Syntax && site::parse(&text).is_some();
             let fixes = fixes::of(&text, &flaw);
             let fixed = fixes.into_iter().find_map(|edit| self.reread(&text, edit).filter(helps))?;
 
             let old = &fixed.edit.range;
             let new = fixed.edit.new_range();
             unit = unit.start.min(old.start)..unit.end.max(old.end) + new.len() - old.len();
+            edits.push(fixed.edit);
             let Some(next) = fixed.flaws.iter().find(|flaw| unit.contains(&flaw.range.start)) else {
-                let help = if adds_values { Help::Example } else { Help::Write };
-                return site::one_line(&fixed.text[unit]).map(help);
+                let line = site::one_line(&fixed.text[unit])?;
+                let edits = if is_rewritten { Vec::new() } else { edits };
+                return Some(if adds_values { Help::Example(line) } else { Help::Write { line, edits } });
             };
             flaw = next.clone();
             count = fixed.flaws.len();

@@ -4,7 +4,7 @@
 
 use super::site::{Site, parse, quoted, written};
 use super::{Advisor, Edit, text, words};
-use crate::read::{Flaw, Stage};
+use crate::read::{ExtraCheck, Flaw, Reading, Stage, read_once};
 use core::ops::Range;
 use jsonc_parser::ast::Value;
 
@@ -15,19 +15,42 @@ const CHAIN_MAX: usize = 3;
 pub(in crate::read) struct Respelt {
     pub(in crate::read) text: String,
     edits: Vec<Edit>,
+    /// Whether more than spellings were changed.
+    pub(super) is_repaired: bool,
 }
 
 impl Respelt {
     pub(in crate::read) fn new(text: &str) -> Self {
-        Self { text: text.to_owned(), edits: Vec::new() }
+        Self { text: text.to_owned(), edits: Vec::new(), is_repaired: false }
     }
 
-    /// Removes `flaw` if only the spelling is wrong. Returns whether it did.
-    pub(in crate::read) fn respell(&mut self, flaw: &Flaw, advisor: &mut Advisor<'_>) -> bool {
-        let Some(edits) = chain(&self.text, flaw, CHAIN_MAX, advisor) else { return false };
+    /// Reads the text, and replaces irregular spellings until it is a scenario or has another flaw.
+    pub(in crate::read) fn read(&mut self, extra: ExtraCheck, advisor: &mut Advisor<'_>) -> Reading {
+        loop {
+            let reading = read_once(&self.text, extra);
+            let flaw = reading.as_ref().err().map(|(flaws, _)| &flaws[0]);
+            match flaw.and_then(|flaw| chain(&self.text, flaw, CHAIN_MAX, advisor)) {
+                Some(edits) => self.edit(edits),
+                None => return reading,
+            }
+        }
+    }
+
+    fn edit(&mut self, edits: Vec<Edit>) {
         self.text = edits.iter().fold(core::mem::take(&mut self.text), |text, edit| edit.apply(&text));
         self.edits.extend(edits);
-        true
+    }
+
+    /// Applies the edits that repair a flaw.
+    pub(super) fn apply(&mut self, edits: Vec<Edit>) {
+        self.edit(edits);
+        self.is_repaired = true;
+    }
+
+    /// Replaces a part of the text by spaces, so that no position changes.
+    pub(super) fn blank(&mut self, range: Range<usize>) {
+        self.text.replace_range(range.clone(), &" ".repeat(range.len()));
+        self.is_repaired = true;
     }
 
     /// Returns each replaced part of the file with its new text, in the order of the file.

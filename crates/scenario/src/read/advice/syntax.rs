@@ -57,7 +57,7 @@ pub(super) fn fixes(text: &str, flaw: &Flaw) -> Vec<Edit> {
         _ => {}
     }
 
-    if !word.is_empty() {
+    if !word.is_empty() && !word.starts_with("/*") {
         let range = start - before..start + word.len();
         let written = &text[range.clone()];
         let literal = match written {

@@ -78,7 +78,7 @@ const OTHERS: &[(&str, &str)] = &[
     (
         "nodes",
         "servers replicas size clustersize nodecount numnodes peers n cluster members node target targets \
-         server who on id",
+         server who on id of among at",
     ),
     ("node", "nodes target server id on"),
     ("name", "title id scenario"),
@@ -115,8 +115,7 @@ const OTHERS: &[(&str, &str)] = &[
     ("uniform", "range between random minmax"),
     ("that", "condition predicate cond expr until is holds what"),
     ("within", "timeout max deadline limit for in withinms atmost"),
-    ("during", "for duration time within"),
-    ("for", "duration time during span"),
+    ("for", "duration time during span within"),
     ("command", "value cmd data payload entry text"),
     ("value", "val data text"),
     ("times", "count n num number rounds"),
@@ -176,7 +175,7 @@ pub(super) fn same<'e>(word: &str, expected: &[&'e str]) -> Option<&'e str> {
 }
 
 /// Returns the word of `expected` that `word` most likely stands for.
-pub(in crate::read) fn best<'e>(word: &str, expected: &[&'e str]) -> Option<&'e str> {
+pub(crate) fn best<'e>(word: &str, expected: &[&'e str]) -> Option<&'e str> {
     let plain = comparable(word)?;
     let find = |is_it: &dyn Fn(&str) -> bool| expected.iter().copied().find(|one| is_it(one));
     let is_plural = |plural: &str, word: &str| matches!(plural.strip_prefix(word), Some("s" | "es"));
