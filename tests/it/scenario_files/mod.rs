@@ -2,6 +2,7 @@
 
 mod help;
 mod schema;
+mod short_forms;
 
 use crate::support::example_scenarios;
 use seaworthy::scenario::Scenario;
