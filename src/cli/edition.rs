@@ -97,7 +97,7 @@ impl Edition {
     }
 
     fn needs_go(what: &str) -> Failure {
-        let advice = "it is in each release; to build it, see `seaworthy manual install`";
+        let advice = "to build it, see `seaworthy manual install`";
         let message = format!("{what}: Go packages need the program `seaworthy-go`\n{advice}");
         Failure::new(Exit::Usage, message)
     }

@@ -64,7 +64,7 @@ pub use json::printable;
 pub use keeper::{Keeper, Kept};
 pub use likelihood::{Moment, PointOfNoReturn, course, since};
 pub use mermaid::mermaid;
-pub use narration::{ExplainOptions, Explanation, Narrator, narrative, sentence};
+pub use narration::{ExplainOptions, ExplainedEvent, Explanation, Narrator, narrative, sentence};
 pub use notes::configuration;
 pub use page::state_of;
 pub use page::{About, page, state};

@@ -56,13 +56,13 @@ pub(crate) struct Fuzz {
     #[arg(long, value_name = "N")]
     #[arg(conflicts_with = "seeds", value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) runs: Option<u64>,
-    /// Run each seed from A to B, excluding B
+    /// Take the seeds of the runs from A to B, excluding B; for a file, prefer `run --seeds`
     #[arg(long, value_name = "A..B", conflicts_with = "seed")]
     pub(crate) seeds: Option<SeedRange>,
     /// Stop after N failed runs; accepted failures do not count
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) max_fail: u64,
-    /// Campaign seed, which determines the seed of each run [default: random]
+    /// Seed of the campaign [default: random]; the seed of a FAIL line is for `replay`
     #[arg(long)]
     pub(crate) seed: Option<Seed>,
     #[arg(long, value_name = "NAME", default_value_t = Strategy::Portfolio, help = strategy_help())]

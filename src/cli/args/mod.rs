@@ -100,13 +100,13 @@ pub(crate) enum Command {
     Explore(Explore),
     /// Merge the results of a sharded campaign
     Merge(Merge),
-    /// Replay a seed, a capsule, or a directory of capsules
+    /// Repeat the run of a seed or a capsule
     Replay(Replay),
     /// Measure availability, traffic and latency
     Score(ScoreArgs),
     /// Shrink a failure to a minimal reproduction
     Shrink(Shrink),
-    /// Check whether the failures of capsules are fixed
+    /// Check that the failures of capsules are fixed
     Regress(Regress),
     /// Explain a failure, event by event
     Explain(Explain),
@@ -131,7 +131,7 @@ pub(crate) enum Command {
     /// Print the scenario format as a JSON schema or a reference
     Schema(Schema),
     /// List the bugs that --mutation can inject
-    Mutations(NodeArgs),
+    Mutations(Mutations),
     /// List the Raft implementations that --node can run
     Nodes(NodeArgs),
     /// Print a page of the manual, or list the pages
@@ -214,6 +214,15 @@ impl Jobs {
     pub(crate) fn count(&self) -> usize {
         self.jobs.map_or_else(processors, usize::from)
     }
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Mutations {
+    /// Output format
+    #[arg(long, value_enum, default_value_t = Format::Text, env = "SEAWORTHY_FORMAT", hide_env = true)]
+    pub(crate) format: Format,
+    #[command(flatten)]
+    pub(crate) node: NodeArgs,
 }
 
 #[derive(Args, Debug)]

@@ -15,8 +15,7 @@ pub(crate) struct NodeArgs {
     /// Shell command that starts a Raft implementation in any language; see `seaworthy manual node-protocol`
     #[arg(long, value_name = "COMMAND", help_heading = "Raft implementation", value_parser = command)]
     pub(crate) node_command: Option<String>,
-    /// Directory of a Go package to build and run, with the program seaworthy-go [default there: the current
-    /// one]
+    /// Directory of a Go package to build and run [default: the current one]
     #[arg(long, value_name = "DIR", help_heading = "Raft implementation", conflicts_with = "node_command")]
     pub(crate) go: Option<PathBuf>,
     /// Last part to test of a solution of the Raft lab; see `seaworthy manual labs` [default: the last one

@@ -44,7 +44,7 @@ pub(crate) struct ScoreArgs {
     #[arg(long, value_name = "COMMAND", help_heading = "Raft implementation")]
     #[arg(value_parser = super::node::command)]
     pub(crate) node_command: Vec<String>,
-    /// Directory of a Go package to score, with the program seaworthy-go; repeatable
+    /// Directory of a Go package to score; repeatable
     #[arg(long, value_name = "DIR", help_heading = "Raft implementation")]
     pub(crate) go: Vec<PathBuf>,
     /// Time limit for each answer of --node-command [default: 1s]

@@ -15,15 +15,13 @@ pub(crate) struct Init {
     /// Copy this example in place of the first scenario, such as example:figure_8
     #[arg(long, value_name = "EXAMPLE", conflicts_with = "proptest")]
     pub(crate) from: Option<String>,
-    /// Write a Cargo package with a property test in place of a scenario
+    /// Write a Cargo package with a property test
     #[arg(long)]
     pub(crate) proptest: bool,
-    /// Write an adapter for your Raft in place of a scenario, around a small Raft for you to replace. For Go,
-    /// write one file into your package; seaworthy-go does that by default in a Go package
+    /// Write an adapter around a small Raft for you to replace. For Go, write one file into your package
     #[arg(long, value_name = "LANGUAGE", conflicts_with_all = ["from", "proptest"])]
     pub(crate) adapter: Option<Language>,
-    /// Write a project file and a client for a whole server in Go. PACKAGE is its main package: an import
-    /// path, or a path from DIR such as . or ./cmd/server
+    /// Connect a whole server, by the path or import path of its main package
     #[arg(long, value_name = "PACKAGE", value_parser = super::node::main_package)]
     #[arg(conflicts_with_all = ["from", "proptest", "adapter", "go_module"])]
     pub(crate) server: Option<String>,

@@ -49,16 +49,14 @@ const ONE_SEED: &str = "For a seed";
 
 #[derive(Args, Debug)]
 pub(crate) struct Replay {
-    /// Seed of a run; or a capsule; or several capsules or directories of them, as a regression suite: fixed
-    /// bugs must stay fixed, and injected bugs must still fail. Name a suite by its directory: a glob may
-    /// match only one capsule
-    #[arg(required = true, value_name = "SEED|CAPSULE|DIR")]
+    /// Seed of a run, or a capsule; to check a fix, use `regress`
+    #[arg(required = true, value_name = "SEED|CAPSULE")]
     pub(crate) what: Vec<SeedOrCapsule>,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text, env = "SEAWORTHY_FORMAT", hide_env = true)]
     pub(crate) format: Format,
-    /// Write a JUnit report of a regression suite; one capsule is then a suite too
-    #[arg(long, value_name = "FILE")]
+    /// Runs `regress --junit` instead.
+    #[arg(long, value_name = "FILE", hide = true)]
     pub(crate) junit: Option<PathBuf>,
     #[arg(long, help = VIEWS, value_enum, default_value_t = View::Auto)]
     #[arg(env = "SEAWORTHY_VIEW", hide_env = true)]
@@ -152,6 +150,9 @@ pub(crate) struct Explain {
     /// Skip the search for the point of no return, which repeats the run many times
     #[arg(long)]
     pub(crate) quick: bool,
+    /// Output format
+    #[arg(long, value_enum, default_value_t = Format::Text, env = "SEAWORTHY_FORMAT", hide_env = true)]
+    pub(crate) format: Format,
     #[command(flatten)]
     pub(crate) run: SubjectArgs,
 }

@@ -1,7 +1,7 @@
 //! `seaworthy explain`: one failing run in words, with the finding last.
 
 use crate::capsule::Capsule;
-use crate::cli::args::Explain;
+use crate::cli::args::{Explain, Format};
 use crate::cli::context::Context;
 use crate::cli::input::files::{self, is_reproduced};
 use crate::cli::input::subject::{no_violation, seed_in};
@@ -19,8 +19,10 @@ use crate::report::page::record;
 use crate::report::{self, Replay, title};
 use crate::scenario::{Scenario, Seed};
 use crate::text::escaped;
-use crate::view::ExplainOptions;
+use crate::view::{ExplainOptions, ExplainedEvent, Explanation};
+use crate::violation::Violation;
 use crate::words::{counted, shown};
+use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 
 pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
@@ -69,43 +71,92 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
     let options = ExplainOptions { is_minimal, is_verbose: output.verbose, point: point.as_ref() };
     let explanation = kept.records().explanation(Some(violation), options);
 
-    if is_folder {
-        output.line(&format!("capsule: {} (the newest)", shown(path)))?;
-    }
-    let nodes = counted(scenario.nodes, "node");
-    output.line(&if is_minimal {
-        let node =
-            scenario.implementation.as_ref().map(|node| format!(" of {}", escaped(node))).unwrap_or_default();
-        format!("The minimal reproduction, on {nodes}{node} (--whole shows the original run):")
-    } else {
-        format!("The run of {} with seed {}, on {nodes}:", escaped(&title(&scenario)), scenario.seed)
-    })?;
-    output.line(&explanation.events)?;
-    print_result(&explanation.finding, true, output)?;
-
-    if let Some(location) = report::location(&scenario, violation) {
-        output.line(&format!("The step is at {location}."))?;
-    }
-    for line in report::idle_lines(&scenario, &outcome) {
-        output.line(&report::clipped(&line))?;
-    }
-
-    let before = harm::broken_rule(&scenario, &outcome);
-    let after = subject.capsule.as_ref().and_then(|capsule| harm::saved(path, capsule));
-    for line in before.into_iter().chain(after) {
-        output.line(&line)?;
-    }
+    let location = report::location(&scenario, violation).map(|at| format!("The step is at {at}."));
+    let idle = report::idle_lines(&scenario, &outcome);
+    let remarks = location.into_iter().chain(idle.iter().map(|line| report::clipped(line)));
+    let remarks = remarks.chain(harm::broken_rule(&scenario, &outcome));
+    let remarks = remarks.chain(subject.capsule.as_ref().and_then(|capsule| harm::saved(path, capsule)));
 
     let is_own_seed = subject.replay.scenario.is_some() && subject.seed == subject.scenario.seed.0;
     let command = |verb| subject.replay.command(verb, (!is_own_seed).then_some(subject.seed));
     // The debugger must show the run that was explained, and the reproduction of a seed has no file yet.
-    output.next(&match &subject.capsule {
+    let next = match &subject.capsule {
         None if is_minimal => command("shrink") + " --output reproduction.json",
         Some(_) if !has_reproduction => command("shrink"),
         Some(_) if args.run.whole => command("debug") + " --whole",
         _ => command("debug"),
-    })?;
+    };
+
+    let capsule = subject.capsule.is_some().then_some(path.as_path());
+    let remarks = remarks.collect();
+    let explained =
+        Explained { capsule, scenario: &scenario, is_minimal, violation, explanation, remarks, next };
+    match args.format {
+        Format::Json => context.print_json(explained.json(), output)?,
+        Format::Text => explained.print(is_folder, output)?,
+    }
     Ok(Exit::Clean)
+}
+
+/// All that the command says about a failure.
+struct Explained<'a> {
+    capsule: Option<&'a Path>,
+    scenario: &'a Scenario,
+    is_minimal: bool,
+    violation: &'a Violation,
+    explanation: Explanation,
+    /// The lines after the finding.
+    remarks: Vec<String>,
+    next: String,
+}
+
+impl Explained<'_> {
+    fn print(&self, is_newest: bool, output: &mut Output) -> std::io::Result<()> {
+        if let Some(path) = self.capsule.filter(|_| is_newest) {
+            output.line(&format!("capsule: {} (the newest)", shown(path)))?;
+        }
+
+        let scenario = self.scenario;
+        let nodes = counted(scenario.nodes, "node");
+        output.line(&if self.is_minimal {
+            let node = scenario.implementation.as_ref().map(|node| format!(" of {}", escaped(node)));
+            let node = node.unwrap_or_default();
+            format!("The minimal reproduction, on {nodes}{node} (--whole shows the original run):")
+        } else {
+            format!("The run of {} with seed {}, on {nodes}:", escaped(&title(scenario)), scenario.seed)
+        })?;
+        output.line(&self.explanation.events)?;
+        print_result(&self.explanation.finding, true, output)?;
+
+        for line in &self.remarks {
+            output.line(line)?;
+        }
+        output.next(&self.next)
+    }
+
+    fn json(&self) -> Value {
+        let event = |event: &ExplainedEvent| {
+            json!({
+                "number": event.number,
+                "record": event.record,
+                "at_ns": event.at,
+                "text": event.text,
+                "is_decisive": event.is_decisive,
+            })
+        };
+        json!({
+            "schema_version": report::SCHEMA_VERSION,
+            "capsule": self.capsule.map(Path::to_string_lossy),
+            "is_minimal": self.is_minimal,
+            "scenario": self.scenario,
+            "violation": self.violation,
+            "events": self.explanation.listed.iter().map(event).collect::<Vec<_>>(),
+            "details": self.explanation.details,
+            "finding": self.explanation.finding.lines().collect::<Vec<_>>(),
+            "remarks": self.remarks,
+            "next": self.next,
+        })
+    }
 }
 
 /// Returns the capsule of a folder that was written last.

@@ -1,67 +1,115 @@
 //! `seaworthy mutations`: lists the bugs that can be injected.
 
-use crate::cli::args::NodeArgs;
+use crate::cli::args::Mutations;
 use crate::cli::context::Context;
 use crate::cli::nodes::Nodes;
 use crate::cli::terminal::output::Output;
 use crate::cli::{Exit, Failure};
-use crate::scenario::Scenario;
-use crate::text::escaped;
-use crate::words::counted;
-use indexmap::IndexMap;
 
 #[cfg(feature = "mutations")]
-pub(crate) fn mutations(args: &NodeArgs, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
-    use crate::adapter::Mutation;
-
-    let nodes = Nodes::new(args, context, output)?;
+pub(crate) fn mutations(args: &Mutations, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
+    let nodes = Nodes::new(&args.node, context, output)?;
     let node = nodes.declaration()?;
-    if node.abilities().owns_bugs {
-        let bugs = node.bugs();
-        output.line(&format!("In {} ({}):", node.label(), bugs.len()))?;
-        for (name, what) in bugs {
-            output.line(&escaped(&format!("  {name:<42} {what}")))?;
-        }
-        output.line(&format!("{} for --mutation", counted(bugs.len(), "bug")))?;
-        return Ok(Exit::Clean);
-    }
+    let bugs = listing::of(&node);
 
-    let mut scenario = Scenario::new("any", 1);
-    scenario.implementation = node.label_in_files();
-    let mut groups: IndexMap<&str, Vec<Mutation>> = IndexMap::new();
-    for bug in Mutation::every() {
-        scenario.mutation = Some(bug.name().to_string());
-        let heading = match bug {
-            Mutation::Node(_) => "In the built-in Raft node",
-            Mutation::Host(_) => "In the server around a node",
-            Mutation::Tampering(_) => "In the events and actions of any node",
-        };
-        if crate::execute::build::mutation(&scenario).is_ok() {
-            groups.entry(heading).or_default().push(bug);
-        }
+    match args.format {
+        crate::cli::args::Format::Json => context.print_json(listing::json(&node, &bugs), output)?,
+        crate::cli::args::Format::Text => listing::print(&node, &bugs, output)?,
     }
-
-    for (heading, bugs) in &groups {
-        output.line(&format!("{heading} ({}):", bugs.len()))?;
-        for bug in bugs {
-            output.line(&format!("  {:<42} breaks {}", bug.name(), bug.breaks()))?;
-            if output.verbose {
-                output.line(&format!("      {}\n      source: {}", bug.what(), bug.source()))?;
-            }
-        }
-    }
-
-    let more = if output.verbose { "" } else { "; -v describes them" };
-    output.line(&format!(
-        "{} for --mutation{more}",
-        counted(groups.values().map(Vec::len).sum::<usize>(), "bug")
-    ))?;
     Ok(Exit::Clean)
 }
 
 #[cfg(not(feature = "mutations"))]
-pub(crate) fn mutations(args: &NodeArgs, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
-    Nodes::new(args, context, output)?;
+pub(crate) fn mutations(args: &Mutations, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
+    Nodes::new(&args.node, context, output)?;
     let message = "this build has no injected bugs: build it with the default features";
     Err(Failure::new(Exit::NothingSelected, message))
+}
+
+#[cfg(feature = "mutations")]
+mod listing {
+    use super::Output;
+    use crate::adapter::Mutation;
+    use crate::node::Declaration;
+    use crate::report::SCHEMA_VERSION;
+    use crate::scenario::Scenario;
+    use crate::text::escaped;
+    use crate::words::counted;
+    use indexmap::IndexMap;
+    use serde_json::{Value, json};
+
+    /// A bug that fits a node.
+    pub(super) struct Bug<'a> {
+        name: &'a str,
+        description: &'a str,
+        /// Absent if the bug is one of the node's own program.
+        ours: Option<Mutation>,
+    }
+
+    impl Bug<'_> {
+        /// Returns where the bug is: a word for JSON, and a heading.
+        fn location(&self, node: &Declaration) -> (&'static str, String) {
+            match self.ours {
+                Some(Mutation::Node(_)) => ("node", "In the built-in Raft node".into()),
+                Some(Mutation::Host(_)) => ("host", "In the server around a node".into()),
+                Some(Mutation::Tampering(_)) => ("any_node", "In the events and actions of any node".into()),
+                None => ("program", format!("In {}", node.label())),
+            }
+        }
+    }
+
+    pub(super) fn of(node: &Declaration) -> Vec<Bug<'_>> {
+        if node.abilities().owns_bugs {
+            return node
+                .bugs()
+                .iter()
+                .map(|(name, description)| Bug { name, description, ours: None })
+                .collect();
+        }
+
+        let fits = |bug: &Mutation| {
+            let mut scenario = Scenario::new("any", 1);
+            scenario.implementation = node.label_in_files();
+            scenario.mutation = Some(bug.name().to_string());
+            crate::execute::build::mutation(&scenario).is_ok()
+        };
+        let listed = |bug: Mutation| Bug { name: bug.name(), description: bug.what(), ours: Some(bug) };
+        Mutation::every().filter(fits).map(listed).collect()
+    }
+
+    pub(super) fn json(node: &Declaration, bugs: &[Bug<'_>]) -> Value {
+        let row = |bug: &Bug<'_>| {
+            json!({
+                "name": bug.name,
+                "description": bug.description,
+                "in": bug.location(node).0,
+                "breaks": bug.ours.map(Mutation::breaks),
+                "source": bug.ours.map(Mutation::source),
+            })
+        };
+        let rows: Vec<Value> = bugs.iter().map(row).collect();
+        json!({ "schema_version": SCHEMA_VERSION, "node": node.label(), "mutations": rows })
+    }
+
+    pub(super) fn print(node: &Declaration, bugs: &[Bug<'_>], output: &mut Output) -> std::io::Result<()> {
+        let mut groups: IndexMap<String, Vec<&Bug<'_>>> = IndexMap::new();
+        for bug in bugs {
+            groups.entry(bug.location(node).1).or_default().push(bug);
+        }
+
+        for (heading, bugs) in groups {
+            output.line(&format!("{heading} ({}):", bugs.len()))?;
+            for Bug { name, description, ours } in bugs {
+                let about =
+                    ours.map_or_else(|| description.to_string(), |bug| format!("breaks {}", bug.breaks()));
+                output.line(&escaped(&format!("  {name:<42} {about}")))?;
+                if let Some(bug) = ours.filter(|_| output.verbose) {
+                    output.line(&format!("      {description}\n      source: {}", bug.source()))?;
+                }
+            }
+        }
+
+        let more = if output.verbose || node.abilities().owns_bugs { "" } else { "; -v describes them" };
+        output.line(&format!("{} for --mutation{more}", counted(bugs.len(), "bug")))
+    }
 }

@@ -1,6 +1,8 @@
 //! `explain` says only what the records say, lists the decisive events, and fits a screen.
 
 mod claims;
+#[cfg(feature = "mutations")]
+mod json;
 
 use crate::support::{bulk, example_scenarios, program, text};
 use claims::{Truth, event, unquoted};

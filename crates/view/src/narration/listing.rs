@@ -40,6 +40,18 @@ pub(crate) struct ListedEvent {
     pub(crate) heading: Option<&'static str>,
 }
 
+impl ListedEvent {
+    pub(super) fn explained(&self) -> super::ExplainedEvent {
+        super::ExplainedEvent {
+            number: self.number,
+            record: *self.records.start(),
+            at: self.at,
+            text: self.text.clone(),
+            is_decisive: self.weight == 3,
+        }
+    }
+}
+
 /// Returns events with their numbers and times in columns.
 pub(super) fn lines(events: &[ListedEvent]) -> Vec<String> {
     let digits = events.last().map_or(0, |last| last.number.to_string().len()).max(3) + 1;

@@ -55,6 +55,26 @@ pub struct Explanation {
     pub events: String,
     /// The headline of the violation, its details and the broken rule.
     pub finding: String,
+    /// The events of `events`, as data.
+    pub listed: Vec<ExplainedEvent>,
+    /// The other lines of `events`.
+    pub details: Vec<String>,
+}
+
+/// An event of an [`Explanation`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ExplainedEvent {
+    /// Its number among all events, from 1.
+    pub number: usize,
+    /// The number of its first record.
+    pub record: u64,
+    /// Its time.
+    pub at: VirtualTime,
+    /// What happens, in one sentence.
+    pub text: String,
+    /// Whether the violation depends on it.
+    pub is_decisive: bool,
 }
 
 /// Returns the records of a run with `nodes` nodes, up to the first violation, as sentences on one line each;
@@ -69,7 +89,7 @@ impl Records<'_> {
     /// See [`narrative`].
     #[must_use]
     pub fn narrative(self, violation: Option<&Violation>) -> String {
-        let Explanation { events, finding } = self.explanation(violation, ExplainOptions::default());
+        let Explanation { events, finding, .. } = self.explanation(violation, ExplainOptions::default());
         events + &finding
     }
 
@@ -90,8 +110,11 @@ impl Records<'_> {
         let Account { caveats, events, wait, likelihood, evidence, finding } =
             Account::of(self, violation, options);
         let text = |lines: Vec<String>| lines.into_iter().map(|line| line + "\n").collect();
+        let after = [wait.lines(), likelihood, evidence].concat();
         Explanation {
-            events: text([caveats, listing::lines(&events), wait.lines(), likelihood, evidence].concat()),
+            listed: events.iter().map(ListedEvent::explained).collect(),
+            details: [&caveats[..], &after].concat(),
+            events: text([caveats, listing::lines(&events), after].concat()),
             finding: text(
                 finding.map_or_else(|| vec!["No violation.".to_string()], |finding| finding.lines()),
             ),

@@ -68,7 +68,7 @@ fn nodes_and_mutations_describe_a_program() {
         .write("color.json", r#"{ "name": "c", "nodes": 1, "program": { "settings": { "color": "red" } } }"#);
     go(&module, "run ../color.json").ends(3, &["no setting `color`\n", "did you mean `colour`?"]);
     go(&module, "fuzz --node builtin --mutation dies").ends(3, &["`dies`"]);
-    go(&module, "check-node").ends(4, &["idle@3 is a whole program", "seaworthy-go nodes --go .\n"]);
+    go(&module, "check-node").ends(4, &["idle@3 is a Go program", "seaworthy-go nodes --go .\n"]);
 }
 
 #[test]

@@ -1,9 +1,15 @@
-//! The layout of `--help`: groups of commands, and examples.
+//! The layout of the help: `-h` has what most users need, and `--help` everything, in groups.
+
+mod options;
 
 use crate::cli::Exit;
 use crate::cli::args::Cli;
 use crate::cli::edition::Edition;
-use clap::{Arg, Command, CommandFactory};
+use clap::{Command, CommandFactory};
+
+/// The commands that `-h` lists.
+const USUAL: (&str, &[&str]) =
+    ("Usual commands", &["init", "run", "fuzz", "explain", "replay", "regress", "manual"]);
 
 /// The commands as `--help` groups them.
 const GROUPS: [(&str, &[&str]); 4] = [
@@ -36,9 +42,9 @@ const EXAMPLES: &[(&str, &str, &str)] = &[
     ("score", "--with pre_vote=false", "measure what an option costs"),
     ("replay", "0x2a --scenario mine.json", "repeat a run"),
     ("replay", "bug.json --html bug.html", "draw a capsule"),
-    ("replay", ".seaworthy", "check all capsules"),
     ("explain", "", "explain the newest capsule"),
     ("regress", "bug.json", "see whether a fix has worked"),
+    ("regress", "regressions", "check a directory of capsules"),
     ("shrink", "mine.json --output small.json", "shrink a failed scenario"),
     ("debug", "bug.json", "step through a capsule"),
     ("show", "bug.json --format mermaid", "draw a diagram for an issue"),
@@ -51,8 +57,8 @@ const EXAMPLES: &[(&str, &str, &str)] = &[
     ("mutations", "-v", "describe each bug"),
     ("nodes", "--node-command ./my-raft", "see what your Raft declares"),
     ("schema", "--format markdown", "print the reference"),
-    ("manual", "checks", "read what a pass means"),
-    ("man", "", "print the page as roff"),
+    ("manual", "steps", "read about the usual steps"),
+    ("man", "", "print the man page as roff"),
     ("completions", "bash", "print completions for bash"),
 ];
 
@@ -61,9 +67,15 @@ pub(crate) const ENVIRONMENT: &str = "\
 SEAWORTHY_FORMAT, _VIEW, _JOBS, _COLOR and _QUIET set the defaults of those
 options. `--color auto` respects NO_COLOR and CLICOLOR_FORCE.";
 
-/// Returns the examples of a command as a part of its help.
+/// Returns the examples of a command that this program can run, as a part of its help.
 fn examples(name: &str, edition: Edition) -> String {
-    let rows = EXAMPLES.iter().filter(|(command, ..)| *command == name);
+    let can_run = |arguments: &str| {
+        let mut options = arguments.split(' ').filter_map(|word| word.strip_prefix("--"));
+        options.all(|long| options::is_offered(long, edition))
+            && (edition.has_go() || arguments != "--adapter go")
+    };
+    let rows = EXAMPLES.iter().filter(|(command, arguments, _)| *command == name && can_run(arguments));
+
     let line = |arguments: &str| {
         [edition.name(), name, arguments].join(" ").replace("  ", " ").trim_end().to_string()
     };
@@ -73,52 +85,54 @@ fn examples(name: &str, edition: Edition) -> String {
     })
 }
 
-fn for_edition(mut option: Arg, edition: Edition) -> Arg {
-    // The bugs of a Go package are known only once it is built.
-    if edition.has_go() && option.get_id() == "mutation" {
-        option = option.value_parser(clap::value_parser!(String));
-    }
+/// Returns a command with the texts of this program, and its examples.
+fn laid_out(command: Command, edition: Edition) -> Command {
+    let name = command.get_name().to_string();
+    let about = command.get_about().map(ToString::to_string).unwrap_or_default();
+    let details = command.get_after_help().map(|text| format!("{text}\n\n")).unwrap_or_default();
+    let examples = examples(&name, edition);
 
-    match option.get_help().map(|help| edition.with_name(&help.to_string())) {
-        Some(help) => option.help(help),
-        None => option,
+    command
+        .hide(name == "mutations" && !cfg!(feature = "mutations"))
+        .about(options::text(&about, edition))
+        .after_long_help(edition.with_name(&details) + &examples)
+        .after_help(examples)
+        .mut_args(|option| options::laid_out(option, &name, edition))
+}
+
+/// Returns a heading and some commands of the program, as a part of its help.
+fn listed(program: &Command, (heading, names): (&str, &[&str])) -> String {
+    let header = program.get_styles().get_header();
+    let literal = program.get_styles().get_literal();
+
+    let mut text = format!("{header}{heading}:{header:#}\n");
+    for command in names.iter().filter_map(|name| program.find_subcommand(name)) {
+        if let Some(about) = command.get_about().filter(|_| !command.is_hide_set()) {
+            text += &format!("  {literal}{:<14}{literal:#} {about}\n", command.get_name());
+        }
     }
+    text
 }
 
 /// Returns the command line with its help.
 pub(crate) fn command(edition: Edition) -> Command {
-    let mut command = Cli::command().name(edition.name());
-    let styles = command.get_styles().clone();
-    let header = styles.get_header();
-    let literal = styles.get_literal();
+    let program = Cli::command()
+        .name(edition.name())
+        .mut_args(|global| global.hide_short_help(true))
+        .mut_subcommands(|command| laid_out(command, edition));
+    let examples = examples("", edition);
 
-    let mut template = "{about-with-newline}{usage-heading} {usage}\n".to_string();
-    for (heading, names) in GROUPS {
-        template += &format!("\n{header}{heading}:{header:#}\n");
-        for name in names {
-            let about = command.find_subcommand(name).and_then(Command::get_about);
-            template += &format!(
-                "  {literal}{name:<14}{literal:#} {}\n",
-                about.map(ToString::to_string).unwrap_or_default()
-            );
-            command = command.mut_subcommand(name, |command| {
-                let before = command.get_after_help().map(|text| format!("{text}\n\n")).unwrap_or_default();
-                command
-                    .after_help(before + &examples(name, edition))
-                    .mut_args(|option| for_edition(option, edition))
-            });
-        }
-    }
+    let more = "`seaworthy COMMAND -h` has the usual options, and `--help` all commands.";
+    let short = format!("{}\n{examples}\n\n{}", listed(&program, USUAL), edition.with_name(more));
+
+    let groups = GROUPS.map(|group| listed(&program, group)).join("\n");
+    let more = "`seaworthy COMMAND --help` lists options; `--version` prints the version.";
+    let long =
+        format!("{groups}\n{examples}\n\n{}\n{ENVIRONMENT}\n\n{}", edition.with_name(more), Exit::TABLE);
 
     // Every command lists the global options.
-    template = format!("{}{{after-help}}", template.trim_end());
-    let more = "`seaworthy COMMAND --help` lists options; `--version` prints the version.";
-    command.help_template(template).after_help(format!(
-        "{}\n\n{}\n{ENVIRONMENT}\n\n{}",
-        examples("", edition),
-        edition.with_name(more),
-        Exit::TABLE
-    ))
+    let template = "{about-with-newline}{usage-heading} {usage}{after-help}";
+    program.help_template(template).after_help(short).after_long_help(long)
 }
 
 #[cfg(test)]
@@ -160,24 +174,60 @@ mod tests {
         command.build();
         let main = command.render_long_help().to_string();
         assert!(main.lines().count() <= 60, "{main}");
-        let helps: Vec<String> =
-            command.get_subcommands_mut().map(|one| one.render_help().to_string()).collect();
+        let both = |one: &mut Command| format!("{}{}", one.render_help(), one.render_long_help());
+        let helps: Vec<String> = command.get_subcommands_mut().map(both).collect();
         for line in helps.iter().chain([&main]).flat_map(|help| help.lines()) {
             assert!(line.chars().count() <= 80 && !line.contains("docs/"), "{line}");
         }
     }
 
+    const GO: Edition = Edition::Go(
+        crate::cli::Go { load: |_, _, _| Err(String::new()), adapter: |_| Err(String::new()), module: &[] },
+        None,
+    );
+
+    /// Returns what the program prints for `-h` or `--help`: for itself, and for each command.
+    fn helps(edition: Edition, flag: &str) -> Vec<String> {
+        let names = GROUPS.iter().flat_map(|(_, names)| names.iter().copied());
+        let help = |name| {
+            let line = format!("seaworthy {name} {flag}");
+            command(edition).try_get_matches_from(line.split_whitespace()).unwrap_err().to_string()
+        };
+        [""].into_iter().chain(names).map(help).collect()
+    }
+
+    #[test]
+    fn the_short_help_fits_a_screen_and_the_long_one_has_every_option() {
+        for help in [Edition::Plain, GO].into_iter().flat_map(|edition| helps(edition, "-h")) {
+            assert!(help.lines().count() <= 28, "{help}");
+        }
+
+        let program = command(GO);
+        let names = GROUPS.iter().flat_map(|(_, names)| names.iter());
+        for (name, help) in names.zip(&helps(GO, "--help")[1..]) {
+            let options =
+                program.find_subcommand(name).unwrap().get_arguments().chain(program.get_arguments());
+            for long in options.filter(|option| !option.is_hide_set()).filter_map(clap::Arg::get_long) {
+                assert!(help.contains(&format!(" --{long}")), "{name} --help lacks --{long}");
+            }
+        }
+    }
+
+    #[test]
+    fn only_the_go_edition_offers_go() {
+        let offers = ["--go", "--lab ", "Go package", "Go program", "for Go", "server", "python, go"];
+        let plain = helps(Edition::Plain, "--help").concat() + &helps(Edition::Plain, "-h").concat();
+        let with_go = helps(GO, "--help").concat();
+        for offer in offers {
+            assert!(!plain.contains(offer) && with_go.contains(offer), "{offer}");
+        }
+    }
+
     #[test]
     fn only_the_go_edition_takes_a_bug_that_it_does_not_know() {
-        let go = crate::cli::Go {
-            load: |_, _, _| Err(String::new()),
-            adapter: |_| Err(String::new()),
-            module: &[],
-        };
-
         for line in ["fuzz", "run a.json", "replay 0x1", "explain 0x1"] {
             let line = format!("seaworthy {line} --mutation bug_of_a_package");
-            assert!(command(Edition::Go(go, None)).try_get_matches_from(line.split(' ')).is_ok(), "{line}");
+            assert!(command(GO).try_get_matches_from(line.split(' ')).is_ok(), "{line}");
             assert!(command(Edition::Plain).try_get_matches_from(line.split(' ')).is_err(), "{line}");
         }
     }
