@@ -27,6 +27,7 @@ use seaworthy_program::Module;
 use sha2::{Digest, Sha256};
 use std::fs::File;
 use std::hash::{Hash, Hasher};
+use std::io::Read;
 use std::num::NonZeroUsize;
 use std::sync::{Arc, LazyLock};
 use wasmtime::{Config, Engine};
@@ -95,13 +96,52 @@ pub(crate) fn load(
     without_cgo: Vec<String>,
     reach: Reach,
 ) -> Result<Arc<dyn Module>, String> {
-    let engine = engine()?;
-    #[expect(unsafe_code, reason = "wasmtime cannot check machine code")]
-    // SAFETY: the file is from `compile`. It is in the user's own cache, which is as trusted as the programs
-    // that they run.
-    let module = unsafe { wasmtime::Module::deserialize_open_file(engine, file) };
+    // Windows maps code only from a file that was opened for execution, and then lets no process replace it.
+    let module = module_in(engine()?, file, !cfg!(windows));
     match module.and_then(|module| instance::Program::new(&module, own, without_cgo, reach)) {
         Ok(program) => Ok(Arc::new(program)),
         Err(error) => Err(format!("cannot load the compiled program: {error:#}")),
+    }
+}
+
+/// Maps a file with the result of [`compile`] into memory, or copies it there.
+#[expect(unsafe_code, reason = "wasmtime cannot check machine code")]
+fn module_in(
+    engine: &wasmtime::Engine,
+    mut file: File,
+    is_mapped: bool,
+) -> wasmtime::Result<wasmtime::Module> {
+    if is_mapped {
+        // SAFETY: the file is from `compile`. It is in the user's own cache, which is as trusted as the
+        // programs that they run.
+        return unsafe { wasmtime::Module::deserialize_open_file(engine, file) };
+    }
+
+    let mut code = Vec::new();
+    file.read_to_end(&mut code)?;
+    // SAFETY: the same.
+    unsafe { wasmtime::Module::deserialize(engine, code) }
+}
+
+#[cfg(test)]
+mod loading_tests {
+    use super::*;
+    use crate::cache::Cache;
+
+    /// Windows takes the second way.
+    #[test]
+    fn a_file_of_the_cache_can_be_mapped_or_copied() {
+        // A module that exports one page of memory as `m`.
+        let wasm = b"\0asm\x01\0\0\0\x05\x03\x01\x00\x01\x07\x05\x01\x01m\x02\x00";
+        let engine = engine().unwrap();
+        let code = engine.precompile_module(wasm).unwrap();
+        let directory = tempfile::TempDir::new().unwrap();
+        let cache = Cache::open_in(directory.path()).unwrap();
+
+        for is_mapped in [true, false] {
+            for file in [cache.store("a.code", &code).unwrap(), cache.find("a.code").unwrap()] {
+                assert!(module_in(engine, file, is_mapped).unwrap().get_export("m").is_some());
+            }
+        }
     }
 }
