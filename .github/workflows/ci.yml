@@ -16,13 +16,13 @@ concurrency:
 jobs:
   gate:
     runs-on: ubuntu-latest
-    # The etcd example needs the sources in Debian 12.
+    # The tasks install packages of Debian 12.
     container: rust:1-bookworm
-    timeout-minutes: 60
+    timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - uses: ./.github/actions/setup
-      - uses: actions/cache@v4
+      - uses: actions/cache@v6
         with:
           path: |
             ~/.cache/seaworthy

@@ -27,7 +27,7 @@ jobs:
       CARGO_INCREMENTAL: 0
       SIZE: ${{ inputs.size || (github.event.schedule == '17 2 * * 0' && 'full') || 'night' }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           # Cargo cannot install from a shallow clone.
           fetch-depth: 0

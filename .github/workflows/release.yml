@@ -13,21 +13,24 @@ jobs:
 
   programs:
     strategy:
+      fail-fast: false
       matrix:
-        # A program for Linux needs at least the C library that it was built with, so these runners are old ones.
-        os: [ubuntu-22.04, ubuntu-22.04-arm, macos-latest, windows-latest]
+        # A program for Linux may need the C library that it was built with: glibc 2.39. Older systems build from source.
+        os: [ubuntu-24.04, ubuntu-24.04-arm, macos-latest, windows-latest]
     runs-on: ${{ matrix.os }}
     steps:
       # The same scenario files in every archive.
       - run: git config --global core.autocrlf false
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       # The task tries seaworthy-go on a package.
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v7
         with:
           go-version: "1.26"
           cache: false
-      - run: cargo xtask dist --size full --output dist
-      - uses: actions/upload-artifact@v4
+      # seaworthy-go needs a recent Rust, and `--install` adds the target for the playground.
+      - run: rustup toolchain install stable --profile minimal --no-self-update
+      - run: cargo xtask dist --install --size full --output dist
+      - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.os }}
           path: dist
@@ -35,9 +38,9 @@ jobs:
   playground:
     runs-on: ubuntu-latest
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: cargo xtask playground --install
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: playground
           path: playground.html
@@ -48,7 +51,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           merge-multiple: true
       - name: The tag names the version of the programs

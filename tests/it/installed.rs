@@ -89,9 +89,10 @@ fn messages_name_pages_that_the_program_has_and_no_file_of_the_repository() {
     let empty = directory_with("installed/manual", &[]);
     let page = printed(&empty, "manual checks", 0);
     assert!(
-        page.starts_with("# What a pass means\n") && page.contains("](seaworthy manual service#drills)"),
+        page.starts_with("# What a pass means\n") && page.contains("](seaworthy manual go#stalls)"),
         "{page}"
     );
+    assert_eq!(printed(&empty, "manual judge", 0), printed(&empty, "manual check-events", 0));
     assert!(printed(&empty, "manual cheks", 2).contains("checks"));
 
     let index = printed(&empty, "manual", 0);

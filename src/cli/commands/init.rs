@@ -58,15 +58,22 @@ fn adapter(
 /// The file of the JSON schema, next to the scenarios. It is generated, so a newer program replaces it.
 const SCHEMA: &str = "scenario.schema.json";
 
-/// Returns the beginning of a manifest. It names the sources of this program if they are still there, or else
-/// its version.
+/// What a manifest has in place of the path of sources that are not found.
+const NO_SOURCES: &str = "PATH-OF-A-CHECKOUT";
+
+/// Returns the directory with the sources of this program: that of its archive, or where it was built.
+fn sources() -> Option<PathBuf> {
+    let program = std::env::current_exe().ok();
+    // Some systems name the link that has started the program.
+    let linked = program.as_ref().and_then(|link| Some(link.parent()?.join(link.read_link().ok()?)));
+    let in_archive = linked.or(program).map(|program| program.with_file_name("source"));
+    let has_sources = |directory: &PathBuf| directory.join("templates/first_test.rs").is_file();
+    in_archive.into_iter().chain([env!("CARGO_MANIFEST_DIR").into()]).find(has_sources)
+}
+
+/// Returns the beginning of a manifest.
 fn package(name: &str, section: &str, features: &str) -> String {
-    let sources = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let source = if sources.join("Cargo.toml").is_file() {
-        format!("path = {}", serde_json::Value::from(env!("CARGO_MANIFEST_DIR")))
-    } else {
-        format!("version = \"{}\"", env!("CARGO_PKG_VERSION"))
-    };
+    let path = serde_json::Value::from(sources().unwrap_or_else(|| NO_SOURCES.into()).to_string_lossy());
     format!(
         r#"[package]
 name = "{name}"
@@ -76,8 +83,8 @@ edition = "2024"
 [workspace]
 
 {section}
-# To share this package, name a version or a git repository here that others can reach too.
-seaworthy = {{ {source}, default-features = false, features = {features} }}
+# To share this package, name a git repository here that others can reach too.
+seaworthy = {{ path = {path}, default-features = false, features = {features} }}
 "#
     )
 }
@@ -126,6 +133,11 @@ pub(crate) fn init(args: &Init, edition: Edition, output: &mut Output) -> Result
 
     write_all(&files, output)?;
 
+    if (args.proptest || language == Some(Language::Rust)) && sources().is_none() {
+        output.warn(&format!(
+            "warning: the sources of this program are gone: replace {NO_SOURCES} in Cargo.toml"
+        ));
+    }
     if language == Some(Language::Go) && !output.quiet && folder.join("main.go").is_file() {
         output.line("to test this package as a whole server, remove that file and use `init --server .`")?;
     }

@@ -1,8 +1,9 @@
 //! Writes the release archive for this machine, and tries it.
 
 use crate::builds;
-use crate::job::{Job, files, output, root, write};
+use crate::job::{Job, output, root, write};
 use crate::program::Program;
+use crate::tasks::{first_use, licenses};
 use crate::tools;
 use anyhow::{Context, Result};
 use sha2::{Digest as _, Sha256};
@@ -34,9 +35,20 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     fs::copy(built, content.join(&program))?;
     fs::copy(builds::seaworthy_go(job)?, &go_program)?;
     write(content.join("playground.html"), super::playground::page(job)?)?;
-    let documents = ["README.md", "CHANGELOG.md", "LICENSE"].map(|file| root().join(file));
-    for path in files("scenarios", "")?.iter().chain(&documents) {
-        write(content.join(path.strip_prefix(root())?), fs::read(path)?)?;
+    let builds = [
+        ("Cargo.toml", host),
+        ("crates/wasm/Cargo.toml", host),
+        ("crates/playground/Cargo.toml", tools::WASM),
+    ];
+    write(content.join("THIRD-PARTY-LICENSES.txt"), licenses::collect(job, &builds)?)?;
+    for file in ["README.md", "CHANGELOG.md", "LICENSE"] {
+        fs::copy(root().join(file), content.join(file))?;
+    }
+    // The Rust packages that `init` writes depend on these.
+    for file in output(&mut job.command("git", "ls-files -z"))?.split_terminator('\0') {
+        let copy = content.join("source").join(file);
+        fs::create_dir_all(copy.parent().unwrap_or(&content))?;
+        fs::copy(root().join(file), copy).with_context(|| format!("{file} cannot be copied"))?;
     }
 
     // Relative paths, because GNU tar takes the drive of a Windows path for a host.
@@ -45,7 +57,8 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     tar(&format!("-czf {archive} {name}"))?;
     fs::remove_dir_all(&content)?;
     tar(&format!("-xzf {archive}"))?;
-    Program::new(job, &content.join(program)).passes(&format!("run $TMP/{name}/scenarios"))?;
+    Program::new(job, &content.join(&program)).passes("run example:all")?;
+    first_use::three_jobs(job, &content.join(&program))?;
     super::go::try_on_example(job, &go_program, &tools::path_with_go(job)?)?;
 
     let directory = job.options.output.clone().unwrap_or_else(|| builds::target().join("dist"));

@@ -11,8 +11,8 @@ use anyhow::{Context, Result, ensure};
 use std::process::Command;
 
 const COMPLETE_AN_OPTION: &str = r#". ~/.local/share/bash-completion/completions/seaworthy
-COMP_WORDS=(seaworthy replay --ju) COMP_CWORD=2
-_seaworthy seaworthy --ju replay
+COMP_WORDS=(seaworthy regress --ju) COMP_CWORD=2
+_seaworthy seaworthy --ju regress
 echo "${COMPREPLY[*]}""#;
 
 /// Returns the lines in the `sh` blocks of a page.
@@ -71,6 +71,9 @@ pub(crate) fn run(job: &Job) -> Result<()> {
             job.run(without_optimisation(&mut shell(&format!("{line} --quiet --debug"))))?;
         }
         Program::new(job, &installed).passes("--quiet run scenarios/leader_disconnect_reconnect_5.json")?;
+        if line.contains("--rev") {
+            super::first_use::three_jobs(job, &installed)?;
+        }
         ways += 1;
     }
     ensure!(ways == 3, "expected three ways to install, found {ways}");

@@ -1,5 +1,6 @@
 //! The package that `init --adapter rust` writes builds from the output of `cargo package` and from a git
-//! URL, and works. Failed tests in the package of `init --proptest` replay.
+//! URL, and works. So does the program of `cargo package`. Failed tests in the package of `init --proptest`
+//! replay.
 
 use crate::builds;
 use crate::job::{Job, files, output, read, root, write};
@@ -25,11 +26,25 @@ pub(crate) fn run(job: &Job) -> Result<()> {
         patches += &format!("{name}.path = \"../{name}-{version}\"\n");
     }
     build_and_run(job, "from-package", &format!("version = \"={version}\""), &patches)?;
+    install_and_try(job, &version, &patches)?;
 
     let (url, commit) = repository(job)?;
     let source = format!("git = {}, rev = \"{commit}\"", json!(url));
     build_and_run(job, "from-git", &source, "")?;
     replay_failed_tests(job, &source)
+}
+
+/// Installs the program from its unpacked crate, and does the jobs of the README with it.
+fn install_and_try(job: &Job, version: &str, patches: &str) -> Result<()> {
+    // Cargo applies this file to all packages in the temporary directory, and resolves paths from there.
+    let configuration = job.temporary(".cargo/config.toml");
+    write(&configuration, patches.replace("../", ""))?;
+    let unpacked = job.temporary(&format!("seaworthy-{version}"));
+
+    let mut install = job.command("cargo", "install --quiet --debug --path . --root $TMP/installed");
+    job.run(without_optimisation(&mut install).current_dir(&unpacked))?;
+    super::first_use::three_jobs(job, &job.temporary("installed/bin/seaworthy"))?;
+    Ok(std::fs::remove_file(configuration)?)
 }
 
 /// Lets each kind of test fail in one package, and pastes its replay line into a shell in a copy of that

@@ -1,0 +1,67 @@
+//! The three jobs of the README, with an installed program and outside the checkout.
+
+use crate::job::{Job, output, read, root, write};
+use crate::program::same;
+use crate::tasks::install::without_optimisation;
+use anyhow::{Context, Result, ensure};
+use std::path::Path;
+use std::process::Command;
+
+/// Runs a scenario file, searches with proptest, and replays the failures of both kinds of search.
+pub(crate) fn three_jobs(job: &Job, program: &Path) -> Result<()> {
+    let directory = job.temporary("first-use");
+    std::fs::create_dir(&directory)?;
+    let seaworthy = |arguments: &str| {
+        let mut command = job.command(program, arguments);
+        command.current_dir(&directory);
+        command
+    };
+
+    output(&mut seaworthy("init"))?;
+    let printed = output(&mut seaworthy("run scenarios/first.jsonc"))?;
+    ensure!(printed.contains("\nPASS first "), "the first scenario does not pass:\n{printed}");
+
+    let found = failure(&mut seaworthy("fuzz --seed 1 --mutation vote_not_persisted --no-shrink"))?;
+    let (_, arguments) = replay_line(&found)?.rsplit_once(" replay ").context("the line does not replay")?;
+    let replayed = failure(&mut seaworthy(&format!("replay {arguments}")))?;
+    ensure!(replayed.contains("reproduced: the digest is the same"), "the seed does not replay:\n{replayed}");
+
+    output(&mut seaworthy("init --proptest"))?;
+    property_test(job, &directory.join("raft-tests"))?;
+    job.say(format!("{} does the three jobs of the README", program.display()));
+    Ok(())
+}
+
+fn property_test(job: &Job, package: &Path) -> Result<()> {
+    let manifest = read(package.join("Cargo.toml"))?;
+    let checkout = format!("path = {}", serde_json::json!(root()));
+    ensure!(!manifest.contains(&checkout), "the package uses the checkout:\n{manifest}");
+    // The same versions of other crates, so that they are compiled once.
+    write(package.join("Cargo.lock"), read("Cargo.lock")?)?;
+
+    // A line of a shell, which not every system has: variables, and then a command of Cargo.
+    let cargo = |line: &str| {
+        let (variables, arguments) = line.split_once("cargo ").unwrap_or_default();
+        let mut command = job.command("cargo", arguments);
+        command.envs(variables.split_whitespace().filter_map(|variable| variable.split_once('=')));
+        without_optimisation(&mut command).current_dir(package);
+        command
+    };
+    output(&mut cargo("PROPTEST_CASES=20 cargo test"))?;
+    let found = failure(&mut cargo("BUG=vote_not_persisted cargo test"))?;
+    let replayed = failure(&mut cargo(replay_line(&found)?))?;
+    same(replay_line(&found)?, replay_line(&replayed)?)
+}
+
+/// Runs a command that must report a violation, and returns its standard output.
+fn failure(command: &mut Command) -> Result<String> {
+    let result = command.output()?;
+    let [printed, errors] = [&result.stdout, &result.stderr].map(|bytes| String::from_utf8_lossy(bytes));
+    ensure!(!result.status.success() && printed.contains("FAIL "), "expected a failure:\n{printed}{errors}");
+    Ok(printed.into_owned())
+}
+
+fn replay_line(printed: &str) -> Result<&str> {
+    let line = printed.lines().find_map(|line| line.strip_prefix("replay: "));
+    line.with_context(|| format!("there is no replay line:\n{printed}"))
+}
