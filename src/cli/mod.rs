@@ -51,7 +51,7 @@ use terminal::output::Output;
 /// Runs the command line of `seaworthy` with your Raft implementations. The first one is the default;
 /// `--node` chooses another.
 ///
-/// `docs/your-raft.md` has a complete program.
+/// `templates/rust/main.rs` is a complete program.
 ///
 /// # Panics
 ///

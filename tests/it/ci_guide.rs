@@ -1,5 +1,5 @@
 //! Sets up CI and a nightly campaign with the commands of `docs/ci.md`, and runs the shards of
-//! `docs/clusters.md`. Only the lengths of campaigns are changed. `cargo xtask install slurm` runs the
+//! `docs/fuzzing.md`. Only the lengths of campaigns are changed. `cargo xtask install slurm` runs the
 //! commands that need Cargo or Slurm.
 
 use crate::support::{lacks, program, rest_after, root, text};
@@ -81,8 +81,8 @@ fn the_workflow_passes_in_a_new_project_and_tests_something_new_every_night() {
         project.run("grep tally seaworthy-out/campaign.ndjson", 0)
     };
     let first = night(20_000_000_001);
-    project.run("seaworthy replay regressions/", 3);
-    project.run("mkdir regressions; touch regressions/.gitkeep; seaworthy replay regressions/", 4);
+    project.run("seaworthy regress regressions/", 3);
+    project.run("mkdir regressions; touch regressions/.gitkeep; seaworthy regress regressions/", 4);
     assert_ne!(night(20_000_000_002), first);
     assert_eq!(night(20_000_000_001), first, "a re-run repeats the search");
 }
@@ -162,7 +162,7 @@ fn the_shards_for_kubernetes_and_ssh_give_the_same_results() {
     }
 
     let project = Project::new("shards");
-    let recipe = |heading| changed(&block("clusters.md", heading, "sh"), "10000000", "260");
+    let recipe = |heading| changed(&block("fuzzing.md", heading, "sh"), "10000000", "260");
     let pod = changed(&recipe("Kubernetes"), "\"/results/", "\"pod");
     for (index, code) in [(0, 0), (1, 0), (1, 4)] {
         project.run(&format!("JOB_COMPLETION_INDEX={index}\n{pod}"), code);

@@ -2,9 +2,9 @@
 
 use crate::support::{program, root, text};
 use crate::tidy::texts;
-use seaworthy::scenario::{Predicate, Scenario, Step};
+use seaworthy::scenario::{Predicate, Scenario, Step, shortest};
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 fn read(path: &str) -> String {
     std::fs::read_to_string(root().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
@@ -114,6 +114,49 @@ fn every_scenario_in_the_documentation_is_valid() {
         }
     }
     assert!(count >= 3, "only {count} scenarios are found");
+}
+
+#[test]
+fn the_page_of_the_usual_steps_has_fifteen_and_its_examples_work() {
+    let page = read("docs/steps.md");
+    let rows = |heading: &str| -> Vec<&str> {
+        let table =
+            page.split_once(heading).expect("the table exists").1.split("\n\n").next().unwrap_or_default();
+        let cells = table.lines().filter_map(|line| line.strip_prefix("| `")?.split_once("` |"));
+        cells.flat_map(|(examples, _)| examples.split("`, `")).collect()
+    };
+
+    let verbs: BTreeSet<&str> =
+        rows("| step |").iter().map(|step| Step::from_json(step).unwrap().verb()).collect();
+    assert_eq!(verbs.len(), 15);
+    let predicates = rows("| predicate |").into_iter().map(|that| format!(r#"{{ "assert": {that} }}"#));
+    let steps = [rows("| step |"), rows("| with options |")].concat().into_iter().map(String::from);
+    for step in steps.chain(predicates) {
+        let text = format!(r#"{{ "name": "x", "nodes": 4, "workload": {{}}, "steps": [{step}] }}"#);
+        assert_eq!(Scenario::parse("steps.md", &text).err().map(|error| error.to_string()), None, "{step}");
+        assert_eq!(shortest(&step), step);
+    }
+
+    for block in page.split("```json\n").skip(1).filter_map(|rest| rest.split("```").next()) {
+        let scenario = Scenario { check_steps: true, ..Scenario::parse("steps.md", block).unwrap() };
+        for seed in 0..20 {
+            let outcome = seaworthy::Run::new(&scenario).seed(seed).run().unwrap();
+            assert!(outcome.verdict.as_expected(), "{outcome}");
+        }
+    }
+}
+
+/// A manual that grows beyond this is not read. Merge and cut before you add.
+#[test]
+fn the_pages_for_users_have_at_most_35_000_words() {
+    let is_generated = |page: &str| ["scenario-reference.md", "rules.md"].contains(&page);
+    let is_for_users = |path: &str| {
+        let page = path.strip_prefix("docs/");
+        page.is_some_and(|page| !page.starts_with("contributing/") && !is_generated(page))
+    };
+    let pages = texts(&[".md"]).into_iter().filter(|(path, _)| is_for_users(path));
+    let words: usize = pages.map(|(_, text)| text.split_whitespace().count()).sum();
+    assert!((10_000..=35_000).contains(&words), "{words} words");
 }
 
 /// Returns the numbered lines of a document outside its code blocks.
@@ -264,7 +307,7 @@ fn the_manual_has_no_history() {
         |path: &str| path.starts_with("docs/") || ["README.md", "scenarios/README.md"].contains(&path);
     let mut found = Vec::new();
     for (path, document) in texts(&[".md", ".svg", ".json"]).into_iter().filter(|(path, _)| is_manual(path)) {
-        // The findings in etcd name the commits of its repository that fix them.
+        // The historic bugs are commits of other repositories.
         let ours = document.split("Commits are those of\n[etcd-io/raft]").next().unwrap_or(&document);
         for (number, line) in (1..).zip(ours.lines()) {
             let phrases = ["first version", "earlier version", "previous version"];
@@ -277,10 +320,10 @@ fn the_manual_has_no_history() {
 
 #[test]
 fn the_index_of_the_manual_lists_every_page() {
-    let index = read("docs/README.md") + &read("docs/other-rafts.md");
+    let index = read("docs/SUMMARY.md");
     let pages =
         texts(&[".md"]).into_iter().filter_map(|(path, _)| Some(path.strip_prefix("docs/")?.to_string()));
     let missing: Vec<String> =
-        pages.filter(|page| page != "README.md" && !index.contains(&format!("]({page})"))).collect();
-    assert!(missing.is_empty(), "add these to docs/README.md: {missing:?}");
+        pages.filter(|page| page != "SUMMARY.md" && !index.contains(&format!("]({page})"))).collect();
+    assert!(missing.is_empty(), "add these to docs/SUMMARY.md: {missing:?}");
 }

@@ -24,6 +24,8 @@ fn main() -> ExitCode {
             print!("{}{}", options::USAGE, plan::list());
             Ok(true)
         }
+        [tasks::book::PREPROCESSOR] => tasks::book::preprocess().map(|()| true),
+        [tasks::book::PREPROCESSOR, "supports", _] => Ok(true),
         [tasks::slurm::INSIDE, runs] => tasks::slurm::inside(runs).map(|()| true),
         _ => match Options::parse(&arguments).and_then(|options| Ok((plan::select(&options)?, options))) {
             Ok((tasks, options)) => Ok(schedule::run(&tasks, &options)),

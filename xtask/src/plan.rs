@@ -3,7 +3,9 @@
 use crate::examples;
 use crate::job::Job;
 use crate::options::{Options, Size};
-use crate::tasks::{campaign, dist, go, install, lints, package, pages, playground, scenarios, scorecard};
+use crate::tasks::{
+    book, campaign, dist, go, install, lints, package, pages, playground, scenarios, scorecard,
+};
 use crate::tasks::{search, slurm, tests};
 use anyhow::{Context, Result};
 
@@ -56,6 +58,7 @@ static TASKS: &[Task] = &[
     task("rustdoc", When::Gate, lints::rustdoc, "the API documentation has no warnings"),
     task("xtask", When::Gate, lints::xtask, "the tests and lints of these tasks"),
     task("scripts", When::Gate, lints::scripts, "ruff, mypy, ESLint and tsc"),
+    task("book", When::Gate, book::run, "write the manual to target/book, and check its links"),
     task("pages", When::Both, pages::browser, "HTML reports and playground in Chromium").with(Priority::High),
     task("openraft", When::Both, examples::openraft::check, "the example with openraft"),
     task("etcd", When::Both, examples::etcd::check, "the Go module, and the example with etcd's Raft"),
@@ -84,12 +87,12 @@ static TASKS: &[Task] = &[
     task("deny", When::Night, lints::deny, "cargo-deny: licenses, sources, advisories"),
     task("workflows", When::Night, lints::workflows, "actionlint"),
     task("dist", When::Night, dist::run, "write the release archive for this machine to target/dist"),
-    task("slurm", When::Night, slurm::run, "docs/clusters.md on a private Slurm").with(Priority::Alone),
+    task("slurm", When::Night, slurm::run, "docs/fuzzing.md on a private Slurm").with(Priority::Alone),
     task("page-speed", When::Night, pages::speed, "a long HTML report is fast").with(Priority::Alone),
     task("picture", When::ByName, pages::picture, "write docs/report.png, which the README shows"),
     task("playground", When::ByName, playground::run, "write playground.html"),
-    task("scorecard", When::ByName, scorecard::run, "measure docs/scorecard.md again"),
-    task("figures", When::ByName, examples::figures::run, "measure the figures of docs/other-rafts/ again"),
+    task("scorecard", When::ByName, scorecard::run, "measure the scorecards of the manual again"),
+    task("figures", When::ByName, examples::figures::run, "measure the results of the examples again"),
 ];
 
 /// The tasks of one command. They have one size, so that they share their builds.

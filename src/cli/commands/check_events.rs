@@ -178,7 +178,7 @@ fn text(path: &str, exit: Exit, header: &Header, judged: &Judged, shows_numbers:
         if violation.rule_id() == Some(RuleId::RemovedCommitted) {
             lines.push(
                 "    If the log was compacted here, give the event its `to`, too: see \
-                 `seaworthy manual judge`."
+                 `seaworthy manual check-events`."
                     .to_string(),
             );
         }

@@ -8,24 +8,54 @@ use crate::report::quoted;
 use crate::text::diagnostics::did_you_mean;
 use crate::text::escaped;
 
+/// Old names of pages, and the pages that have their text.
+const MOVED: [(&str, &str); 15] = [
+    ("clusters", "fuzzing"),
+    ("go-files", "go-system"),
+    ("go-network", "go-system"),
+    ("go-time", "go-system"),
+    ("history-format", "check-history"),
+    ("how-it-works", "contributing/design"),
+    ("idle-steps", "checks"),
+    ("judge", "check-events"),
+    ("other-rafts/courses", "contributing/courses"),
+    ("other-rafts/etcd", "other-rafts"),
+    ("other-rafts/hashicorp", "other-rafts"),
+    ("other-rafts/noraft-and-pysyncobj", "other-rafts"),
+    ("other-rafts/openraft", "other-rafts"),
+    ("other-rafts/raft-rs", "other-rafts"),
+    ("report", "views"),
+];
+
+fn text_of(page: &str) -> Option<&'static str> {
+    PAGES.iter().find(|(name, _)| *name == page).map(|(_, text)| *text)
+}
+
+/// Lists the pages in the order and the groups of the book.
+fn print_index(output: &mut Output) -> std::io::Result<()> {
+    for line in text_of("SUMMARY").unwrap_or_default().lines() {
+        let link = line.strip_prefix("- [").and_then(|link| link.strip_suffix(".md)")?.split_once("]("));
+        if let Some((title, name)) = link {
+            output.line(&format!("{name:<30} {title}"))?;
+        } else if let Some(group) = line.strip_prefix("# ").filter(|group| *group != "Summary") {
+            output.line(&format!("\n{group}:"))?;
+        }
+    }
+    output.next(&format!("{} manual tutorial", quoted(&program())))
+}
+
 /// Prints a page of the manual, or its index.
 pub(crate) fn manual(page: Option<&str>, output: &mut Output) -> Result<Exit, Failure> {
-    let pages = || PAGES.iter().filter(|(name, _)| *name != "README");
     let Some(page) = page else {
-        for (name, text) in pages() {
-            output.line(&format!(
-                "{name:<30} {}",
-                text.lines().next().unwrap_or_default().trim_start_matches("# ")
-            ))?;
-        }
-        output.next(&format!("{} manual tutorial", quoted(&program())))?;
+        print_index(output)?;
         return Ok(Exit::Clean);
     };
 
     // Pages link to each other by the names of their files.
     let wanted = page.split('#').next().unwrap_or(page).trim_start_matches("docs/").trim_end_matches(".md");
-    let Some((_, text)) = PAGES.iter().find(|(name, _)| *name == wanted) else {
-        let similar = did_you_mean(wanted, pages().map(|(name, _)| *name));
+    let wanted = MOVED.iter().find(|(old, _)| *old == wanted).map_or(wanted, |(_, new)| new);
+    let Some(text) = text_of(wanted) else {
+        let similar = did_you_mean(wanted, PAGES.iter().map(|(name, _)| *name));
         return Err(Failure::new(
             Exit::Usage,
             format!("the manual has no page `{}`{similar}", escaped(page)),
@@ -35,6 +65,18 @@ pub(crate) fn manual(page: Option<&str>, output: &mut Output) -> Result<Exit, Fa
     let link = |text: String, (name, _): &(&str, _)| {
         text.replace(&format!("]({name}.md"), &format!("](seaworthy manual {name}"))
     };
-    output.raw(PAGES.iter().fold((*text).to_string(), link).as_bytes())?;
+    output.raw(PAGES.iter().fold(text.to_string(), link).as_bytes())?;
     Ok(Exit::Clean)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_old_name_leads_to_a_page() {
+        for (old, new) in MOVED {
+            assert!(text_of(old).is_none() && text_of(new).is_some(), "{old}");
+        }
+    }
 }

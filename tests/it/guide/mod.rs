@@ -1,4 +1,4 @@
-//! The programs in `docs/other-protocols.md`, with tests that they find bugs.
+//! The programs that `docs/other-protocols.md` shows, with tests that they find bugs.
 
 mod lock;
 mod voter;
@@ -16,9 +16,9 @@ fn code_in_the_guides_is_tested() {
     let small = ["templates/rust/main.rs", "templates/rust/adapter.rs", "tests/it/nodes/search.rs"];
     for (page, programs, count) in [
         ("README.md", here.join("\n"), 1),
-        ("docs/testing-your-code.md", here.join("\n"), 7),
-        ("docs/other-protocols.md", here.join("\n"), 3),
-        ("docs/your-raft.md", small.map(read).join("\n"), 5),
+        ("docs/testing-your-code.md", here.join("\n"), 5),
+        ("docs/other-protocols.md", here.join("\n"), 1),
+        ("docs/your-raft.md", small.map(read).join("\n"), 3),
     ] {
         let guide = read(page);
         let blocks: Vec<&str> =

@@ -324,9 +324,15 @@ fn the_manual_says_what_needs_each_rule() {
             other => panic!("the manual has no place for {other:?}"),
         }
     }
-    let page = std::fs::read_to_string(root().join("docs/checks.md")).unwrap();
-    let start = page.find("| rules | a note if").unwrap();
-    let end = page.find("## Liveness check").unwrap();
-    let tables = format!("{notes}\nThe other rules have no exception:\n\n{always}\n");
-    assert_current("docs/checks.md", &[&page[..start], &tables, &page[end..]].concat());
+    let page = std::fs::read_to_string(root().join("docs/rules.md")).unwrap();
+    let (introduction, _) = page.split_once("| rules | a note if").unwrap();
+    assert_current(
+        "docs/rules.md",
+        &format!(
+            "{introduction}{notes}
+## Rules without an exception
+
+{always}"
+        ),
+    );
 }

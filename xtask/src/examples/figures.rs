@@ -1,11 +1,10 @@
-//! Measures the figures of `docs/other-rafts/` again, and writes them between the markers of each page.
+//! Measures the results of the examples again, and writes them between the markers of each `RESULTS.md`.
 
 use super::{etcd, noraft, openraft, pysyncobj, raft_rs};
-use crate::job::{Job, files, read, write};
+use crate::job::{Job, read, write};
 use crate::program::{Program, array, number};
 use anyhow::{Context, Result, ensure};
 use serde_json::Value;
-use std::path::PathBuf;
 
 /// The line that ends a block. `<!-- figures: NAME -->` begins it.
 const END: &str = "<!-- end of figures -->";
@@ -35,10 +34,10 @@ pub(crate) fn run(job: &Job) -> Result<()> {
         ensure!(NODES.iter().any(|node| node.name == name), "--only {name}: this node has no figures");
     }
     for node in NODES.iter().filter(|node| only.is_empty() || only.iter().any(|name| name == node.name)) {
-        let page = page_of(node.name)?;
+        let page = page_of(node.name);
         let block = measure(job, node).with_context(|| format!("cannot measure {}", node.name))?;
         write(&page, with_block(&read(&page)?, node.name, &block)?)?;
-        job.say(format!("wrote the figures of {} to {}", node.name, page.display()));
+        job.say(format!("wrote the figures of {} to {}", node.name, page));
     }
     Ok(())
 }
@@ -47,10 +46,8 @@ fn marker(name: &str) -> String {
     format!("<!-- figures: {name} -->\n")
 }
 
-fn page_of(name: &str) -> Result<PathBuf> {
-    let has_block = |page: &PathBuf| read(page).is_ok_and(|text| text.contains(&marker(name)));
-    let page = files("docs/other-rafts", ".md")?.into_iter().find(has_block);
-    page.with_context(|| format!("no page in docs/other-rafts has the line {}", marker(name).trim()))
+fn page_of(name: &str) -> String {
+    format!("examples/{}/RESULTS.md", name.trim_end_matches("-unguarded"))
 }
 
 /// Returns the block of a node. Fails for a failure that the project file does not accept.
@@ -153,7 +150,7 @@ mod tests {
     #[test]
     fn every_node_has_figures() {
         for Node { name, .. } in NODES {
-            let page = read(page_of(name).unwrap()).unwrap();
+            let page = read(page_of(name)).unwrap();
             let block = page.split_once(&marker(name)).unwrap().1.split_once(END).unwrap().0;
             assert!(block.starts_with("Measured on "), "run `cargo xtask figures --only {name}`");
         }

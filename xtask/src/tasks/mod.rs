@@ -1,9 +1,12 @@
 //! The tasks, except those of the examples. `plan.rs` gives them their names.
 
+pub(crate) mod book;
 pub(crate) mod campaign;
 pub(crate) mod dist;
+mod first_use;
 pub(crate) mod go;
 pub(crate) mod install;
+mod licenses;
 pub(crate) mod lints;
 pub(crate) mod package;
 pub(crate) mod pages;

@@ -1,11 +1,11 @@
-//! Measures the tables and the chart of docs/scorecard.md again.
+//! Measures the tables and the chart of docs/scorecard.md and examples/SCORECARD.md again.
 
 use crate::builds;
 use crate::job::{Job, read, write};
 use crate::program::Program;
 use anyhow::{Result, ensure};
 
-const PAGE: &str = "docs/scorecard.md";
+const PAGES: [&str; 2] = ["docs/scorecard.md", "examples/SCORECARD.md"];
 
 pub(crate) fn run(job: &Job) -> Result<()> {
     // Exit code 1 is a result: the table shows the failure.
@@ -23,13 +23,16 @@ pub(crate) fn run(job: &Job) -> Result<()> {
         score(&program, &format!("{situations} --with pre_vote=false"))?,
         score(&program, &format!("--no-run {cards} --svg docs/scorecard/chart.svg"))?,
     ];
-    write(PAGE, with_tables(&read(PAGE)?, &tables)?)
+    for (page, table) in PAGES.into_iter().zip(tables) {
+        write(page, with_tables(&read(page)?, &[table])?)?;
+    }
+    Ok(())
 }
 
 /// Replaces the contents of the page's `text` blocks, in order.
 fn with_tables(page: &str, tables: &[String]) -> Result<String> {
     let mut parts: Vec<String> = page.split("```text\n").map(String::from).collect();
-    ensure!(parts.len() == tables.len() + 1, "expected {} text blocks in {PAGE}", tables.len());
+    ensure!(parts.len() == tables.len() + 1, "expected {} text blocks", tables.len());
     for (part, table) in parts[1..].iter_mut().zip(tables) {
         part.replace_range(..part.find("```").unwrap_or(part.len()), table);
     }

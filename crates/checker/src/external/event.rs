@@ -49,7 +49,7 @@ pub struct Covered {
 
 /// What happened. Terms, indexes and numbers are at most [`NUMBER_MAX`](crate::external::NUMBER_MAX).
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[expect(missing_docs, reason = "the kinds say what each is, docs/judge.md what its fields are")]
+#[expect(missing_docs, reason = "the kinds say what each is, docs/check-events.md what its fields are")]
 pub enum What {
     Boot(FoundOnDisk),
     Crash,

@@ -1,8 +1,8 @@
 //! Runs of other Raft implementations: a file of events that any implementation can write. The same oracles
 //! and views work for it as for a run of the simulator.
 //!
-//! Owns the file format (docs/judge.md), the conclusions that events allow, and the decision which properties
-//! a file has enough events for. The other properties are reported as not checked. Must not depend on the
+//! Owns the file format (docs/check-events.md), the conclusions that events allow, and the decision which
+//! properties a file has enough events for. The others are reported as not checked. Must not depend on the
 //! simulation: no node runs here. `import/` converts logs into events files.
 
 mod ahead;

@@ -118,9 +118,7 @@ fn threaded_over(transport: &str, edits: &[(&str, &str)]) -> Package {
         }
     }
 
-    let manual = read("docs/go-network.md");
-    let block = manual.split("```").find_map(|block| block.strip_prefix("go\n"));
-    let mut adapter = block.expect("the page has an adapter").to_string();
+    let mut adapter = read("crates/wasm/tests/transports/own_transport.go");
     let bugs = r#"Bugs: []sim.Bug{{Name: "stale_vote", Description: "Counts old votes."}}, Files:"#;
     for (old, new) in [("Files:", bugs), ("BatchMax:", "Bug: Bug(n.Bug), BatchMax:")].iter().chain(edits) {
         assert!(adapter.contains(old), "{old}");

@@ -1,4 +1,4 @@
-//! Reads history files: our own format and those of Jepsen, as described in `docs/history-format.md`.
+//! Reads history files: our own format and those of Jepsen, as described in `docs/check-history.md`.
 //!
 //! Owns the formats. `source` finds the events with a scanner for each notation (`json`, `edn`, `columns`),
 //! `layout` finds the keys, and `event` owns the meaning of the fields.

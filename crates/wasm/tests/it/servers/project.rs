@@ -58,7 +58,7 @@ fn the_tables_of_the_guide_and_of_the_examples_are_valid() {
     let blocks: Vec<&str> = guide.split("```").filter_map(|block| block.strip_prefix("toml\n")).collect();
     let examples = ["etcd", "nats"].map(|name| read(&format!("examples/{name}-server/seaworthy.toml")));
 
-    for text in [blocks[0].to_string(), blocks[1..].concat()].into_iter().chain(examples) {
+    for text in [blocks[0].to_string(), blocks.concat()].into_iter().chain(examples) {
         let project = Package::new(&[("seaworthy.toml", &text.replace("go = \"", "go = \"missing/"))]);
         go(project.path(), "check-node").ends(3, &[VALID]);
     }
