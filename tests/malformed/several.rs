@@ -48,6 +48,30 @@ fn the_paths_of_later_problems_are_those_of_the_file() {
 }
 
 #[test]
+fn a_list_that_was_cut_short_says_so() {
+    let is_cut_short = |count: usize| {
+        let steps = vec![r#"{ "frob": 1 }"#; count].join(",");
+        let text = format!(r#"{{ "name": "x", "nodes": 3, "steps": [{steps}] }}"#);
+        Scenario::parse("x.json", &text).unwrap_err().render(false, 110).contains("may have more problems")
+    };
+    assert_eq!([3, 150, 5_000].map(is_cut_short), [false, true, true]);
+}
+
+#[test]
+fn a_line_break_in_a_value_does_not_split_the_message() {
+    for step in [
+        r#""a\nb""#,
+        r#"{ "call": { "get": "x", "a\nb": 1 } }"#,
+        r#"{ "repeat": { "times": "a\nb", "steps": ["heal"] } }"#,
+        r#"{ "mark": "a\nb" }"#,
+    ] {
+        let text = format!(r#"{{ "name": "x", "nodes": 3, "steps": [{step}] }}"#);
+        let shown = Scenario::parse("x.json", &text).unwrap_err().render(false, 110);
+        assert!(shown.lines().next().unwrap().contains(r"a\nb"), "{shown}");
+    }
+}
+
+#[test]
 fn a_missing_name_hides_nothing() {
     let error = Scenario::parse("x.json", r#"{ "nodes": 3, "steps": [{ "crash": 3 }] }"#).unwrap_err();
     let shown = error.render(false, 110);

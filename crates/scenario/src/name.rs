@@ -1,6 +1,7 @@
 //! Names for nodes and moments.
 
 use crate::form::{as_text, schema};
+use crate::read::in_one_line;
 use core::fmt;
 use core::str::FromStr;
 
@@ -61,7 +62,7 @@ impl FromStr for Name {
     fn from_str(text: &str) -> Result<Self, String> {
         let expected = "expected a lower-case letter, then lower-case letters, digits and `_`";
         if !is_identifier(text) {
-            return Err(format!("`{text}` is not a name: {expected}"));
+            return Err(format!("`{}` is not a name: {expected}", in_one_line(text)));
         }
         if text.len() > Self::LENGTH_MAX {
             return Err(format!(

@@ -1,6 +1,7 @@
 //! Node numbers as keys of objects.
 
 use crate::form::{as_text, text_form};
+use crate::read::in_one_line;
 use schemars::JsonSchema;
 
 /// A node number as the key of an object: `"2"`.
@@ -20,7 +21,10 @@ impl core::str::FromStr for NodeKey {
         let number = text.parse().ok().map(Self);
         // Only one spelling counts: "02" and "2" would be two keys for one node.
         number.filter(|key| key.to_string() == text).ok_or_else(|| {
-            format!("`{text}` is not the number of a node: expected a number as text, such as \"2\"")
+            format!(
+                "`{}` is not the number of a node: expected a number as text, such as \"2\"",
+                in_one_line(text)
+            )
         })
     }
 }

@@ -1,6 +1,7 @@
 //! The seed of a run.
 
 use crate::form::{read_forms, schema, text_form};
+use crate::read::in_one_line;
 use core::fmt;
 use core::str::FromStr;
 use serde::de::Error;
@@ -33,7 +34,7 @@ impl FromStr for Seed {
         } else if !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit()) {
             text.parse()
         } else {
-            return Err(format!("`{text}` is not a seed: expected {EXPECTED}"));
+            return Err(format!("`{}` is not a seed: expected {EXPECTED}", in_one_line(text)));
         };
         parsed.map(Self).map_err(|_| format!("`{text}` is too large for a seed: expected at most 64 bits"))
     }

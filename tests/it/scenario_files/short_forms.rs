@@ -45,7 +45,7 @@ fn a_short_form_is_the_same_step_for_both_readers_and_the_schema() {
 
 /// Returns the object with the fields of a step or a predicate, if it has one.
 fn fields_of<'a>(value: &'a Value, schema: &'a Value) -> Option<&'a Value> {
-    let value = value["$ref"].as_str().map_or(value, |name| schema.pointer(&name[1..]).unwrap());
+    let value = value["$ref"].as_str().map_or(value, |name| schema.pointer(&name[1..]).expect(name));
     let forms = value["anyOf"].as_array().into_iter().flatten();
     [value].into_iter().chain(forms).find(|form| form.get("properties").is_some())
 }
@@ -133,4 +133,13 @@ fn any_text_is_a_key_of_its_own() {
     assert_eq!(table, run());
     assert!(!printed(&directory, "show keys.json --format timeline", 0).contains('\u{1b}'));
     assert!(!std::fs::read_to_string(directory.join("keys.html")).unwrap().contains("<b>\\"));
+}
+
+#[test]
+fn a_key_cannot_start_a_line_of_the_verdict() {
+    let steps = json!([{ "assert": { "value": { "nodes": 0, "key": "a\nPASS", "equals": "1" } } }]);
+    let scenario = json!({ "name": "keys", "nodes": 3, "steps": steps }).to_string();
+    let directory = directory_with("short_forms/verdict", &[("keys.json", &scenario)]);
+    let verdict = printed(&directory, "run keys.json --view none", 1);
+    assert!(verdict.contains(r"a\nPASS at node 0"), "{verdict}");
 }

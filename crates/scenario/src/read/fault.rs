@@ -10,6 +10,11 @@ use serde::de::{Error, Expected, Unexpected};
 /// How the message about an unknown field begins.
 pub(crate) const UNKNOWN_FIELD: &str = "unknown field";
 
+/// Returns the start of a text from the file for a message, in which a line break would begin the help.
+pub(crate) fn in_one_line(text: &str) -> String {
+    short(text).replace('\n', "\\n")
+}
+
 /// The first value that does not fit, and where it is.
 #[derive(Debug)]
 pub(crate) struct Fault {
@@ -80,7 +85,7 @@ impl Fault {
             Unexpected::Bool(truth) => truth.to_string(),
             Unexpected::Unsigned(number) => format!("the number {number}"),
             Unexpected::Signed(number) => format!("the number {number}"),
-            Unexpected::Str(text) => format!("the text \"{}\"", short(text)),
+            Unexpected::Str(text) => format!("the text \"{}\"", in_one_line(text)),
             Unexpected::Unit | Unexpected::Option => "null".to_owned(),
             Unexpected::Seq => "a list".to_owned(),
             Unexpected::Map => "an object".to_owned(),
@@ -147,7 +152,7 @@ impl Error for Fault {
 impl Fault {
     fn unknown(what: &str, word: &str, expected: &'static [&'static str]) -> Self {
         let listed = advice::listed(what, advice::best(word, expected), expected);
-        let fault = Self::custom(format!("unknown {what} `{}`: expected {listed}", short(word)));
+        let fault = Self::custom(format!("unknown {what} `{}`: expected {listed}", in_one_line(word)));
         Self { clue: Clue::Words(expected), ..fault }
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::path::Segment;
 use crate::read::Clue;
-use crate::read::fault::Fault;
+use crate::read::fault::{Fault, in_one_line};
 use crate::shorthand::{Single, Word};
 use jsonc_parser::ast::{Array, Object, ObjectProp, Value};
 use jsonc_parser::common::Ranged;
@@ -17,7 +17,7 @@ pub(crate) struct Located<'t, 'a>(pub(crate) &'t Value<'a>);
 /// Describes a value.
 pub(crate) fn found(value: &Value<'_>) -> String {
     match value {
-        Value::StringLit(text) => format!("the text \"{}\"", short(&text.value)),
+        Value::StringLit(text) => format!("the text \"{}\"", in_one_line(&text.value)),
         Value::NumberLit(number) => format!("the number {}", short(number.value)),
         Value::BooleanLit(truth) => truth.value.to_string(),
         Value::Object(_) => "an object".to_owned(),

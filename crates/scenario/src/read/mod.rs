@@ -8,6 +8,7 @@ mod step_line;
 mod syntax;
 
 pub(crate) use advice::best as nearest_word;
+pub(crate) use fault::in_one_line;
 pub use step_line::{index_of_step, line_of_step};
 
 use crate::check;

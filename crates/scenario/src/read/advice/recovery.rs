@@ -41,14 +41,19 @@ pub(in crate::read) fn read_all(file: &str, extra: ExtraCheck) -> Reading {
         found: Vec::new(),
         omitted: 0,
     };
+    let mut is_cut_short = false;
 
-    for _ in 0..=REREAD_MAX / file.len().max(1) {
+    for rereads_left in (0..=REREAD_MAX / file.len().max(1)).rev() {
         match search.respelt.read(extra, &mut search.advisor) {
             Ok(scenario) if search.found.is_empty() => return Ok(scenario),
             Ok(_) => break,
             Err((flaws, omitted)) => {
                 search.omitted += omitted;
-                if !search.report_and_repair(&flaws) || search.found.len() >= SHOWN_MAX {
+                if !search.report_and_repair(&flaws) {
+                    break;
+                }
+                if rereads_left == 0 || search.found.len() >= SHOWN_MAX {
+                    is_cut_short = true;
                     break;
                 }
             }
@@ -57,6 +62,9 @@ pub(in crate::read) fn read_all(file: &str, extra: ExtraCheck) -> Reading {
 
     // A field that the whole file lacks comes last.
     search.found.sort_by_key(|flaw| (flaw.lacks_top_field(), flaw.range.start));
+    if let Some(last) = search.found.last_mut().filter(|_| is_cut_short) {
+        last.message += "\nthe file may have more problems: fix these first";
+    }
     Err((search.found, search.omitted))
 }
 
@@ -201,7 +209,7 @@ impl Search<'_> {
         // Up to the next value, so that the comma goes too.
         let start = wrong.property.map_or_else(|| wrong.value.start(), Ranged::start);
         let next = starts_in(container.value).into_iter().find(|next| *next > start);
-        let range = start..next.unwrap_or(container.value.end() - 1);
+        let range = start..next.unwrap_or_else(|| container.value.end() - 1);
         self.gaps.push(Gap {
             range: self.respelt.original(&range),
             container: self.respelt.original(&(container.value.start()..container.value.end())),
