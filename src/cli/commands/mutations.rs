@@ -1,5 +1,7 @@
 //! `seaworthy mutations`: lists the bugs that can be injected.
 
+#[cfg(feature = "mutations")]
+use crate::cli::args::Format;
 use crate::cli::args::Mutations;
 use crate::cli::context::Context;
 use crate::cli::nodes::Nodes;
@@ -10,11 +12,11 @@ use crate::cli::{Exit, Failure};
 pub(crate) fn mutations(args: &Mutations, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
     let nodes = Nodes::new(&args.node, context, output)?;
     let node = nodes.declaration()?;
-    let bugs = listing::of(&node);
+    let bugs = listing::of(node);
 
     match args.format {
-        crate::cli::args::Format::Json => context.print_json(listing::json(&node, &bugs), output)?,
-        crate::cli::args::Format::Text => listing::print(&node, &bugs, output)?,
+        Format::Json => context.print_json(listing::json(node, &bugs), output)?,
+        Format::Text => listing::print(node, &bugs, output)?,
     }
     Ok(Exit::Clean)
 }
