@@ -9,6 +9,7 @@ use crate::program::Program;
 use crate::tools;
 use anyhow::{Context, Result, ensure};
 use std::process::Command;
+use std::sync::{Mutex, PoisonError};
 
 const COMPLETE_AN_OPTION: &str = r#". ~/.local/share/bash-completion/completions/seaworthy
 COMP_WORDS=(seaworthy regress --ju) COMP_CWORD=2
@@ -30,6 +31,14 @@ pub(crate) fn repository(job: &Job) -> Result<(String, String)> {
 pub(crate) fn without_optimisation(command: &mut Command) -> &mut Command {
     command.env("RUSTFLAGS", "-Copt-level=0 -Cdebuginfo=0").env("CARGO_INCREMENTAL", "0");
     command.env("CARGO_TARGET_DIR", builds::side_target("outside"))
+}
+
+/// Runs a `cargo install` without optimisation.
+pub(crate) fn install_quickly(job: &Job, command: &mut Command) -> Result<()> {
+    // Cargo takes the program from the shared target directory after it has unlocked that.
+    static TURN: Mutex<()> = Mutex::new(());
+    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
+    job.run(without_optimisation(command)).map(drop)
 }
 
 pub(crate) fn run(job: &Job) -> Result<()> {
@@ -68,7 +77,7 @@ pub(crate) fn run(job: &Job) -> Result<()> {
         if line.contains("--path") && job.size == Size::Night {
             job.run(&mut shell(&format!("{line} --quiet")))?;
         } else {
-            job.run(without_optimisation(&mut shell(&format!("{line} --quiet --debug"))))?;
+            install_quickly(job, &mut shell(&format!("{line} --quiet --debug")))?;
         }
         Program::new(job, &installed).passes("--quiet run scenarios/leader_disconnect_reconnect_5.json")?;
         if line.contains("--rev") {

@@ -5,7 +5,7 @@
 use crate::builds;
 use crate::job::{Job, files, output, read, root, write};
 use crate::program::{Program, same};
-use crate::tasks::install::{repository, without_optimisation};
+use crate::tasks::install::{install_quickly, repository, without_optimisation};
 use anyhow::{Context, Result, ensure};
 use serde_json::json;
 
@@ -42,7 +42,7 @@ fn install_and_try(job: &Job, version: &str, patches: &str) -> Result<()> {
     let unpacked = job.temporary(&format!("seaworthy-{version}"));
 
     let mut install = job.command("cargo", "install --quiet --debug --path . --root $TMP/installed");
-    job.run(without_optimisation(&mut install).current_dir(&unpacked))?;
+    install_quickly(job, install.current_dir(&unpacked))?;
     super::first_use::three_jobs(job, &job.temporary("installed/bin/seaworthy"))?;
     Ok(std::fs::remove_file(configuration)?)
 }
