@@ -25,7 +25,7 @@ Options:
 pub(crate) enum Size {
     /// For every change: minutes, with the debug build.
     Gate,
-    /// For every night: about half an hour, with the release build.
+    /// For every night: over an hour on two cores, with the release build.
     Night,
     /// Before a release: hours, with the `campaign` profile.
     Full,
