@@ -10,6 +10,7 @@ use seaworthy::scenario::Scenario;
 use seaworthy::text::width;
 use seaworthy::view::{About, Detail, Heading, Records, TableOptions, record_to_mark};
 use sim_core::Stamp;
+use std::collections::BTreeMap;
 use std::path::Path;
 
 /// A run and its records.
@@ -126,6 +127,7 @@ fn the_scan_knows_the_notations() {
 
 #[test]
 fn no_view_needs_a_legend_for_its_words() {
+    let mut found = BTreeMap::new();
     for mut run in runs(bulk(3, 1), bulk(10, 300)) {
         // The rest of a long run says nothing new.
         run.lines.truncate(1_500);
@@ -146,8 +148,26 @@ fn no_view_needs_a_legend_for_its_words() {
                     .any(|start| line.contains(start))
         };
         for line in views.iter().flat_map(|view| view.lines()).filter(|line| !is_quoted(line)) {
-            assert_eq!(notation(line), None, "{}: {line}", run.scenario.name);
+            found.extend(notation(line).map(|word| (word, format!("{}: {line}", run.scenario.name))));
         }
+    }
+    assert!(found.is_empty(), "{found:#?}");
+}
+
+#[test]
+fn the_latency_of_a_slow_disk_is_told_in_words() {
+    for (latency, words) in [
+        (r#"{ "constant": "5ms" }"#, "5ms"),
+        (r#"{ "uniform": ["0ms", "6ms"] }"#, "0ms to 6ms"),
+        (r#"{ "heavy_tail": { "min": "1ms", "typical": "2ms", "max": "1s" } }"#, "1ms to 1s, typically 2ms"),
+        (
+            r#"{ "bimodal": { "fast": ["1ms", "2ms"], "slow": ["1s", "2s"], "slow_share": "5%" } }"#,
+            "1ms to 2ms, or in 5% of cases 1s to 2s",
+        ),
+    ] {
+        let steps = format!(r#""steps": [{{ "slow_disk": {{ "nodes": 0, "write": {latency} }} }}]"#);
+        let table = Played::of(scenario(&steps), 1, Limits::default()).table(200, Detail::Folded);
+        assert!(table.contains(&format!(": a write takes {words}")), "{table}");
     }
 }
 

@@ -5,7 +5,7 @@ use seaworthy_scenario::{
     DiskOperation, FailWrite, File, FilePlace, FillDisk, LieAboutFsync, LoseFile, MisdirectWrite, Nodes, Rot,
     SlowDisk, Step,
 };
-use sim_core::{DiskQuality, Fault, FileId, FsyncMode, ProcessId, Unsynced};
+use sim_core::{DiskQuality, Fault, FileId, FsyncMode, Latency, ProcessId, Unsynced};
 
 const fn offset(at: FilePlace) -> Option<u64> {
     match at {
@@ -119,7 +119,7 @@ impl Executor<'_> {
     }
 
     pub(super) fn slow_disk(&mut self, step: &Step, slow: &SlowDisk) -> Result<(), Halt> {
-        let rest = slow.write.map(|latency| format!(": a write takes {latency}")).unwrap_or_default();
+        let rest = slow.write.map(|write| format!(": a write takes {}", in_words(write))).unwrap_or_default();
         for process in self.annotate_step(step, &slow.nodes, &rest)? {
             let usual = self.driver.sim.disk_quality(process);
             let quality = DiskQuality {
@@ -149,5 +149,17 @@ impl Executor<'_> {
             self.driver.note_damage(process, file);
         }
         Ok(())
+    }
+}
+
+/// Returns the range of a latency for a caption.
+fn in_words(latency: Latency) -> String {
+    match latency {
+        Latency::Constant(span) => span.to_string(),
+        Latency::Uniform(min, max) => format!("{min} to {max}"),
+        Latency::HeavyTail { min, typical, max } => format!("{min} to {max}, typically {typical}"),
+        Latency::Bimodal { fast, slow, slow_share } => {
+            format!("{} to {}, or in {slow_share} of cases {} to {}", fast.0, fast.1, slow.0, slow.1)
+        }
     }
 }
