@@ -328,11 +328,6 @@ fn the_manual_says_what_needs_each_rule() {
     let (introduction, _) = page.split_once("| rules | a note if").unwrap();
     assert_current(
         "docs/rules.md",
-        &format!(
-            "{introduction}{notes}
-## Rules without an exception
-
-{always}"
-        ),
+        &format!("{introduction}{notes}\n## Rules without an exception\n\n{always}"),
     );
 }

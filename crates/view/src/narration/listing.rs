@@ -47,7 +47,7 @@ impl ListedEvent {
             record: *self.records.start(),
             at: self.at,
             text: self.text.clone(),
-            is_decisive: self.weight == 3,
+            is_decisive: self.weight == Weight::Decisive as u8,
         }
     }
 }
