@@ -43,6 +43,11 @@ fn documented_name(owner: &str, field: &str) -> Option<&'static str> {
 
 /// Returns whether the value of a field may stand for its object, if that has no other field.
 fn stands_alone(owner: &str, field: &str) -> bool {
+    // Its nodes could be mistaken for those of `is`.
+    if owner == "single_leader" {
+        return false;
+    }
+
     matches!(
         (owner, field),
         (_, "nodes" | "command" | "changes" | "clients" | "groups" | "that")

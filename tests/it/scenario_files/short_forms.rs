@@ -43,6 +43,21 @@ fn a_short_form_is_the_same_step_for_both_readers_and_the_schema() {
     }
 }
 
+/// Among node 0 alone, a stale leader would pass for the single leader.
+#[test]
+fn nodes_do_not_stand_alone_for_single_leader() {
+    for nodes in ["0", "[0, 1]", r#""leader""#] {
+        let step = format!(r#"{{ "assert": {{ "single_leader": {nodes} }} }}"#);
+        let text = format!(r#"{{ "name": "x", "nodes": 3, "steps": [{step}] }}"#);
+        let error = Scenario::parse("short.json", &text).unwrap_err();
+        let advice = error.problems()[0].advice().unwrap_or_default();
+        assert!(advice.contains(&format!(r#"{{ "single_leader": {{ "is": {nodes} }} }}"#)), "{advice}");
+    }
+
+    let among = r#"{ "assert": { "single_leader": { "nodes": [0, 1] } } }"#;
+    assert_eq!(shortest(among), among);
+}
+
 /// Returns the object with the fields of a step or a predicate, if it has one.
 fn fields_of<'a>(value: &'a Value, schema: &'a Value) -> Option<&'a Value> {
     let value = value["$ref"].as_str().map_or(value, |name| schema.pointer(&name[1..]).expect(name));

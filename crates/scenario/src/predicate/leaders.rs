@@ -10,10 +10,10 @@ use seaworthy_checker::record::Role;
 use serde::{Deserialize, Serialize};
 
 /// There is exactly one leader in the highest term among the nodes to check, and no term has two. `bind`
-/// names that leader and remembers its term. Takes the nodes to check, or an object.
+/// names that leader and remembers its term. Nodes cannot stand alone here, because they could be meant for
+/// `is` or for `nodes`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(remote = "Self", default, deny_unknown_fields)]
-#[schemars(rename = "SingleLeader", transform = or_target)]
+#[serde(default, deny_unknown_fields)]
 pub struct SingleLeader {
     /// The leader is none of these.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -33,11 +33,6 @@ pub struct SingleLeader {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub same_term_as: Option<Name>,
 }
-
-shorthand!(SingleLeader, "a target, or an object such as {\"not\": 0}", Target, |nodes| SingleLeader {
-    among: Some(nodes),
-    ..SingleLeader::default()
-});
 
 /// The nodes to check. Takes a target, or an object with `nodes`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -49,15 +49,16 @@ A scenario is one JSON object: who takes part, what happens, and what must hold.
 - The nodes of a step or predicate are a [target](#target): `2`, `[0, 1]`, `"leader"`, `"all but leader"`, or a bound name.
 - Steps and predicates without options may be a single word: `"heal"`, `"synced"`.
 - If a step or predicate needs only one field, its value may stand alone: `{ "committed": "x" }`. So may the nodes of one that
-  needs no field: `{ "synced": [0, 1] }`.
+  needs no field, except `single_leader`: `{ "synced": [0, 1] }`.
 - A predicate may take the place of the field `that`, and an operation that of `op`:
   `{ "until": { "committed": "x", "within": "2s" } }`.
 - `nodes` names the nodes that a step or predicate is about. `for` is how long something lasts, and `within` a time limit.
 - Comments (`//`, `/* */`) and commas before a closing bracket are allowed.
 - Other spellings are read too if they can mean only one thing: `"10 ms"`, `"node 1"`, `dropPending`, or one value where a
   list belongs. The JSON schema accepts only the regular spelling, which `seaworthy validate` shows. Everything else is an error.
-- The errors of a file come together, each with the line to `write` instead, or else an example. An error in the JSON itself
-  can hide later ones, and so can a value that others refer to.
+- The errors of a file come together: up to 100, and fewer in a very long file. The first ten have the line to `write`
+  instead, or an example, where one is known. An error can hide others: one in the JSON itself, a step that cannot be read, or a
+  value that others refer to.
 
 Everything that a file leaves out has a default, which the tables show.
 "#;
