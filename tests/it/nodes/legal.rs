@@ -309,6 +309,7 @@ fn the_manual_says_what_needs_each_rule() {
             None => groups.push((rule.necessity(), vec![format!("`{rule}`")])),
         }
     }
+
     let mut notes = "| rules | a note if | why that is harmless |\n|---|---|---|\n".to_string();
     let mut always = "| needed by | rules |\n|---|---|\n".to_string();
     for (necessity, rules) in groups {
@@ -324,6 +325,7 @@ fn the_manual_says_what_needs_each_rule() {
             other => panic!("the manual has no place for {other:?}"),
         }
     }
+
     let page = std::fs::read_to_string(root().join("docs/rules.md")).unwrap();
     let (introduction, _) = page.split_once("| rules | a note if").unwrap();
     assert_current(
