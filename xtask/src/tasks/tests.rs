@@ -16,7 +16,8 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     builds::debug(job)?;
     let mut command = job.command("cargo", &builds::test_arguments()?);
     if job.size >= Size::Night {
-        command.env("SEAWORTHY_FULL_TESTS", "1");
+        // A second run is long, so the first should show all failures.
+        command.arg("--no-fail-fast").env("SEAWORTHY_FULL_TESTS", "1");
     }
     if job.size == Size::Full {
         command
