@@ -64,7 +64,7 @@ impl Executor<'_> {
 
         for process in nodes.iter().copied() {
             if self.driver.sim.is_up(process) {
-                let caption = format_args!("node {process} still runs {grace} after {request}");
+                let caption = format!("node {process} still runs {grace} after {request}");
                 self.driver.annotate(MarkKind::Action, caption);
                 let warning = format!("node {process} did not exit after {request}, and was killed");
                 self.driver.knowledge().warnings.insert(warning);
