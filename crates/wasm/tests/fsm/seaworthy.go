@@ -22,8 +22,9 @@ var variant = "keeps_lock"
 func init() {
 	sim.Register(sim.Setup{
 		Configure: func(config *raft.Config) {
-			if config.MaxAppendEntries >= 100 {
-				variant = variants[config.MaxAppendEntries-100]
+			// The search draws smaller and larger values.
+			if index := config.MaxAppendEntries - 100; index >= 0 && index < len(variants) {
+				variant = variants[index]
 			}
 		},
 		NewFSM:  newCounter,
