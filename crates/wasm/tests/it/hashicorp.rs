@@ -317,7 +317,8 @@ fn the_project_file_does_not_hide_a_library_that_commits_with_half_of_its_voters
     let source = fs::read_to_string(package.path().join("raft/commitment.go")).unwrap();
     package.write("raft/commitment.go", &source.replace("(len(matched)-1)/2", "len(matched)/2"));
 
-    campaign(&package, 1, 3_000).ends(1, &["FAIL leader_completeness", "not accepted: "]);
+    let signature = r#"signature = "leader_completeness: commit_without_voters""#;
+    campaign(&package, 1, 3_000).ends(1, &["FAIL leader_completeness", "no quorum has stored", signature]);
     // The unchanged library passes these campaigns.
     for seed in 2..4 {
         campaign(&package, seed, 3_000).ends(1, &["FAIL "]);
