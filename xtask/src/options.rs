@@ -25,9 +25,9 @@ Options:
 pub(crate) enum Size {
     /// For every change: minutes, with the debug build.
     Gate,
-    /// For every night: over an hour on two cores, with the release build.
+    /// For every night: more than two hours on two cores, with the release build.
     Night,
-    /// Before a release: hours, with the `campaign` profile.
+    /// Before a release: many more runs, with the `campaign` profile.
     Full,
 }
 
