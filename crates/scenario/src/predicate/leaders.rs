@@ -10,8 +10,8 @@ use seaworthy_checker::record::Role;
 use serde::{Deserialize, Serialize};
 
 /// There is exactly one leader in the highest term among the nodes to check, and no term has two. `bind`
-/// names that leader and remembers its term. Nodes cannot stand alone here, because they could be meant for
-/// `is` or for `nodes`.
+/// names that leader and remembers its term. Write `is` for the node that must lead, and `nodes` for the
+/// nodes to check.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct SingleLeader {

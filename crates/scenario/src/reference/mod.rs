@@ -49,7 +49,7 @@ A scenario is one JSON object: who takes part, what happens, and what must hold.
 - The nodes of a step or predicate are a [target](#target): `2`, `[0, 1]`, `"leader"`, `"all but leader"`, or a bound name.
 - Steps and predicates without options may be a single word: `"heal"`, `"synced"`.
 - If a step or predicate needs only one field, its value may stand alone: `{ "committed": "x" }`. So may the nodes of one that
-  needs no field, except `single_leader`: `{ "synced": [0, 1] }`.
+  needs no field: `{ "synced": [0, 1] }`. Only `single_leader` needs a name for them, `is` or `nodes`.
 - A predicate may take the place of the field `that`, and an operation that of `op`:
   `{ "until": { "committed": "x", "within": "2s" } }`.
 - `nodes` names the nodes that a step or predicate is about. `for` is how long something lasts, and `within` a time limit.
