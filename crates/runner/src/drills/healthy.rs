@@ -148,7 +148,7 @@ impl<'r, 's> HealthyCluster<'r, 's> {
         // A dropped segment or call would hold up the next heartbeats.
         let recovery = self.link_recovery();
         if recovery > Span::ZERO {
-            return self.pass(recovery.plus(self.times.round_trip.times(2)));
+            return self.outlast(recovery.plus(self.times.round_trip.times(2)));
         }
 
         let driver = &mut self.executor.driver;
@@ -156,6 +156,17 @@ impl<'r, 's> HealthyCluster<'r, 's> {
         // In place of heartbeats that were just dropped.
         driver.sim.timer(self.leader, crate::adapter::HEARTBEAT).fire();
         self.pass(self.times.round_trip.times(2))
+    }
+
+    /// Lets the time pass in which messages that the faults have lost hold up later ones. That may cost a
+    /// correct leader its quorum, so the drills are then skipped.
+    fn outlast(&mut self, recovery: Span) -> Result<(), Abort> {
+        self.executor.driver.run_to(self.sim().now().after(recovery), |_| false)?;
+        let state = self.state(self.leader);
+        require(
+            state.leads() && state.term == self.term,
+            "a leader that outlasts the effects of lost messages",
+        )
     }
 
     /// Returns the time for which a lost message may hold up the later ones: until TCP sends it again, or
