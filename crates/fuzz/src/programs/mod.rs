@@ -1,6 +1,8 @@
 //! Fits the scenario of any strategy to a whole program, and adds what only a program has: settings, stalls,
 //! kills and administrative operations. Knows only what the program declares.
 
+mod transfers;
+
 use crate::insert::insert;
 use crate::scope::timing::{self, Scale};
 use crate::scope::{FaultKind, for_each_step, retain_faults, retain_steps};
@@ -16,6 +18,9 @@ use std::collections::BTreeMap;
 
 /// The entries that stay in the log after a snapshot, in a run with a drill.
 const DRILL_SNAPSHOT_KEEP: u64 = 1_000;
+
+/// The longest timeout of a call, in percent of the shortest election timeout.
+const LONG_CALL: u64 = 800;
 
 /// Draws the setting that chooses between real parts and stand-ins, if the node has both.
 pub(crate) fn parts(seed: u64, node: &Declaration) -> BTreeMap<String, String> {
@@ -60,6 +65,9 @@ pub(crate) fn fit(seed: u64, scenario: &mut Scenario, node: &Declaration) {
     if abilities.can_stall {
         add_stalls(&mut stream("stalls"), scenario);
     }
+    if abilities.is_costly && abilities.makes_calls && node.has(Feature::Transfer) {
+        transfers::add_failed_transfers(&mut stream("failed transfers"), scenario);
+    }
     if abilities.is_costly {
         limit_recovery(scenario);
     }
@@ -101,7 +109,7 @@ fn add_learners(stream: &mut RandomStream, scenario: &mut Scenario) {
 }
 
 fn vary_settings(stream: &mut RandomStream, scenario: &mut Scenario, node: &Declaration) {
-    let call_timeout = *stream.pick(&[None, None, Some(300), Some(800)]);
+    let call_timeout = *stream.pick(&[None, None, Some(300), Some(LONG_CALL)]);
     if node.abilities().makes_calls {
         scenario.program.call_timeout = call_timeout.map(|share| percent(scenario, share));
     }

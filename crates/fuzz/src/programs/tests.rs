@@ -133,6 +133,26 @@ fn only_the_operations_and_drills_that_a_program_declares_are_drawn() {
 }
 
 #[test]
+fn some_calm_runs_of_a_program_end_with_repeated_transfers() {
+    let count = |strategy, node: &Declaration| {
+        let ends_so = |seed: &u64| match draw_for(strategy, *seed, node).steps.last() {
+            Some(Step::If(last)) => {
+                let steps = Scenario { steps: last.then.clone(), ..Scenario::new("last", 5) }.to_json();
+                steps.matches("\"transfer\":").count() >= 2 && steps.matches("\"isolate\":").count() == 2
+            }
+            _ => false,
+        };
+        (0..400).filter(ends_so).count()
+    };
+    let program = declaration(None, Feature::ALL);
+    let other = Declaration::new("some", "1").with_features(Feature::ALL.iter().copied());
+
+    let calm = count(Strategy::Crashes, &program);
+    assert!((45..90).contains(&calm), "{calm} of 400");
+    assert_eq!((count(Strategy::Swarm, &program), count(Strategy::Crashes, &other)), (0, 0));
+}
+
+#[test]
 fn a_node_that_is_no_program_keeps_the_scenario_of_its_strategy() {
     let node = Declaration::new("some", "1");
     for seed in 0..20 {
