@@ -8,7 +8,7 @@ use seaworthy_checker::record::Directive;
 use seaworthy_checker::violation::Facts;
 use seaworthy_node::Feature;
 use seaworthy_scenario::{Nodes, RaftOptions, Step, Target};
-use sim_core::{DiskQuality, Fault, LinkQuality, ProcessId, Span};
+use sim_core::{DiskQuality, Fault, LinkQuality, ProcessId, Span, VirtualTime};
 
 /// What a drill needs that takes a node away.
 pub(super) const SPARE: &str = "a quorum that survives the loss of one node";
@@ -94,7 +94,11 @@ pub(super) struct HealthyCluster<'r, 's> {
 
 impl<'r, 's> HealthyCluster<'r, 's> {
     /// Stops all nodes except the members among `nodes`, speeds up links and disks, and drops old messages.
-    pub(super) fn begin(executor: &'r mut Executor<'s>, nodes: &[ProcessId]) -> Result<Self, Abort> {
+    pub(super) fn begin(
+        executor: &'r mut Executor<'s>,
+        nodes: &[ProcessId],
+        healed: VirtualTime,
+    ) -> Result<Self, Abort> {
         let running = nodes.iter().copied().filter(|node| executor.driver.sim.is_up(*node));
         let leaders = running.clone().filter(|node| state_of(&executor.driver.sim, *node).leads());
         // A request that was still open may have deposed it.
@@ -118,11 +122,11 @@ impl<'r, 's> HealthyCluster<'r, 's> {
         )?;
 
         let mut cluster = Self { executor, members, leader, term, times, commands: 0 };
-        cluster.remove_faults()?;
+        cluster.remove_faults(healed)?;
         Ok(cluster)
     }
 
-    fn remove_faults(&mut self) -> Result<(), Abort> {
+    fn remove_faults(&mut self, healed: VirtualTime) -> Result<(), Abort> {
         let Self { executor, members, times, .. } = self;
         let driver = &mut executor.driver;
         let link = healed_link(driver);
@@ -148,7 +152,9 @@ impl<'r, 's> HealthyCluster<'r, 's> {
         // A dropped segment or call would hold up the next heartbeats.
         let recovery = self.link_recovery();
         if recovery > Span::ZERO {
-            return self.outlast(recovery.plus(self.times.round_trip.times(2)));
+            let end = self.sim().now().after(recovery.plus(self.times.round_trip.times(2)));
+            self.await_lost_messages(healed)?;
+            return self.pass(end.since(self.sim().now()));
         }
 
         let driver = &mut self.executor.driver;
@@ -158,22 +164,28 @@ impl<'r, 's> HealthyCluster<'r, 's> {
         self.pass(self.times.round_trip.times(2))
     }
 
-    /// Lets the time pass in which messages that the faults have lost hold up later ones. That may cost a
-    /// correct leader its quorum, so the drills are then skipped.
-    fn outlast(&mut self, recovery: Span) -> Result<(), Abort> {
-        self.executor.driver.run_to(self.sim().now().after(recovery), |_| false)?;
+    /// Waits until no message that was lost before `healed` can hold up later ones. Until then, a correct
+    /// leader may lose its quorum, and the drills are skipped if it does.
+    fn await_lost_messages(&mut self, healed: VirtualTime) -> Result<(), Abort> {
+        let segments = self.sim().now().after(self.sim().socket_recovery());
+        let calls = healed.after(self.call_recovery());
+        self.executor.driver.run_to(segments.max(calls), |_| false)?;
+
         let state = self.state(self.leader);
-        require(
-            state.leads() && state.term == self.term,
-            "a leader that outlasts the effects of lost messages",
-        )
+        if state.leads() && state.term == self.term {
+            return Ok(());
+        }
+        Err(Abort::Skip("the leader changed too soon after the faults; raise `stable_for`".into()))
     }
 
     /// Returns the time for which a lost message may hold up the later ones: until TCP sends it again, or
     /// until its call fails.
     pub(super) fn link_recovery(&self) -> Span {
-        let call = self.executor.driver.call_timeout(self.leader);
-        self.sim().socket_recovery().plus(call.times(2 * u64::from(self.makes_calls())))
+        self.sim().socket_recovery().plus(self.call_recovery())
+    }
+
+    fn call_recovery(&self) -> Span {
+        self.executor.driver.call_timeout(self.leader).times(2 * u64::from(self.makes_calls()))
     }
 
     fn makes_calls(&self) -> bool {

@@ -18,6 +18,7 @@ use crate::{Driver, Executor, Halt};
 use healthy::HealthyCluster;
 use seaworthy_checker::violation::Property;
 use seaworthy_scenario::{Connectivity, Drill};
+use sim_core::VirtualTime;
 use sim_core::record::MarkKind;
 
 /// Why a drill ends early.
@@ -54,12 +55,13 @@ pub(crate) struct Drills {
 }
 
 impl Drills {
-    /// Runs drills on a core that agrees under one leader.
+    /// Runs drills on a core that agrees under one leader. Its faults ended at `healed`.
     pub(crate) fn run(
         &mut self,
         executor: &mut Executor<'_>,
         drills: &[Drill],
         core: &Core,
+        healed: VirtualTime,
     ) -> Result<(), Halt> {
         if matches!(core.connectivity, Connectivity::Bridge | Connectivity::Chain | Connectivity::Ring) {
             self.skip_rest(&mut executor.driver, drills, "it needs links between all healed nodes");
@@ -69,7 +71,7 @@ impl Drills {
             return Ok(());
         }
 
-        let mut cluster = match HealthyCluster::begin(executor, &core.nodes) {
+        let mut cluster = match HealthyCluster::begin(executor, &core.nodes, healed) {
             Ok(cluster) => cluster,
             Err(Abort::Halt(halt)) => return Err(halt),
             Err(Abort::Skip(why)) => {

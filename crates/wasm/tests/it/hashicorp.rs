@@ -117,7 +117,7 @@ fn a_leader_is_not_blamed_for_heartbeats_that_were_lost_before_the_drills() {
     };
 
     // Whether the leader outlasts the calls depends on its random timers.
-    let skipped = "`requests` was skipped: it needs a leader that outlasts";
+    let skipped = "`requests` was skipped: the leader changed too soon after the faults";
     assert!(run(2).contains(skipped) && !run(0).contains("skipped"));
 }
 

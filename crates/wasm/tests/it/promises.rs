@@ -45,6 +45,20 @@ fn only_a_cluster_with_pre_vote_must_recover_in_few_elections() {
 }
 
 #[test]
+fn a_leader_may_change_before_the_drills_only_while_lost_calls_can_be_open() {
+    let with = |call_timeout| {
+        format!(
+            r#""program": {{ "call_timeout": "{call_timeout}" }}, "steps": [{{ "elect": 0 }}],
+            "end": {{ "live": {{ "stable_for": "2s", "drills": ["requests"] }} }}"#
+        )
+    };
+    run(&with("1s"), "").ends(0, &["PASS"]);
+    run(&with("1s"), "--mutation mute_later")
+        .ends(1, &["FAIL leader_stability", "node 0 lost the leadership"]);
+    run(&with("2s"), "--mutation mute_later").ends(0, &["the leader changed too soon after the faults"]);
+}
+
+#[test]
 fn a_goroutine_that_outlives_the_stop_is_named() {
     let steps = r#""steps": [{ "elect": 0 }, { "shutdown": 1 }]"#;
     run(steps, "").ends(1, &["FAIL bounded_state", "node 1 still has a goroutine in "]);

@@ -12,13 +12,14 @@ import (
 )
 
 type simulated struct {
-	// muteUntil is the time before which a leader sends only its first heartbeat.
-	muteUntil time.Time
-	lastTerm  int
+	// Between muteFrom and muteUntil, a leader sends only one heartbeat.
+	muteFrom, muteUntil time.Time
+	lastTerm            int
 }
 
 func (s *simulated) Call(to int, method string, request, reply any) error {
-	if heartbeat, isOne := request.(*AppendRequest); isOne && time.Now().Before(s.muteUntil) {
+	isMute := time.Now().After(s.muteFrom) && time.Now().Before(s.muteUntil)
+	if heartbeat, isOne := request.(*AppendRequest); isOne && isMute {
 		if heartbeat.Term == s.lastTerm {
 			return sim.ErrNoReply
 		}
@@ -39,8 +40,11 @@ func init() {
 		Methods: sim.MethodsOf(&node),
 		Start: func(n sim.Node) {
 			around := &simulated{}
-			if bug = n.Bug; bug == "mute_leaders" {
+			switch bug = n.Bug; bug {
+			case "mute_leaders":
 				around.muteUntil = time.Now().Add(8 * time.Second)
+			case "mute_later":
+				around.muteFrom, around.muteUntil = time.Now().Add(3*time.Second), time.Now().Add(4*time.Second)
 			}
 			node, _ = Start(Config{
 				ID: n.ID, Peers: n.Peers(), Transport: around, Machine: around, Storage: &FileStorage{Directory: "/"},
@@ -68,6 +72,7 @@ func init() {
 		Differences:  []string{"always_noop"},
 		Bugs: []sim.Bug{
 			{Name: "mute_leaders", Description: "For eight seconds, each leader sends one heartbeat."},
+			{Name: "mute_later", Description: "The same, only in the fourth second."},
 			{Name: "follower_waits", Description: "Propose never returns on a follower."},
 		},
 	})
