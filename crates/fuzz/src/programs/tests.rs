@@ -134,22 +134,26 @@ fn only_the_operations_and_drills_that_a_program_declares_are_drawn() {
 
 #[test]
 fn some_calm_runs_of_a_program_end_with_repeated_transfers() {
-    let count = |strategy, node: &Declaration| {
-        let ends_so = |seed: &u64| match draw_for(strategy, *seed, node).steps.last() {
+    let drawn = |strategy, node: &Declaration| {
+        let ends_so = |scenario: &Scenario| match scenario.steps.last() {
             Some(Step::If(last)) => {
                 let steps = Scenario { steps: last.then.clone(), ..Scenario::new("last", 5) }.to_json();
                 steps.matches("\"transfer\":").count() >= 2 && steps.matches("\"isolate\":").count() == 2
             }
             _ => false,
         };
-        (0..400).filter(ends_so).count()
+        (0..400).map(|seed| draw_for(strategy, seed, node)).filter(ends_so).collect::<Vec<_>>()
     };
     let program = declaration(None, Feature::ALL);
     let other = Declaration::new("some", "1").with_features(Feature::ALL.iter().copied());
 
-    let calm = count(Strategy::Crashes, &program);
-    assert!((45..90).contains(&calm), "{calm} of 400");
-    assert_eq!((count(Strategy::Swarm, &program), count(Strategy::Crashes, &other)), (0, 0));
+    let calm = drawn(Strategy::Crashes, &program);
+    assert!((45..90).contains(&calm.len()), "{} of 400", calm.len());
+    assert!(drawn(Strategy::Swarm, &program).is_empty() && drawn(Strategy::Crashes, &other).is_empty());
+    for scenario in calm {
+        assert!(scenario.program.call_timeout > Some(scenario.raft.election_timeout.0.times(7)));
+        assert!(!scenario.steps.iter().any(|step| matches!(step, Step::StallRandomly(_))));
+    }
 }
 
 #[test]
