@@ -142,11 +142,10 @@ impl Ending {
     fn check_liveness_and_service(&mut self, executor: &mut Executor<'_>, live: &Live) -> Result<(), Halt> {
         let mut liveness = Liveness::new(&mut executor.driver, live);
         let checked = liveness.check();
-        let healed = liveness.healed;
         self.caveats = liveness.caveats;
 
         let Some(core) = checked? else { return Ok(()) };
-        self.drills.run(executor, &live.drills, &core, healed)
+        self.drills.run(executor, &live.drills, &core)
     }
 
     fn outcome(self, driver: Driver<'_>) -> Outcome {

@@ -8,6 +8,7 @@ mod disk_corruption;
 mod disk_writer;
 mod disks;
 mod faults;
+mod last_fault;
 mod message_corruption;
 mod network;
 mod pending_messages;

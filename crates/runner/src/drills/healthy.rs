@@ -8,6 +8,7 @@ use seaworthy_checker::record::Directive;
 use seaworthy_checker::violation::Facts;
 use seaworthy_node::Feature;
 use seaworthy_scenario::{Nodes, RaftOptions, Step, Target};
+use sim_core::tcp::RETRANSMISSION;
 use sim_core::{DiskQuality, Fault, LinkQuality, ProcessId, Span, VirtualTime};
 
 /// What a drill needs that takes a node away.
@@ -94,11 +95,7 @@ pub(super) struct HealthyCluster<'r, 's> {
 
 impl<'r, 's> HealthyCluster<'r, 's> {
     /// Stops all nodes except the members among `nodes`, speeds up links and disks, and drops old messages.
-    pub(super) fn begin(
-        executor: &'r mut Executor<'s>,
-        nodes: &[ProcessId],
-        healed: VirtualTime,
-    ) -> Result<Self, Abort> {
+    pub(super) fn begin(executor: &'r mut Executor<'s>, nodes: &[ProcessId]) -> Result<Self, Abort> {
         let running = nodes.iter().copied().filter(|node| executor.driver.sim.is_up(*node));
         let leaders = running.clone().filter(|node| state_of(&executor.driver.sim, *node).leads());
         // A request that was still open may have deposed it.
@@ -122,11 +119,14 @@ impl<'r, 's> HealthyCluster<'r, 's> {
         )?;
 
         let mut cluster = Self { executor, members, leader, term, times, commands: 0 };
-        cluster.remove_faults(healed)?;
+        cluster.remove_faults()?;
         Ok(cluster)
     }
 
-    fn remove_faults(&mut self, healed: VirtualTime) -> Result<(), Abort> {
+    fn remove_faults(&mut self) -> Result<(), Abort> {
+        // Read first: what follows injects faults too.
+        let last_fault = self.last_fault();
+
         let Self { executor, members, times, .. } = self;
         let driver = &mut executor.driver;
         let link = healed_link(driver);
@@ -153,7 +153,9 @@ impl<'r, 's> HealthyCluster<'r, 's> {
         let recovery = self.link_recovery();
         if recovery > Span::ZERO {
             let end = self.sim().now().after(recovery.plus(self.times.round_trip.times(2)));
-            self.await_lost_messages(healed)?;
+            if let Some(last_fault) = last_fault {
+                self.await_lost_messages(last_fault)?;
+            }
             return self.pass(end.since(self.sim().now()));
         }
 
@@ -164,12 +166,27 @@ impl<'r, 's> HealthyCluster<'r, 's> {
         self.pass(self.times.round_trip.times(2))
     }
 
-    /// Waits until no message that was lost before `healed` can hold up later ones. Until then, a correct
-    /// leader may lose its quorum, and the drills are skipped if it does.
-    fn await_lost_messages(&mut self, healed: VirtualTime) -> Result<(), Abort> {
-        let segments = self.sim().now().after(self.sim().socket_recovery());
-        let calls = healed.after(self.call_recovery());
-        self.executor.driver.run_to(segments.max(calls), |_| false)?;
+    /// Returns when the last fault ended, or the last stall of a member's goroutine.
+    fn last_fault(&self) -> Option<VirtualTime> {
+        let stats = &self.sim().observer().stats;
+        let stalls = self.members.iter().filter_map(|node| stats.last_stall_end(*node));
+        stalls.chain(self.sim().last_fault()).max()
+    }
+
+    /// Waits until no message that a fault has lost can hold up later ones. Until then, a correct leader may
+    /// lose its quorum, and the drills are skipped if it does.
+    fn await_lost_messages(&mut self, last_fault: VirtualTime) -> Result<(), Abort> {
+        let now = self.sim().now();
+        let segments = match self.sim().socket_recovery() {
+            Span::ZERO => last_fault,
+            RETRANSMISSION => last_fault.after(RETRANSMISSION.plus(self.times.round_trip)),
+            // A half-open connection still waits for its probe.
+            longer => now.after(longer),
+        };
+        let recovered = segments.max(last_fault.after(self.call_recovery()));
+        if recovered > now {
+            self.executor.driver.run_to(recovered, |_| false)?;
+        }
 
         let state = self.state(self.leader);
         if state.leads() && state.term == self.term {

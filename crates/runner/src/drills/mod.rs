@@ -18,7 +18,6 @@ use crate::{Driver, Executor, Halt};
 use healthy::HealthyCluster;
 use seaworthy_checker::violation::Property;
 use seaworthy_scenario::{Connectivity, Drill};
-use sim_core::VirtualTime;
 use sim_core::record::MarkKind;
 
 /// Why a drill ends early.
@@ -55,13 +54,12 @@ pub(crate) struct Drills {
 }
 
 impl Drills {
-    /// Runs drills on a core that agrees under one leader. Its faults ended at `healed`.
+    /// Runs drills on a core that agrees under one leader.
     pub(crate) fn run(
         &mut self,
         executor: &mut Executor<'_>,
         drills: &[Drill],
         core: &Core,
-        healed: VirtualTime,
     ) -> Result<(), Halt> {
         if matches!(core.connectivity, Connectivity::Bridge | Connectivity::Chain | Connectivity::Ring) {
             self.skip_rest(&mut executor.driver, drills, "it needs links between all healed nodes");
@@ -71,7 +69,7 @@ impl Drills {
             return Ok(());
         }
 
-        let mut cluster = match HealthyCluster::begin(executor, &core.nodes, healed) {
+        let mut cluster = match HealthyCluster::begin(executor, &core.nodes) {
             Ok(cluster) => cluster,
             Err(Abort::Halt(halt)) => return Err(halt),
             Err(Abort::Skip(why)) => {

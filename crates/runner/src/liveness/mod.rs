@@ -29,7 +29,7 @@ use seaworthy_checker::violation::{Property, node_list};
 use seaworthy_node::{BUILTIN, Difference};
 use seaworthy_scenario::{Connectivity, Core as Asked, Live};
 use sim_core::record::MarkKind;
-use sim_core::{Fault, ProcessId, Span, VirtualTime};
+use sim_core::{Fault, ProcessId, Span};
 use std::sync::Arc;
 
 /// Describes the links that are healed.
@@ -72,14 +72,11 @@ pub(crate) struct Liveness<'r, 's> {
     driver: &'r mut Driver<'s>,
     live: &'r Live,
     pub(crate) caveats: Caveats,
-    /// When the faults last ended.
-    pub(crate) healed: VirtualTime,
 }
 
 impl<'r, 's> Liveness<'r, 's> {
     pub(crate) fn new(driver: &'r mut Driver<'s>, live: &'r Live) -> Self {
-        let healed = driver.sim.now();
-        Self { driver, live, caveats: Caveats::default(), healed }
+        Self { driver, live, caveats: Caveats::default() }
     }
 
     /// Runs the check. Returns the core that made progress, or `None` if it is excused or opaque.
@@ -126,7 +123,6 @@ impl<'r, 's> Liveness<'r, 's> {
         // Messages and writes that are slow now are still in progress after healing.
         let stragglers = self.longest_delay();
         self.heal(core)?;
-        self.healed = self.driver.sim.now();
         let stragglers = stragglers.plus(self.driver.sim.socket_recovery());
 
         let refused: Vec<ProcessId> =

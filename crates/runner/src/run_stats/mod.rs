@@ -82,6 +82,8 @@ pub struct StatsCollector {
     pub(crate) bootstraps: bool,
     /// The operator of opaque servers, whose calls are not those of the scenario.
     pub(crate) operator: Option<ProcessId>,
+    /// By node: when the last stall of a goroutine ended.
+    stall_ends: BTreeMap<ProcessId, VirtualTime>,
     /// The highest index that any node knows to be committed.
     committed: u64,
     /// Whether the steps are done. From then on, injected changes heal the cluster and do not count as
@@ -114,6 +116,11 @@ impl StatsCollector {
     /// Returns the number of leaders elected so far.
     pub(crate) const fn elections(&self) -> u64 {
         self.stats.elections
+    }
+
+    /// Returns when the last stall of a node's goroutines ended.
+    pub(crate) fn last_stall_end(&self, node: ProcessId) -> Option<VirtualTime> {
+        self.stall_ends.get(&node).copied()
     }
 
     /// Starts to count the messages among `nodes`, except heartbeats and their responses.
@@ -278,6 +285,9 @@ impl Observer<MessageFacts, Note> for StatsCollector {
                     return self.note_of_client(stamp.at, *process, note);
                 }
                 self.stats.stalls += u64::from(matches!(**note, ProgramNote::Stalled(_)));
+                if matches!(**note, ProgramNote::Continued(_)) {
+                    self.stall_ends.insert(*process, stamp.at);
+                }
                 if !matches!(
                     **note,
                     ProgramNote::Kept

@@ -153,3 +153,35 @@ fn a_raft_over_rpc_that_reports_its_calls_has_its_votes_checked() {
     package.write("s.json", drills);
     go(package.path(), "run s.json --seeds 0..40").ends(0, &["PASS"]);
 }
+
+#[test]
+fn a_leader_may_change_before_the_drills_only_while_lost_segments_can_be_due() {
+    if skips_until_night("a build with net/rpc") {
+        return;
+    }
+    // One second after its first call, a node is mute for 200 ms.
+    let package = threaded_over("rpc.go", &[("Files:", "Methods: observedMethods, Files:")]);
+    let transport = fs::read_to_string(package.path().join("rpc.go")).expect("it was just written");
+    let call = "\tclient, err := t.clientFor(to)\n";
+    let mute = "\tif time.Since(firstCall()).Milliseconds()/200 == 5 {\n\t\treturn sim.ErrNoReply\n\t}\n";
+    let transport =
+        transport.replace(call, &format!("{mute}{call}")) + "\nvar firstCall = sync.OnceValue(time.Now)\n";
+    package.write("rpc.go", &transport);
+
+    let run = |early: &str, late: &str| {
+        let scenario = format!(
+            r#"{{ "name": "s", "nodes": 3,
+            "raft": {{ "heartbeat": "10ms", "election_timeout": ["50ms", "100ms"] }},
+            "steps": [{{ "elect": 0 }}, {early} {{ "sleep": "900ms" }}, {late} {{ "sleep": "1ms" }}],
+            "end": {{ "live": {{ "stable_for": "1ms", "drills": ["requests"] }} }} }}"#
+        );
+        package.write("s.json", &scenario);
+        go(package.path(), "run s.json --seed 1 --width 300")
+    };
+    // A lost segment would delay the liveness check, and with it the drills.
+    let pause = r#"{ "pause": 2 }, { "resume": 2 },"#;
+
+    run("", "").ends(1, &["FAIL leader_stability"]);
+    run(pause, "").ends(1, &["FAIL leader_stability"]);
+    run("", pause).ends(0, &["the leader changed too soon after the faults"]);
+}

@@ -46,16 +46,32 @@ fn only_a_cluster_with_pre_vote_must_recover_in_few_elections() {
 
 #[test]
 fn a_leader_may_change_before_the_drills_only_while_lost_calls_can_be_open() {
-    let with = |call_timeout| {
+    // The drills begin before 3 s. With the bug, the leader is deposed a little after 3 s.
+    let with = |call_timeout: &str, early: &str, late: &str| {
+        let steps = format!(r#"{{ "elect": 0 }}, {early} {{ "sleep": "2s" }}, {late} {{ "sleep": "20ms" }}"#);
         format!(
-            r#""program": {{ "call_timeout": "{call_timeout}" }}, "steps": [{{ "elect": 0 }}],
-            "end": {{ "live": {{ "stable_for": "2s", "drills": ["requests"] }} }}"#
+            r#""program": {{ "call_timeout": "{call_timeout}" }}, "steps": [{steps}],
+            "end": {{ "live": {{ "stable_for": "500ms", "drills": ["requests"] }} }}"#
         )
     };
-    run(&with("1s"), "").ends(0, &["PASS"]);
-    run(&with("1s"), "--mutation mute_later")
-        .ends(1, &["FAIL leader_stability", "node 0 lost the leadership"]);
-    run(&with("2s"), "--mutation mute_later").ends(0, &["the leader changed too soon after the faults"]);
+    let fails = |fields: String| {
+        run(&fields, "--mutation mute_later")
+            .ends(1, &["FAIL leader_stability", "node 0 lost the leadership"]);
+    };
+    let skips = |fields: String| {
+        run(&fields, "--mutation mute_later --width 300")
+            .ends(0, &["the leader changed too soon after the faults"]);
+    };
+    let cut = r#"{ "isolate": 2 }, { "sleep": "10ms" }, "heal","#;
+    let stall = r#"{ "stall": { "nodes": 2, "at": "AppendEntries", "for": "10ms" } }, { "sleep": "100ms" },"#;
+
+    assert!(!run(&with("1s", "", cut), "").ends(0, &["PASS"]).stdout.contains("skipped"));
+    fails(with("2s", "", ""));
+    fails(with("1s", cut, ""));
+    skips(with("2s", cut, ""));
+    skips(with("1s", "", cut));
+    skips(with("1s", "", stall));
+    skips(with("1s", "", r#"{ "isolate": 2 },"#));
 }
 
 #[test]
