@@ -1,6 +1,6 @@
 //! The drills: each property about service passes, fails, and almost fails.
 
-use crate::support::{always_passes, passes, play, scenario};
+use crate::support::{always_passes, directory_with, passes, play, printed, scenario};
 use seaworthy::violation::Property;
 
 /// Returns the fields of a scenario with the production preset, more `options`, more `fields` and one drill.
@@ -157,4 +157,19 @@ fn a_removed_leader_steps_down_even_if_all_state_machines_hang() {
         r#""raft": { "preset": "production" }, "steps": [LED, { "hold_applies": ["f", "g"] }, { "change": "-l" },
         { "until": { "that": { "role": { "of": "l", "is": "follower" } }, "within": "400ms" } }]"#,
     );
+}
+
+#[test]
+fn a_campaign_over_a_file_says_that_its_drills_were_skipped() {
+    let fuzz = |nodes: u16| {
+        let end = r#""end": { "live": { "drills": ["catch_up"] } }"#;
+        let file = format!(r#"{{ "name": "s", "nodes": {nodes}, {end} }}"#);
+        let directory = directory_with("skipped-drills", &[("s.json", &file)]);
+        (printed(&directory, "fuzz s.json --seed 1 --runs 5", 0), directory)
+    };
+    assert!(!fuzz(3).0.contains("skipped"));
+
+    let (report, directory) = fuzz(2);
+    assert!(report.contains("a drill was skipped in 5 runs; `run --seeds` gives the reasons"), "{report}");
+    assert!(printed(&directory, "run s.json --seeds 0..5", 0).contains("it needs a quorum that survives"));
 }

@@ -333,11 +333,18 @@ fn print_pass(
     let excused = excused.map(|_| {
         format!("liveness was not checked in {}: no quorum was left", counted(tally.excused, "run"))
     });
+    let skipped = campaign.scenario.as_ref().filter(|_| tally.skipped_drill > 0);
+    let skipped = skipped.map(|_| {
+        format!(
+            "a drill was skipped in {}; `run --seeds` gives the reasons",
+            counted(tally.skipped_drill, "run")
+        )
+    });
     let states = input.states.map(|States { reached, dangerous }| {
         format!("{} protocol states reached, {} of them dangerous", reached.len(), dangerous.len())
     });
     let recognition = report::recognition(recognition(results).as_ref());
-    let warnings = warnings(&tally, known, input).into_iter().chain(lost).chain(excused);
+    let warnings = warnings(&tally, known, input).into_iter().chain(lost).chain(excused).chain(skipped);
     for note in warnings.chain(recognition).chain(unchecked).chain(states) {
         output.line(&format!("  {note}"))?;
     }
