@@ -119,10 +119,6 @@ impl<P: Process> World<P> {
             (extra, condition) = self.apply_rare_faults(observer, id, message);
         }
 
-        if let Some(fate) = fate {
-            self.note_pin(id, fate);
-        }
-
         let latency = match fate {
             Some(Fate::Latency(latency)) => latency,
             None if !lost => drawn.plus(extra),
@@ -136,15 +132,6 @@ impl<P: Process> World<P> {
         let slot = self.allocate();
         self.queue.push(Key::new(due, lower(block.1), SLAB | slot));
         Some(Route { slot, stage: Stage::InFlight, condition })
-    }
-
-    /// Counts a pin as a fault, unless it only chooses one of the link's latencies.
-    #[cold]
-    fn note_pin(&mut self, id: MessageId, fate: Fate) {
-        let longest = self.network.link(id.from, id.to).quality.latency.longest();
-        if !matches!(fate, Fate::Latency(latency) if latency <= longest) {
-            self.last_fault = Some(self.now);
-        }
     }
 
     /// Applies the properties that few links have: a bandwidth, duplication, reordering and corruption.

@@ -133,8 +133,6 @@ pub(crate) struct World<P: Process> {
     pub(crate) next_request: u64,
     /// The request that the acting process handles, until it takes the number.
     pub(crate) current_request: Option<u64>,
-    /// When an injected fault or a pin last had an effect.
-    pub(crate) last_fault: Option<VirtualTime>,
     pub(crate) notebook: Notebook,
 }
 
@@ -167,7 +165,6 @@ impl<P: Process> World<P> {
             requests: 0,
             next_request: 0,
             current_request: None,
-            last_fault: None,
             notebook: Notebook::default(),
         }
     }

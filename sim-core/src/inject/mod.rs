@@ -4,7 +4,6 @@ mod check;
 mod disk;
 mod effect;
 mod kill;
-mod last_fault;
 mod messages;
 
 pub use check::FaultError;
@@ -20,7 +19,6 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     /// Records a valid fault and applies it.
     pub(crate) fn apply(&mut self, fault: &Fault) {
         self.world.emit(&mut self.observer, Record::Injected { fault: fault.clone() });
-        self.note_fault(fault);
 
         match fault {
             Fault::Cut { from, to, in_flight } => {

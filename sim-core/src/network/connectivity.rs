@@ -47,12 +47,6 @@ impl Network {
         !self.send_limits.is_empty() || !self.redirects.is_empty() || self.links.iter().any(is_impaired)
     }
 
-    /// Returns when the last clog ended by itself.
-    pub(crate) fn last_clog_end(&self, now: VirtualTime) -> Option<VirtualTime> {
-        let ends = self.links.iter().map(|link| link.clogged_until);
-        ends.filter(|end| VirtualTime::ZERO < *end && *end <= now).max()
-    }
-
     pub(crate) fn is_isolated(&self, process: ProcessId) -> bool {
         self.isolated[process.index()]
     }

@@ -88,6 +88,7 @@ impl<P: Process> World<P> {
             for segment in core::mem::take(&mut socket.lost) {
                 self.send_segment(observer, segment);
             }
+            self.tcp.retransmitted_to.insert(id.peer, self.now);
         } else {
             socket.retransmits_at = Some(self.now.after(RETRANSMISSION));
         }
@@ -162,11 +163,36 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         let tcp = &self.world.tcp;
         let sockets = tcp.machines.iter().flat_map(|machine| &machine.sockets);
         let delays = sockets.map(|(id, socket)| {
-            let probe = socket.next_probe().filter(|_| self.is_half_open(*id, socket));
-            let wait = probe.map(|due| due.max(self.world.now).since(self.world.now));
-            wait.filter(|wait| *wait <= RECOVERY_MAX).unwrap_or_default().plus(RETRANSMISSION)
+            let wait = self.half_open_probe(*id, socket).map(|due| due.since(self.world.now));
+            wait.unwrap_or_default().plus(RETRANSMISSION)
         });
         delays.max().unwrap_or_default()
+    }
+
+    /// Returns the time of the last retransmission to a process. It is in the future if a lost segment can
+    /// reach the process with the next one.
+    #[must_use]
+    pub fn last_retransmission_to(&self, process: ProcessId) -> Option<VirtualTime> {
+        let tcp = &self.world.tcp;
+        let sockets = tcp.machines.iter().flat_map(|machine| &machine.sockets);
+        let senders = sockets.filter(|(id, _)| id.peer == process && self.world.can_reach(id.owner, process));
+        let coming = senders.filter_map(|(_, socket)| socket.retransmits_at);
+        coming.max().or_else(|| tcp.retransmitted_to.get(&process).copied())
+    }
+
+    /// Returns the time by which a client has probed its half-open connections to a server. Probes that are
+    /// more than a minute away do not count.
+    #[must_use]
+    pub fn half_open_probes_end(&self, client: ProcessId, server: ProcessId) -> Option<VirtualTime> {
+        let sockets = self.world.tcp.machines.get(client.index())?.sockets.iter();
+        let opened = sockets.filter(|(id, _)| id.is_client && id.peer == server);
+        opened.filter_map(|(id, socket)| self.half_open_probe(*id, socket)).max()
+    }
+
+    /// Returns the time of a socket's next probe, if it is half-open and the probe counts as recovery.
+    fn half_open_probe(&self, id: SocketId, socket: &Socket<P::Message>) -> Option<VirtualTime> {
+        let due = socket.next_probe().filter(|_| self.is_half_open(id, socket));
+        due.filter(|due| due.since(self.world.now) <= RECOVERY_MAX)
     }
 
     /// Returns whether a process has a connection whose other end is gone, without having learnt of that.

@@ -15,11 +15,13 @@ pub(crate) struct Tcp<M> {
     /// The segments on links. The first copy of a message that arrives takes its segment, so none arrives
     /// twice.
     pub(super) in_flight: BTreeMap<MessageId, Segment<M>>,
+    /// The last time that lost segments were sent again, by receiver.
+    pub(super) retransmitted_to: BTreeMap<ProcessId, VirtualTime>,
 }
 
 impl<M> Tcp<M> {
     pub(crate) const fn new() -> Self {
-        Self { machines: Vec::new(), in_flight: BTreeMap::new() }
+        Self { machines: Vec::new(), in_flight: BTreeMap::new(), retransmitted_to: BTreeMap::new() }
     }
 
     pub(super) fn machine(&mut self, process: ProcessId) -> &mut Machine<M> {

@@ -8,7 +8,6 @@ mod disk_corruption;
 mod disk_writer;
 mod disks;
 mod faults;
-mod last_fault;
 mod message_corruption;
 mod network;
 mod pending_messages;

@@ -1,6 +1,6 @@
 //! TCP, one behaviour at a time. `tcp_model.rs` mixes all faults.
 
-use crate::common::{inject, ms, steady};
+use crate::common::{at, inject, ms, steady};
 use core::net::{Ipv4Addr, SocketAddrV4};
 use sim_core::tcp::{Event, Header, KeepAlive, SocketId, WINDOW, address_of};
 use sim_core::{DiskView, Effects, Fault, InFlight, Label, Process, ProcessId, Settings, Simulation, Span};
@@ -243,6 +243,24 @@ fn the_time_for_recovery_covers_the_probe_of_a_half_open_connection() {
     inject(&mut sim, Fault::Crash { process: SERVER });
     assert_eq!(sim.socket_recovery(), ms(5_102));
     assert!(sim.has_half_open_connection(CLIENT));
+    assert_eq!(sim.half_open_probes_end(CLIENT, SERVER), Some(sim.now().after(ms(4_902))));
+    assert_eq!(sim.half_open_probes_end(CLIENT, CLIENT), None);
+}
+
+#[test]
+fn the_last_retransmission_is_known_from_the_end_of_a_cut_on() {
+    let mut sim = connected();
+    cut(&mut sim);
+    sim.request(CLIENT, Call::Write(1));
+    wait(&mut sim, 500);
+    assert_eq!(sim.last_retransmission_to(SERVER), None);
+
+    inject(&mut sim, Fault::Heal);
+    for _ in 0..2 {
+        assert_eq!(sim.last_retransmission_to(SERVER), Some(at(700)));
+        assert_eq!(sim.last_retransmission_to(CLIENT), None);
+        wait(&mut sim, 1_000);
+    }
 }
 
 #[test]

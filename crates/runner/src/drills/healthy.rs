@@ -8,8 +8,7 @@ use seaworthy_checker::record::Directive;
 use seaworthy_checker::violation::Facts;
 use seaworthy_node::Feature;
 use seaworthy_scenario::{Nodes, RaftOptions, Step, Target};
-use sim_core::tcp::RETRANSMISSION;
-use sim_core::{DiskQuality, Fault, LinkQuality, ProcessId, Span, VirtualTime};
+use sim_core::{DiskQuality, Fault, LinkQuality, ProcessId, Span};
 
 /// What a drill needs that takes a node away.
 pub(super) const SPARE: &str = "a quorum that survives the loss of one node";
@@ -94,7 +93,7 @@ pub(super) struct HealthyCluster<'r, 's> {
 }
 
 impl<'r, 's> HealthyCluster<'r, 's> {
-    /// Stops all nodes except the members among `nodes`, speeds up links and disks, and drops old messages.
+    /// Stops all nodes except the members among `nodes`, speeds up links and disks, and clears old messages.
     pub(super) fn begin(executor: &'r mut Executor<'s>, nodes: &[ProcessId]) -> Result<Self, Abort> {
         let running = nodes.iter().copied().filter(|node| executor.driver.sim.is_up(*node));
         let leaders = running.clone().filter(|node| state_of(&executor.driver.sim, *node).leads());
@@ -124,9 +123,6 @@ impl<'r, 's> HealthyCluster<'r, 's> {
     }
 
     fn remove_faults(&mut self) -> Result<(), Abort> {
-        // Read first: what follows injects faults too.
-        let last_fault = self.last_fault();
-
         let Self { executor, members, times, .. } = self;
         let driver = &mut executor.driver;
         let link = healed_link(driver);
@@ -153,9 +149,7 @@ impl<'r, 's> HealthyCluster<'r, 's> {
         let recovery = self.link_recovery();
         if recovery > Span::ZERO {
             let end = self.sim().now().after(recovery.plus(self.times.round_trip.times(2)));
-            if let Some(last_fault) = last_fault {
-                self.await_lost_messages(last_fault)?;
-            }
+            self.await_end_of_disruptions()?;
             return self.pass(end.since(self.sim().now()));
         }
 
@@ -166,42 +160,14 @@ impl<'r, 's> HealthyCluster<'r, 's> {
         self.pass(self.times.round_trip.times(2))
     }
 
-    /// Returns when the last fault ended, or the last stall of a member's goroutine.
-    fn last_fault(&self) -> Option<VirtualTime> {
-        let stats = &self.sim().observer().stats;
-        let stalls = self.members.iter().filter_map(|node| stats.last_stall_end(*node));
-        stalls.chain(self.sim().last_fault()).max()
-    }
-
-    /// Waits until no message that a fault has lost can hold up later ones. Until then, a correct leader may
-    /// lose its quorum, and the drills are skipped if it does.
-    fn await_lost_messages(&mut self, last_fault: VirtualTime) -> Result<(), Abort> {
-        let now = self.sim().now();
-        let segments = match self.sim().socket_recovery() {
-            Span::ZERO => last_fault,
-            RETRANSMISSION => last_fault.after(RETRANSMISSION.plus(self.times.round_trip)),
-            // A half-open connection still waits for its probe.
-            longer => now.after(longer),
-        };
-        let recovered = segments.max(last_fault.after(self.call_recovery()));
-        if recovered > now {
-            self.executor.driver.run_to(recovered, |_| false)?;
-        }
-
-        let state = self.state(self.leader);
-        if state.leads() && state.term == self.term {
-            return Ok(());
-        }
-        Err(Abort::Skip("the leader changed too soon after the faults; raise `stable_for`".into()))
-    }
-
     /// Returns the time for which a lost message may hold up the later ones: until TCP sends it again, or
     /// until its call fails.
     pub(super) fn link_recovery(&self) -> Span {
         self.sim().socket_recovery().plus(self.call_recovery())
     }
 
-    fn call_recovery(&self) -> Span {
+    /// Returns the time for which a lost call may hold up others: its timeout, and that of the next.
+    pub(super) fn call_recovery(&self) -> Span {
         self.executor.driver.call_timeout(self.leader).times(2 * u64::from(self.makes_calls()))
     }
 

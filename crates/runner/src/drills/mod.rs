@@ -1,9 +1,11 @@
 //! Checks service after the liveness check: each drill disturbs a healthy cluster in one routine way, and
 //! checks time limits and sizes.
 //!
-//! `healthy.rs` sets the cluster up and derives the time limits; the other files have the drills.
+//! `healthy.rs` sets the cluster up and derives the time limits, and `aftermath.rs` waits for the end of old
+//! faults. The other files have the drills.
 
 mod absence;
+mod aftermath;
 mod bounds;
 mod followers;
 mod healthy;

@@ -6,12 +6,14 @@
 
 mod calls;
 mod disks;
+mod disruptions;
 mod latencies;
 mod links;
 mod situations;
 
 pub use calls::{CallMeter, ServiceFigures};
 pub use disks::DISK_FAULTS;
+pub(crate) use disruptions::Disruptions;
 pub use latencies::Latencies;
 pub(crate) use links::{LinkTraffic, MessageGroup};
 pub use situations::{Estimate, Situations};
@@ -74,6 +76,8 @@ pub struct StatsCollector {
     pub(crate) situations: Situations,
     /// Traffic by link. It is counted only if a predicate can ask for it.
     pub(crate) links: Option<LinkTraffic>,
+    /// Lost and late messages. They are kept only for programs, where one holds up the next.
+    pub(crate) disruptions: Option<Disruptions>,
     /// By node: the indexes of configurations in its log that are not known to be committed.
     pending: BTreeMap<ProcessId, Vec<u64>>,
     /// The latest configuration and its index, if nodes use one only once it is applied.
@@ -82,8 +86,6 @@ pub struct StatsCollector {
     pub(crate) bootstraps: bool,
     /// The operator of opaque servers, whose calls are not those of the scenario.
     pub(crate) operator: Option<ProcessId>,
-    /// By node: when the last stall of a goroutine ended.
-    stall_ends: BTreeMap<ProcessId, VirtualTime>,
     /// The highest index that any node knows to be committed.
     committed: u64,
     /// Whether the steps are done. From then on, injected changes heal the cluster and do not count as
@@ -116,11 +118,6 @@ impl StatsCollector {
     /// Returns the number of leaders elected so far.
     pub(crate) const fn elections(&self) -> u64 {
         self.stats.elections
-    }
-
-    /// Returns when the last stall of a node's goroutines ended.
-    pub(crate) fn last_stall_end(&self, node: ProcessId) -> Option<VirtualTime> {
-        self.stall_ends.get(&node).copied()
     }
 
     /// Starts to count the messages among `nodes`, except heartbeats and their responses.
@@ -266,7 +263,9 @@ const fn may_be_heartbeat(facts: &MessageFacts) -> bool {
 
 impl Observer<MessageFacts, Note> for StatsCollector {
     fn interest(&self) -> Interest {
-        if self.quiet.is_some() || self.links.is_some() {
+        if self.disruptions.is_some() {
+            Self::INTEREST.union(Disruptions::INTEREST)
+        } else if self.quiet.is_some() || self.links.is_some() {
             Self::INTEREST.union(Interest::of(&[RecordKind::Sent]))
         } else {
             Self::INTEREST
@@ -278,6 +277,9 @@ impl Observer<MessageFacts, Note> for StatsCollector {
         if !self.steps_are_done {
             self.disks.observe(stamp.at, record);
         }
+        if let Some(disruptions) = &mut self.disruptions {
+            disruptions.observe(stamp.at, record);
+        }
 
         match record {
             Record::Noted { process, note: Note::Program(note) } => {
@@ -285,9 +287,6 @@ impl Observer<MessageFacts, Note> for StatsCollector {
                     return self.note_of_client(stamp.at, *process, note);
                 }
                 self.stats.stalls += u64::from(matches!(**note, ProgramNote::Stalled(_)));
-                if matches!(**note, ProgramNote::Continued(_)) {
-                    self.stall_ends.insert(*process, stamp.at);
-                }
                 if !matches!(
                     **note,
                     ProgramNote::Kept
@@ -319,7 +318,6 @@ impl Observer<MessageFacts, Note> for StatsCollector {
                     *heard += 1;
                 }
             }
-            // No other kind is in `interest`.
             _ => {}
         }
     }

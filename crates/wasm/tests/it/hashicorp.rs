@@ -106,22 +106,6 @@ fn a_pipeline_blocks_after_a_refusal_but_not_after_a_loss() {
 }
 
 #[test]
-fn a_leader_is_not_blamed_for_heartbeats_that_were_lost_before_the_drills() {
-    let lost = r#"{ "name": "lost", "nodes": 3, "program": { "call_timeout": "1200ms" },
-        "steps": [{ "elect": 0 }, { "sleep": "300ms" }, { "isolate": 0 }, { "sleep": "35ms" }],
-        "end": { "live": { "stable_for": "1ms", "drills": ["requests"] } } }"#;
-    let package = Package::new(&[("lost.json", lost)]);
-    let run = |seed: u64| {
-        let mut run = program(EXAMPLE, &format!("run --seed {seed} --no-accept --width 300"));
-        CommandOutput::of(run.arg(package.path().join("lost.json"))).ends(0, &["PASS"]).stdout
-    };
-
-    // Whether the leader outlasts the calls depends on its random timers.
-    let skipped = "`requests` was skipped: the leader changed too soon after the faults";
-    assert!(run(2).contains(skipped) && !run(0).contains("skipped"));
-}
-
-#[test]
 fn entries_that_bolt_keeps_after_a_failed_write_are_no_gap() {
     let gap = r#"{ "name": "gap", "nodes": 3, "program": { "settings": { "parts": "real" } },
         "raft": { "entries_per_append": 1 }, "steps": [{ "sleep": "50ms" }, { "elect": 0 },

@@ -155,7 +155,7 @@ fn a_raft_over_rpc_that_reports_its_calls_has_its_votes_checked() {
 }
 
 #[test]
-fn a_leader_may_change_before_the_drills_only_while_lost_segments_can_be_due() {
+fn a_leader_that_goes_mute_before_the_drills_fails_if_no_segment_is_missing() {
     if skips_until_night("a build with net/rpc") {
         return;
     }
@@ -168,20 +168,19 @@ fn a_leader_may_change_before_the_drills_only_while_lost_segments_can_be_due() {
         transport.replace(call, &format!("{mute}{call}")) + "\nvar firstCall = sync.OnceValue(time.Now)\n";
     package.write("rpc.go", &transport);
 
-    let run = |early: &str, late: &str| {
+    let fails = |fields: &str, before: &str, after: &str| {
         let scenario = format!(
-            r#"{{ "name": "s", "nodes": 3,
+            r#"{{ "name": "s", "nodes": 3, "program": {{ "call_timeout": "100ms" }}, {fields}
             "raft": {{ "heartbeat": "10ms", "election_timeout": ["50ms", "100ms"] }},
-            "steps": [{{ "elect": 0 }}, {early} {{ "sleep": "900ms" }}, {late} {{ "sleep": "1ms" }}],
+            "steps": [{before} {{ "campaign": 0 }}, {{ "sleep": "30ms" }}, {after} {{ "sleep": "900ms" }}],
             "end": {{ "live": {{ "stable_for": "1ms", "drills": ["requests"] }} }} }}"#
         );
         package.write("s.json", &scenario);
-        go(package.path(), "run s.json --seed 1 --width 300")
+        go(package.path(), "run s.json --seed 0").ends(1, &["FAIL leader_stability"]);
     };
-    // A lost segment would delay the liveness check, and with it the drills.
-    let pause = r#"{ "pause": 2 }, { "resume": 2 },"#;
-
-    run("", "").ends(1, &["FAIL leader_stability"]);
-    run(pause, "").ends(1, &["FAIL leader_stability"]);
-    run("", pause).ends(0, &["the leader changed too soon after the faults"]);
+    fails("", "", "");
+    fails("", "", r#"{ "isolate": 2 }, { "sleep": "20ms" }, "heal","#);
+    fails(r#""network": { "duplicate": "10%", "latency": { "uniform": ["1ms", "2ms"] } },"#, "", "");
+    // The first leader keeps a half-open connection, which it does not use.
+    fails("", r#"{ "campaign": 1 }, { "sleep": "30ms" },"#, r#"{ "reboot": 2 },"#);
 }

@@ -46,7 +46,7 @@ fn only_a_cluster_with_pre_vote_must_recover_in_few_elections() {
 
 #[test]
 fn a_leader_may_change_before_the_drills_only_while_lost_calls_can_be_open() {
-    // The drills begin before 3 s. With the bug, the leader is deposed a little after 3 s.
+    // The drills begin after about 2.6 s. With the bug, the leader is deposed after about 3 s.
     let with = |call_timeout: &str, early: &str, late: &str| {
         let steps = format!(r#"{{ "elect": 0 }}, {early} {{ "sleep": "2s" }}, {late} {{ "sleep": "20ms" }}"#);
         format!(
@@ -60,18 +60,34 @@ fn a_leader_may_change_before_the_drills_only_while_lost_calls_can_be_open() {
     };
     let skips = |fields: String| {
         run(&fields, "--mutation mute_later --width 300")
-            .ends(0, &["the leader changed too soon after the faults"]);
+            .ends(0, &["the leader changed soon after a crash, or a lost or late message"]);
     };
-    let cut = r#"{ "isolate": 2 }, { "sleep": "10ms" }, "heal","#;
-    let stall = r#"{ "stall": { "nodes": 2, "at": "AppendEntries", "for": "10ms" } }, { "sleep": "100ms" },"#;
+    let cut = r#"{ "isolate": 2 }, { "sleep": "100ms" }, "heal","#;
 
     assert!(!run(&with("1s", "", cut), "").ends(0, &["PASS"]).stdout.contains("skipped"));
     fails(with("2s", "", ""));
     fails(with("1s", cut, ""));
     skips(with("2s", cut, ""));
     skips(with("1s", "", cut));
-    skips(with("1s", "", stall));
-    skips(with("1s", "", r#"{ "isolate": 2 },"#));
+
+    // These faults lose no message.
+    fails(with("2s", "", r#"{ "pause": 2 }, { "sleep": "100ms" }, { "resume": 2 },"#));
+    fails(with("2s", "", "") + r#", "network": { "bandwidth": "1GB/s", "duplicate": "10%" }"#);
+}
+
+#[test]
+fn a_leader_may_change_for_one_election_timeout_after_a_late_message() {
+    // The pinned heartbeat is sent at about 2.05 s, and the leader is deposed at 3.06 s.
+    let with = |latency| {
+        let fields = format!(
+            r#""program": {{ "call_timeout": "100ms" }}, "steps": [{{ "elect": 0 }}, {{ "sleep": "2s" }},
+            {{ "pin": {{ "message": {{ "from": 0, "to": 2, "kind": "AppendEntries", "latency": "{latency}" }} }} }},
+            {{ "sleep": "60ms" }}], "end": {{ "live": {{ "stable_for": "700ms", "drills": ["requests"] }} }}"#
+        );
+        run(&fields, "--mutation mute_later --seed 0 --width 300")
+    };
+    with("800ms").ends(1, &["FAIL leader_stability"]);
+    with("890ms").ends(0, &["the leader changed soon after a crash, or a lost or late message"]);
 }
 
 #[test]

@@ -1,0 +1,59 @@
+//! What old faults may still do to a correct leader when the drills begin. `promises.rs` and `network.rs`
+//! have leaders that are to blame.
+
+use crate::support::{CommandOutput, Package, program};
+
+const SKIPPED: &str =
+    "`requests` was skipped: the leader changed soon after a crash, or a lost or late message";
+
+/// Runs hashicorp/raft with a drill right after these steps. Returns the report, which must be a pass.
+fn passes(fields: &str, steps: &str, seeds: &str) -> String {
+    let scenario = format!(
+        r#"{{ "name": "s", {fields}, "steps": [{{ "elect": 0 }}, {steps}],
+        "end": {{ "live": {{ "stable_for": "1ms", "drills": ["requests"] }} }} }}"#
+    );
+    let package = Package::new(&[("s.json", &scenario)]);
+    let mut run = program("examples/hashicorp", &format!("run {seeds} --no-accept --width 300"));
+    CommandOutput::of(run.arg(package.path().join("s.json"))).ends(0, &["PASS"]).stdout
+}
+
+#[test]
+fn a_leader_is_not_blamed_for_heartbeats_that_were_lost() {
+    let steps = r#"{ "sleep": "300ms" }, { "isolate": 0 }, { "sleep": "35ms" }"#;
+    let run = |seed| passes(r#""nodes": 3, "program": { "call_timeout": "1200ms" }"#, steps, seed);
+
+    // Whether the leader outlasts the calls depends on its random timers.
+    assert!(run("--seed 2").contains(SKIPPED) && !run("--seed 0").contains("skipped"));
+}
+
+#[test]
+fn a_leader_is_not_blamed_for_a_late_order_to_campaign() {
+    // It would arrive just before the drills begin, soon after, or much later.
+    for latency in [1_290, 1_400, 1_900] {
+        let steps = format!(
+            r#"{{ "sleep": "300ms" }},
+            {{ "pin": {{ "message": {{ "from": 0, "to": 1, "kind": "TimeoutNow", "latency": "{latency}ms" }} }} }},
+            {{ "transfer": 1 }}, {{ "sleep": "1s" }}"#
+        );
+        passes(r#""nodes": 3, "program": { "call_timeout": "400ms" }"#, &steps, "--seeds 0..4");
+    }
+}
+
+#[test]
+fn a_leader_is_not_blamed_for_heartbeats_that_wait_for_a_retransmission() {
+    let fields = r#""nodes": 3, "program": { "call_timeout": "400ms", "settings": { "parts": "real" } },
+        "raft": { "pre_vote": false }"#;
+    let steps = r#"{ "sleep": "380ms" },
+        { "clog": { "from": 0, "to": 1, "for": "741ms" } }, { "sleep": "28ms" }"#;
+    assert!(passes(fields, steps, "--seed 6").contains(SKIPPED));
+}
+
+#[test]
+fn a_leader_is_not_blamed_for_a_segment_that_a_removed_node_sends_again() {
+    let fields = r#""nodes": 4, "program": { "call_timeout": "100ms", "settings": { "parts": "real" } }"#;
+    let steps = r#"{ "sleep": "300ms" },
+        { "pin": { "message": { "from": 0, "to": 1, "kind": "TimeoutNow", "latency": "5s" } } },
+        { "transfer": 1 }, { "sleep": "500ms" }, { "transfer": 2 }, { "sleep": "300ms" },
+        { "change": "-0" }, { "sleep": "300ms" }"#;
+    assert!(passes(fields, steps, "--seeds 0..4").contains(SKIPPED));
+}
