@@ -18,6 +18,7 @@ const LOSES_ONE_IN: u64 = 4;
 impl HealthyCluster<'_, '_> {
     pub(super) fn outage(&mut self) -> Result<(), Abort> {
         self.require_feature(Feature::Operations)?;
+        self.require_quiet_restarts()?;
         let node = self.follower(Self::can_spare, SPARE)?;
         self.settle()?;
 
@@ -88,6 +89,7 @@ impl HealthyCluster<'_, '_> {
         let mut followers = self.followers();
         followers.retain(|node| self.can_spare(*node));
         require(!followers.is_empty(), SPARE)?;
+        self.require_quiet_restarts()?;
         for _ in 0..4 {
             self.load(self.snapshot_interval().saturating_sub(1) / 2)?;
             self.propose_padded(Some(LARGE))?;

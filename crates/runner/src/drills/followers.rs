@@ -35,6 +35,7 @@ impl HealthyCluster<'_, '_> {
         self.require_feature(Feature::Refill)?;
         let node = self.follower(Self::can_spare, SPARE)?;
         require(!self.executor.driver.kinds[node].abilities().owns_storage(), "files that can be copied")?;
+        self.require_quiet_restarts()?;
         let is_wiped = self.executor.driver.draws(&"drill").coin();
         if !is_wiped {
             self.on(node, Step::Backup)?;
@@ -52,6 +53,7 @@ impl HealthyCluster<'_, '_> {
     }
 
     pub(super) fn catch_up(&mut self) -> Result<(), Abort> {
+        self.require_quiet_restarts()?;
         let node = self.follower(Self::can_spare, SPARE)?;
         self.crash(node)?;
         self.load(3)?;

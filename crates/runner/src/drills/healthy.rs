@@ -238,10 +238,14 @@ impl<'r, 's> HealthyCluster<'r, 's> {
         Ok(stop(&mut self.executor.driver, process)?)
     }
 
+    /// Skips a drill with a restart, if the node could then campaign while the leader still waits for the
+    /// reply to a lost call. Call it before the node is stopped, or later drills would lack that node.
+    pub(super) fn require_quiet_restarts(&self) -> Result<(), Abort> {
+        require(!self.makes_calls() || self.all_have(|raft| raft.pre_vote), "`pre_vote`")
+    }
+
     /// Restarts a member. Damage from before the drills may show only now.
     pub(super) fn restart(&mut self, process: ProcessId) -> Result<(), Abort> {
-        // The node may campaign while the leader still waits for the reply to a lost call.
-        require(!self.makes_calls() || self.all_have(|raft| raft.pre_vote), "`pre_vote`")?;
         self.executor.driver.check()?;
         self.executor.driver.inject(&Fault::Restart { process })?;
         self.executor.driver.check()?;

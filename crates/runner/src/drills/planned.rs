@@ -29,6 +29,7 @@ impl HealthyCluster<'_, '_> {
 
     pub(super) fn failed_transfer(&mut self) -> Result<(), Abort> {
         self.require_feature(Feature::Transfer)?;
+        self.require_quiet_restarts()?;
         let suits = |cluster: &Self, node| cluster.is_voter(node) && cluster.can_spare(node);
         let successor = self.follower(suits, SPARE)?;
         self.crash(successor)?;
@@ -79,6 +80,7 @@ impl HealthyCluster<'_, '_> {
     fn roll(&mut self, raft: Option<RaftChange>, version: Option<Version>) -> Result<(), Abort> {
         self.require_hand_over()?;
         require(self.members.iter().all(|node| self.can_spare(*node)), SPARE)?;
+        self.require_quiet_restarts()?;
         for node in self.members.clone() {
             self.shut_down(node)?;
             self.write()?;
@@ -98,6 +100,7 @@ impl HealthyCluster<'_, '_> {
     pub(super) fn stuck_follower(&mut self) -> Result<(), Abort> {
         self.require_feature(Feature::HandOver)?;
         self.require_hand_over()?;
+        self.require_quiet_restarts()?;
         // Otherwise every follower looks stuck for as long as the leader can wait.
         require(
             self.times.waiting.times(2) <= self.times.election.0,

@@ -1,5 +1,5 @@
-//! What old faults may still do to a correct leader when the drills begin. `promises.rs` and `network.rs`
-//! have leaders that are to blame.
+//! The drills of a correct Go program, also right after faults. `promises.rs` and `network.rs` have leaders
+//! that are to blame.
 
 use crate::support::{CommandOutput, Package, program};
 
@@ -56,4 +56,16 @@ fn a_leader_is_not_blamed_for_a_segment_that_a_removed_node_sends_again() {
         { "transfer": 1 }, { "sleep": "500ms" }, { "transfer": 2 }, { "sleep": "300ms" },
         { "change": "-0" }, { "sleep": "300ms" }"#;
     assert!(passes(fields, steps, "--seeds 0..4").contains(SKIPPED));
+}
+
+#[test]
+fn a_drill_that_needs_pre_vote_leaves_all_nodes_to_the_next() {
+    let scenario = r#"{ "name": "s", "nodes": 3, "raft": { "pre_vote": false },
+        "end": { "live": { "drills": ["catch_up", "failed_transfer"] } } }"#;
+    let package = Package::new(&[("s.json", scenario)]);
+    let mut run = program("examples/hashicorp", "run --seed 1 --no-accept --width 300");
+    let report = CommandOutput::of(run.arg(package.path().join("s.json"))).ends(0, &["PASS"]).stdout;
+
+    let reasons: Vec<&str> = report.lines().filter_map(|line| line.split("was skipped: ").nth(1)).collect();
+    assert_eq!(reasons, ["it needs `pre_vote`"; 2], "{report}");
 }
