@@ -197,8 +197,8 @@ pub(crate) fn cluster<'w>(
     let mut stats = StatsCollector::new(disks.map(|disk| (disks::quality(&disk), disks::crash_mode(&disk))));
     stats.links =
         (purpose != Purpose::Run || LinkTraffic::is_needed_by(&scenario.steps)).then(LinkTraffic::default);
-    let is_held_up = |node: &Declaration| node.abilities().makes_calls || node.abilities().has_sockets;
-    stats.disruptions = kinds.declarations().any(is_held_up).then(|| Disruptions::new(scenario.nodes));
+    let waits_for_replies = |node: &Declaration| node.abilities().makes_calls || node.abilities().has_sockets;
+    stats.disruptions = kinds.declarations().any(waits_for_replies).then(|| Disruptions::new(scenario.nodes));
     stats.operator = requests.operator;
     stats.bootstraps = kinds.any_differs(Difference::Bootstraps);
     if kinds.any_differs(Difference::ConfigurationOnApply) {

@@ -9,7 +9,7 @@ impl HealthyCluster<'_, '_> {
     /// Waits until lost and late messages can do no more harm. Skips the drills if the leader changes
     /// meanwhile.
     pub(super) fn await_end_of_disruptions(&mut self) -> Result<(), Abort> {
-        // It could arrive during a drill, with an order to campaign.
+        // A late message could arrive during a drill, and start an election.
         if self.has_late_message() {
             self.executor.driver.inject(&Fault::DropPending { from: None, to: None, kind: None })?;
         }
@@ -31,7 +31,7 @@ impl HealthyCluster<'_, '_> {
         self.sim().observer().stats.disruptions.as_ref()
     }
 
-    /// Returns whether a message is on its way to a member that takes longer than a healthy round trip.
+    /// Returns whether a member will get a message that takes longer than a healthy round trip.
     fn has_late_message(&self) -> bool {
         let Some(disruptions) = self.disruptions() else { return false };
         self.sim().pending_events().iter().any(|event| match (&event.what, event.when) {
