@@ -49,7 +49,8 @@ impl Disruptions {
             }
             Record::Dropped { id, reason } => {
                 // No node waits for a copy, or for a segment to a closed socket.
-                if self.sent.remove(&id).is_some() && id.copy == 0 && reason != DropReason::NoSocket {
+                let is_awaited = id.copy == 0 && reason != DropReason::NoSocket;
+                if self.sent.remove(&id).is_some() && is_awaited {
                     self.losses.insert((id.from, id.to), now);
                 }
             }
