@@ -180,15 +180,6 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         coming.max().or_else(|| tcp.retransmitted_to.get(&process).copied())
     }
 
-    /// Returns the time by which a client has probed its half-open connections to a server. Probes that are
-    /// more than a minute away do not count.
-    #[must_use]
-    pub fn half_open_probes_end(&self, client: ProcessId, server: ProcessId) -> Option<VirtualTime> {
-        let sockets = self.world.tcp.machines.get(client.index())?.sockets.iter();
-        let opened = sockets.filter(|(id, _)| id.is_client && id.peer == server);
-        opened.filter_map(|(id, socket)| self.half_open_probe(*id, socket)).max()
-    }
-
     /// Returns the time of a socket's next probe, if it is half-open and the probe counts as recovery.
     fn half_open_probe(&self, id: SocketId, socket: &Socket<P::Message>) -> Option<VirtualTime> {
         let due = socket.next_probe().filter(|_| self.is_half_open(id, socket));

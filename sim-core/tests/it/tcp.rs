@@ -243,8 +243,6 @@ fn the_time_for_recovery_covers_the_probe_of_a_half_open_connection() {
     inject(&mut sim, Fault::Crash { process: SERVER });
     assert_eq!(sim.socket_recovery(), ms(5_102));
     assert!(sim.has_half_open_connection(CLIENT));
-    assert_eq!(sim.half_open_probes_end(CLIENT, SERVER), Some(sim.now().after(ms(4_902))));
-    assert_eq!(sim.half_open_probes_end(CLIENT, CLIENT), None);
 }
 
 #[test]

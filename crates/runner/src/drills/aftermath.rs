@@ -51,7 +51,6 @@ impl HealthyCluster<'_, '_> {
             [
                 disruptions.last_late_arrival(*node, self.times.round_trip),
                 self.sim().last_retransmission_to(*node),
-                self.sim().half_open_probes_end(self.leader, *node),
             ]
         });
         let effects = arrivals.flatten().max().map(|arrival| arrival.after(self.times.election.0));

@@ -166,7 +166,12 @@ fn a_leader_that_goes_mute_before_the_drills_fails_if_no_segment_is_missing() {
     let mute = "\tif time.Since(firstCall()).Milliseconds()/200 == 5 {\n\t\treturn sim.ErrNoReply\n\t}\n";
     let transport =
         transport.replace(call, &format!("{mute}{call}")) + "\nvar firstCall = sync.OnceValue(time.Now)\n";
-    package.write("rpc.go", &transport);
+    // As in a pool, each connection has a second one that stays idle.
+    let codec = "\tcodec := reportingClient";
+    let idle =
+        "\tif idle, err := net.Dial(\"tcp\", t.addressOf(to)); err == nil {\n\t\tpool.Store(idle, to)\n\t}\n";
+    assert!(transport.contains(codec));
+    package.write("rpc.go", &(transport.replace(codec, &format!("{idle}{codec}")) + "var pool sync.Map\n"));
 
     let fails = |fields: &str, before: &str, after: &str| {
         let scenario = format!(
@@ -181,6 +186,7 @@ fn a_leader_that_goes_mute_before_the_drills_fails_if_no_segment_is_missing() {
     fails("", "", "");
     fails("", "", r#"{ "isolate": 2 }, { "sleep": "20ms" }, "heal","#);
     fails(r#""network": { "duplicate": "10%", "latency": { "uniform": ["1ms", "2ms"] } },"#, "", "");
-    // The first leader keeps a half-open connection, which it does not use.
+    // The leader keeps a half-open connection, which it does not use. Then the first leader does.
+    fails("", "", r#"{ "reboot": 2 },"#);
     fails("", r#"{ "campaign": 1 }, { "sleep": "30ms" },"#, r#"{ "reboot": 2 },"#);
 }
