@@ -24,15 +24,14 @@ use crate::adapter::{
 };
 use crate::idle::Trigger;
 use crate::kind::{Kinds, NodeKind};
-use crate::run_stats::Disruptions;
-use crate::run_stats::LinkTraffic;
+use crate::run_stats::{Disruptions, LinkTraffic};
 use crate::{Cluster, DynObserver, Observers, RequestTracker, StatsCollector};
 use clients::Clients;
 use seaworthy_checker::cluster_state::Differences;
 use seaworthy_checker::oracles::{Judge, MessageLimits, SendLimits};
 use seaworthy_checker::record::{Directive, NodeRules};
 use seaworthy_kv as kv;
-use seaworthy_node::{BUILTIN, Convention, Declaration, Difference, Feature};
+use seaworthy_node::{BUILTIN, Convention, Difference, Feature};
 use seaworthy_scenario::{Fate, Pin, RaftOptions, Scenario, Target};
 use sim_core::{Fault, ProcessId, Settings, Simulation};
 
@@ -197,8 +196,8 @@ pub(crate) fn cluster<'w>(
     let mut stats = StatsCollector::new(disks.map(|disk| (disks::quality(&disk), disks::crash_mode(&disk))));
     stats.links =
         (purpose != Purpose::Run || LinkTraffic::is_needed_by(&scenario.steps)).then(LinkTraffic::default);
-    let waits_for_replies = |node: &Declaration| node.abilities().makes_calls || node.abilities().has_sockets;
-    stats.disruptions = kinds.declarations().any(waits_for_replies).then(|| Disruptions::new(scenario.nodes));
+    let makes_calls = kinds.declarations().any(|node| node.abilities().makes_calls);
+    stats.disruptions = makes_calls.then(|| Disruptions::new(scenario.nodes));
     stats.operator = requests.operator;
     stats.bootstraps = kinds.any_differs(Difference::Bootstraps);
     if kinds.any_differs(Difference::ConfigurationOnApply) {

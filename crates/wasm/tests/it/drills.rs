@@ -6,15 +6,20 @@ use crate::support::{CommandOutput, Package, program};
 const SKIPPED: &str =
     "`requests` was skipped: the leader changed soon after a crash, or a lost or late message";
 
-/// Runs hashicorp/raft with a drill right after these steps. Returns the report, which must be a pass.
-fn passes(fields: &str, steps: &str, seeds: &str) -> String {
+/// Runs a scenario on hashicorp/raft. Returns the report, which must be a pass.
+fn report_of(scenario: &str, options: &str) -> String {
+    let package = Package::new(&[("s.json", scenario)]);
+    let mut run = program("examples/hashicorp", &format!("run {options} --no-accept --width 300"));
+    CommandOutput::of(run.arg(package.path().join("s.json"))).ends(0, &["PASS"]).stdout
+}
+
+/// Does the same with a drill right after these steps.
+fn passes(fields: &str, steps: &str, options: &str) -> String {
     let scenario = format!(
         r#"{{ "name": "s", {fields}, "steps": [{{ "elect": 0 }}, {steps}],
         "end": {{ "live": {{ "stable_for": "1ms", "drills": ["requests"] }} }} }}"#
     );
-    let package = Package::new(&[("s.json", &scenario)]);
-    let mut run = program("examples/hashicorp", &format!("run {seeds} --no-accept --width 300"));
-    CommandOutput::of(run.arg(package.path().join("s.json"))).ends(0, &["PASS"]).stdout
+    report_of(&scenario, options)
 }
 
 #[test]
@@ -59,13 +64,24 @@ fn a_leader_is_not_blamed_for_a_segment_that_a_removed_node_sends_again() {
 }
 
 #[test]
-fn a_drill_that_needs_pre_vote_leaves_all_nodes_to_the_next() {
-    let scenario = r#"{ "name": "s", "nodes": 3, "raft": { "pre_vote": false },
-        "end": { "live": { "drills": ["catch_up", "failed_transfer"] } } }"#;
-    let package = Package::new(&[("s.json", scenario)]);
-    let mut run = program("examples/hashicorp", "run --seed 1 --no-accept --width 300");
-    let report = CommandOutput::of(run.arg(package.path().join("s.json"))).ends(0, &["PASS"]).stdout;
+fn a_late_message_is_dropped_only_if_it_is_for_a_member() {
+    let drops = |removal: &str| {
+        let steps = format!(
+            r#"{{ "sleep": "300ms" }},
+            {{ "pin": {{ "message": {{ "from": 0, "to": 3, "kind": "AppendEntries", "latency": "30s" }} }} }},
+            {{ "sleep": "300ms" }}, {removal} {{ "sleep": "1s" }}"#
+        );
+        passes(r#""nodes": 4"#, &steps, "--seed 1 --view table").contains("drop pending messages")
+    };
+    assert_eq!(["", r#"{ "change": "-3" },"#].map(drops), [true, false]);
+}
+
+#[test]
+fn the_drills_that_need_pre_vote_leave_all_nodes_to_the_next() {
+    let scenario = r#"{ "name": "s", "nodes": 3, "raft": { "pre_vote": false }, "end": { "live": {
+        "drills": ["catch_up", "outage", "restarts", "failed_transfer"] } } }"#;
+    let report = report_of(scenario, "--seed 1");
 
     let reasons: Vec<&str> = report.lines().filter_map(|line| line.split("was skipped: ").nth(1)).collect();
-    assert_eq!(reasons, ["it needs `pre_vote`"; 2], "{report}");
+    assert_eq!(reasons, ["it needs `pre_vote`"; 4], "{report}");
 }
