@@ -7,10 +7,13 @@ use crate::{Cluster, state_of};
 use seaworthy_checker::violation::{Facts, Kept};
 use seaworthy_node::Feature;
 use seaworthy_scenario::{MessageKind, Step};
-use sim_core::{Fault, ProcessId};
+use sim_core::{Fault, ProcessId, Span};
 
 /// The highest `snapshot_after` that a drill reaches, entry by entry. More would only make the run long.
 const SNAPSHOT_AFTER_MAX: u64 = 32;
+
+/// A node with its own timers may take a snapshot this many election timeouts after it is due.
+const SNAPSHOT_PATIENCE: u64 = 10;
 
 /// The link of a follower that returns loses one of this many snapshot chunks.
 const LOSES_ONE_IN: u64 = 4;
@@ -32,8 +35,8 @@ impl HealthyCluster<'_, '_> {
         let before = chunks_sent(self.sim(), leader);
         self.restart(node)?;
         let index = self.state(node).log.last_index();
-        let has_entries =
-            first_base.max(self.covered(leader).saturating_sub(self.options(leader).snapshot_keep)) < index;
+        let base = covered(self.sim(), leader).saturating_sub(self.options(leader).snapshot_keep);
+        let has_entries = first_base.max(base) < index;
         self.lose_chunks(node)?;
         let is_needless = has_entries && chunks_sent(self.sim(), leader) > before;
         self.demand(!is_needless, leader, Facts::NeedlessSnapshot { to: node, index })?;
@@ -53,11 +56,6 @@ impl HealthyCluster<'_, '_> {
         self.load(self.snapshot_interval() + 3)?;
         self.settle()?;
         self.require_snapshots(compacts_after)
-    }
-
-    /// Returns the index of a node's snapshot.
-    fn covered(&self, node: ProcessId) -> u64 {
-        self.state(node).snapshot.as_ref().map_or(0, |snapshot| snapshot.index)
     }
 
     /// Waits until a follower has caught up, and loses some of its snapshot chunks meanwhile.
@@ -97,6 +95,11 @@ impl HealthyCluster<'_, '_> {
                 self.settle()?;
                 self.crash(node)?;
                 self.restart(node)?;
+                // If it lacks no entry, nothing shows whether the leader has reached it again.
+                let recovery = self.link_recovery();
+                if recovery > Span::ZERO {
+                    self.pass(recovery)?;
+                }
             }
         }
         self.settle()?;
@@ -120,21 +123,29 @@ impl HealthyCluster<'_, '_> {
     fn require_snapshots(&mut self, since: Option<u64>) -> Result<(), Abort> {
         for node in self.members.clone() {
             let Some(after) = self.snapshot_after(node) else { continue };
-            let state = self.state(node);
             let max = self.options(node).snapshot_keep;
-            let covered = self.covered(node);
-            let fresh = state.applied.saturating_sub(covered);
-            let count = covered.saturating_sub(state.log.base());
-            self.demand(
-                fresh < after,
-                node,
-                Facts::KeepsTooMuch { kept: Kept::EntriesSinceSnapshot, count: fresh, max: after - 1 },
-            )?;
-            let is_compacted = count <= max || since.is_none_or(|since| covered <= since);
-            self.demand(is_compacted, node, Facts::KeepsTooMuch { kept: Kept::EntriesInMemory, count, max })?;
+            let fresh = |sim: &Cluster<'_>| state_of(sim, node).applied.saturating_sub(covered(sim, node));
+            let kept = |sim: &Cluster<'_>| covered(sim, node).saturating_sub(state_of(sim, node).log.base());
+            let is_compacted =
+                |sim: &Cluster<'_>| kept(sim) <= max || since.is_none_or(|since| covered(sim, node) <= since);
+            if self.executor.driver.kinds[node].abilities().owns_timers {
+                let within = self.times.election.1.times(SNAPSHOT_PATIENCE);
+                self.wait(within, |sim| fresh(sim) < after && is_compacted(sim))?;
+            }
+
+            let count = fresh(self.sim());
+            let facts = Facts::KeepsTooMuch { kept: Kept::EntriesSinceSnapshot, count, max: after - 1 };
+            self.demand(count < after, node, facts)?;
+            let facts = Facts::KeepsTooMuch { kept: Kept::EntriesInMemory, count: kept(self.sim()), max };
+            self.demand(is_compacted(self.sim()), node, facts)?;
         }
         Ok(())
     }
+}
+
+/// Returns the index of a node's snapshot.
+fn covered(sim: &Cluster<'_>, node: ProcessId) -> u64 {
+    state_of(sim, node).snapshot.as_ref().map_or(0, |snapshot| snapshot.index)
 }
 
 fn chunks_sent(sim: &Cluster<'_>, from: ProcessId) -> u64 {

@@ -299,7 +299,16 @@ impl<'r, 's> HealthyCluster<'r, 's> {
 
     /// Waits until all members have stored and applied the leader's log, and the leader knows it.
     pub(super) fn settle(&mut self) -> Result<(), Abort> {
-        let last = self.state(self.leader).log.last_index();
+        let before = self.state(self.leader).log.last_index();
+        self.await_replication(before)?;
+
+        // A leader may append a proposal some time after it has got it.
+        let after = self.state(self.leader).log.last_index();
+        if after > before { self.await_replication(after) } else { Ok(()) }
+    }
+
+    /// Waits until all members have stored and applied the entries up to `last`, and then for a round trip.
+    fn await_replication(&mut self, last: u64) -> Result<(), Abort> {
         let term = self.term;
         let within = self.catch_up_time();
         for node in self.members.clone() {

@@ -79,9 +79,30 @@ fn a_late_message_is_dropped_only_if_it_is_for_a_member() {
 #[test]
 fn the_drills_that_need_pre_vote_leave_all_nodes_to_the_next() {
     let scenario = r#"{ "name": "s", "nodes": 3, "raft": { "pre_vote": false }, "end": { "live": {
-        "drills": ["catch_up", "outage", "restarts", "failed_transfer"] } } }"#;
+        "drills": ["catch_up", "outage", "restarts", "failed_transfer", "growth"] } } }"#;
     let report = report_of(scenario, "--seed 1");
 
     let reasons: Vec<&str> = report.lines().filter_map(|line| line.split("was skipped: ").nth(1)).collect();
     assert_eq!(reasons, ["it needs `pre_vote`"; 4], "{report}");
+}
+
+#[test]
+fn a_follower_is_not_blamed_for_an_entry_that_the_leader_appends_late() {
+    let scenario = r#"{ "name": "s", "nodes": 3, "end": { "live": { "drills": ["idle", "growth"] } } }"#;
+    assert!(!report_of(scenario, "--seeds 0..8").contains("skipped"));
+}
+
+#[test]
+fn a_leader_gets_time_to_reach_a_restarted_follower_that_lacks_no_entry() {
+    let scenario = r#"{ "name": "s", "nodes": 3, "raft": { "pre_vote": true, "snapshot_after": 16 },
+        "end": { "live": { "drills": ["restarts"] } } }"#;
+    assert!(!report_of(scenario, "--seeds 0..20").contains("skipped"));
+}
+
+#[test]
+fn a_node_that_takes_snapshots_on_a_timer_gets_time_for_them() {
+    let scenario = r#"{ "name": "s", "nodes": 3, "raft": { "pre_vote": true, "snapshot_after": 5 },
+        "program": { "settings": { "snapshot_interval": "long" } },
+        "end": { "live": { "drills": ["outage", "restarts"] } } }"#;
+    assert!(!report_of(scenario, "--seeds 0..4").contains("skipped"));
 }
