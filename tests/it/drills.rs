@@ -170,6 +170,21 @@ fn a_campaign_over_a_file_says_that_its_drills_were_skipped() {
     assert!(!fuzz(3).0.contains("skipped"));
 
     let (report, directory) = fuzz(2);
-    assert!(report.contains("a drill was skipped in 5 runs; `run --seeds` gives the reasons"), "{report}");
-    assert!(printed(&directory, "run s.json --seeds 0..5", 0).contains("it needs a quorum that survives"));
+    assert!(report.contains("a drill was skipped in 5 runs; "), "{report}");
+    assert_eq!(report, printed(&directory, "fuzz s.json --seed 1 --runs 5", 0));
+}
+
+#[test]
+fn a_campaign_over_a_file_names_a_seed_that_skips_a_drill() {
+    // In one run of eight, the removal leaves no follower that can be spared.
+    let file = r#"{ "name": "s", "nodes": 3, "end": { "live": { "drills": ["catch_up"] } }, "steps": [
+        { "elect": 0 }, { "propose": "x" }, { "sleep": "100ms" },
+        { "choose": [{ "weight": 7, "steps": [{ "sleep": "1ms" }] }, { "steps": [{ "change": "-2" }] }] }] }"#;
+    let directory = directory_with("rarely-skipped-drills", &[("s.json", file)]);
+    let report = printed(&directory, "fuzz s.json --seed 1 --runs 40", 0);
+
+    let option = report.split("`run` with `").nth(1).and_then(|rest| rest.split_once("` says why"));
+    let (option, _) = option.unwrap_or_else(|| panic!("{report}"));
+    let run = printed(&directory, &format!("run s.json {option}"), 0);
+    assert!(option.starts_with("--seed ") && run.contains("it needs a quorum that survives"), "{run}");
 }

@@ -7,6 +7,7 @@ use seaworthy_checker::oracles::Judge;
 use seaworthy_checker::record::Recognition;
 use seaworthy_checker::violation::Property;
 use seaworthy_runner::{DISK_FAULTS, Estimate, IdleSteps, Outcome, Situations};
+use seaworthy_scenario::Seed;
 use serde::{Deserialize, Serialize};
 use sim_core::Digest;
 use std::collections::BTreeMap;
@@ -16,6 +17,10 @@ fn keep_common(all: &mut Option<Recognition>, next: Option<&Recognition>) {
     if let Some(next) = next {
         all.get_or_insert_with(|| next.clone()).recognised.retain(|what| next.recognised.contains(what));
     }
+}
+
+fn keep_lowest(lowest: &mut Option<Seed>, next: Option<Seed>) {
+    *lowest = lowest.iter().copied().chain(next).min_by_key(|seed| seed.0);
 }
 
 const fn is_zero(count: &u64) -> bool {
@@ -58,6 +63,9 @@ pub struct Tally {
     /// Runs that skipped a drill.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub skipped_drill: u64,
+    /// The lowest of their seeds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub skipped_drill_seed: Option<Seed>,
     /// How often each property was checked before any waiver, by name. For linearizability: the number of
     /// operations. For convergence: the number of runs.
     pub judged: BTreeMap<String, u64>,
@@ -154,7 +162,10 @@ impl Tally {
         self.client_calls += happened.calls;
         self.client_answers += happened.answers;
         self.excused += one(outcome.excused.is_some());
-        self.skipped_drill += one(!outcome.skipped_drills.is_empty());
+        if !outcome.skipped_drills.is_empty() {
+            self.skipped_drill += 1;
+            keep_lowest(&mut self.skipped_drill_seed, Some(Seed(outcome.seed)));
+        }
         self.situations.add(&happened.situations);
 
         let counts = Judge::SAFETY.into_iter().zip(happened.judged);
@@ -197,6 +208,7 @@ impl Tally {
             client_answers,
             excused,
             skipped_drill,
+            skipped_drill_seed,
             judged,
             warnings,
             idle_steps,
@@ -208,6 +220,7 @@ impl Tally {
         self.warnings.merge(warnings);
         self.idle_steps.merge(idle_steps);
         keep_common(&mut self.recognition, recognition.as_ref());
+        keep_lowest(&mut self.skipped_drill_seed, *skipped_drill_seed);
         self.situations.add(situations);
 
         for (sum, next) in [

@@ -333,13 +333,7 @@ fn print_pass(
     let excused = excused.map(|_| {
         format!("liveness was not checked in {}: no quorum was left", counted(tally.excused, "run"))
     });
-    let skipped = campaign.scenario.as_ref().filter(|_| tally.skipped_drill > 0);
-    let skipped = skipped.map(|_| {
-        format!(
-            "a drill was skipped in {}; `run --seeds` gives the reasons",
-            counted(tally.skipped_drill, "run")
-        )
-    });
+    let skipped = campaign.scenario.as_ref().and_then(|_| skipped_drills(&tally));
     let states = input.states.map(|States { reached, dangerous }| {
         format!("{} protocol states reached, {} of them dangerous", reached.len(), dangerous.len())
     });
@@ -354,6 +348,15 @@ fn print_pass(
     let next = next.unwrap_or_else(|| format!("{} --time 10min", replay.command("fuzz", None)));
     let can_run = campaign.scenario.is_some() == input.scenario.is_some();
     if can_run && matches!(input.extent, Extent::Complete) { output.next(&next) } else { Ok(()) }
+}
+
+/// Returns the note on the runs that skipped a drill, if there are any.
+fn skipped_drills(tally: &Tally) -> Option<String> {
+    // Results of earlier versions have no seed.
+    let option = tally.skipped_drill_seed.map_or_else(|| "--seeds".into(), |seed| format!("--seed {seed}"));
+    let runs = counted(tally.skipped_drill, "run");
+    (tally.skipped_drill > 0)
+        .then(|| format!("a drill was skipped in {runs}; `run` with `{option}` says why"))
 }
 
 /// Prints how many runs failed, and in how many ways.
