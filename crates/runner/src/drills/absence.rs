@@ -95,7 +95,7 @@ impl HealthyCluster<'_, '_> {
                 self.settle()?;
                 self.crash(node)?;
                 self.restart(node)?;
-                // If it lacks no entry, nothing shows whether the leader has reached it again.
+                // Wait for the leader to reconnect: `settle` does not if the follower has all entries.
                 let recovery = self.link_recovery();
                 if recovery > Span::ZERO {
                     self.pass(recovery)?;
@@ -121,6 +121,7 @@ impl HealthyCluster<'_, '_> {
     /// Checks that the members take snapshots by themselves, and that those after the index `since` have
     /// shortened their logs.
     fn require_snapshots(&mut self, since: Option<u64>) -> Result<(), Abort> {
+        let deadline = self.sim().now().after(self.times.election.1.times(SNAPSHOT_PATIENCE));
         for node in self.members.clone() {
             let Some(after) = self.snapshot_after(node) else { continue };
             let max = self.options(node).snapshot_keep;
@@ -129,8 +130,7 @@ impl HealthyCluster<'_, '_> {
             let is_compacted =
                 |sim: &Cluster<'_>| kept(sim) <= max || since.is_none_or(|since| covered(sim, node) <= since);
             if self.executor.driver.kinds[node].abilities().owns_timers {
-                let within = self.times.election.1.times(SNAPSHOT_PATIENCE);
-                self.wait(within, |sim| fresh(sim) < after && is_compacted(sim))?;
+                self.wait(self.time_until(deadline), |sim| fresh(sim) < after && is_compacted(sim))?;
             }
 
             let count = fresh(self.sim());
