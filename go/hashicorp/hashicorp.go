@@ -24,6 +24,7 @@ import (
 	"math"
 	"runtime/debug"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -298,7 +299,7 @@ func (n *node) propose(command string) error {
 // read does what Consul does for a consistent read: it calls VerifyLeader once an entry of its term is committed, if need be a barrier.
 func (n *node) read() (int, error) {
 	term := n.store.term
-	if n.barrierTerm != term && n.store.entries[n.raft.CommitIndex()].Term != term {
+	if n.barrierTerm != term && !n.hasCommitted(term) {
 		if err := n.raft.Barrier(n.timeout).Error(); err != nil {
 			return 0, refusal(err)
 		}
@@ -312,6 +313,14 @@ func (n *node) read() (int, error) {
 		return 0, sim.ErrBusy
 	}
 	return index, nil
+}
+
+// hasCommitted returns whether the last committed entry is of this term. After a compaction, only the snapshot has its term.
+func (n *node) hasCommitted(term uint64) bool {
+	if entry, isKept := n.store.entries[n.raft.CommitIndex()]; isKept {
+		return entry.Term == term
+	}
+	return n.raft.Stats()["last_snapshot_term"] == strconv.FormatUint(term, 10)
 }
 
 func (n *node) transfer(to int) error {

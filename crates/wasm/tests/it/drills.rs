@@ -106,3 +106,12 @@ fn a_node_that_takes_snapshots_on_a_timer_gets_time_for_them() {
         "end": { "live": { "drills": ["outage", "restarts"] } } }"#;
     assert!(!report_of(scenario, "--seeds 0..4").contains("skipped"));
 }
+
+#[test]
+fn a_read_needs_no_write_after_the_committed_entries_are_compacted() {
+    let scenario = r#"{ "name": "s", "nodes": 3, "steps": [
+        { "elect": 0 }, { "propose": "x" }, { "sleep": "300ms" }, { "snapshot": 0 }, { "sleep": "50ms" },
+        { "hold_writes": "followers" }, { "read": { "kind": "read_index", "expect": "served", "within": "75ms" } },
+        { "release_writes": "followers" }] }"#;
+    report_of(scenario, "--seeds 0..4");
+}
