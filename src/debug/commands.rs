@@ -301,10 +301,14 @@ impl Debugger {
             return Err(format!("there are already {BREAKPOINTS_MAX} breakpoints: `delete` one first"));
         }
         let predicate = parse::predicate(&self.run().recording.scenario, rest)?;
-        let moments: BTreeMap<usize, Vec<usize>> = (0..)
-            .zip(&self.runs)
-            .map(|(number, run)| (number, run.recording.moments_of(&predicate)))
-            .collect();
+        let here = self.run().recording.checked_moments_of(&predicate).map_err(|error| {
+            format!("{} cannot be evaluated: {}", said(rest), escaped(&error.to_string()))
+        })?;
+
+        let mut moments = BTreeMap::from([(self.now, here)]);
+        for (number, run) in self.runs.iter().enumerate() {
+            moments.entry(number).or_insert_with(|| run.recording.moments_of(&predicate));
+        }
         self.breakpoints_ever += 1;
         let breakpoint =
             Breakpoint { number: self.breakpoints_ever, text: escaped(rest), predicate, moments };

@@ -3,7 +3,7 @@
 use super::recording::Recording;
 use crate::execute::{Inspection, Inspector, Run};
 use crate::record::{Note, ProgramNote, Record};
-use crate::scenario::Predicate;
+use crate::scenario::{Predicate, PredicateError};
 use sim_core::{Fault, ProcessId};
 
 /// The direction of a search.
@@ -71,15 +71,25 @@ impl Recording {
     }
 
     /// Returns the events at which a predicate becomes true. This runs the scenario again, because names that
-    /// steps bind exist only during a run.
+    /// steps bind exist only during a run. While it cannot be evaluated, it is not true.
     #[must_use]
     pub fn moments_of(&self, predicate: &Predicate) -> Vec<usize> {
+        self.checked_moments_of(predicate).unwrap_or_default()
+    }
+
+    /// Does the same, but returns the last error if the predicate cannot be evaluated at any event.
+    pub(super) fn checked_moments_of(&self, predicate: &Predicate) -> Result<Vec<usize>, PredicateError> {
         let mut moments = Vec::new();
+        let mut error = None;
+        let mut was_evaluated = false;
         let mut event = 0;
         let mut held = false;
         let look = |inspection: &Inspection<'_>| {
             if inspection.asking.sim.records() >= self.seen(event) {
-                let holds = inspection.asking.holds(predicate);
+                let evaluated = inspection.asking.evaluate(predicate);
+                let holds = evaluated == Ok(true);
+                was_evaluated |= evaluated.is_ok();
+                error = evaluated.err();
                 if holds && !held {
                     moments.push(event);
                 }
@@ -96,6 +106,9 @@ impl Recording {
             .inspector(inspector)
             .run()
             .expect("the same scenario ran before");
-        moments
+        match error {
+            Some(error) if !was_evaluated => Err(error),
+            _ => Ok(moments),
+        }
     }
 }

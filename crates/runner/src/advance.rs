@@ -22,30 +22,39 @@ impl Driver<'_> {
         self.run_to(self.sim.now().after(span), |_| false).map(|_| ())
     }
 
-    /// Advances time until `predicate` holds or `deadline` is reached. Returns whether the predicate holds.
-    pub(crate) fn advance_until(
+    /// Advances time until `is_over` or until `deadline`. Calls `is_over` at both ends of the wait, and
+    /// whenever the result of `predicate` may have changed.
+    pub(crate) fn watch(
         &mut self,
         predicate: &Predicate,
         deadline: VirtualTime,
-    ) -> Result<bool, Halt> {
-        if self.evaluator().holds(predicate) {
-            return Ok(true);
+        is_over: &mut dyn FnMut(&Evaluator<'_>) -> bool,
+    ) -> Result<(), Halt> {
+        if self.needs_polling(predicate) {
+            return self.poll_until(deadline, is_over);
         }
-        if self.memory.is_opaque
-            && let Some(holds) = self.poll_until(predicate, deadline)?
-        {
-            return Ok(holds);
+        if is_over(&self.evaluator()) {
+            return Ok(());
         }
 
         let mut seen = self.sim.observer().judge.cluster().version();
         let timed = reads_clock_or_traffic(predicate);
-        let reached = self.run_evaluating(deadline, |evaluator| {
+        let has_stopped = self.run_evaluating(deadline, |evaluator| {
             let version = evaluator.sim.observer().judge.cluster().version();
             let changed = core::mem::replace(&mut seen, version) != version;
-            (changed || timed) && evaluator.holds(predicate)
+            (changed || timed) && is_over(evaluator)
         })?;
-        // The deadline itself can make a predicate about time true.
-        Ok(reached || self.evaluator().holds(predicate))
+
+        // The deadline itself can change a predicate about time.
+        if !has_stopped {
+            is_over(&self.evaluator());
+        }
+        Ok(())
+    }
+
+    /// Advances time while a checked predicate is false, at most until `deadline`.
+    pub(crate) fn advance_until(&mut self, predicate: &Predicate, deadline: VirtualTime) -> Result<(), Halt> {
+        self.watch(predicate, deadline, &mut |evaluator| evaluator.truth(predicate) != Ok(false))
     }
 
     /// Runs until `until` or until `stop` returns true. Returns whether `stop` did.

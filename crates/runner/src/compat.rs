@@ -1,6 +1,7 @@
 //! Old names of public items, kept so that existing programs compile. New code uses the current names.
 
-use crate::{How, Manner};
+use crate::{Evaluator, How, Manner};
+use seaworthy_scenario::Predicate;
 
 /// Old names at the root of the crate.
 pub(crate) mod root {
@@ -96,6 +97,14 @@ pub(crate) mod build {
     pub use crate::build::{
         Unavailable as UnknownMutation, injected_bug as planted, unknown_name as unknown_mutation,
     };
+}
+
+#[doc(hidden)]
+impl Evaluator<'_> {
+    /// Use [`Evaluator::evaluate`]. A predicate with an error does not hold, and neither does its negation.
+    pub fn holds(&self, predicate: &Predicate) -> bool {
+        self.evaluate(predicate) == Ok(true)
+    }
 }
 
 #[doc(hidden)]

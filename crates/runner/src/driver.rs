@@ -136,8 +136,13 @@ impl<'s> Driver<'s> {
         seed: u64,
         limits: Limits,
         kinds: Kinds,
-        sim: Cluster<'s>,
+        mut sim: Cluster<'s>,
     ) -> Self {
+        for command in scenario.initial.values().flat_map(|state| &state.log).flat_map(|entry| &entry.command)
+        {
+            sim.observer_mut().requests.watch(Hash64::of_command(command.as_bytes()));
+        }
+
         let limits = limits.within(&scenario);
         let keys = build::keys::numbers(&scenario);
         let memory = Memory {

@@ -35,6 +35,13 @@ pub(crate) struct CallGroup {
     pub(crate) outcome: Option<CallOutcome>,
 }
 
+/// The first and the last index at which a command was applied.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct AppliedIndexes {
+    pub(crate) first: u64,
+    pub(crate) last: u64,
+}
+
 /// A read that a step requested.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct TrackedRead {
@@ -97,6 +104,8 @@ pub struct RequestTracker {
     /// The indexes and hashes of recently applied commands, by the first node to apply each, in log order.
     /// They remain known after logs are compacted.
     recent: VecDeque<(u64, Hash64)>,
+    /// The proposed commands that predicates may name. Their indexes remain known to the end of the run.
+    watched: BTreeMap<Hash64, Option<AppliedIndexes>>,
     /// Whether each node stopped because its disk failed, since it started.
     halted: Vec<bool>,
     /// The number of marks set so far.
@@ -133,6 +142,7 @@ impl RequestTracker {
             replies: Replies::default(),
             applied: vec![0; nodes],
             recent: VecDeque::new(),
+            watched: BTreeMap::new(),
             halted: vec![false; nodes],
             era: 0,
             reads: BTreeMap::new(),
@@ -168,6 +178,20 @@ impl RequestTracker {
     pub(crate) fn index_after(&self, after: u64, command: Hash64) -> Option<u64> {
         let later = self.recent.iter().rev().take_while(|(index, _)| *index > after);
         later.filter(|(_, applied)| *applied == command).map(|(index, _)| *index).next()
+    }
+
+    /// Remembers from now on where a proposed command is applied.
+    pub(crate) fn watch(&mut self, command: Hash64) {
+        self.watched.entry(command).or_default();
+    }
+
+    pub(crate) fn is_watched(&self, command: Hash64) -> bool {
+        self.watched.contains_key(&command)
+    }
+
+    /// Returns where a watched command was applied, if it was.
+    pub(crate) fn watched_indexes(&self, command: Hash64) -> Option<AppliedIndexes> {
+        *self.watched.get(&command)?
     }
 
     /// Whether a node stopped because its disk failed.
@@ -400,6 +424,10 @@ impl Observer<MessageFacts, Note> for RequestTracker {
                     self.recent.push_back((*index, *command));
                     if self.recent.len() > RECENT_MAX {
                         self.recent.pop_front();
+                    }
+                    if let Some(indexes) = self.watched.get_mut(command) {
+                        let first = indexes.map_or(*index, |earlier| earlier.first);
+                        *indexes = Some(AppliedIndexes { first, last: *index });
                     }
                 }
                 if self.ready > 0 {

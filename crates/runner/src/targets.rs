@@ -2,9 +2,9 @@
 
 use crate::Executor;
 use crate::all_nodes;
-use crate::predicates::Evaluator;
+use crate::predicates::{Evaluator, Unmet};
 use seaworthy_checker::record::Role;
-use seaworthy_scenario::Target;
+use seaworthy_scenario::{PredicateError, Target};
 use sim_core::{ProcessId, RandomStream};
 
 impl Evaluator<'_> {
@@ -16,16 +16,25 @@ impl Evaluator<'_> {
         target: &Target,
         draws: Option<&mut RandomStream>,
     ) -> Result<Vec<ProcessId>, String> {
+        self.sorted(target, draws).map_err(Unmet::into_text)
+    }
+
+    /// Does the same for a target of a predicate.
+    pub(crate) fn nodes_of(&self, target: &Target) -> Result<Vec<ProcessId>, Unmet> {
+        self.sorted(target, None)
+    }
+
+    fn sorted(&self, target: &Target, draws: Option<&mut RandomStream>) -> Result<Vec<ProcessId>, Unmet> {
         let mut nodes = self.collect(target, draws)?;
         nodes.sort_unstable();
         nodes.dedup();
         Ok(nodes)
     }
 
-    fn collect(&self, target: &Target, draws: Option<&mut RandomStream>) -> Result<Vec<ProcessId>, String> {
+    fn collect(&self, target: &Target, draws: Option<&mut RandomStream>) -> Result<Vec<ProcessId>, Unmet> {
         let all = || all_nodes(self.sim);
         let having = |role: Role| all().filter(|node| self.has_role(*node, role)).collect();
-        let not_allowed = "only a step can use a random target: bind it to a name with `bind` first";
+        let not_allowed = || PredicateError::RandomTarget(target.clone());
 
         Ok(match target {
             Target::Node(number) => vec![ProcessId(*number)],
@@ -38,15 +47,20 @@ impl Evaluator<'_> {
                 nodes
             }
 
-            Target::Leader => vec![self.leader().ok_or("there is no leader now")?],
+            Target::Leader => vec![self.leader().ok_or_else(no_leader)?],
             Target::LeaderOfTerm(term) => {
                 let leads = |node: &ProcessId| self.node(*node).leader_of == Some(*term);
-                vec![all().find(leads).ok_or_else(|| format!("no node leads term {term} now"))?]
+                vec![
+                    all()
+                        .find(leads)
+                        .ok_or_else(|| Unmet::for_now(format!("no node leads term {term} now")))?,
+                ]
             }
             Target::Follower(index) => {
                 let followers: Vec<ProcessId> = having(Role::Follower);
                 let found = followers.get(usize::from(*index)).copied();
-                vec![found.ok_or_else(|| format!("there are only {} followers now", followers.len()))?]
+                let too_few = || Unmet::for_now(format!("there are only {} followers now", followers.len()));
+                vec![found.ok_or_else(too_few)?]
             }
             Target::Followers => having(Role::Follower),
             Target::Candidates => having(Role::Candidate),
@@ -57,8 +71,12 @@ impl Evaluator<'_> {
             Target::Connected => self.connected(),
             Target::Isolated => all().filter(|node| self.sim.is_isolated(*node)).collect(),
 
-            Target::Minority { with_leader } => self.minority(*with_leader, draws.ok_or(not_allowed)?)?,
-            Target::Majority { with_leader } => self.majority(*with_leader, draws.ok_or(not_allowed)?)?,
+            Target::Minority { with_leader } => {
+                self.minority(*with_leader, draws.ok_or_else(not_allowed)?)?
+            }
+            Target::Majority { with_leader } => {
+                self.majority(*with_leader, draws.ok_or_else(not_allowed)?)?
+            }
             Target::Voters => all().filter(|node| self.in_force().is_voter(*node)).collect(),
             Target::Learners => self.in_force().learners.clone(),
             Target::Members => all().filter(|node| self.in_force().contains(*node)).collect(),
@@ -67,17 +85,17 @@ impl Evaluator<'_> {
             Target::Clients => self.memory.clients.all().collect(),
             Target::Client(client) => {
                 let process = self.memory.clients.process(client);
-                vec![process.ok_or_else(|| format!("there is no {client}"))?]
+                vec![process.ok_or_else(|| PredicateError::NoClient(client.clone()))?]
             }
 
             Target::AllBut(other) => {
                 let but = self.collect(other, draws)?;
                 all().filter(|node| !but.contains(node)).collect()
             }
-            Target::Random => vec![*draws.ok_or(not_allowed)?.pick(&all().collect::<Vec<_>>())],
+            Target::Random => vec![*draws.ok_or_else(not_allowed)?.pick(&all().collect::<Vec<_>>())],
             Target::Named(name) => {
                 let bound =
-                    self.memory.names.get(name).ok_or_else(|| format!("no node is named `{name}` yet"))?;
+                    self.memory.names.get(name).ok_or_else(|| PredicateError::UnboundName(name.clone()))?;
                 bound.nodes.clone()
             }
         })
@@ -93,7 +111,7 @@ impl Evaluator<'_> {
     }
 
     /// Draws as many voters as can fail while the others still form a quorum.
-    fn minority(&self, with_leader: bool, draws: &mut RandomStream) -> Result<Vec<ProcessId>, String> {
+    fn minority(&self, with_leader: bool, draws: &mut RandomStream) -> Result<Vec<ProcessId>, Unmet> {
         let mut chosen: Vec<ProcessId> = Vec::new();
         for voter in self.drawn_voters(with_leader, draws)? {
             let is_left = |node: ProcessId| node != voter && !chosen.contains(&node);
@@ -105,7 +123,7 @@ impl Evaluator<'_> {
     }
 
     /// Draws a minimal quorum of voters. With `with_leader` the leader is always in it, needed or not.
-    fn majority(&self, with_leader: bool, draws: &mut RandomStream) -> Result<Vec<ProcessId>, String> {
+    fn majority(&self, with_leader: bool, draws: &mut RandomStream) -> Result<Vec<ProcessId>, Unmet> {
         let order = self.drawn_voters(with_leader, draws)?;
         let leader = order.first().copied().filter(|_| with_leader);
         let mut chosen = order.clone();
@@ -118,12 +136,12 @@ impl Evaluator<'_> {
     }
 
     /// Returns the voters in force in random order, with the leader first if it must be included.
-    fn drawn_voters(&self, with_leader: bool, draws: &mut RandomStream) -> Result<Vec<ProcessId>, String> {
+    fn drawn_voters(&self, with_leader: bool, draws: &mut RandomStream) -> Result<Vec<ProcessId>, Unmet> {
         let mut order: Vec<ProcessId> =
             all_nodes(self.sim).filter(|node| self.in_force().is_voter(*node)).collect();
         draws.shuffle(&mut order);
         if with_leader {
-            let leader = self.leader().ok_or("there is no leader now")?;
+            let leader = self.leader().ok_or_else(no_leader)?;
             order.retain(|node| *node != leader);
             order.insert(0, leader);
         }
@@ -179,6 +197,10 @@ impl Executor<'_> {
                 .impossible(format!("{} nodes match `{target}` now, expected one", nodes.len()))),
         }
     }
+}
+
+fn no_leader() -> Unmet {
+    Unmet::for_now("there is no leader now")
 }
 
 /// Whether any part of the target is random.

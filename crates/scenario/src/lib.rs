@@ -80,11 +80,13 @@ pub use past::Past;
 pub use predicate::{
     Among, Amount, BuiltinOnly, Calls, ClientsDone, Committed, CommittedAt, CountOf, DiskBytes, Elapsed,
     Entries, InConfig, Index, IndexIs, LastEntry, LeadersElected, MembersAre, Membership, MessageBytes,
-    Messages, NotCommitted, Of, Predicate, Reads, RoleIs, SingleLeader, TermIs, ValueIs, VoteIs, Which,
-    WithoutService,
+    Messages, NotCommitted, Of, Predicate, PredicateError, Reads, RoleIs, SingleLeader, TermIs, ValueIs,
+    VoteIs, Which, WithoutService,
 };
 pub use program::ProgramOptions;
 pub use raft::{RaftChange, RaftOptions};
+#[doc(hidden)]
+pub use read::NullField;
 pub use read::SIZE_MAX;
 pub use read::{
     DocumentError, ExtraCheck, Spelling, document, index_of_step, line_of_step, parse_document, without_mark,

@@ -1,9 +1,13 @@
 //! `seaworthy validate`: finds the errors in scenario files without running them.
+//!
+//! It also prints the lines that every run of a file would get. It refuses a step that is wrong as it is
+//! written, which `run` still reads so that stored files open.
 
 use crate::cli::args::Validate;
 use crate::cli::input::files::{find, read_with_text};
 use crate::cli::terminal::output::Output;
 use crate::cli::{Exit, Failure};
+use crate::execute::IdleStep;
 use crate::scenario::{Scenario, Spelling};
 use crate::text::{escaped, short};
 use crate::words::shown;
@@ -12,15 +16,22 @@ pub(crate) fn validate(args: &Validate, output: &mut Output) -> Result<Exit, Fai
     let files = find(&args.files)?;
     let mut bad = 0;
     for file in &files {
-        match read_with_text(file, output) {
-            Ok(_) if output.quiet => {}
-            Ok((scenario, text)) => {
-                output.line(&format!("ok   {}  ({}){}", shown(file), scenario.name, spellings(&text)))?;
-            }
+        let (scenario, text) = match read_with_text(file, output) {
+            Ok(read) => read,
             Err(failure) => {
                 bad += 1;
                 output.error(&failure.message);
+                continue;
             }
+        };
+
+        let idle = IdleStep::written(&scenario);
+        let lines = warnings(&scenario, &idle);
+        if idle.iter().any(|step| step.reason.is_error() || scenario.check_steps) {
+            bad += 1;
+            output.error(&format!("{}{lines}", shown(file)));
+        } else if !output.quiet || !lines.is_empty() {
+            output.line(&format!("ok   {}  ({}){lines}{}", shown(file), scenario.name, spellings(&text)))?;
         }
     }
 
@@ -28,6 +39,12 @@ pub(crate) fn validate(args: &Validate, output: &mut Output) -> Result<Exit, Fai
         return Ok(Exit::Clean);
     }
     Err(Failure::new(Exit::BadInput, format!("invalid scenario files: {bad} of {}", files.len())))
+}
+
+/// Returns the lines about idle steps and unused options, to follow another line.
+fn warnings(scenario: &Scenario, idle: &[IdleStep]) -> String {
+    let lines = IdleStep::lines(idle, scenario).into_iter().chain(scenario.unused());
+    lines.map(|line| format!("\n     {}", escaped(&line))).collect()
 }
 
 /// Returns the lines about spellings that only this program reads, to follow another line.

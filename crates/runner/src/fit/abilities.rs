@@ -73,6 +73,9 @@ fn against_predicate(predicate: &Predicate, node: &Declaration) -> Option<&'stat
         {
             Some("does not show its log")
         }
+        Predicate::Members(members) if members.at.is_some() && node.abilities().has_inferred_records => {
+            Some("does not show the configurations in its log")
+        }
         Predicate::BuiltinOnly(_) => None,
         _ => predicate.parts().iter().find_map(|part| against_predicate(part, node)),
     }

@@ -1,23 +1,29 @@
 //! Finds the steps of a written scenario that did nothing, so that a pass says what it has not tested.
 //!
 //! `tracker` follows the steps of a run, `trigger` the effects that come later, `answers` the requests to
-//! nodes, and `written` finds what the file alone shows. Must not add a record or change the run.
+//! nodes, and `proposals` their commands. `doubts` finds the predicates that hold by accident, and `written`
+//! what the file alone shows. Must not add a record or change the run.
 
 mod answers;
+mod constants;
+mod doubts;
+mod proposals;
 mod report;
+mod texts;
 mod tracker;
 mod trigger;
 mod written;
 
+pub(crate) use doubts::Doubts;
 pub use report::{IdleReason, IdleStep, IdleSteps};
 pub use tracker::IdleTracker;
 pub(crate) use trigger::Trigger;
 
 use crate::Driver;
 use crate::adapter::Request;
-use seaworthy_checker::violation::{Facts, Violation};
+use seaworthy_checker::violation::{Facts, Property, Violation};
 use seaworthy_node::Convention;
-use seaworthy_scenario::{Predicate, Scenario};
+use seaworthy_scenario::{Expect, Predicate, Scenario};
 use sim_core::ProcessId;
 
 impl Driver<'_> {
@@ -52,33 +58,21 @@ impl Driver<'_> {
         self.idle().add(path, verb, reason);
     }
 
-    /// Tracks a step whose predicate holds, perhaps only because it is about no node or no command.
+    /// Tracks a step whose predicate holds, perhaps only by accident.
     pub(crate) fn track_predicate(&mut self, verb: &'static str, predicate: &Predicate) {
-        if self.sim.observer().idle.is_on() {
-            let reason = match predicate {
-                Predicate::NotCommitted(it) if self.idle().unproposed.contains(&it.command) => {
-                    Some(IdleReason::NotProposed(it.command.clone()))
-                }
-                _ => self.empty_target(predicate).map(IdleReason::NoNode),
-            };
-            self.track_step(verb, reason);
+        if self.idle().is_on() {
+            let mut doubts = Doubts::default();
+            doubts.observe(&self.evaluator(), predicate);
+            self.track_step(verb, doubts.reason());
         }
     }
 
-    /// Returns a target of a predicate that matches no node. The other predicates fail in that case.
-    fn empty_target(&self, predicate: &Predicate) -> Option<String> {
-        let targets = match predicate {
-            Predicate::NoLeader(it) => vec![&it.among],
-            Predicate::Committed(it) => vec![&it.among],
-            Predicate::NotCommitted(it) => vec![&it.among],
-            Predicate::Messages(it) => vec![&it.from, &it.to],
-            Predicate::MessageBytes(it) => vec![&it.from, &it.to],
-            Predicate::Reads(it) => vec![&it.at],
-            _ => return predicate.parts().iter().find_map(|part| self.empty_target(part)),
-        };
-
-        let is_empty = |target: &&_| self.evaluator().resolve(target, None).is_ok_and(|it| it.is_empty());
-        targets.into_iter().flatten().find(is_empty).map(ToString::to_string)
+    /// Tracks an `if` whose condition has this result. A condition may well be about nodes that are missing.
+    pub(crate) fn track_condition(&mut self, condition: &Predicate, holds: bool) {
+        if self.idle().is_on() {
+            let reason = doubts::ambiguity(&self.evaluator(), condition, holds);
+            self.track_step("if", reason);
+        }
     }
 
     /// Returns the idle steps of a run that has ended. If a failure has cut it short, what has not fired yet
@@ -89,14 +83,15 @@ impl Driver<'_> {
         }
 
         self.poll_triggers();
-        let mut steps = written::idle_steps(scenario);
-        steps.extend(self.idle().finish(is_complete));
+        let mut steps = IdleStep::written(scenario);
+        steps.extend(self.idle().finish(is_complete).filter(|step| !step.is_allowed(scenario)));
 
-        steps.retain(|step| {
-            let is_misspelt =
-                matches!(step.reason, IdleReason::UnknownCommand(_) | IdleReason::UnknownKey(_));
-            is_misspelt || !scenario.may_do_nothing.iter().any(|verb| verb.as_str() == step.verb)
-        });
+        // The failure names the error. If the scenario expects a failure, only the line shows that it is none
+        // of the cluster.
+        if !is_complete && scenario.expect != Expect::Violation(Property::Expectation) {
+            let failed = self.path.in_file();
+            steps.retain(|step| step.step != failed || !matches!(step.reason, IdleReason::NotEvaluated(_)));
+        }
         steps.sort_by_cached_key(IdleStep::position);
         steps.dedup_by(|later, first| later.step == first.step);
         steps

@@ -53,12 +53,52 @@ pub enum IdleReason {
     UnknownKey(String),
     /// Its predicate has this target, which matched no node.
     NoNode(String),
+    /// Its predicate is about this node, which was down.
+    NodeDown(ProcessId),
+    /// Its predicate compares nodes, and found only this one.
+    OneNode(ProcessId),
+    /// Its predicate asks about an entry that this node has compacted.
+    Compacted(ProcessId),
+    /// Its predicate limits the time without service, and no client waited.
+    NoCall,
+    /// It says that this command is not committed, which nodes had applied before they crashed.
+    AppliedBeforeCrash(String),
+    /// Its predicate was decided by this command, but not by its latest proposal.
+    EarlierProposal(String),
+    /// Its predicate found a leader, although another node was in a higher term.
+    HigherTerm {
+        /// The leader.
+        leader: ProcessId,
+        /// The node in a higher term.
+        node: ProcessId,
+    },
+    /// Its predicate cannot be evaluated. The text names the cause and the correction.
+    NotEvaluated(String),
+    /// A part of its predicate has the same result in every run. The text says which, and why.
+    Constant(String),
+    /// A field that would state an expectation is `null`.
+    Null {
+        /// The name of the field.
+        field: String,
+        /// What to write instead.
+        advice: String,
+    },
+    /// It is a read with `at_least_index`, which this node did not serve.
+    UncheckedIndex(ProcessId),
     /// It is a local read that expects no result.
     UncheckedRead,
     /// It is a `stop` whose reason reads like nodes.
     StopsNoNode,
     /// It follows a `stop`.
     Unreachable,
+}
+
+impl IdleReason {
+    /// Returns whether the step is wrong as it is written, so that `validate` refuses the file.
+    #[must_use]
+    pub const fn is_error(&self) -> bool {
+        matches!(self, Self::NotEvaluated(_) | Self::Null { .. })
+    }
 }
 
 impl fmt::Display for IdleStep {
@@ -91,6 +131,45 @@ impl fmt::Display for IdleStep {
             IdleReason::NotProposed(command) => write!(f, "names {command:?}, which was not proposed before"),
             IdleReason::UnknownKey(key) => write!(f, "names the key {key:?}, which no call uses"),
             IdleReason::NoNode(target) => write!(f, "is about `{target}`, which matched no node"),
+            IdleReason::NodeDown(node) => {
+                write!(
+                    f,
+                    "is about node {node}, which was down: `restart` it, or check only nodes that are up"
+                )
+            }
+            IdleReason::OneNode(node) => {
+                write!(f, "compares node {node} only with itself: name more `nodes`")
+            }
+            IdleReason::Compacted(node) => {
+                write!(f, "asks about an entry that node {node} has compacted: leave out `at`")
+            }
+            IdleReason::NoCall => f.write_str("measures no call: no client waited in that time"),
+            IdleReason::AppliedBeforeCrash(command) => write!(
+                f,
+                "holds only because a crash resets what a node has applied: {command:?} was committed, so \
+                 check before the crash"
+            ),
+            IdleReason::EarlierProposal(command) => write!(
+                f,
+                "counted an earlier proposal of {command:?}, and not the latest: give each proposal its own \
+                 command"
+            ),
+            IdleReason::HigherTerm { leader, node } => write!(
+                f,
+                "took node {leader} for the leader, although node {node} was in a higher term: add \
+                 `terms_agree`, or name the `nodes` of `single_leader`"
+            ),
+            IdleReason::NotEvaluated(error) => write!(f, "cannot be evaluated: {error}"),
+            IdleReason::Constant(why) => write!(f, "checks nothing with {why}"),
+            IdleReason::Null { field, advice } => {
+                write!(f, "checks nothing with \"{field}\": null: {advice}")
+            }
+
+            IdleReason::UncheckedIndex(node) => write!(
+                f,
+                "did not check `at_least_index`, because node {node} served no read: add \
+                 \"expect\": \"served\""
+            ),
             IdleReason::UncheckedRead => {
                 f.write_str("is not checked: a local read may be stale, and this one has no `expect`")
             }

@@ -1,11 +1,12 @@
 //! Sums up what each step of the file has done, over all of its rounds.
 
 use super::answers::Answers;
+use super::proposals::{EarlierEntries, Proposals};
 use super::{IdleReason, IdleStep, Trigger};
 use seaworthy_checker::record::{MessageFacts, Note, Record, StepResult};
 use seaworthy_scenario::{Drawn, Scenario, Step};
 use sim_core::{Interest, Observer, ProcessId, RecordKind, Reply, Stamp};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// What a step of the file has done so far.
 #[derive(Clone, Debug)]
@@ -15,7 +16,7 @@ struct Progress {
     is_done: bool,
     /// The first reason why a round or a part did nothing. It counts unless the step is done.
     doubt: Option<IdleReason>,
-    /// The first request that no node took. It counts even if other requests were taken.
+    /// The first reason that counts even if other rounds are done, such as a request that no node took.
     refusal: Option<IdleReason>,
 }
 
@@ -55,8 +56,7 @@ pub struct IdleTracker {
     round: u64,
     /// Whether a node has answered in that round as the step demands, so that the others may refuse.
     is_round_taken: bool,
-    /// The commands of `not_committed` that no step has proposed yet.
-    pub(crate) unproposed: BTreeSet<String>,
+    pub(super) proposals: Proposals,
 }
 
 impl IdleTracker {
@@ -64,9 +64,11 @@ impl IdleTracker {
     pub(crate) fn new(scenario: &Scenario, is_open: bool) -> Self {
         use RecordKind::{Crashed, Dropped, Injected, Noted, OperationFailed, Panicked};
 
+        let proposals = Proposals::new(scenario, is_open);
+
         // No user has asked for a certain step of a drawn scenario.
         if scenario.attachments.get::<Drawn>().is_some() {
-            return Self::default();
+            return Self { proposals, ..Self::default() };
         }
 
         let mut interest = Interest::of(&[Crashed, Dropped, Injected, Noted, OperationFailed, Panicked]);
@@ -74,13 +76,7 @@ impl IdleTracker {
             interest = interest.union(Interest::of(&[RecordKind::Sent, RecordKind::TimerSet]));
         }
 
-        let mut unproposed = BTreeSet::new();
-        super::written::denied_commands(&scenario.steps, &mut unproposed);
-        for command in scenario.initial.values().flat_map(|state| &state.log).flat_map(|entry| &entry.command)
-        {
-            unproposed.remove(command);
-        }
-        Self { interest: Some(interest), unproposed, ..Self::default() }
+        Self { interest: Some(interest), proposals, ..Self::default() }
     }
 
     pub(crate) const fn is_on(&self) -> bool {
@@ -104,7 +100,11 @@ impl IdleTracker {
                 reason @ (IdleReason::Refused { .. }
                 | IdleReason::AmbiguousAnswer(_)
                 | IdleReason::NotServed
-                | IdleReason::Unfinished),
+                | IdleReason::Unfinished
+                | IdleReason::EarlierProposal(_)
+                | IdleReason::HigherTerm { .. }
+                | IdleReason::NotEvaluated(_)
+                | IdleReason::UncheckedIndex(_)),
             ) => {
                 progress.refusal.get_or_insert(reason);
             }
@@ -149,6 +149,11 @@ impl IdleTracker {
             StepResult::Refused { node, why } => Some(IdleReason::Refused { node, why }),
         };
         self.add(step.path, step.verb, reason);
+    }
+
+    /// Notes that a node may have taken another proposal of a command that has these entries already.
+    pub(crate) fn repeat_proposal(&mut self, earlier: EarlierEntries) {
+        self.proposals.repeat(earlier);
     }
 
     /// Counts the current step as done, because a node has answered as it demands.

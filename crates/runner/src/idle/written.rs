@@ -1,58 +1,35 @@
 //! Finds the steps that do not do what they say, whatever happens in the run.
 
+use super::constants::why_constant;
+use super::texts::Texts;
 use super::{IdleReason, IdleStep};
 use crate::fit::predicate_of;
-use seaworthy_scenario::{Call, Key, Predicate, ReadKind, Scenario, Step, Target};
+use crate::targets::is_random;
+use seaworthy_scenario::{Call, Key, NullField, Predicate, PredicateError, ReadKind, Scenario, Step, Target};
 use std::collections::BTreeSet;
 
-/// Returns the idle steps that the text of a scenario shows.
-pub(super) fn idle_steps(scenario: &Scenario) -> Vec<IdleStep> {
-    let mut finder = Finder::default();
-    finder.learn(&scenario.steps, 0);
-    for entry in scenario.initial.values().flat_map(|state| &state.log) {
-        finder.commands.extend(entry.command.clone(), 0);
-    }
-    finder.has_numbered_keys = scenario.workload.is_some() || scenario.past.is_some();
-
-    finder.check(&scenario.steps, "steps");
-    finder.found
-}
-
-/// Texts of steps, without a copy for each round.
-#[derive(Default)]
-struct Texts {
-    exact: BTreeSet<String>,
-    /// The texts with `{round}`, each with its number of rounds.
-    numbered: Vec<(String, u32)>,
-}
-
-const ROUND: &str = "{round}";
-
-impl Texts {
-    /// Adds the texts of a step in a loop of this many rounds, or 0 outside of loops.
-    fn extend(&mut self, texts: impl IntoIterator<Item = String>, rounds: u32) {
-        for text in texts {
-            if rounds > 0 && text.contains(ROUND) {
-                self.numbered.push((text.clone(), rounds));
-            }
-            self.exact.insert(text);
+impl IdleStep {
+    /// Returns the idle steps that the text of a scenario shows, once for each reason.
+    #[must_use]
+    pub fn written(scenario: &Scenario) -> Vec<Self> {
+        let mut finder = Finder { nodes: scenario.nodes, nulls: scenario.null_fields(), ..Finder::default() };
+        finder.learn(&scenario.steps, 0);
+        for entry in scenario.initial.values().flat_map(|state| &state.log) {
+            finder.commands.extend(entry.command.clone(), 0);
         }
+        finder.has_numbered_keys = scenario.workload.is_some() || scenario.past.is_some();
+
+        finder.check(&scenario.steps, "steps");
+        finder.found.retain(|step| !step.is_allowed(scenario));
+        finder.found
     }
 
-    /// Returns whether a step has this text. If the text has `{round}`, the first round counts.
-    fn contains(&self, text: &str) -> bool {
-        let first = text.replace(ROUND, "1");
-        self.exact.contains(text)
-            || self.exact.contains(&first)
-            || self.numbered.iter().any(|(pattern, rounds)| is_in_a_round(&first, pattern, *rounds))
+    /// Returns whether `may_do_nothing` covers the step. It covers no error and no misspelling.
+    pub(super) fn is_allowed(&self, scenario: &Scenario) -> bool {
+        let is_misspelt = matches!(self.reason, IdleReason::UnknownCommand(_) | IdleReason::UnknownKey(_));
+        let is_listed = scenario.may_do_nothing.iter().any(|verb| verb.as_str() == self.verb);
+        is_listed && !is_misspelt && !self.reason.is_error()
     }
-}
-
-/// Returns whether a pattern gives this text in one of its rounds.
-fn is_in_a_round(text: &str, pattern: &str, rounds: u32) -> bool {
-    let rest = pattern.find(ROUND).and_then(|start| text.get(start..)).unwrap_or_default();
-    let mut numbers = (1..=rest.len()).map_while(|end| rest.get(..end)?.parse::<u32>().ok());
-    numbers.any(|round| (1..=rounds).contains(&round) && pattern.replace(ROUND, &round.to_string()) == text)
 }
 
 /// Returns whether every way through a step ends the run.
@@ -63,7 +40,9 @@ fn always_stops(step: &Step) -> bool {
 }
 
 #[derive(Default)]
-struct Finder {
+struct Finder<'s> {
+    nodes: u16,
+    nulls: &'s [NullField],
     commands: Texts,
     keys: Texts,
     /// Whether the store may have keys such as `k7` that no call uses.
@@ -73,7 +52,7 @@ struct Finder {
     found: Vec<IdleStep>,
 }
 
-impl Finder {
+impl Finder<'_> {
     fn learn(&mut self, steps: &[Step], rounds: u32) {
         for step in steps {
             match step {
@@ -99,14 +78,20 @@ impl Finder {
 
     fn check(&mut self, steps: &[Step], list: &str) {
         for (index, step) in steps.iter().enumerate() {
-            let follows_stop = steps[..index].last().is_some_and(always_stops);
-            let reason = if follows_stop { Some(IdleReason::Unreachable) } else { self.reason(step) };
-            if let Some(reason) = reason {
-                self.found.push(IdleStep {
-                    step: format!("{list}[{index}]"),
-                    verb: step.verb().into(),
-                    reason,
-                });
+            let path = format!("{list}[{index}]");
+            let mut reasons = self.errors(step, &path);
+            if steps[..index].last().is_some_and(always_stops) {
+                reasons.push(IdleReason::Unreachable);
+            } else {
+                self.add_reasons(step, &mut reasons);
+            }
+
+            let mut seen = BTreeSet::new();
+            for reason in reasons {
+                let idle = IdleStep { step: path.clone(), verb: step.verb().into(), reason };
+                if seen.insert(idle.to_string()) {
+                    self.found.push(idle);
+                }
             }
 
             for (block, steps) in step.blocks().into_iter().enumerate() {
@@ -115,19 +100,48 @@ impl Finder {
                     Step::Choose(_) => format!("choose[{block}].steps"),
                     _ => "repeat.steps".to_string(),
                 };
-                self.check(steps, &format!("{list}[{index}].{inner}"));
+                self.check(steps, &format!("{path}.{inner}"));
             }
         }
     }
 
-    fn reason(&self, step: &Step) -> Option<IdleReason> {
+    fn errors(&self, step: &Step, path: &str) -> Vec<IdleReason> {
+        let mut errors = Vec::new();
+        if let Some(predicate) = predicate_of(step) {
+            predicate.for_each(&mut |part| {
+                for target in part.targets().filter(|target| is_random(target)) {
+                    let error = PredicateError::RandomTarget(target.clone());
+                    errors.push(IdleReason::NotEvaluated(error.to_string()));
+                }
+            });
+        }
+
+        for null in self.nulls.iter().filter(|null| null.step == path) {
+            errors.push(IdleReason::Null { field: null.field.into(), advice: null.advice.into() });
+        }
+        errors
+    }
+
+    fn add_reasons(&self, step: &Step, reasons: &mut Vec<IdleReason>) {
         match step {
             Step::Call(Call { kind: Some(ReadKind::Local), expect: None, .. }) => {
-                Some(IdleReason::UncheckedRead)
+                reasons.push(IdleReason::UncheckedRead);
             }
-            Step::Stop(stop) => self.means_nodes(&stop.why).then_some(IdleReason::StopsNoNode),
-            _ => self.unknown_in(predicate_of(step)?),
+            Step::Stop(stop) if self.means_nodes(&stop.why) => reasons.push(IdleReason::StopsNoNode),
+            _ => {}
         }
+
+        let Some(predicate) = predicate_of(step) else { return };
+        predicate.for_each(&mut |part| {
+            let unknown = part.commands().iter().filter(|command| !self.commands.contains(command));
+            reasons.extend(unknown.cloned().map(IdleReason::UnknownCommand));
+            if let Predicate::Value(asked) = part
+                && !self.has_key(&asked.key)
+            {
+                reasons.push(IdleReason::UnknownKey(asked.key.to_string()));
+            }
+            reasons.extend(why_constant(part, self.nodes).map(IdleReason::Constant));
+        });
     }
 
     fn has_key(&self, key: &Key) -> bool {
@@ -142,34 +156,5 @@ impl Finder {
             Ok(_) => true,
             Err(_) => text.trim_start_matches("node ").parse::<u16>().is_ok(),
         }
-    }
-
-    /// Returns the first command or key of a predicate that no step has.
-    fn unknown_in(&self, predicate: &Predicate) -> Option<IdleReason> {
-        let commands = match predicate {
-            Predicate::Committed(it) => core::slice::from_ref(&it.command),
-            Predicate::NotCommitted(it) => core::slice::from_ref(&it.command),
-            Predicate::CommittedAt(it) => it.command.as_slice(),
-            Predicate::Entries(it) => it.are.as_ref().unwrap_or(&it.end_with),
-            Predicate::Value(it) if !self.has_key(&it.key) => {
-                return Some(IdleReason::UnknownKey(it.key.to_string()));
-            }
-            _ => return predicate.parts().iter().find_map(|part| self.unknown_in(part)),
-        };
-        commands
-            .iter()
-            .find(|command| !self.commands.contains(command))
-            .cloned()
-            .map(IdleReason::UnknownCommand)
-    }
-}
-
-/// Adds the commands of which steps say that they are not committed.
-pub(super) fn denied_commands(steps: &[Step], commands: &mut BTreeSet<String>) {
-    for step in steps {
-        if let Some(Predicate::NotCommitted(it)) = predicate_of(step) {
-            commands.insert(it.command.clone());
-        }
-        step.for_each_block(|steps| denied_commands(steps, commands));
     }
 }

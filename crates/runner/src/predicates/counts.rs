@@ -1,14 +1,14 @@
 //! Predicates about counts: nodes, messages, time, calls and reads.
 
-use super::{Evaluation, Evaluator, no};
+use super::{Evaluation, Evaluator, Unmet, no};
 use crate::MarkedState;
 use crate::run_stats::MessageGroup;
 use crate::steps::read_kind;
 use seaworthy_checker::record::MESSAGE_KINDS;
 use seaworthy_checker::violation::duration;
 use seaworthy_scenario::{
-    CallOutcome, Calls, Count, Elapsed, LeadersElected, MessageBytes, MessageKind, Messages, Name, Reads,
-    Target, WithoutService,
+    CallOutcome, Calls, Count, Elapsed, LeadersElected, MessageBytes, MessageKind, Messages, Name,
+    PredicateError, Reads, Target, WithoutService,
 };
 use sim_core::{Span, Traffic};
 
@@ -41,26 +41,31 @@ fn counts_as(found: CallOutcome, asked: CallOutcome) -> bool {
 
 impl Evaluator<'_> {
     pub(super) fn counted(&self, target: &Target, bounds: &Count, explain: bool) -> Evaluation {
-        let count = self.resolve(target, None)?.len() as u64;
+        let is_one = matches!(target, Target::Leader | Target::LeaderOfTerm(_) | Target::Follower(_));
+        let count = match self.nodes_of(target) {
+            Err(Unmet::False(_)) if is_one && bounds.holds(0) => return Ok(None),
+            nodes => nodes?.len() as u64,
+        };
         if bounds.holds(count) {
             return Ok(None);
         }
         no!(explain, "{count} nodes match `{target}`, expected {bounds}"; outside(bounds, count))
     }
 
-    pub(super) fn mark(&self, since: Option<&Name>) -> Result<Option<&MarkedState>, String> {
-        let find = |name| self.memory.marks.get(name).ok_or_else(|| format!("no mark `{name}` is set yet"));
+    pub(super) fn mark(&self, since: Option<&Name>) -> Result<Option<&MarkedState>, PredicateError> {
+        let find =
+            |name: &Name| self.memory.marks.get(name).ok_or_else(|| PredicateError::UnsetMark(name.clone()));
         since.map(find).transpose()
     }
 
     /// Returns the traffic since a mark, or since the beginning.
-    fn sent(&self, asked: &Selection<'_>) -> Result<Traffic, String> {
-        let from = self.resolve(asked.from.as_ref().unwrap_or(&Target::All), None)?;
+    fn sent(&self, asked: &Selection<'_>) -> Result<Traffic, Unmet> {
+        let from = self.nodes_of(asked.from.as_ref().unwrap_or(&Target::All))?;
         let mark = self.mark(asked.since.as_ref())?;
         let kind = asked.kind.map(|kind| kind.index());
 
         if asked.to.is_some() || asked.with_entries.is_some() {
-            let to = asked.to.as_ref().map(|target| self.resolve(target, None)).transpose()?;
+            let to = asked.to.as_ref().map(|target| self.nodes_of(target)).transpose()?;
             let matches = |group: &MessageGroup| {
                 from.contains(&group.from)
                     && to.as_ref().is_none_or(|to| to.contains(&group.to))
@@ -133,12 +138,12 @@ impl Evaluator<'_> {
     }
 
     /// Returns the number of marks when this one was set, or 0 without a mark.
-    fn era(&self, since: Option<&Name>) -> Result<u32, String> {
+    fn era(&self, since: Option<&Name>) -> Result<u32, PredicateError> {
         Ok(self.mark(since)?.map_or(0, |mark| mark.era))
     }
 
     pub(super) fn calls(&self, asked: &Calls, explain: bool) -> Evaluation {
-        let by = asked.by.as_ref().map(|target| self.resolve(target, None)).transpose()?;
+        let by = asked.by.as_ref().map(|target| self.nodes_of(target)).transpose()?;
         let bounds = Count { at_least: asked.at_least, at_most: asked.at_most, equals: None };
         let era = self.era(asked.since.as_ref())?;
         let count = self.sim.observer().requests.calls(|sort| {
@@ -154,7 +159,7 @@ impl Evaluator<'_> {
     }
 
     pub(super) fn reads(&self, asked: &Reads, explain: bool) -> Evaluation {
-        let at = asked.at.as_ref().map(|target| self.resolve(target, None)).transpose()?;
+        let at = asked.at.as_ref().map(|target| self.nodes_of(target)).transpose()?;
         let bounds = Count { at_least: asked.at_least, at_most: asked.at_most, equals: None };
         let era = self.era(asked.since.as_ref())?;
         let kind = asked.kind.map(read_kind);

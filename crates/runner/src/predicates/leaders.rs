@@ -3,7 +3,7 @@
 use super::{Evaluation, Evaluator, no};
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::record::Role;
-use seaworthy_scenario::{Name, RoleIs, SingleLeader, Target, TermIs, TermRef, VoteIs};
+use seaworthy_scenario::{Name, PredicateError, RoleIs, SingleLeader, Target, TermIs, TermRef, VoteIs};
 use sim_core::ProcessId;
 
 impl Evaluator<'_> {
@@ -36,10 +36,10 @@ impl Evaluator<'_> {
         }
     }
 
-    fn remembered_term(&self, name: &Name) -> Result<u64, String> {
+    pub(crate) fn remembered_term(&self, name: &Name) -> Result<u64, PredicateError> {
         let bound = self.memory.names.get(name).map(|bound| bound.term);
         let term = bound.or_else(|| self.memory.marks.get(name).map(|mark| mark.term));
-        term.ok_or_else(|| format!("no node or mark is named `{name}` yet"))
+        term.ok_or_else(|| PredicateError::UnboundName(name.clone()))
     }
 
     pub(super) fn single_leader(&self, asked: &SingleLeader, explain: bool) -> Evaluation {
@@ -65,12 +65,12 @@ impl Evaluator<'_> {
         let Some(leader) = leader else { no!(explain, "none of these nodes leads") };
         let term = self.node(leader).term;
         if let Some(not) = &asked.not
-            && self.resolve(not, None)?.contains(&leader)
+            && self.nodes_of(not)?.contains(&leader)
         {
             no!(explain, "node {leader} leads, but must not be `{not}`");
         }
         if let Some(is) = &asked.is
-            && !self.resolve(is, None)?.contains(&leader)
+            && !self.nodes_of(is)?.contains(&leader)
         {
             no!(explain, "node {leader} leads, expected `{is}`");
         }
@@ -142,7 +142,7 @@ impl Evaluator<'_> {
 
     pub(super) fn vote(&self, asked: &VoteIs, explain: bool) -> Evaluation {
         let wanted = match &asked.is {
-            Some(target) => self.resolve(target, None)?,
+            Some(target) => self.nodes_of(target)?,
             None => Vec::new(),
         };
         for node in self.nonempty(&asked.of)? {

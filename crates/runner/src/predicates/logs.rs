@@ -1,14 +1,14 @@
 //! Predicates about logs: their entries, and which of them are committed, applied or durable.
 
-use super::{Evaluation, Evaluator, Reason, no};
+use super::{Evaluation, Evaluator, Reason, Unmet, no};
 use crate::all_nodes;
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::record::Hash64;
 use seaworthy_checker::violation::Mismatch;
-use seaworthy_node::Difference;
+use seaworthy_node::{Difference, Feature};
 use seaworthy_scenario::{
     Amount, Committed, CommittedAt, Count, Entries, Index, IndexIs, IndexRef, LastEntry, NotCommitted,
-    Target, Which,
+    Predicate, PredicateError, Target, Which,
 };
 use sim_core::ProcessId;
 
@@ -84,8 +84,9 @@ impl Evaluator<'_> {
             let what = index_name(asked.which);
             let end = index_of(asked.which, state);
             // Steps that wait ask at every event, so most answers must not cost a pass over the log.
-            if !explain && count.is_some_and(|count| end < count) {
-                return Err(Reason::default());
+            let is_too_short = count.is_some_and(|count| end < count);
+            if !explain && is_too_short {
+                return Err(Unmet::False(Reason::default()));
             }
 
             let mut wanted = commands.iter().rev();
@@ -97,10 +98,15 @@ impl Evaluator<'_> {
                 }
                 let compacted = || self.sim.observer().requests.command_at(index);
                 let Some(entry) = state.log.get(index).map(|cell| cell.command).or_else(compacted) else {
-                    no!(
-                        explain,
-                        "node {node} has compacted index {index}, and its entry is not known any more"
-                    )
+                    if is_too_short || count.is_some_and(|count| found > count) {
+                        no!(explain,
+                        "node {node} has compacted index {index}, and its entry is not known any more";
+                        worded(format!(
+                            "the number of entries up to the {what} index of node {node} is {}",
+                            if is_too_short { format!("at most {end}") } else { format!("at least {found}") }
+                        )));
+                    }
+                    return Err(PredicateError::ForgottenEntry { node: node.0, index }.into());
                 };
                 if entry == Hash64::NOOP {
                     continue;
@@ -124,23 +130,19 @@ impl Evaluator<'_> {
     }
 
     pub(super) fn committed_at(&self, asked: &CommittedAt, explain: bool) -> Evaluation {
-        let requests = &self.sim.observer().requests;
-        let at = |node: &ProcessId| {
-            let node = self.node(*node);
-            let covered =
-                (asked.index <= node.log.base()).then(|| requests.command_at(asked.index)).flatten();
-            let found = node.log.get(asked.index).map(|cell| cell.command).or(covered);
-            found.filter(|_| node.applied >= asked.index)
+        let index = asked.index;
+        let mut nodes = all_nodes(self.sim).filter(|node| self.node(*node).applied >= index);
+        let Some(first) = nodes.clone().next() else { no!(explain, "no node has applied index {index}") };
+        let Some(command) = &asked.command else { return Ok(None) };
+
+        let in_log = nodes.find_map(|node| Some(self.node(node).log.get(index)?.command));
+        let Some(found) = in_log.or_else(|| self.sim.observer().requests.command_at(index)) else {
+            return Err(PredicateError::ForgottenEntry { node: first.0, index }.into());
         };
-        let found = all_nodes(self.sim).find_map(|node| at(&node));
-        let wanted = asked.command.as_ref().map(|command| self.hash(command));
-        match (found, wanted) {
-            (None, _) => no!(explain, "no node has applied index {}", asked.index),
-            (Some(found), Some(wanted)) if found != wanted => {
-                no!(explain, "another command is applied at index {}", asked.index)
-            }
-            _ => Ok(None),
+        if found != self.hash(command) {
+            no!(explain, "another command is applied at index {index}");
         }
+        Ok(None)
     }
 
     pub(super) fn one_index(&self, asked: &Index, explain: bool) -> Evaluation {
@@ -149,7 +151,7 @@ impl Evaluator<'_> {
             Some(IndexRef::Number(number)) => Ok(Some(*number)),
             Some(IndexRef::Mark(name)) => {
                 let mark = self.mark(Some(name))?;
-                Ok::<_, String>(mark.map(|mark| mark.indexes[asked.which as usize]))
+                Ok::<_, PredicateError>(mark.map(|mark| mark.indexes[asked.which as usize]))
             }
         };
 
@@ -184,19 +186,26 @@ impl Evaluator<'_> {
 
     /// Returns the hash of a command. If the command was padded when it was proposed, that is the hash of the
     /// padded one.
-    fn hash(&self, command: &str) -> Hash64 {
+    pub(crate) fn hash(&self, command: &str) -> Hash64 {
         self.memory.padded.get(command).copied().unwrap_or_else(|| Hash64::of_command(command.as_bytes()))
     }
 
-    /// Returns the index at which a node applied a command.
-    fn applied(&self, node: ProcessId, command: Hash64) -> Option<u64> {
+    /// Returns the latest known index at which a node applied a command.
+    pub(crate) fn applied(&self, node: ProcessId, command: Hash64) -> Option<u64> {
         let memo = &self.memory.memo;
         let mirror = self.node(node);
         memo.find(node, &mirror.log, mirror.applied, command).or_else(|| {
             // A snapshot covers it.
             let covered = mirror.log.base().min(mirror.applied);
-            let recent = || memo.find_recent(&self.sim.observer().requests, command);
-            if covered > 0 { recent().filter(|index| *index <= covered) } else { None }
+            if covered == 0 {
+                return None;
+            }
+
+            let requests = &self.sim.observer().requests;
+            let watched = requests.watched_indexes(command).map(|indexes| [indexes.last, indexes.first]);
+            let mut known =
+                memo.find_recent(requests, command).into_iter().chain(watched.into_iter().flatten());
+            known.find(|index| *index <= covered)
         })
     }
 
@@ -228,6 +237,40 @@ impl Evaluator<'_> {
             }
         }
         Ok(None)
+    }
+
+    /// Adds to the reason of a false predicate that the leader cannot commit the entries that it waits for.
+    pub(super) fn with_cause(&self, predicate: &Predicate, reason: Reason) -> Reason {
+        let Some(leader) = self.leader() else { return reason };
+        let NodeState { log, term, commit, .. } = self.node(leader);
+        let is_stuck = *commit < log.last_index() && log.last_term() < *term;
+        if !is_stuck || reason.detail.is_too_high {
+            return reason;
+        }
+
+        let waits_for_commit = match predicate {
+            Predicate::Committed(asked) => {
+                let command = self.hash(&asked.command);
+                (commit + 1..=log.last_index())
+                    .any(|index| log.get(index).is_some_and(|it| it.command == command))
+            }
+            Predicate::CommittedAt(asked) => (commit + 1..=log.last_index()).contains(&asked.index),
+            Predicate::Index(Index { which, .. }) | Predicate::Entries(Entries { which, .. }) => {
+                matches!(which, Which::Commit | Which::Applied)
+            }
+            Predicate::Synced(_) | Predicate::CommitIndex(_) | Predicate::Value(_) => true,
+            _ => false,
+        };
+        if !waits_for_commit {
+            return reason;
+        }
+
+        let has_option = self.kinds[leader].declaration().has(Feature::OptionalNoop);
+        let option = if has_option { r#", or set "raft": { "noop_on_election": true }"# } else { "" };
+        reason.because(&format!(
+            "node {leader} leads term {term}, and commits entries of earlier terms only with one of its own: \
+             propose another command{option}"
+        ))
     }
 
     fn is_durable(&self, node: ProcessId) -> bool {

@@ -1,6 +1,6 @@
 //! Predicates about disks, state machines and clients.
 
-use super::{Evaluation, Evaluator, Reason, no};
+use super::{Evaluation, Evaluator, Reason, Unmet, no};
 use crate::adapter::{AnyProcess, ClientStatus};
 use crate::kind::running;
 use seaworthy_checker::record::Bytes;
@@ -67,10 +67,15 @@ impl Evaluator<'_> {
         running(self.sim, node)?.store()
     }
 
+    /// Returns the number of a key, if a step or the workload can use it. A breakpoint may name any key.
+    fn key_number(&self, key: &Key) -> Option<kv::Key> {
+        self.memory.keys.get(key).copied().or_else(|| key.number().map(kv::Key))
+    }
+
     /// Returns the value of a key in the state machine of a node, or `None` if the node is down.
     fn held(&self, node: ProcessId, key: &Key) -> Option<Option<Bytes>> {
-        let number = *self.memory.keys.get(key).expect("every key of the scenario has a number");
-        let value = self.machine(node)?.read(number);
+        let machine = self.machine(node)?;
+        let value = self.key_number(key).and_then(|number| machine.read(number));
         Some(value.map(|value| Bytes(value.as_slice().into())))
     }
 
@@ -86,10 +91,10 @@ impl Evaluator<'_> {
 
     pub(super) fn value(&self, asked: &ValueIs, explain: bool) -> Evaluation {
         let wanted = asked.equals.as_ref().map(String::as_bytes);
-        let number = *self.memory.keys.get(&asked.key).expect("every key of the scenario has a number");
+        let number = self.key_number(&asked.key);
         for node in self.running(&asked.of, explain)? {
             // Compared without a copy: values can be large, and a step that waits compares at every event.
-            let value = self.machine(node).and_then(|machine| machine.read(number));
+            let value = self.machine(node).and_then(|machine| machine.read(number?));
             if value.map(kv::Value::as_slice) != wanted {
                 let found = self.held(node, &asked.key).flatten();
                 let found =
@@ -104,9 +109,9 @@ impl Evaluator<'_> {
         let target = asked.clients.as_ref().unwrap_or(&Target::Clients);
         // Evaluated at every event, so it does not build the list of clients unless a reason is wanted.
         if !explain && let Some(busy) = self.any_is_busy(target) {
-            return if busy { Err(Reason::default()) } else { Ok(None) };
+            return if busy { Err(Unmet::False(Reason::default())) } else { Ok(None) };
         }
-        for client in self.resolve(target, None)? {
+        for client in self.nodes_of(target)? {
             let Some(it) = self.sim.process(client).and_then(AnyProcess::client_status) else { continue };
             if it.is_busy() {
                 let open = if it.is_pending { "has a call open" } else { "has more to do" };

@@ -57,7 +57,7 @@ impl Evaluator<'_> {
             ];
             for (what, wanted, found) in lists {
                 let Some(wanted) = wanted else { continue };
-                if self.resolve(wanted, None)? != *found {
+                if self.nodes_of(wanted)? != *found {
                     no!(explain, "the {what} of node {node} are {}", listed(found);
                         worded(format!("node {node} has {} as {what}", node_list(found))));
                 }

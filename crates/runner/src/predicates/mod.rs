@@ -1,8 +1,13 @@
 //! Evaluates predicates and explains why they do not hold.
 //!
+//! A predicate is true, false or an error. It is false if the cluster lacks something now, such as a leader,
+//! so that a step can wait for it. It is an error if no wait can help. An error in any part is the result of
+//! the whole, whatever the other parts and their order are.
+//!
 //! Owns what predicates may read. Must not change anything. Each family of predicates has a module.
 
 mod counts;
+mod errors;
 mod leaders;
 mod logs;
 mod machines;
@@ -12,13 +17,13 @@ mod reason;
 
 pub(crate) use logs::index_of;
 pub(crate) use memo::Memo;
-pub(crate) use reason::Reason;
+pub(crate) use reason::{Reason, Unmet};
 
 use crate::kind::Kinds;
 use crate::{Cluster, Memory};
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_node::BUILTIN;
-use seaworthy_scenario::{Count, CountOf, Predicate, Target};
+use seaworthy_scenario::{Count, CountOf, Predicate, PredicateError, Target};
 use sim_core::ProcessId;
 
 /// Evaluates predicates on a cluster.
@@ -30,19 +35,19 @@ pub struct Evaluator<'a> {
     pub(crate) memory: &'a Memory,
 }
 
-/// The node that a predicate is about if it holds, if it is about one. Otherwise the reason, which is empty
-/// unless it was asked for.
-type Evaluation = Result<Option<ProcessId>, Reason>;
+/// The node that a predicate is about if it holds, if it is about one. The reason for a false one is
+/// empty unless it was asked for.
+type Evaluation = Result<Option<ProcessId>, Unmet>;
 
-/// Returns the reason why a predicate does not hold. It is only formatted if it was asked for. Calls on
+/// Returns the reason why a predicate is false. It is only formatted if it was asked for. Calls on
 /// [`Reason`] may follow the text, after a semicolon.
 macro_rules! no {
     ($explain:expr, $words:literal $(, $value:expr)* $(; $call:ident($($argument:expr),*))*) => {
-        return Err(if $explain {
+        return Err($crate::predicates::Unmet::False(if $explain {
             $crate::predicates::Reason::from(format!($words $(, $value)*))$(.$call($($argument),*))*
         } else {
             $crate::predicates::Reason::default()
-        })
+        }))
     };
 }
 use no;
@@ -95,12 +100,26 @@ pub(crate) fn reads_clock_or_traffic(predicate: &Predicate) -> bool {
 }
 
 impl<'a> Evaluator<'a> {
-    /// Whether `predicate` holds.
-    pub fn holds(&self, predicate: &Predicate) -> bool {
-        self.ask(predicate, false).is_ok()
+    /// Returns whether `predicate` is true or false.
+    ///
+    /// # Errors
+    ///
+    /// If it, or any predicate inside it, cannot be evaluated.
+    pub fn evaluate(&self, predicate: &Predicate) -> Result<bool, PredicateError> {
+        self.check(predicate)?;
+        self.truth(predicate)
     }
 
-    /// Returns the node that `predicate` is about if it holds, else the reason why it does not.
+    /// Does the same as [`evaluate`](Self::evaluate) for a predicate that has passed [`check`](Self::check).
+    pub(crate) fn truth(&self, predicate: &Predicate) -> Result<bool, PredicateError> {
+        match self.ask(predicate, false) {
+            Ok(_) => Ok(true),
+            Err(Unmet::False(_)) => Ok(false),
+            Err(Unmet::Error(error)) => Err(error),
+        }
+    }
+
+    /// Returns the node that a checked predicate is about if it holds, else why it does not.
     pub(crate) fn explain(&self, predicate: &Predicate) -> Evaluation {
         self.ask(predicate, true)
     }
@@ -116,6 +135,13 @@ impl<'a> Evaluator<'a> {
     }
 
     fn ask(&self, predicate: &Predicate, explain: bool) -> Evaluation {
+        match self.dispatch(predicate, explain) {
+            Err(Unmet::False(reason)) if explain => Err(Unmet::False(self.with_cause(predicate, reason))),
+            evaluation => evaluation,
+        }
+    }
+
+    fn dispatch(&self, predicate: &Predicate, explain: bool) -> Evaluation {
         match predicate {
             Predicate::SingleLeader(asked) => self.single_leader(asked, explain),
             Predicate::NoLeader(asked) => self.no_leader(asked.among.as_ref(), explain),
@@ -165,34 +191,49 @@ impl<'a> Evaluator<'a> {
             Predicate::Calls(asked) => self.calls(asked, explain),
             Predicate::Reads(asked) => self.reads(asked, explain),
 
-            Predicate::All(parts) => {
-                let mut subject = None;
-                for part in parts {
-                    subject = subject.or(self.ask(part, explain)?);
+            Predicate::All(parts) => self.all(parts, explain),
+            Predicate::Any(parts) => self.any(parts, explain),
+            Predicate::Not(inner) => {
+                if self.truth(inner)? {
+                    no!(explain, "this holds: {}", serde_json::to_string(inner).unwrap_or_default());
                 }
-                Ok(subject)
+                Ok(None)
             }
-            Predicate::Any(parts) => {
-                let mut reasons = Vec::new();
-                for part in parts {
-                    match self.ask(part, explain) {
-                        Ok(subject) => return Ok(subject),
-                        Err(reason) => reasons.push(reason),
-                    }
-                }
-                Err(if explain { Reason::all_of(&reasons) } else { Reason::default() })
-            }
-            Predicate::Not(inner) => match self.ask(inner, false) {
-                Ok(_) => no!(explain, "this holds: {}", serde_json::to_string(inner).unwrap_or_default()),
-                Err(_) => Ok(None),
-            },
             Predicate::BuiltinOnly(own) if self.is_builtin() => self.ask(&own.that, explain),
             Predicate::BuiltinOnly(_) => Ok(None),
         }
     }
 
-    /// Returns the nodes of a target. Fails if one of them is down.
-    fn running(&self, target: &Target, explain: bool) -> Result<Vec<ProcessId>, Reason> {
+    fn all(&self, parts: &[Predicate], explain: bool) -> Evaluation {
+        let mut subject = None;
+        for (index, part) in parts.iter().enumerate() {
+            match self.ask(part, explain) {
+                Ok(found) => subject = subject.or(found),
+                Err(unmet) => {
+                    self.check_skipped(&parts[index + 1..])?;
+                    return Err(unmet);
+                }
+            }
+        }
+        Ok(subject)
+    }
+
+    fn any(&self, parts: &[Predicate], explain: bool) -> Evaluation {
+        let mut reasons = Vec::new();
+        for (index, part) in parts.iter().enumerate() {
+            match self.ask(part, explain) {
+                Err(Unmet::False(reason)) => reasons.push(reason),
+                decided => {
+                    self.check_skipped(&parts[index + 1..])?;
+                    return decided;
+                }
+            }
+        }
+        Err(Unmet::False(if explain { Reason::all_of(&reasons) } else { Reason::default() }))
+    }
+
+    /// Returns the nodes of a target. The predicate is false if one of them is down.
+    fn running(&self, target: &Target, explain: bool) -> Result<Vec<ProcessId>, Unmet> {
         let nodes = self.nonempty(target)?;
         match nodes.iter().find(|node| !self.node(**node).up) {
             Some(node) => no!(explain, "node {node} is down"),
@@ -201,22 +242,25 @@ impl<'a> Evaluator<'a> {
     }
 
     /// Returns the nodes of a target, by default those that are up and not isolated.
-    fn among(&self, target: Option<&Target>) -> Result<Vec<ProcessId>, String> {
+    pub(crate) fn among(&self, target: Option<&Target>) -> Result<Vec<ProcessId>, Unmet> {
         match target {
-            Some(target) => self.resolve(target, None),
+            Some(target) => self.nodes_of(target),
             None => Ok(self.connected()),
         }
     }
 
-    /// Returns the nodes of a target. Fails if there are none: a predicate about no node would always hold.
-    fn nonempty(&self, target: &Target) -> Result<Vec<ProcessId>, String> {
-        let nodes = self.resolve(target, None)?;
-        if nodes.is_empty() { Err(format!("no node matches `{target}` now")) } else { Ok(nodes) }
+    /// Returns the nodes of a target. The predicate is false if there are none: it would always hold.
+    fn nonempty(&self, target: &Target) -> Result<Vec<ProcessId>, Unmet> {
+        let nodes = self.nodes_of(target)?;
+        if nodes.is_empty() {
+            return Err(Unmet::for_now(format!("no node matches `{target}` now")));
+        }
+        Ok(nodes)
     }
 
     /// Returns the nodes of a target, by default all.
-    fn among_all(&self, target: Option<&Target>) -> Result<Vec<ProcessId>, String> {
-        self.resolve(target.unwrap_or(&Target::All), None)
+    pub(crate) fn among_all(&self, target: Option<&Target>) -> Result<Vec<ProcessId>, Unmet> {
+        self.nodes_of(target.unwrap_or(&Target::All))
     }
 
     /// Holds if `has` returns the same for all of these nodes. `how` describes the difference between two of

@@ -1,9 +1,39 @@
 //! Why a predicate does not hold.
 
 use seaworthy_checker::violation::Detail;
-use seaworthy_scenario::Count;
+use seaworthy_scenario::{Count, PredicateError};
 
-/// Why a predicate does not hold. Signatures quote the text without its numbers, so its words must not
+/// The two ways in which a predicate does not hold.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Unmet {
+    /// It is false now.
+    False(Reason),
+    /// It is neither true nor false.
+    Error(PredicateError),
+}
+
+impl Unmet {
+    /// Returns the result for a cluster that lacks something now, such as a leader.
+    pub(crate) fn for_now(text: impl Into<String>) -> Self {
+        Self::False(Reason::from(text.into()))
+    }
+
+    /// Returns the text of the reason or of the error.
+    pub(crate) fn into_text(self) -> String {
+        match self {
+            Self::False(reason) => reason.text,
+            Self::Error(error) => error.to_string(),
+        }
+    }
+}
+
+impl From<PredicateError> for Unmet {
+    fn from(error: PredicateError) -> Self {
+        Self::Error(error)
+    }
+}
+
+/// Why a predicate is false. Signatures quote the text without its numbers, so its words must not
 /// change: reword it with [`Reason::worded`].
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Reason {
@@ -32,6 +62,12 @@ impl Reason {
     pub(super) fn worded(mut self, text: String) -> Self {
         self.detail.text = Some(text);
         self
+    }
+
+    /// Adds a cause to the text that people read.
+    pub(super) fn because(self, cause: &str) -> Self {
+        let text = format!("{}; {cause}", self.detail.text.as_ref().unwrap_or(&self.text));
+        self.worded(text)
     }
 
     pub(super) const fn too_high(mut self, is_too_high: bool) -> Self {

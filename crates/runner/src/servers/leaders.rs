@@ -3,7 +3,7 @@
 use super::knowledge;
 use crate::adapter::program::{Job, Reply, Task};
 use crate::fit::predicate_of;
-use crate::{Driver, Halt};
+use crate::{Driver, Evaluator, Halt};
 use seaworthy_scenario::{Predicate, SingleLeader, Step, Target};
 use sim_core::{ProcessId, Span, VirtualTime};
 use std::collections::BTreeMap;
@@ -102,24 +102,28 @@ impl Driver<'_> {
         Ok(())
     }
 
-    /// Waits for a predicate that depends on who leads, and asks the nodes at each heartbeat. Returns whether
-    /// it holds, or `None` for any other predicate.
-    pub(crate) fn poll_until(
-        &mut self,
-        predicate: &Predicate,
-        deadline: VirtualTime,
-    ) -> Result<Option<bool>, Halt> {
-        let mut targets = Vec::new();
-        add_targets_of(predicate, &mut targets);
-        if !needs_leader(&targets) {
-            return Ok(None);
+    /// Returns whether the result of a predicate depends on who leads, which only polls of servers show.
+    pub(crate) fn needs_polling(&self, predicate: &Predicate) -> bool {
+        if !self.memory.is_opaque {
+            return false;
         }
 
+        let mut targets = Vec::new();
+        add_targets_of(predicate, &mut targets);
+        needs_leader(&targets)
+    }
+
+    /// Asks the nodes at each heartbeat whether they lead, until `is_over` or until `deadline`.
+    pub(crate) fn poll_until(
+        &mut self,
+        deadline: VirtualTime,
+        is_over: &mut dyn FnMut(&Evaluator<'_>) -> bool,
+    ) -> Result<(), Halt> {
         let interval = Span::from_nanos(self.server().server.timing.0.max(1));
-        while !self.evaluator().holds(predicate) && self.sim.now() < deadline {
+        while !is_over(&self.evaluator()) && self.sim.now() < deadline {
             self.advance(interval.min(deadline.since(self.sim.now())))?;
             self.find_leaders()?;
         }
-        Ok(Some(self.evaluator().holds(predicate)))
+        Ok(())
     }
 }

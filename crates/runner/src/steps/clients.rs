@@ -46,12 +46,14 @@ impl Executor<'_> {
     pub(super) fn await_clients(&mut self, awaited: &AwaitClients) -> Result<(), Halt> {
         let done = Predicate::ClientsDone(ClientsDone { clients: awaited.clients.clone() });
         let deadline = self.driver.sim.now().after(awaited.within);
-        if self.driver.advance_until(&done, deadline)? {
-            self.driver.annotate(MarkKind::Check, "waited until the clients are done");
-            return Ok(());
+        self.driver.advance_until(&done, deadline)?;
+
+        if let Err(unmet) = self.driver.evaluator().explain(&done) {
+            let facts = Facts::ClientsNotDone { within: awaited.within, reason: unmet.into_text() };
+            return Err(self.driver.failed(None, facts));
         }
-        let reason = self.driver.evaluator().explain(&done).err().unwrap_or_default().text;
-        Err(self.driver.failed(None, Facts::ClientsNotDone { within: awaited.within, reason }))
+        self.driver.annotate(MarkKind::Check, "waited until the clients are done");
+        Ok(())
     }
 
     pub(super) fn call(&mut self, step: &Step, call: &Call) -> Result<(), Halt> {

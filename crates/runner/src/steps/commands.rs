@@ -30,10 +30,13 @@ impl Executor<'_> {
         let mut accepted = Vec::new();
         for command in propose.commands() {
             self.driver.idle().begin_round();
+            let bytes = padded(&command, propose.bytes);
+            let earlier = if nodes.is_empty() { None } else { self.driver.watch_proposal(&command, &bytes) };
+
             let mut refusal = None;
             let mut is_taken = false;
             for node in &nodes {
-                let response = self.propose_to(*node, &command, propose)?;
+                let response = self.propose_to(*node, &command, &bytes, propose)?;
                 refusal = refusal.or_else(|| Some((*node, response.refusal()?)));
                 is_taken |= response.refusal().is_none();
                 let may_be_accepted =
@@ -43,6 +46,9 @@ impl Executor<'_> {
                 }
             }
 
+            if is_taken && let Some(earlier) = earlier {
+                self.driver.idle().repeat_proposal(earlier);
+            }
             if let Some((node, why)) = refusal.filter(|_| !is_taken && propose.expect == Answer::Any) {
                 self.driver.idle().refuse(IdleReason::Refused { node, why });
             }
@@ -50,14 +56,16 @@ impl Executor<'_> {
         self.bind_result(propose.bind.as_ref(), accepted, "no node accepted the command")
     }
 
-    /// Proposes a command to a node.
-    fn propose_to(&mut self, node: ProcessId, command: &str, propose: &Propose) -> Result<Response, Halt> {
-        self.driver.idle().unproposed.remove(command);
-
-        let mut bytes = command.as_bytes().to_vec();
-        if let Some(length) = propose.bytes.and_then(|length| usize::try_from(length).ok()) {
-            bytes.resize(length.max(bytes.len()), b'.');
-            self.driver.memory.padded.insert(command.to_string(), Hash64::of_command(&bytes));
+    /// Proposes a command to a node, as these bytes.
+    fn propose_to(
+        &mut self,
+        node: ProcessId,
+        command: &str,
+        bytes: &[u8],
+        propose: &Propose,
+    ) -> Result<Response, Halt> {
+        if propose.bytes.is_some() {
+            self.driver.memory.padded.insert(command.to_string(), Hash64::of_command(bytes));
         } else {
             self.driver.memory.padded.remove(command);
         }
@@ -65,8 +73,17 @@ impl Executor<'_> {
         // Only an acceptance can be bound, so it is worth waiting for.
         let binds = propose.bind.is_some() && propose.expect == Answer::Any;
         let awaited = if binds { Answer::Accepted } else { propose.expect };
-        let response = self.ask_leader(node, || Request::propose_as(&bytes, command), awaited)?;
+        let response = self.ask_leader(node, || Request::propose_as(bytes, command), awaited)?;
         self.expect(node, format_args!("{command:?}"), response, propose.expect)?;
         Ok(response)
     }
+}
+
+/// Returns the bytes of a command, padded to a length.
+fn padded(command: &str, length: Option<u32>) -> Vec<u8> {
+    let mut bytes = command.as_bytes().to_vec();
+    if let Some(length) = length.and_then(|length| usize::try_from(length).ok()) {
+        bytes.resize(length.max(bytes.len()), b'.');
+    }
+    bytes
 }

@@ -1,6 +1,7 @@
 //! Steps that wait, check, remember or contain other steps.
 
-use crate::predicates::{Reason, index_of};
+use crate::idle::{Doubts, IdleReason};
+use crate::predicates::{Reason, Unmet, index_of};
 use crate::steps::Lazy;
 use crate::steps::predicate_words::PredicateWords;
 use crate::{BoundNodes, Executor, Halt, MarkedState, all_nodes};
@@ -8,7 +9,7 @@ use core::fmt::Display;
 use seaworthy_checker::record::MESSAGE_KINDS;
 use seaworthy_checker::violation::Facts;
 use seaworthy_scenario::{
-    Always, Assert, Branch, If, Name, Pick, Predicate, Sleep, Step, Stop, Until, Which,
+    Always, Assert, Branch, If, Name, Pick, Predicate, PredicateError, Sleep, Step, Stop, Until, Which,
 };
 use sim_core::ProcessId;
 use sim_core::record::MarkKind;
@@ -22,11 +23,11 @@ const NOT_ABOUT_ONE: &str = "the predicate is not about one node";
 
 impl Executor<'_> {
     pub(super) fn branch(&mut self, condition: &If) -> Result<(), Halt> {
-        if self.driver.evaluator().holds(&condition.that) {
-            self.all(&condition.then, "then")
-        } else {
-            self.all(&condition.otherwise, "else")
-        }
+        let evaluated = self.driver.evaluator().evaluate(&condition.that);
+        let holds = evaluated.map_err(|error| self.not_evaluated("if", &condition.that, &error))?;
+        self.driver.track_condition(&condition.that, holds);
+
+        if holds { self.all(&condition.then, "then") } else { self.all(&condition.otherwise, "else") }
     }
 
     pub(super) fn stop(&mut self, stop: &Stop) -> Result<(), Halt> {
@@ -48,63 +49,88 @@ impl Executor<'_> {
 
     pub(super) fn until(&mut self, until: &Until) -> Result<(), Halt> {
         let deadline = self.driver.sim.now().after(until.within);
-        let that = self.demanded(&until.that);
-        let held = self.driver.advance_until(&that, deadline)?;
+        let that = self.demanded("until", &until.that)?;
+        self.driver.advance_until(&that, deadline)?;
+
         let subject = match self.driver.evaluator().explain(&that) {
-            Ok(subject) if held => subject,
-            Ok(_) => unreachable!("the predicate did not hold a moment ago"),
-            Err(Reason { text: reason, detail }) => {
+            Ok(subject) => subject,
+            Err(Unmet::False(Reason { text: reason, detail })) => {
                 let predicate = text(&until.that);
                 let within = until.within;
                 let facts = Facts::UntilTimedOut { predicate, within, reason, detail: Some(detail) };
                 return Err(self.driver.failed(None, facts));
             }
+            Err(Unmet::Error(error)) => return Err(self.not_evaluated("until", &until.that, &error)),
         };
+
         self.driver.track_predicate("until", &that);
         self.annotate_predicate("waited until", &until.that, subject);
         self.bind_result(until.bind.as_ref(), subject.into_iter().collect(), NOT_ABOUT_ONE)
     }
 
     pub(super) fn assert(&mut self, assert: &Assert) -> Result<(), Halt> {
-        let that = self.demanded(&assert.that);
+        let that = self.demanded("assert", &assert.that)?;
         match self.driver.evaluator().explain(&that) {
             Ok(subject) => {
                 self.driver.track_predicate("assert", &that);
                 self.annotate_predicate("checked that", &assert.that, subject);
                 self.bind_result(assert.bind.as_ref(), subject.into_iter().collect(), NOT_ABOUT_ONE)
             }
-            Err(Reason { text: reason, detail }) => {
+            Err(Unmet::False(Reason { text: reason, detail })) => {
                 let predicate = text(&assert.that);
                 Err(self.driver.failed(None, Facts::AssertFailed { predicate, reason, detail: Some(detail) }))
             }
+            Err(Unmet::Error(error)) => Err(self.not_evaluated("assert", &assert.that, &error)),
         }
     }
 
     pub(super) fn always(&mut self, always: &Always) -> Result<(), Halt> {
+        let that = self.demanded("always", &always.that)?;
         self.annotate_predicate(format_args!("check for {} that", always.during), &always.that, None);
-        let that = self.demanded(&always.that);
-        self.driver.track_predicate("always", &that);
 
-        let broken = Predicate::clone(&that).negated();
         let deadline = self.driver.sim.now().after(always.during);
-        if self.driver.advance_until(&broken, deadline)? {
-            let Reason { text: reason, detail } =
-                self.driver.evaluator().explain(&that).err().unwrap_or_default();
-            let predicate = text(&always.that);
-            return Err(self
-                .driver
-                .failed(None, Facts::AlwaysFailed { predicate, reason, detail: Some(detail) }));
+        let mut doubts = Doubts::default();
+        self.driver.watch(&that, deadline, &mut |evaluator| {
+            let holds = evaluator.truth(&that) == Ok(true);
+            if holds {
+                doubts.observe(evaluator, &that);
+            }
+            !holds
+        })?;
+
+        match self.driver.evaluator().explain(&that) {
+            Ok(_) => {
+                self.driver.track_step("always", doubts.reason());
+                Ok(())
+            }
+            Err(Unmet::False(Reason { text: reason, detail })) => {
+                let predicate = text(&always.that);
+                Err(self.driver.failed(None, Facts::AlwaysFailed { predicate, reason, detail: Some(detail) }))
+            }
+            Err(Unmet::Error(error)) => Err(self.not_evaluated("always", &always.that, &error)),
         }
-        Ok(())
     }
 
-    /// Returns what a predicate demands of these nodes.
-    fn demanded<'p>(&self, predicate: &'p Predicate) -> Cow<'p, Predicate> {
-        let mut predicate = Cow::Borrowed(predicate);
+    /// Returns what the predicate of a step demands of these nodes. Fails if that has an error already.
+    fn demanded<'p>(
+        &mut self,
+        verb: &'static str,
+        written: &'p Predicate,
+    ) -> Result<Cow<'p, Predicate>, Halt> {
+        let mut predicate = Cow::Borrowed(written);
         if !self.driver.evaluator().is_builtin() {
             crate::fit::leave_out_builtin_only(predicate.to_mut(), true);
         }
-        predicate
+
+        let checked = self.driver.evaluator().check(&predicate);
+        checked.map_err(|error| self.not_evaluated(verb, written, &error))?;
+        Ok(predicate)
+    }
+
+    /// Returns the failure of a step whose predicate has an error.
+    fn not_evaluated(&mut self, verb: &'static str, predicate: &Predicate, error: &PredicateError) -> Halt {
+        self.driver.track_step(verb, Some(IdleReason::NotEvaluated(error.to_string())));
+        self.driver.impossible(format!("{verb} {}: cannot be evaluated: {error}", text(predicate)))
     }
 
     /// Marks a step about a predicate in the record. `leader` is the node that the predicate has found.

@@ -1,6 +1,7 @@
 //! Steps that read without a log entry.
 
 use crate::adapter::{Reading, Request};
+use crate::idle::IdleReason;
 use crate::request_tracker::ReadResult;
 use crate::{Cluster, Executor, Halt};
 use seaworthy_checker::record::{self, StepRefusal};
@@ -75,6 +76,9 @@ impl Executor<'_> {
         self.driver.result.add_request(node, refusal);
         if read.expect == came {
             self.driver.idle().meet_expectation();
+        }
+        if read.at_least_index.is_some() && index.is_none() {
+            self.driver.idle().refuse(IdleReason::UncheckedIndex(node));
         }
 
         let words = super::Lazy(|| match end {

@@ -34,7 +34,7 @@ pub struct Messages {
     /// Only messages of this kind.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub kind: Option<MessageKind>,
-    /// Only messages from these nodes.
+    /// Only messages from these nodes or clients. Default: all nodes, and no client.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from: Option<Target>,
     /// Only messages to these nodes or clients, whether they arrive or not.
@@ -61,7 +61,7 @@ pub struct MessageBytes {
     /// Only messages of this kind.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub kind: Option<MessageKind>,
-    /// Only messages from these nodes.
+    /// Only messages from these nodes or clients. Default: all nodes, and no client.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from: Option<Target>,
     /// Only messages to these nodes or clients, whether they arrive or not.

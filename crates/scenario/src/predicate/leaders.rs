@@ -9,9 +9,9 @@ use schemars::JsonSchema;
 use seaworthy_checker::record::Role;
 use serde::{Deserialize, Serialize};
 
-/// There is exactly one leader in the highest term among the nodes to check, and no term has two. `bind`
-/// names that leader and remembers its term. Write `is` for the node that must lead, and `nodes` for the
-/// nodes to check.
+/// One of the nodes to check leads, and no two lead the same term. The leader of the latest term counts, even
+/// if a node that does not lead is in a higher term. `bind` names that leader and remembers its term. Write
+/// `is` for the node that must lead, and `nodes` for the nodes to check.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct SingleLeader {
@@ -61,11 +61,11 @@ pub struct Of {
 
 shorthand!(Of, "a target, or an object with `nodes`", Target, |nodes| Of { of: nodes });
 
-/// The term of a node. At least one bound is required.
+/// The term of a node; 0 while it is down. At least one bound is required.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct TermIs {
-    /// The nodes to check. Each must match. Default: the single leader.
+    /// The nodes to check. Each must match. Default: leader.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[serde(rename(deserialize = "nodes"), alias = "of")]
     #[schemars(extend("also" = "of"))]
@@ -104,7 +104,7 @@ pub struct VoteIs {
     #[serde(rename(deserialize = "nodes"), alias = "of")]
     #[schemars(extend("also" = "of"))]
     pub of: Target,
-    /// The candidate it voted for, or null if it has not voted.
+    /// The one candidate it voted for, or null if it has not voted.
     #[serde(deserialize_with = "Option::deserialize")]
     pub is: Option<Target>,
 }

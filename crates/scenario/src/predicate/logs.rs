@@ -7,14 +7,15 @@ use crate::target::Target;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// All nodes, or a number of them, have applied a command: the command as text, or an object.
+/// All nodes, or a number of them, have applied a command: the command as text, or an object. If it was
+/// proposed several times, any of its entries counts. A node that is down has applied nothing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "Self", deny_unknown_fields)]
 #[schemars(rename = "Committed", transform = command_text)]
 pub struct Committed {
     /// The command.
     pub command: String,
-    /// On how many nodes. Default: on every node to check.
+    /// On how many nodes: a number means exactly that many. Default: on every node to check.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub on: Option<Count>,
     /// The nodes to check. Default: all.
@@ -30,7 +31,7 @@ shorthand!(Committed, "a command as text, or an object with `command`", String, 
     among: None
 });
 
-/// No node has applied a command: the command as text, or an object.
+/// No node has applied a command since it last started: the command as text, or an object.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "Self", deny_unknown_fields)]
 #[schemars(rename = "NotCommitted", transform = command_text)]
@@ -101,7 +102,7 @@ fn or_index(schema: &mut schemars::Schema) {
     or(schema, &serde_json::json!({ "type": "integer", "minimum": 1 }));
 }
 
-/// An index of a node's log. At least one bound is required.
+/// An index of a node's log; 0 while the node is down. At least one bound is required.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct IndexIs {

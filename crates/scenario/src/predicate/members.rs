@@ -28,7 +28,7 @@ pub struct MembersAre {
     /// Its learners are exactly these.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub learners: Option<Target>,
-    /// There is no configuration at this index: another entry, or none. Default false.
+    /// The log has no configuration at this index: another entry, or none. Default false.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     pub absent: bool,
 }

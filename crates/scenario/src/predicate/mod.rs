@@ -1,12 +1,15 @@
 //! Predicates: conditions on the cluster at one moment.
 
 mod counts;
+mod error;
 mod leaders;
 mod logs;
 mod machines;
 mod members;
+mod references;
 
 pub use counts::{Calls, CountOf, Elapsed, LeadersElected, MessageBytes, Messages, Reads, WithoutService};
+pub use error::PredicateError;
 pub use leaders::{Among, Of, RoleIs, SingleLeader, TermIs, VoteIs};
 pub use logs::{
     Amount, Committed, CommittedAt, DiskBytes, Entries, Index, IndexIs, LastEntry, NotCommitted, Which,
@@ -22,15 +25,16 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// A condition on the cluster at one moment. Predicates without options may be written as a bare word.
+/// One that cannot be evaluated, for example because of a random target, fails its step wherever it stands.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "Self", rename_all = "snake_case")]
 #[schemars(rename = "Predicate", transform = words)]
 pub enum Predicate {
-    /// There is exactly one leader in the highest term among the nodes to check, and no term has two.
+    /// One of the nodes to check leads, and no two lead the same term. The leader of the latest term counts.
     SingleLeader(SingleLeader),
     /// None of the nodes to check is a leader.
     NoLeader(Among),
-    /// The single leader of the connected nodes is this one.
+    /// The leader that `single_leader` finds among the connected nodes is one of these.
     #[serde(deserialize_with = "crate::steps::nodes")]
     #[schemars(with = "crate::steps::Nodes")]
     LeaderIs(Target),
@@ -42,9 +46,9 @@ pub enum Predicate {
     Role(RoleIs),
     /// The vote of a node in its term.
     Vote(VoteIs),
-    /// A number of nodes have applied a command.
+    /// A number of nodes have applied a command, from any of its proposals.
     Committed(Committed),
-    /// No node has applied a command.
+    /// No node has applied a command since it last started.
     NotCommitted(NotCommitted),
     /// The commands in a node's log, in order.
     /// Empty entries do not count, so it holds whether or not new leaders append one.
@@ -64,7 +68,7 @@ pub enum Predicate {
     Durable(Of),
     /// The number of nodes that are up.
     Up(Count),
-    /// The number of nodes of a target.
+    /// The number of nodes of a target. Without a leader, `leader` has none.
     Count(CountOf),
     /// The number of messages sent.
     Messages(Messages),
@@ -90,7 +94,7 @@ pub enum Predicate {
     Joint(Of),
     /// Nodes are in the configuration in effect.
     InConfig(InConfig),
-    /// Nodes are not in the configuration in effect.
+    /// None of the nodes is in the configuration in effect.
     NotInConfig(InConfig),
     /// The state machines of all nodes to check are equal.
     MachineEqual(Among),

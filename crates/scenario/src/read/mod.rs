@@ -4,11 +4,13 @@ mod advice;
 mod fault;
 mod lexical;
 mod located;
+mod nulls;
 mod step_line;
 mod syntax;
 
 pub(crate) use advice::best as nearest_word;
 pub(crate) use fault::in_one_line;
+pub use nulls::NullField;
 pub use step_line::{index_of_step, line_of_step};
 
 use crate::check;
@@ -248,6 +250,7 @@ fn read_once(text: &str, extra: ExtraCheck) -> Reading {
     }
     let mut scenario: Scenario = typed(&tree).map_err(|flaw| (vec![flaw], 0))?;
     one_session_each(&mut scenario, &tree);
+    scenario.remember_nulls(&tree);
     let (mut findings, omitted) = check::check(&scenario);
     findings.extend(extra(&scenario).map(|(field, message)| check::Finding::of_field(field, message)));
     let flaws: Vec<Flaw> = findings.iter().map(|finding| located_flaw(finding, &tree)).collect();

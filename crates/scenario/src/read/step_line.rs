@@ -33,7 +33,7 @@ impl Scenario {
 }
 
 /// Returns whether each step has the same path in both lists.
-fn has_same_shape(one: &[Step], other: &[Step]) -> bool {
+pub(super) fn has_same_shape(one: &[Step], other: &[Step]) -> bool {
     let are_alike = |(one, other): (&Step, &Step)| {
         one.blocks().into_iter().zip(other.blocks()).all(|(one, other)| has_same_shape(one, other))
     };

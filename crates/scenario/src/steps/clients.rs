@@ -183,7 +183,7 @@ pub struct CompareAndSwap {
 #[serde(remote = "Self", rename_all = "snake_case")]
 #[schemars(rename = "CallAnswer")]
 pub enum CallAnswer {
-    /// The operation was done; for a read, there is a value.
+    /// The operation was done; for a `get` or `delete`, there was a value.
     Ok,
     /// The value read, or the one that a `cas` found instead of the expected one. For `execute` and `query`,
     /// the answer in JSON, with sorted keys and without spaces.
@@ -194,7 +194,7 @@ pub enum CallAnswer {
     NotFound,
     /// No answer arrived in time.
     Timeout,
-    /// The node answered that it is not the leader.
+    /// The node answered that it is not the leader, or that it lost its leadership during the call.
     NotLeader,
 }
 
@@ -242,8 +242,8 @@ pub struct Call {
     /// How a `get` or `query` is served. Absent: through the log.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kind: Option<ReadKind>,
-    /// The answer that it must get. Absent: any. Without `wait` it is checked when the answer arrives, and at
-    /// the latest by `await_clients` or at the end.
+    /// The answer that it must get. Absent: any. For no value, write `not_found` and not null. Without `wait`
+    /// it is checked when the answer arrives, and at the latest by `await_clients` or at the end.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expect: Option<CallAnswer>,
     /// How long the client keeps trying. Default 5s.

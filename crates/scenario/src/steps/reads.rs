@@ -33,7 +33,7 @@ pub enum ReadAnswer {
     Served,
     /// The node refuses it in time.
     Refused,
-    /// The node does not answer in time.
+    /// The node does not answer in time, or is down.
     Unanswered,
     /// Any of these.
     #[default]
@@ -76,7 +76,7 @@ pub struct Read {
     /// The result that it must have: `served`, `refused`, `unanswered` or `any` (default).
     #[serde(default, skip_serializing_if = "ReadAnswer::is_any")]
     pub expect: ReadAnswer,
-    /// The state that serves the read includes at least this index.
+    /// If the read is served, its state includes at least this index.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub at_least_index: Option<u64>,
     /// How long to wait.

@@ -1,0 +1,97 @@
+//! Follows the commands that predicates name, and tells their latest proposal from earlier ones.
+
+use super::texts::Texts;
+use crate::fit::predicate_of;
+use crate::{Driver, all_nodes, state_of};
+use seaworthy_checker::cluster_state::LogState;
+use seaworthy_checker::record::Hash64;
+use seaworthy_scenario::{Scenario, Step};
+use std::collections::BTreeMap;
+
+/// The entries that a command had when it was proposed again.
+#[derive(Clone, Debug)]
+pub(crate) struct EarlierEntries {
+    command: Hash64,
+    /// The last index at which it was applied, or 0.
+    applied: u64,
+    /// The index and the term of its last entry in each log that had not applied it.
+    pending: Vec<(u64, u64)>,
+}
+
+impl EarlierEntries {
+    /// Returns whether the entry at this index of a log is one of them.
+    pub(super) fn include(&self, log: &LogState, index: u64) -> bool {
+        // A later proposal gets a higher index from the same leader, or a higher term from another.
+        let is_pending = |term| self.pending.iter().any(|last| index <= last.0 && term <= last.1);
+        index <= self.applied || log.term_at(index).is_some_and(is_pending)
+    }
+}
+
+/// The commands that predicates name.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Proposals {
+    /// `None` if a test or a debugger may ask about any command.
+    named: Option<Texts>,
+    earlier: BTreeMap<Hash64, EarlierEntries>,
+}
+
+impl Proposals {
+    /// Follows the commands that the predicates of a scenario name, or with `is_open` all.
+    pub(super) fn new(scenario: &Scenario, is_open: bool) -> Self {
+        if is_open {
+            return Self::default();
+        }
+
+        let mut named = Texts::default();
+        add_named(&scenario.steps, 0, &mut named);
+        Self { named: Some(named), ..Self::default() }
+    }
+
+    pub(super) fn repeat(&mut self, earlier: EarlierEntries) {
+        self.earlier.insert(earlier.command, earlier);
+    }
+
+    /// Returns the entries of a command before its latest proposal, if it has had several.
+    pub(super) fn earlier(&self, command: Hash64) -> Option<&EarlierEntries> {
+        self.earlier.get(&command)
+    }
+}
+
+fn add_named(steps: &[Step], rounds: u32, named: &mut Texts) {
+    for step in steps {
+        if let Some(predicate) = predicate_of(step) {
+            predicate.for_each(&mut |part| named.extend(part.commands().iter().cloned(), rounds));
+        }
+        match step {
+            Step::Repeat(repeat) => add_named(&repeat.steps, repeat.times, named),
+            _ => step.for_each_block(|steps| add_named(steps, rounds, named)),
+        }
+    }
+}
+
+impl Driver<'_> {
+    /// Watches a command that a step is about to propose as these bytes, if a predicate may name it. Returns
+    /// its entries if it was proposed before.
+    pub(crate) fn watch_proposal(&mut self, text: &str, bytes: &[u8]) -> Option<EarlierEntries> {
+        if self.idle().proposals.named.as_ref().is_some_and(|named| !named.contains(text)) {
+            return None;
+        }
+
+        let command = Hash64::of_command(bytes);
+        let requests = &mut self.sim.observer_mut().requests;
+        if !requests.is_watched(command) {
+            requests.watch(command);
+            return None;
+        }
+
+        let applied = requests.watched_indexes(command).map_or(0, |indexes| indexes.last);
+        let pending = all_nodes(&self.sim).filter_map(|node| {
+            let state = state_of(&self.sim, node);
+            let mut indexes = (state.applied.max(state.log.base()) + 1..=state.log.last_index()).rev();
+            let index =
+                indexes.find(|index| state.log.get(*index).is_some_and(|it| it.command == command))?;
+            Some((index, state.log.term_at(index)?))
+        });
+        Some(EarlierEntries { command, applied, pending: pending.collect() })
+    }
+}
