@@ -2,16 +2,20 @@
 //!
 //! The example of a step must pass, and must fail without the step. So it notices if the step does nothing.
 
+mod accidents;
 mod clients;
 mod configuration;
 mod disks;
 mod links;
 mod messages;
 mod operations;
+mod predicate_errors;
+mod predicate_laws;
 mod predicates;
 mod processes;
 mod reads;
 mod snapshots;
+mod truth_table;
 
 use crate::support::{fails, passes, play, scenario};
 use seaworthy::execute::Verdict;
