@@ -107,7 +107,17 @@ impl Hash for Payload {
 
 impl fmt::Debug for Payload {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "\"{}\"", self.as_slice().escape_ascii())
+        f.write_str("\"")?;
+        for chunk in self.as_slice().utf8_chunks() {
+            for c in chunk.valid().chars() {
+                match u8::try_from(c) {
+                    Ok(byte) if byte.is_ascii() => write!(f, "{}", byte.escape_ascii())?,
+                    _ => write!(f, "{}", c.escape_debug())?,
+                }
+            }
+            write!(f, "{}", chunk.invalid().escape_ascii())?;
+        }
+        f.write_str("\"")
     }
 }
 
@@ -135,6 +145,7 @@ mod tests {
         assert_ne!(Payload::from("a"), Payload::from("b"));
         assert_ne!(Payload::new(&[0]), Payload::new(&[0, 0]));
         assert_eq!(format!("{:?}", Payload::from("x=\n1")), r#""x=\n1""#);
+        assert_eq!(format!("{:?}", Payload::new(b"Z\xc3\xbcrich\0\xff")), r#""Zürich\x00\xff""#);
         assert_eq!(Payload::from(&b"a"[..]), Payload::from("a"));
     }
 

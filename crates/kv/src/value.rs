@@ -94,9 +94,18 @@ impl PartialEq for Value {
 impl Eq for Value {}
 
 impl fmt::Display for Value {
-    /// Writes printable ASCII as it is and escapes everything else, so that the result is one line.
+    /// Writes printable UTF-8 as it is and escapes everything else, so that the result is one line.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.bytes.escape_ascii().fmt(f)
+        for chunk in self.bytes.utf8_chunks() {
+            for c in chunk.valid().chars() {
+                match u8::try_from(c) {
+                    Ok(byte) if byte.is_ascii() => write!(f, "{}", byte.escape_ascii())?,
+                    _ => write!(f, "{}", c.escape_debug())?,
+                }
+            }
+            write!(f, "{}", chunk.invalid().escape_ascii())?;
+        }
+        Ok(())
     }
 }
 
@@ -138,5 +147,10 @@ mod tests {
         value.append(b"\n");
         assert_eq!((before.as_slice(), value.as_slice()), (&b"a"[..], &b"a\n"[..]));
         assert_eq!(value.to_string(), "a\\n");
+    }
+
+    #[test]
+    fn text_is_shown_as_it_was_written() {
+        assert_eq!(Value::new(b"Z\xc3\xbcrich\0\xff").to_string(), r"Zürich\x00\xff");
     }
 }

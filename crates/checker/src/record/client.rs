@@ -1,22 +1,41 @@
 //! The calls of clients and their results: the history as clients see it.
 
-use core::fmt;
+use core::fmt::{self, Write};
 use core::str::FromStr;
+use seaworthy_text::{escaped, literal};
 use serde::{Deserialize, Serialize};
 use sim_core::{Digest, Encode};
 
-/// Bytes that are written as text: printable ASCII as it is, everything else and the backslash as `\xNN`.
+/// Bytes that are written as text: UTF-8 as it is. Control characters, the backslash and other bytes are
+/// written as `\xNN`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Bytes(pub Box<[u8]>);
 
+impl Bytes {
+    /// Returns the bytes in quotation marks for a message, with text as it was written.
+    #[must_use]
+    pub fn quoted(&self) -> String {
+        match str::from_utf8(&self.0) {
+            Ok(text) => literal(text),
+            Err(_) => format!("\"{}\"", escaped(&self.to_string()).replace('"', "\\\"")),
+        }
+    }
+}
+
 impl fmt::Display for Bytes {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for byte in &self.0 {
-            match byte {
-                b'\\' => f.write_str("\\x5c")?,
-                b' '..=b'~' => write!(f, "{}", char::from(*byte))?,
-                byte => write!(f, "\\x{byte:02x}")?,
+        let hex = |f: &mut fmt::Formatter<'_>, bytes: &[u8]| {
+            bytes.iter().try_for_each(|byte| write!(f, "\\x{byte:02x}"))
+        };
+        for chunk in self.0.utf8_chunks() {
+            for c in chunk.valid().chars() {
+                if c == '\\' || c.is_control() {
+                    hex(f, c.encode_utf8(&mut [0; 4]).as_bytes())?;
+                } else {
+                    f.write_char(c)?;
+                }
             }
+            hex(f, chunk.invalid())?;
         }
         Ok(())
     }
@@ -27,13 +46,13 @@ impl FromStr for Bytes {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let wrong =
-            || format!("`{}` is not a value: expected printable ASCII and `\\xNN`", text.escape_debug());
+            || format!("`{}` is not a value: expected printable text and `\\xNN`", text.escape_debug());
         let mut bytes = Vec::with_capacity(text.len());
         let mut rest = text.as_bytes();
         while let [first, after @ ..] = rest {
             rest = after;
             if *first != b'\\' {
-                bytes.push(Some(*first).filter(|byte| (b' '..=b'~').contains(byte)).ok_or_else(wrong)?);
+                bytes.push(Some(*first).filter(|byte| !byte.is_ascii_control()).ok_or_else(wrong)?);
                 continue;
             }
             let [b'x', high, low, after @ ..] = rest else { return Err(wrong()) };
@@ -250,8 +269,16 @@ mod tests {
     }
 
     #[test]
+    fn text_is_written_as_it_is_and_read_in_its_old_spelling() {
+        let city = Bytes("Zürich".as_bytes().into());
+        assert_eq!(city.to_string(), "Zürich");
+        assert_eq!(r"Z\xc3\xbcrich".parse(), Ok(city));
+        assert_eq!(Bytes(b"\\\n\xc2\x9b\xc3".as_slice().into()).to_string(), r"\x5c\x0a\xc2\x9b\xc3");
+    }
+
+    #[test]
     fn invalid_values_are_refused() {
-        for text in ["\\", "\\x", "\\x4", "\\y41", "ä", "a\nb", "\\xg0", "\\x+1"] {
+        for text in ["\\", "\\x", "\\x4", "\\y41", "a\nb", "\\xg0", "\\x+1"] {
             assert!(text.parse::<Bytes>().is_err(), "{text:?}");
         }
     }

@@ -271,7 +271,7 @@ fn value(bytes: Option<&Bytes>, ascii: bool) -> String {
     match bytes.map(|bytes| (bytes, str::from_utf8(&bytes.0))) {
         None => "nothing".to_string(),
         Some((_, Ok(text))) => quoted(text, ascii),
-        Some((bytes, Err(_))) => format!("\"{}\"", bytes.to_string().replace('"', "\\\"")),
+        Some((bytes, Err(_))) => inert(&bytes.quoted(), ascii),
     }
 }
 

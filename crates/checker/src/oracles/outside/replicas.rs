@@ -60,5 +60,10 @@ fn line_at(state: &[u8], offset: usize) -> String {
     let next = state.len().min(offset + 1);
     let start = offset - state[..offset].iter().rev().take(CONTEXT).take_while(is_in_line).count();
     let end = next + state[next..].iter().take(CONTEXT).take_while(is_in_line).count();
+
+    // Cut between characters of UTF-8, which have at most three more bytes after their first.
+    let is_inside = |at: &usize| state.get(*at).is_some_and(|byte| byte & 0xc0 == 0x80);
+    let start = start - (1..=start).rev().take(3).take_while(is_inside).count();
+    let end = end + (end..).take(3).take_while(is_inside).count();
     Bytes(state[start..end].into()).to_string()
 }

@@ -48,9 +48,9 @@ impl Content {
 
     fn text(&self) -> String {
         match self {
-            Self::Value(key, value) => change(key, Some(value), true),
-            Self::AnyValue(key) => format!("an append to {key:?}"),
-            Self::Deletion(key) => change(key, None, true),
+            Self::Value(key, value) => change(key, Some(value), false),
+            Self::AnyValue(key) => format!("an append to {}", key.quoted()),
+            Self::Deletion(key) => change(key, None, false),
         }
     }
 }
