@@ -61,6 +61,7 @@ fn too_much_data_is_refused_unless_logs_are_compacted_or_disks_have_a_size() {
     let wait = r#"{ "until": { "that": "synced" } }"#;
     let error = refusal(&fields("", 5, wait));
     assert!(error.contains("store 321 MiB: expected at most 128 MiB, because `nodes` is 3"), "{error}");
+    assert!(error.contains("a run needs up to five times what its nodes store"), "{error}");
     assert!(refusal(r#""nodes": 255, "past": { "bytes": 16777216 }"#).contains("at most 4 MiB"));
 
     scenario(&fields("", 1, wait));

@@ -128,6 +128,9 @@ const TAIL_MAX: usize = 1 << 16;
 /// The initial size of the buffer for a frame. Most frames fit.
 const FRAME_CAPACITY: usize = 256;
 
+/// The largest buffer that is reused or doubled. A batch of large commands would otherwise stay in memory.
+const BUFFER_MAX: usize = 1 << 20;
+
 /// The writer of a write-ahead log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Wal {
@@ -276,7 +279,9 @@ impl Wal {
             self.waiting.push_back(Step::Append(frame.clone()));
             self.advance(sink);
         }
-        self.scratch = frame.bytes;
+        if frame.bytes.capacity() <= BUFFER_MAX {
+            self.scratch = frame.bytes;
+        }
     }
 
     /// Handles the end of the oldest sync: issues what waited for it, and returns the writes that are durable
@@ -391,6 +396,10 @@ impl Wal {
 
     /// Appends a frame to the log and the tail.
     fn issue(&mut self, frame: &EncodedFrame, sink: &mut impl Sink) {
+        let length = self.tail.len() + frame.bytes.len();
+        if length > self.tail.capacity().max(BUFFER_MAX) {
+            self.tail.reserve_exact(frame.bytes.len() + length / 8);
+        }
         self.tail.extend_from_slice(&frame.bytes);
         self.tail_frames.push_back((frame.seq, frame.bytes.len()));
         sink.append(File::Log, &frame.bytes);
@@ -431,6 +440,7 @@ impl Wal {
         let (frames, bytes) = core::mem::take(&mut self.tail_obsolete);
         self.tail_frames.drain(..frames);
         self.tail.drain(..bytes);
+        self.tail.shrink_to(BUFFER_MAX);
     }
 
     fn sync(&mut self, seq: u64, replaces: bool, sink: &mut impl Sink) {

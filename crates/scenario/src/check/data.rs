@@ -109,8 +109,8 @@ impl Checker {
             self.data.is_checked = false;
             self.wrong(format!(
                 "each node would store {} MiB: expected at most {} MiB, because `nodes` is {nodes}\n\
-                 every disk is in memory: store less, or compact logs with `snapshot_after` and \
-                 `snapshot_keep`\n\
+                 every disk is in memory, and a run needs up to five times what its nodes store\n\
+                 store less, or compact logs with `snapshot_after` and `snapshot_keep`\n\
                  a `storage.capacity` lifts this limit; the run may then need {} MiB of memory",
                 bytes.div_ceil(MIB),
                 max / MIB,

@@ -353,6 +353,24 @@ fn steady_writes_do_not_allocate() {
 }
 
 #[test]
+fn a_large_write_leaves_no_large_buffer() {
+    const SIZE: usize = 4 << 20;
+    let mut files = Files::default();
+    let mut wal = recover(&files).unwrap().wal;
+    wal.start(&mut files);
+    files.settle(&mut wal);
+    let mut held = Vec::new();
+    for (id, size) in [(1, SIZE), (2, 100)] {
+        let write = history::command(id, size);
+        wal.persist_with_log(PersistId(id), &write, ((LogIndex::ZERO, Term::ZERO), &[]), &mut files);
+        files.settle(&mut wal);
+        held.push(wal.scratch.capacity() + wal.tail.capacity());
+    }
+    assert!(held[0] < SIZE + SIZE / 4, "one copy, until a later frame records it as durable: {held:?}");
+    assert!(held[1] < SIZE / 2, "{held:?}");
+}
+
+#[test]
 fn each_write_is_reported_as_durable_once_and_in_order() {
     for seed in 0..100 {
         let history = History::draw(seed, 20);
