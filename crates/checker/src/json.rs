@@ -294,7 +294,7 @@ impl<'t> Scanner<'t> {
     }
 
     /// Reads a string.
-    fn text(&mut self) -> Result<(Cow<'t, str>, Range<usize>), Flaw> {
+    pub(crate) fn text(&mut self) -> Result<(Cow<'t, str>, Range<usize>), Flaw> {
         let (range, escapes) = quoted(self.text, &mut self.at, self.end, Controls::Escaped)?;
         let quoted = &self.text[range.clone()];
         if !escapes {

@@ -19,7 +19,7 @@ pub(crate) struct CheckHistory {
     /// What the clients use: one register with get, put and cas, or keys that also have append and delete
     #[arg(long, value_enum, default_value_t = ModelName::Kv)]
     pub(crate) model: ModelName,
-    /// Initial value of the register or of every key [default: none]
+    /// Initial value of the register or of every key, in EDN for a history of Jepsen [default: none]
     #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
     pub(crate) initial: Option<String>,
     /// The register or keys had no value at first: do not guess one for a history of Jepsen

@@ -1,7 +1,7 @@
 //! Checks linearizability by its definition: tries every order. Shares no code with the checks that it
 //! verifies.
 
-use seaworthy::linear::{Action, History, Operation, Outcome, Value};
+use seaworthy::linear::{Action, History, Operation, OperationId, Outcome, Value};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Returns whether each key of the history has a linearization. Accepts at most 16 operations per key.
@@ -11,6 +11,30 @@ pub(crate) fn is_linearizable(history: &History, initial: Option<&Value>) -> boo
         keys.entry(&operation.key).or_default().push(operation);
     }
     keys.values().all(|operations| one_key(operations, initial))
+}
+
+/// Returns the first call whose return makes the history not linearizable, by trying every beginning.
+pub(crate) fn fits_nowhere(history: &History, initial: Option<&Value>) -> Option<OperationId> {
+    let all = history.operations();
+    let mut returns: Vec<(u64, usize)> =
+        (0..all.len()).filter_map(|index| Some((all[index].end?.number, index))).collect();
+    returns.sort_unstable();
+
+    let is_wrong = |(last, _): &(u64, usize)| {
+        let mut keys: BTreeMap<&Value, Vec<Operation>> = BTreeMap::new();
+        for operation in all.iter().filter(|operation| operation.call.number < *last) {
+            let mut known = operation.clone();
+            if known.end.is_some_and(|end| end.number > *last) {
+                // A call that fails later has no effect now either.
+                let fails = matches!(known.outcome, Outcome::Failed | Outcome::Mismatch(_));
+                known.outcome = if fails { Outcome::Failed } else { Outcome::Unknown };
+                known.end = None;
+            }
+            keys.entry(&operation.key).or_default().push(known);
+        }
+        !keys.values().all(|known| one_key(&Vec::from_iter(known), initial))
+    };
+    returns.into_iter().find(is_wrong).map(|(_, index)| OperationId(index))
 }
 
 fn one_key(operations: &[&Operation], initial: Option<&Value>) -> bool {

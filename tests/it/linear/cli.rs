@@ -22,7 +22,7 @@ fn check_history(arguments: &[&str], input: &[u8]) -> Output {
 
 /// Expects this exit code, and returns standard output and standard error.
 #[track_caller]
-fn run(arguments: &[&str], input: &[u8], code: i32) -> (String, String) {
+pub(super) fn run(arguments: &[&str], input: &[u8], code: i32) -> (String, String) {
     let output = check_history(arguments, input);
     let out = text(&output.stdout);
     let error = text(&output.stderr);
@@ -53,7 +53,8 @@ fn stale_reads_are_explained_in_a_few_lines() {
            process 2  put \"new\"  called #4 at 300.000ms  returned #5 at 320.000ms  ok\n  \
            process 3  get        called #6 at 400.000ms  returned #7 at 405.000ms  read \"old\"\n  \
            get #6 returned \"old\", although it began after put #4 of \"new\" had completed, \
-         and put #4 of \"new\" began after put #2 of \"old\" had completed\n"
+         and put #4 of \"new\" began after put #2 of \"old\" had completed\n  \
+           get #6 fits nowhere: the history is linearizable until it returns \"old\" at #7\n"
     );
 }
 
@@ -146,6 +147,7 @@ fn invalid_files_end_with_3_and_a_position() {
         (&b"\xfe\xfe"[..], "not UTF-8"),
         (b"\0", "U+0000"),
         (b"", "no event"),
+        (include_bytes!("../../histories/no_operations.log"), "the log has no operation"),
         (&vec![b'['; 10_000_000], "a line of 10000000 bytes"),
     ] {
         let (_, error) = run(&["-"], input, 3);
@@ -196,7 +198,7 @@ fn columns(calls: &[(&str, &str, &str)]) -> Vec<u8> {
 
 /// Returns the text with `--quiet` and the JSON document of a history on standard input.
 #[track_caller]
-fn reports(options: &[&str], history: &[u8], code: i32) -> (String, Value) {
+pub(super) fn reports(options: &[&str], history: &[u8], code: i32) -> (String, Value) {
     let (json, _) = run(&[&["-", "--format", "json"], options].concat(), history, code);
     let document: Value = serde_json::from_str(&json).expect("one JSON document");
     (run(&[&["-", "--quiet"], options].concat(), history, code).0, document["histories"][0].clone())

@@ -70,6 +70,14 @@ pub(crate) fn compare(index: u64, source: Source, tally: &mut Tally) {
         Verdict::Linearizable => assert!(truth, "history {index}, {method}: missed\n{history:#?}"),
         Verdict::Violation(explanation) => {
             assert!(!truth, "history {index}, {method}: {}\n{history:#?}", explanation.render(&history));
+            let first = brute_force::fits_nowhere(&history, initial.as_ref());
+            assert!(
+                explanation.is_first
+                    && Some(explanation.fits_nowhere) == first
+                    && explanation.operations.contains(&explanation.fits_nowhere),
+                "history {index}, {method}: expected {first:?}: {}",
+                explanation.render(&history)
+            );
             let few = only(&history, &explanation.operations);
             let is_enough = !brute_force::is_linearizable(&few, initial.as_ref());
             assert!(
@@ -157,6 +165,9 @@ pub(crate) fn compare_long(index: u64) -> Option<(bool, bool)> {
     };
     let (truth, explanation) = is_linearizable(&history)?;
     if let Some(explanation) = explanation {
+        let Verdict::Violation(other) = check(&history, &model, 1_000_000).verdict else { panic!("{index}") };
+        let is_exact = explanation.is_first && other.is_first;
+        assert!(!is_exact || other.fits_nowhere == explanation.fits_nowhere, "long history {index}");
         let few = is_linearizable(&only(&history, &explanation.operations));
         assert!(few.is_some_and(|(truth, _)| !truth), "long history {index}: explains nothing");
     }

@@ -76,7 +76,7 @@ pub(super) fn written(history: &History, format: Format) -> String {
     let mut rows = Vec::new();
     for (operation, kind, value, seen) in events(history) {
         let Operation { process, action, .. } = operation;
-        let key = core::str::from_utf8(operation.key.bytes()).expect("a number");
+        let key: u64 = String::from_utf8_lossy(operation.key.bytes()).parse().expect("a number");
         let f = action.name();
         let inside = json!([key, value]);
         let saw = |name: &str| seen.as_ref().map(|seen| format!(" {name} {}", edn(seen))).unwrap_or_default();

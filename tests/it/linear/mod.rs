@@ -3,6 +3,8 @@
 mod brute_force;
 mod cli;
 mod compare;
+mod equality;
+mod fits_nowhere;
 mod formats;
 mod history_file;
 mod initial;

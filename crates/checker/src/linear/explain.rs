@@ -3,8 +3,9 @@
 use crate::linear::history::{Action, History, Moment, Operation, OperationId, Outcome};
 use crate::linear::part::Item;
 use crate::linear::value::Value;
-use seaworthy_text::time;
+use seaworthy_text::{pad, time, width};
 use sim_core::VirtualTime;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Operations that cannot be ordered.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -17,40 +18,95 @@ pub struct Explanation {
     pub why: String,
     /// Whether no operation can be removed; false if the budget ran out before that was known.
     pub reduced: bool,
+    /// The call that fits nowhere: the first whose return makes the history not linearizable.
+    /// It is one of `operations`.
+    pub fits_nowhere: OperationId,
+    /// Whether no earlier return does so; false if the budget ran out before that was known.
+    pub is_first: bool,
 }
 
 /// The maximum number of operations in a text.
 const SHOWN_MAX: usize = 24;
 
+/// How many of them are those that returned last before the call that fits nowhere began.
+const SHOWN_BEFORE: usize = 8;
+
 impl Explanation {
-    /// Formats the explanation for people: each operation with its client, times and result, then the reason.
+    /// Formats the explanation for people: the operations with their clients, times and results, the reason,
+    /// and the call that fits nowhere. Of many operations, it lists the last ones.
     #[must_use]
     pub fn render(&self, history: &History) -> String {
-        let timed = history.operations().iter().any(|operation| operation.call.at != VirtualTime::ZERO);
-        let mut rows = Vec::new();
-        for id in self.operations.iter().take(SHOWN_MAX) {
-            rows.push(row(&history.operations()[id.0], self.key.is_none(), timed));
+        format!("{}\n  {}", self.table(history), self.blame(history))
+    }
+
+    /// Names the call that fits nowhere, in one line.
+    #[must_use]
+    pub fn blame(&self, history: &History) -> String {
+        let Operation { action, call, end, outcome, .. } = &history.operations()[self.fits_nowhere.0];
+        let result = match outcome {
+            Outcome::Read(value) => format!("returns {}", held(value.as_ref())),
+            Outcome::Mismatch(seen) => format!("finds {}", held(seen.as_ref())),
+            Outcome::Done | Outcome::Unknown | Outcome::Failed => "succeeds".to_string(),
+        };
+        let end = end.map(|end| format!(" at #{}", end.number)).unwrap_or_default();
+
+        let name = format!("{} #{} fits nowhere", action.name(), call.number);
+        if self.is_first {
+            format!("{name}: the history is linearizable until it {result}{end}")
+        } else {
+            format!("{name}: no order is left when it {result}{end}; an earlier call may be wrong too")
         }
+    }
+
+    /// Returns the operations to list: the call that fits nowhere, those before it, and the last ones.
+    fn shown(&self, history: &History) -> BTreeSet<OperationId> {
+        let began = history.operations()[self.fits_nowhere.0].call.number;
+        let with_end = |id: &OperationId| Some((history.operations()[id.0].end?.number, *id));
+        let mut earlier: Vec<(u64, OperationId)> = self.operations.iter().filter_map(with_end).collect();
+        earlier.retain(|(end, _)| *end < began);
+        earlier.sort_unstable();
+
+        let mut shown = BTreeSet::from([self.fits_nowhere]);
+        shown.extend(earlier.iter().rev().take(SHOWN_BEFORE).map(|(_, id)| *id));
+        for id in self.operations.iter().rev() {
+            if shown.len() == SHOWN_MAX {
+                break;
+            }
+            shown.insert(*id);
+        }
+        shown
+    }
+
+    /// Formats the operations and the reason.
+    pub(crate) fn table(&self, history: &History) -> String {
+        let timed = history.operations().iter().any(|operation| operation.call.at != VirtualTime::ZERO);
+        let row = |id: OperationId| (id, row(&history.operations()[id.0], self.key.is_none(), timed));
+        let rows: BTreeMap<OperationId, [String; 5]> = self.shown(history).into_iter().map(row).collect();
 
         let mut widths = [0; 4];
-        for row in &rows {
-            for (width, cell) in widths.iter_mut().zip(row) {
-                *width = (*width).max(cell.chars().count());
+        for row in rows.values() {
+            for (most, cell) in widths.iter_mut().zip(row) {
+                *most = (*most).max(width(cell));
             }
         }
 
         let mut lines = Vec::new();
-        for row in &rows {
+        for group in self.operations.chunk_by(|one, next| !rows.contains_key(one) && !rows.contains_key(next))
+        {
+            let Some(row) = rows.get(&group[0]) else {
+                let plural = if group.len() == 1 { "" } else { "s" };
+                let which = if lines.is_empty() { "earlier" } else { "more" };
+                lines.push(format!("  ({} {which} call{plural})", group.len()));
+                continue;
+            };
             let mut line = String::new();
-            for (cell, width) in row.iter().zip(widths) {
-                line.push_str(&format!("  {cell:width$}"));
+            for (cell, most) in row.iter().zip(widths) {
+                line.push_str(&format!("  {cell}"));
+                pad(&mut line, width(cell), most);
             }
-            lines.push(format!("{}  {}", line, row[4]).trim_end().to_string());
+            lines.push(format!("{line}  {}", row[4]));
         }
 
-        if let Some(more) = self.operations.len().checked_sub(SHOWN_MAX).filter(|more| *more > 0) {
-            lines.push(format!("  and {more} more"));
-        }
         lines.push(format!("  {}", self.why));
         lines.join("\n")
     }
@@ -66,7 +122,7 @@ fn moment(moment: Moment, timed: bool) -> String {
 }
 
 fn row(operation: &Operation, keys: bool, timed: bool) -> [String; 5] {
-    let key = if keys && !operation.key.bytes().is_empty() {
+    let key = if keys && operation.key != Value::default() {
         format!("{}: ", operation.key)
     } else {
         String::new()

@@ -96,6 +96,8 @@ pub struct History {
     processes: BTreeMap<u64, LastCall>,
     last: u64,
     is_by_key: bool,
+    /// Whether the values have types, as in Jepsen's histories.
+    has_types: bool,
     leaves_open: LeavesOpen,
     /// Whether the user said that the keys had no value at first.
     begins_absent: bool,
@@ -219,6 +221,16 @@ impl History {
     #[must_use]
     pub const fn is_by_key(&self) -> bool {
         self.is_by_key
+    }
+
+    pub(crate) const fn set_has_types(&mut self) {
+        self.has_types = true;
+    }
+
+    /// Returns whether values are compared as Clojure does, because the file was a history of Jepsen.
+    #[must_use]
+    pub const fn has_types(&self) -> bool {
+        self.has_types
     }
 
     pub(crate) const fn set_leaves_open(&mut self, leaves_open: LeavesOpen) {

@@ -4,7 +4,7 @@ use crate::linear::history::{Action, History, Operation, Outcome};
 use crate::linear::model::Model;
 use crate::linear::part::NEVER;
 use crate::linear::value::Value;
-use crate::linear::{Checked, Verdict, check_as};
+use crate::linear::{Checked, Decided, Found, Verdict};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// An initial value that a history allows, although it was checked with absent keys.
@@ -34,7 +34,7 @@ pub fn other_initial(
 
     let passes = |value: &Value| {
         let model = model.clone().starting_with(value.clone());
-        !matches!(check_as(history, &model, checked.assumed.null(), budget).verdict, Verdict::Violation(_))
+        !matches!(Decided::of(history, &model, checked.assumed.null(), budget).found, Found::Violation(..))
     };
     match shown(history).as_slice() {
         [] => {
@@ -50,12 +50,22 @@ pub fn other_initial(
 
 impl History {
     /// Returns the value that every key must have held at first, if no call tried to write it to any key. A
-    /// value that a call wrote is more likely the sign of a bug.
+    /// value that a call wrote is more likely the sign of a bug, also if it comes back with another type.
     #[must_use]
     pub fn unstated_initial(&self) -> Option<Value> {
         let [Some(value)] = shown(self)[..] else { return None };
         let is_written = self.operations().iter().any(|operation| can_leave(&operation.action, Some(value)));
-        (!is_written).then(|| value.clone())
+        (!is_written && self.written_with_other_type(value).is_none()).then(|| value.clone())
+    }
+
+    /// Returns a value that a call tried to write and that differs from `value` only in its type, as `7` does
+    /// from `"7"`.
+    #[must_use]
+    pub fn written_with_other_type(&self, value: &Value) -> Option<&Value> {
+        self.operations().iter().find_map(|operation| match &operation.action {
+            Action::Put(new) | Action::Cas { new, .. } if new.differs_only_in_type(value) => Some(new),
+            _ => None,
+        })
     }
 }
 
@@ -131,9 +141,10 @@ fn candidates(operations: &[&Operation]) -> BTreeSet<Value> {
         let least: usize =
             begun().filter(|(append, _)| end(append) < read.call.number).map(|(_, more)| more.len()).sum();
         for appended in least..=most.min(value.bytes().len()) {
-            let (initial, rest) = value.bytes().split_at(value.bytes().len() - appended);
+            let length = value.bytes().len() - appended;
+            let rest = &value.bytes()[length..];
             if rest.is_empty() || begun().any(|(_, more)| rest.starts_with(more)) {
-                candidates.insert(Value::from(initial));
+                candidates.extend(value.beginning(length));
             }
         }
     }

@@ -18,6 +18,7 @@
 //! history.end(2, Outcome::Read(None), at(40))?;
 //! let Verdict::Violation(explanation) = check(&history, &Model::kv(), 1_000).verdict else { panic!() };
 //! assert!(explanation.why.contains("get #3 returned nothing, although it began after put #1"));
+//! assert_eq!(history.operations()[explanation.fits_nowhere.0].process, 2);
 //! # Ok::<(), seaworthy_checker::linear::Misfit>(())
 //! ```
 
@@ -26,6 +27,7 @@ mod certificate;
 mod explain;
 mod history;
 mod initial;
+mod locate;
 mod model;
 mod order;
 mod part;
@@ -48,9 +50,9 @@ pub use read::{HistoryError, LINE_MAX, SIZE_MAX};
 pub use times::Disorder;
 pub use value::Value;
 
-use part::{Item, Null, Part};
+use part::{Null, Part};
 use search::Decision;
-use zones::Zones;
+use zones::{Conflict, Zones};
 
 /// The default budget of a search in a short history, in steps: a few seconds and some hundred megabytes.
 /// [`budget`] is for histories of any length.
@@ -95,7 +97,7 @@ pub struct Checked {
     pub parts: usize,
     /// The number of keys that needed a search.
     pub searched: usize,
-    /// The steps of the search, without those for shrinking the explanation.
+    /// The steps of the search, without those for the explanation.
     pub steps: u64,
     /// Why a certificate was refused, if there was one.
     /// The order is wrong even if the history is linearizable.
@@ -105,53 +107,45 @@ pub struct Checked {
 }
 
 /// Checks a history. `budget` limits the steps of the search over all keys, and separately the steps for
-/// shrinking the explanation.
+/// finding the call that fits nowhere, and those for shrinking the explanation.
 ///
 /// Jepsen's histories do not say what a key held at first, and a null that was read from a register may mean
 /// that its value is not known. If such a history is not linearizable as it stands, it is checked again with
 /// the assumptions in [`Checked::assumed`].
 #[must_use]
 pub fn check(history: &History, model: &Model, budget: u64) -> Checked {
-    let checked = check_as(history, model, Null::Absent, budget);
-    if checked.verdict == Verdict::Linearizable {
-        return checked;
+    let decided = Decided::of(history, model, Null::Absent, budget);
+    if matches!(decided.found, Found::Linearizable) {
+        return decided.explained(model, budget);
     }
     let assumed = Assumed::find(history, model);
     if assumed == Assumed::default() {
-        return checked;
+        return decided.explained(model, budget);
     }
+
     let model = match &assumed.initial {
         Some(initial) => model.clone().starting_with(initial.clone()),
         None => model.clone(),
     };
-    let null = assumed.null();
-    Checked { assumed, ..check_as(history, &model, null, budget) }
+    let decided = Decided::of(history, &model, assumed.null(), budget);
+    Checked { assumed, ..decided.explained(&model, budget) }
 }
 
-fn check_as(history: &History, model: &Model, null: Null, budget: u64) -> Checked {
-    let parts = part::parts(history, model, null);
-    let mut checked = nothing_checked(parts.len());
-    match zones_of(&parts, model) {
-        (Some(verdict), _) => checked.verdict = verdict,
-        (None, left) => search_of(&left, model, budget, &mut checked),
-    }
-    checked
-}
-
-/// Checks a history by zones only.
+/// Checks a history by zones only. Explaining a violation may take a search of [`BUDGET_DEFAULT`] steps.
 /// Returns `None` if zones do not apply to some key and find no violation on the others.
 #[must_use]
 pub fn check_by_zones(history: &History, model: &Model) -> Option<Verdict> {
-    zones_of(&part::parts(history, model, Null::Absent), model).0
+    let mut decided = Decided::new(history, model, Null::Absent);
+    let left = decided.use_zones(model);
+    left.is_empty().then(|| decided.explained(model, BUDGET_DEFAULT).verdict)
 }
 
 /// Checks a history by search only, for comparison. [`check`] is faster.
 #[must_use]
 pub fn check_by_search(history: &History, model: &Model, budget: u64) -> Checked {
-    let parts = part::parts(history, model, Null::Absent);
-    let mut checked = nothing_checked(parts.len());
-    search_of(&parts.iter().collect::<Vec<_>>(), model, budget, &mut checked);
-    checked
+    let mut decided = Decided::new(history, model, Null::Absent);
+    decided.search(&Vec::from_iter(0..decided.parts.len()), model, budget);
+    decided.explained(model, budget)
 }
 
 const fn nothing_checked(parts: usize) -> Checked {
@@ -159,39 +153,79 @@ const fn nothing_checked(parts: usize) -> Checked {
     Checked { verdict: Verdict::Linearizable, parts, searched: 0, steps: 0, refused: None, assumed }
 }
 
-/// Returns a verdict if zones are enough, and the parts that they cannot decide.
-fn zones_of<'a, 'h>(parts: &'a [Part<'h>], model: &Model) -> (Option<Verdict>, Vec<&'a Part<'h>>) {
-    let mut left = Vec::new();
-    for part in parts {
-        match zones::judge(part, part.initial.or(model.initial.as_ref())) {
-            Zones::Linearizable => {}
-            Zones::NotApplicable => left.push(part),
-            Zones::Violation(conflict) => {
-                let items = conflict.items.iter().map(|index| part.items[*index]);
-                return (Some(violation(part, items, conflict.why, true)), left);
-            }
-        }
-    }
-    (left.is_empty().then_some(Verdict::Linearizable), left)
+/// A verdict without an explanation. Parts are named by their index.
+enum Found {
+    Linearizable,
+    /// This part is not linearizable. If zones found that, they give the reason.
+    Violation(usize, Option<Conflict>),
+    Undecided(Vec<usize>),
 }
 
-fn search_of(parts: &[&Part<'_>], model: &Model, budget: u64, checked: &mut Checked) {
-    let initial = model.initial.as_ref();
-    let (found, steps) = search::search(parts, initial, budget);
-    checked.searched = parts.len();
-    checked.steps = steps;
-    checked.verdict = match found {
-        Decision::Linearizable => Verdict::Linearizable,
-        Decision::Violation(index) => {
-            let shrunk = search::shrink(&parts[index].items, parts[index].initial.or(initial), budget);
-            let why = explain::without_order(&shrunk.items);
-            violation(parts[index], shrunk.items.into_iter(), why, shrunk.reduced)
+/// The parts of a history, and what zones and the search found in them.
+struct Decided<'h> {
+    parts: Vec<Part<'h>>,
+    found: Found,
+    searched: usize,
+    steps: u64,
+}
+
+impl<'h> Decided<'h> {
+    fn new(history: &'h History, model: &Model, null: Null) -> Self {
+        Self { parts: part::parts(history, model, null), found: Found::Linearizable, searched: 0, steps: 0 }
+    }
+
+    /// Decides by zones, and by search where they do not apply.
+    fn of(history: &'h History, model: &Model, null: Null, budget: u64) -> Self {
+        let mut decided = Self::new(history, model, null);
+        let left = decided.use_zones(model);
+        if !left.is_empty() {
+            decided.search(&left, model, budget);
         }
-        Decision::Undecided(indexes) => {
-            let keys = indexes.iter().filter_map(|index| parts[*index].key.cloned()).collect();
-            Verdict::Undecided { steps, keys }
+        decided
+    }
+
+    /// Returns the parts that need a search: none if zones find a violation.
+    fn use_zones(&mut self, model: &Model) -> Vec<usize> {
+        let mut left = Vec::new();
+        for (index, part) in self.parts.iter().enumerate() {
+            match zones::judge(&part.items, part.initial_in(model)) {
+                Zones::Linearizable => {}
+                Zones::NotApplicable => left.push(index),
+                Zones::Violation(conflict) => {
+                    self.found = Found::Violation(index, Some(conflict));
+                    return Vec::new();
+                }
+            }
         }
-    };
+        left
+    }
+
+    fn search(&mut self, indexes: &[usize], model: &Model, budget: u64) {
+        let parts: Vec<&Part<'_>> = indexes.iter().map(|index| &self.parts[*index]).collect();
+        let (decision, steps) = search::search(&parts, model.initial.as_ref(), budget);
+        self.searched = parts.len();
+        self.steps = steps;
+        self.found = match decision {
+            Decision::Linearizable => Found::Linearizable,
+            Decision::Violation(part) => Found::Violation(indexes[part], None),
+            Decision::Undecided(open) => Found::Undecided(open.iter().map(|part| indexes[*part]).collect()),
+        };
+    }
+
+    fn explained(self, model: &Model, budget: u64) -> Checked {
+        let Self { parts, found, searched, steps } = self;
+        let verdict = match found {
+            Found::Linearizable => Verdict::Linearizable,
+            Found::Violation(failed, conflict) => {
+                Verdict::Violation(locate::explain(&parts, failed, conflict.as_ref(), model, budget))
+            }
+            Found::Undecided(open) => {
+                let keys = open.iter().filter_map(|index| parts[*index].key.cloned()).collect();
+                Verdict::Undecided { steps, keys }
+            }
+        };
+        Checked { verdict, searched, steps, ..nothing_checked(parts.len()) }
+    }
 }
 
 /// Checks a history whose order is already known. If the order is valid, nothing else is checked. Otherwise
@@ -211,15 +245,4 @@ pub fn check_with_certificate(
         Ok(()) => nothing_checked(0),
         Err(inconsistency) => Checked { refused: Some(inconsistency), ..check(history, model, budget) },
     }
-}
-
-fn violation<'h>(
-    part: &Part<'h>,
-    items: impl Iterator<Item = Item<'h>>,
-    why: String,
-    reduced: bool,
-) -> Verdict {
-    let mut operations: Vec<OperationId> = items.map(|item| OperationId(item.index)).collect();
-    operations.sort_unstable();
-    Verdict::Violation(Explanation { key: part.key.cloned(), operations, why, reduced })
 }

@@ -39,6 +39,21 @@ impl<'h> Item<'h> {
     pub(crate) const fn reads(&self) -> bool {
         matches!(self.outcome, Outcome::Read(_) | Outcome::Mismatch(_))
     }
+
+    /// Returns the operation without its return: `None` for a read.
+    pub(crate) fn relaxed(&self) -> Option<Self> {
+        (!self.reads()).then_some(Self { end: NEVER, outcome: &Outcome::Unknown, ..*self })
+    }
+
+    /// Returns the operation without its return if that comes after event `last`.
+    pub(crate) fn known_after(&self, last: u64) -> Option<Self> {
+        if self.end <= last { Some(*self) } else { self.relaxed() }
+    }
+}
+
+/// Returns what was known after event `last`.
+pub(crate) fn until<'h>(items: &[Item<'h>], last: u64) -> Vec<Item<'h>> {
+    items.iter().take_while(|item| item.call <= last).filter_map(|item| item.known_after(last)).collect()
 }
 
 /// The operations on one key, in the order of their calls, without those that restrict nothing.
@@ -49,6 +64,13 @@ pub(crate) struct Part<'h> {
     /// The initial value of the key, if it differs from that of the model.
     pub(crate) initial: Option<&'h Value>,
     pub(crate) items: Vec<Item<'h>>,
+}
+
+impl Part<'_> {
+    /// Returns the value of the key before the first call.
+    pub(crate) fn initial_in<'a>(&'a self, model: &'a Model) -> Option<&'a Value> {
+        self.initial.or(model.initial.as_ref())
+    }
 }
 
 /// What it means that a read returned null.

@@ -1,20 +1,26 @@
 //! Values and keys.
+//!
+//! Two values are equal if they have the same bytes and the same type. Only Jepsen's histories have types. A
+//! value without one equals the integer that its bytes spell, and otherwise the text.
 
 use core::cmp::Ordering;
-use core::fmt;
+use core::fmt::{self, Write};
 use core::hash::{Hash, Hasher};
+use seaworthy_text::{escaped, literal};
 
 /// A value or a key: a string of bytes.
 ///
-/// Numbers are stored as decimal digits, so that numbers and texts are treated alike. Short values need no
-/// allocation, because a history holds at least two values for each call.
+/// Numbers are stored as decimal digits, so that numbers and texts are treated alike. Values from Jepsen's
+/// histories also have a type, so that `7` is not `"7"`. Short values need no allocation, because a history
+/// holds at least two values for each call.
 #[derive(Clone)]
 pub struct Value(Storage);
 
-/// Where the bytes are.
+/// Where the bytes are. Each variant has the type, which would otherwise make a value longer.
 #[derive(Clone)]
 enum Storage {
     Inline {
+        kind: Type,
         len: u8,
         bytes: [u8; Value::INLINE_MAX],
     },
@@ -22,7 +28,36 @@ enum Storage {
         clippy::box_collection,
         reason = "in place it would make every value longer, and most are short"
     )]
-    Heap(Box<Vec<u8>>),
+    Heap {
+        kind: Type,
+        bytes: Box<Vec<u8>>,
+    },
+}
+
+/// What the bytes of a value are.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Type {
+    /// A text or a number.
+    Untyped,
+    /// The characters of a string.
+    Text,
+    /// The elements of a list in canonical EDN, each followed by a comma. So appending lists is appending
+    /// bytes, and no element is a prefix of another.
+    Sequence,
+    /// Any other value in canonical EDN.
+    Literal,
+}
+
+impl Type {
+    /// Returns the type that decides equality.
+    fn resolved(self, bytes: &[u8]) -> Self {
+        let digits = bytes.strip_prefix(b"-").unwrap_or(bytes);
+        match self {
+            Self::Untyped if !digits.is_empty() && digits.iter().all(u8::is_ascii_digit) => Self::Literal,
+            Self::Untyped => Self::Text,
+            Self::Text | Self::Sequence | Self::Literal => self,
+        }
+    }
 }
 
 /// The maximum number of characters shown.
@@ -37,39 +72,158 @@ impl Value {
     #[must_use]
     pub fn bytes(&self) -> &[u8] {
         match &self.0 {
-            Storage::Inline { len, bytes } => &bytes[..usize::from(*len)],
-            Storage::Heap(bytes) => bytes,
+            Storage::Inline { len, bytes, .. } => &bytes[..usize::from(*len)],
+            Storage::Heap { bytes, .. } => bytes,
         }
     }
 
-    /// Appends `more`.
+    /// Appends `more`. The result has the type of `more`.
     pub fn append(&mut self, more: &Self) {
         match &mut self.0 {
-            Storage::Heap(bytes) => bytes.extend_from_slice(more.bytes()),
-            Storage::Inline { .. } => *self = Self::from([self.bytes(), more.bytes()].concat()),
+            Storage::Heap { kind, bytes } => {
+                *kind = more.kind();
+                bytes.extend_from_slice(more.bytes());
+            }
+            Storage::Inline { .. } => *self = Self::new(more.kind(), &[self.bytes(), more.bytes()].concat()),
         }
     }
 
-    /// Stores the bytes in place, if they are few enough.
+    /// Returns the whole value in EDN if it is from a history of Jepsen: `7`, `"7"` or `{:a [1 2]}`.
+    #[must_use]
+    pub fn edn(&self) -> Option<String> {
+        let text = String::from_utf8_lossy(self.bytes());
+        match self.kind() {
+            Type::Untyped => None,
+            Type::Text => Some(edn_string(&text)),
+            Type::Sequence => Some(format!("[{}]", elements(&text).join(" "))),
+            Type::Literal => Some(text.into_owned()),
+        }
+    }
+
+    /// Creates a string of Jepsen.
+    pub(crate) fn text(text: &str) -> Self {
+        Self::new(Type::Text, text.as_bytes())
+    }
+
+    /// Creates a list of Jepsen from its elements in canonical EDN.
+    pub(crate) fn sequence(elements: &[String]) -> Self {
+        let text: String = elements.iter().flat_map(|element| [element, ","]).collect();
+        Self::new(Type::Sequence, text.as_bytes())
+    }
+
+    /// Creates any other value of Jepsen from its canonical EDN.
+    pub(crate) fn literal(text: &str) -> Self {
+        Self::new(Type::Literal, text.as_bytes())
+    }
+
+    /// Returns whether this is a string of Jepsen.
+    pub(crate) fn is_text(&self) -> bool {
+        self.kind() == Type::Text
+    }
+
+    pub(crate) fn has_type_of(&self, other: &Self) -> bool {
+        self.kind() == other.kind()
+    }
+
+    /// Returns whether this value equals its own bytes after an append of a value like `more`.
+    pub(crate) fn could_result_from(&self, more: &Self) -> bool {
+        self.has_type_of(more) || self.resolved() == more.kind().resolved(self.bytes())
+    }
+
+    /// Returns whether the values differ, but look alike: `7`, `"7"` and `7.0`, or `:a` and `"a"`.
+    pub(crate) fn differs_only_in_type(&self, other: &Self) -> bool {
+        self != other && self.without_type() == other.without_type()
+    }
+
+    /// Returns the bytes without what marks a keyword, a character, a decimal or a float.
+    fn without_type(&self) -> &[u8] {
+        match self.bytes() {
+            bytes if self.kind() != Type::Literal => bytes,
+            [b':' | b'\\', name @ ..] => name,
+            [digits @ .., b'M'] | [digits @ .., b'.', b'0'] => digits,
+            bytes => bytes,
+        }
+    }
+
+    /// Returns the value of the first `length` bytes, unless they are no value of this type.
+    pub(crate) fn beginning(&self, length: usize) -> Option<Self> {
+        let bytes = &self.bytes()[..length];
+        let is_whole = match self.kind() {
+            Type::Untyped | Type::Text => true,
+            Type::Sequence => bytes.last().is_none_or(|last| *last == b','),
+            Type::Literal => length == self.bytes().len(),
+        };
+        is_whole.then(|| Self::new(self.kind(), bytes))
+    }
+
     #[inline]
-    fn here(bytes: &[u8]) -> Option<Self> {
-        let len = u8::try_from(bytes.len()).ok().filter(|len| usize::from(*len) <= Self::INLINE_MAX)?;
+    fn new(kind: Type, bytes: &[u8]) -> Self {
+        let Some(len) = u8::try_from(bytes.len()).ok().filter(|len| usize::from(*len) <= Self::INLINE_MAX)
+        else {
+            return Self(Storage::Heap { kind, bytes: Box::new(bytes.to_vec()) });
+        };
         let mut here = [0; Self::INLINE_MAX];
         here[..bytes.len()].copy_from_slice(bytes);
-        Some(Self(Storage::Inline { len, bytes: here }))
+        Self(Storage::Inline { kind, len, bytes: here })
     }
+
+    #[inline]
+    const fn kind(&self) -> Type {
+        let (Storage::Inline { kind, .. } | Storage::Heap { kind, .. }) = &self.0;
+        *kind
+    }
+
+    fn resolved(&self) -> Type {
+        self.kind().resolved(self.bytes())
+    }
+
+    /// Compares the types of two values with the same bytes.
+    #[inline]
+    fn compare_types(&self, other: &Self) -> Ordering {
+        if self.has_type_of(other) { Ordering::Equal } else { self.resolved().cmp(&other.resolved()) }
+    }
+}
+
+/// Writes a string in canonical EDN.
+pub(crate) fn edn_string(text: &str) -> String {
+    let mut edn = String::with_capacity(text.len() + 2);
+    edn.push('"');
+    for c in text.chars() {
+        match c {
+            '"' | '\\' | '\n' | '\r' | '\t' => edn.extend(c.escape_default()),
+            c if c.is_control() => write!(edn, "\\u{:04x}", u32::from(c)).expect("a string takes any text"),
+            c => edn.push(c),
+        }
+    }
+    edn.push('"');
+    edn
+}
+
+/// Splits the bytes of a sequence at the commas outside strings.
+fn elements(text: &str) -> Vec<&str> {
+    let mut is_in_string = false;
+    let mut is_escaped = false;
+    let ends_element = |c: char| {
+        is_in_string ^= c == '"' && !is_escaped;
+        is_escaped = is_in_string && c == '\\' && !is_escaped;
+        c == ',' && !is_in_string
+    };
+    text.split_terminator(ends_element).collect()
 }
 
 impl From<Vec<u8>> for Value {
     fn from(bytes: Vec<u8>) -> Self {
-        Self::here(&bytes).unwrap_or_else(|| Self(Storage::Heap(Box::new(bytes))))
+        if bytes.len() <= Self::INLINE_MAX {
+            return Self::from(&bytes[..]);
+        }
+        Self(Storage::Heap { kind: Type::Untyped, bytes: Box::new(bytes) })
     }
 }
 
 impl From<&[u8]> for Value {
     #[inline]
     fn from(bytes: &[u8]) -> Self {
-        Self::here(bytes).unwrap_or_else(|| Self(Storage::Heap(Box::new(bytes.to_vec()))))
+        Self::new(Type::Untyped, bytes)
     }
 }
 
@@ -104,15 +258,18 @@ impl Default for Value {
 
 impl fmt::Debug for Value {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("Value").field(&self.bytes()).finish()
+        match self.edn() {
+            Some(edn) => write!(f, "Value({edn})"),
+            None => f.debug_tuple("Value").field(&self.bytes()).finish(),
+        }
     }
 }
 
-// Values are equal, ordered and hashed by their bytes, wherever those are stored.
+// Where the bytes are stored does not matter.
 impl PartialEq for Value {
     #[inline]
     fn eq(&self, other: &Self) -> bool {
-        self.bytes() == other.bytes()
+        self.bytes() == other.bytes() && self.compare_types(other).is_eq()
     }
 }
 
@@ -127,7 +284,7 @@ impl PartialOrd for Value {
 impl Ord for Value {
     #[inline]
     fn cmp(&self, other: &Self) -> Ordering {
-        self.bytes().cmp(other.bytes())
+        self.bytes().cmp(other.bytes()).then_with(|| self.compare_types(other))
     }
 }
 
@@ -138,33 +295,28 @@ impl Hash for Value {
 }
 
 impl fmt::Display for Value {
-    /// Writes digits as they are, other text in quotes with escapes, and other bytes in hex.
-    /// Long values are cut.
+    /// Writes digits as they are, other text in quotes with escapes, and other bytes in hex. Values of Jepsen
+    /// are written as Clojure prints them. Long values are cut.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let bytes = self.bytes();
-        let cut = |f: &mut fmt::Formatter<'_>, shown: &str, quote: &str| match shown
-            .char_indices()
-            .nth(SHOWN_MAX)
-        {
-            Some((end, _)) => write!(f, "{quote}{}…{quote} ({} bytes)", &shown[..end], bytes.len()),
-            None => write!(f, "{quote}{shown}{quote}"),
-        };
-
+        let is_number = (1..=20).contains(&bytes.len()) && bytes.iter().all(u8::is_ascii_digit);
         // Escape only what is shown, because a value may have megabytes.
         let some = &bytes[..bytes.len().min(8 * SHOWN_MAX)];
-        match bytes.utf8_chunks().next().filter(|chunk| chunk.valid().len() >= some.len()) {
-            _ if bytes.is_empty() => f.write_str("\"\""),
-            Some(_) if bytes.len() <= 20 && bytes.iter().all(u8::is_ascii_digit) => {
-                f.write_str(&String::from_utf8_lossy(bytes))
-            }
-            Some(_) => {
-                let text: String = String::from_utf8_lossy(some).chars().take(SHOWN_MAX + 1).collect();
-                cut(f, &text.escape_debug().to_string(), "\"")
-            }
+        let valid = bytes.utf8_chunks().next().map_or("", |chunk| chunk.valid());
+
+        let edn = if self.is_text() { None } else { self.edn() };
+        let (text, show): (String, fn(&str) -> String) = match edn {
+            Some(edn) => (edn, escaped),
+            None if is_number && !self.is_text() => (valid.to_string(), escaped),
+            None if valid.len() >= some.len() => (valid.chars().take(SHOWN_MAX + 1).collect(), literal),
             None => {
                 let hex: Vec<String> = some.iter().map(|byte| format!("{byte:02x}")).collect();
-                cut(f, &format!("0x{}", hex.concat()), "")
+                (format!("0x{}", hex.concat()), escaped)
             }
+        };
+        match text.char_indices().nth(SHOWN_MAX) {
+            Some((end, _)) => write!(f, "{} ({} bytes)", show(&format!("{}…", &text[..end])), bytes.len()),
+            None => f.write_str(&show(&text)),
         }
     }
 }
@@ -180,6 +332,7 @@ mod tests {
             (b"", "\"\""),
             (b"a b", "\"a b\""),
             (b"a\"\n\0", "\"a\\\"\\n\\0\""),
+            ("it's Zu\u{308}rich".as_bytes(), "\"it's Zu\u{308}rich\""),
             (b"\xff\x01", "0xff01"),
             ("é\u{202e}".as_bytes(), "\"é\\u{202e}\""),
         ] {

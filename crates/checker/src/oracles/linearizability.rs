@@ -242,7 +242,10 @@ impl Linearizability {
                     .map(|id| self.history.operations()[id.0].call.number)
                     .collect();
                 // Without a key of its own, the explanation names the key in each row.
-                let operations = linear::Explanation { key: None, ..explanation }.render(&self.history);
+                let explanation = linear::Explanation { key: None, ..explanation };
+                // Summaries show only the first line.
+                let operations =
+                    format!("{}\n{}", explanation.blame(&self.history), explanation.table(&self.history));
                 Facts::NotLinearizable { operations, calls, applied }
             }
             Verdict::Undecided { .. } if violations.is_waived(Property::Linearizability) => return,

@@ -21,8 +21,9 @@ impl Facts {
             | Self::AppliedWithoutOverlap { mismatch, .. }
             | Self::SnapshotConfig { mismatch, .. }
             | Self::RecoveredOtherSnapshot { mismatch, .. } => *mismatch = None,
-            Self::NotLinearizable { operations, applied, .. } => {
+            Self::NotLinearizable { operations, calls, applied } => {
                 *operations = String::new();
+                calls.clear();
                 *applied = None;
             }
             Self::Panicked { death, .. } => *death = None,
@@ -36,6 +37,8 @@ impl Facts {
                 *reason = without_numbers(reason);
                 *detail = None;
             }
+            // So may the escapes in a value.
+            Self::UnexpectedCallResult { returned, .. } => *returned = without_numbers(returned),
             _ => {}
         }
         facts

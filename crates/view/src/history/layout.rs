@@ -83,16 +83,19 @@ pub(super) fn value(value: Option<&Value>) -> String {
         if bytes.len() <= VALUE_MAX {
             return value.to_string();
         }
-        let ends = if bytes.len() > 8 * VALUE_MAX {
-            [&bytes[..2 * VALUE_MAX], &bytes[bytes.len() - 4 * VALUE_MAX..]].concat()
+        let edn = value.edn();
+        let whole = edn.as_ref().map_or(bytes, String::as_bytes);
+        let ends = if whole.len() > 8 * VALUE_MAX {
+            [&whole[..2 * VALUE_MAX], &whole[whole.len() - 4 * VALUE_MAX..]].concat()
         } else {
-            bytes.to_vec()
+            whole.to_vec()
         };
         // Values that differ only in their middle must not look alike.
         let mut digest = sim_core::Digest::new();
         digest.bytes(bytes);
         let text = clipped(&seaworthy_text::escaped(&String::from_utf8_lossy(&ends)), VALUE_MAX);
-        format!("\"{text}\" ({:04x})", digest.value() >> 48)
+        let quote = if edn.is_some() { "" } else { "\"" };
+        format!("{quote}{text}{quote} ({:04x})", digest.value() >> 48)
     };
     value.map_or_else(|| "nothing".to_string(), quoted)
 }
@@ -124,6 +127,7 @@ impl<'a> Layout<'a> {
         let has_key = |id: &OperationId| order.key.as_ref().is_none_or(|key| *key == operations[id.0].key);
         let all: Vec<OperationId> = (0..operations.len()).map(OperationId).filter(has_key).collect();
         let mut shown = window(operations, &all, order, conflict);
+        shown.extend(drawn.fits_nowhere(order));
         // The line has no gaps.
         let first = order.calls.iter().position(|id| shown.contains(id)).unwrap_or(order.calls.len());
         let end = order
@@ -153,7 +157,7 @@ impl<'a> Layout<'a> {
 
         let bar = |id: &OperationId| {
             let call = &operations[id.0];
-            let conflicts = conflict.contains(id) || order.end == OrderEnd::Blocked(*id);
+            let conflicts = conflict.contains(id) || drawn.fits_nowhere(order) == Some(*id);
             let number = if conflicts { format!("#{} ", call.call.number) } else { String::new() };
             let name = (drawn.name)(call.process);
             let row = rows.iter().position(|row| *row == name).unwrap_or(0);
@@ -268,16 +272,16 @@ fn window(
     order: &Order,
     conflict: &[OperationId],
 ) -> BTreeSet<OperationId> {
-    let (last, blocked) = match order.end {
+    let last = match order.end {
         OrderEnd::Complete => return all.iter().copied().take(CALLS_USUAL).collect(),
-        OrderEnd::Blocked(id) => (operations[id.0].end.map(|end| end.number), Some(id)),
+        OrderEnd::Blocked(id) => operations[id.0].end.map(|end| end.number),
         OrderEnd::Undecided => {
-            (order.calls.iter().chain(conflict).map(|id| operations[id.0].call.number).max(), None)
+            order.calls.iter().chain(conflict).map(|id| operations[id.0].call.number).max()
         }
     };
     let end = all.partition_point(|id| operations[id.0].call.number <= last.unwrap_or(0));
     let earliest = conflict.first().map_or(end, |first| all.partition_point(|id| id < first));
     let begin = earliest.min(end.saturating_sub(CALLS_USUAL)).max(end.saturating_sub(CALLS_MAX));
     let later = conflict.iter().copied().filter(|id| all.get(end).is_some_and(|next| id >= next));
-    all[begin..end].iter().copied().chain(blocked).chain(later.take(CALLS_USUAL)).collect()
+    all[begin..end].iter().copied().chain(later.take(CALLS_USUAL)).collect()
 }

@@ -11,7 +11,9 @@ mod tests;
 use crate::cuts::Cut;
 use crate::document::Document;
 use crate::records::Records;
-use seaworthy_checker::linear::{BUDGET_DEFAULT, Checked, History, Model, Verdict, budget, check, orders};
+use seaworthy_checker::linear::{
+    BUDGET_DEFAULT, Checked, History, Model, OperationId, Order, OrderEnd, Verdict, budget, check, orders,
+};
 use seaworthy_checker::oracles::Linearizability;
 use seaworthy_checker::record::{Note, Record, Role};
 use seaworthy_checker::violation::{Property, Violation};
@@ -33,6 +35,15 @@ struct CheckedHistory<'a> {
 }
 
 impl CheckedHistory<'_> {
+    /// Returns the call that the verdict blames. It is known even if the search for `order` ran out of steps.
+    const fn fits_nowhere(&self, order: &Order) -> Option<OperationId> {
+        match (&self.checked.verdict, order.end) {
+            (_, OrderEnd::Blocked(id)) => Some(id),
+            (Verdict::Violation(explanation), _) => Some(explanation.fits_nowhere),
+            (Verdict::Linearizable | Verdict::Undecided { .. }, _) => None,
+        }
+    }
+
     /// Returns a figure for each of the first keys.
     fn figures(&self, model: &Model, keys: usize, budget: u64) -> String {
         let is_violation = matches!(self.checked.verdict, Verdict::Violation(_));

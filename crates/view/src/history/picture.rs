@@ -4,7 +4,7 @@ use super::CheckedHistory;
 use super::layout::{Bar, Layout, clipped, label, room, value};
 use crate::describe::many;
 use crate::page::escaped;
-use seaworthy_checker::linear::{Order, OrderEnd, Outcome, Verdict};
+use seaworthy_checker::linear::{Order, OrderEnd, Outcome, Value, Verdict};
 use seaworthy_checker::record::wording::joined;
 use seaworthy_text::time;
 use sim_core::VirtualTime;
@@ -16,6 +16,8 @@ const LINE: usize = 20;
 
 /// A value that lasts longer than this is written at its end too.
 const LONG: usize = 300;
+
+const OUT_OF_STEPS: &str = "The search ran out of steps. The line is the longest valid order that it found.";
 
 /// The heights of the rows of a picture.
 struct Rows {
@@ -44,17 +46,20 @@ fn text(x: usize, top: usize, class: &str, text: &str) -> String {
 pub(super) fn figure(drawn: &CheckedHistory<'_>, order: &Order) -> String {
     let layout = Layout::of(drawn, order);
     let rows = Rows::of(&layout);
-    let blocked = layout.bars.iter().find(|bar| order.end == OrderEnd::Blocked(bar.id));
+    let blocked = layout.bars.iter().find(|bar| drawn.fits_nowhere(order) == Some(bar.id));
 
-    let key = order.key.as_ref().filter(|key| !key.bytes().is_empty());
+    let key = order.key.as_ref().filter(|key| **key != Value::default());
     let key = key.map_or_else(|| "The register".to_string(), |key| format!("Key {}", value(Some(key))));
     let verdict = match blocked {
+        Some(bar) if order.end == OrderEnd::Undecided => {
+            format!("The {} fits nowhere. {OUT_OF_STEPS}", name(drawn, bar))
+        }
         Some(bar) => misfit(drawn, &layout, bar),
         None if order.end == OrderEnd::Complete => "The line is a valid order of the calls.".to_string(),
         None if drawn.checked.verdict == Verdict::Linearizable => {
             "The calls have a valid order, but the search for one to draw ran out of steps.".to_string()
         }
-        None => "The search ran out of steps. The line is the longest valid order that it found.".to_string(),
+        None => OUT_OF_STEPS.to_string(),
     };
     let part = (layout.bars.len() < layout.calls)
         .then(|| format!(" The picture has {} of {}.", layout.bars.len(), many(layout.calls as u64, "call")));
@@ -96,6 +101,11 @@ pub(super) fn figure(drawn: &CheckedHistory<'_>, order: &Order) -> String {
     )
 }
 
+/// Names a call: `get #3 of process 0`.
+fn name(drawn: &CheckedHistory<'_>, bar: &Bar<'_>) -> String {
+    format!("{} #{} of {}", bar.call.action.name(), bar.call.call.number, (drawn.name)(bar.call.process))
+}
+
 /// Says why a call fits nowhere.
 fn misfit(drawn: &CheckedHistory<'_>, layout: &Layout<'_>, bar: &Bar<'_>) -> String {
     let first = layout.values.partition_point(|(left, _)| *left <= bar.left).saturating_sub(1);
@@ -113,11 +123,9 @@ fn misfit(drawn: &CheckedHistory<'_>, layout: &Layout<'_>, bar: &Bar<'_>) -> Str
     };
 
     format!(
-        "The {} #{} of {} {result}, but in this order the key held {} while it ran{part}. No other order \
+        "The {} {result}, but in this order the key held {} while it ran{part}. No other order \
          gets past it.",
-        bar.call.action.name(),
-        bar.call.call.number,
-        (drawn.name)(bar.call.process),
+        name(drawn, bar),
         clipped(&joined(&held), 160)
     )
 }

@@ -81,7 +81,8 @@ fn the_caption_names_the_call_and_what_the_key_held() {
     assert_eq!(figure.matches("class=\"misfit\"").count(), 1);
     let undecided = with(&stale(4, 60, "v"), &[], |drawn| drawn.figures(&Model::kv(), 1, 20));
     assert!(
-        undecided.contains("The search ran out of steps") && !undecided.contains("misfit"),
+        undecided.contains("The get #121 of process 0 fits nowhere. The search ran out of steps")
+            && undecided.contains("class=\"misfit\" data-call=\"121\""),
         "{undecided}"
     );
 }

@@ -1,6 +1,6 @@
 //! What a verdict assumes or leaves out, and what would change it.
 
-use super::{moment, value};
+use super::moment;
 use crate::linear::{
     Action, Assumed, Checked, Disorder, Explanation, History, Model, Operation, OperationId, OtherInitial,
     Outcome, Value, Verdict, check, other_initial,
@@ -51,7 +51,8 @@ impl<'a> Doubts<'a> {
 
     /// Returns the lines below the verdict.
     pub(super) fn notes(&self) -> Vec<String> {
-        let mut notes = Vec::from_iter(self.about_initial_value());
+        let mut notes = Vec::from_iter(self.about_types());
+        notes.extend(self.about_initial_value());
         notes.extend(self.disorder.map(|disorder| self.about_times(disorder)));
         if self.is_violation() {
             if self.history.is_by_key() {
@@ -73,10 +74,31 @@ impl<'a> Doubts<'a> {
         notes
     }
 
-    fn about_initial_value(&self) -> Option<String> {
-        let option = |value: &Value| {
-            format!("--initial {}", escaped(&quoted(&short(&String::from_utf8_lossy(value.bytes())))))
+    /// Returns the text that names a value after `--initial`.
+    fn spelled(&self, value: &Value) -> String {
+        let plain = String::from_utf8_lossy(value.bytes()).into_owned();
+        if self.history.value_named(&plain) == *value { plain } else { value.edn().unwrap_or(plain) }
+    }
+
+    /// Returns a note if the call that fits nowhere saw a value that was written with another type.
+    fn about_types(&self) -> Option<String> {
+        let Verdict::Violation(explanation) = &self.checked.verdict else { return None };
+        let call = &self.history.operations()[explanation.fits_nowhere.0];
+        let seen = match (&call.action, &call.outcome) {
+            (_, Outcome::Read(seen) | Outcome::Mismatch(seen)) | (Action::Cas { expected: seen, .. }, _) => {
+                seen
+            }
+            _ => return None,
         };
+        let seen = seen.as_ref()?;
+        let written = self.history.written_with_other_type(seen)?;
+        Some(format!(
+            "a call wrote {written}, which is not {seen}: values are compared as Clojure's `=` does"
+        ))
+    }
+
+    fn about_initial_value(&self) -> Option<String> {
+        let option = |value: &Value| format!("--initial {}", escaped(&quoted(&short(&self.spelled(value)))));
 
         if let Some(initial) = &self.checked.assumed.initial {
             let assumed = format!("assumed that keys held {initial} at first, which no call wrote");
@@ -99,6 +121,9 @@ impl<'a> Doubts<'a> {
 
         let Verdict::Violation(explanation) = &self.checked.verdict else { return None };
         let value = unwritten(self.history, explanation)?;
+        if self.history.written_with_other_type(value).is_some() {
+            return None;
+        }
         Some(format!("no call in this file wrote {value} there: if events are missing, this is no violation"))
     }
 
@@ -122,6 +147,7 @@ impl<'a> Doubts<'a> {
 
     /// Adds the fields of the doubts to the JSON document of the history.
     pub(super) fn add_to(&self, document: &mut Json) {
+        let value = |value: Option<&Value>| Json::from(value.map(|value| self.spelled(value)));
         let Assumed { initial, nulls } = &self.checked.assumed;
         if initial.is_some() || *nulls > 0 {
             document["assumed"] =

@@ -26,10 +26,6 @@ pub(crate) fn check_history(args: &CheckHistory, output: &mut Output) -> Result<
         ModelName::Register => Model::register(),
         ModelName::Kv => Model::kv(),
     };
-    let model = match &args.initial {
-        Some(initial) => model.starting_with(Value::from(initial.as_str())),
-        None => model,
-    };
 
     // Read all files first, so that an error in the last one is reported at once.
     let mut histories = Vec::new();
@@ -60,6 +56,10 @@ pub(crate) fn check_history(args: &CheckHistory, output: &mut Output) -> Result<
     let mut undecided = false;
     let mut documents = Vec::new();
     for (name, history) in &histories {
+        let model = match &args.initial {
+            Some(initial) => model.clone().starting_with(history.value_named(initial)),
+            None => model.clone(),
+        };
         let budget = args.budget.unwrap_or_else(|| budget(history));
         let checked = check(history, &model, budget);
         let doubts = Doubts::of(history, &model, &checked, budget);
@@ -128,14 +128,16 @@ fn text(name: &str, history: &History, checked: &Checked, doubts: &Doubts<'_>) -
         },
         Verdict::Violation(explanation) => {
             // Jepsen's registers have no name.
-            let key = explanation.key.as_ref().filter(|key| !key.bytes().is_empty());
+            let key = explanation.key.as_ref().filter(|key| **key != Value::default());
             let key = key.map(|key| format!(" on key {key}")).unwrap_or_default();
             let mut text = format!(
                 "FAIL {name}  not linearizable{key}  {} of {size}:\n{}",
                 explanation.operations.len(),
                 explanation.render(history)
             );
-            if !explanation.reduced {
+            if !explanation.is_first {
+                text.push_str("\n  a larger --budget searches longer for the first call that fits nowhere");
+            } else if !explanation.reduced {
                 text.push_str("\n  fewer operations may be enough; a larger --budget searches longer");
             }
             text
@@ -143,7 +145,7 @@ fn text(name: &str, history: &History, checked: &Checked, doubts: &Doubts<'_>) -
         Verdict::Undecided { steps, keys } => {
             let keys = match keys.as_slice() {
                 [] => String::new(),
-                [key] if key.bytes().is_empty() => String::new(),
+                [key] if *key == Value::default() => String::new(),
                 keys => format!(" on {}: {}", counted(keys.len(), "key"), list(keys)),
             };
             format!(
@@ -193,41 +195,49 @@ fn document(name: &str, history: &History, checked: &Checked, doubts: &Doubts<'_
 }
 
 fn violation(history: &History, explanation: &Explanation) -> Json {
-    let operation = |id: &OperationId| {
-        let operation = &history.operations()[id.0];
-        let mut document = json!({
-            "process": operation.process,
-            "op": operation.action.name(),
-            "key": value(Some(&operation.key)),
-            "call": moment(operation.call),
-            "return": operation.end.map(moment),
-        });
-
-        let asked = match &operation.action {
-            Action::Get | Action::Delete => None,
-            Action::Put(written) | Action::Append(written) => Some(value(Some(written))),
-            Action::Cas { expected, new } => Some(json!([value(expected.as_ref()), value(Some(new))])),
-        };
-        let (word, answer) = match &operation.outcome {
-            Outcome::Unknown => ("unknown", None),
-            Outcome::Read(read) => ("read", Some(value(read.as_ref()))),
-            Outcome::Done => ("ok", None),
-            Outcome::Mismatch(seen) => ("mismatch", Some(value(seen.as_ref()))),
-            Outcome::Failed => ("failed", None),
-        };
-
-        document["outcome"] = word.into();
-        document["asked"] = asked.into();
-        document["answer"] = answer.into();
-        document
-    };
-
+    let operation = |id: &OperationId| operation(history, &history.operations()[id.0]);
     json!({
         "key": explanation.key.as_ref().map(|key| value(Some(key))),
         "why": explanation.why,
         "reduced": explanation.reduced,
         "operations": explanation.operations.iter().map(operation).collect::<Vec<_>>(),
+        "fits_nowhere": operation(&explanation.fits_nowhere),
+        "is_first": explanation.is_first,
     })
+}
+
+fn operation(history: &History, operation: &Operation) -> Json {
+    let mut document = values(operation, value);
+    document["process"] = operation.process.into();
+    document["op"] = operation.action.name().into();
+    document["call"] = moment(operation.call);
+    document["return"] = operation.end.map(moment).into();
+    document["outcome"] = Json::from(match operation.outcome {
+        Outcome::Unknown => "unknown",
+        Outcome::Read(_) => "read",
+        Outcome::Done => "ok",
+        Outcome::Mismatch(_) => "mismatch",
+        Outcome::Failed => "failed",
+    });
+
+    if history.has_types() {
+        document["edn"] = values(operation, |value| value.and_then(Value::edn).into());
+    }
+    document
+}
+
+/// Returns the key of an operation, what it asked and what it saw, each written by `value`.
+fn values(operation: &Operation, value: fn(Option<&Value>) -> Json) -> Json {
+    let asked = match &operation.action {
+        Action::Get | Action::Delete => Json::Null,
+        Action::Put(written) | Action::Append(written) => value(Some(written)),
+        Action::Cas { expected, new } => json!([value(expected.as_ref()), value(Some(new))]),
+    };
+    let answer = match &operation.outcome {
+        Outcome::Read(seen) | Outcome::Mismatch(seen) => value(seen.as_ref()),
+        Outcome::Unknown | Outcome::Done | Outcome::Failed => Json::Null,
+    };
+    json!({ "key": value(Some(&operation.key)), "asked": asked, "answer": answer })
 }
 
 fn moment(moment: Moment) -> Json {

@@ -20,9 +20,41 @@ pub(super) fn logged(text: &str, line: Range<usize>) -> Option<Range<usize>> {
     })
 }
 
-/// Returns whether any line of a text is an event of `jepsen.log`.
+/// The levels of Java's loggers.
+const LEVELS: [&str; 6] = ["TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"];
+
+/// Returns whether a text is a `jepsen.log`: a line is a logged event, or it has lines of a Java log and none
+/// that is an event in another format.
 pub(super) fn is_log(text: &str) -> bool {
+    let is_other_event = |line: &str| {
+        (line.trim_start().starts_with('{') && line.contains("\"process\"")) || is_event(line, 0..line.len())
+    };
     text.lines().any(|line| logged(line, 0..line.len()).is_some())
+        || (text.lines().any(is_log_line) && !text.lines().any(is_other_event))
+}
+
+/// Returns whether a line has a level or a logger of Jepsen, or is part of a stack trace.
+fn is_log_line(line: &str) -> bool {
+    let is_frame = line.trim_start().starts_with("at ") && line.contains('(');
+    let mut words = line.split(|c: char| !c.is_ascii_alphanumeric() && c != '.').filter(|it| !it.is_empty());
+    let is_telling =
+        |word: &str| LEVELS.contains(&word) || word.starts_with("jepsen.") || word.ends_with("Exception");
+    is_frame || words.any(is_telling)
+}
+
+/// Returns whether a line is one that Jepsen logs with `--logging-json`.
+pub(super) fn is_json_log(line: &str) -> bool {
+    line.contains("\"logger") && line.contains("\"message\"") && !line.contains("\"process\"")
+}
+
+/// Returns the first call in a log whose events were not recognized.
+pub(super) fn unknown_call(text: &str) -> Option<Range<usize>> {
+    let is_call = |(at, _): &(usize, &str)| {
+        let before = text[..*at].trim_end_matches([' ', '\t']);
+        // The process comes first. JSON escapes the tab after it.
+        before.strip_suffix("\\t").unwrap_or(before).ends_with(|c: char| c.is_ascii_digit())
+    };
+    text.match_indices(":invoke").find(is_call).map(|(at, word)| at..at + word.len())
 }
 
 /// Returns the next word of a line, and moves the start of `rest` behind it.

@@ -28,11 +28,11 @@ impl<'t> Scanner<'t> {
         Self { text, at: range.start, end: range.end, within }
     }
 
-    fn peek(&self) -> Option<u8> {
+    pub(super) fn peek(&self) -> Option<u8> {
         self.text.as_bytes()[..self.end].get(self.at).copied()
     }
 
-    fn next_is(&self, word: &str) -> bool {
+    pub(super) fn next_is(&self, word: &str) -> bool {
         self.text.as_bytes()[self.at..self.end].starts_with(word.as_bytes())
     }
 
@@ -125,6 +125,8 @@ impl<'t> Scanner<'t> {
 
     pub(super) fn value(&mut self, depth: usize) -> Result<Spanned<'t>, Flaw> {
         self.gap()?;
+        // The range includes the tags, which `clojure` reads.
+        let tagged = self.at;
         self.skip_tags()?;
 
         let start = self.at;
@@ -150,11 +152,11 @@ impl<'t> Scanner<'t> {
             None | Some(b')' | b']' | b'}') => return Err(self.unexpected("a value")),
             Some(_) => plain(self.word()),
         };
-        Ok(Spanned { value, range: start..self.at })
+        Ok(Spanned { value, range: tagged..self.at })
     }
 
     /// Reads a number, a symbol or a keyword. It has at least one character.
-    fn word(&mut self) -> &'t str {
+    pub(super) fn word(&mut self) -> &'t str {
         let start = self.at;
         let rest = &self.text.as_bytes()[start + 1..self.end];
         self.at = start + 1 + rest.iter().position(|byte| ends_word(*byte)).unwrap_or(rest.len());
@@ -163,7 +165,7 @@ impl<'t> Scanner<'t> {
 
     /// Skips a form. Open brackets are kept in a vector instead of the stack, because forms may be nested as
     /// deep as the file is long.
-    fn skip_form(&mut self) -> Result<(), Flaw> {
+    pub(super) fn skip_form(&mut self) -> Result<(), Flaw> {
         let mut open: Vec<u8> = Vec::new();
         // The number of forms to skip: `#_` and metadata stand before another one.
         let mut needed = 1;
@@ -247,7 +249,7 @@ impl<'t> Scanner<'t> {
     }
 
     /// Reads a string.
-    fn string(&mut self) -> Result<Cow<'t, str>, Flaw> {
+    pub(super) fn string(&mut self) -> Result<Cow<'t, str>, Flaw> {
         let (range, escapes) = quoted(self.text, &mut self.at, self.end, Controls::Allowed)?;
         let inside = &self.text[range.start + 1..range.end - 1];
         if !escapes {
@@ -285,6 +287,14 @@ fn unescaped(text: &str) -> Option<Vec<u16>> {
                     .filter(|digits| digits.bytes().all(|byte| byte.is_ascii_hexdigit()))?;
                 rest = rest.as_str()[4..].chars();
                 u16::from_str_radix(digits, 16).ok()?
+            }
+            first @ '0'..='7' => {
+                let mut code = u16::from(u8::try_from(first).ok()? - b'0');
+                for digit in rest.as_str().bytes().take(2).take_while(|byte| matches!(byte, b'0'..=b'7')) {
+                    code = code * 8 + u16::from(digit - b'0');
+                    rest.next();
+                }
+                code
             }
             '"' => 0x22,
             '\\' => 0x5c,

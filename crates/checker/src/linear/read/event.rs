@@ -4,6 +4,7 @@ use crate::json::{Field, Flaw, Json, Spanned};
 use crate::linear::explain::asked;
 use crate::linear::history::{Action, Operation, Outcome};
 use crate::linear::read::source::RawEvent;
+use crate::linear::read::values::Values;
 use crate::linear::value::Value;
 use core::ops::Range;
 use seaworthy_text::diagnostics::{did_you_mean, nearest};
@@ -43,6 +44,7 @@ pub(super) struct HistoryEvent<'t> {
     pub(super) key: Option<Spanned<'t>>,
     pub(super) value: Option<Spanned<'t>>,
     seen: Option<Spanned<'t>>,
+    values: Values<'t>,
 }
 
 const FIELDS: [&str; 7] = ["process", "type", "op", "key", "value", "seen", "time"];
@@ -87,11 +89,12 @@ pub(super) fn fault(raw: &RawEvent<'_>) -> Option<String> {
 }
 
 /// Understands an event. Returns `None` for an event of the nemesis, which is no client.
-pub(super) fn read(
-    raw: RawEvent<'_>,
+pub(super) fn read<'t>(
+    raw: RawEvent<'t>,
     number: u64,
     numbered: Numbering,
-) -> Result<Option<HistoryEvent<'_>>, Flaw> {
+    values: Values<'t>,
+) -> Result<Option<HistoryEvent<'t>>, Flaw> {
     let RawEvent { fields, range, .. } = raw;
     let mut found: [Option<Spanned<'_>>; 7] = [const { None }; 7];
     let mut unknown = None;
@@ -152,6 +155,7 @@ pub(super) fn read(
         key,
         value,
         seen,
+        values,
     }))
 }
 
@@ -160,7 +164,7 @@ fn plain(word: &str) -> &str {
     word.strip_prefix(':').unwrap_or(word)
 }
 
-fn expected<T>(found: &Spanned<'_>, expected: &str) -> Result<T, Flaw> {
+pub(super) fn expected<T>(found: &Spanned<'_>, expected: &str) -> Result<T, Flaw> {
     Err(Flaw::new(found.range.clone(), format!("found {}: expected {expected}", found.value.found())))
 }
 
@@ -191,44 +195,6 @@ fn word<T: Copy>(found: &Spanned<'_>, what: &str, words: &[(&str, T)]) -> Result
             let message = format!("found the {what} `{}`: expected one of {}{help}", short(text), list());
             Err(Flaw::new(found.range.clone(), message))
         }
-    }
-}
-
-/// Reads a value; `None` if the key is absent.
-fn value(found: &Spanned<'_>) -> Result<Option<Value>, Flaw> {
-    Ok(Some(match &found.value {
-        Json::Null => return Ok(None),
-        Json::Truth(truth) => Value::from(truth.to_string().as_str()),
-        Json::Number(digits) => Value::from(*digits),
-        Json::Text(text) => Value::from(&**text),
-        Json::List(items) => {
-            // Each element ends with a comma.
-            // So appending lists is appending bytes, and no element is a prefix of another.
-            let mut bytes = String::new();
-            for item in items {
-                match &item.value {
-                    Json::Null => bytes.push_str("null"),
-                    Json::Truth(truth) => bytes.push_str(&truth.to_string()),
-                    Json::Number(digits) => bytes.push_str(digits),
-                    Json::Text(text) => bytes.push_str(&serde_json::Value::from(&**text).to_string()),
-                    Json::List(_) | Json::Other(_) => {
-                        return expected(item, "text or a whole number in a list");
-                    }
-                }
-                bytes.push(',');
-            }
-            Value::from(bytes.as_str())
-        }
-
-        Json::Other(_) => return expected(found, "text, a whole number, a list or null"),
-    }))
-}
-
-/// Reads a value that must not be absent.
-fn present(found: &Spanned<'_>) -> Result<Value, Flaw> {
-    match value(found)? {
-        Some(value) => Ok(value),
-        None => expected(found, "a value, text or a number or a list (to make a key absent is `delete`)"),
     }
 }
 
@@ -305,7 +271,7 @@ impl HistoryEvent<'_> {
     }
 
     pub(super) fn key(&self) -> Result<Option<Value>, Flaw> {
-        self.key.as_ref().map(present).transpose()
+        self.key.as_ref().map(|key| self.values.present(key)).transpose()
     }
 
     pub(super) fn key_range(&self) -> Range<usize> {
@@ -322,7 +288,17 @@ impl HistoryEvent<'_> {
     /// Returns the value as a list with one element.
     pub(super) fn element(&self) -> Result<Value, Flaw> {
         let Some(element) = &self.value else { return self.missing("value", "what to append") };
-        present(&Spanned { value: Json::List(vec![element.clone()]), range: element.range.clone() })
+        self.values.element(element)
+    }
+
+    /// Refuses a read of a map or a set from a key with appends, whose meaning would be a guess.
+    pub(super) fn can_be_appended_to(&self) -> Result<(), Flaw> {
+        match &self.value {
+            Some(read @ Spanned { value: Json::Other(text), .. }) if text.ends_with('}') => {
+                expected(read, "text or a list, because calls append to this key")
+            }
+            Some(_) | None => Ok(()),
+        }
     }
 
     /// Refuses appends and deletes, which registers do not have.
@@ -344,14 +320,14 @@ impl HistoryEvent<'_> {
         let Some((name, _)) = &self.op else { return self.missing("op", "because this is a call") };
 
         let written = || match &self.value {
-            Some(value) => present(value),
+            Some(value) => Ok(value),
             None => self.missing("value", &format!("what to {name}")),
         };
         match *name {
-            "put" => Ok(Action::Put(written()?)),
-            "append" => Ok(Action::Append(written()?)),
+            "put" => Ok(Action::Put(self.values.present(written()?)?)),
+            "append" => Ok(Action::Append(self.values.appended(written()?)?)),
             "cas" => match &self.value {
-                Some(value) => cas(value),
+                Some(value) => self.values.cas(value),
                 None => self.missing("value", "the list [expected, new]"),
             },
             name => match &self.value {
@@ -376,7 +352,7 @@ impl HistoryEvent<'_> {
         }
 
         // Where keys are inside the values, a read may name its key only when it returns.
-        let is_named = call.action != Action::Get || !call.key.bytes().is_empty();
+        let is_named = call.action != Action::Get || call.key != Value::default();
         if let Some(key) = self.key()?.filter(|key| is_named && *key != call.key) {
             let message = format!("found the key {key}: expected {} as in the call {location}", call.key);
             return Err(Flaw::new(self.key_range(), message));
@@ -386,14 +362,14 @@ impl HistoryEvent<'_> {
         match self.kind {
             Kind::Invoke | Kind::Info => self.no_seen().map(|()| Outcome::Unknown),
             Kind::Fail => match &self.seen {
-                Some(seen) if is_cas => Ok(Outcome::Mismatch(value(seen)?)),
+                Some(seen) if is_cas => Ok(Outcome::Mismatch(self.values.read(seen)?)),
                 Some(_) | None => self.no_seen().map(|()| Outcome::Failed),
             },
             Kind::Ok => {
                 self.no_seen()?;
                 if call.action == Action::Get {
                     return match &self.value {
-                        Some(read) => Ok(Outcome::Read(value(read)?)),
+                        Some(read) => Ok(Outcome::Read(self.values.read(read)?)),
                         None => self.missing("value", "what was read (null if the key is absent)"),
                     };
                 }
@@ -409,9 +385,11 @@ impl HistoryEvent<'_> {
             return Ok(());
         };
         let is_same = match &call.action {
-            Action::Put(written) => value(again)?.as_ref() == Some(written),
-            Action::Append(written) => value(again)?.as_ref() == Some(written) || self.element()? == *written,
-            Action::Cas { .. } => cas(again)? == call.action,
+            Action::Put(written) => self.values.read(again)?.as_ref() == Some(written),
+            Action::Append(written) => {
+                self.values.appended(again)? == *written || self.element()? == *written
+            }
+            Action::Cas { .. } => self.values.cas(again)? == call.action,
             Action::Get | Action::Delete => false,
         };
         if is_same {
@@ -421,10 +399,4 @@ impl HistoryEvent<'_> {
         let asked = asked(&call.action);
         expected(again, &format!("nothing, or the value of the call {location}: {asked}"))
     }
-}
-
-fn cas(found: &Spanned<'_>) -> Result<Action, Flaw> {
-    let Json::List(items) = &found.value else { return expected(found, "a list of two, [expected, new]") };
-    let [old, new] = items.as_slice() else { return expected(found, "a list of two, [expected, new]") };
-    Ok(Action::Cas { expected: value(old)?, new: present(new)? })
 }

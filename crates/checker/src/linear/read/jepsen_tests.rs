@@ -3,7 +3,7 @@
 use crate::linear::history::{Action, History, Outcome};
 use crate::linear::model::Model;
 use crate::linear::value::Value;
-use crate::linear::{Assumed, Verdict, check};
+use crate::linear::{Assumed, Verdict, check, check_by_search};
 
 #[track_caller]
 fn read(text: &str) -> History {
@@ -254,4 +254,112 @@ fn errors_name_the_position_and_what_was_expected() {
         let error = refused(text);
         assert!(error.starts_with(message), "{text}: {error}");
     }
+}
+
+#[test]
+fn maps_sets_and_lists_are_keys() {
+    for (key, same) in [("{:a 1 :b 2}", "{:b 2, :a 1}"), ("#{1 2}", "#{2 1}"), ("[:t 1]", "(:t 1N)")] {
+        let text = format!(
+            "0 :invoke :cas [{key} [1 2]]\n0 :ok :cas [{same} [1 2]]\n\
+             0 :invoke :read [{same} nil]\n0 :ok :read [{same} #{{3}}]\n"
+        );
+        assert_eq!(summary(&read(&text)), [format!("{key} cas 1 2: Done"), format!("{key} get: #{{3}}")]);
+    }
+    // Without such a read, a cas of two lists has no key.
+    let pairs = "0 :invoke :write [1 2]\n0 :ok :write [1 2]\n0 :invoke :cas [[1 2] [3 4]]\n";
+    assert_eq!(summary(&read(pairs)), ["\"\" put [1 2]: Done", "\"\" cas [1 2] [3 4]: Unknown"]);
+}
+
+#[test]
+fn appends_keep_the_types_of_texts_and_elements() {
+    for (first, second, read, passes) in [
+        ("\"1\"", "\"2\"", "\"12\"", true),
+        ("\"1\"", "\"2\"", "12", false),
+        ("1", "2", "\"12\"", true),
+        ("1", "\"2\"", "(1 \"2\")", true),
+        ("1", "\"2\"", "[1 2]", false),
+        ("[1]", "[2]", "\"1,2,\"", false),
+        ("{:a 1 :b 2}", ":c", "[{:b 2 :a 1} :c]", true),
+        ("{:a 1 :b 2}", ":c", "[{:b 2 :a 1} \":c\"]", false),
+    ] {
+        let call = |f: &str, asked: &str, answer: &str| {
+            format!(
+                "{{:process 0 :type :invoke :f :{f} :key 1 :value {asked}}}\n\
+                 {{:process 0 :type :ok :f :{f} :key 1 :value {answer}}}\n"
+            )
+        };
+        let text = call("append", first, first) + &call("append", second, second) + &call("get", "nil", read);
+        let history = read_kv(&text);
+        for checked in [check(&history, &Model::kv(), 1_000), check_by_search(&history, &Model::kv(), 1_000)]
+        {
+            assert_eq!(checked.verdict == Verdict::Linearizable, passes, "{text}");
+        }
+    }
+}
+
+#[test]
+fn values_that_cannot_be_compared_are_refused() {
+    let deep = format!("{}{}", "#{".repeat(100_000), "}".repeat(100_000));
+    for (value, message) in [
+        ("{:a 1 :a 2}", "found `:a` twice in a map or set"),
+        ("#{7 7N}", "found `7` twice in a map or set"),
+        ("{:a}", "found a map with a key that has no value"),
+        ("#\"a+\"", "found a regular expression"),
+        ("1/0", "found `1/0`: expected a number"),
+        ("08", "found `08`: expected a number"),
+        ("\\nope", "found `\\nope`: expected a character"),
+        (&deep, "nested too deeply"),
+    ] {
+        let error = refused(&format!("0 :invoke :write {value}"));
+        assert!(error.contains(message), "{error}");
+    }
+    let set = "0 :invoke :append 1\n0 :ok :append 1\n0 :invoke :read nil\n0 :ok :read #{1}\n";
+    assert!(refused(set).contains("found a set: expected text or a list, because calls append"));
+}
+
+#[test]
+fn a_user_names_a_value_in_edn_and_a_plain_string_without_quotes() {
+    let numbers = read("0 :invoke :write 1\n1 :invoke :write done\n");
+    let texts = read("0 :invoke :write \"1\"\n");
+    for (text, of_numbers, of_texts) in [
+        ("0", "0", "\"0\""),
+        ("\"0\"", "\"0\"", "\"0\""),
+        ("new", "\"new\"", "\"new\""),
+        ("done", "done", "\"done\""),
+        ("1 a", "\"1 a\"", "\"1 a\""),
+        ("", "\"\"", "\"\""),
+        ("{:b 1, :a 2}", "{:a 2 :b 1}", "\"{:b 1, :a 2}\""),
+    ] {
+        assert_eq!(numbers.value_named(text).to_string(), of_numbers);
+        assert_eq!(texts.value_named(text).to_string(), of_texts);
+    }
+}
+
+#[test]
+fn a_log_without_operations_is_named_as_that() {
+    let start = "2026-01-01 10:00:00,000{GMT}\tINFO\t[jepsen test runner] jepsen.core: Running test:\n";
+    let trace = "java.net.ConnectException: refused\n\tat java.net.Socket.connect(Socket.java:589)\n";
+    for log in [
+        start,
+        &format!("{start}{{:concurrency 5\n :name \"cas\"}}\n{trace}"),
+        trace,
+        "\tat clojure.main.main(main.java:40)\n",
+        "INFO  jepsen.os.debian - :n1 setting up debian\n",
+        "INFO [2026-05-06 07:08:09,010] main - jepsen.cli Test options:\n",
+        "[07:08:09] WARN [main] Test crashed!\n",
+        r#"{"@timestamp":"2026-05-06T07:08:09Z","message":"Running test","logger_name":"jepsen.core"}"#,
+    ] {
+        assert!(refused(log).contains("the log has no operation: expected"), "{}", refused(log));
+    }
+
+    let nemesis = ":nemesis\t:info\t:start\tnil\n";
+    let only = "has no operation, only events of the nemesis";
+    assert!(refused(&format!("{start}INFO  jepsen.util - {nemesis}")).contains(&format!("the log {only}")));
+    assert!(refused(nemesis).contains(&format!("the history {only}")));
+    assert!(refused("{:process :nemesis :type :info :f :start}").contains(&format!("the history {only}")));
+
+    let other = refused(&format!("{start}INFO  my.logger - 0\t:invoke\t:read\tnil\n"));
+    assert!(other.starts_with("test:2:21: found a call in a log of an unknown layout"), "{other}");
+    let titled = refused("INFO export\n{\"process\": 1, \"type\": \"invoke\", \"op\": \"get\", \"key\": 1}");
+    assert!(titled.contains("found `I`: expected an event"), "{titled}");
 }

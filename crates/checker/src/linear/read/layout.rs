@@ -2,8 +2,10 @@
 //! (`[key value]`), and versions, as its test of etcd does (`[version value]`).
 
 use crate::json::{Json, Spanned};
+use crate::linear::read::clojure::Notation;
 use crate::linear::read::event::{self, HistoryEvent, Kind, Numbering};
 use crate::linear::read::source::Events;
+use crate::linear::read::values::Values;
 
 /// What an event shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -14,6 +16,8 @@ enum KeyEvidence {
     Apart,
     /// Its value is a list of two, which may be a key and a value.
     Perhaps,
+    /// Its value is a pair that begins with a list. Only the call of a read can show that this is a key.
+    Unlikely,
     Nothing,
 }
 
@@ -22,25 +26,34 @@ enum KeyEvidence {
 pub(super) struct Layout {
     pub(super) keys: bool,
     pub(super) versions: bool,
+    /// The notation of the values, if the file is a history of Jepsen.
+    pub(super) jepsen: Option<Notation>,
 }
 
 impl Layout {
     /// Reads a file until its events decide.
     /// A file in which every value is a list of two counts as one with keys.
     pub(super) fn find(mut events: Events<'_>) -> Self {
+        // Only the shape of the values matters here.
+        let values = Values { text: "", jepsen: None };
+        // Whether the first call names its operation as Jepsen does.
+        let mut has_f = None;
         let mut perhaps = false;
+        let mut unlikely = false;
         let mut keys = None;
         // Whether there are versions: if there are no keys inside, and if there are.
         let mut versions: Option<[bool; 2]> = None;
 
         // An error is reported when the file is read.
         while let Ok(Some(raw)) = events.next() {
-            let Ok(event) = event::read(raw, 0, Numbering::Lines) else { break };
+            let Ok(event) = event::read(raw, 0, Numbering::Lines, values) else { break };
             let Some(event) = event else { continue };
+            has_f = has_f.or(Some(event.is_jepsen));
             match shown(&event) {
                 KeyEvidence::Inside => keys = keys.or(Some(true)),
                 KeyEvidence::Apart => keys = keys.or(Some(false)),
                 KeyEvidence::Perhaps => perhaps = true,
+                KeyEvidence::Unlikely => unlikely = true,
                 KeyEvidence::Nothing => {}
             }
             versions = versions.or_else(|| with_versions(&event));
@@ -49,8 +62,13 @@ impl Layout {
             }
         }
 
-        let keys = keys.unwrap_or(perhaps);
-        Self { keys, versions: versions.is_some_and(|versions| versions[usize::from(keys)]) }
+        let keys = keys.unwrap_or(perhaps && !unlikely);
+        let versions = versions.is_some_and(|versions| versions[usize::from(keys)]);
+        let jepsen = match events.notation() {
+            Notation::Json if has_f != Some(true) => None,
+            notation => Some(notation),
+        };
+        Self { keys, versions, jepsen }
     }
 }
 
@@ -92,7 +110,11 @@ fn shown(event: &HistoryEvent<'_>) -> KeyEvidence {
 
     let name = event.op.as_ref().map(|(name, _)| *name);
     match (name, items) {
-        // No key is null or a list.
+        // Only Jepsen's keys can be lists, and no key is null.
+        (Some("get"), [key, read]) if event.is_jepsen && list(key) && event.kind == Kind::Invoke => {
+            if read.value == Json::Null { KeyEvidence::Inside } else { KeyEvidence::Unlikely }
+        }
+        (_, [key, _]) if event.is_jepsen && list(key) => KeyEvidence::Unlikely,
         (_, [key, ..]) if key.value == Json::Null || list(key) => KeyEvidence::Apart,
         (Some("cas"), [_, both]) if list(both) => KeyEvidence::Inside,
         (Some("cas"), [_, _, _]) => KeyEvidence::Inside,

@@ -1,8 +1,10 @@
 //! Reads history files: our own format and those of Jepsen, as described in `docs/check-history.md`.
 //!
 //! Owns the formats. `source` finds the events with a scanner for each notation (`json`, `edn`, `columns`),
-//! `layout` finds the keys, and `event` owns the meaning of the fields.
+//! `layout` finds the keys, `event` owns the meaning of the fields, and `values` that of keys and values.
 
+mod atoms;
+mod clojure;
 mod columns;
 mod edn;
 mod event;
@@ -12,6 +14,7 @@ mod layout;
 mod source;
 #[cfg(test)]
 mod tests;
+mod values;
 
 use crate::json::{Flaw, Json};
 use crate::linear::history::{Action, History, LeavesOpen, Misfit, OperationId, Outcome};
@@ -19,6 +22,7 @@ use crate::linear::model::{Kind, Model};
 use crate::linear::read::event::{HistoryEvent, Kind as EventKind, Numbering};
 use crate::linear::read::layout::Layout;
 use crate::linear::read::source::Events;
+use crate::linear::read::values::Values;
 use crate::linear::value::Value;
 use core::fmt;
 use seaworthy_text::diagnostics::{Excerpt, FileError, Problem};
@@ -111,7 +115,7 @@ impl History {
         let mut known = Discoveries { numbered: Numbering::Lines, lists: BTreeSet::new() };
         let history = loop {
             let mut reader = Reader::new(model.kind, layout, known);
-            match reader.read(Events::new(text, begin)) {
+            match reader.read(Events::new(text, begin), Values { text, jepsen: layout.jepsen }) {
                 Ok(()) => break reader.finish(),
                 Err(Interruption::Again(more)) => known = more,
                 Err(Interruption::Flaw(flaw)) => return Err(HistoryError::new(name, text, &flaw)),
@@ -119,9 +123,9 @@ impl History {
         };
 
         if history.operations().is_empty() {
-            let message = "found no event: expected one on each line, {\"process\": …, \"type\": …}, or a \
-                history of Jepsen";
-            return Err(HistoryError::whole(name, message));
+            let flaw = Events::new(text, begin).no_operation();
+            let excerpt = if flaw.range.is_empty() { "" } else { text };
+            return Err(HistoryError::new(name, excerpt, &flaw));
         }
         Ok(history)
     }
@@ -176,7 +180,7 @@ impl Reader {
         }
     }
 
-    fn read(&mut self, mut events: Events<'_>) -> Result<(), Interruption> {
+    fn read<'t>(&mut self, mut events: Events<'t>, values: Values<'t>) -> Result<(), Interruption> {
         let mut count = 0;
         let mut last = 0;
         while let Some(raw) = events.next()? {
@@ -194,7 +198,7 @@ impl Reader {
                 self.history.add_fault(number, name);
             }
 
-            let Some(mut event) = event::read(raw, number, self.known.numbered)? else { continue };
+            let Some(mut event) = event::read(raw, number, self.known.numbered, values)? else { continue };
             if self.layout.keys {
                 event.split()?;
             }
@@ -217,6 +221,9 @@ impl Reader {
     fn finish(mut self) -> History {
         if self.layout.keys {
             self.history.set_by_key();
+        }
+        if self.layout.jepsen.is_some() {
+            self.history.set_has_types();
         }
         if self.is_jepsen {
             // Only registers hold a value all the time. Where keys can be absent, null says so.
@@ -290,8 +297,11 @@ impl Reader {
                 self.history.name_key(index, key);
             }
             let key = &self.history.operations()[index].key;
-            if is_list && self.appended.contains(key) && !self.known.lists.contains(key) {
-                self.lists.insert(key.clone());
+            if self.appended.contains(key) {
+                event.can_be_appended_to()?;
+                if is_list && !self.known.lists.contains(key) {
+                    self.lists.insert(key.clone());
+                }
             }
         }
         Ok(())

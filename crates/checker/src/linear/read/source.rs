@@ -1,6 +1,7 @@
 //! Finds the events in a file, whatever format it has.
 
 use crate::json::{self, Field, Flaw, Within};
+use crate::linear::read::clojure::Notation;
 use crate::linear::read::{LINE_MAX, columns, edn};
 use core::ops::Range;
 use seaworthy_text::short;
@@ -89,6 +90,7 @@ fn format(text: &str, at: usize) -> Format {
     match rest.as_bytes().first() {
         Some(b'{') if is_edn_map(text, at) => Format::Edn,
         Some(b'{') if text[line.clone()].trim() == "{" => Format::Json,
+        Some(b'{') if columns::is_json_log(&text[line.clone()]) => Format::Log,
         Some(b'#' | b'(') => Format::Edn,
         Some(b'[') => {
             let first = content(text, at + 1);
@@ -132,6 +134,40 @@ impl<'t> Events<'t> {
             events.at += usize::from(events.closing.is_some());
         }
         events
+    }
+
+    /// Returns the notation of the values.
+    pub(super) const fn notation(&self) -> Notation {
+        match self.format {
+            Format::Lines | Format::Json => Notation::Json,
+            Format::Edn | Format::Columns | Format::Log => Notation::Edn,
+        }
+    }
+
+    /// Explains why the file has no operation, which is so if its only events are those of the nemesis.
+    pub(super) fn no_operation(mut self) -> Flaw {
+        let is_log = self.format == Format::Log;
+        if is_log && let Some(call) = columns::unknown_call(self.text) {
+            let message = "found a call in a log of an unknown layout: expected it after the name of the \
+                logger, jepsen.util or jepsen.print\ncheck the test's history.edn instead";
+            return Flaw::new(call, message);
+        }
+
+        let file = if is_log { "log" } else { "history" };
+        let message = match self.next() {
+            Ok(Some(_)) => {
+                format!("the {file} has no operation, only events of the nemesis: expected calls of clients")
+            }
+            _ if is_log => {
+                "the log has no operation: expected lines such as `jepsen.util: 0 :invoke :read nil`\n\
+                the test may have ended before its first call"
+                    .to_string()
+            }
+            _ => "found no event: expected one on each line, {\"process\": …, \"type\": …}, or a \
+                history of Jepsen"
+                .to_string(),
+        };
+        Flaw::new(0..0, message)
     }
 
     /// Returns the next event.

@@ -5,7 +5,6 @@
 //! removed if no operation can have observed them. So the remaining operations are impossible because the
 //! whole history is.
 
-use crate::linear::history::Outcome;
 use crate::linear::part::{Item, NEVER};
 use crate::linear::search::relevant::relevant;
 use crate::linear::search::wgl::{Progress, Search};
@@ -43,7 +42,7 @@ impl Shrinker<'_> {
             let first = (0..end).rev().filter(|index| forces(&left[*index])).take(size).last();
             let Some(start) = first else { break };
             let keep = |(index, item): (usize, &Item<'h>)| {
-                if (start..end).contains(&index) && forces(item) { relaxed(item) } else { Some(*item) }
+                if (start..end).contains(&index) && forces(item) { item.relaxed() } else { Some(*item) }
             };
             let attempt: Vec<Item<'h>> = left.iter().enumerate().filter_map(keep).collect();
             let attempt = relevant(&attempt);
@@ -69,21 +68,10 @@ impl Shrinker<'_> {
     }
 }
 
-/// Returns a weaker form of the item: `None` for a read.
-fn relaxed<'h>(item: &Item<'h>) -> Option<Item<'h>> {
-    (!item.reads()).then_some(Item { end: NEVER, outcome: &Outcome::Unknown, ..*item })
-}
-
-/// Returns what was known after event `last`.
-fn until<'h>(items: &[Item<'h>], last: u64) -> Vec<Item<'h>> {
-    let known = |item: &Item<'h>| if item.end <= last { Some(*item) } else { relaxed(item) };
-    items.iter().filter(|item| item.call <= last).filter_map(known).collect()
-}
-
 /// Shrinks items that have no linearization, within about `budget` steps.
 pub(crate) fn shrink<'h>(items: &[Item<'h>], initial: Option<&Value>, budget: u64) -> Shrunk<'h> {
     let mut shrinker = Shrinker { initial, steps: 0, budget, thorough: true };
-    let mut left = beginning(items, &mut shrinker);
+    let mut left = relevant(items);
 
     // Reads first: writes that may or may not happen make a search hard while many may have been observed.
     for reads in [true, false] {
@@ -108,27 +96,4 @@ pub(crate) fn shrink<'h>(items: &[Item<'h>], initial: Option<&Value>, budget: u6
     }
 
     Shrunk { items: left, reduced: shrinker.thorough }
-}
-
-/// Returns the shortest beginning that is already impossible.
-fn beginning<'h>(items: &[Item<'h>], shrinker: &mut Shrinker<'_>) -> Vec<Item<'h>> {
-    let mut ends: Vec<u64> = items.iter().map(|item| item.end).filter(|end| *end != NEVER).collect();
-    ends.sort_unstable();
-
-    // The beginning with `impossible` returns is impossible.
-    // The one with `possible` returns is not known to be.
-    let mut possible = 0;
-    let mut impossible = ends.len();
-    let mut left = relevant(items);
-    while possible + 1 < impossible {
-        let middle = possible + (impossible - possible) / 2;
-        let attempt = relevant(&until(items, ends[middle - 1]));
-        if shrinker.impossible(&attempt) {
-            impossible = middle;
-            left = attempt;
-        } else {
-            possible = middle;
-        }
-    }
-    left
 }

@@ -35,7 +35,8 @@ fn an_explanation_leaves_out_what_does_not_matter() {
            process 1  put \"a\"  called #163  returned #164  ok\n  \
            process 3  get      called #165  returned #166  read \"c\"\n  \
            get #165 returned \"c\" after the other calls had completed, \
-           but no order of them leaves that value"
+           but no order of them leaves that value\n  \
+           get #165 fits nowhere: the history is linearizable until it returns \"c\" at #166"
     );
 }
 
@@ -84,14 +85,20 @@ fn a_search_that_runs_out_of_steps_says_so_and_names_the_keys() {
 #[test]
 fn a_hard_key_does_not_hide_a_violation_on_an_easy_one() {
     let mut history = History::default();
-    hard(&mut history, "a", 0);
     let at = VirtualTime::ZERO;
+    // With a second append of "a", zones do not apply.
+    history.call(199, "a".into(), Action::Append("a".into()), at).unwrap();
+    hard(&mut history, "a", 0);
     history.call(200, "z".into(), Action::Get, at).unwrap();
     history.end(200, Outcome::Read(Some("never".into())), at).unwrap();
     let checked = check_by_search(&history, &Model::kv(), 50_000);
     let Verdict::Violation(explanation) = checked.verdict else { panic!("{:?}", checked.verdict) };
     assert_eq!(explanation.key, Some("z".into()));
     assert!(checked.steps < 10_000, "{}", checked.steps);
+    // The hard key failed earlier, but the search cannot know.
+    assert!(
+        !explanation.is_first && explanation.blame(&history).ends_with("an earlier call may be wrong too")
+    );
 }
 
 /// Sequential appends, each of which makes the value longer: the size of all states is quadratic.

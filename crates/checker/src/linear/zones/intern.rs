@@ -21,8 +21,8 @@ pub(super) enum Writer {
 
 /// The values in a part.
 pub(super) struct Table<'h> {
-    /// By number: the bytes of the value; `None` for the absent value.
-    values: Vec<Option<&'h [u8]>>,
+    /// By number: the value; `None` for the absent value.
+    values: Vec<Option<&'h Value>>,
     /// By item: the value that it saw or must have found.
     pub(super) observed: Vec<Option<ValueId>>,
     /// By value: the item that wrote exactly this value, or appended it.
@@ -30,6 +30,8 @@ pub(super) struct Table<'h> {
     /// The written values in the order of their bytes, if there are appends.
     tokens: Vec<ValueId>,
     pub(super) appends: bool,
+    /// Whether appends are mixed with values of other types, so that equal bytes do not mean equal values.
+    has_mixed_types: bool,
 }
 
 /// Returns what an item writes: `None` for nothing, `Some(None)` for a delete.
@@ -64,11 +66,12 @@ impl<'h> Table<'h> {
             writers: vec![Writer::Absent],
             tokens: Vec::new(),
             appends: items.iter().any(|item| matches!(item.action, Action::Append(_))),
+            has_mixed_types: false,
         };
 
-        let mut met: Vec<(u64, &'h [u8], Slot)> = Vec::with_capacity(items.len() + 1);
+        let mut met: Vec<(u64, &'h Value, Slot)> = Vec::with_capacity(items.len() + 1);
         let mut meet = |value: Option<&'h Value>, slot: Slot, table: &mut Self| match value {
-            Some(value) => met.push((prefix(value.bytes()), value.bytes(), slot)),
+            Some(value) => met.push((prefix(value.bytes()), value, slot)),
             None => table.note(ABSENT, slot),
         };
         meet(initial, Slot::Written(items.len()), &mut table);
@@ -82,9 +85,9 @@ impl<'h> Table<'h> {
         }
 
         met.sort_unstable();
-        for (_, bytes, slot) in met {
-            if table.values.last().is_none_or(|last| *last != Some(bytes)) {
-                table.values.push(Some(bytes));
+        for (_, value, slot) in met {
+            if table.values.last().is_none_or(|last| *last != Some(value)) {
+                table.values.push(Some(value));
                 table.writers.push(Writer::Absent);
             }
             let id = ValueId::try_from(table.values.len() - 1).expect("fewer than 2^32 values");
@@ -94,6 +97,14 @@ impl<'h> Table<'h> {
         if table.appends {
             let was_written = |id: &ValueId| table.writers[at(*id)] != Writer::Absent;
             table.tokens = (1..).take(table.values.len() - 1).filter(was_written).collect();
+
+            let mut appended = items.iter().filter_map(|item| match item.action {
+                Action::Append(more) => Some(more),
+                _ => None,
+            });
+            let first = appended.next().expect("there are appends");
+            table.has_mixed_types = !appended.all(|more| more.has_type_of(first))
+                || !table.values.iter().flatten().all(|value| value.could_result_from(first));
         }
         table
     }
@@ -119,18 +130,19 @@ impl<'h> Table<'h> {
     /// Returns whether each concatenation of written values can be split in only one way, because no value is
     /// a prefix of another.
     pub(super) fn can_be_taken_apart(&self) -> bool {
-        let bytes = |id: ValueId| self.values[at(id)].unwrap_or_default();
+        let bytes = |id: ValueId| self.values[at(id)].map_or(&[][..], Value::bytes);
         // In the order of bytes, a value directly precedes those that it is a prefix of.
-        self.tokens.windows(2).all(|pair| !bytes(pair[1]).starts_with(bytes(pair[0])))
+        !self.has_mixed_types
+            && self.tokens.windows(2).all(|pair| !bytes(pair[1]).starts_with(bytes(pair[0])))
             && self.tokens.first().is_none_or(|first| !bytes(*first).is_empty())
     }
 
     /// Splits a value into the written values that it consists of, if possible.
     pub(super) fn take_apart(&self, id: ValueId) -> Option<Vec<ValueId>> {
-        let mut rest = self.values[at(id)]?;
+        let mut rest = self.values[at(id)]?.bytes();
         let mut found = Vec::new();
         while !rest.is_empty() {
-            let bytes = |token: ValueId| self.values[at(token)].unwrap_or_default();
+            let bytes = |token: ValueId| self.values[at(token)].map_or(&[][..], Value::bytes);
             // Only the last value that is not greater can be a prefix.
             let greater = self.tokens.partition_point(|token| bytes(*token) <= rest);
             let token = *self.tokens.get(greater.checked_sub(1)?)?;

@@ -17,7 +17,7 @@ mod origin;
 #[cfg(test)]
 mod tests;
 
-use crate::linear::part::{Item, Part};
+use crate::linear::part::Item;
 use crate::linear::value::Value;
 
 /// The result for a part.
@@ -53,9 +53,9 @@ impl Stop {
     }
 }
 
-/// Checks a part.
-pub(crate) fn judge(part: &Part<'_>, initial: Option<&Value>) -> Zones {
-    match try_judge(&part.items, initial) {
+/// Checks the operations on one key.
+pub(crate) fn judge(items: &[Item<'_>], initial: Option<&Value>) -> Zones {
+    match try_judge(items, initial) {
         Ok(()) => Zones::Linearizable,
         Err(Stop::Conflict(conflict)) => Zones::Violation(conflict),
         Err(Stop::Ambiguous) => Zones::NotApplicable,
