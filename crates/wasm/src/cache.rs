@@ -37,8 +37,10 @@ pub(crate) fn name(inputs: &[&[u8]]) -> String {
 
 /// Returns whether a file is named as those that the cache stores.
 fn is_stored(name: &str) -> bool {
-    let digest =
-        [".wasm", ".wasm.json", ".code"].iter().find_map(|end| name.strip_suffix(end)).unwrap_or_default();
+    let digest = [".wasm", ".wasm.json", ".json", ".code"]
+        .iter()
+        .find_map(|end| name.strip_suffix(end))
+        .unwrap_or_default();
     digest.len() == 2 * Sha256::output_size() && digest.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
@@ -251,11 +253,22 @@ mod tests {
         assert_eq!(names.map(|name| cache.find(&name).is_some()), [true, false, true]);
     }
 
+    #[test]
+    fn every_kind_of_stored_file_is_trimmed() {
+        let (_parent, cache) = cache();
+        for end in [".wasm", ".wasm.json", ".json", ".code"] {
+            let name = name(&[b"a"]) + end;
+            cache.store(&name, b"bytes").unwrap();
+            cache.trim(0);
+            assert!(cache.find(&name).is_none(), "{end}");
+        }
+    }
+
     #[cfg(unix)]
     #[test]
     fn the_files_of_others_stay() {
         let (_parent, cache) = cache();
-        let others = ["tmpl/page", "tmp.txt", "game.wasm", "ab.lock"].map(|name| cache.directory.join(name));
+        let others = ["tmpl/page", "go.json", "game.wasm", "ab.lock"].map(|name| cache.directory.join(name));
         fs::create_dir(cache.directory.join("tmpl")).unwrap();
         for path in &others {
             fs::write(path, "theirs").unwrap();
