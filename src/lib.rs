@@ -94,4 +94,4 @@ pub use compat::*;
 
 /// The version of what a seed means. It rises whenever the digest of any run changes, so that seeds and
 /// digests of other versions are recognized.
-pub const SIM_VERSION: u32 = 30;
+pub const SIM_VERSION: u32 = 31;

@@ -32,11 +32,15 @@ var node, nodes int
 // processID changes at each start of a node, so that the owner of an old lock file is gone.
 var processID = 100
 
+// triedPorts counts the free ports that were tried. It begins at random, so that a new start gets other ports.
+var triedPorts int
+
 // Start connects the process to its node. The function send must copy the bytes of a request before it blocks.
 func Start(id, count int, send func(Request) Answer) {
 	node, nodes, ask = id, count, send
 
-	var random [3]byte
+	var random [5]byte
 	host.Random(random[:])
 	processID += 1 + int(random[0]) + int(random[1])<<8 + int(random[2]%32)<<16
+	triedPorts = int(random[3]) + int(random[4])<<8
 }

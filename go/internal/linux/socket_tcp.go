@@ -51,8 +51,8 @@ type socket struct {
 var (
 	// boundSockets are those that hold a port.
 	boundSockets []*socket
-	// The number of ports that were tried, and of connections that were opened.
-	triedPorts, openedConnections int
+	// openedConnections counts the calls of connect that have begun one.
+	openedConnections int
 )
 
 // waiting also repeats a wake that came too early, as epoll does for a descriptor that is ready when it is added.
@@ -168,6 +168,13 @@ func (s *socket) connect(server endpoint) syscall.Errno {
 	}
 	if s.local.ip == anyIP {
 		s.local.ip = sourceIP(server.ip)
+	}
+	// With SO_REUSEADDR, two sockets can have one port, but not to the same server.
+	isEqual := func(other *socket) bool {
+		return other.local == s.local && other.remote == server && other.phase != broken
+	}
+	if slices.ContainsFunc(boundSockets, isEqual) {
+		return syscall.EADDRNOTAVAIL
 	}
 
 	s.phase = connecting

@@ -2,7 +2,7 @@
 //!
 //! A message is recorded as delivered when its turn has come, so records show what the process can know.
 
-use super::state::{Arrival, Body, Phase, Socket};
+use super::state::{Arrival, Body, Phase, Segment, Socket};
 use super::{Event, Failure, SocketId};
 use crate::world::{DynObserver, SLAB, Scheduled, World};
 use crate::{DropReason, MessageId, Observer, Process, ProcessId, Simulation};
@@ -26,11 +26,23 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
 
     pub(super) fn arrive(&mut self, arrival: Arrival<P::Message>) {
         let id = arrival.segment.from.other_end();
+        let stale = self.world.stale_socket(&arrival.segment);
+        if let Some(old) = stale {
+            // Linux would not give the client this port while it still has bytes for the old connection.
+            if self.world.tcp.socket(old.other_end()).is_some() {
+                return self.world.reject(&mut self.observer, arrival, DropReason::NoSocket);
+            }
+            self.world.fail_socket(&mut self.observer, old, Failure::Reset);
+        }
+
         let mut next = self.world.admit(&mut self.observer, arrival);
         while let Some(arrival) = next {
             self.world.take_in_order(&mut self.observer, id, arrival);
             self.pass_events(id.owner);
             next = self.world.tcp.socket_mut(id).and_then(|socket| socket.early.remove(&socket.received));
+        }
+        if stale.is_some() {
+            self.pass_events(id.owner);
         }
     }
 
@@ -59,6 +71,22 @@ impl<P: Process> World<P> {
         }
     }
 
+    /// Returns a socket that has the addresses which a segment asks for, and that its client has given up.
+    fn stale_socket(&self, segment: &Segment<P::Message>) -> Option<SocketId> {
+        let Body::Connect { client, server } = segment.body else { return None };
+        // A request that is itself given up displaces nothing.
+        self.tcp.socket(segment.from)?;
+
+        let is_stale = |old: SocketId, socket: &Socket<_>| {
+            let is_equal =
+                old.peer == segment.from.owner && socket.local == server && socket.remote == client;
+            let other_end = self.tcp.socket(old.other_end());
+            is_equal && old != segment.from && other_end.is_none_or(|other| other.phase == Phase::Closed)
+        };
+        let sockets = &self.tcp.machines.get(segment.from.peer.index())?.sockets;
+        sockets.iter().find(|(old, socket)| is_stale(**old, socket)).map(|(old, _)| *old)
+    }
+
     /// Finds or creates the socket for a segment. Returns the segment if its turn has come.
     fn admit(
         &mut self,
@@ -67,7 +95,7 @@ impl<P: Process> World<P> {
     ) -> Option<Arrival<P::Message>> {
         let from = arrival.segment.from;
         let id = from.other_end();
-        if let Body::Connect { server, .. } = arrival.segment.body
+        if let Body::Connect { client, server } = arrival.segment.body
             && self.tcp.socket(from).is_some()
             && let Some(listener) = self.tcp.machine(id.owner).listener_for(server)
         {
@@ -76,7 +104,7 @@ impl<P: Process> World<P> {
                 self.reject(observer, arrival, DropReason::Overflow);
                 return None;
             }
-            machine.sockets.insert(id, Socket::new(Phase::Queued(listener), self.now));
+            machine.sockets.insert(id, Socket::new(Phase::Queued(listener), server, client, self.now));
         }
 
         let Some(socket) = self.tcp.socket_mut(id) else {
@@ -148,6 +176,13 @@ impl<P: Process> World<P> {
     }
 
     fn take_in_order(&mut self, observer: DynObserver<'_, P>, id: SocketId, arrival: Arrival<P::Message>) {
+        if let Body::Data { .. } = arrival.segment.body
+            && let Some(sender) = self.tcp.socket_mut(id.other_end())
+            && sender.blocked_since.is_some()
+        {
+            sender.blocked_since = Some(self.now);
+        }
+
         let socket = self.tcp.socket_mut(id).expect("the segment was admitted");
         socket.received += 1;
 
@@ -171,6 +206,7 @@ impl<P: Process> World<P> {
             }
             Body::Window(freed) => {
                 socket.room += freed;
+                socket.blocked_since = None;
                 Event::Room(freed)
             }
             Body::Close => {

@@ -1,7 +1,7 @@
 //! What a process can do with sockets.
 
 use super::state::{Body, Phase, Socket};
-use super::{FIRST_ADDRESS, KeepAlive, SocketId, WINDOW};
+use super::{FIRST_ADDRESS, KeepAlive, SocketId};
 use crate::latency::multiply_high;
 use crate::{Effects, Process, ProcessId, Span};
 use core::net::SocketAddrV4;
@@ -54,7 +54,7 @@ impl<P: Process> Effects<'_, P> {
         let opened = machine.opened.entry(peer).or_default();
         let id = SocketId { owner: self.process, peer, number: *opened, is_client: true };
         *opened += 1;
-        machine.sockets.insert(id, Socket::new(Phase::Connecting, self.world.now));
+        machine.sockets.insert(id, Socket::new(Phase::Connecting, client, server, self.world.now));
 
         self.world.send_next(self.observer, id, Body::Connect { client, server });
         self.world.watch_socket(id);
@@ -64,10 +64,14 @@ impl<P: Process> Effects<'_, P> {
     /// Sends as many bytes as the window has room for, and returns their number. `tag` says what they mean:
     /// it goes to [`Process::segment`], and to the receiver with the first of them.
     pub fn write(&mut self, id: SocketId, bytes: &[u8], mut tag: Option<P::Message>) -> usize {
+        let now = self.world.now;
         let is_writable = |socket: &&mut Socket<_>| socket.phase == Phase::Open && !socket.has_sent_close;
         let Some(socket) = self.socket(id).filter(is_writable) else { return 0 };
         let count = bytes.len().min(socket.room);
         socket.room -= count;
+        if socket.room == 0 {
+            socket.blocked_since.get_or_insert(now);
+        }
 
         let mut position = socket.sent;
         let mut rest = &bytes[..count];
@@ -99,7 +103,7 @@ impl<P: Process> Effects<'_, P> {
         socket.unread -= count;
         socket.freed += count;
 
-        if socket.freed >= WINDOW / 4 && !socket.has_received_close {
+        if socket.has_freed_window() && !socket.has_received_close {
             let freed = core::mem::take(&mut socket.freed);
             self.world.send_next(self.observer, id, Body::Window(freed));
         }
@@ -136,10 +140,11 @@ impl<P: Process> Effects<'_, P> {
         }
     }
 
-    /// Sets how long a socket sends or probes in vain before it fails, as `TCP_USER_TIMEOUT` does.
+    /// Sets how long a socket sends, probes or waits for room before it fails, as `TCP_USER_TIMEOUT` does.
     pub fn set_patience(&mut self, id: SocketId, patience: Option<Span>) {
         if let Some(socket) = self.socket(id) {
             socket.patience = patience;
+            self.world.watch_socket(id);
         }
     }
 

@@ -40,6 +40,11 @@ impl<M> Socket<M> {
         Some(KeepAlive { idle: idle.max(SECOND), interval: interval.max(SECOND), probes })
     }
 
+    /// Returns the time at which it stops waiting for room. Only a socket with a patience ever does.
+    fn window_deadline(&self) -> Option<VirtualTime> {
+        Some(self.blocked_since?.after(self.patience?))
+    }
+
     fn next_probe(&self) -> Option<VirtualTime> {
         let probing = self.probing().filter(|_| self.outstanding == 0)?;
         Some(self.heard_at.after(probing.idle).after(probing.interval.times(self.probes.into())))
@@ -47,11 +52,12 @@ impl<M> Socket<M> {
 }
 
 impl<P: Process> World<P> {
-    /// Makes sure that a socket is looked at by its next retransmission or probe.
+    /// Makes sure that a socket is looked at by its next retransmission, probe or timeout.
     pub(super) fn watch_socket(&mut self, id: SocketId) {
         let machine = self.tcp.machine(id.owner);
         let Some(socket) = machine.sockets.get_mut(&id) else { return };
-        let Some(due) = socket.retransmits_at.or_else(|| socket.next_probe()) else { return };
+        let attempt = socket.retransmits_at.or_else(|| socket.next_probe());
+        let Some(due) = attempt.into_iter().chain(socket.window_deadline()).min() else { return };
         if socket.deadline.is_some_and(|deadline| deadline <= due) {
             return;
         }
@@ -115,6 +121,20 @@ impl<P: Process> World<P> {
         }
     }
 
+    fn stop_waiting_for_room(&mut self, observer: DynObserver<'_, P>, id: SocketId) {
+        // A reader announces no room to a writer that has ended its bytes.
+        let has_read = self.tcp.socket(id.other_end()).is_some_and(Socket::has_freed_window);
+        // The machine of a paused process would have taken the room that waits for that process.
+        let mut coming = self.tcp.in_flight.values().filter(|segment| segment.from == id.other_end());
+        let is_room_waiting = self.status[id.owner.index()].paused
+            && coming.any(|segment| matches!(segment.body, Body::Window(_)));
+
+        match self.tcp.socket_mut(id) {
+            Some(socket) if has_read || is_room_waiting => socket.blocked_since = None,
+            _ => self.fail_socket(observer, id, Failure::TimedOut),
+        }
+    }
+
     fn can_reach(&self, from: ProcessId, to: ProcessId) -> bool {
         from == to || (self.network.link(from, to).open && self.has_power(to))
     }
@@ -127,7 +147,9 @@ impl<P: Process> World<P> {
             let socket = self.tcp.socket_mut(id).expect("a deadline is removed with its socket");
             socket.deadline = None;
 
-            if socket.retransmits_at.is_some_and(|due| due <= now) {
+            if socket.window_deadline().is_some_and(|due| due <= now) {
+                self.stop_waiting_for_room(observer, id);
+            } else if socket.retransmits_at.is_some_and(|due| due <= now) {
                 self.retransmit(observer, id);
             } else if socket.next_probe().is_some_and(|due| due <= now) {
                 self.probe(observer, id);

@@ -9,6 +9,7 @@
 //!
 //! Sockets belong to the machine. It accepts connections while its process is paused, and closes and refuses
 //! them after the process was killed. A machine without power is silent, and forgets its connections.
+//! If it later connects with the addresses of one of them, the other end resets that one first.
 
 mod arrival;
 mod calls;

@@ -104,6 +104,8 @@ pub(super) enum Phase {
 #[derive(Clone, Debug)]
 pub(super) struct Socket<M> {
     pub(super) phase: Phase,
+    pub(super) local: SocketAddrV4,
+    pub(super) remote: SocketAddrV4,
     /// Whether the process that used it has ended.
     pub(super) is_orphan: bool,
 
@@ -115,6 +117,8 @@ pub(super) struct Socket<M> {
     pub(super) lost: Vec<Segment<M>>,
     /// The number of bytes that it may still write.
     pub(super) room: usize,
+    /// While it has no room, the time at which its bytes have last moved.
+    pub(super) blocked_since: Option<VirtualTime>,
     pub(super) has_sent_close: bool,
 
     /// The number of segments that it has taken in order.
@@ -128,7 +132,7 @@ pub(super) struct Socket<M> {
     pub(super) has_received_close: bool,
 
     pub(super) keep_alive: Option<KeepAlive>,
-    /// How long it sends again without success, if not as long as Linux does by default.
+    /// How long it sends again or waits for room, if not as long as Linux does by default.
     pub(super) patience: Option<Span>,
     /// When it last had a sign of the other end.
     pub(super) heard_at: VirtualTime,
@@ -142,14 +146,22 @@ pub(super) struct Socket<M> {
 }
 
 impl<M> Socket<M> {
-    pub(super) const fn new(phase: Phase, now: VirtualTime) -> Self {
+    pub(super) const fn new(
+        phase: Phase,
+        local: SocketAddrV4,
+        remote: SocketAddrV4,
+        now: VirtualTime,
+    ) -> Self {
         Self {
             phase,
+            local,
+            remote,
             is_orphan: false,
             sent: 0,
             outstanding: 0,
             lost: Vec::new(),
             room: WINDOW,
+            blocked_since: None,
             has_sent_close: false,
             received: 0,
             early: BTreeMap::new(),
@@ -164,6 +176,11 @@ impl<M> Socket<M> {
             retransmits_at: None,
             deadline: None,
         }
+    }
+
+    /// Returns whether the process has consumed enough to open the window of the other end again.
+    pub(super) const fn has_freed_window(&self) -> bool {
+        self.freed >= WINDOW / 4
     }
 
     /// Notes a sign of the other end.

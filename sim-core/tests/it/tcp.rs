@@ -21,6 +21,8 @@ struct Puppet {
 #[derive(Clone, Copy, Debug)]
 enum Call {
     Connect,
+    ConnectFrom(u16),
+    ShutDown,
     Accept,
     Write(usize),
     Consume(usize),
@@ -73,6 +75,11 @@ impl Process for Puppet {
         let socket = || self.socket.expect("the test has connected");
         match call {
             Call::Connect => self.socket = fx.connect(LISTENER, SocketAddrV4::new(address_of(SERVER), 80)),
+            Call::ConnectFrom(port) => {
+                let client = SocketAddrV4::new(address_of(CLIENT), port);
+                self.socket = fx.connect(client, SocketAddrV4::new(address_of(SERVER), 80));
+            }
+            Call::ShutDown => fx.shut_down(socket()),
             Call::Accept => fx.accept(socket()),
             Call::Write(length) => {
                 let written = fx.write(socket(), &vec![0; length], None);
@@ -229,6 +236,87 @@ fn a_half_open_connection_is_found_only_by_a_write_or_a_probe() {
         }
         assert_eq!(events(&mut sim, CLIENT), Vec::from_iter(expected), "{calls:?}");
     }
+}
+
+#[test]
+fn a_full_window_ends_a_connection_only_with_a_patience() {
+    let patience = Call::Patience(ms(2_000));
+    let fill = Call::Write(WINDOW);
+    for (calls, is_paused, expected) in [
+        (&[fill][..], false, None),
+        (&[patience, Call::Write(1)], true, None),
+        (&[patience, fill], false, Some("Failed(TimedOut) at 2101")),
+        (&[patience, fill], true, Some("Failed(TimedOut) at 2100")),
+        (&[fill, patience], true, Some("Failed(TimedOut) at 2100")),
+        (&[patience, fill, Call::ShutDown], false, Some("Failed(TimedOut) at 2101")),
+    ] {
+        let mut sim = connected();
+        if is_paused {
+            inject(&mut sim, Fault::Pause { process: SERVER });
+        }
+        for call in calls {
+            sim.request(CLIENT, *call);
+        }
+        assert_eq!(events(&mut sim, CLIENT), Vec::from_iter(expected), "{calls:?}");
+    }
+}
+
+#[test]
+fn a_reader_that_makes_room_in_time_keeps_its_connection() {
+    for (has_ended, is_paused) in [(false, false), (true, false), (false, true)] {
+        let mut sim = connected();
+        sim.request(CLIENT, Call::Patience(ms(2_000)));
+        sim.request(CLIENT, Call::Write(WINDOW));
+        if has_ended {
+            sim.request(CLIENT, Call::ShutDown);
+        }
+        if is_paused {
+            inject(&mut sim, Fault::Pause { process: CLIENT });
+        }
+
+        wait(&mut sim, 1_900);
+        sim.request(SERVER, Call::Consume(WINDOW));
+        wait(&mut sim, 5_000);
+        inject(&mut sim, Fault::Resume { process: CLIENT });
+        let events = events(&mut sim, CLIENT);
+        assert!(events.iter().all(|event| event.starts_with("Room")), "{has_ended} {is_paused}: {events:?}");
+    }
+}
+
+#[test]
+fn a_new_connection_resets_a_forgotten_one_with_the_same_addresses() {
+    for (port, expected) in [(7, &["Failed(Reset) at 201", "Incoming at 201"][..]), (8, &["Incoming at 201"])]
+    {
+        let mut sim = connected();
+        sim.request(CLIENT, Call::ConnectFrom(7));
+        wait(&mut sim, 100);
+        sim.request(SERVER, Call::Accept);
+
+        inject(&mut sim, Fault::Crash { process: CLIENT });
+        inject(&mut sim, Fault::Restart { process: CLIENT });
+        sim.request(CLIENT, Call::ConnectFrom(port));
+        assert_eq!(events(&mut sim, SERVER)[1..], *expected);
+    }
+}
+
+#[test]
+fn a_new_connection_waits_for_the_last_bytes_of_one_with_the_same_addresses() {
+    let mut sim = connected();
+    sim.request(CLIENT, Call::ConnectFrom(7));
+    wait(&mut sim, 100);
+    sim.request(SERVER, Call::Accept);
+    cut(&mut sim);
+    sim.request(CLIENT, Call::Write(3));
+
+    inject(&mut sim, Fault::Kill { process: CLIENT });
+    inject(&mut sim, Fault::Restart { process: CLIENT });
+    inject(&mut sim, Fault::Heal);
+    sim.request(CLIENT, Call::ConnectFrom(7));
+    let events = events(&mut sim, SERVER);
+    let position = |text| events.iter().rposition(|event| event.starts_with(text)).expect(text);
+    assert!(
+        position("3 bytes") < position("Failed(Reset)") && position("Failed(Reset)") < position("Incoming")
+    );
 }
 
 #[test]

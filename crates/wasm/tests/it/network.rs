@@ -91,6 +91,21 @@ fn each_fault_reaches_a_connection() {
 }
 
 #[test]
+fn each_start_draws_its_ports() {
+    let lines = results(&[SERVE, DIAL, "0 port", r#"{ "reboot": 0 }"#, DIAL, "0 port"]);
+    assert!(lines[2].starts_with("port [10.0.0.1:") && lines[2] != lines[4], "{lines:?}");
+}
+
+#[test]
+fn a_server_never_has_two_connections_from_one_port() {
+    for (again, peers) in [("0 dial-from :700 node1:80", "peers [1] 0s"), (DIAL, "peers [2] 0s")] {
+        let lines = results(&[SERVE, "0 dial-from :700 node1:80", r#"{ "reboot": 0 }"#, again, "1 peers"]);
+        assert_eq!(lines[3], peers);
+        assert!(lines[2].ends_with("[<nil>] 0s"), "{lines:?}");
+    }
+}
+
+#[test]
 fn reported_calls_are_messages_of_their_kind_also_in_one_write() {
     let count = r#"{ "assert": { "messages": { "kind": "TimeoutNow", "at_least": 2, "at_most": 2 } } }"#;
     let pin = r#"{ "pin": { "message": { "from": 0, "to": 1, "kind": "TimeoutNow", "latency": "3s" } } }"#;

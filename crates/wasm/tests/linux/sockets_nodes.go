@@ -15,6 +15,9 @@ import (
 // The connections that the node has opened and accepted last.
 var toServer, toClient *net.TCPConn
 
+// peers counts the accepted connections that have not ended.
+var peers int
+
 type withTerm struct{ Term int }
 
 var observedMethods = []sim.Method{sim.Observed[withTerm, withTerm]("TimeoutNow")}
@@ -28,6 +31,12 @@ func init() {
 			toServer, _ = conn.(*net.TCPConn)
 			return err
 		},
+		"dial-from": func(words []string) any {
+			dialer := net.Dialer{LocalAddr: must(net.ResolveTCPAddr("tcp", words[0]))}
+			return errorOnly(dialer.Dial("tcp", words[1]))
+		},
+		"port":  func([]string) any { return toServer.LocalAddr() },
+		"peers": func([]string) any { return peers },
 		"say":   func(words []string) any { return say(toServer, words[0]) },
 		"hear":  func([]string) any { return hear(toServer, 99) },
 		"flood": func([]string) any { return outcome(flood(toServer)) },
@@ -63,7 +72,11 @@ func serveEcho(words []string) any {
 	go func() {
 		for {
 			toClient = must(listener.Accept()).(*net.TCPConn)
-			go io.Copy(toClient, toClient)
+			peers++
+			go func(conn *net.TCPConn) {
+				io.Copy(conn, conn)
+				peers--
+			}(toClient)
 		}
 	}()
 	return listener.Addr()

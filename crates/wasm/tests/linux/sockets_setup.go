@@ -51,6 +51,16 @@ func init() {
 			defer must(dialer.Dial("tcp", l.Addr().String())).Close()
 			return outcome(must(l.Accept()).RemoteAddr().(*net.TCPAddr).IP)
 		}),
+		withListener("one source twice", func(l *net.TCPListener) any {
+			dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 3)}}
+			dialer.Control = func(_, _ string, raw syscall.RawConn) error {
+				return raw.Control(func(fd uintptr) { syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1) })
+			}
+			first := must(dialer.Dial("tcp", l.Addr().String()))
+			defer first.Close()
+			dialer.LocalAddr = first.LocalAddr()
+			return outcome(errorOnly(dialer.Dial("tcp", l.Addr().String())))
+		}),
 		withListener("dial without a host", func(l *net.TCPListener) any {
 			return outcome(must(net.DialTCP("tcp4", nil, &net.TCPAddr{Port: portOf(l)})).RemoteAddr().(*net.TCPAddr).IP)
 		}),

@@ -140,6 +140,12 @@ func init() {
 
 func init() {
 	group("tcp deadlines",
+		withEnds("a user timeout with a full window", func(a, b *net.TCPConn) any {
+			const userTimeout = 18
+			check(syscall.SetsockoptInt(descriptorOf(a), syscall.IPPROTO_TCP, userTimeout, 500))
+			check(a.SetWriteDeadline(time.Now().Add(30 * time.Second)))
+			return outcome(errorOnly(flood(a)))
+		}),
 		withEnds("read", func(a, b *net.TCPConn) any {
 			return outcome(a.SetReadDeadline(soon()), hear(a, 1), say(a, "x"))
 		}),
