@@ -97,7 +97,7 @@ type Files int
 // The kinds of file system.
 const (
 	NoFiles     Files = iota // The Raft needs no files after a crash.
-	CommonFiles              // The sync of a file also stores its new name, as on ext4, XFS and Btrfs.
+	CommonFiles              // The sync of a file also stores its new name, which ext4, XFS and Btrfs all do.
 	StrictFiles              // Only the sync of its directory does, which is all that POSIX promises.
 )
 

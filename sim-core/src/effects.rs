@@ -1,7 +1,7 @@
 //! What a process can do: the only way in which a protocol affects the simulated world.
 
 use crate::disk::WriteKind;
-use crate::disk::tree::{Attributes, Change, Inode, Scope, Tree};
+use crate::disk::tree::{Attributes, Change, Coverage, ErrorCursor, Inode, Tree};
 use crate::storage::MOUNTED;
 use crate::world::{DynObserver, World};
 use crate::{
@@ -231,13 +231,19 @@ impl<P: Process> Effects<'_, P> {
     }
 
     /// Announces that the next change and a sync after it are one system call, which a kill cannot divide.
-    pub fn bind_sync(&mut self, scope: Scope) {
-        self.tree_mut().bound_sync = Some((self.next_operation() + 1, scope));
+    pub fn bind_sync(&mut self, coverage: impl Into<Coverage>) {
+        self.tree_mut().bound_sync = Some((self.next_operation() + 1, coverage.into()));
     }
 
-    /// Starts a sync as [`Self::sync`] does, for one file or directory.
-    pub fn sync_only(&mut self, scope: Scope, epoch: u64) -> WriteId {
-        self.world.sync_tree(self.observer, self.process, scope, epoch)
+    /// Starts a sync as [`Self::sync`] does, for one file or directory, or for a part of a file.
+    pub fn sync_only(&mut self, coverage: impl Into<Coverage>, epoch: u64) -> WriteId {
+        self.world.sync_tree(self.observer, self.process, coverage.into(), epoch)
+    }
+
+    /// Returns whether a sync has failed that an open description has yet to report, and moves its
+    /// [cursor](Tree::error_cursor) on. Call it when a sync of that description has ended.
+    pub fn take_sync_error(&mut self, cursor: &mut ErrorCursor) -> bool {
+        self.tree_mut().errors.take(cursor)
     }
 
     /// Makes all pending changes durable, as an operating system does when it is short of memory.

@@ -1,6 +1,6 @@
 //! Storage operations of processes: appends, replacements and syncs.
 
-use crate::disk::tree::{Change, Inode, Scope};
+use crate::disk::tree::{Change, Coverage, Inode};
 use crate::disk::{Crash, Disk, Losses, Sync, SyncOutcome, WriteKind};
 use crate::latency::multiply_high;
 use crate::queue::Key;
@@ -164,12 +164,12 @@ impl<P: Process> World<P> {
         &mut self,
         observer: DynObserver<'_, P>,
         process: ProcessId,
-        scope: Scope,
+        coverage: Coverage,
         epoch: u64,
     ) -> WriteId {
         let disk = &mut self.disks[process.index()];
         if self.halted.is_none() {
-            disk.tree.as_mut().expect(MOUNTED).syncs.insert(disk.operations + 1, scope);
+            disk.tree.as_mut().expect(MOUNTED).syncs.insert(disk.operations + 1, coverage);
         }
         self.sync(observer, process, epoch)
     }

@@ -4,7 +4,9 @@ use super::numbers;
 use super::plan::Plan;
 use super::reducer::Reducer;
 use crate::node::Program;
-use crate::scenario::{Core, Drill, End, NetworkOptions, RaftOptions, Scenario, StorageOptions, document};
+use crate::scenario::{
+    Core, DiskOptions, Drill, End, NetworkOptions, RaftOptions, Scenario, StorageOptions, document,
+};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -12,6 +14,10 @@ use sim_core::{Latency, RandomStream, Span};
 
 /// Simplifies a scenario. It may already be that simple.
 type Simplify = fn(&mut Scenario);
+
+/// The options of disks that are not reset. Without its journal, a failure could become one that needs a
+/// harsher file system.
+const KEPT_STORAGE: &[&str] = &["write", "journal"];
 
 const COARSE: [Simplify; 9] = [
     |file| file.workload = None,
@@ -21,10 +27,15 @@ const COARSE: [Simplify; 9] = [
     |file| file.clocks.clear(),
     |file| file.node_options.clear(),
     |file| file.network = NetworkOptions::default(),
-    |file| file.storage.nodes.clear(),
     |file| {
-        let write = file.storage.write;
-        file.storage = StorageOptions { write, ..StorageOptions::default() };
+        file.storage.nodes.retain(|_, disk| disk.journal.is_some());
+        for disk in file.storage.nodes.values_mut() {
+            *disk = DiskOptions { journal: disk.journal, ..DiskOptions::default() };
+        }
+    },
+    |file| {
+        let StorageOptions { write, journal, .. } = file.storage;
+        file.storage = StorageOptions { write, journal, ..StorageOptions::default() };
     },
 ];
 
@@ -102,7 +113,7 @@ pub(super) fn fine(reducer: &mut Reducer, plan: &mut Plan) -> bool {
         });
     }
     changed |= numbers::lower_settings(reducer, plan);
-    changed |= reset_options(reducer, plan, |file| &mut file.storage, &["write"]);
+    changed |= reset_options(reducer, plan, |file| &mut file.storage, KEPT_STORAGE);
     changed | reset_options(reducer, plan, |file| &mut file.network, &[])
 }
 
@@ -110,7 +121,7 @@ pub(super) fn fine(reducer: &mut Reducer, plan: &mut Plan) -> bool {
 pub(super) fn reset(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     reset_own_settings(reducer, plan)
         | reset_options(reducer, plan, |file| &mut file.raft, &[])
-        | reset_options(reducer, plan, |file| &mut file.storage, &["write"])
+        | reset_options(reducer, plan, |file| &mut file.storage, KEPT_STORAGE)
         | attempt(reducer, plan, |file| never_slow(&mut file.storage.write))
         | attempt(reducer, plan, |file| never_slow(&mut file.network.latency))
         | reset_options(reducer, plan, |file| &mut file.network, &[])

@@ -117,7 +117,7 @@ fn simpler_than(step: &Step) -> Vec<Step> {
         }
 
         Step::Crash(crash) if crash.keep.is_some() || crash.torn.is_some() => {
-            vec![Step::Crash(Crash::of(crash.nodes.clone()))]
+            vec![Step::Crash(Crash { keep: None, torn: None, ..crash.clone() })]
         }
         Step::Stall(stall) => [super::stalls::simpler(stall), fewer_targets(step)].concat(),
         Step::CrashAt(CrashAt { node, .. }) => vec![Step::Crash(Crash::of(node.clone()))],

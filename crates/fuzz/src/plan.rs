@@ -98,6 +98,8 @@ pub fn step_of(fault: &Fault) -> Option<Step> {
                 CrashKeeps::Any => Keep::Any,
             }),
             torn: Some(mode.torn),
+            // A plan leaves the journal as the scenario has set it.
+            journal: None,
         }),
         Fault::WipeDisk { process } => Step::Wipe(nodes(process)),
         Fault::SetClock { process, clock } => Step::SetClock(set_clock(node(process), *clock)?),
@@ -196,8 +198,9 @@ mod tests {
     #[test]
     fn crash_modes_and_disarmed_crashes_have_steps() {
         let process = ProcessId(1);
-        let mode = CrashMode { kept: CrashKeeps::Any, torn: true };
-        let set = SetCrashMode { nodes: Target::node(1), keep: Some(Keep::Any), torn: Some(true) };
+        let mode = CrashMode { kept: CrashKeeps::Any, torn: true, ..CrashMode::default() };
+        let set =
+            SetCrashMode { nodes: Target::node(1), keep: Some(Keep::Any), torn: Some(true), journal: None };
         assert_eq!(step_of(&Fault::SetCrashMode { process, mode }), Some(Step::SetCrashMode(set)));
         let disarmed = Step::Disarm(Nodes { nodes: Target::node(1) });
         assert_eq!(step_of(&Fault::DisarmCrash { process }), Some(disarmed));

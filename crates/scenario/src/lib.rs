@@ -103,7 +103,7 @@ pub use seed::Seed;
 pub use shortest::shortest;
 pub use signed::{Drift, Jump};
 pub use steps::*;
-pub use storage::{DiskOptions, Keep, StorageOptions};
+pub use storage::{DiskOptions, Journal, Keep, StorageOptions};
 pub use target::{Client, Target};
 pub use test_code::TestCode;
 #[doc(hidden)]

@@ -19,6 +19,26 @@ pub enum Keep {
     Any,
 }
 
+/// The order that a crash keeps between the files of a Go program. Other nodes have no directories.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Journal {
+    /// None, as POSIX allows: a removed file can return although a later change of another file was synced.
+    #[default]
+    None,
+    /// That of ext4 and XFS: creations, renames, removals and truncations survive in order, the sync of a
+    /// changed file stores the earlier ones, and a write tears only between sectors.
+    Ordered,
+}
+
+impl Journal {
+    /// Returns whether the file system keeps no order.
+    #[must_use]
+    pub fn is_none(&self) -> bool {
+        *self == Self::None
+    }
+}
+
 /// How disks treat writes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
@@ -32,6 +52,9 @@ pub struct StorageOptions {
     pub crash: Keep,
     /// Whether the last surviving write may be torn: only a random prefix of it survives. Default false.
     pub torn: bool,
+    /// The journal under the files of a Go program: `none`, or `ordered` as on ext4 and XFS. Default none.
+    #[serde(skip_serializing_if = "Journal::is_none")]
+    pub journal: Journal,
     /// The capacity of a disk in bytes, at least 1; writes that do not fit fail. Absent: no limit.
     #[schemars(range(min = 1))]
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -52,6 +75,7 @@ impl Default for StorageOptions {
             notice: Latency::Constant(Span::ZERO),
             crash: Keep::Lose,
             torn: false,
+            journal: Journal::None,
             capacity: None,
             bandwidth: Bandwidth::UNLIMITED,
             nodes: BTreeMap::new(),
@@ -70,6 +94,7 @@ impl StorageOptions {
             notice: own.notice.or(Some(self.notice)),
             crash: own.crash.or(Some(self.crash)),
             torn: own.torn.or(Some(self.torn)),
+            journal: own.journal.or(Some(self.journal)),
             capacity: own.capacity.or(self.capacity),
             bandwidth: own.bandwidth.or(Some(self.bandwidth)),
         }
@@ -92,6 +117,9 @@ pub struct DiskOptions {
     /// Whether the last surviving write may be torn.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub torn: Option<bool>,
+    /// The journal under the files of a Go program.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub journal: Option<Journal>,
     /// Its capacity in bytes, at least 1.
     #[schemars(range(min = 1))]
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -201,7 +201,9 @@ fn crash_mode(mode: CrashMode) -> String {
         CrashKeeps::Prefix => "prefix",
         CrashKeeps::Any => "any",
     };
-    format!("{kept}{}", if mode.torn { ", torn" } else { "" })
+    let torn = if mode.torn { ", torn" } else { "" };
+    let journal = if mode.journal.is_none() { "" } else { ", ordered journal" };
+    format!("{kept}{torn}{journal}")
 }
 
 fn course(clock: ClockChange, ascii: bool) -> String {

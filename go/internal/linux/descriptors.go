@@ -180,7 +180,7 @@ func (d *description) writeFrom(from []byte) (int, syscall.Errno) {
 func descriptorCall(c *call) (int, syscall.Errno) {
 	switch c.number {
 	case syscall.SYS_READ, syscall.SYS_READV, syscall.SYS_WRITE, syscall.SYS_WRITEV, syscall.SYS_FSTAT, syscall.SYS_CLOSE,
-		syscall.SYS_DUP, syscall.SYS_DUP3, syscall.SYS_FCNTL, syscall.SYS_IOCTL:
+		syscall.SYS_DUP, syscall.SYS_DUP3, syscall.SYS_FCNTL, syscall.SYS_IOCTL, sysPreadv2, sysPwritev2:
 	default:
 		return 0, unknown
 	}
@@ -190,14 +190,11 @@ func descriptorCall(c *call) (int, syscall.Errno) {
 	}
 
 	switch c.number {
-	case syscall.SYS_READ:
-		return d.readInto(c.bytes(1))
-	case syscall.SYS_WRITE:
-		return d.writeFrom(c.bytes(1))
-	case syscall.SYS_READV:
-		return d.readParts(c.parts(1))
-	case syscall.SYS_WRITEV:
-		return d.writeFrom(joined(c.parts(1)))
+	case syscall.SYS_READ, syscall.SYS_READV, syscall.SYS_WRITE, syscall.SYS_WRITEV, sysPreadv2, sysPwritev2:
+		if f, ok := d.resource.(*file); ok {
+			return f.transfer(c)
+		}
+		return d.stream(c)
 	case syscall.SYS_FSTAT:
 		status, errno := d.status()
 		*(*syscall.Stat_t)(c.pointer(1)) = status
@@ -218,6 +215,29 @@ func descriptorCall(c *call) (int, syscall.Errno) {
 	}
 	// No descriptor is a terminal, or takes any other ioctl.
 	return 0, syscall.ENOTTY
+}
+
+// stream serves the reads and writes of all that is not on the disk.
+func (d *description) stream(c *call) (int, syscall.Errno) {
+	t, errno := transferOf(c, d.flags)
+	switch {
+	case errno != 0:
+		return 0, errno
+	case t.offset != ownPosition:
+		return 0, syscall.ESPIPE
+	case t.flags&syscall.O_NONBLOCK != d.flags&syscall.O_NONBLOCK:
+		d = &description{resource: d.resource, flags: t.flags}
+	}
+
+	switch {
+	case t.isWrite && t.isVector:
+		return d.writeFrom(joined(c.parts(1)))
+	case t.isWrite:
+		return d.writeFrom(c.bytes(1))
+	case t.isVector:
+		return d.readParts(c.parts(1))
+	}
+	return d.readInto(c.bytes(1))
 }
 
 // parts returns an argument as a list of buffers, whose length is the next argument.

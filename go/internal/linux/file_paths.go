@@ -78,7 +78,7 @@ func workingDirectoryCall(c *call) (int, syscall.Errno) {
 		creationMask = c.int(0) & 0o777
 		return old, 0
 	case syscall.SYS_SYNC:
-		workingDirectory.sync(wholeDisk)
+		workingDirectory.sync(diskSyncMachine, 0, 0)
 		return 0, 0
 	case syscall.SYS_CHDIR, syscall.SYS_STATFS, syscall.SYS_TRUNCATE:
 	default:

@@ -36,6 +36,9 @@ const (
 	diskSetMode
 	diskSetTimes
 	diskSync
+	diskSyncData
+	diskSyncFileSystem
+	diskSyncMachine
 )
 
 const (
@@ -43,6 +46,8 @@ const (
 	pageSize = 4096
 	// ownPosition is the offset of a read or a write that uses the position of its file.
 	ownPosition = -1
+	// endOfFile is the end of a sync that covers all bytes.
+	endOfFile = -1
 	// beyondLimit is the disk's error for more data than the simulator holds.
 	beyondLimit = 4096
 )
@@ -73,7 +78,7 @@ func (f *file) request(call, first, second int, text []byte, other string) (int,
 	}
 
 	var stamped []byte
-	if call >= diskOpen && call != diskSync {
+	if call >= diskOpen && call < diskSync {
 		stamped = append(binary.LittleEndian.AppendUint64(nil, uint64(time.Now().UnixNano())), other...)
 	}
 	numbers := [3]int64{f.handle, int64(first), int64(second)}
@@ -104,8 +109,10 @@ func wordAt(data []byte, index int) int64 { return int64(binary.LittleEndian.Uin
 func (f *file) canRead() bool  { return f.description.flags&syscall.O_ACCMODE != syscall.O_WRONLY }
 func (f *file) canWrite() bool { return f.description.flags&syscall.O_ACCMODE != syscall.O_RDONLY }
 
-func (f *file) read(to []byte) (int, syscall.Errno)     { return f.readAt(to, ownPosition) }
-func (f *file) write(from []byte) (int, syscall.Errno)  { return f.writeAt(from, ownPosition) }
+func (f *file) read(to []byte) (int, syscall.Errno) { return f.readAt(to, ownPosition) }
+func (f *file) write(from []byte) (int, syscall.Errno) {
+	return f.writeAt(from, ownPosition, f.description.flags)
+}
 func (f *file) status() (syscall.Stat_t, syscall.Errno) { return f.statusAt("", 0) }
 
 func (f *file) close() {
@@ -118,12 +125,12 @@ func (f *file) readAt(to []byte, offset int) (int, syscall.Errno) {
 	return copy(to, data), errno
 }
 
-func (f *file) writeAt(from []byte, offset int) (int, syscall.Errno) {
+func (f *file) writeAt(from []byte, offset, flags int) (int, syscall.Errno) {
 	beforeChange()
 	mapped := holdMappings(f.inode)
 	defer mapped.release()
 
-	count, data, errno := f.request(diskWrite, offset, f.description.flags&syscall.O_APPEND, from, "")
+	count, data, errno := f.request(diskWrite, offset, flags, from, "")
 	if errno == 0 {
 		mapped.write(int(wordAt(data, 0)), from[:count])
 	} else {
@@ -154,14 +161,9 @@ func (f *file) allocate(mode, offset, length int) syscall.Errno {
 	return f.resize(diskAllocate, offset+length, mode)
 }
 
-// What a sync is for.
-const (
-	oneFile = iota
-	wholeDisk
-)
-
-func (f *file) sync(scope int) syscall.Errno {
-	errno := f.change(diskSync, scope, 0, "", "")
+// sync makes one of the calls from diskSync on. Only diskSyncData looks at the offsets.
+func (f *file) sync(call, start, end int) syscall.Errno {
+	errno := f.change(call, start, end, "", "")
 	host.PointAfter()
 	return errno
 }
@@ -246,7 +248,7 @@ func fileCall(c *call) (int, syscall.Errno) {
 func (f *file) serve(c *call) (int, syscall.Errno) {
 	switch c.number {
 	case syscall.SYS_PREAD64, syscall.SYS_PWRITE64, syscall.SYS_PREADV, syscall.SYS_PWRITEV:
-		return f.transfer(c, c.int(3))
+		return f.transfer(c)
 	case syscall.SYS_LSEEK:
 		f.listed = 0
 		position, _, errno := f.request(diskSeek, c.int(1), c.int(2), nil, "")
@@ -262,10 +264,12 @@ func (f *file) serve(c *call) (int, syscall.Errno) {
 	case syscall.SYS_FCHDIR:
 		return 0, f.changeDirectory(".")
 
-	case syscall.SYS_FSYNC, syscall.SYS_FDATASYNC:
-		return 0, f.sync(oneFile)
+	case syscall.SYS_FSYNC:
+		return 0, f.sync(diskSync, 0, 0)
+	case syscall.SYS_FDATASYNC:
+		return 0, f.sync(diskSyncData, 0, endOfFile)
 	case syscall.SYS_SYNCFS:
-		return 0, f.sync(wholeDisk)
+		return 0, f.sync(diskSyncFileSystem, 0, 0)
 	case syscall.SYS_FTRUNCATE:
 		return 0, f.resize(diskResize, c.int(1), 0)
 	case syscall.SYS_FALLOCATE:
@@ -281,28 +285,3 @@ func (f *file) serve(c *call) (int, syscall.Errno) {
 	// The rest is advice. Also sync_file_range promises nothing about a loss of power.
 	return 0, 0
 }
-
-// transfer serves the reads and writes that have an offset.
-func (f *file) transfer(c *call, offset int) (int, syscall.Errno) {
-	if offset < 0 {
-		return 0, syscall.EINVAL
-	}
-
-	switch c.number {
-	case syscall.SYS_PREAD64:
-		return f.readAt(c.bytes(1), offset)
-	case syscall.SYS_PWRITE64:
-		return f.writeAt(c.bytes(1), offset)
-	case syscall.SYS_PWRITEV:
-		return f.writeAt(joined(c.parts(1)), offset)
-	}
-	return (&description{resource: fileFrom{f, offset}}).readParts(c.parts(1))
-}
-
-// A fileFrom reads a file at a fixed offset.
-type fileFrom struct {
-	*file
-	offset int
-}
-
-func (f fileFrom) read(to []byte) (int, syscall.Errno) { return f.readAt(to, f.offset) }

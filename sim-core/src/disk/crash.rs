@@ -79,7 +79,7 @@ impl Crash<'_> {
 
         let mode = match self.torn {
             // The crash interrupts a sync.
-            Some(_) => CrashMode { kept: CrashKeeps::Prefix, torn: true },
+            Some(_) => CrashMode { kept: CrashKeeps::Prefix, torn: true, ..mode },
             None => mode,
         };
         match mode.kept {
@@ -276,7 +276,7 @@ impl Disk {
     /// Returns the files as they would be after a crash that keeps only durable data.
     pub(crate) fn durable(&self, crash: &Crash<'_>) -> Vec<Vec<u8>> {
         let mut copy = self.clone();
-        copy.mode = CrashMode::default();
+        copy.mode = CrashMode { journal: self.mode.journal, ..CrashMode::default() };
         copy.crash(crash);
         if let Some(tree) = copy.tree {
             copy.files[tree.file.index()] = tree.durable_bytes();

@@ -8,7 +8,7 @@ mod tests;
 pub mod tree;
 
 pub(crate) use crash::{Crash, Losses};
-pub use settings::{CrashKeeps, CrashMode, CrashPoint, DiskError, DiskQuality, FsyncMode, Unsynced};
+pub use settings::{CrashKeeps, CrashMode, CrashPoint, DiskError, DiskQuality, FsyncMode, Journal, Unsynced};
 
 use crate::ordinals::Ordinals;
 use crate::queue::Key;

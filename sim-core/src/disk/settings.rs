@@ -58,6 +58,26 @@ pub enum CrashKeeps {
     Any,
 }
 
+/// The order that a file system keeps between the changes of different files in a [tree](super::tree).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
+pub enum Journal {
+    /// None, as POSIX allows.
+    #[default]
+    None,
+    /// That of ext4 and XFS: new names, removals and truncations survive in order, and the sync of a changed
+    /// file also stores the earlier ones of other files.
+    Ordered,
+}
+
+impl Journal {
+    /// Returns whether the file system keeps no order.
+    #[must_use]
+    pub fn is_none(&self) -> bool {
+        *self == Self::None
+    }
+}
+
 /// What survives a crash of data that is not durable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Hash)]
 #[cfg_attr(
@@ -71,6 +91,9 @@ pub struct CrashMode {
     /// Whether the last survivor can be torn: if it is an append, only a random part of its bytes survives in
     /// half of the cases. A replacement is never torn.
     pub torn: bool,
+    /// The order that the survivors keep in a tree.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "Journal::is_none"))]
+    pub journal: Journal,
 }
 
 /// The moment within a storage operation at which a process crashes.

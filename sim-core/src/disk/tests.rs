@@ -139,7 +139,7 @@ impl Model {
 
         let torn_here = stakes.iter().position(|k| Some(self.done[*k].number) == crash.torn);
         let mode = match crash.torn {
-            Some(_) => CrashMode { kept: CrashKeeps::Prefix, torn: true },
+            Some(_) => CrashMode { kept: CrashKeeps::Prefix, torn: true, ..CrashMode::default() },
             None => mode,
         };
         if let Some(index) = torn_here {
@@ -278,7 +278,7 @@ fn the_disk_agrees_with_a_simple_model() {
                 }
                 4 => {
                     let kept = *stream.pick(&[CrashKeeps::Nothing, CrashKeeps::Prefix, CrashKeeps::Any]);
-                    disk.mode = CrashMode { kept, torn: stream.coin() };
+                    disk.mode = CrashMode { kept, torn: stream.coin(), ..CrashMode::default() };
                     let torn = (stream.below(4) == 0).then_some(disk.operations);
                     let crash = Crash { chance: &chance, process: P, life, torn, kept: None };
                     let mode = disk.mode;

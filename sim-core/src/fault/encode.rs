@@ -80,7 +80,7 @@ impl Encode for Fault {
             }
             Self::WipeDisk { process } => digest.pair(27, u64::from(process.0)),
             Self::SetCrashMode { process, mode } => {
-                let mode = u64::from(mode.torn) << 8 | mode.kept as u64;
+                let mode = (mode.journal as u64) << 16 | u64::from(mode.torn) << 8 | mode.kept as u64;
                 digest.pair(28 | mode << 8, u64::from(process.0));
             }
             Self::CrashAt { process, operation, when } => {

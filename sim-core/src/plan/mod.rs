@@ -287,7 +287,7 @@ impl FaultPlan {
             PlannedKind::StallDisk => (Fault::StallDisk { process }, Fault::UnstallDisk { process }),
             PlannedKind::CrashMode => {
                 let kept = *stream.pick(&[CrashKeeps::Nothing, CrashKeeps::Prefix, CrashKeeps::Any]);
-                let mode = CrashMode { kept, torn: stream.coin() };
+                let mode = CrashMode { kept, torn: stream.coin(), ..settings.crash };
                 (Fault::SetCrashMode { process, mode }, Fault::SetCrashMode { process, mode: settings.crash })
             }
             PlannedKind::Clock => (

@@ -202,7 +202,7 @@ pub(crate) fn durable_text(sim: &Sim, file: FileId) -> String {
 
 /// Crashes process 0 with this crash mode, restarts it, and returns the files that it finds.
 pub(crate) fn survivors(sim: &mut Sim, kept: CrashKeeps, torn: bool) -> [Vec<u8>; 2] {
-    inject(sim, Fault::SetCrashMode { process: P0, mode: CrashMode { kept, torn } });
+    inject(sim, Fault::SetCrashMode { process: P0, mode: CrashMode { kept, torn, ..CrashMode::default() } });
     inject(sim, Fault::Crash { process: P0 });
     reboot(sim)
 }

@@ -1,6 +1,7 @@
 //! Faults as data: their hashes and their JSON form.
 
 use crate::common::P;
+use sim_core::disk::Journal;
 use sim_core::{
     ClockChange, CrashKeeps, CrashMode, CrashPoint, Digest, DiskQuality, Encode, Fault, FileId, FsyncMode,
     Latency, LinkQuality, MessageId, Ratio, Span, Unsynced,
@@ -49,9 +50,10 @@ fn faults() -> Vec<Fault> {
     let honesties = [FsyncMode::Honest, FsyncMode::LiesWhenDue, FsyncMode::LiesAtOnce];
     faults.extend(honesties.map(|honesty| Fault::SetHonesty { process, honesty }));
     for kept in [CrashKeeps::Nothing, CrashKeeps::Prefix, CrashKeeps::Any] {
-        faults.extend(
-            [true, false].map(|torn| Fault::SetCrashMode { process, mode: CrashMode { kept, torn } }),
-        );
+        for journal in [Journal::None, Journal::Ordered] {
+            let modes = [true, false].map(|torn| CrashMode { kept, torn, journal });
+            faults.extend(modes.map(|mode| Fault::SetCrashMode { process, mode }));
+        }
     }
     for when in [CrashPoint::Before, CrashPoint::Torn, CrashPoint::After] {
         faults.extend([1, 2].map(|operation| Fault::CrashAt { process, operation, when }));

@@ -52,7 +52,7 @@ pub(crate) fn uneven(stream: &mut RandomStream, features: Features, scenario: &m
             crash: Some(*stream.pick(&[Keep::Lose, Keep::Prefix, Keep::Any])),
             torn: stream.coin().then(|| stream.coin()),
             capacity: (stream.below(4) == 0).then(|| stream.between(1_000, 20_000)),
-            bandwidth: None,
+            ..DiskOptions::default()
         };
         scenario.storage.nodes.insert(NodeKey(random_node(stream, nodes)), disk);
     }

@@ -9,7 +9,7 @@ use crate::kind::NodeKind;
 use seaworthy_checker::cluster_state::DiskState;
 use seaworthy_checker::record::{Directive, Hash64};
 use seaworthy_kv::Machine;
-use seaworthy_scenario::{DiskOptions, InitialEntry, InitialSnapshot, InitialState, Keep, Scenario};
+use seaworthy_scenario::{DiskOptions, InitialEntry, InitialSnapshot, InitialState, Journal, Keep, Scenario};
 use sim_core::{CrashKeeps, CrashMode, DiskQuality, Fault, Latency, ProcessId, RandomStream, Span};
 use std::sync::Arc;
 
@@ -82,7 +82,19 @@ pub fn quality(disk: &DiskOptions) -> DiskQuality {
 
 /// Returns what a crash of a node keeps.
 pub fn crash_mode(disk: &DiskOptions) -> CrashMode {
-    CrashMode { kept: kept(disk.crash.unwrap_or_default()), torn: disk.torn.unwrap_or_default() }
+    CrashMode {
+        kept: kept(disk.crash.unwrap_or_default()),
+        torn: disk.torn.unwrap_or_default(),
+        journal: journal(disk.journal.unwrap_or_default()),
+    }
+}
+
+/// Converts a journal to the type of the simulator.
+pub(crate) const fn journal(journal: Journal) -> sim_core::disk::Journal {
+    match journal {
+        Journal::None => sim_core::disk::Journal::None,
+        Journal::Ordered => sim_core::disk::Journal::Ordered,
+    }
 }
 
 /// Converts what a crash keeps to the type of the simulator.

@@ -51,6 +51,9 @@ pub fn resolved(scenario: &Scenario) -> Vec<String> {
         storage.torn
     ));
     lines.extend(limit(storage.bandwidth));
+    if !storage.journal.is_none() {
+        lines.push(format!("  journal {}", plain(&value(&storage.journal))));
+    }
     for (node, disk) in &storage.nodes {
         lines.push(format!("  node {node}  {}", json(&disk)));
     }

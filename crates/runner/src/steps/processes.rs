@@ -6,8 +6,8 @@ use crate::build::{clocks, disks};
 use crate::replies::NodeReply;
 use crate::{Executor, Halt, state_of};
 use seaworthy_scenario::{
-    Answer, Crash, CrashAt, CrashPoint, HandOver, Keep, KillAt, Nodes, OperationRef, SetClock, SetCrashMode,
-    Step, Target, Tick, TimerKind,
+    Answer, Crash, CrashAt, CrashPoint, HandOver, Journal, Keep, KillAt, Nodes, OperationRef, SetClock,
+    SetCrashMode, Step, Target, Tick, TimerKind,
 };
 use sim_core::{ClockChange, CrashMode, Fault, ProcessId, Span, Unsynced};
 
@@ -17,7 +17,7 @@ const SHUTDOWN_MAX: Span = Span::from_secs(1);
 impl Executor<'_> {
     pub(super) fn set_crash_mode(&mut self, step: &Step, set: &SetCrashMode) -> Result<(), Halt> {
         for process in self.annotate_step(step, &set.nodes, "")? {
-            let mode = changed(self.driver.sim.crash_mode(process), set.keep, set.torn);
+            let mode = changed(self.driver.sim.crash_mode(process), set.keep, set.torn, set.journal);
             self.driver.result.add_effect(mode != self.driver.sim.crash_mode(process));
             self.driver.inject(&Fault::SetCrashMode { process, mode })?;
         }
@@ -37,11 +37,11 @@ impl Executor<'_> {
         nodes.into_iter().try_for_each(|process| self.restart(process))
     }
 
-    /// Crashes nodes. `keep` and `torn` apply to this crash only.
+    /// Crashes nodes. `keep`, `torn` and `journal` apply to this crash only.
     pub(super) fn crash(&mut self, step: &Step, crash: &Crash) -> Result<(), Halt> {
         for process in self.annotate_step(step, &crash.nodes, "")? {
             let usual = self.driver.sim.crash_mode(process);
-            let mode = changed(usual, crash.keep, crash.torn);
+            let mode = changed(usual, crash.keep, crash.torn, crash.journal);
             if mode != usual {
                 self.driver.inject(&Fault::SetCrashMode { process, mode })?;
             }
@@ -227,6 +227,10 @@ impl Executor<'_> {
 }
 
 /// Returns `usual` with the changes of a step.
-fn changed(usual: CrashMode, keep: Option<Keep>, torn: Option<bool>) -> CrashMode {
-    CrashMode { kept: keep.map_or(usual.kept, disks::kept), torn: torn.unwrap_or(usual.torn) }
+fn changed(usual: CrashMode, keep: Option<Keep>, torn: Option<bool>, journal: Option<Journal>) -> CrashMode {
+    CrashMode {
+        kept: keep.map_or(usual.kept, disks::kept),
+        torn: torn.unwrap_or(usual.torn),
+        journal: journal.map_or(usual.journal, disks::journal),
+    }
 }

@@ -65,8 +65,8 @@ impl Checker {
                 c.under(&key.to_string(), |c| {
                     c.node_key(*key);
                     c.wrong_if(disk.is_empty(), || {
-                        "this disk has no options: expected `write`, `notice`, `crash`, `torn`, `capacity` \
-                         or `bandwidth`"
+                        "this disk has no options: expected `write`, `notice`, `crash`, `torn`, `journal`, \
+                         `capacity` or `bandwidth`"
                             .to_owned()
                     });
                     c.some_latency("write", disk.write.as_ref());

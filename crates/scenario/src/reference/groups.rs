@@ -110,6 +110,7 @@ const FIELDS: &[&str] = &[
     "notice",
     "crash",
     "torn",
+    "journal",
     "capacity",
     "bandwidth",
     // Clients.

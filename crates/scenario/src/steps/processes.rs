@@ -6,7 +6,7 @@ use crate::form::{read_forms, schema};
 use crate::shorthand::shorthand;
 use crate::steps::links::or_target;
 use crate::steps::on_nodes;
-use crate::storage::Keep;
+use crate::storage::{Journal, Keep};
 use crate::target::Target;
 use schemars::JsonSchema;
 use serde::de::Error;
@@ -27,21 +27,24 @@ pub struct Crash {
     /// Whether the last surviving write may be torn. Default: as above.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub torn: Option<bool>,
+    /// The journal under the files of a Go program: `none` or `ordered`. Default: as above.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub journal: Option<Journal>,
 }
 
 shorthand!(
     Crash,
-    "a target, or an object with `nodes`, `keep` and `torn`",
+    "a target, or an object with `nodes`, `keep`, `torn` and `journal`",
     Target,
     |nodes| Crash::of(nodes),
-    |full| (full.keep.is_none() && full.torn.is_none()).then_some(&full.nodes)
+    |full| (full.keep.is_none() && full.torn.is_none() && full.journal.is_none()).then_some(&full.nodes)
 );
 
 impl Crash {
     /// Returns a crash with the usual crash mode of the disks.
     #[must_use]
     pub const fn of(nodes: Target) -> Self {
-        Self { nodes, keep: None, torn: None }
+        Self { nodes, keep: None, torn: None, journal: None }
     }
 }
 
@@ -143,7 +146,7 @@ pub struct KillAt {
 }
 
 /// Changes which writes that are not durable survive crashes from now on.
-/// At least one of the two fields is required.
+/// At least one of `keep`, `torn` and `journal` is required.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SetCrashMode {
@@ -155,13 +158,17 @@ pub struct SetCrashMode {
     /// Whether the last surviving write may be torn.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub torn: Option<bool>,
+    /// The journal under the files of a Go program: `none` or `ordered`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub journal: Option<Journal>,
 }
 
 on_nodes!(Crash, nodes);
 on_nodes!(SetClock, nodes, |set, c| c.clock_change(set));
-on_nodes!(SetCrashMode, nodes, |set, c| c.wrong_if(set.keep.is_none() && set.torn.is_none(), || {
-    "this changes nothing: expected `keep` or `torn`".to_owned()
-}));
+on_nodes!(SetCrashMode, nodes, |set, c| {
+    let is_empty = set.keep.is_none() && set.torn.is_none() && set.journal.is_none();
+    c.wrong_if(is_empty, || "this changes nothing: expected `keep`, `torn` or `journal`".to_owned());
+});
 on_nodes!(CrashAt, node, |crash, c| {
     check_operation(&crash.node, crash.operation, c);
     c.under("keep", |c| {

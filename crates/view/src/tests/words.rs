@@ -6,6 +6,7 @@ use seaworthy_checker::record::{
     Action, Call, Effect, Hash64, Members, MessageFacts, Note, Outcome, ReadKind, Record, Refusal, Reply,
     Return, Role, SnapshotFacts,
 };
+use sim_core::disk::Journal;
 use sim_core::{ClockChange, CrashMode, Fault, Kept, Span, WriteId};
 
 /// A table of one note of node 0, in full.
@@ -80,11 +81,13 @@ fn every_timer_has_a_name_and_a_wandering_clock_is_described_in_ascii_too() {
 
 #[test]
 fn a_crash_mode_names_what_it_keeps() {
-    for (kept, torn, phrase) in
-        [(Kept::Nothing, false, "lose"), (Kept::Prefix, false, "prefix"), (Kept::Any, true, "any, torn")]
-    {
+    for (kept, torn, journal, phrase) in [
+        (Kept::Nothing, false, Journal::None, "lose"),
+        (Kept::Prefix, false, Journal::Ordered, "prefix, ordered journal"),
+        (Kept::Any, true, Journal::None, "any, torn"),
+    ] {
         let mut trace = Trace::new(2);
-        trace.fault(Fault::SetCrashMode { process: p(1), mode: CrashMode { kept, torn } });
+        trace.fault(Fault::SetCrashMode { process: p(1), mode: CrashMode { kept, torn, journal } });
         let drawn = draw(&trace, &options(300));
         assert!(
             drawn.contains(&format!("set crash mode on node 1 to {phrase} ")),

@@ -32,13 +32,23 @@ pub(crate) fn printed_in(trace: &str) -> Vec<String> {
     trace.lines().filter_map(|line| find(&serde_json::from_str(line).expect("it is JSON"))).collect()
 }
 
+/// Runs the Go program on this machine, in an empty directory.
+#[cfg(target_os = "linux")]
+fn natively(arguments: &[&str]) -> CommandOutput {
+    let directory = tempfile::tempdir().expect("there is a temporary directory");
+    let mut native = std::process::Command::new("go");
+    native.args(["run", "./native"]).arg(directory.path()).args(arguments);
+    CommandOutput::of(native.current_dir(root().join(PROGRAM)))
+}
+
 #[test]
 #[cfg(target_os = "linux")]
 fn each_case_gives_the_same_result_as_on_linux() {
-    let directory = tempfile::tempdir().unwrap();
-    let mut native = std::process::Command::new("go");
-    native.args(["run", "./native"]).arg(directory.path()).current_dir(root().join(PROGRAM));
-    let expected = CommandOutput::of(&mut native).ends(0, &["directory not empty", "EOF"]).stdout;
+    let expected = natively(&[]).ends(0, &["directory not empty", "EOF"]).stdout;
+    let is_skipped = |line: &str| line.contains(r#": "skipped: "#);
+    for line in expected.lines().filter(|line| is_skipped(line)) {
+        crate::support::skipped(line);
+    }
 
     let steps = format!(r#"{}, {{ "sleep": "60s" }}"#, command("cases"));
     let found = printed(&steps);
@@ -47,12 +57,30 @@ fn each_case_gives_the_same_result_as_on_linux() {
         "found [] after [stat settings: no such file or directory mkdir d: no such device /]"
     );
 
-    let pairs = expected.lines().zip(&found[1..]).filter(|(expected, found)| expected != found);
+    let pairs = expected.lines().zip(&found[1..]);
+    let pairs = pairs.filter(|(expected, found)| expected != found && !is_skipped(expected));
     let differences: Vec<String> =
         pairs.take(20).map(|(expected, found)| format!("Linux     {expected}\nsimulator {found}")).collect();
     assert!(differences.is_empty(), "{}", differences.join("\n"));
     assert_eq!(found.len(), 1 + expected.lines().count(), "the last line is {:?}", found.last());
     assert!(found == printed(&steps), "a second run differs");
+}
+
+#[test]
+fn a_sync_of_a_range_leaves_an_earlier_page_unsynced_as_on_linux() {
+    for way in ["O_DSYNC", "O_SYNC", "RWF_DSYNC", "RWF_SYNC", "msync"] {
+        let sync = command(&format!("sync-far {way}"));
+        let lines =
+            printed(&[&command("AAAA"), &sync, r#"{ "reboot": 0 }"#, &command("file size")].join(", "));
+        assert!(lines[1].starts_with("found [AAAA\0"), "{way}");
+        assert_eq!(lines.last().unwrap(), "size 8388609", "{way}");
+
+        // Linux may write a page at any time, and Btrfs syncs whole files. So only a dirty page says something.
+        #[cfg(target_os = "linux")]
+        if natively(&[way]).ends(0, &[]).stdout != "true <nil>\n" {
+            crate::support::skipped(&format!("`cachestat` shows no dirty page on this machine after {way}"));
+        }
+    }
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 mod clocks;
 mod command_line;
+mod crashes;
 mod drills;
 mod files;
 mod hashicorp;

@@ -16,14 +16,20 @@ pub(crate) fn bulk<T>(gate: T, night: T) -> T {
     if std::env::var_os("SEAWORTHY_FULL_TESTS").is_some() { night } else { gate }
 }
 
+/// Reports a part of a test as skipped.
+#[track_caller]
+pub(crate) fn skipped(why: &str) {
+    // The test harness would hide the output of `eprintln!`, because the test passes.
+    let line = format!("SKIPPED: {}: {why}\n", Location::caller());
+    std::io::stderr().write_all(line.as_bytes()).expect("the standard error is open");
+}
+
 /// Returns whether `part` of a test must wait for the night, and then reports it as skipped.
 #[track_caller]
 pub(crate) fn skips_until_night(part: &str) -> bool {
     let is_skipped = bulk(true, false);
     if is_skipped {
-        // The test harness would hide the output of `eprintln!`, because the test passes.
-        let line = format!("SKIPPED: {}: only with SEAWORTHY_FULL_TESTS=1: {part}\n", Location::caller());
-        std::io::stderr().write_all(line.as_bytes()).expect("the standard error is open");
+        skipped(&format!("only with SEAWORTHY_FULL_TESTS=1: {part}"));
     }
 
     is_skipped

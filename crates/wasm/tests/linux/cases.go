@@ -23,6 +23,12 @@ func group(name string, added ...Case) {
 	}
 }
 
+// isSimulated is set in the simulator, which skips no case.
+var isSimulated bool
+
+// skipped is the result of a case that this machine cannot show.
+func skipped(why string) string { return "skipped: " + why }
+
 // list joins results into one.
 func list(values ...any) string { return fmt.Sprint(values) }
 

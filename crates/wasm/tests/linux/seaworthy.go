@@ -48,6 +48,7 @@ func do(command string) {
 }
 
 func init() {
+	isSimulated = true
 	early := list(failureOf(os.Stat("settings")), os.Mkdir("d", 0o700), must(os.Getwd()))
 	sim.Register(sim.Program{
 		Name: "linux", Files: sim.CommonFiles, Methods: observedMethods,

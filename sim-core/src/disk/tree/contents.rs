@@ -6,6 +6,9 @@ use std::collections::BTreeMap;
 /// The bytes of a chunk of a file.
 const CHUNK: u64 = 64 << 10;
 
+/// The bytes that the operating system copies at once.
+pub(super) const PAGE: u64 = 4_096;
+
 /// The number of a file or a directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Inode(pub u64);
@@ -133,6 +136,13 @@ impl Bytes {
 
     fn chunk_end(&self, base: u64) -> u64 {
         base + self.chunks.get(&base).map_or(0, |chunk| chunk.len() as u64)
+    }
+
+    /// Returns whether a range is within the file, and in pages with data. Small holes count as data.
+    pub(super) fn has_pages(&self, range: &Range<u64>) -> bool {
+        let mut parts = split(range.start, range.end - range.start, CHUNK);
+        range.end <= self.length
+            && parts.all(|(base, part)| part.end <= self.chunk_end(base).next_multiple_of(PAGE))
     }
 
     /// Returns the bytes that a write adds from the offset `first` on.

@@ -1,34 +1,25 @@
-//! What a sync makes durable in a tree, and what a crash keeps of the rest.
+//! What a crash keeps of the changes in a tree that are not durable.
 //!
 //! It follows POSIX, with three promises that every common file system makes:
 //!
 //! - A rename is atomic, also between directories, and the changes of one name reach the disk in order.
 //! - A write within a file tears only between two sectors, and a sector has all writes to it up to some time.
-//! - The sync of a file or a directory also stores its new names, unless the sync [is
-//!   strict](Scope::is_strict).
+//! - The truncations of a file reach the disk in order, and before any later write to the part that they cut
+//!   off or add.
+//!
+//! With an ordered journal, the promises of `journal.rs` hold too, and an append tears like any other write.
 
-use super::contents::{position, split, within};
-use super::{Change, Entry, Inode, PendingChange, Tree};
-use crate::VirtualTime;
+use super::contents::{PAGE, position, split, within};
+use super::errors::SyncErrors;
+use super::journal::Commit;
+use super::{Change, Inode, PendingChange, Tree};
 use crate::disk::crash::{Crash, Losses, SurvivingPart};
-use crate::disk::{CrashMode, Durability, FsyncMode, Operation, SyncOutcome, Unsynced, WriteKind};
+use crate::disk::{CrashMode, Durability, FsyncMode, Journal, Operation, SyncOutcome, WriteKind};
 use core::ops::Range;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The bytes that a disk overwrites at once.
 const SECTOR: u64 = 512;
-
-/// The bytes that the operating system copies at once.
-const PAGE: u64 = 4_096;
-
-/// What a sync is for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Scope {
-    /// The file whose bytes, or the directory whose entries, become durable.
-    pub inode: Inode,
-    /// Whether a new name of the file needs a sync of its directory too.
-    pub is_strict: bool,
-}
 
 /// What a crash left of a change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -64,113 +55,6 @@ pub struct Fate {
 }
 
 impl Tree {
-    /// Returns for each pending change whether it is `chosen`, or a chosen one needs it.
-    fn with_earlier(&self, mut chosen: Vec<bool>) -> Vec<bool> {
-        let mut names: BTreeSet<&Entry> = BTreeSet::new();
-        // A directory is emptied before its removal, and has its name before a file moves into it.
-        let mut removed = BTreeSet::new();
-        let mut homes = BTreeSet::new();
-
-        for (one, is_chosen) in self.pending.iter().zip(&mut chosen).rev() {
-            let [from, to] = one.change.entries();
-            let is_home = to.is_some() && homes.contains(&one.inode);
-            let is_needed = |entry: &Entry| names.contains(entry) || removed.contains(&entry.directory);
-            *is_chosen |= is_home || from.into_iter().chain(to).any(is_needed);
-            if !*is_chosen {
-                continue;
-            }
-
-            names.extend(from.into_iter().chain(to));
-            match (from, to) {
-                (Some(_), None) => _ = removed.insert(one.inode),
-                (_, Some(to)) if is_home || from.is_some_and(|from| from.directory != to.directory) => {
-                    homes.insert(to.directory);
-                }
-                _ => {}
-            }
-        }
-        chosen
-    }
-
-    /// Returns for each pending change whether the sync of the operation `number` covers it.
-    fn covered(&self, number: u64, Scope { inode, is_strict }: Scope) -> Vec<bool> {
-        // The inode, and the new directories that lead to it.
-        let mut new = BTreeSet::from_iter((!is_strict).then_some(inode));
-        let mut covers = |one: &PendingChange| match &one.change {
-            _ if inode == Inode::ALL => true,
-            Change::Write { .. } | Change::Resize(_) | Change::Allocate { .. } => one.inode == inode,
-            Change::Move { to: Some(entry), .. } if one.inode == inode && !is_strict => {
-                new.insert(entry.directory);
-                true
-            }
-            Change::Create { entry, .. } if new.contains(&one.inode) => {
-                new.insert(entry.directory);
-                true
-            }
-            change => change.entries().into_iter().flatten().any(|entry| entry.directory == inode),
-        };
-
-        let mut covered: Vec<bool> =
-            self.pending.iter().rev().map(|one| one.number < number && covers(one)).collect();
-        covered.reverse();
-        self.with_earlier(covered)
-    }
-
-    /// Makes a change durable.
-    pub(super) fn store(&mut self, PendingChange { inode, change, landed, .. }: &PendingChange) {
-        self.cache.follow(*inode, change);
-        let (Change::Write { offset, bytes }, Some(landed)) = (change, *landed) else {
-            return self.durable.apply(*inode, change);
-        };
-        let file = self.durable.file(*inode);
-        file.resize(file.size().max(offset + bytes.len() as u64));
-        let fitting = usize::try_from(file.size().saturating_sub(landed)).unwrap_or(usize::MAX);
-        file.write(landed, &bytes[..bytes.len().min(fitting)]);
-        self.misdirected += 1;
-        self.is_damaged = true;
-    }
-
-    pub(crate) fn write_back(&mut self) {
-        for one in core::mem::take(&mut self.pending) {
-            self.store(&one);
-        }
-    }
-
-    /// Sets the time, and makes the changes durable that are old enough.
-    pub(crate) fn advance(&mut self, now: VirtualTime) {
-        self.next_due = self.age_max.map(|age| now.after(age));
-        while self.pending.first().and_then(|oldest| oldest.due).is_some_and(|due| due <= now) {
-            let oldest = self.pending.remove(0);
-            self.store(&oldest);
-        }
-    }
-
-    /// Ends the sync of the operation `number`. Returns false if that is no sync of this tree.
-    pub(in crate::disk) fn end_sync(&mut self, number: u64, outcome: SyncOutcome) -> bool {
-        let Some(scope) = self.syncs.remove(&number) else { return false };
-        let covered = self.covered(number, scope);
-        for (mut one, is_covered) in core::mem::take(&mut self.pending).into_iter().zip(covered) {
-            let is_data = one.change.entries() == [None, None];
-            match outcome {
-                SyncOutcome::Honest if is_covered => self.store(&one),
-                SyncOutcome::Failure(fate @ (Unsynced::Gone | Unsynced::Cached))
-                    if is_covered && is_data && !one.is_claimed =>
-                {
-                    self.cache.keep(one.inode, &one.change, fate, &self.durable);
-                }
-                _ => {
-                    one.is_claimed |= is_covered && outcome == SyncOutcome::Lie;
-                    self.pending.push(one);
-                }
-            }
-        }
-
-        if !matches!(outcome, SyncOutcome::Failure(_)) {
-            self.cache.note_sync(scope.inode, &self.durable);
-        }
-        true
-    }
-
     /// Ends the system call in which the process is killed. `last` is the number of its last operation.
     pub(in crate::disk) fn kill(&mut self, kill: &Crash<'_>, last: u64, fsync: FsyncMode) {
         if let Some(PendingChange { number, change: Change::Write { offset, bytes }, .. }) =
@@ -185,11 +69,11 @@ impl Tree {
         }
 
         // A synchronous write gets its sync, if the kill has come between the two.
-        if let Some((number, scope)) = self.bound_sync.take()
+        if let Some((number, coverage)) = self.bound_sync.take()
             && (last < number || self.syncs.contains_key(&number))
             && self.pending.last().is_some_and(|write| write.number + 1 == number)
         {
-            self.syncs.insert(number, scope);
+            self.syncs.insert(number, coverage);
             self.end_sync(
                 number,
                 if fsync == FsyncMode::Honest { SyncOutcome::Honest } else { SyncOutcome::Lie },
@@ -201,13 +85,13 @@ impl Tree {
     }
 
     /// Stores what a crash leaves of a write whose first `bytes` survive.
-    fn tear(&mut self, write: &PendingChange, bytes: usize, pads: bool) -> Survival {
+    fn tear(&mut self, write: &PendingChange, bytes: usize, pads: bool, journal: Journal) -> Survival {
         let Change::Write { offset, bytes: all } = &write.change else { unreachable!("only writes tear") };
         let file = self.durable.file(write.inode);
         let size = file.size();
         let whole = offset + all.len() as u64;
         let mut end = offset + bytes as u64;
-        if end < size {
+        if end < size || journal == Journal::Ordered {
             end = (end - end % SECTOR).max(*offset);
         }
         let bytes = end - offset;
@@ -252,6 +136,39 @@ impl Tree {
         carried
     }
 
+    /// Returns for each pending write of which a part survives the offset up to which it may reach.
+    fn surviving_ends(&self, drawn: &[SurvivingPart], carried: &[Vec<Range<u64>>]) -> Vec<Option<u64>> {
+        let end = |(index, one): (usize, &PendingChange)| match drawn[index] {
+            SurvivingPart::Nothing => carried[index].last().map(|part| part.end),
+            SurvivingPart::All | SurvivingPart::Prefix(_) => one.change.written().map(|range| range.end),
+        };
+        self.pending.iter().enumerate().map(end).collect()
+    }
+
+    /// Adds to the `kept` changes the earlier changes of size that they, or the writes with `ends`, rest on.
+    fn keep_sizes(&self, kept: &mut [bool], ends: &[Option<u64>]) {
+        // For each file, how far its later survivors reach.
+        let mut reach: BTreeMap<Inode, u64> = BTreeMap::new();
+
+        for (index, one) in self.pending.iter().enumerate().rev() {
+            let reach = reach.entry(one.inode).or_default();
+            let untouched = match one.change {
+                // The rest of the last sector is zeroed in memory, and reaches the disk with any write to it.
+                Change::Resize(size) if size < one.size_before => size - size % SECTOR,
+                Change::Resize(_) | Change::Allocate { keeps_size: false, .. } => one.size_before,
+                _ => {
+                    *reach = ends[index].unwrap_or(0).max(*reach);
+                    continue;
+                }
+            };
+
+            kept[index] |= *reach > untouched;
+            if kept[index] {
+                *reach = u64::MAX;
+            }
+        }
+    }
+
     /// Stores these parts of a change that is otherwise lost.
     fn store_parts(&mut self, one: &PendingChange, parts: &[Range<u64>]) -> Survival {
         let Change::Write { offset, bytes: all } = &one.change else { return Survival::Lost };
@@ -278,12 +195,20 @@ impl Tree {
             extra: None,
         };
         let drawn = crash.survivors(mode, &self.pending.iter().map(operation).collect());
-        let kept = self.with_earlier(drawn.iter().map(|survives| *survives == SurvivingPart::All).collect());
         let carried = self.carried_parts(&drawn, mode.torn);
+        let ends = self.surviving_ends(&drawn, &carried);
+
+        let is_ordered = mode.journal == Journal::Ordered;
+        let mut kept: Vec<bool> = drawn.iter().map(|survives| *survives == SurvivingPart::All).collect();
+        self.keep_sizes(&mut kept, &ends);
+        if is_ordered {
+            self.keep_journal(&mut kept, &ends);
+        }
+        let kept = self.with_earlier(kept);
 
         let syncs = core::mem::take(&mut self.syncs);
         let covered: Vec<Vec<bool>> =
-            syncs.iter().map(|(number, scope)| self.covered(*number, *scope)).collect();
+            syncs.iter().map(|(number, coverage)| self.covered(*number, *coverage)).collect();
 
         let mut losses = Losses::default();
         self.last_crash.clear();
@@ -293,16 +218,18 @@ impl Tree {
                     self.store(one);
                     Survival::Kept
                 }
-                SurvivingPart::Prefix(bytes) => self.tear(one, bytes, crash.pads(one.number)),
+                SurvivingPart::Prefix(bytes) => self.tear(one, bytes, crash.pads(one.number), mode.journal),
                 SurvivingPart::All | SurvivingPart::Nothing => self.store_parts(one, &carried[index]),
             };
 
-            let count = if one.is_claimed { &mut losses.synced } else { &mut losses.unsynced };
+            let is_claimed = one.is_claimed || (is_ordered && one.commit == Commit::Claimed);
+            let count = if is_claimed { &mut losses.synced } else { &mut losses.unsynced };
             *count += u32::from(survival != Survival::Kept);
-            let had_sync = one.is_claimed || covered.iter().any(|covered| covered[index]);
+            let had_sync = is_claimed || covered.iter().any(|covered| covered[index]);
             self.last_crash.push(Fate { operation: one.number, survival, had_sync });
         }
 
+        self.errors = SyncErrors::default();
         losses.synced += u32::from(self.cache.crash(&self.durable));
         self.is_damaged |= losses.synced > 0;
         losses

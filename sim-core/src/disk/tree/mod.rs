@@ -1,18 +1,24 @@
 //! Files and directories, for a process that brings its own storage code.
 //!
 //! Each has the contents that the process reads and those that are durable. The changes between the two are
-//! pending. `durability.rs` decides which of them a sync or a crash makes durable.
+//! pending. `syncs.rs` decides which of them a sync makes durable, and `durability.rs` which a crash keeps.
 
 mod cache;
 mod contents;
 mod durability;
+mod errors;
+mod journal;
+mod syncs;
 #[cfg(test)]
 mod tests;
 
 pub use contents::{Attributes, Bytes, Contents, Entry, Inode};
-pub use durability::{Fate, Scope, Survival};
+pub use durability::{Fate, Survival};
+pub use errors::ErrorCursor;
 
 use crate::{FileId, Span, VirtualTime};
+use core::ops::Range;
+use journal::Commit;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The most bytes in the files of a tree, and in its pending changes.
@@ -71,6 +77,49 @@ impl Change {
     pub(crate) fn bytes(&self) -> &[u8] {
         if let Self::Write { bytes, .. } = self { bytes } else { &[] }
     }
+
+    /// Returns the offsets of the bytes of a write.
+    fn written(&self) -> Option<Range<u64>> {
+        let Self::Write { offset, bytes } = self else { return None };
+        Some(*offset..*offset + bytes.len() as u64)
+    }
+
+    const fn is_write(&self) -> bool {
+        matches!(self, Self::Write { .. })
+    }
+
+    /// Returns whether it changes an entry of a directory.
+    fn is_in(&self, directory: Inode) -> bool {
+        self.entries().into_iter().flatten().any(|entry| entry.directory == directory)
+    }
+}
+
+/// What a sync is for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct Scope {
+    /// The file whose bytes, or the directory whose entries, become durable.
+    pub inode: Inode,
+    /// Whether a new name of the file needs a sync of its directory too.
+    pub is_strict: bool,
+}
+
+/// What a sync is for, if that is less than its whole [`Scope`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct Coverage {
+    /// The file or directory.
+    pub scope: Scope,
+    /// The offset of the first byte. The sync stores whole pages.
+    pub start: u64,
+    /// The offset after the last byte.
+    pub end: u64,
+    /// Whether it stores only what is needed to read the data, as `fdatasync` does.
+    pub is_data_only: bool,
+}
+
+impl From<Scope> for Coverage {
+    fn from(scope: Scope) -> Self {
+        Self { scope, start: 0, end: u64::MAX, is_data_only: false }
+    }
 }
 
 /// A change that is not durable.
@@ -80,8 +129,13 @@ struct PendingChange {
     number: u64,
     inode: Inode,
     change: Change,
+    /// The size of the file before it.
+    size_before: u64,
+    /// Whether it is a write that needs a new size or a new page.
+    takes_room: bool,
     /// Whether a lying disk has reported it as durable.
     is_claimed: bool,
+    commit: Commit,
     /// The offset at which a misdirected write lands.
     landed: Option<u64>,
     /// The time at which it becomes durable by itself, if any.
@@ -145,6 +199,7 @@ pub struct Tree {
     current: Image,
     durable: Image,
     cache: cache::Cache,
+    pub(crate) errors: errors::SyncErrors,
     attributes: BTreeMap<Inode, Attributes>,
     last_inode: Inode,
     /// Oldest first.
@@ -154,9 +209,9 @@ pub struct Tree {
     /// The time at which the next change reaches that age.
     next_due: Option<VirtualTime>,
     /// The syncs in progress, by the numbers of their operations.
-    pub(crate) syncs: BTreeMap<u64, Scope>,
+    pub(crate) syncs: BTreeMap<u64, Coverage>,
     /// The last sync that is one system call with the write before it, and the number of its operation.
-    pub(crate) bound_sync: Option<(u64, Scope)>,
+    pub(crate) bound_sync: Option<(u64, Coverage)>,
     last_crash: Vec<Fate>,
     is_damaged: bool,
     /// The number of misdirected writes that have reached the disk.
@@ -176,6 +231,7 @@ impl Tree {
             current: image.clone(),
             durable: image,
             cache: cache::Cache::default(),
+            errors: errors::SyncErrors::default(),
             attributes: BTreeMap::new(),
             last_inode: inodes().last().unwrap_or(Inode::ROOT),
             pending: Vec::new(),
@@ -242,6 +298,12 @@ impl Tree {
         self.pending.first().map(|oldest| oldest.number)
     }
 
+    /// Returns the cursor for the [errors](crate::Effects::take_sync_error) of an inode that is opened now.
+    #[must_use]
+    pub fn error_cursor(&self, inode: Inode) -> ErrorCursor {
+        self.errors.cursor(inode)
+    }
+
     /// Returns what the last crash did to each change that was not durable, oldest first.
     #[must_use]
     pub fn last_crash(&self) -> &[Fate] {
@@ -290,12 +352,20 @@ impl Tree {
             self.current.0.insert(inode, Contents::empty(is_directory));
             self.durable.0.insert(inode, Contents::empty(is_directory));
         }
+
+        let size_before = self.contents(inode).file().map_or(0, Bytes::size);
+        let takes_room = change.written().is_some_and(|written| {
+            !self.current.file(inode).has_pages(&written) || !self.durable.file(inode).has_pages(&written)
+        });
         self.current.apply(inode, &change);
         self.pending.push(PendingChange {
             number,
             inode,
             change,
+            size_before,
+            takes_room,
             is_claimed: false,
+            commit: Commit::Open,
             landed,
             due: self.next_due,
         });
@@ -314,7 +384,7 @@ impl Tree {
         let pending =
             self.pending.iter().flat_map(|one| directories(one).into_iter().flatten().chain([one.inode]));
         let mut kept: BTreeSet<Inode> = pending
-            .chain(self.syncs.values().map(|sync| sync.inode))
+            .chain(self.syncs.values().map(|sync| sync.scope.inode))
             .chain(open)
             .chain([Inode::ROOT])
             .collect();
@@ -329,6 +399,7 @@ impl Tree {
             image.0.retain(|inode, _| kept.contains(inode));
         }
         self.attributes.retain(|inode, _| kept.contains(inode));
+        self.errors.retain(|inode| kept.contains(inode));
     }
 
     /// Returns the durable bytes of all files, from the oldest file to the newest.

@@ -12,9 +12,20 @@ pub(in crate::adapter::program) enum Call<'a> {
     Query(Query<'a>),
     /// A call that can change something, with the time on the program's wall clock.
     Update(Update<'a>, i64),
-    Sync {
-        is_whole_disk: bool,
-    },
+    Sync(SyncCall),
+}
+
+/// A call that makes changes durable.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::adapter::program) enum SyncCall {
+    /// `fsync`.
+    File,
+    /// `fdatasync`, or `msync` for the bytes between two offsets.
+    Data { start: u64, end: u64 },
+    /// `syncfs`.
+    FileSystem,
+    /// `sync`, which returns no error.
+    Machine,
 }
 
 /// A call that leaves the disk as it is.
@@ -55,10 +66,11 @@ pub(in crate::adapter::program) enum Update<'a> {
         flags: Flags,
         mode: u16,
     },
-    /// Returns the number of bytes that fitted, and their offset.
+    /// Returns the number of bytes that fitted, and their offset. Has the current flags of the description,
+    /// and those that the call adds.
     Write {
         offset: Option<u64>,
-        appends: bool,
+        flags: Flags,
         bytes: &'a [u8],
     },
     /// A negative size is `None`.
@@ -115,7 +127,10 @@ impl<'a> Call<'a> {
         let call = match call.number() {
             0 => Self::Close,
             call @ 1..=8 => Self::Query(Query::read(call, numbers, text.bytes())),
-            20 => Self::Sync { is_whole_disk: *first != 0 },
+            20 => Self::Sync(SyncCall::File),
+            21 => Self::Sync(SyncCall::Data { start: first.cast_unsigned(), end: second.cast_unsigned() }),
+            22 => Self::Sync(SyncCall::FileSystem),
+            23 => Self::Sync(SyncCall::Machine),
             call => {
                 let (time, other) = other.bytes().split_first_chunk()?;
                 Self::Update(Update::read(call, numbers, text.bytes(), other)?, i64::from_le_bytes(*time))
@@ -150,7 +165,7 @@ impl<'a> Update<'a> {
 
         Some(match call {
             9 => Self::Open { path, flags: Flags(first), mode: mode(second) },
-            10 => Self::Write { offset, appends: second != 0, bytes: path },
+            10 => Self::Write { offset, flags: Flags(second), bytes: path },
             11 => Self::Resize(offset),
             12 => Self::Allocate { end: first, keeps_size: second != 0 },
             13 => Self::MakeDirectory { path, mode: mode(first) },
@@ -175,9 +190,13 @@ impl Flags {
     pub(super) const CREATES: u64 = 0x40;
     pub(super) const EXCLUSIVE: u64 = 0x80;
     pub(super) const TRUNCATES: u64 = 0x200;
+    pub(super) const APPENDS: u64 = 0x400;
+    /// `O_DSYNC`, which is a part of `O_SYNC`.
     pub(super) const SYNCS: u64 = 0x1000;
     pub(super) const DIRECTORY: u64 = 0x4000;
     pub(super) const NO_FOLLOW: u64 = 0x8000;
+    /// The rest of `O_SYNC`.
+    pub(super) const SYNCS_METADATA: u64 = 0x10_0000;
 
     /// Returns whether any of these flags is set.
     pub(super) const fn has(self, flags: u64) -> bool {

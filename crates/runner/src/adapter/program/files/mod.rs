@@ -4,6 +4,7 @@
 mod calls;
 mod paths;
 mod queries;
+mod syncs;
 mod unsynced;
 mod updates;
 
@@ -11,17 +12,19 @@ pub(super) use calls::Call;
 pub(super) use unsynced::Operations;
 
 use super::Notebook;
-use super::process::{Fx, known};
+use super::process::Fx;
 use crate::adapter::LOG;
-use calls::{CallResult, DONE, Errno, Flags, Query, Update};
+use calls::{CallResult, DONE, Errno, Flags, Query};
 use seaworthy_checker::record::{FileAction, FileOperation, Frame, ProgramNote};
-use sim_core::disk::tree::{Attributes, Change, Inode, Scope};
+use sim_core::disk::tree::{Attributes, Change, ErrorCursor, Inode, Tree};
 use sim_core::{DiskError, WriteId};
 use std::collections::BTreeMap;
+use syncs::RunningSync;
 
 /// The descriptor of the root directory. A program has its own numbers, which lead to these.
 const ROOT: u64 = 0;
 
+/// An open description. The descriptors that `dup` makes of it are one to the simulator.
 #[derive(Clone, Debug)]
 struct Descriptor {
     inode: Inode,
@@ -29,11 +32,16 @@ struct Descriptor {
     position: u64,
     /// The entries that a directory had when it was first read.
     listing: Vec<Vec<u8>>,
+    /// The failed syncs that it has reported: those of its file, and for `syncfs` those of all files.
+    errors: ErrorCursor,
+    disk_errors: ErrorCursor,
 }
 
 impl Descriptor {
-    const fn new(inode: Inode, flags: Flags) -> Self {
-        Self { inode, flags, position: 0, listing: Vec::new() }
+    fn new(inode: Inode, flags: Flags, tree: &Tree) -> Self {
+        let errors = tree.error_cursor(inode);
+        let disk_errors = tree.error_cursor(Inode::ALL);
+        Self { inode, flags, position: 0, listing: Vec::new(), errors, disk_errors }
     }
 }
 
@@ -42,9 +50,7 @@ impl Descriptor {
 pub(super) struct Files {
     is_strict: bool,
     open: BTreeMap<u64, Descriptor>,
-    /// For each sync in progress, the number by which the program waits for it, what its call returns, and
-    /// its operation.
-    syncs: BTreeMap<WriteId, (u64, CallResult, FileOperation)>,
+    syncs: BTreeMap<WriteId, RunningSync>,
     /// The time on the program's wall clock at its last update.
     time: i64,
     /// The line that makes the current call, or has made the last one.
@@ -58,8 +64,8 @@ pub(super) struct Files {
 impl Files {
     /// Mounts the files of a node that starts. Also returns whether the disk is new.
     pub(super) fn mount(is_strict: bool, fx: Fx<'_, '_>) -> (Self, bool) {
-        let open = BTreeMap::from([(ROOT, Descriptor::new(Inode::ROOT, Flags(Flags::DIRECTORY)))]);
         let is_new = fx.mount(LOG, &["tmp"]);
+        let open = BTreeMap::from([(ROOT, Descriptor::new(Inode::ROOT, Flags(Flags::DIRECTORY), fx.tree()))]);
         (
             Self {
                 is_strict,
@@ -106,32 +112,13 @@ impl Files {
         fx: Fx<'_, '_>,
     ) -> Option<Vec<u8>> {
         let returned = self.serve(number, call, fx);
-
-        let synced = self.open.get(&number).and_then(|open| match call {
-            Call::Sync { is_whole_disk: true } => Some(Inode::ALL),
-            Call::Sync { .. } => Some(open.inode),
-            Call::Update(Update::Write { .. }, _) if open.flags.has(Flags::SYNCS) => Some(open.inode),
-            _ => None,
-        });
-        let Some(inode) = synced.filter(|_| returned.is_ok()) else { return Some(calls::answer(returned)) };
-
-        let operation = self.record(FileAction::Sync, paths::of_inode(fx.tree(), inode), fx);
-        let term = known(fx).term;
-        let sync = fx.sync_only(Scope { inode, is_strict: self.is_strict }, term);
-        self.syncs.insert(sync, (waiter, returned, operation));
-        None
-    }
-
-    /// Ends a sync if it is a file's. Returns the number by which the program waits for it, and the answer.
-    pub(super) fn end_sync(
-        &mut self,
-        sync: WriteId,
-        result: Result<(), DiskError>,
-        fx: Fx<'_, '_>,
-    ) -> Option<(u64, Vec<u8>)> {
-        let (waiter, returned, operation) = self.syncs.remove(&sync)?;
-        let result = result.map_err(|error| self.fail(operation, error, fx));
-        Some((waiter, calls::answer(result.and(returned))))
+        match self.sync_after(number, call, &returned) {
+            Some(request) => {
+                self.begin_sync(waiter, request, returned, fx);
+                None
+            }
+            None => Some(calls::answer(returned)),
+        }
     }
 
     fn fail(&mut self, operation: FileOperation, error: DiskError, fx: Fx<'_, '_>) -> Errno {
@@ -210,7 +197,7 @@ impl Files {
                 self.free(fx);
                 DONE
             }
-            Call::Sync { .. } => self.descriptor(number).and(DONE),
+            Call::Sync(_) => self.descriptor(number).and(DONE),
         }
     }
 

@@ -4,7 +4,7 @@ use super::calls::{CallResult, DONE, Errno, Flags, Update, words};
 use super::paths::{self, PATH_MAX, ResolvedPath};
 use super::{Descriptor, Files, ROOT};
 use crate::adapter::program::process::Fx;
-use sim_core::disk::tree::{Attributes, Change, Contents, Inode, Scope};
+use sim_core::disk::tree::{Attributes, Change, Contents, Inode};
 
 /// The most open files, with those that only a mapping keeps open.
 const OPEN_MAX: usize = 65_536;
@@ -21,8 +21,8 @@ impl Files {
 
         match update {
             Update::Open { path, flags, mode } => return self.open_file(inode, path, flags, mode, fx),
-            Update::Write { offset, appends, bytes } => {
-                return self.write(number, offset, appends, bytes, fx);
+            Update::Write { offset, flags, bytes } => {
+                return self.write(number, offset, flags, bytes, fx);
             }
             Update::Resize(length) => {
                 let length = length.filter(|_| flags.has(Flags::WRITES)).ok_or(Errno::Invalid)?;
@@ -71,15 +71,15 @@ impl Files {
         &mut self,
         number: u64,
         offset: Option<u64>,
-        appends: bool,
+        flags: Flags,
         bytes: &[u8],
         fx: Fx<'_, '_>,
     ) -> CallResult {
         let open = self.descriptor(number)?;
-        let Descriptor { inode, flags, position, .. } = *open;
+        let Descriptor { inode, position, .. } = *open;
         Errno::BadDescriptor.when(!flags.has(Flags::WRITES))?;
         let file = open.file(fx.tree())?;
-        let start = if appends { file.size() } else { offset.unwrap_or(position) };
+        let start = if flags.has(Flags::APPENDS) { file.size() } else { offset.unwrap_or(position) };
         if bytes.is_empty() {
             return Ok((0, words([start])));
         }
@@ -98,7 +98,7 @@ impl Files {
         }
 
         if flags.has(Flags::SYNCS) {
-            fx.bind_sync(Scope { inode, is_strict: self.is_strict });
+            fx.bind_sync(self.coverage_of_write(inode, flags, start..start + count));
         }
         self.change(inode, Change::Write { offset: start, bytes: bytes.to_vec() }, fx)?;
         if offset.is_none() {
@@ -146,7 +146,7 @@ impl Files {
         };
 
         let number = self.open.last_key_value().map_or(ROOT, |(last, _)| last + 1);
-        self.open.insert(number, Descriptor::new(inode, flags));
+        self.open.insert(number, Descriptor::new(inode, flags, fx.tree()));
         Ok((number, words([inode.0, is_directory.into()])))
     }
 

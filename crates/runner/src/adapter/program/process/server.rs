@@ -12,8 +12,9 @@ use sim_core::Span;
 
 const SIGTERM: u64 = 15;
 
-/// The age at which Linux writes changed pages to the disk, by default.
-const WRITE_BACK: Span = Span::from_secs(30);
+/// The age by which Linux has stored a change, by default. Pages become due after 30 s, the flusher wakes
+/// every 5 s, and ext4 commits its journal every 5 s.
+const WRITE_BACK: Span = Span::from_secs(40);
 
 impl ProgramProcess {
     /// Starts a server or a client.

@@ -38,6 +38,8 @@ pub(super) struct World {
     /// The version and the placement of each start.
     pub(super) starts: Vec<(&'static str, Placement)>,
     pub(super) asked: Vec<Asked>,
+    /// For each start of node 0 that has made its directory, whether that was missing.
+    pub(super) made: Vec<bool>,
 }
 
 #[derive(Clone)]
@@ -48,6 +50,8 @@ pub(super) struct Fake {
     pub(super) at_signal: Option<DeathKind>,
     /// The node that exits two seconds after the beginning.
     pub(super) exiting: Option<u64>,
+    /// Whether node 0 makes a directory at each start, without a sync.
+    pub(super) makes_directory: bool,
     pub(super) world: Arc<Mutex<World>>,
     /// The task that watches the log, and the number of entries that it has passed.
     pub(super) watch: Option<(u64, usize)>,
@@ -60,6 +64,7 @@ impl Fake {
             deed,
             at_signal: Some(DeathKind::Exit),
             exiting: None,
+            makes_directory: false,
             world: Arc::default(),
             watch: None,
         }
@@ -168,6 +173,13 @@ fn emit<'a>(fields: impl IntoIterator<Item = Value<'a>>, outputs: &mut Vec<Outpu
     outputs.push(Output::Frame(frame));
 }
 
+fn make_directory(outputs: &mut Vec<Output>) {
+    // The frame, its number, the call, the descriptor, the mode and an unused number.
+    let numbers = [10, 1, 13, 0, 0o700, 0].map(Value::Number);
+    let time = Value::Bytes(&[0; 8]);
+    emit(numbers.into_iter().chain([Value::Bytes(b"d"), time]), outputs);
+}
+
 impl Module for Fake {
     fn start(&self, _: u8) -> Result<Box<dyn Instance>, Death> {
         Ok(self.copy())
@@ -194,6 +206,12 @@ impl Instance for Fake {
                 );
             } else if is(ToProgram::Launch) {
                 self.exiting.take_if(|node| *node != frame.at(&[1]).number() || input.now > 0);
+                if self.makes_directory && frame.at(&[1]).number() == 0 {
+                    make_directory(outputs);
+                }
+            } else if is(ToProgram::Done) {
+                let answer = Value::parse(frame.at(&[2]).bytes()).expect("it is the answer of the disk");
+                self.world.lock().unwrap().made.push(answer.at(&[0]).number() == 0);
             } else if is(ToProgram::Task) {
                 self.answer(&frame, input.now, outputs)?;
             } else if let Some(kind) = self.at_signal.filter(|_| is(ToProgram::Signal)) {

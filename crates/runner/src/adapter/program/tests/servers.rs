@@ -57,6 +57,15 @@ fn healthy_servers_serve_every_call_and_their_final_check_does_not_wait() {
 }
 
 #[test]
+fn a_change_without_a_sync_is_at_stake_until_linux_has_surely_stored_it() {
+    for (age, is_lost) in [("39s", true), ("41s", false)] {
+        let fake = Fake { makes_directory: true, ..healthy() };
+        passes(&fake, &format!(r#""steps": [{{ "sleep": "{age}" }}, {{ "reboot": 0 }}]"#));
+        assert_eq!(fake.world.lock().unwrap().made, [true, is_lost], "{age}");
+    }
+}
+
+#[test]
 fn a_client_needs_a_store_or_a_log() {
     for (fields, error) in [("Put", "needs `Put` and `Get`"), ("Put Get Append Read", "one client for each")]
     {

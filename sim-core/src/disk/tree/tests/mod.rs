@@ -1,13 +1,17 @@
 //! What syncs and crashes leave of a tree.
 
-use super::{Change, Contents, Entry, Inode, Scope, Survival, Tree};
+mod journal;
+mod syncs;
+mod truncations;
+
+use super::{Change, Contents, Coverage, Entry, Inode, Scope, Survival, Tree};
 use crate::chance::Chance;
-use crate::disk::{Crash, CrashKeeps, CrashMode, FsyncMode, SyncOutcome, Unsynced};
+use crate::disk::{Crash, CrashKeeps, CrashMode, FsyncMode, Journal, SyncOutcome, Unsynced};
 use crate::{FileId, ProcessId, RandomStream, Span, VirtualTime};
 use std::collections::{BTreeMap, BTreeSet};
 
-const ANY: CrashMode = CrashMode { kept: CrashKeeps::Any, torn: false };
-const TORN: CrashMode = CrashMode { kept: CrashKeeps::Prefix, torn: true };
+const ANY: CrashMode = CrashMode { kept: CrashKeeps::Any, torn: false, journal: Journal::None };
+const TORN: CrashMode = CrashMode { kept: CrashKeeps::Prefix, torn: true, ..ANY };
 
 /// A tree that counts its operations.
 #[derive(Clone)]
@@ -15,6 +19,11 @@ struct TestTree(Tree, u64);
 
 fn entry(directory: Inode, name: &str) -> Entry {
     Entry { directory, name: name.into() }
+}
+
+/// Returns what `fdatasync` covers.
+fn data_of(inode: Inode) -> Coverage {
+    Coverage { is_data_only: true, ..Scope { inode, is_strict: false }.into() }
 }
 
 impl TestTree {
@@ -52,13 +61,19 @@ impl TestTree {
 
     fn begin_sync(&mut self, inode: Inode, is_strict: bool) -> u64 {
         self.1 += 1;
-        self.0.syncs.insert(self.1, Scope { inode, is_strict });
+        self.0.syncs.insert(self.1, Scope { inode, is_strict }.into());
         self.1
     }
 
     fn sync_with(&mut self, inode: Inode, is_strict: bool, outcome: SyncOutcome) {
         let number = self.begin_sync(inode, is_strict);
         assert!(self.0.end_sync(number, outcome));
+    }
+
+    fn sync_part(&mut self, coverage: Coverage, outcome: SyncOutcome) {
+        self.1 += 1;
+        self.0.syncs.insert(self.1, coverage);
+        assert!(self.0.end_sync(self.1, outcome));
     }
 
     fn sync(&mut self, inode: Inode) {
