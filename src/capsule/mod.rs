@@ -31,7 +31,7 @@ use crate::SIM_VERSION;
 use crate::execute::build::abilities;
 use crate::execute::{Limits, Outcome, Unavailable};
 use crate::fingerprint::Fingerprint;
-use crate::scenario::{Scenario, Seed};
+use crate::scenario::{Origin, Scenario, Seed};
 use crate::shrink::{EVENTS_MAX, Progress, Shrunk, Size, shrink_within, stalling_functions};
 use crate::violation::{Signature, Violation};
 use serde::{Deserialize, Serialize};
@@ -58,6 +58,10 @@ pub struct Capsule {
     pub events_max: u64,
     /// The scenario, with all options and steps.
     pub scenario: Scenario,
+    /// Where the scenario comes from. [`Capsule::parse`] gives it to the scenario. Older capsules say it only
+    /// by the name of their scenario.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub origin: Option<Origin>,
     /// Whether the run was checked with notes. Without this field, [`Capsule::parse`] makes the scenarios of
     /// another Raft strict, as they were in versions without notes.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
@@ -128,6 +132,7 @@ impl Capsule {
             sim_version: SIM_VERSION,
             seed: Seed(seed),
             events_max: limits.events_max,
+            origin: Some(Origin::clone(&scenario.origin)),
             lenient: scenario.implementation.is_some() && !scenario.strict,
             violation: violation.clone(),
             signature: violation.signature(),

@@ -2,8 +2,9 @@
 
 use super::{CAPSULE_VERSION, Capsule, MinimalReproduction};
 use crate::SIM_VERSION;
-use crate::scenario::{EVENTS_MAX, Expect, Scenario, document, without_mark};
-use crate::violation::{Facts, Violation};
+use crate::fuzz::Strategy;
+use crate::scenario::{EVENTS_MAX, Expect, Origin, Scenario, document, without_mark};
+use crate::violation::{Facts, Property, Violation};
 use core::fmt;
 use serde::Deserialize;
 use serde_json::Value;
@@ -28,6 +29,15 @@ struct Version {
 
 /// The most problems that an error lists.
 const FINDINGS_MAX: usize = 5;
+
+/// Returns the origin of the scenario in a capsule that has no field for it.
+fn origin_in_old_name(name: &str) -> Origin {
+    match name.split_once('_') {
+        Some(("fuzz", strategy)) => strategy.parse().map_or(Origin::Written, Strategy::origin),
+        Some(("shrunk", property)) if property.parse::<Property>().is_ok() => Origin::Shrunk,
+        _ => Origin::Written,
+    }
+}
 
 impl Capsule {
     /// Returns whether a text is a capsule, though perhaps an invalid one.
@@ -89,6 +99,12 @@ impl Capsule {
             if let Some(reproduction) = &mut capsule.story {
                 reproduction.scenario.strict = true;
             }
+        }
+
+        let origin = capsule.origin.clone().unwrap_or_else(|| origin_in_old_name(&capsule.scenario.name));
+        capsule.scenario.origin = origin.into();
+        if let Some(reproduction) = &mut capsule.story {
+            reproduction.scenario.origin = Origin::Shrunk.into();
         }
 
         capsule.check_scenario("scenario", &capsule.scenario)?;

@@ -7,7 +7,7 @@ use crate::execute::build::abilities;
 use crate::execute::{How, Manner, Nearest, Outcome, Run, Unavailable};
 use crate::fingerprint::Divergence;
 use crate::record::{MessageFacts, Note, ProgramNote, Record};
-use crate::scenario::{Expect, Scenario, Step, Target};
+use crate::scenario::{Expect, Origin, Scenario, Step, Target};
 use crate::shrink::run_reproduction;
 use crate::violation::{Property, Violation};
 use sim_core::{Interest, Observer, RecordKind, Span, Stamp};
@@ -216,7 +216,8 @@ impl Capsule {
 
     /// Runs a scenario as closely as possible. Also returns the number of the first impossible event.
     fn follow(&self, scenario: &Scenario) -> Result<(Outcome, Option<usize>), Unavailable> {
-        let scenario = self.expecting_nothing(scenario);
+        // Its steps are those of a failed run, and need not have an effect after a fix.
+        let scenario = Scenario { origin: Origin::Shrunk.into(), ..self.expecting_nothing(scenario) };
         let manner = Manner::AsNear(Nearest::Oldest);
         let mut done = Vec::new();
         let mut stalls = Stalls::default();

@@ -3,8 +3,8 @@
 use crate::execute::{self, Outcome, Unavailable};
 use crate::record::{MessageFacts, Note, Record};
 use crate::replay::Subject;
-use crate::report::Likelihood;
 use crate::report::page::keeper;
+use crate::report::{Likelihood, Sentences};
 use crate::scenario::Seed;
 use crate::view::{Keeper, Kept};
 use serde_json::json;
@@ -67,7 +67,7 @@ impl RecordedRun {
     pub(crate) fn finish_trace(
         &mut self,
         likelihood: &Likelihood,
-        warnings: &[String],
+        sentences: &Sentences,
         replay_line: &str,
     ) -> std::io::Result<()> {
         let Some(trace) = self.trace.take() else { return Ok(()) };
@@ -76,9 +76,12 @@ impl RecordedRun {
         let mut about = json!({
             "verdict": outcome.verdict.word(),
             "violations": outcome.violations,
-            "warnings": warnings,
+            "warnings": sentences.warnings,
             "replay": replay_line,
         });
+        if !sentences.caveats.is_empty() {
+            about["caveats"] = json!(sentences.caveats);
+        }
         if let Some(point) = &likelihood.point_of_no_return {
             about["inevitable"] = json!(point);
         }

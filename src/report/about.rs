@@ -1,5 +1,6 @@
 //! The heading of an HTML report.
 
+use super::caveats::{Sentences, below_verdict};
 use crate::execute::build::disks::beginnings;
 use crate::execute::{Limits, Outcome, Run, Unavailable, Verdict};
 use crate::point_of_no_return::{is_by_hand, point_of_no_return_by_hand, quick_point_of_no_return};
@@ -27,6 +28,7 @@ pub fn about_scenario(scenario: &Scenario) -> About {
 /// Returns the heading for a run. `point` is the result of [`point_of_no_return`], if it was computed.
 #[must_use]
 pub fn about(scenario: &Scenario, outcome: &Outcome, replay: String, point: Option<(u64, String)>) -> About {
+    let Sentences { warnings, caveats } = Sentences::of_run(&below_verdict(scenario, outcome));
     About {
         inevitable: point,
         verdict: verdict(outcome.verdict.word(), outcome.violation().map(|violation| violation.property)),
@@ -35,7 +37,8 @@ pub fn about(scenario: &Scenario, outcome: &Outcome, replay: String, point: Opti
         digest: format!("{:016x}", outcome.digest),
         replay,
         violations: outcome.violations.clone(),
-        warnings: super::warnings(scenario, outcome),
+        warnings,
+        caveats,
         ..about_scenario(scenario)
     }
 }

@@ -1,5 +1,6 @@
 //! Runs as JSON.
 
+use super::caveats::Sentences;
 use crate::SIM_VERSION;
 use crate::execute::Outcome;
 use crate::record::{MESSAGE_KINDS, Note, ProgramNote, Recognition, Record};
@@ -32,11 +33,9 @@ pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
         "broken_after_waiver": outcome.tolerated,
         "lost_entry": lost_entry,
         "never_started_again": refusals.collect::<Vec<_>>(),
-        "warnings": super::warnings(scenario, outcome),
         "idle_steps": outcome.idle_steps,
         "ended_ns": outcome.at,
         "liveness_excused": outcome.excused,
-        "caveats": outcome.caveats(scenario),
         "records": outcome.records,
         "digest": format!("{:016x}", outcome.digest),
         "events": outcome.stats.events,
@@ -46,10 +45,19 @@ pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
         "replay": replay,
     });
 
+    add_caveats(&mut run, Some(scenario), outcome);
     if outcome.recognition.is_some() {
         run["program"] = program_json(outcome);
     }
     run
+}
+
+/// Adds all caveats of a run to an object: as sentences in two lists, and as data.
+pub(crate) fn add_caveats(object: &mut Value, scenario: Option<&Scenario>, outcome: &Outcome) {
+    let Sentences { warnings, caveats } = Sentences::of_run(&outcome.caveat_lines(scenario));
+    object["warnings"] = json!(warnings);
+    object["caveats"] = json!(caveats);
+    object["caveat_details"] = json!(outcome.caveats);
 }
 
 /// Returns the number of stalls in the run of a program, the stack with which a node ended, and the

@@ -2,6 +2,7 @@
 //! report.
 
 mod about;
+mod caveats;
 mod command;
 mod json;
 mod options;
@@ -12,13 +13,15 @@ mod text;
 pub use crate::compat::in_report::*;
 pub use about::{Likelihood, about, about_scenario, point_of_no_return, verdict};
 
+#[cfg(feature = "cli")]
+pub(crate) use caveats::{Sentences, below_verdict, is_warning_of_runs};
 pub use command::Replay;
 pub(crate) use command::{argument, quoted};
-#[cfg(feature = "cli")]
-pub(crate) use json::with_recognition;
 pub use json::{SCHEMA_VERSION, document, run_json};
+#[cfg(feature = "cli")]
+pub(crate) use json::{add_caveats, with_recognition};
 pub use text::text;
-pub(crate) use text::{clipped, finding, verdict_lines, warnings};
+pub(crate) use text::{clipped, finding, verdict_lines};
 #[cfg(feature = "cli")]
 pub(crate) use text::{idle_lines, location, note, recognition};
 

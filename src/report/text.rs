@@ -1,15 +1,15 @@
 //! The verdict of a run as text.
 
+use super::caveats::below_verdict;
 use super::{on_node, title};
 use crate::execute::build::abilities;
-use crate::execute::{IdleStep, Outcome, Verdict};
-use crate::fuzz::{Strategy, Warnings};
+use crate::execute::{Outcome, Verdict};
 use crate::record::DeathKind;
 use crate::record::Recognition;
-use crate::scenario::{Scenario, Seed};
+use crate::scenario::{Origin, Scenario, Seed};
 use crate::text::{escaped, time};
 use crate::view::{self, Records};
-use crate::violation::{Property, RuleId, Violation};
+use crate::violation::Violation;
 
 /// Returns the verdict of a run and its replay line as text.
 #[must_use]
@@ -33,7 +33,7 @@ fn gist(scenario: &Scenario, outcome: &Outcome, violation: &Violation) -> Vec<St
 
 /// Returns the verdict, and below it what is wrong and what a pass does not show.
 pub(crate) fn verdict_lines(scenario: &Scenario, outcome: &Outcome) -> Vec<String> {
-    let name = if is_drawn(scenario) {
+    let name = if scenario.origin.is_drawn() {
         on_node("a random scenario", scenario.implementation.as_deref())
     } else {
         title(scenario)
@@ -60,15 +60,9 @@ pub(crate) fn verdict_lines(scenario: &Scenario, outcome: &Outcome) -> Vec<Strin
         (Verdict::Failed, Some(violation)) => failure(scenario, outcome, violation),
     };
 
-    let mut notes = warnings(scenario, outcome);
-    notes.extend(outcome.excused.iter().map(|why| format!("liveness was not checked: {why}")));
-    if outcome.verdict == Verdict::Passed {
-        // The user has not written the options of a random scenario.
-        let unwritten = if is_drawn(scenario) { scenario.unused() } else { Vec::new() };
-        notes.extend(outcome.notes.iter().map(note));
-        notes.extend(outcome.caveats(scenario).into_iter().filter(|caveat| !unwritten.contains(caveat)));
-    }
-    lines.extend(notes.iter().map(|note| format!("  {}", clipped(note))));
+    lines.extend(
+        below_verdict(scenario, outcome).iter().map(|line| format!("  {}", clipped(&line.to_string()))),
+    );
     lines
 }
 
@@ -77,49 +71,31 @@ pub(crate) fn location(scenario: &Scenario, violation: &Violation) -> Option<Str
     scenario.location_of(violation.step.as_deref()?).map(|location| escaped(&location))
 }
 
-/// Returns the warnings about a run, and then its idle steps. They may contain text of the user.
-pub(crate) fn warnings(scenario: &Scenario, outcome: &Outcome) -> Vec<String> {
-    [Warnings::of_run(outcome), idle_lines(scenario, outcome)].concat()
-}
-
-/// Returns a sentence for each step that the user has written, and that did nothing.
+/// Returns a printable line for each step that did nothing.
+#[cfg(feature = "cli")]
 pub(crate) fn idle_lines(scenario: &Scenario, outcome: &Outcome) -> Vec<String> {
-    // The scenarios in a capsule are known only by their names.
-    let is_shrunk = scenario.name.strip_prefix("shrunk_").is_some_and(|it| it.parse::<Property>().is_ok());
-    if is_drawn(scenario) || is_shrunk {
-        return Vec::new();
-    }
-
-    // With `check_steps`, the first one is the violation.
-    let failed_step = outcome.violation().and_then(|violation| violation.step.as_deref());
-    let steps = match outcome.idle_steps.as_slice() {
-        [first, rest @ ..] if scenario.check_steps && failed_step == Some(&first.step) => rest,
-        all => all,
-    };
-    IdleStep::lines(steps, scenario)
+    let mut lines = outcome.caveat_lines(Some(scenario));
+    lines.retain(|line| line.kind == crate::execute::CaveatKind::IdleStep);
+    lines.iter().map(|line| clipped(&line.sentence)).collect()
 }
 
 /// Returns a note in one line, with its rule.
+#[cfg(feature = "cli")]
 pub(crate) fn note(note: &Violation) -> String {
-    let rule = note.rule_id().map_or_else(|| note.property.name(), RuleId::name);
-    format!("note {rule} (legal): {}", note.what_without_step())
-}
-
-/// Returns whether the search has drawn a scenario. Its name then only says how.
-fn is_drawn(scenario: &Scenario) -> bool {
-    Strategy::of_scenario(scenario).is_some()
+    use crate::execute::{Caveat, CaveatFacts};
+    Caveat::new(CaveatFacts::Note { violation: note.clone().into() }, &[note.property]).to_string()
 }
 
 fn failure(scenario: &Scenario, outcome: &Outcome, violation: &Violation) -> Vec<String> {
     let Violation { property, record, at, cause, .. } = violation;
     let node = scenario.implementation.as_deref();
     let seed = Seed(outcome.seed);
-    let subject = match node {
+    let subject = match (&*scenario.origin, node) {
         // Its seed is not the one that the search printed.
-        _ if scenario.name == format!("shrunk_{property}") => on_node("in the minimal reproduction", node),
-        _ if !is_drawn(scenario) => format!("in {}  seed {seed}", title(scenario)),
-        Some(node) => format!("on {node}  seed {seed}"),
-        None => format!("seed {seed}"),
+        (Origin::Shrunk, _) => on_node("in the minimal reproduction", node),
+        (Origin::Drawn(_), Some(node)) => format!("on {node}  seed {seed}"),
+        (Origin::Drawn(_), None) => format!("seed {seed}"),
+        _ => format!("in {}  seed {seed}", title(scenario)),
     };
 
     let mut lines =

@@ -3,7 +3,7 @@
 use super::Rate;
 use super::accepted::{Accepted, Finding, Pattern, signatures};
 use crate::campaign_results::{CampaignResults, FailedRun};
-use crate::execute::IdleSteps;
+use crate::execute::Caveats;
 use crate::scenario::Seed;
 use crate::text::escaped;
 use crate::violation::{Property, Signature};
@@ -17,7 +17,7 @@ pub(crate) struct AcceptedRuns<'a> {
     /// The number of accepted runs.
     pub(crate) runs: u64,
     /// Their steps that did nothing.
-    pub(crate) idle_steps: IdleSteps,
+    pub(crate) idle_steps: Caveats,
     /// The number of runs and the first seed, by signature and index of the finding.
     kinds: BTreeMap<(Option<Signature>, usize), (u64, Seed)>,
     /// The runs of a sweep that match each entry, by its line.
@@ -36,7 +36,7 @@ impl<'a> AcceptedRuns<'a> {
         Self {
             accepted,
             runs: 0,
-            idle_steps: IdleSteps::default(),
+            idle_steps: Caveats::default(),
             kinds: BTreeMap::new(),
             matches: BTreeMap::new(),
             rate_notes: BTreeMap::new(),
@@ -75,7 +75,7 @@ impl<'a> AcceptedRuns<'a> {
         let is_accepted = self.accepted.accepts(run);
         if is_accepted {
             self.runs += 1;
-            self.idle_steps.merge(&run.idle_steps);
+            self.idle_steps.merge(&Caveats::from(&run.idle_steps));
             for signature in signatures(run) {
                 let finding = self.accepted.finding_of(run, signature).expect("the run is accepted");
                 self.kinds.entry((signature.cloned(), finding)).or_insert((0, run.seed)).0 += 1;

@@ -1,7 +1,6 @@
 //! The runs of one scenario with one seed or a range of them, and their sums.
 
-use crate::execute::{self, IdleSteps, Outcome, Unavailable, Verdict};
-use crate::fuzz::Warnings;
+use crate::execute::{self, CaveatLine, Caveats, Outcome, Unavailable};
 use crate::parallel::{Flow, in_order};
 use crate::record::Recognition;
 use crate::replay::Subject;
@@ -21,10 +20,8 @@ pub(crate) struct Sweep<'a> {
 
     /// The first failed runs.
     pub(crate) failures: Vec<Outcome>,
-    /// The warnings about the runs that passed.
-    pub(crate) warnings: Warnings,
-    /// The steps that did nothing in them.
-    pub(crate) idle_steps: IdleSteps,
+    /// The caveats of the runs that passed, and the idle steps of the accepted ones.
+    pub(crate) caveats: Caveats,
     /// What was recognised in the nodes, if they are programs.
     pub(crate) recognition: Option<Recognition>,
     /// The runs that failed in an accepted way.
@@ -32,8 +29,6 @@ pub(crate) struct Sweep<'a> {
     pub(crate) passed: u64,
     /// The failed runs by their first violated property, in order of appearance.
     pub(crate) broken: IndexMap<Option<Property>, u64>,
-    /// What the passes do not show, with the number of runs.
-    pub(crate) caveats: IndexMap<String, u64>,
     pub(crate) digest: Digest,
 }
 
@@ -42,13 +37,11 @@ impl<'a> Sweep<'a> {
         Self {
             subject,
             failures: Vec::new(),
-            warnings: Warnings::default(),
-            idle_steps: IdleSteps::default(),
+            caveats: Caveats::default(),
             recognition: None,
             known: AcceptedRuns::new(accepted),
             passed: 0,
             broken: IndexMap::new(),
-            caveats: IndexMap::new(),
             digest: Digest::new(),
         }
     }
@@ -68,12 +61,12 @@ impl<'a> Sweep<'a> {
 
     /// Returns whether even a quiet report shows the result.
     pub(crate) fn needs_attention(&self) -> bool {
-        !self.has_passed() || self.warnings.is_urgent() || !self.idle_steps.is_empty()
+        !self.has_passed() || self.caveats.is_urgent()
     }
 
-    /// Returns a sentence for each step that did nothing in a run that passed.
-    pub(crate) fn idle_lines(&self) -> Vec<String> {
-        self.idle_steps.lines(&self.subject.scenario, self.runs())
+    /// Returns the lines about the caveats.
+    pub(crate) fn caveat_lines(&self) -> Vec<CaveatLine> {
+        self.caveats.lines(Some(&self.subject.scenario), self.runs())
     }
 
     /// Adds the next run. `observe` sees it too, unless it fails in an accepted way.
@@ -89,7 +82,7 @@ impl<'a> Sweep<'a> {
             let run =
                 failed_run(self.runs(), scenario, *limits, &outcome, self.known.accepted.needs_plain_run())?;
             if self.known.add(&run) {
-                self.idle_steps.add(&outcome);
+                self.caveats.merge(&Caveats::from(&run.idle_steps));
                 return Ok(());
             }
         }
@@ -105,14 +98,7 @@ impl<'a> Sweep<'a> {
         }
 
         self.passed += 1;
-        self.warnings.add(&outcome);
-        self.idle_steps.add(&outcome);
-        if outcome.verdict == Verdict::Passed {
-            let excuse = outcome.excused.as_ref().map(|why| format!("liveness was not checked: {why}"));
-            for caveat in excuse.into_iter().chain(outcome.caveats(&self.subject.scenario)) {
-                *self.caveats.entry(caveat).or_default() += 1;
-            }
-        }
+        self.caveats.add(&outcome);
         Ok(())
     }
 

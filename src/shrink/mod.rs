@@ -46,7 +46,7 @@ pub(crate) use recorded::{
 };
 
 use crate::execute::{Limits, Outcome, Run, Unavailable};
-use crate::scenario::{Drawn, End, Expect, Scenario, Seed};
+use crate::scenario::{End, Expect, Origin, Scenario, Seed};
 use crate::violation::Property;
 use cause::Cause;
 use passes::Reproduction;
@@ -137,9 +137,7 @@ pub(crate) fn shrink_within(
 
     // The steps of a candidate are generated, and need not have an effect.
     scenario.check_steps &= violation.is_failed_step();
-    if !scenario.check_steps {
-        scenario.attachments.set(Drawn);
-    }
+    scenario.origin = Origin::Shrunk.into();
 
     let limits = Limits { events_max: limits.within(&scenario).events_max.max(1) };
     let mut original = Original { limits, size: run.size(), ended: run.outcome.at, replays: 0 };

@@ -1,7 +1,7 @@
 //! The check at the end of a property test of a cluster.
 
 use super::seeds::DrawnFrom;
-use crate::execute::{Limits, Run};
+use crate::execute::{CaveatKind, Limits, Run};
 use crate::fuzz::{FaultKind, Scope};
 use crate::scenario::{Expect, Scenario, Validator};
 use crate::stored::{Fitted, Stored};
@@ -43,15 +43,16 @@ pub fn check_in(scenario: &Scenario, folder: &Path) -> Result<(), TestCaseError>
     let outcome = Run::unchecked(&scenario).run().map_err(failed)?;
     if outcome.verdict.as_expected() {
         // A search leaves Raft's fault model in a few runs. That is news only to a user who has asked for it.
-        if source == Source::File
-            || scope.and_then(|scope| scope.faults).is_some_and(|kinds| kinds.contains(&FaultKind::DataLoss))
-        {
-            warnings::print(format_args!("seed {}", scenario.seed), &outcome);
-        }
+        let has_asked = source == Source::File
+            || scope.and_then(|scope| scope.faults).is_some_and(|kinds| kinds.contains(&FaultKind::DataLoss));
         // Any other scenario may have steps that proptest has drawn.
-        if scenario.location_of("steps[0]").is_some() {
-            warnings::print_idle(&scenario, &outcome.idle_steps);
-        }
+        let is_from_file = scenario.location_of("steps[0]").is_some();
+        warnings::print(format_args!("seed {}", scenario.seed), &scenario, &outcome, |caveat| {
+            match caveat.kind() {
+                CaveatKind::IdleStep => !is_from_file,
+                kind => kind.is_warning() && !has_asked,
+            }
+        });
         return Ok(());
     }
 

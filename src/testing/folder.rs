@@ -83,8 +83,7 @@ fn check_scenario(path: &Path, mut scenario: Scenario, test: &Scenario) -> Resul
 
     let outcome = Run::unchecked(&scenario).run()?;
     if outcome.verdict.as_expected() {
-        warnings::print(path.display(), &outcome);
-        warnings::print_idle(&scenario, &outcome.idle_steps);
+        warnings::print(path.display(), &scenario, &outcome, |_| false);
         return Ok(FileResult::Passed);
     }
 
@@ -101,6 +100,9 @@ fn check_capsule(path: &Path, mut capsule: Capsule, test: &Scenario) -> Result<F
 
     let regression = capsule.regress()?;
     if regression.standing == Standing::AsExpected {
+        if regression.replayed.answer == Answer::Fixed {
+            warnings::print(path.display(), &capsule.scenario, &regression.replayed.outcome, |_| false);
+        }
         return Ok(FileResult::Passed);
     }
     if regression.standing == Standing::NotReproduced && is_gone(&capsule)? {

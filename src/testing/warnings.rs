@@ -1,64 +1,105 @@
 //! Says what a passing run has not shown.
+//!
+//! Every caveat is printed. One that is no news goes to the output that the test harness captures, where
+//! `--nocapture` shows it.
 
 use super::environment;
-use crate::execute::{IdleStep, Outcome};
-use crate::fuzz::Warnings;
+use crate::execute::{Caveat, CaveatFacts, CaveatKind, Outcome};
 use crate::record::Cause;
 use crate::scenario::Scenario;
-use core::cell::Cell;
+use crate::text::escaped;
+use crate::violation::RuleId;
+use core::cell::RefCell;
 use core::fmt::Display;
 use std::collections::BTreeSet;
 
-/// What tells the warnings of two runs apart, without their nodes and times.
-#[derive(PartialEq, Eq)]
-struct Kind {
-    cause: Option<Cause>,
-    has_broken_a_rule: bool,
-    has_lost_an_entry: bool,
-    has_skipped_liveness: bool,
+/// What tells the caveats of two runs apart, without their nodes and times.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Subject {
+    Kind(CaveatKind),
+    Waiver(Cause),
+    Note(Option<RuleId>),
+    Text(String),
+}
+
+impl Subject {
+    fn of(caveat: &Caveat, scenario: &Scenario) -> Self {
+        match &caveat.facts {
+            CaveatFacts::Waiver { cause, .. } => Self::Waiver(*cause),
+            CaveatFacts::Note { violation } => Self::Note(violation.rule_id()),
+            CaveatFacts::IdleStep { verb, .. } => {
+                let step = caveat.step.as_deref().unwrap_or_default();
+                // A test may draw its steps, so without a file only the verb identifies one.
+                Self::Text(scenario.location_of(step).map_or_else(|| verb.clone(), |line| line + step))
+            }
+            CaveatFacts::SkippedDrill { .. } | CaveatFacts::UnusedOption { .. } => {
+                Self::Text(caveat.to_string())
+            }
+            _ => Self::Kind(caveat.kind()),
+        }
+    }
 }
 
 thread_local! {
-    /// The warnings that the running test has printed. A test of many runs prints each kind once.
-    static PRINTED: Cell<Vec<Kind>> = const { Cell::new(Vec::new()) };
-    /// The idle steps that it has printed.
-    static PRINTED_STEPS: Cell<BTreeSet<String>> = const { Cell::new(BTreeSet::new()) };
+    /// What the running test has printed, and whether as news. A test of many runs prints each subject once.
+    static PRINTED: RefCell<BTreeSet<(Subject, bool)>> = const { RefCell::new(BTreeSet::new()) };
 }
 
-/// Prints the warnings about a run, unless an earlier run of the test had the same kind.
-pub(crate) fn print(run: impl Display, outcome: &Outcome) {
-    let mut lines = Warnings::of_run(outcome);
-    lines.extend(outcome.excused.iter().map(|why| format!("liveness was not checked: {why}")));
-    let kind = Kind {
-        cause: outcome.causes.first().map(|(cause, _)| *cause),
-        has_broken_a_rule: !outcome.tolerated.is_empty(),
-        has_lost_an_entry: outcome.lost_entry.is_some(),
-        has_skipped_liveness: outcome.excused.is_some(),
+/// Prints the caveats of a run, except those that an earlier run of the test had. `is_known` says which ones
+/// the author of the test expects.
+pub(crate) fn print(
+    run: impl Display,
+    scenario: &Scenario,
+    outcome: &Outcome,
+    is_known: impl Fn(&Caveat) -> bool,
+) {
+    let is_news = |caveat: &Caveat| {
+        let kind = caveat.kind();
+        // Most tests of elections and logs have no client.
+        let is_usual =
+            kind == CaveatKind::NoCalls || (!scenario.origin.is_written() && kind.is_usual_if_drawn());
+        !is_usual && !is_known(caveat)
     };
 
-    let mut printed = PRINTED.take();
-    if !lines.is_empty() && !printed.contains(&kind) {
-        for line in lines {
-            environment::warn(&format!("{run}: {line}"));
+    for as_news in [true, false] {
+        let caveats = outcome.caveats.iter().filter(|caveat| is_news(caveat) == as_news);
+        for line in new_lines(caveats, as_news, scenario, outcome) {
+            let line = format!("{run}: {line}");
+            if as_news { environment::warn(&line) } else { print_captured(&line) }
         }
-        printed.push(kind);
     }
-    PRINTED.set(printed);
 }
 
-/// Prints the steps that did nothing, unless an earlier run of the test had the same.
-pub(crate) fn print_idle(scenario: &Scenario, steps: &[IdleStep]) {
-    let mut printed = PRINTED_STEPS.take();
-    let is_new = |idle: &&IdleStep| {
-        // A test may draw its steps, so without a file only the verb identifies one.
-        printed.insert(
-            scenario.location_of(&idle.step).map_or_else(|| idle.verb.clone(), |line| line + &idle.step),
-        )
-    };
-    let new: Vec<IdleStep> = steps.iter().filter(is_new).cloned().collect();
-    PRINTED_STEPS.set(printed);
-
-    for line in IdleStep::lines(&new, scenario) {
-        environment::warn(&line);
+/// Returns the lines of the caveats that the test has not printed yet.
+fn new_lines<'a>(
+    caveats: impl Iterator<Item = &'a Caveat>,
+    as_news: bool,
+    scenario: &Scenario,
+    outcome: &Outcome,
+) -> Vec<String> {
+    let mut all = Vec::new();
+    for caveat in caveats {
+        let subject = (Subject::of(caveat, scenario), as_news);
+        let is_new = PRINTED.with_borrow(|printed| !printed.contains(&subject));
+        all.push((caveat, is_new.then_some(subject)));
     }
+
+    // The harm after a waiver is printed with that waiver.
+    let is_about_waiver =
+        |caveat: &Caveat| caveat.kind().is_warning() && caveat.kind() != CaveatKind::IdleStep;
+    let has_new_harm = all.iter().any(|(caveat, subject)| subject.is_some() && is_about_waiver(caveat));
+    all.retain(|(caveat, subject)| subject.is_some() || (has_new_harm && is_about_waiver(caveat)));
+    if all.is_empty() {
+        return Vec::new();
+    }
+
+    let caveats = all.iter().map(|(caveat, _)| (*caveat).clone()).collect();
+    PRINTED.with_borrow_mut(|printed| printed.extend(all.into_iter().filter_map(|(_, subject)| subject)));
+    let lines = Outcome { caveats, ..outcome.clone() }.caveat_lines(Some(scenario));
+    lines.iter().map(ToString::to_string).collect()
+}
+
+#[expect(clippy::print_stderr, reason = "the test harness captures only these macros")]
+fn print_captured(line: &str) {
+    eprintln!("{}", escaped(line));
 }

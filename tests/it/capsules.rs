@@ -99,7 +99,7 @@ fn capsules_of_a_campaign_can_be_replayed_explained_and_shrunk() {
         before,
         "a shrunk capsule does not change"
     );
-    expect(&["run", as_text(&saved)], 1, "FAIL no_truncation_below_commit  in the minimal reproduction");
+    expect(&["run", as_text(&saved)], 1, "FAIL no_truncation_below_commit  in shrunk_no_truncation_below");
     assert_eq!(
         std::fs::read_to_string(&saved).expect("the file exists"),
         expect(&["shrink", capsule], 0, "shrunk in "),

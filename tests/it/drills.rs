@@ -170,7 +170,10 @@ fn a_campaign_over_a_file_says_that_its_drills_were_skipped() {
     assert!(!fuzz(3).0.contains("skipped"));
 
     let (report, directory) = fuzz(2);
-    assert!(report.contains("a drill was skipped in 5 runs; "), "{report}");
+    assert!(
+        report.contains("the drill `catch_up` was skipped: ") && report.contains("(5 of 5 runs"),
+        "{report}"
+    );
     assert_eq!(report, printed(&directory, "fuzz s.json --seed 1 --runs 5", 0));
 }
 
@@ -183,8 +186,8 @@ fn a_campaign_over_a_file_names_a_seed_that_skips_a_drill() {
     let directory = directory_with("rarely-skipped-drills", &[("s.json", file)]);
     let report = printed(&directory, "fuzz s.json --seed 1 --runs 40", 0);
 
-    let option = report.split("`run` with `").nth(1).and_then(|rest| rest.split_once("` says why"));
-    let (option, _) = option.unwrap_or_else(|| panic!("{report}"));
-    let run = printed(&directory, &format!("run s.json {option}"), 0);
-    assert!(option.starts_with("--seed ") && run.contains("it needs a quorum that survives"), "{run}");
+    let line = report.lines().find(|line| line.contains("was skipped")).unwrap_or_else(|| panic!("{report}"));
+    let (_, seed) = line.trim_end_matches(')').split_once("such as seed ").expect("the line names a seed");
+    let run = printed(&directory, &format!("run s.json --seed {seed}"), 0);
+    assert!(run.contains("it needs a quorum that survives"), "{run}");
 }

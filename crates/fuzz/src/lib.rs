@@ -45,7 +45,6 @@ mod spread;
 mod swarm;
 mod tally;
 mod timeline;
-mod warnings;
 
 pub use canary::{CANARY, CANARY_RUNS, canary, has_canary};
 pub use coverage::{Coverage, States};
@@ -53,12 +52,12 @@ pub use explore::explored;
 pub use plan::step_of;
 pub use portfolio::{Strategy, draw, draw_by, draw_for};
 pub use scope::{FaultKind, OptionsChange, Scope, ScopeError, within_model};
+pub use seaworthy_runner::{Runs, Warnings, some_names};
 pub use splice::splice;
 pub use spread::spread;
 pub use tally::Tally;
 #[doc(hidden)]
 pub use timeline::Timeline;
-pub use warnings::{Runs, Warnings, some_names};
 
 use seaworthy_node::Declaration;
 use seaworthy_runner::Limits;

@@ -9,7 +9,7 @@ use crate::{
 use core::fmt;
 use core::str::FromStr;
 use seaworthy_node::{Declaration, Feature};
-use seaworthy_scenario::{Drawn, Scenario};
+use seaworthy_scenario::{Origin, Scenario};
 
 /// How scenarios are drawn.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -111,10 +111,17 @@ impl Strategy {
         }
     }
 
-    /// Returns the strategy that has drawn a scenario; `None` for a written one.
+    /// Returns the strategy that has drawn a scenario; `None` for a written or a shrunk one.
     #[must_use]
     pub fn of_scenario(scenario: &Scenario) -> Option<Self> {
-        scenario.name.strip_prefix("fuzz_")?.parse().ok()
+        let Origin::Drawn(strategy) = &*scenario.origin else { return None };
+        strategy.parse().ok()
+    }
+
+    /// Returns the origin of the scenarios that it draws.
+    #[must_use]
+    pub fn origin(self) -> Origin {
+        Origin::Drawn(self.name().to_string())
     }
 
     /// Returns the strategy that draws the scenario of `seed`: itself, or the one that the portfolio picks.
@@ -197,7 +204,7 @@ pub(crate) fn draw_sized(strategy: Strategy, seed: u64, nodes: Option<u16>) -> S
         Strategy::Dense => dense::draw(seed, nodes),
     };
     scenario.name = format!("fuzz_{strategy}");
-    scenario.attachments.set(Drawn);
+    scenario.origin = strategy.origin().into();
     scenario
 }
 

@@ -39,7 +39,9 @@ fn combine(seed: u64, stream: &mut RandomStream, mut scenario: Scenario, mut oth
         core::mem::swap(&mut scenario, &mut other);
     }
     scenario.seed = seaworthy_scenario::Seed(seed);
-    scenario.attachments.set(seaworthy_scenario::Drawn);
+    if !scenario.origin.is_drawn() {
+        scenario.origin = Strategy::Splice.origin().into();
+    }
 
     let mut steps = core::mem::take(&mut scenario.steps);
     let mut tail = other.steps;

@@ -2,10 +2,11 @@
 
 use crate::drills::Drills;
 use crate::kind::running;
-use crate::liveness::{Caveats, Liveness};
+use crate::liveness::{Deviations, Liveness};
 use crate::step_path::StepPath;
 use crate::{
-    Cluster, Done, Driver, Executor, Halt, IdleStep, Observers, Outcome, Unavailable, Verdict, all_nodes,
+    Caveat, CaveatFacts, Cluster, Done, Driver, Executor, Halt, IdleStep, Observers, Outcome, Unavailable,
+    Verdict, all_nodes, caveat,
 };
 use seaworthy_checker::record::Directive;
 use seaworthy_checker::violation::Property;
@@ -57,7 +58,7 @@ pub(crate) fn finish(
 
     let done = driver.log.take().map(|log| log.done).unwrap_or_default();
     driver.check_supported()?;
-    Ok((ending.outcome(executor.driver), done))
+    Ok((ending.outcome(executor.driver, scenario), done))
 }
 
 /// What the end of a run adds to its outcome.
@@ -65,12 +66,12 @@ pub(crate) fn finish(
 struct Ending {
     /// When the steps were done and the liveness check began.
     began: Option<Stamp>,
-    caveats: Caveats,
+    liveness: Deviations,
     drills: Drills,
     idle_steps: Vec<IdleStep>,
     stopped_at: Option<String>,
     /// A caveat for each node with a call that has neither returned nor reached its limit.
-    undecided_calls: Vec<String>,
+    open_calls: Vec<Caveat>,
 }
 
 impl Ending {
@@ -117,9 +118,8 @@ impl Ending {
         }
 
         for node in all_nodes(&driver.sim) {
-            if let Some(name) = watched_call(&driver.sim, node, end).map(escaped) {
-                self.undecided_calls
-                    .push(format!("{name} had not returned on node {node} when the run ended"));
+            if let Some(call) = watched_call(&driver.sim, node, end).map(escaped) {
+                self.open_calls.push(Caveat::new(CaveatFacts::OpenCall { node, call }, &[]));
             }
         }
         Ok(())
@@ -142,18 +142,31 @@ impl Ending {
     fn check_liveness_and_service(&mut self, executor: &mut Executor<'_>, live: &Live) -> Result<(), Halt> {
         let mut liveness = Liveness::new(&mut executor.driver, live);
         let checked = liveness.check();
-        self.caveats = liveness.caveats;
+        self.liveness = liveness.deviations;
 
         let Some(core) = checked? else { return Ok(()) };
         self.drills.run(executor, &live.drills, &core)
     }
 
-    fn outcome(self, driver: Driver<'_>) -> Outcome {
+    /// Takes the caveats of the steps and of what followed them.
+    fn take_caveats(&mut self) -> Vec<Caveat> {
+        let mut caveats = caveat::of_steps(core::mem::take(&mut self.idle_steps), self.stopped_at.as_deref());
+        let skipped = self.liveness.excused.take().map(|why| CaveatFacts::LivenessSkipped { why });
+        let healed = self.liveness.healed_instead.take().map(|what| CaveatFacts::HealedInstead { what });
+        for facts in skipped.into_iter().chain(healed) {
+            caveats.push(Caveat::new(facts, &[Property::Convergence]));
+        }
+        caveats.append(&mut self.drills.skipped);
+        caveats
+    }
+
+    /// Makes the outcome. `whole` has all steps, also if a test has added them during the run.
+    fn outcome(mut self, driver: Driver<'_>, whole: &Scenario) -> Outcome {
         let Driver { scenario, seed, kinds, sim, .. } = driver;
         let records = sim.records();
         let at = sim.now();
         let digest = sim.digest();
-        let program_caveats = [crate::notebook::caveats(&sim), self.undecided_calls].concat();
+        let program_caveats = crate::notebook::caveats(&sim);
         let checkpoints = sim.checkpoints().to_vec();
         let stats = sim.stats().clone();
         let files =
@@ -173,22 +186,34 @@ impl Ending {
         };
 
         let happened = collector.conclude(&judge, misdirected, at);
+        let mut caveats = caveat::of_checks(&judge, recognition);
+        caveats.extend(self.take_caveats());
+        caveats.extend(program_caveats);
+        caveats.append(&mut self.open_calls);
+        caveats.extend(caveat::of_recognition(recognition));
+        // A violation ends a run before the clients and the options have had their turn.
+        if violations.is_empty() {
+            caveats.extend(caveat::of_clients(whole, &happened, &judge));
+            caveats.extend(caveat::of_options(whole));
+        }
+
         Outcome {
             seed,
             verdict,
             violations,
-            notes: judge.notes().to_vec(),
-            voided: judge.waivers().to_vec(),
-            causes: judge.causes().to_vec(),
-            recognition: None,
-            tolerated: judge.tolerated().to_vec(),
-            lost_entry: judge.lost_entry(),
-            refusals: judge.refusals().map(|(node, error)| (node, error.to_string())).collect(),
-            excused: self.caveats.excused,
-            healed_instead: self.caveats.healed_instead,
-            skipped_drills: self.drills.skipped,
-            program_caveats,
-            idle_steps: self.idle_steps,
+            caveats: Vec::new(),
+            notes: Vec::new(),
+            voided: Vec::new(),
+            causes: Vec::new(),
+            recognition: recognition.cloned(),
+            tolerated: Vec::new(),
+            lost_entry: None,
+            refusals: Vec::new(),
+            excused: None,
+            healed_instead: None,
+            skipped_drills: Vec::new(),
+            program_caveats: Vec::new(),
+            idle_steps: Vec::new(),
             stopped_at: self.stopped_at,
             service_checks: judge.service_counts(),
             outside_checks: judge.outside_counts(),
@@ -200,7 +225,7 @@ impl Ending {
             checkpoints,
             stats,
         }
-        .with_recognition(recognition.cloned())
+        .with_caveats(caveats)
     }
 }
 

@@ -25,6 +25,7 @@
 //! | [`Run`] | configures and starts a run |
 //! | [`Outcome`] | what the run returns: verdict, violations, statistics, digest |
 //! | [`Verdict`] | whether the run met the scenario's expectation |
+//! | [`Caveat`], [`Caveats`] | what a pass does not show, and its sum over runs |
 //! | [`Limits`] | bounds the number of events |
 //! | [`RunStats`] | counts elections, faults that took effect and client operations |
 //! | [`adapt`], [`skip_reason`] | fit a scenario to another Raft implementation |
@@ -36,6 +37,7 @@ pub mod adapter;
 mod advance;
 #[doc(hidden)]
 pub mod build;
+mod caveat;
 mod compat;
 mod damage;
 mod drills;
@@ -72,8 +74,11 @@ mod targets;
 mod user_code;
 
 pub use build::{Unavailable, resolved, unknown_name};
+pub use caveat::{
+    Caveat, CaveatFacts, CaveatKind, CaveatLine, Caveats, IdleSteps, Runs, Warnings, some_names,
+};
 pub use fit::{adapt, adapt_written, skip_reason};
-pub use idle::{IdleReason, IdleStep, IdleSteps};
+pub use idle::{IdleReason, IdleStep};
 pub use outcome::{Limits, Outcome, Verdict};
 pub use run::{Reseed, Run};
 pub use run_stats::{DISK_FAULTS, Estimate, Latencies, RunStats, ServiceFigures, Situations};

@@ -2,7 +2,8 @@
 
 use crate::adapter::Request;
 use crate::adapter::program::{Installs, Notebook};
-use crate::{Cluster, Driver, Unavailable, all_nodes};
+use crate::{Caveat, CaveatFacts, Cluster, Driver, Unavailable, all_nodes};
+use seaworthy_checker::violation::Property;
 use seaworthy_program::{PlannedStall, Stalls};
 use sim_core::ProcessId;
 
@@ -35,14 +36,23 @@ pub(crate) fn is_missed(sim: &Cluster<'_>, node: ProcessId, stall: &PlannedStall
 }
 
 /// Describes what a run has not tested: `stall` steps that had no effect, and logs that calls did not show.
-pub(crate) fn caveats(sim: &Cluster<'_>) -> Vec<String> {
-    const ENCODED: &str = "log_matching and leader_completeness were not checked: no entry in a call \
-        holds a command as it was proposed";
+pub(crate) fn caveats(sim: &Cluster<'_>) -> Vec<Caveat> {
     let Some(notebook) = sim.notebook::<Notebook>() else { return Vec::new() };
-    let missed = notebook.missed_stalls();
-    let missed = missed.map(|(node, stall)| format!("node {node} never reached its stall{}", point(stall)));
-    let encoded = notebook.has_opaque_entries().then(|| ENCODED.to_string());
-    missed.chain(encoded).chain(notebook.servers.caveats()).collect()
+    let mut caveats = Vec::new();
+
+    for (index, stall) in notebook.missed_stalls() {
+        let node = all_nodes(sim).nth(index).expect("only nodes stall");
+        let point = point(stall).trim_start().to_string();
+        caveats.push(Caveat::new(CaveatFacts::MissedStall { node, point }, &[]));
+    }
+    if notebook.has_opaque_entries() {
+        let properties = [Property::LogMatching, Property::LeaderCompleteness];
+        caveats.push(Caveat::new(CaveatFacts::OpaqueEntries, &properties));
+    }
+    for what in notebook.servers.caveats() {
+        caveats.push(Caveat::new(CaveatFacts::ServerProblem { what }, &[]));
+    }
+    caveats
 }
 
 impl Driver<'_> {

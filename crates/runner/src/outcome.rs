@@ -1,6 +1,6 @@
 //! The result of a run, and its limits.
 
-use crate::{IdleStep, RunStats};
+use crate::{Caveat, CaveatFacts, CaveatKind, IdleStep, RunStats};
 use core::fmt;
 use seaworthy_checker::oracles::LostEntry;
 use seaworthy_checker::record::{Cause, Recognition};
@@ -75,6 +75,8 @@ pub struct Outcome {
     pub verdict: Verdict,
     /// The violations, at most one for each property, in the order of the records.
     pub violations: Vec<Violation>,
+    /// Everything that qualifies the verdict. The fields from `notes` to `idle_steps` repeat parts of it.
+    pub caveats: Vec<Caveat>,
     /// The first harmless breach of each rule that a correct Raft need not keep. With [`Scenario::strict`],
     /// and on the built-in node, these are violations.
     pub notes: Vec<Violation>,
@@ -103,7 +105,7 @@ pub struct Outcome {
     /// For whole programs: the stalls that no thread reached and the checks that saw nothing, each as a
     /// sentence.
     pub program_caveats: Vec<String>,
-    /// The steps that did not do what they say. A drawn scenario has none.
+    /// The steps that did not do what they say. Only a written scenario has any.
     pub idle_steps: Vec<IdleStep>,
     /// The path of the `stop` step that has ended the run.
     pub stopped_at: Option<String>,
@@ -128,14 +130,34 @@ pub struct Outcome {
 }
 
 impl Outcome {
-    /// Adds what was recognised in a program. The checks take what they cannot know of it as waived, but no
-    /// fault is to blame.
-    pub(crate) fn with_recognition(mut self, recognition: Option<Recognition>) -> Self {
-        for (properties, because) in recognition.iter().flat_map(|it| &it.unchecked) {
-            self.voided.retain(|(property, _)| !properties.contains(property));
-            self.causes.retain(|(_, other)| other != because);
+    /// Sets the caveats, and fills the fields that repeat them.
+    pub(crate) fn with_caveats(mut self, caveats: Vec<Caveat>) -> Self {
+        for caveat in &caveats {
+            match &caveat.facts {
+                CaveatFacts::LostWrite { index } | CaveatFacts::LostEntry { index } => {
+                    let was_acknowledged = caveat.kind() == CaveatKind::LostWrite;
+                    self.lost_entry = Some(LostEntry { index: *index, was_acknowledged });
+                }
+                CaveatFacts::Waiver { cause, because } | CaveatFacts::ChecksRestarted { cause, because } => {
+                    self.causes.push((*cause, because.clone()));
+                    self.voided.extend(caveat.properties.iter().map(|property| (*property, because.clone())));
+                }
+                CaveatFacts::Breach { violation } => self.tolerated.push(Violation::clone(violation)),
+                CaveatFacts::NodeStayedDown { node, error } => self.refusals.push((*node, error.clone())),
+                CaveatFacts::IdleStep { .. } => self.idle_steps.extend(caveat.idle_step()),
+                CaveatFacts::LivenessSkipped { why } => self.excused = Some(why.clone()),
+                CaveatFacts::Note { violation } => self.notes.push(Violation::clone(violation)),
+                CaveatFacts::HealedInstead { what } => self.healed_instead = Some(what.clone()),
+                CaveatFacts::SkippedDrill { .. } => self.skipped_drills.push(caveat.to_string()),
+                CaveatFacts::MissedStall { .. }
+                | CaveatFacts::OpaqueEntries
+                | CaveatFacts::ServerProblem { .. }
+                | CaveatFacts::OpenCall { .. } => self.program_caveats.push(caveat.to_string()),
+                _ => {}
+            }
         }
-        self.recognition = recognition;
+
+        self.caveats = caveats;
         self
     }
 
@@ -151,34 +173,14 @@ impl Outcome {
         self.voided.iter().any(|(waived, _)| *waived == property)
     }
 
-    /// Returns what a pass of this run does not show, one sentence for each reason.
+    /// Returns the sentences of the caveats that are no warnings, no notes, and not about the node.
+    /// [`Self::caveat_lines`] has all of them.
     #[must_use]
     pub fn caveats(&self, scenario: &Scenario) -> Vec<String> {
-        let RunStats { calls, answers, operations_judged, .. } = self.happened;
-        let has_clients = scenario.workload.is_some() || !scenario.callers().is_empty();
-        let unserved = if !has_clients && calls == 0 {
-            Some("linearizability was not checked: no client made a call")
-        } else if answers == 0 {
-            Some("no client call was served")
-        } else if operations_judged == 0 && !self.is_waived(Property::Linearizability) {
-            Some("linearizability was not checked: no call counts for it")
-        } else {
-            None
-        };
-
-        let reads_locally = scenario.workload.as_ref().is_some_and(|it| it.mix.get > 0 && it.reads.local > 0);
-        let local = reads_locally.then_some("local reads were not checked: they may be stale");
-        let stop = |path| format!("the `stop` at {path} ended the run: no later step or liveness check ran");
-        unserved
-            .or(local)
-            .map(str::to_string)
-            .into_iter()
-            .chain(self.stopped_at.as_ref().map(stop))
-            .chain(self.healed_instead.clone())
-            .chain(self.skipped_drills.clone())
-            .chain(self.program_caveats.clone())
-            .chain(scenario.unused())
-            .collect()
+        let is_left_out =
+            |kind: CaveatKind| kind.explains_failure() || kind.is_about_node() || kind == CaveatKind::Note;
+        let lines = self.caveat_lines(Some(scenario)).into_iter();
+        lines.filter(|line| !is_left_out(line.kind)).map(|line| line.sentence).collect()
     }
 }
 

@@ -6,6 +6,7 @@ use crate::initial::{InitialMembers, InitialState};
 use crate::name::Name;
 use crate::network::NetworkOptions;
 use crate::node_key::NodeKey;
+use crate::origin::{Origin, Unsaved};
 use crate::past::Past;
 use crate::program::ProgramOptions;
 use crate::raft::{RaftChange, RaftOptions};
@@ -156,6 +157,9 @@ pub struct Scenario {
     #[serde(default, skip_serializing_if = "TestCode::is_empty")]
     #[schemars(extend("examples" = [{"machine": true}]))]
     pub test_code: TestCode,
+    /// Where it comes from. A scenario that is read from a file is always [`Origin::Written`].
+    #[serde(skip)]
+    pub origin: Unsaved<Origin>,
     #[doc(hidden)]
     #[serde(skip)]
     pub attachments: Attachments,
@@ -210,6 +214,7 @@ impl Scenario {
             needs: Vec::new(),
             builtin_only: None,
             test_code: TestCode::default(),
+            origin: Origin::Written.into(),
             attachments: Attachments::default(),
         }
     }

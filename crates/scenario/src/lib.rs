@@ -41,6 +41,7 @@ mod message_kind;
 mod name;
 mod network;
 mod node_key;
+mod origin;
 mod past;
 mod path;
 mod predicate;
@@ -76,6 +77,7 @@ pub use message_kind::MessageKind;
 pub use name::{Name, RESERVED};
 pub use network::{LinkRule, NetworkOptions};
 pub use node_key::NodeKey;
+pub use origin::{Origin, Unsaved};
 pub use past::Past;
 pub use predicate::{
     Among, Amount, BuiltinOnly, Calls, ClientsDone, Committed, CommittedAt, CountOf, DiskBytes, Elapsed,
@@ -107,4 +109,4 @@ pub use storage::{DiskOptions, Journal, Keep, StorageOptions};
 pub use target::{Client, Target};
 pub use test_code::TestCode;
 #[doc(hidden)]
-pub use test_code::{Attachments, Drawn, Summarized};
+pub use test_code::{Attachments, Summarized};

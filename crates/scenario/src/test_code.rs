@@ -83,7 +83,3 @@ impl RefUnwindSafe for Attachments {}
 /// only a summary of it.
 #[derive(Clone, Copy, Debug)]
 pub struct Summarized;
-
-/// Marks a scenario that a search has drawn. Any of its steps may do nothing.
-#[derive(Clone, Copy, Debug)]
-pub struct Drawn;

@@ -5,7 +5,7 @@ use seaworthy_kv::Workload;
 use sim_core::Ratio;
 
 impl Scenario {
-    /// Returns a sentence for each option that has no effect in this scenario, and for unreachable steps.
+    /// Returns a sentence for each option that has no effect in this scenario.
     #[must_use]
     pub fn unused(&self) -> Vec<String> {
         let mut unused = Vec::new();
@@ -49,11 +49,6 @@ impl Scenario {
             .as_ref()
             .is_some_and(|workload| workload.mix.get == 0 && workload.reads != Workload::default().reads);
         add(reads, "`workload.reads` has no effect without `get` in `mix`");
-
-        if let Some(after) = after_stop(&self.steps).filter(|after| *after > 0) {
-            let steps = if after == 1 { "the step" } else { &format!("the {after} steps") };
-            add(true, &format!("`stop` ends the run: {steps} after it never run"));
-        }
         unused
     }
 
@@ -67,15 +62,6 @@ impl Scenario {
         }
         any(&self.steps, is_like)
     }
-}
-
-/// Returns the number of steps after the first `stop` of a list, here or in a list inside it.
-fn after_stop(steps: &[Step]) -> Option<usize> {
-    let here = steps
-        .iter()
-        .position(|step| matches!(step, Step::Stop(_)))
-        .map(|position| steps.len() - position - 1);
-    here.or_else(|| steps.iter().flat_map(Step::blocks).find_map(after_stop))
 }
 
 #[cfg(test)]
@@ -95,7 +81,6 @@ mod tests {
             ("\"raft\": { \"apply_window\": 5 }", "apply_window"),
             ("\"network\": { \"reorder_by\": \"5ms\" }", "reorder_by"),
             ("\"workload\": { \"mix\": { \"put\": 1 }, \"reads\": { \"lease\": 1 } }", "reads"),
-            ("\"steps\": [\"stop\", { \"crash\": 0 }]", "the step after it"),
         ] {
             let found = unused(fields);
             assert!(found.len() == 1 && found[0].contains(named), "{fields}: {found:?}");
@@ -110,7 +95,6 @@ mod tests {
             "\"raft\": { \"priority\": 5 }, \"node_options\": { \"1\": { \"priority\": 0 } }",
             "\"raft\": { \"apply_window\": 5 }, \"steps\": [{ \"hold_applies\": 0 }]",
             "\"network\": { \"reorder\": \"1%\", \"reorder_by\": \"5ms\" }",
-            "\"steps\": [{ \"if\": { \"that\": \"no_leader\", \"then\": [\"stop\"] } }, { \"crash\": 0 }]",
         ] {
             assert_eq!(unused(fields), Vec::<String>::new(), "{fields}");
         }

@@ -60,7 +60,8 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
         }
         (None, _) => {
             let mut lines = vec![format!("nothing to explain: {}", no_violation(path, subject.seed))];
-            lines.extend(report::idle_lines(&scenario, &outcome).iter().map(|line| report::clipped(line)));
+            let caveats = outcome.caveat_lines(Some(&scenario));
+            lines.extend(caveats.iter().map(|line| report::clipped(&line.to_string())));
             return Err(Failure::file(path, lines.join("\n")));
         }
         (Some(violation), _) => violation,
@@ -73,7 +74,7 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
 
     let location = report::location(&scenario, violation).map(|at| format!("The step is at {at}."));
     let idle = report::idle_lines(&scenario, &outcome);
-    let remarks = location.into_iter().chain(idle.iter().map(|line| report::clipped(line)));
+    let remarks = location.into_iter().chain(idle);
     let remarks = remarks.chain(harm::broken_rule(&scenario, &outcome));
     let remarks = remarks.chain(subject.capsule.as_ref().and_then(|capsule| harm::saved(path, capsule)));
 

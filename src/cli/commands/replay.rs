@@ -12,7 +12,6 @@ use crate::cli::reports::suite::Suite;
 use crate::cli::terminal::output::{Output, print_result};
 use crate::cli::{Exit, Failure};
 use crate::execute::build::abilities;
-use crate::fuzz::Strategy;
 use crate::replay::Subject;
 use crate::report;
 use crate::scenario::{Expect, Scenario, Seed};
@@ -134,7 +133,7 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
 
     // Without the entries that exist, so that the proposal can replace a wide one.
     let Scenario { implementation, mutation, name, .. } = &capsule.scenario;
-    let written = Some(name.as_str()).filter(|_| Strategy::of_scenario(&capsule.scenario).is_none());
+    let written = (!capsule.scenario.origin.is_drawn()).then_some(name.as_str());
     let has_bug = mutation.is_some() && written.is_none();
     let accepted = nodes.accepted(implementation.as_deref(), written, false).without_entries();
     let entry = if replayed.answer == Answer::Reproduced && !has_bug && accepted.is_in_use() {
@@ -159,7 +158,7 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
     let next = next.map(|command| subject.replay.command(command, None));
 
     if args.format == Format::Json {
-        let document = json!({
+        let mut document = json!({
             "schema_version": 1,
             "capsule": capsules::about(Some(path), &capsule),
             "answer": capsules::word(&replayed.answer),
@@ -167,6 +166,7 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
             "entry": entry,
             "violations": replayed.outcome.violations,
         });
+        report::add_caveats(&mut document, None, &replayed.outcome);
         context.print_json(document, output)?;
     } else if let Some(played) = played.filter(|_| is_drawn) {
         play.print(&played, &[what], None, context, output)?;
@@ -183,10 +183,14 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
         ))?;
         output.line(&report::finding(violation).join("\n"))?;
 
-        let notes =
-            capsule.version_note().map(|note| escaped(&note)).into_iter().chain(context.loss_warning());
+        let mut notes = Vec::from_iter(capsule.version_note().map(|note| escaped(&note)));
+        notes.extend(context.loss_warning());
+        if exit == Exit::Clean {
+            let caveats = replayed.outcome.caveat_lines(None);
+            notes.extend(caveats.iter().map(|line| report::clipped(&line.to_string())));
+        }
         let word = if exit == Exit::Clean { "PASS" } else { "FAIL" };
-        let text = notes.fold(format!("{word} {what}"), |text, note| format!("{text}\n  {note}"));
+        let text = notes.iter().fold(format!("{word} {what}"), |text, note| format!("{text}\n  {note}"));
         print_result(&text, exit != Exit::Clean, output)?;
         if let Some(command) = &next {
             output.next(command)?;

@@ -6,6 +6,7 @@ pub(crate) mod harm;
 pub(crate) mod junit;
 mod nearby;
 pub(crate) mod output_paths;
+pub(crate) mod overview;
 pub(crate) mod pages;
 pub(crate) mod play;
 pub(crate) mod suite;

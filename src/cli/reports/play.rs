@@ -5,11 +5,10 @@ use crate::cli::args::{Format, View};
 use crate::cli::context::Context;
 use crate::cli::reports::pages;
 use crate::cli::terminal::output::{Output, print_result};
-use crate::execute::{Outcome, resolved};
+use crate::execute::{CaveatKind, Caveats, Outcome, resolved};
 use crate::fingerprint::Fingerprint;
-use crate::fuzz::Warnings;
 use crate::replay::{RecordedRun, Subject};
-use crate::report::{self, Likelihood, Replay};
+use crate::report::{self, Likelihood, Replay, Sentences};
 use crate::scenario::{Expect, Scenario, Seed};
 use crate::text::escaped;
 use crate::view::{About, Heading, Records, TableOptions};
@@ -143,11 +142,11 @@ impl Play<'_> {
             Some(_) => Likelihood::of(scenario, &run.outcome, *limits)?,
             None => Likelihood::default(),
         };
-        let warnings: Vec<String> =
-            report::warnings(scenario, &run.outcome).into_iter().chain(context.loss_warning()).collect();
+        let mut sentences = Sentences::of_run(&report::below_verdict(scenario, &run.outcome));
+        sentences.warnings.extend(context.loss_warning());
         let replay_line = self.subject.replay_line(&run.outcome);
 
-        if let Err(error) = run.finish_trace(&likelihood, &warnings, &replay_line) {
+        if let Err(error) = run.finish_trace(&likelihood, &sentences, &replay_line) {
             output.not_written(file(error));
         }
         if let Some(left_out) = run.kept.left_out() {
@@ -155,6 +154,7 @@ impl Play<'_> {
         }
 
         if let Some(path) = self.html {
+            let warnings = sentences.warnings;
             let about = About { warnings, ..likelihood.about(scenario, &run.outcome, replay_line) };
             if let Err(error) = pages::write(path, run.kept.records(), &about) {
                 output.not_written(Failure::file(path, error));
@@ -209,8 +209,7 @@ impl Play<'_> {
         let RecordedRun { outcome, kept, .. } = played;
         let is_wrong = !outcome.verdict.as_expected();
         let lost = context.loss_warning();
-        let has_warning =
-            lost.is_some() || Warnings::of(outcome).is_urgent() || !outcome.idle_steps.is_empty();
+        let has_warning = lost.is_some() || Caveats::of(outcome).is_urgent();
         if self.format != Format::Text || (output.quiet && !is_wrong && !has_warning) {
             return Ok(());
         }
@@ -228,16 +227,16 @@ impl Play<'_> {
 }
 
 /// Returns the result of runs that all passed.
-pub(crate) fn all_as(expect: Expect, warnings: &Warnings) -> String {
+pub(crate) fn all_as(expect: Expect, caveats: &Caveats) -> String {
     match expect {
-        Expect::Pass if warnings.with_breach.is_some() => "none failed".to_string(),
+        Expect::Pass if caveats.runs(CaveatKind::Breach) > 0 => "none failed".to_string(),
         Expect::Pass => "no violation".to_string(),
         Expect::Violation(property) => format!("each with the demanded violation of {property}"),
     }
 }
 
 /// Returns the command that explains a run with the worst warning.
-pub(crate) fn look_at_warning(warnings: &Warnings, replay: &Replay) -> Option<String> {
+pub(crate) fn look_at_warning(caveats: &Caveats, replay: &Replay) -> Option<String> {
     let strict = Replay { check_anyway: true, ..replay.clone() };
-    warnings.worst().map(|runs| strict.command("explain", Some(runs.seed.0)))
+    caveats.worst().map(|(_, runs)| strict.command("explain", Some(runs.seed.0)))
 }

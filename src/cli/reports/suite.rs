@@ -8,9 +8,11 @@ use crate::cli::nodes::Nodes;
 use crate::cli::reports::capsules::{about, exit_of, word};
 use crate::cli::reports::junit::{self, Finding, Package};
 use crate::cli::reports::nearby;
+use crate::cli::reports::overview::{self, CaveatOverview};
 use crate::cli::terminal::output::Output;
 use crate::cli::{Exit, Failure};
-use crate::report::Replay;
+use crate::execute::Caveats;
+use crate::report::{self, Replay, Sentences};
 use crate::search::Watch;
 use crate::words::{counted, shown};
 use quick_junit::TestCase;
@@ -48,15 +50,19 @@ fn check_all(
     let mut exits = Vec::new();
     let mut rows = Vec::new();
     let mut written = BTreeSet::new();
+    let mut overview = CaveatOverview::default();
 
     for path in &paths {
         let watch = Watch::start();
+        let mut caveats = Caveats::default();
         // An invalid capsule does not stop the others.
         let (exit, what, row, test) = match check(path, &nodes, args.nearby, &mut written, context, output) {
             Ok(checked) => {
                 of_other_versions += usize::from(checked.is_of_other_version);
                 next = next.or(checked.next);
-                (checked.exit, format!("{}  {}", shown(path), checked.result), checked.row, checked.test)
+                caveats = checked.caveats;
+                let what = overview::row(format!("{}  {}", shown(path), checked.result), &caveats);
+                (checked.exit, what, checked.row, checked.test)
             }
             Err(failure) => {
                 let row = json!({ "capsule": { "file": path.to_string_lossy() }, "error": failure.message });
@@ -65,17 +71,19 @@ fn check_all(
             }
         };
 
-        junit.add(
+        let suite = junit.add(
             &path.file_stem().unwrap_or_default().to_string_lossy(),
             Some(path),
             vec![test],
             watch.elapsed(),
         );
+        junit::annotate(suite, &Sentences::of_runs(&caveats.lines(None, 1)));
+        overview.add(&shown(path), &caveats);
         exits.push(exit);
         rows.push(row);
 
         let verdict = if exit == Exit::Clean { "ok  " } else { "FAIL" };
-        if args.format == Format::Text && (exit != Exit::Clean || !output.quiet) {
+        if args.format == Format::Text && (exit != Exit::Clean || caveats.is_urgent() || !output.quiet) {
             output.line(&format!("{verdict} {what}"))?;
         }
     }
@@ -96,6 +104,7 @@ fn check_all(
             ));
         }
         lines.extend(context.loss_warning().map(|warning| format!("  {warning}")));
+        lines.extend(overview.lines("capsule").iter().map(|line| format!("  {line}")));
 
         if failed > 0 || !output.quiet {
             output.line(&lines.join("\n"))?;
@@ -116,6 +125,8 @@ struct CapsuleResult {
     row: Value,
     test: TestCase,
     is_of_other_version: bool,
+    /// What the pass of a fixed bug does not show.
+    caveats: Caveats,
     /// The command to try if the capsule failed.
     next: Option<String>,
 }
@@ -145,6 +156,12 @@ fn check(
     if let Some(search) = &search {
         row["nearby"] = nearby::json(search);
     }
+    let mut caveats = Caveats::default();
+    if replayed.answer == Answer::Fixed && exit == Exit::Clean {
+        caveats.add(&replayed.outcome);
+        report::add_caveats(&mut row, None, &replayed.outcome);
+    }
+
     let name = capsule.violation.property.name();
     let test = if exit == Exit::Clean {
         junit::passed(name, &result)
@@ -154,7 +171,8 @@ fn check(
     };
     let next = (exit == Exit::Violation && replayed.answer != Answer::Fixed)
         .then(|| replay.command("explain", None));
-    Ok(CapsuleResult { exit, result, row, test, is_of_other_version: capsule.version_note().is_some(), next })
+    let is_of_other_version = capsule.version_note().is_some();
+    Ok(CapsuleResult { exit, result, row, test, is_of_other_version, caveats, next })
 }
 
 /// Describes an unexpected result for the JUnit report.

@@ -428,7 +428,7 @@ impl Reducer {
         let read = Scenario::parse("the minimal reproduction", &reproduction.to_json())
             .ok()
             .filter(|read| *read == reproduction)?;
-        let read = Scenario { attachments: reproduction.attachments, ..read };
+        let read = Scenario { origin: reproduction.origin, attachments: reproduction.attachments, ..read };
 
         let once = Recorded::run(&read, read.seed.0, self.limits).ok()?;
         let again = Run::unchecked(&read).limits(self.limits).run().ok()?;

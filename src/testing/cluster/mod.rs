@@ -253,12 +253,10 @@ impl<M> Cluster<M> {
             panic!("{heading}{}", self.failure(&scenario).of_outcome(&outcome));
         }
 
-        warnings::print(format_args!("seed {}", scenario.seed), &outcome);
-
         // The test has seen the results of its calls.
-        let mut idle = outcome.idle_steps.clone();
-        idle.retain(|step| step.reason != crate::execute::IdleReason::NotServed);
-        warnings::print_idle(&scenario, &idle);
+        warnings::print(format_args!("seed {}", scenario.seed), &scenario, &outcome, |caveat| {
+            caveat.idle_step().is_some_and(|idle| idle.reason == crate::execute::IdleReason::NotServed)
+        });
         self.finished = Some(Finished { scenario, outcome });
     }
 

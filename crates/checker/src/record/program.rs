@@ -138,6 +138,19 @@ pub struct Recognition {
 }
 
 impl Recognition {
+    /// What is not checked in a server that only its clients see.
+    pub const OPAQUE: &str = "Raft's inner properties were not checked: only clients see the servers";
+
+    /// Returns the sentence about one group of [`Self::unchecked`].
+    #[must_use]
+    pub fn sentence(properties: &[Property], because: &str) -> String {
+        if properties.contains(&Property::ElectionSafety) {
+            return Self::OPAQUE.to_string();
+        }
+        let names: Vec<&str> = properties.iter().map(|property| property.name()).collect();
+        format!("not checked, because {because}: {}", names.join(", "))
+    }
+
     /// Describes a server that only its clients see. `recognised` says what the client offers.
     #[must_use]
     pub fn opaque(recognised: Vec<String>) -> Self {

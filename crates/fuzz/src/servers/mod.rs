@@ -14,7 +14,7 @@ use crate::{random_node, stream_for};
 use faults::Fault;
 use seaworthy_kv::{Mix, Workload};
 use seaworthy_node::{Declaration, Implementation, ServerOffer};
-use seaworthy_scenario::{Drawn, Keep, Scenario, Seed, Target};
+use seaworthy_scenario::{Keep, Scenario, Seed, Target};
 use sim_core::{Latency, RandomStream, Span};
 
 struct Drawing<'a> {
@@ -33,7 +33,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &S
     let mut stream = stream_for(seed, "server");
     let mut scenario = Scenario::new("fuzz_portfolio", nodes.unwrap_or_else(|| size(&mut stream, server)));
     scenario.seed = Seed(seed);
-    scenario.attachments.set(Drawn);
+    scenario.origin = crate::Strategy::Portfolio.origin().into();
     // This sets the timeouts.
     seaworthy_runner::adapt(&mut scenario, node);
 

@@ -16,7 +16,7 @@ mod round_trips;
 
 use crate::liveness::Core;
 use crate::step_path::StepPath;
-use crate::{Driver, Executor, Halt};
+use crate::{Caveat, CaveatFacts, Driver, Executor, Halt};
 use healthy::HealthyCluster;
 use seaworthy_checker::violation::Property;
 use seaworthy_scenario::{Connectivity, Drill};
@@ -52,7 +52,7 @@ pub(crate) struct Drills {
     /// The number of drills that have passed or were skipped.
     finished: usize,
     /// The drills that were not run, each with its reason.
-    pub(crate) skipped: Vec<String>,
+    pub(crate) skipped: Vec<Caveat>,
 }
 
 impl Drills {
@@ -106,9 +106,9 @@ impl Drills {
         driver.annotate(MarkKind::Action, format_args!("service check `{drill}` is skipped: {why}"));
         self.finished += 1;
 
-        let text = format!("the drill `{drill}` was skipped: {why}");
-        if !self.skipped.contains(&text) {
-            self.skipped.push(text);
+        let caveat = Caveat::new(CaveatFacts::SkippedDrill { drill, why: why.to_string() }, &[]);
+        if !self.skipped.contains(&caveat) {
+            self.skipped.push(caveat);
         }
     }
 }

@@ -15,7 +15,7 @@ mod trigger;
 mod written;
 
 pub(crate) use doubts::Doubts;
-pub use report::{IdleReason, IdleStep, IdleSteps};
+pub use report::{IdleReason, IdleStep};
 pub use tracker::IdleTracker;
 pub(crate) use trigger::Trigger;
 

@@ -1,14 +1,9 @@
-//! The idle steps of one run and of many, and their sentences.
+//! An idle step, and its sentence.
 
-use crate::Outcome;
 use core::fmt;
 use seaworthy_checker::record::StepRefusal;
-use seaworthy_scenario::{Scenario, Seed};
 use serde::{Deserialize, Serialize};
 use sim_core::ProcessId;
-
-/// The most idle steps that get a line each.
-const LINES_MAX: usize = 20;
 
 /// A step of a scenario that did not do what it says.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -185,84 +180,5 @@ impl IdleStep {
     /// Returns a key that sorts steps by their indexes.
     pub(super) fn position(&self) -> (Vec<usize>, String) {
         (self.step.split(['[', ']']).filter_map(|part| part.parse().ok()).collect(), self.step.clone())
-    }
-
-    /// Returns a sentence with the file and line for each of the first steps. They may contain text of the
-    /// user.
-    #[must_use]
-    pub fn lines(steps: &[Self], scenario: &Scenario) -> Vec<String> {
-        first_lines(steps, |step| step.line(scenario))
-    }
-
-    fn line(&self, scenario: &Scenario) -> String {
-        match scenario.location_of(&self.step) {
-            Some(location) => format!("{location}: {} {self}", self.step),
-            None => format!("{} {self}", self.step),
-        }
-    }
-}
-
-fn first_lines<T>(all: &[T], line: impl Fn(&T) -> String) -> Vec<String> {
-    let mut lines: Vec<String> = all.iter().take(LINES_MAX).map(line).collect();
-    if all.len() > LINES_MAX {
-        lines.push(format!("{} steps in all did nothing; `--format json` lists them", all.len()));
-    }
-    lines
-}
-
-/// The idle steps of many runs of one scenario. They do not depend on the order of the runs.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(transparent)]
-pub struct IdleSteps(Vec<IdleRuns>);
-
-/// The runs in which one step was idle, with the lowest of their seeds and the reason in that run.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct IdleRuns {
-    idle: IdleStep,
-    runs: u64,
-    seed: Seed,
-}
-
-impl IdleSteps {
-    /// Adds a run.
-    pub fn add(&mut self, outcome: &Outcome) {
-        for idle in &outcome.idle_steps {
-            self.add_runs(IdleRuns { idle: idle.clone(), runs: 1, seed: Seed(outcome.seed) });
-        }
-    }
-
-    /// Adds other runs.
-    pub fn merge(&mut self, other: &Self) {
-        for runs in &other.0 {
-            self.add_runs(runs.clone());
-        }
-    }
-
-    fn add_runs(&mut self, next: IdleRuns) {
-        match self.0.binary_search_by_key(&next.idle.position(), |runs| runs.idle.position()) {
-            Err(index) => self.0.insert(index, next),
-            Ok(index) => {
-                let sum = &mut self.0[index];
-                sum.runs = sum.runs.saturating_add(next.runs);
-                if next.seed.0 < sum.seed.0 {
-                    *sum = IdleRuns { runs: sum.runs, ..next };
-                }
-            }
-        }
-    }
-
-    /// Returns whether every step did something in every run.
-    #[must_use]
-    pub const fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-
-    /// Returns the sentences of [`IdleStep::lines`], each with its share of `total` runs.
-    #[must_use]
-    pub fn lines(&self, scenario: &Scenario, total: u64) -> Vec<String> {
-        first_lines(&self.0, |IdleRuns { idle, runs, seed }| match idle.line(scenario) {
-            line if total == 1 => line,
-            line => format!("{line} ({runs} of {total} runs, such as seed {seed})"),
-        })
     }
 }

@@ -4,7 +4,7 @@ use super::answers::Answers;
 use super::proposals::{EarlierEntries, Proposals};
 use super::{IdleReason, IdleStep, Trigger};
 use seaworthy_checker::record::{MessageFacts, Note, Record, StepResult};
-use seaworthy_scenario::{Drawn, Scenario, Step};
+use seaworthy_scenario::{Scenario, Step};
 use sim_core::{Interest, Observer, ProcessId, RecordKind, Reply, Stamp};
 use std::collections::BTreeMap;
 
@@ -67,7 +67,7 @@ impl IdleTracker {
         let proposals = Proposals::new(scenario, is_open);
 
         // No user has asked for a certain step of a drawn scenario.
-        if scenario.attachments.get::<Drawn>().is_some() {
+        if !scenario.reports_idle_steps() {
             return Self { proposals, ..Self::default() };
         }
 

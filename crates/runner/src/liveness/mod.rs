@@ -60,7 +60,7 @@ fn healed_instead(core: &Core, asked: Connectivity) -> Option<String> {
 
 /// How the liveness check differed from the requested one.
 #[derive(Default)]
-pub(crate) struct Caveats {
+pub(crate) struct Deviations {
     /// Why the check was skipped.
     pub(crate) excused: Option<String>,
     /// What was healed instead of the requested core, and why.
@@ -71,12 +71,12 @@ pub(crate) struct Caveats {
 pub(crate) struct Liveness<'r, 's> {
     driver: &'r mut Driver<'s>,
     live: &'r Live,
-    pub(crate) caveats: Caveats,
+    pub(crate) deviations: Deviations,
 }
 
 impl<'r, 's> Liveness<'r, 's> {
     pub(crate) fn new(driver: &'r mut Driver<'s>, live: &'r Live) -> Self {
-        Self { driver, live, caveats: Caveats::default() }
+        Self { driver, live, deviations: Deviations::default() }
     }
 
     /// Runs the check. Returns the core that made progress, or `None` if it is excused or opaque.
@@ -95,7 +95,7 @@ impl<'r, 's> Liveness<'r, 's> {
             {
                 let why = "a change that was still waiting needs another node";
                 self.driver.annotate(MarkKind::Liveness, format_args!("end: heal everything: {why}"));
-                self.caveats.healed_instead = Some(not_only_a_quorum(why));
+                self.deviations.healed_instead = Some(not_only_a_quorum(why));
 
                 core = self.survey().all_nodes();
                 self.check_core(&core)?;
@@ -103,7 +103,7 @@ impl<'r, 's> Liveness<'r, 's> {
             result => result?,
         }
 
-        if self.caveats.excused.is_some() {
+        if self.deviations.excused.is_some() {
             return Ok(None);
         }
         self.check_elections(&core, elections_before)?;
@@ -174,7 +174,7 @@ impl<'r, 's> Liveness<'r, 's> {
                 let mut draws = self.driver.draws(self.live);
                 let core = self.survey().draw(quorum.connectivity, &mut draws);
                 let shape = shape(core.connectivity);
-                self.caveats.healed_instead = healed_instead(&core, quorum.connectivity);
+                self.deviations.healed_instead = healed_instead(&core, quorum.connectivity);
                 let instead = core.instead.map(|why| format!(" ({why})")).unwrap_or_default();
 
                 self.driver.annotate(
@@ -273,8 +273,8 @@ impl<'r, 's> Liveness<'r, 's> {
         if let Some(why) = &why {
             self.driver.annotate(MarkKind::Liveness, format_args!("end: liveness is not checked: {why}"));
         }
-        self.caveats.excused = why;
-        self.caveats.excused.is_some()
+        self.deviations.excused = why;
+        self.deviations.excused.is_some()
     }
 
     /// Returns why the core cannot make progress: too few nodes can start from their disks, or no quorum

@@ -14,7 +14,7 @@ use sim_core::{Fault, ProcessId, Span};
 impl Liveness<'_, '_> {
     pub(super) fn check_servers(&mut self) -> Result<(), Halt> {
         if let Asked::Quorum(_) = self.live.core {
-            self.caveats.healed_instead = Some(not_only_a_quorum("no client sees which servers form one"));
+            self.deviations.healed_instead = Some(not_only_a_quorum("no client sees which servers form one"));
         }
         self.driver.annotate(MarkKind::Liveness, "end: heal everything, then check liveness");
 
@@ -56,7 +56,7 @@ impl Liveness<'_, '_> {
             Err(Outage::Unserved { .. }) if !has_quorum => {
                 let why = "a quorum may need a node whose `join` or `remove` has an unknown outcome";
                 self.driver.annotate(MarkKind::Liveness, format_args!("end: liveness is not checked: {why}"));
-                self.caveats.excused = Some(why.into());
+                self.deviations.excused = Some(why.into());
                 Ok(())
             }
             Err(Outage::Unserved { node: Some(node), error }) if down.contains(&node) => {

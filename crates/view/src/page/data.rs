@@ -91,6 +91,8 @@ pub(super) struct Data<'a> {
     name: &'a str,
     shows: &'a str,
     warnings: &'a [String],
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    caveats: &'a [String],
     verdict: &'a str,
     failed: bool,
     seed: &'a str,
@@ -191,6 +193,7 @@ impl<'a> Data<'a> {
             name: &about.name,
             shows: &about.shows,
             warnings: &about.warnings,
+            caveats: &about.caveats,
             verdict: &about.verdict,
             failed: about.failed,
             seed: &about.seed,

@@ -18,8 +18,9 @@ function drawFinding() {
   // A failed step breaks no rule of Raft.
   const finding = ({ property, what, rule }) => (property === "expectation" ? what.split("\n")[0] : `Rule: ${rule}`);
   byId("summary").textContent = violation ? finding(violation) : data.shows;
-  const warning = (text) => element("p", { class: "warning" }, capital(text));
-  byId("summary").after(...data.warnings.filter((text) => text !== "").map(warning));
+  const paragraphs = (texts, kind) =>
+    texts.filter((text) => text !== "").map((text) => element("p", { class: kind }, capital(text)));
+  byId("summary").after(...paragraphs(data.warnings, "warning"), ...paragraphs(data.caveats ?? [], "aside"));
   // The playground has its own verdict, and a lesson must not give its end away.
   const isUnseen = isEmbedded && (!violation || chapters.length > 0);
   byId("finding").classList.toggle("unseen", isUnseen);

@@ -30,7 +30,7 @@ const PRINTED_MAX: usize = 200;
 const GIST_MAX: usize = 3;
 
 /// What every report about opaque servers says.
-pub(crate) const NOT_CHECKED: &str = "Raft's inner properties were not checked: only clients see the servers";
+pub(crate) const NOT_CHECKED: &str = Recognition::OPAQUE;
 
 /// Returns the note of a program in a record, with its node.
 pub(crate) fn note_in(record: &Record) -> Option<(ProcessId, &ProgramNote)> {
@@ -66,10 +66,7 @@ pub fn recognition(program: &Recognition) -> Vec<String> {
     }
 
     let Recognition { recognised, unchecked } = program;
-    let unchecked = unchecked.iter().map(|(properties, why)| {
-        let names: Vec<&str> = properties.iter().map(|property| property.name()).collect();
-        format!("not checked, because {why}: {}", names.join(", "))
-    });
+    let unchecked = unchecked.iter().map(|(properties, why)| Recognition::sentence(properties, why));
     let lines = [format!("recognised: {}", recognised.join("; "))].into_iter().chain(unchecked);
     lines.map(|line| escaped(&line)).collect()
 }

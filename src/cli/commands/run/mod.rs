@@ -9,10 +9,11 @@ use crate::cli::input::files;
 use crate::cli::input::subject::{self, seed_in};
 use crate::cli::nodes::Nodes;
 use crate::cli::reports::junit::{self, Package, Properties};
+use crate::cli::reports::overview::CaveatOverview;
 use crate::cli::reports::play::{Play, announce, next_command, verdict};
 use crate::cli::terminal::output::{Output, print_result};
 use crate::cli::{Exit, Failure};
-use crate::execute::Outcome;
+use crate::execute::{CaveatKind, Outcome};
 use crate::record::Recognition;
 use crate::replay::Subject;
 use crate::report;
@@ -39,6 +40,7 @@ struct Totals {
     demanding: usize,
     with_warning: usize,
     with_idle_step: usize,
+    caveats: CaveatOverview,
     /// The scenarios that have accepted failures, and no others.
     known: usize,
     /// What the project file accepts for the scenarios, as JSON.
@@ -122,8 +124,9 @@ fn run_files(
         totals.known += usize::from(sweep.has_passed() && sweep.known.runs > 0);
         totals.demanding +=
             usize::from(sweep.has_passed() && sweep.known.runs == 0 && scenario.expect != Expect::Pass);
-        totals.with_warning += usize::from(sweep.warnings.brief().is_some());
-        totals.with_idle_step += usize::from(!sweep.idle_steps.is_empty());
+        totals.with_warning += usize::from(sweep.caveats.brief().is_some());
+        totals.with_idle_step += usize::from(sweep.caveats.runs(CaveatKind::IdleStep) > 0);
+        totals.caveats.add(&scenario.name, &sweep.caveats);
         if let Some((all, one)) = totals.recognition.as_mut().zip(sweep.recognition.as_ref()) {
             // Scenarios can choose different parts.
             all.recognised.retain(|what| one.recognised.contains(what));
@@ -224,8 +227,8 @@ fn run_one(
     if args.format == Format::Text && is_brief {
         if !output.quiet || sweep.needs_attention() {
             print_result(&sweep::row(sweep), !sweep.has_passed(), output)?;
-            for line in sweep.idle_lines() {
-                output.line(&format!("  {}", report::clipped(&line)))?;
+            for line in sweep.caveat_lines().iter().filter(|line| line.kind == CaveatKind::IdleStep) {
+                output.line(&format!("  {}", report::clipped(&line.to_string())))?;
             }
         }
         let first = sweep.failures.first().filter(|_| totals.verdicts.len() < SHOWN_MAX);
@@ -284,8 +287,9 @@ impl Totals {
         )?;
 
         let recognition = report::recognition(self.recognition.as_ref().filter(|_| !output.quiet));
-        let notes = self.not_occurred.iter().chain(&self.entry_warnings).chain(&lost).chain(&recognition);
-        for note in notes {
+        let caveats = if output.quiet { Vec::new() } else { self.caveats.lines("scenario") };
+        let notes = self.not_occurred.iter().chain(&self.entry_warnings).chain(&lost);
+        for note in notes.chain(&caveats).chain(&recognition) {
             output.line(&format!("  {note}"))?;
         }
         if let Some(command) = &self.next {

@@ -1,12 +1,13 @@
 //! The sums of the runs of one scenario, as text and JSON.
 
 use crate::cli::context::Context;
+use crate::cli::reports::overview;
 use crate::cli::reports::play::{all_as, look_at_warning, next_command, verdict};
 use crate::cli::terminal::output::{Output, print_result};
-use crate::execute::Outcome;
+use crate::execute::{IdleSteps, Outcome, Warnings};
 use crate::fingerprint::Fingerprint;
 use crate::replay::Subject;
-use crate::report;
+use crate::report::{self, Sentences};
 use crate::scenario::{Expect, Seed};
 use crate::search::Sweep;
 use crate::text::escaped;
@@ -30,7 +31,11 @@ pub(super) fn json(sweep: &Sweep<'_>, seeds: &Range<u64>) -> Vec<Value> {
         .iter()
         .map(|(property, runs)| (property.map_or(NOTHING, Property::name), *runs))
         .collect();
-    let warnings = [sweep.warnings.lines(), sweep.idle_lines(), sweep.known.warnings()].concat();
+    let lines = sweep.caveat_lines();
+    let warnings = [Sentences::of_runs(&lines).warnings, sweep.known.warnings()].concat();
+    let others = lines.iter().filter(|line| !report::is_warning_of_runs(line.kind));
+    let caveats: IndexMap<&str, u64> = others.map(|line| (line.sentence.as_str(), line.runs)).collect();
+
     let sums = json!({
         "name": scenario.name,
         "implementation": scenario.implementation,
@@ -40,10 +45,11 @@ pub(super) fn json(sweep: &Sweep<'_>, seeds: &Range<u64>) -> Vec<Value> {
         "failed": sweep.failed(),
         "accepted_runs": sweep.known.runs,
         "broken": broken,
-        "caveats": sweep.caveats,
+        "caveats": caveats,
+        "caveat_counts": sweep.caveats,
         "warnings": warnings,
-        "idle_steps": sweep.idle_steps,
-        "warning_counts": sweep.warnings,
+        "idle_steps": IdleSteps::from(&sweep.caveats),
+        "warning_counts": Warnings::from(&sweep.caveats),
         "digest": format!("{:016x}", sweep.digest.value()),
     });
     sweep.failures.iter().map(run).chain([sums]).collect()
@@ -68,7 +74,7 @@ fn summary(sweep: &Sweep<'_>) -> String {
         (true, 1, Expect::Pass) => format!("PASS {name}"),
         (true, 1, Expect::Violation(property)) => format!("PASS {name}  demands {property}"),
         (true, _, expect) => {
-            format!("PASS {name}  {}, {}", counted(runs, "seed"), all_as(expect, &sweep.warnings))
+            format!("PASS {name}  {}, {}", counted(runs, "seed"), all_as(expect, &sweep.caveats))
         }
         (false, 1, _) => format!("FAIL {name}  {failures}"),
         (false, ..) => format!("FAIL {name}  {} of {runs} seeds failed: {failures}", sweep.failed()),
@@ -77,12 +83,7 @@ fn summary(sweep: &Sweep<'_>) -> String {
 
 /// Returns the result in one line.
 pub(super) fn row(sweep: &Sweep<'_>) -> String {
-    [summary(sweep)]
-        .into_iter()
-        .chain(sweep.warnings.brief())
-        .chain(sweep.warnings.brief_notes())
-        .collect::<Vec<_>>()
-        .join("  ")
+    overview::row(summary(sweep), &sweep.caveats)
 }
 
 /// Prints the first failure, or with `--verbose` the first few, and the sums. `is_last` adds what concerns
@@ -108,27 +109,16 @@ pub(super) fn print(
         }
     }
 
-    let of = if sweep.passed == sweep.runs() {
-        counted(sweep.passed, "run")
-    } else {
-        format!("the {} that passed", sweep.passed)
-    };
-    let caveats = sweep.caveats.iter().map(|(caveat, runs)| format!("{} ({runs} of {of})", escaped(caveat)));
+    let caveats = sweep.caveat_lines().into_iter().filter(|line| !line.kind.is_about_node());
+    let caveats = caveats.map(|line| report::clipped(&line.to_string()));
     let digest = output.verbose.then(|| format!("digest of all runs: {:016x}", sweep.digest.value()));
     let recognition = report::recognition(sweep.recognition.as_ref().filter(|_| is_last && !output.quiet));
     let accepted = sweep.known.occurred().into_iter().map(|(_, line)| line);
-    let idle = sweep.idle_lines().into_iter().map(|line| report::clipped(&line));
-    let notes = accepted
-        .chain(sweep.warnings.lines())
-        .chain(idle)
-        .chain(lost)
-        .chain(caveats)
-        .chain(recognition)
-        .chain(digest);
+    let notes = accepted.chain(caveats).chain(lost).chain(recognition).chain(digest);
     let text = notes.fold(summary(sweep), |text, note| format!("{text}\n  {note}"));
     print_result(&text, !sweep.has_passed(), output)?;
 
     let of_failure = sweep.failures.first().and_then(|outcome| next_command(sweep.subject, outcome));
-    let next = of_failure.or_else(|| look_at_warning(&sweep.warnings, replay));
+    let next = of_failure.or_else(|| look_at_warning(&sweep.caveats, replay));
     next.filter(|_| is_last).map_or(Ok(()), |command| output.next(&command))
 }

@@ -27,7 +27,6 @@ pub(crate) fn write_campaign<'a>(
 
     let mut properties = Properties::new(scenario);
     properties.add_passes(&tally);
-    properties.idle_steps.merge(&tally.idle_steps);
     properties.add_known(known, results.runs());
     properties.notes.extend(mostly_accepted(results, known));
     for kind in failures {

@@ -14,9 +14,10 @@ use crate::cli::nodes::Nodes;
 use crate::cli::reports::play::{all_as, look_at_warning};
 use crate::cli::terminal::output::{Output, print_result};
 use crate::cli::{Exit, Failure};
+use crate::execute::{CaveatKind, CaveatLine, Caveats};
 use crate::fuzz::{CANARY, CANARY_RUNS, States, Strategy, Tally, canary, has_canary, some_names};
 use crate::record::Recognition;
-use crate::report::{self, Replay};
+use crate::report::{self, Replay, Sentences};
 use crate::scenario::{Expect, Scenario, Seed};
 use crate::search::{Accepted, AcceptedRuns, StopFlag};
 use crate::text::escaped;
@@ -141,7 +142,7 @@ pub(crate) fn print_report(
         let accepted = known.occurred().into_iter().map(|(_, line)| line).chain(known.warnings());
         let accepted = accepted.filter(|_| !output.quiet);
         let notes: Vec<String> = accepted
-            .chain(warnings(&tally, &known, input))
+            .chain(printed_caveats(&tally, &known, input, output))
             .chain(input.nodes.context.loss_warning())
             .collect();
         let recognition = report::recognition(recognition(results).as_ref().filter(|_| !output.quiet));
@@ -228,12 +229,34 @@ pub(crate) fn print_report(
     Ok(input.extent.exit())
 }
 
-/// Returns the warnings about the runs that passed, and the idle steps of those and of accepted runs.
-fn warnings(tally: &Tally, known: &AcceptedRuns<'_>, input: &ReportInput<'_>) -> Vec<String> {
-    let mut steps = tally.idle_steps.clone();
-    steps.merge(&known.idle_steps);
-    let idle = input.written.iter().flat_map(|scenario| steps.lines(scenario, tally.runs + known.runs));
-    tally.warnings.lines().into_iter().chain(idle.map(|line| report::clipped(&line))).collect()
+/// Returns the caveats of the runs that passed, and the idle steps of the accepted ones.
+fn all_caveats(tally: &Tally, known: &AcceptedRuns<'_>) -> Caveats {
+    let mut caveats = tally.caveats.clone();
+    caveats.merge(&known.idle_steps);
+    caveats
+}
+
+fn caveat_lines(tally: &Tally, known: &AcceptedRuns<'_>, input: &ReportInput<'_>) -> Vec<CaveatLine> {
+    all_caveats(tally, known).lines(input.written, tally.runs + known.runs)
+}
+
+/// Returns the caveats for the terminal, except those that [`recognition`] has. Without `--verbose`, those
+/// that are usual for random scenarios share one line.
+fn printed_caveats(
+    tally: &Tally,
+    known: &AcceptedRuns<'_>,
+    input: &ReportInput<'_>,
+    output: &Output,
+) -> Vec<String> {
+    let is_brief = input.written.is_none() && !output.verbose;
+    let mut lines = caveat_lines(tally, known, input);
+    lines.retain(|line| !line.kind.is_about_node() && !(is_brief && line.kind.is_usual_if_drawn()));
+
+    let mut lines: Vec<String> = lines.iter().map(|line| report::clipped(&line.to_string())).collect();
+    if is_brief && !output.quiet {
+        lines.extend(tally.caveats.usual_if_drawn());
+    }
+    lines
 }
 
 /// Returns what was recognised in the nodes, if they are programs. The results have it if any run passed.
@@ -300,10 +323,9 @@ fn print_pass(
     }
 
     // `--beyond-model` damages disks on purpose, so a node that stays down is no news.
-    let is_urgent = tally.warnings.worst().is_some()
-        || !tally.idle_steps.is_empty()
-        || !known.idle_steps.is_empty()
-        || (campaign.scenario.is_some() && tally.warnings.is_urgent());
+    let caveats = all_caveats(&tally, known);
+    let is_news = |kind| campaign.scenario.is_some() || kind != CaveatKind::NodeStayedDown;
+    let is_urgent = caveats.kinds().any(|kind| kind.is_urgent() && is_news(kind));
     let mostly = mostly_accepted(results, known);
     if output.quiet && !is_urgent && lost.is_none() && mostly.is_none() && known.warnings().is_empty() {
         return Ok(());
@@ -314,8 +336,7 @@ fn print_pass(
         output.line(&format!("in the {}{which}:\n{}", counted(tally.runs, "run"), tally.text()))?;
     }
 
-    let what =
-        all_as(campaign.scenario.as_ref().map_or(Expect::Pass, |scenario| scenario.expect), &tally.warnings);
+    let what = all_as(campaign.scenario.as_ref().map_or(Expect::Pass, |scenario| scenario.expect), &caveats);
     let runs = escaped(&report::on_node(&counted(results.runs(), "run"), Some(campaign.node())));
     let what = match known.runs {
         0 => format!("{} events, {what}", tally.events),
@@ -329,34 +350,20 @@ fn print_pass(
 
     let unchecked = Some(some_names(tally.never_checked())).filter(|names| !names.is_empty());
     let unchecked = unchecked.map(|names| format!("no run had anything to check for {names}"));
-    let excused = campaign.scenario.as_ref().filter(|_| tally.excused > 0);
-    let excused = excused.map(|_| {
-        format!("liveness was not checked in {}: no quorum was left", counted(tally.excused, "run"))
-    });
-    let skipped = campaign.scenario.as_ref().and_then(|_| skipped_drills(&tally));
     let states = input.states.map(|States { reached, dangerous }| {
         format!("{} protocol states reached, {} of them dangerous", reached.len(), dangerous.len())
     });
     let recognition = report::recognition(recognition(results).as_ref());
-    let warnings = warnings(&tally, known, input).into_iter().chain(lost).chain(excused).chain(skipped);
+    let warnings = printed_caveats(&tally, known, input, output).into_iter().chain(lost);
     for note in warnings.chain(recognition).chain(unchecked).chain(states) {
         output.line(&format!("  {note}"))?;
     }
 
     let replay = replay_command(campaign, input);
-    let next = look_at_warning(&tally.warnings, &replay);
+    let next = look_at_warning(&caveats, &replay);
     let next = next.unwrap_or_else(|| format!("{} --time 10min", replay.command("fuzz", None)));
     let can_run = campaign.scenario.is_some() == input.scenario.is_some();
     if can_run && matches!(input.extent, Extent::Complete) { output.next(&next) } else { Ok(()) }
-}
-
-/// Returns the note on the runs that skipped a drill, if there are any.
-fn skipped_drills(tally: &Tally) -> Option<String> {
-    // Results of earlier versions have no seed.
-    let option = tally.skipped_drill_seed.map_or_else(|| "--seeds".into(), |seed| format!("--seed {seed}"));
-    let runs = counted(tally.skipped_drill, "run");
-    (tally.skipped_drill > 0)
-        .then(|| format!("a drill was skipped in {runs}; `run` with `{option}` says why"))
 }
 
 /// Prints how many runs failed, and in how many ways.
@@ -408,7 +415,8 @@ fn about(
         })
     });
 
-    let mut warnings = warnings(&results.tally(), known, input);
+    let tally = results.tally();
+    let Sentences { mut warnings, caveats } = Sentences::of_runs(&caveat_lines(&tally, known, input));
     warnings.extend(known.warnings());
     warnings.extend(mostly_accepted(results, known));
 
@@ -427,8 +435,9 @@ fn about(
         "holes": results.holes().iter().map(|(first, last)| json!([first, last])).collect::<Vec<_>>(),
         "canary": input.canary.map(|run| json!({ "bug": CANARY, "found_in_run": run })),
         "warnings": warnings,
-        "tally": Tally { recognition: None, ..results.tally() },
-        "situations": results.tally().estimate(),
+        "caveats": caveats,
+        "tally": Tally { recognition: None, ..tally.clone() },
+        "situations": tally.estimate(),
         "coverage": input.states.map(|states| json!({
             "reached": states.reached.len(),
             "dangerous": states.dangerous.len(),

@@ -2,11 +2,11 @@
 //!
 //! It must not depend on the wall clock: resuming or merging a campaign does not change its page.
 
-use super::{Extent, FailureKind, ReportInput, mostly_accepted, ranges, recognition, warnings};
+use super::{Extent, FailureKind, ReportInput, caveat_lines, mostly_accepted, ranges, recognition};
 use crate::campaign_results::CampaignResults;
 use crate::cli::code_coverage::Profile;
 use crate::fuzz::Tally;
-use crate::report;
+use crate::report::{self, Sentences};
 use crate::search::AcceptedRuns;
 use crate::view::{Content, Document};
 use crate::violation::Property;
@@ -51,12 +51,15 @@ pub(super) fn write(
     let holes = holes.map(|holes| format!("missing runs: {}", ranges(&holes)));
     let reason =
         input.extent.reason().map(ToString::to_string).filter(|reason| Some(reason) != holes.as_ref());
+    let mut lines = caveat_lines(&tally, known, input);
+    lines.retain(|line| !line.kind.is_about_node());
+    let Sentences { warnings, caveats } = Sentences::of_runs(&lines);
     let notes = reason
         .into_iter()
         .chain(holes)
         .chain(mostly_accepted(results, known))
         .chain(known.warnings())
-        .chain(warnings(&tally, known, input));
+        .chain(warnings);
     page.list(&notes.chain(report::recognition(recognition(results).as_ref())).collect::<Vec<_>>());
 
     if !failures.is_empty() {
@@ -74,6 +77,10 @@ pub(super) fn write(
     if !accepted.is_empty() {
         page.heading("Accepted findings");
         page.list(&accepted);
+    }
+    if !caveats.is_empty() {
+        page.heading("What the passes do not show");
+        page.list(&caveats);
     }
     if tally.runs > 0 {
         add_reach(&mut page, &tally);

@@ -12,6 +12,7 @@ use crate::capsule;
 use crate::cli::context::Context;
 use crate::cli::terminal::output::Output;
 use crate::cli::{Exit, Failure};
+use crate::report::Sentences;
 use crate::text::time;
 use crate::violation::Violation;
 use core::time::Duration;
@@ -151,7 +152,7 @@ impl Report {
         self.suites.last_mut().expect("a suite was just added")
     }
 
-    /// Adds a test for each property of a scenario, and the warnings about its runs.
+    /// Adds a test for each property of a scenario, and the caveats of its runs.
     pub(crate) fn add_properties(
         &mut self,
         name: &str,
@@ -159,10 +160,12 @@ impl Report {
         properties: Properties<'_>,
         time: Duration,
     ) -> &mut TestSuite {
-        let warnings =
-            [properties.warnings.lines(), properties.idle_lines(), properties.notes.clone()].concat();
-        let suite = self.add(name, file, properties.tests(), time);
-        warn(suite, &warnings);
+        let lines = properties.caveat_lines();
+        let mut sentences = Sentences::of_runs(&lines);
+        sentences.warnings.extend(properties.notes.iter().cloned());
+
+        let suite = self.add(name, file, properties.tests(&lines), time);
+        annotate(suite, &sentences);
         suite
     }
 
@@ -196,7 +199,9 @@ impl Report {
     fn save(mut self, path: &Path, unfinished: Option<&str>, warning: Option<String>) -> Result<(), Failure> {
         let test = unfinished.map_or_else(|| passed("finished", ""), |why| error("finished", why));
         self.classes.clear();
-        warn(self.add("command", None, vec![test], Duration::ZERO), warning.as_slice());
+        let sentences = Sentences { warnings: Vec::from_iter(warning), caveats: Vec::new() };
+        annotate(self.add("command", None, vec![test], Duration::ZERO), &sentences);
+
         let mut report = quick_junit::Report::new("seaworthy");
         report.set_time(self.suites.iter().filter_map(|suite| suite.time).sum());
         report.add_test_suites(self.suites);
@@ -205,11 +210,19 @@ impl Report {
     }
 }
 
-/// Adds warnings to a suite. Some build servers show only its properties, and others only its output.
-fn warn(suite: &mut TestSuite, warnings: &[String]) {
-    if !warnings.is_empty() {
-        let text = plain(&warnings.join("\n"));
-        suite.add_property(("warnings", text.as_str())).set_system_out(text);
+/// Adds warnings and other caveats to a suite. Some build servers show only its properties, and others only
+/// its output.
+pub(crate) fn annotate(suite: &mut TestSuite, sentences: &Sentences) {
+    let mut output = Vec::new();
+    for (name, lines) in [("warnings", &sentences.warnings), ("caveats", &sentences.caveats)] {
+        if !lines.is_empty() {
+            let text = plain(&lines.join("\n"));
+            suite.add_property((name, text.as_str()));
+            output.push(text);
+        }
+    }
+    if !output.is_empty() {
+        suite.set_system_out(output.join("\n"));
     }
 }
 

@@ -2,9 +2,9 @@
 //! and not every such run waived it.
 
 use super::{Finding, failed, passed, skipped};
-use crate::execute::{IdleSteps, Outcome, Verdict};
+use crate::execute::{CaveatFacts, CaveatKind, CaveatLine, Caveats, Outcome, Verdict};
 use crate::fingerprint::Fingerprint;
-use crate::fuzz::{Tally, Warnings};
+use crate::fuzz::Tally;
 use crate::report::Replay;
 use crate::scenario::{End, Expect, Scenario, Step};
 use crate::search::AcceptedRuns;
@@ -20,8 +20,8 @@ const FINDINGS_MAX: usize = 20;
 #[derive(Default)]
 struct Evidence {
     checks: u64,
-    /// Why a run waived or skipped it.
-    why_not: Option<String>,
+    /// The fault that first waived it, if the runs were added one by one.
+    why_waived: Option<String>,
     /// Why it is not checked in a whole program.
     why_unchecked: Option<String>,
     findings: Vec<Finding>,
@@ -39,10 +39,8 @@ pub(crate) struct Properties<'a> {
     passes: u64,
     /// The runs that failed in an accepted way.
     accepted_runs: u64,
-    /// The warnings about them.
-    pub(super) warnings: Warnings,
-    /// The steps that did nothing in them.
-    pub(crate) idle_steps: IdleSteps,
+    /// The caveats of the runs that passed, and the idle steps of the accepted ones.
+    caveats: Caveats,
     /// The warnings about accepted failures.
     pub(crate) notes: Vec<String>,
     evidence: BTreeMap<Property, Evidence>,
@@ -54,8 +52,7 @@ impl<'a> Properties<'a> {
             scenario,
             passes: 0,
             accepted_runs: 0,
-            warnings: Warnings::default(),
-            idle_steps: IdleSteps::default(),
+            caveats: Caveats::default(),
             notes: Vec::new(),
             evidence: BTreeMap::new(),
         }
@@ -75,12 +72,8 @@ impl<'a> Properties<'a> {
                 let mut tally = Tally::default();
                 tally
                     .add(outcome, self.scenario.is_some_and(|scenario| matches!(scenario.end, End::Live(_))));
-                let excused = outcome.excused.clone().map(|why| (Property::Convergence, why));
-                for (property, why) in outcome.voided.iter().cloned().chain(excused) {
-                    self.evidence.entry(property).or_default().why_not.get_or_insert(why);
-                }
                 self.add_passes(&tally);
-                self.idle_steps.add(outcome);
+                self.keep_reasons_for_waivers(outcome);
             }
             Verdict::FailedToFail(property) => {
                 let finding = Finding::new(format!("Expected a violation of {property}, but found none"));
@@ -94,9 +87,18 @@ impl<'a> Properties<'a> {
         }
     }
 
+    fn keep_reasons_for_waivers(&mut self, outcome: &Outcome) {
+        for caveat in &outcome.caveats {
+            let CaveatFacts::Waiver { because, .. } = &caveat.facts else { continue };
+            for property in &caveat.properties {
+                self.evidence.entry(*property).or_default().why_waived.get_or_insert_with(|| because.clone());
+            }
+        }
+    }
+
     /// Adds runs that were as expected.
     pub(crate) fn add_passes(&mut self, tally: &Tally) {
-        self.warnings.merge(&tally.warnings);
+        self.caveats.merge(&tally.caveats);
         self.passes += tally.runs;
         // A step fails if it cannot be executed, so it is an expectation even if it asserts nothing.
         let can_fail = |step: &Step| !matches!(step, Step::Sleep(_));
@@ -123,7 +125,7 @@ impl<'a> Properties<'a> {
         self.notes.extend(known.not_occurred(runs));
         self.notes.extend(known.warnings());
         self.accepted_runs += known.runs;
-        self.idle_steps.merge(&known.idle_steps);
+        self.caveats.merge(&known.idle_steps);
     }
 
     pub(crate) fn add_failure(&mut self, property: Property, finding: Finding) {
@@ -143,20 +145,18 @@ impl<'a> Properties<'a> {
         }
     }
 
-    /// Returns a sentence for each step that did nothing.
-    pub(super) fn idle_lines(&self) -> Vec<String> {
-        self.scenario
-            .map(|scenario| self.idle_steps.lines(scenario, self.passes + self.accepted_runs))
-            .unwrap_or_default()
+    /// Returns the lines about the caveats.
+    pub(super) fn caveat_lines(&self) -> Vec<CaveatLine> {
+        self.caveats.lines(self.scenario, self.passes + self.accepted_runs)
     }
 
     /// Returns a test for every property.
-    pub(super) fn tests(mut self) -> Vec<TestCase> {
-        Property::ALL.iter().map(|property| self.test(*property)).collect()
+    pub(super) fn tests(mut self, caveats: &[CaveatLine]) -> Vec<TestCase> {
+        Property::ALL.iter().map(|property| self.test(*property, caveats)).collect()
     }
 
-    fn test(&mut self, property: Property) -> TestCase {
-        let Evidence { checks, why_not, why_unchecked, mut findings, accepted, omitted } =
+    fn test(&mut self, property: Property, caveats: &[CaveatLine]) -> TestCase {
+        let Evidence { checks, why_waived, why_unchecked, mut findings, accepted, omitted } =
             self.evidence.remove(&property).unwrap_or_default();
         let name = property.name();
         let runs = counted(self.passes, "run");
@@ -165,8 +165,8 @@ impl<'a> Properties<'a> {
         }
 
         let count = |counts: &BTreeMap<Property, u64>| counts.get(&property).copied().unwrap_or(0);
-        let waived = count(&self.warnings.waived);
-        let broken = count(&self.warnings.broken);
+        let waived = count(self.caveats.properties(CaveatKind::Waiver));
+        let broken = count(self.caveats.properties(CaveatKind::Breach));
         let breach = if broken > 0 {
             format!("; broken after that in {}", counted(broken, "run"))
         } else {
@@ -178,27 +178,34 @@ impl<'a> Properties<'a> {
             String::new()
         };
 
-        let causes: Vec<&str> = self.warnings.causes.keys().map(|cause| cause.phrase()).collect();
-        match (self.expected(), why_not.or_else(|| (waived > 0).then(|| causes.join(", ")))) {
+        // Waivers and what followed them are counted above.
+        let others =
+            caveats.iter().filter(|line| !line.kind.is_warning() || line.kind == CaveatKind::IdleStep);
+        let others = others.filter(|line| line.properties.contains(&property));
+        let with_others = |text: String| others.fold(text, |text, line| format!("{text}\n{line}"));
+
+        let causes: Vec<&str> = self.caveats.causes().keys().map(|cause| cause.phrase()).collect();
+        let why_waived = why_waived.unwrap_or_else(|| causes.join(", "));
+        match self.expected() {
             _ if !findings.is_empty() => failed(name, &findings),
             // An expected failure is no pass.
             _ if !accepted.is_empty() => skipped(name, &accepted.join("\n")),
             _ if self.passes == 0 => skipped(name, "not checked to the end: no run passed"),
-            (Some(expected), _) if expected == property => {
+            Some(expected) if expected == property => {
                 passed(name, &format!("violated in {runs}, as the scenario demands"))
             }
-            (Some(expected), _) => skipped(
+            Some(expected) => skipped(
                 name,
                 &format!("not checked to the end: the scenario expects a violation of {expected}"),
             ),
-            (None, _) if why_unchecked.is_some() => {
+            None if why_unchecked.is_some() => {
                 skipped(name, &format!("not checked: {}", why_unchecked.unwrap_or_default()))
             }
-            (None, _) if checks > 0 && waived < self.passes => {
-                passed(name, &format!("{} in {runs}{waiver}", counted(checks, "check")))
+            None if checks > 0 && waived < self.passes => {
+                passed(name, &with_others(format!("{} in {runs}{waiver}", counted(checks, "check"))))
             }
-            (None, Some(why)) => skipped(name, &format!("waived: {why}{breach}")),
-            (None, None) => skipped(name, &format!("nothing to check in {runs}")),
+            None if waived > 0 => skipped(name, &with_others(format!("waived: {why_waived}{breach}"))),
+            None => skipped(name, &with_others(format!("nothing to check in {runs}"))),
         }
     }
 }

@@ -14,6 +14,8 @@ use sim_core::{ProcessId, Stamp};
 pub(super) struct Findings {
     waivers: Vec<(Property, String)>,
     causes: Vec<(Cause, String)>,
+    /// For each of the `waivers`, the index of its cause.
+    causes_of_waivers: Vec<usize>,
     /// At most one for each property and duration.
     in_force: Vec<Waiver>,
     failure: Option<Violation>,
@@ -150,15 +152,19 @@ impl Judge {
         let waiver = (property, because.to_string());
         if !self.findings.waivers.contains(&waiver) {
             self.findings.waivers.push(waiver);
-            self.add_cause(cause, because);
+            let index = self.add_cause(cause, because);
+            self.findings.causes_of_waivers.push(index);
         }
     }
 
-    pub(super) fn add_cause(&mut self, cause: Cause, because: &str) {
+    /// Adds a cause unless it is there, and returns its index.
+    pub(super) fn add_cause(&mut self, cause: Cause, because: &str) -> usize {
         let cause = (cause, because.to_string());
-        if !self.findings.causes.contains(&cause) {
-            self.findings.causes.push(cause);
-        }
+        let causes = &mut self.findings.causes;
+        causes.iter().position(|other| *other == cause).unwrap_or_else(|| {
+            causes.push(cause);
+            causes.len() - 1
+        })
     }
 
     /// Checks the properties again that only lost data has waived.
@@ -204,6 +210,12 @@ impl Judge {
     #[must_use]
     pub fn causes(&self) -> &[(Cause, String)] {
         &self.findings.causes
+    }
+
+    /// Returns the properties that the fault at this index of [`Judge::causes`] has waived.
+    pub fn waived_by(&self, cause: usize) -> impl Iterator<Item = Property> {
+        let waivers = self.findings.waivers.iter().zip(&self.findings.causes_of_waivers);
+        waivers.filter(move |(_, index)| **index == cause).map(|((property, _), _)| *property)
     }
 
     /// Returns the first violation of each property after its waiver. None of them fails the run.

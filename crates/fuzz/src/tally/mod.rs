@@ -2,14 +2,19 @@
 //!
 //! Owns the sums and their text. The sums do not depend on the number of threads.
 
-use crate::Warnings;
+#[cfg(test)]
+mod tests;
+
 use seaworthy_checker::oracles::Judge;
 use seaworthy_checker::record::Recognition;
 use seaworthy_checker::violation::Property;
-use seaworthy_runner::{DISK_FAULTS, Estimate, IdleSteps, Outcome, Situations};
+use seaworthy_runner::{
+    CaveatKind, Caveats, DISK_FAULTS, Estimate, IdleSteps, Outcome, Situations, Warnings,
+};
 use seaworthy_scenario::Seed;
 use serde::{Deserialize, Serialize};
 use sim_core::Digest;
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 /// Keeps what is recognised in all runs: they can have different parts.
@@ -17,10 +22,6 @@ fn keep_common(all: &mut Option<Recognition>, next: Option<&Recognition>) {
     if let Some(next) = next {
         all.get_or_insert_with(|| next.clone()).recognised.retain(|what| next.recognised.contains(what));
     }
-}
-
-fn keep_lowest(lowest: &mut Option<Seed>, next: Option<Seed>) {
-    *lowest = lowest.iter().copied().chain(next).min_by_key(|seed| seed.0);
 }
 
 const fn is_zero(count: &u64) -> bool {
@@ -69,6 +70,10 @@ pub struct Tally {
     /// How often each property was checked before any waiver, by name. For linearizability: the number of
     /// operations. For convergence: the number of runs.
     pub judged: BTreeMap<String, u64>,
+    /// What the runs do not show. `excused`, `skipped_drill`, `warnings` and `idle_steps` repeat parts of it.
+    /// Older results have only those: a merge fills this field from them.
+    #[serde(default, skip_serializing_if = "Caveats::is_empty")]
+    pub caveats: Caveats,
     /// The waivers, and what else went wrong although the runs passed.
     #[serde(default, skip_serializing_if = "Warnings::is_empty")]
     pub warnings: Warnings,
@@ -161,16 +166,10 @@ impl Tally {
         self.used_clients += one(happened.calls > 0);
         self.client_calls += happened.calls;
         self.client_answers += happened.answers;
-        self.excused += one(outcome.excused.is_some());
-        if !outcome.skipped_drills.is_empty() {
-            self.skipped_drill += 1;
-            keep_lowest(&mut self.skipped_drill_seed, Some(Seed(outcome.seed)));
-        }
+        self.add_caveats(&Caveats::of(outcome));
         self.situations.add(&happened.situations);
 
         let counts = Judge::SAFETY.into_iter().zip(happened.judged);
-        self.warnings.add(outcome);
-        self.idle_steps.add(outcome);
         let lives = is_live && outcome.excused.is_none() && !outcome.is_waived(Property::Convergence);
         let ends =
             [(Property::Linearizability, happened.operations_judged), (Property::Convergence, one(lives))];
@@ -206,21 +205,20 @@ impl Tally {
             used_clients,
             client_calls,
             client_answers,
-            excused,
-            skipped_drill,
-            skipped_drill_seed,
+            excused: _,
+            skipped_drill: _,
+            skipped_drill_seed: _,
             judged,
-            warnings,
-            idle_steps,
+            caveats: _,
+            warnings: _,
+            idle_steps: _,
             recognition,
             situations,
             digest,
         } = next;
 
-        self.warnings.merge(warnings);
-        self.idle_steps.merge(idle_steps);
+        self.add_caveats(&next.all_caveats());
         keep_common(&mut self.recognition, recognition.as_ref());
-        keep_lowest(&mut self.skipped_drill_seed, *skipped_drill_seed);
         self.situations.add(situations);
 
         for (sum, next) in [
@@ -236,8 +234,6 @@ impl Tally {
             (&mut self.used_clients, used_clients),
             (&mut self.client_calls, client_calls),
             (&mut self.client_answers, client_answers),
-            (&mut self.excused, excused),
-            (&mut self.skipped_drill, skipped_drill),
         ] {
             *sum = sum.saturating_add(*next);
         }
@@ -251,6 +247,37 @@ impl Tally {
         let mut both = Digest::new();
         both.pair(self.digest, *digest);
         self.digest = both.value();
+    }
+
+    /// Returns the caveats, also of older results.
+    fn all_caveats(&self) -> Cow<'_, Caveats> {
+        if !self.caveats.is_empty() {
+            return Cow::Borrowed(&self.caveats);
+        }
+
+        let mut older = Caveats::from(&self.warnings);
+        older.merge(&Caveats::from(&self.idle_steps));
+        older.merge(&Caveats::of_count(CaveatKind::LivenessSkipped, self.excused, None));
+        older.merge(&Caveats::of_count(
+            CaveatKind::SkippedDrill,
+            self.skipped_drill,
+            self.skipped_drill_seed,
+        ));
+        Cow::Owned(older)
+    }
+
+    /// Adds caveats, and fills the fields that repeat them.
+    fn add_caveats(&mut self, next: &Caveats) {
+        if let Cow::Owned(older) = self.all_caveats() {
+            self.caveats = older;
+        }
+        self.caveats.merge(next);
+
+        self.excused = self.caveats.runs(CaveatKind::LivenessSkipped);
+        self.skipped_drill = self.caveats.runs(CaveatKind::SkippedDrill);
+        self.skipped_drill_seed = self.caveats.seed(CaveatKind::SkippedDrill);
+        self.warnings = Warnings::from(&self.caveats);
+        self.idle_steps = IdleSteps::from(&self.caveats);
     }
 
     /// Returns whether the numbers are possible. Sums that pass cannot overflow when more runs are added.
@@ -271,7 +298,9 @@ impl Tally {
         let mut sums = vec![self.runs, self.events, self.client_calls, self.client_answers];
         sums.extend(self.judged.values());
         let of_runs = of_runs.iter().chain(self.disk_faults.values());
-        of_runs.into_iter().all(|count| *count <= self.runs) && sums.into_iter().all(|sum| sum <= SUM_MAX)
+        of_runs.into_iter().all(|count| *count <= self.runs)
+            && self.caveats.is_plausible(self.runs)
+            && sums.into_iter().all(|sum| sum <= SUM_MAX)
     }
 
     /// Returns an estimate of what more runs would reach. Results of early versions have none.
@@ -363,130 +392,5 @@ impl Tally {
         lines.extend(self.estimate().iter().flat_map(what_is_left));
         lines.push(format!("  {:<32}{:016x}", "digest of all runs", self.digest));
         lines.join("\n")
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::{LIMITS, draw, run_seed};
-    use seaworthy_runner::{Run, RunStats};
-
-    fn tally(runs: core::ops::Range<u64>, mut from: Tally) -> Tally {
-        for index in runs {
-            let seed = run_seed(5, index);
-            from.add(&Run::new(&draw(seed)).seed(seed).limits(LIMITS).run().unwrap(), true);
-        }
-        from
-    }
-
-    #[test]
-    fn a_saved_tally_can_be_continued() {
-        let whole = tally(0..40, Tally::default());
-        let half = serde_json::to_string(&tally(0..17, Tally::default())).unwrap();
-        assert_eq!(tally(17..40, serde_json::from_str(&half).unwrap()), whole);
-        assert_ne!(tally(1..41, Tally::default()).digest, whole.digest);
-    }
-
-    #[test]
-    fn merged_tallies_have_the_same_sums_and_a_digest_that_depends_on_the_order() {
-        let first = tally(0..17, Tally::default());
-        let second = tally(17..40, Tally::default());
-        let merged = |one: &Tally, two: &Tally| {
-            let mut sum = one.clone();
-            sum.merge(two);
-            sum
-        };
-        let there = merged(&first, &second);
-        let back = merged(&second, &first);
-        assert_ne!(there.digest, back.digest, "the digest tells the order");
-        let whole = Tally { digest: there.digest, ..tally(0..40, Tally::default()) };
-        assert_eq!(there, whole, "and the sums do not");
-    }
-
-    /// Crashes a node twice while it writes a command, once to the log and once next to it. Returns in how
-    /// many of twenty runs data was lost, and in how many the command was.
-    fn lost(keep: &str) -> (u64, u64) {
-        let text = format!(
-            r#"{{ "name": "lost", "nodes": 1, "storage": {{ "crash": "{keep}", "write": {{ "constant": "50ms" }} }},
-            "steps": [{{ "until": {{ "that": "single_leader" }} }}, {{ "propose": "x" }}, {{ "crash": 0 }},
-            {{ "restart": 0 }}, {{ "assert": {{ "last_index": {{ "of": 0, "equals": 0 }} }} }}] }}"#
-        );
-        let scenario = seaworthy_scenario::Scenario::parse("lost.json", &text).expect("it reads");
-        let mut tally = Tally::default();
-        let mut gone = 0;
-        for seed in 0..20 {
-            let outcome = Run::new(&scenario).seed(seed).limits(LIMITS).run().unwrap();
-            gone += u64::from(outcome.verdict.as_expected());
-            tally.add(&outcome, true);
-        }
-        (tally.lost_unsynced, gone)
-    }
-
-    #[test]
-    fn only_data_that_a_crash_removes_counts_as_lost() {
-        assert_eq!(lost("lose"), (20, 20));
-        let (some, gone) = lost("prefix");
-        assert!(0 < gone && gone < some && some < 20, "{some} {gone}");
-    }
-
-    /// Returns the text for one run in which only this happened, as lines.
-    fn rows(happened: RunStats, change: impl FnOnce(&mut Outcome)) -> Vec<String> {
-        let mut outcome = Run::new(&draw(1)).seed(1).limits(LIMITS).run().unwrap();
-        outcome.happened = happened;
-        outcome.excused = None;
-        outcome.voided = Vec::new();
-        outcome.stats.unsynced_lost = 0;
-        change(&mut outcome);
-        let mut tally = Tally::default();
-        tally.add(&outcome, true);
-        tally.text().lines().map(|line| line.split_whitespace().collect::<Vec<_>>().join(" ")).collect()
-    }
-
-    #[test]
-    fn each_count_changes_only_its_own_row() {
-        let quiet = rows(RunStats::default(), |_| ());
-        let moved = |happened: RunStats, row: &str| {
-            let rows = rows(happened, |_| ());
-            let moved: Vec<&String> = rows.iter().filter(|row| !quiet.contains(row)).collect();
-            assert_eq!(moved, [row]);
-        };
-
-        let none = RunStats::default;
-        moved(RunStats { committed: 7, ..none() }, "committed something 1 (100.0%)");
-        moved(RunStats { elections: 2, ..none() }, "held several elections 1 (100.0%)");
-        moved(RunStats { installed: 2, ..none() }, "installed a snapshot 1 (100.0%)");
-        moved(RunStats { changes: 2, ..none() }, "changed the configuration 1 (100.0%)");
-        moved(RunStats { operation_crashes: 2, ..none() }, "crashed at a storage operation 1 (100.0%)");
-        moved(RunStats { answers: 2, ..none() }, "client operations 0 called, 2 answered");
-        moved(RunStats { operations_judged: 2, ..none() }, "linearizability 2");
-
-        for (sort, name) in DISK_FAULTS.into_iter().enumerate() {
-            let mut happened = none();
-            happened.disk_faults[sort] = 3;
-            moved(happened, &format!("{name} 1 (100.0%)"));
-        }
-        for (position, property) in Judge::SAFETY.into_iter().enumerate() {
-            let mut happened = none();
-            happened.judged[position] = 3;
-            moved(happened, &format!("{} 3", property.name()));
-        }
-
-        assert_eq!(rows(RunStats { elections: 1, ..none() }, |_| ()), quiet);
-        let lost = rows(none(), |outcome| outcome.stats.unsynced_lost = 2);
-        let moved: Vec<&String> = lost.iter().filter(|row| !quiet.contains(row)).collect();
-        assert_eq!(moved, ["lost unsynced data 1 (100.0%)"]);
-    }
-
-    #[test]
-    fn convergence_counts_only_runs_with_a_liveness_check() {
-        let convergence = |change: fn(&mut Outcome)| {
-            let rows = rows(RunStats::default(), change);
-            rows.iter().find_map(|row| row.strip_prefix("convergence ")).map(ToString::to_string)
-        };
-        assert_eq!(convergence(|_| ()).as_deref(), Some("1"));
-        assert_eq!(convergence(|outcome| outcome.excused = Some(String::new())).as_deref(), Some("0"));
-        let voided = |outcome: &mut Outcome| outcome.voided.push((Property::Convergence, String::new()));
-        assert_eq!(convergence(voided).as_deref(), Some("0"));
     }
 }

@@ -1,0 +1,238 @@
+//! A caveat, and the table of its kinds.
+
+use crate::{IdleReason, IdleStep};
+use seaworthy_checker::record::Cause;
+use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_scenario::Drill;
+use serde::{Deserialize, Serialize};
+use sim_core::ProcessId;
+
+/// One thing that a run did not check, or that went wrong in it without failing it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Caveat {
+    /// Its kind, with the data for its sentence.
+    #[serde(flatten)]
+    pub facts: CaveatFacts,
+    /// The properties about which the pass says less.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub properties: Vec<Property>,
+    /// The path of its step in the scenario: `steps[3].then[0]`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub step: Option<String>,
+}
+
+impl Caveat {
+    /// Creates a caveat without a step.
+    #[must_use]
+    pub fn new(facts: CaveatFacts, properties: &[Property]) -> Self {
+        Self { facts, properties: properties.to_vec(), step: None }
+    }
+
+    /// Returns its kind.
+    #[must_use]
+    pub const fn kind(&self) -> CaveatKind {
+        self.facts.kind()
+    }
+
+    /// Returns the step that did nothing, if the caveat is about one.
+    #[must_use]
+    pub fn idle_step(&self) -> Option<IdleStep> {
+        let CaveatFacts::IdleStep { verb, reason } = &self.facts else { return None };
+        Some(IdleStep { step: self.step.clone()?, verb: verb.clone(), reason: reason.clone() })
+    }
+}
+
+impl From<IdleStep> for Caveat {
+    fn from(IdleStep { step, verb, reason }: IdleStep) -> Self {
+        Self { facts: CaveatFacts::IdleStep { verb, reason }, properties: Vec::new(), step: Some(step) }
+    }
+}
+
+/// Defines the kinds and their facts. A row has the name, the summary and the fields.
+macro_rules! kinds {
+    ($($kind:ident $summary:literal $({ $($(#[$doc:meta])+ $field:ident: $type:ty,)+ })?,)+) => {
+        /// A kind of [`Caveat`]. Reports list them in this order.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+        #[serde(rename_all = "snake_case")]
+        #[non_exhaustive]
+        pub enum CaveatKind {
+            $(#[doc = concat!("Says: ", $summary, ".")] $kind,)+
+        }
+
+        /// The kind of a [`Caveat`], with the data for its sentence. Texts may come from a user or a node.
+        #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+        #[serde(tag = "kind", rename_all = "snake_case")]
+        #[non_exhaustive]
+        pub enum CaveatFacts {
+            $(#[doc = concat!("Says: ", $summary, ".")] $kind $({ $($(#[$doc])+ $field: $type,)+ })?,)+
+        }
+
+        impl CaveatKind {
+            /// All kinds.
+            pub const ALL: &[Self] = &[$(Self::$kind,)+];
+
+            /// Returns a short sentence that fits every caveat of the kind.
+            #[must_use]
+            pub const fn summary(self) -> &'static str {
+                match self {
+                    $(Self::$kind => $summary,)+
+                }
+            }
+        }
+
+        impl CaveatFacts {
+            /// Returns the kind.
+            #[must_use]
+            pub const fn kind(&self) -> CaveatKind {
+                match self {
+                    $(Self::$kind { .. } => CaveatKind::$kind,)+
+                }
+            }
+        }
+    };
+}
+
+kinds! {
+    LostWrite "an acknowledged write was lost" {
+        /// The first index that is known to be lost.
+        index: u64,
+    },
+    LostEntry "a committed entry was lost" {
+        /// The first index that is known to be lost.
+        index: u64,
+    },
+    Waiver "a property was waived" {
+        /// The kind of fault.
+        cause: Cause,
+        /// The fault in words.
+        because: String,
+    },
+    ChecksRestarted "the checks started again" {
+        /// The kind of recovery that lost a committed entry.
+        cause: Cause,
+        /// The recovery in words.
+        because: String,
+    },
+    Breach "a waived property was broken" {
+        /// The first violation of the property after its waiver.
+        violation: Box<Violation>,
+    },
+    NodeStayedDown "a node never started again" {
+        /// The node that refused its disk.
+        node: ProcessId,
+        /// Its error.
+        error: String,
+    },
+    IdleStep "a step did nothing" {
+        /// The verb of the step.
+        verb: String,
+        /// Why it did nothing.
+        reason: IdleReason,
+    },
+    LivenessSkipped "liveness was not checked" {
+        /// Why the cluster cannot make progress.
+        why: String,
+    },
+    Note "a rule that Raft does not need was broken" {
+        /// The first breach of the rule.
+        violation: Box<Violation>,
+    },
+    NoCalls "no client made a call",
+    NoCallServed "no client call was served",
+    NoCallChecked "no call counts for linearizability",
+    LocalReads "local reads were not checked",
+    Stopped "a `stop` ended the run",
+    HealedInstead "more was healed at the end than requested" {
+        /// What was healed and why, as a sentence.
+        what: String,
+    },
+    SkippedDrill "a drill was skipped" {
+        /// The drill.
+        drill: Drill,
+        /// What it lacked.
+        why: String,
+    },
+    MissedStall "a stall was never reached" {
+        /// The node that was to stall.
+        node: ProcessId,
+        /// Where: "before `Lock`". Empty for any point.
+        point: String,
+    },
+    OpaqueEntries "the logs were not compared",
+    ServerProblem "a server or its client did not do all that was asked" {
+        /// The problem, as a sentence.
+        what: String,
+    },
+    OpenCall "a call had not returned at the end" {
+        /// The node that runs the call.
+        node: ProcessId,
+        /// The name of the call.
+        call: String,
+    },
+    UnusedOption "an option has no effect" {
+        /// The option and what it needs, as a sentence.
+        what: String,
+    },
+    NotChecked "the node shows too little for some checks" {
+        /// What it does not show.
+        because: String,
+    },
+}
+
+impl CaveatKind {
+    /// Returns whether something went wrong, so that even a quiet report has it.
+    #[must_use]
+    pub const fn is_urgent(self) -> bool {
+        matches!(
+            self,
+            Self::LostWrite | Self::LostEntry | Self::Breach | Self::NodeStayedDown | Self::IdleStep
+        )
+    }
+
+    /// Returns whether it is a warning. The other kinds only say what was not checked, or what is harmless.
+    #[must_use]
+    pub const fn is_warning(self) -> bool {
+        self.is_urgent() || matches!(self, Self::Waiver | Self::ChecksRestarted)
+    }
+
+    /// Returns whether it can help to explain a failure.
+    #[must_use]
+    pub const fn explains_failure(self) -> bool {
+        self.is_warning() || matches!(self, Self::LivenessSkipped)
+    }
+
+    /// Returns whether it is the same for all runs of a node, so that a report needs it only once.
+    #[must_use]
+    pub const fn is_about_node(self) -> bool {
+        matches!(self, Self::NotChecked)
+    }
+
+    /// Returns whether some random scenarios have it by design, so that a search needs only its count.
+    #[must_use]
+    pub const fn is_usual_if_drawn(self) -> bool {
+        match self {
+            Self::ChecksRestarted
+            | Self::LivenessSkipped
+            | Self::NoCalls
+            | Self::NoCallServed
+            | Self::NoCallChecked
+            | Self::LocalReads
+            | Self::Stopped
+            | Self::HealedInstead
+            | Self::SkippedDrill
+            | Self::MissedStall
+            | Self::ServerProblem
+            | Self::OpenCall => true,
+            Self::LostWrite
+            | Self::LostEntry
+            | Self::Waiver
+            | Self::Breach
+            | Self::NodeStayedDown
+            | Self::IdleStep
+            | Self::Note
+            | Self::OpaqueEntries
+            | Self::UnusedOption
+            | Self::NotChecked => false,
+        }
+    }
+}

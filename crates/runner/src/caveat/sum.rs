@@ -1,0 +1,274 @@
+//! The caveats of many runs.
+//!
+//! A sum depends neither on the order of its runs nor on how they were grouped. Its size does not grow with
+//! their number.
+
+use super::{Caveat, CaveatFacts, CaveatKind};
+use crate::Outcome;
+use seaworthy_checker::record::Cause;
+use seaworthy_checker::violation::{Property, RuleId};
+use seaworthy_scenario::{Drill, Seed};
+use serde::{Deserialize, Serialize};
+use sim_core::ProcessId;
+use std::collections::BTreeMap;
+
+/// The most cases of one kind, except those of steps, which the scenario bounds.
+pub(super) const CASES_MAX: usize = 12;
+
+/// A number of runs, and the lowest of their seeds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Runs {
+    /// The number of runs.
+    pub runs: u64,
+    /// The seed of one of them.
+    pub seed: Seed,
+}
+
+/// The caveats of many runs: for each kind, the number of runs and the lowest of their seeds.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Caveats(pub(super) BTreeMap<CaveatKind, KindSum>);
+
+/// The runs with a caveat of one kind.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(super) struct KindSum {
+    pub(super) runs: u64,
+    /// The lowest of their seeds. Older results lack it for some kinds.
+    pub(super) seed: Option<Seed>,
+    /// In how many runs it concerned each property.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) properties: BTreeMap<Property, u64>,
+    /// In how many runs each cause waived a property.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) causes: BTreeMap<Cause, u64>,
+    /// In how many runs each rule gave a note.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) rules: BTreeMap<RuleId, u64>,
+    /// The cases with the lowest keys, in their order. Such a case is never dropped, so its count is exact.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) cases: Vec<Case>,
+    /// Whether there were more cases than [`CASES_MAX`].
+    #[serde(skip_serializing_if = "core::ops::Not::not")]
+    pub(super) has_more: bool,
+}
+
+/// The runs whose caveats have one key, with the lowest of their seeds and the caveat of that run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Case {
+    pub(super) caveat: Caveat,
+    pub(super) runs: u64,
+    pub(super) seed: Seed,
+}
+
+/// What tells two caveats of one kind apart.
+#[derive(Default, PartialEq, Eq, PartialOrd, Ord)]
+struct Key<'a> {
+    /// The indexes in the path of the step, so that `steps[10]` comes after `steps[9]`.
+    indexes: Vec<usize>,
+    step: Option<&'a str>,
+    drill: Option<usize>,
+    node: Option<ProcessId>,
+    text: &'a str,
+}
+
+impl<'a> Key<'a> {
+    /// Returns the key of a caveat, or `None` if its kind is only counted: it differs in almost every run.
+    fn of(caveat: &'a Caveat) -> Option<Self> {
+        let step = caveat.step.as_deref();
+        let indexes = step.iter().flat_map(|it| it.split(['[', ']'])).filter_map(|part| part.parse().ok());
+        let key = Self { indexes: indexes.collect(), step, ..Self::default() };
+
+        match &caveat.facts {
+            CaveatFacts::LostWrite { .. }
+            | CaveatFacts::LostEntry { .. }
+            | CaveatFacts::Waiver { .. }
+            | CaveatFacts::Breach { .. }
+            | CaveatFacts::NodeStayedDown { .. }
+            | CaveatFacts::Note { .. } => None,
+            CaveatFacts::IdleStep { .. }
+            | CaveatFacts::NoCalls
+            | CaveatFacts::NoCallServed
+            | CaveatFacts::NoCallChecked
+            | CaveatFacts::LocalReads
+            | CaveatFacts::Stopped
+            | CaveatFacts::OpaqueEntries => Some(key),
+            CaveatFacts::ChecksRestarted { because: text, .. }
+            | CaveatFacts::LivenessSkipped { why: text }
+            | CaveatFacts::HealedInstead { what: text }
+            | CaveatFacts::ServerProblem { what: text }
+            | CaveatFacts::UnusedOption { what: text }
+            | CaveatFacts::NotChecked { because: text } => Some(Self { text, ..key }),
+            CaveatFacts::SkippedDrill { drill, why } => {
+                let drill = Drill::EACH.iter().position(|other| other == drill);
+                Some(Self { drill, text: why, ..key })
+            }
+            CaveatFacts::MissedStall { node, point: text } | CaveatFacts::OpenCall { node, call: text } => {
+                Some(Self { node: Some(*node), text, ..key })
+            }
+        }
+    }
+}
+
+fn add_counts<K: Ord + Copy>(sums: &mut BTreeMap<K, u64>, next: &BTreeMap<K, u64>) {
+    for (key, count) in next {
+        let sum = sums.entry(*key).or_default();
+        *sum = sum.saturating_add(*count);
+    }
+}
+
+impl KindSum {
+    /// Adds a caveat to the sum of the one run that has it.
+    fn include(&mut self, caveat: &Caveat, seed: Seed) {
+        self.runs = 1;
+        self.seed = Some(seed);
+        self.properties.extend(caveat.properties.iter().map(|property| (*property, 1)));
+        match &caveat.facts {
+            CaveatFacts::Waiver { cause, .. } => self.causes.extend([(*cause, 1)]),
+            CaveatFacts::Note { violation } => self.rules.extend(violation.rule_id().map(|rule| (rule, 1))),
+            _ => {}
+        }
+
+        if let Some(Err(index)) = self.find(caveat) {
+            self.insert(index, Case { caveat: caveat.clone(), runs: 1, seed });
+        }
+    }
+
+    /// Returns the index of the case of a caveat, or where it belongs. `None` if its kind has no cases.
+    fn find(&self, caveat: &Caveat) -> Option<Result<usize, usize>> {
+        let key = Some(Key::of(caveat)?);
+        Some(self.cases.binary_search_by(|case| Key::of(&case.caveat).cmp(&key)))
+    }
+
+    fn insert(&mut self, index: usize, case: Case) {
+        let is_bounded = case.caveat.step.is_some();
+        self.cases.insert(index, case);
+        if !is_bounded && self.cases.len() > CASES_MAX {
+            self.cases.truncate(CASES_MAX);
+            self.has_more = true;
+        }
+    }
+
+    pub(super) fn add_case(&mut self, next: &Case) {
+        match self.find(&next.caveat) {
+            Some(Ok(index)) => {
+                let case = &mut self.cases[index];
+                let runs = case.runs.saturating_add(next.runs);
+                if next.seed.0 < case.seed.0 {
+                    case.clone_from(next);
+                }
+                case.runs = runs;
+            }
+            Some(Err(index)) => self.insert(index, next.clone()),
+            None => {}
+        }
+    }
+
+    fn merge(&mut self, next: &Self) {
+        let Self { runs, seed, properties, causes, rules, cases, has_more } = next;
+
+        self.runs = self.runs.saturating_add(*runs);
+        self.seed = self.seed.into_iter().chain(*seed).min_by_key(|seed| seed.0);
+        add_counts(&mut self.properties, properties);
+        add_counts(&mut self.causes, causes);
+        add_counts(&mut self.rules, rules);
+
+        self.has_more |= has_more;
+        for case in cases {
+            self.add_case(case);
+        }
+    }
+}
+
+impl Caveats {
+    /// Returns the sum of one run.
+    #[must_use]
+    pub fn of(outcome: &Outcome) -> Self {
+        Self::of_run(&outcome.caveats, Seed(outcome.seed))
+    }
+
+    pub(super) fn of_run(caveats: &[Caveat], seed: Seed) -> Self {
+        let mut sum = Self::default();
+        for caveat in caveats {
+            sum.0.entry(caveat.kind()).or_default().include(caveat, seed);
+        }
+        sum
+    }
+
+    /// Adds a run.
+    pub fn add(&mut self, outcome: &Outcome) {
+        self.merge(&Self::of(outcome));
+    }
+
+    /// Adds other runs.
+    pub fn merge(&mut self, next: &Self) {
+        for (kind, sum) in &next.0 {
+            self.0.entry(*kind).or_default().merge(sum);
+        }
+    }
+
+    /// Returns whether no run has a caveat.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Returns the kinds that occurred, in their order.
+    pub fn kinds(&self) -> impl Iterator<Item = CaveatKind> {
+        self.0.keys().copied()
+    }
+
+    /// Returns the number of runs with a caveat of this kind.
+    #[must_use]
+    pub fn runs(&self, kind: CaveatKind) -> u64 {
+        self.0.get(&kind).map_or(0, |sum| sum.runs)
+    }
+
+    /// Returns the lowest seed of the runs with a caveat of this kind.
+    #[must_use]
+    pub fn seed(&self, kind: CaveatKind) -> Option<Seed> {
+        self.0.get(&kind)?.seed
+    }
+
+    /// Returns the properties that caveats of this kind concern, each with its number of runs.
+    #[must_use]
+    pub fn properties(&self, kind: CaveatKind) -> &BTreeMap<Property, u64> {
+        static NONE: BTreeMap<Property, u64> = BTreeMap::new();
+        self.0.get(&kind).map_or(&NONE, |sum| &sum.properties)
+    }
+
+    /// Returns the causes of waivers, each with its number of runs.
+    #[must_use]
+    pub fn causes(&self) -> &BTreeMap<Cause, u64> {
+        static NONE: BTreeMap<Cause, u64> = BTreeMap::new();
+        self.0.get(&CaveatKind::Waiver).map_or(&NONE, |sum| &sum.causes)
+    }
+
+    /// Returns the worst kind of harm after a waiver, with its runs.
+    #[must_use]
+    pub fn worst(&self) -> Option<(CaveatKind, Runs)> {
+        let harms = [CaveatKind::LostWrite, CaveatKind::LostEntry, CaveatKind::Breach];
+        harms.into_iter().find_map(|kind| Some((kind, self.seeded_runs(kind)?)))
+    }
+
+    pub(super) fn seeded_runs(&self, kind: CaveatKind) -> Option<Runs> {
+        Some(Runs { runs: self.runs(kind), seed: self.seed(kind)? })
+    }
+
+    /// Returns whether even a quiet report has the caveats.
+    #[must_use]
+    pub fn is_urgent(&self) -> bool {
+        self.kinds().any(CaveatKind::is_urgent)
+    }
+
+    /// Returns whether the numbers can be true of `runs` runs.
+    #[must_use]
+    pub fn is_plausible(&self, runs: u64) -> bool {
+        self.0.iter().all(|(kind, sum)| {
+            let fits = |case: &Case| case.caveat.kind() == *kind && case.runs <= sum.runs;
+            (1..=runs).contains(&sum.runs) && sum.cases.iter().all(fits)
+        })
+    }
+}

@@ -1,0 +1,81 @@
+//! Checks the sum on constructed runs.
+
+use super::sum::CASES_MAX;
+use super::{Caveat, CaveatFacts, CaveatKind, Caveats, Runs, Warnings};
+use seaworthy_checker::record::Cause;
+use seaworthy_checker::violation::Property;
+use seaworthy_scenario::Seed;
+
+fn problem(number: u64) -> Caveat {
+    Caveat::new(CaveatFacts::ServerProblem { what: format!("problem {number:03}") }, &[])
+}
+
+/// Returns the sum of a run with one problem that is its own, and one that a third of the runs have.
+fn run(seed: u64) -> Caveats {
+    Caveats::of_run(&[problem(500 - seed), problem(seed % 3), problem(seed % 3)], Seed(seed))
+}
+
+fn sum(parts: impl Iterator<Item = Caveats>) -> Caveats {
+    let mut sum = Caveats::default();
+    for part in parts {
+        sum.merge(&part);
+    }
+    sum
+}
+
+#[test]
+fn a_sum_depends_neither_on_the_order_nor_on_the_shards() {
+    let forward = sum((0..90).map(run));
+    assert_eq!(sum((0..90).rev().map(run)), forward);
+
+    for shards in [2, 7, 45] {
+        let shard = |number| sum((0..90).filter(|seed| seed % shards == number).map(run));
+        let stored = |sum| serde_json::from_str(&serde_json::to_string(&sum).unwrap()).unwrap();
+        assert_eq!(sum((0..shards).rev().map(shard).map(stored)), forward, "{shards} shards");
+    }
+}
+
+#[test]
+fn a_sum_is_bounded_and_says_what_it_leaves_out() {
+    let lines: Vec<String> = sum((0..90).map(run)).lines(None, 100).iter().map(ToString::to_string).collect();
+
+    assert_eq!(lines.len(), CASES_MAX + 1);
+    assert_eq!(lines[1], "problem 001 (30 of 100 runs, such as seed 0x1)");
+    assert_eq!(lines[3], "problem 411 (1 of 100 runs, such as seed 0x59)");
+    assert!(lines[CASES_MAX].ends_with(" in these and other ways (90 of 100 runs, such as seed 0x0)"));
+}
+
+#[test]
+fn a_count_of_older_results_is_not_lost_among_newer_runs() {
+    let old = Caveats::of_count(CaveatKind::LivenessSkipped, 4, None);
+    assert_eq!(old.lines(None, 9)[0].to_string(), "liveness was not checked (4 of 9 runs)");
+
+    let skipped = Caveat::new(CaveatFacts::LivenessSkipped { why: "no quorum".into() }, &[]);
+    let lines = sum([old, Caveats::of_run(&[skipped], Seed(2))].into_iter()).lines(None, 9);
+    assert_eq!(lines.iter().map(|line| line.runs).collect::<Vec<_>>(), [1, 5]);
+}
+
+#[test]
+fn lost_writes_count_among_the_lost_entries_of_the_warnings() {
+    let lost = |facts, seed| Caveats::of_run(&[Caveat::new(facts, &[])], Seed(seed));
+    let runs = [lost(CaveatFacts::LostWrite { index: 1 }, 5), lost(CaveatFacts::LostEntry { index: 2 }, 3)];
+    let warnings = Warnings::from(&sum(runs.into_iter()));
+
+    assert_eq!(warnings.lost_write, Some(Runs { runs: 1, seed: Seed(5) }));
+    assert_eq!(warnings.lost_entry, Some(Runs { runs: 2, seed: Seed(3) }));
+    assert_eq!(Warnings::from(&Caveats::from(&warnings)), warnings);
+    assert!(warnings.lines()[0].ends_with("(1 run, such as seed 0x5; 2 lost a committed entry)"));
+}
+
+#[test]
+fn of_many_causes_the_most_frequent_are_named() {
+    let causes = [(Cause::WipedDisk, 1), (Cause::LyingFsync, 5), (Cause::OldBackup, 9), (Cause::Leases, 2)];
+    let warnings = Warnings {
+        with_waiver: Some(Runs { runs: 17, seed: Seed(1) }),
+        causes: causes.into(),
+        waived: [(Property::Durability, 17)].into(),
+        ..Warnings::default()
+    };
+    let line = "waived in 17 runs, because of a restored backup, an fsync that lied and 2 more: durability";
+    assert_eq!(warnings.lines(), [line]);
+}

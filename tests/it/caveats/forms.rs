@@ -1,0 +1,307 @@
+//! Every kind of caveat is in every form of report.
+
+use crate::support::{directory_with, passes, play, printed, root, scenario, text};
+use seaworthy::campaign_results::{Campaign, CampaignResults, Chunk};
+use seaworthy::execute::{Caveat, CaveatFacts, CaveatKind, Outcome};
+use seaworthy::fuzz::Tally;
+use seaworthy::record::Recognition;
+use seaworthy::report;
+use seaworthy::violation::{Facts, Property, Violation};
+use serde_json::{Value, json};
+use sim_core::{ProcessId, Stamp, VirtualTime};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::{env, fs};
+
+/// A write reaches the leader and one follower. That follower loses its disk, and votes for the third node.
+const WIPED: &str = r#""raft": { "noop_on_election": true }, "steps": [LED, { "isolate": "g" }, WRITE,
+    { "sleep": "100ms" }, { "crash": ["l", "f"] }, { "wipe": "f" }, { "restart": "f" }, "heal", { "sleep": "1s" }]"#;
+const PUT: &str = r#"{ "call": { "op": { "put": { "key": "k", "value": "v" } }, "expect": "ok" } }"#;
+
+/// Where a test gets a caveat from.
+enum Source {
+    /// A scenario with these fields.
+    Fields(String),
+    /// Only other nodes than the built-in one have it.
+    Constructed(CaveatFacts),
+}
+
+/// Returns a way to get a kind, and words that each of its sentences has.
+fn example(kind: CaveatKind) -> (Source, &'static str) {
+    let fields = |text: &str| Source::Fields(text.replace("PUT", PUT));
+    let wiped = |write: &str| fields(&WIPED.replace("WRITE", write));
+    let node = ProcessId(1);
+
+    match kind {
+        CaveatKind::LostWrite => (wiped(PUT), "an acknowledged write was lost"),
+        CaveatKind::LostEntry => (wiped(r#"{ "propose": "x" }"#), "a committed entry was lost"),
+        CaveatKind::Waiver => (wiped(PUT), "waived"),
+        CaveatKind::Breach => (wiped(PUT), "broken after that"),
+        CaveatKind::ChecksRestarted => {
+            let steps = r#""steps": [PUT, { "sleep": "200ms" }, { "backup": "all" }, PUT, { "sleep": "200ms" },
+                { "crash": "all" }, { "restore": "all" }, { "restart": "all" }]"#;
+            (fields(steps), "the checks started again, because")
+        }
+        CaveatKind::NodeStayedDown => (rotten("[1]"), "never started again"),
+        CaveatKind::LivenessSkipped => (rotten("[0, 1]"), "liveness was not checked: nodes 0 and 1 cannot"),
+        CaveatKind::IdleStep => (fields(r#""steps": [{ "restart": 0 }]"#), "`restart` had no effect"),
+        CaveatKind::NoCalls => (fields(r#""steps": []"#), "not checked: no client made a call"),
+        CaveatKind::NoCallServed => {
+            let steps =
+                r#""workload": {}, "down": [0, 1], "steps": [{ "sleep": "99ms" }], "end": { "stop": "x" }"#;
+            (fields(steps), "no client call was served")
+        }
+        CaveatKind::NoCallChecked => (local_reads(r#"{ "get": 1 }"#), "no call counts for it"),
+        CaveatKind::LocalReads => (local_reads(r#"{ "get": 1, "put": 1 }"#), "local reads were not checked"),
+        CaveatKind::Stopped => (fields(r#""steps": ["stop"]"#), "the `stop` at steps[0] ended the run"),
+        CaveatKind::HealedInstead => {
+            let end = r#""end": { "live": { "core": { "quorum": { "connectivity": "chain" } } } }"#;
+            (fields(&format!(r#""nodes": 5, {end}"#)), "every link was healed at the end instead of a chain")
+        }
+        CaveatKind::SkippedDrill => {
+            (fields(r#""nodes": 2, "end": { "live": { "drills": ["catch_up"] } }"#), "`catch_up` was skipped")
+        }
+        CaveatKind::UnusedOption => {
+            (fields(r#""network": { "reorder_by": "5ms" }"#), "has no effect without")
+        }
+
+        CaveatKind::Note => {
+            let facts = Facts::StepImpossible { reason: "harmless".into() };
+            let violation = Box::new(Violation::of(facts, Stamp { number: 1, at: VirtualTime::ZERO }, None));
+            (Source::Constructed(CaveatFacts::Note { violation }), "(legal")
+        }
+        CaveatKind::MissedStall => {
+            let facts = CaveatFacts::MissedStall { node, point: "before Lock".into() };
+            (Source::Constructed(facts), "node 1 never reached its stall before Lock")
+        }
+        CaveatKind::OpaqueEntries => (Source::Constructed(CaveatFacts::OpaqueEntries), "log_matching and"),
+        CaveatKind::ServerProblem => {
+            (Source::Constructed(CaveatFacts::ServerProblem { what: "no Put succeeded".into() }), "no Put")
+        }
+        CaveatKind::OpenCall => {
+            let facts = CaveatFacts::OpenCall { node, call: "Apply".into() };
+            (Source::Constructed(facts), "Apply had not returned on node 1")
+        }
+        CaveatKind::NotChecked => {
+            let facts = CaveatFacts::NotChecked { because: "it hides its votes".into() };
+            (Source::Constructed(facts), "not checked, because it hides its votes")
+        }
+        _ => panic!("{kind:?} needs an example"),
+    }
+}
+
+fn rotten(nodes: &str) -> Source {
+    Source::Fields(format!(
+        r#""steps": [LED, {{ "propose": "x" }}, {{ "sleep": "200ms" }}, {{ "crash": {nodes} }},
+        {{ "rot": {{ "nodes": {nodes}, "file": "log", "at": 0 }} }},
+        {{ "rot": {{ "nodes": {nodes}, "file": "tail", "at": 0 }} }}]"#
+    ))
+}
+
+fn local_reads(mix: &str) -> Source {
+    Source::Fields(format!(
+        r#""workload": {{ "clients": 2, "operations": 9, "mix": {mix}, "reads": {{ "local": 1 }} }},
+        "steps": ["await_clients"]"#
+    ))
+}
+
+/// Returns the name of a kind in JSON, in quotes.
+fn quoted_name(kind: CaveatKind) -> String {
+    json!(kind).to_string()
+}
+
+/// Asserts that a command that passes has the words in its output, and in each report that it writes.
+#[track_caller]
+fn assert_reported(directory: &Path, command: &str, words: &str) {
+    let output = printed(directory, command, 0);
+    assert!(output.contains(words), "{command}: no `{words}` in\n{output}");
+
+    for file in command.split(' ').filter(|word| word.starts_with("out.")) {
+        let report = fs::read_to_string(directory.join(file)).unwrap();
+        assert!(report.contains(words), "{command}: no `{words}` in {file}");
+        fs::remove_file(directory.join(file)).unwrap();
+    }
+}
+
+fn assert_in_reports_of_a_file(kind: CaveatKind, fields: &str, words: &str) {
+    let file = scenario(fields).to_text();
+    let directory = directory_with(&format!("caveats/{kind:?}"), &[("a.json", &file), ("b.json", &file)]);
+
+    for command in [
+        "run a.json --view none --junit out.xml --html out.html --trace trace",
+        "show trace",
+        "replay 0 --scenario a.json --view none",
+        "run a.json --seeds 0..2 --junit out.xml",
+        "fuzz a.json --seeds 0..2 --results results --junit out.xml --html out.html",
+        "merge results --junit out.xml --html out.html",
+    ] {
+        assert_reported(&directory, command, words);
+    }
+    for command in ["run a.json", "run a.json --seeds 0..2", "fuzz a.json --seeds 0..2", "merge results"] {
+        let json = printed(&directory, &format!("{command} --format json"), 0);
+        assert!(json.contains(words) && json.contains(&quoted_name(kind)), "{command}: {kind:?} in\n{json}");
+    }
+
+    let list = printed(&directory, "run a.json b.json", 0);
+    assert!(list.contains(&format!("{} (2 scenarios, such as story)", kind.summary())), "{list}");
+    let quiet = printed(&directory, "run a.json --seeds 0..2 --quiet", 0);
+    assert!(!kind.is_urgent() || quiet.contains(words), "{kind:?} in\n{quiet}");
+
+    for test in ["a_folder_is_checked", "a_scenario_is_checked"] {
+        // The harness captures only the remark that a test has no client.
+        let output = output_of_test(test, &directory.join("a.json"), kind == CaveatKind::NoCalls);
+        assert!(output.contains(words), "{test}: no `{words}` in\n{output}");
+    }
+}
+
+fn assert_in_reports_of_an_outcome(facts: CaveatFacts, words: &str) {
+    let kind = facts.kind();
+    let scenario = scenario(r#""steps": []"#);
+    let properties = vec![Property::DurableVote];
+    let mut outcome = Outcome { caveats: vec![Caveat::new(facts.clone(), &properties)], ..play(&scenario) };
+    if let CaveatFacts::NotChecked { because } = facts {
+        outcome.recognition =
+            Some(Recognition { recognised: Vec::new(), unchecked: vec![(properties, because)] });
+    } else {
+        // The page takes what is not checked from the records.
+        assert!(report::about(&scenario, &outcome, String::new(), None).caveats.concat().contains(words));
+    }
+
+    assert!(report::text(&scenario, &outcome, "").contains(words), "{kind:?}");
+    let json = report::run_json(&scenario, &outcome, "");
+    assert!(json["caveats"].to_string().contains(words), "{json}");
+    assert_eq!(
+        serde_json::from_value::<Vec<Caveat>>(json["caveat_details"].clone()).unwrap(),
+        outcome.caveats
+    );
+
+    let mut tally = Tally::default();
+    tally.add(&outcome, true);
+    let campaign = Campaign::new("0x1".into(), "portfolio".into(), Some(scenario), None);
+    let mut results = CampaignResults::new(campaign, Some(1));
+    results.add(Chunk { number: 0, runs: 1, tally, failed: Vec::new() }).unwrap();
+
+    let directory = directory_with(&format!("caveats/{kind:?}"), &[("results", &results.text())]);
+    assert_reported(&directory, "merge results --junit out.xml --html out.html", words);
+    assert_reported(&directory, "merge results --format json", words);
+    assert_reported(&directory, "merge results --format json", &quoted_name(kind));
+}
+
+#[test]
+fn every_kind_is_in_every_form_of_report() {
+    for kind in CaveatKind::ALL.iter().copied() {
+        match example(kind) {
+            (Source::Fields(fields), words) => assert_in_reports_of_a_file(kind, &fields, words),
+            (Source::Constructed(facts), words) => {
+                assert_eq!(facts.kind(), kind);
+                assert_in_reports_of_an_outcome(facts, words);
+            }
+        }
+    }
+}
+
+#[test]
+fn the_older_fields_repeat_the_caveats() {
+    let outcome = |kind| match example(kind).0 {
+        Source::Fields(fields) => passes(&fields),
+        Source::Constructed(_) => unreachable!("the built-in node has this kind"),
+    };
+
+    let lost = outcome(CaveatKind::LostWrite);
+    assert!(lost.lost_entry.is_some_and(|lost| lost.was_acknowledged) && !lost.tolerated.is_empty());
+    assert!(lost.is_waived(Property::Durability) && lost.voided[0].1 == lost.causes[0].1);
+
+    let restarted = outcome(CaveatKind::ChecksRestarted);
+    assert_eq!((restarted.causes.len(), restarted.voided.len()), (1, 0));
+
+    let skipped = outcome(CaveatKind::LivenessSkipped);
+    assert!(skipped.excused.is_some() && skipped.refusals.len() == 2);
+    let mut tally = Tally::default();
+    tally.add(&skipped, true);
+    assert_eq!((tally.excused, tally.warnings.node_stayed_down.map(|it| it.runs)), (1, Some(1)));
+}
+
+#[test]
+fn junit_has_a_caveat_at_the_property_that_it_concerns() {
+    let (Source::Fields(fields), words) = example(CaveatKind::LocalReads) else {
+        unreachable!("it has a file")
+    };
+    let directory = directory_with("caveats/junit", &[("a.json", &scenario(&fields).to_text())]);
+    printed(&directory, "run a.json --junit out.xml", 0);
+
+    let report = fs::read_to_string(directory.join("out.xml")).unwrap();
+    let tests = report.split("<testcase name=\"").skip(1).filter_map(|test| test.split_once("</testcase>"));
+    let with_words: Vec<&str> = tests.map(|(test, _)| test).filter(|test| test.contains(words)).collect();
+    assert!(matches!(with_words[..], [test] if test.starts_with("linearizability")), "{report}");
+}
+
+#[test]
+fn results_without_the_sum_of_caveats_still_give_theirs_and_merge_with_new_ones() {
+    let (Source::Fields(fields), _) = example(CaveatKind::LivenessSkipped) else {
+        unreachable!("it has a file")
+    };
+    let directory = directory_with("caveats/older", &[("a.json", &scenario(&fields).to_text())]);
+    let new = printed(&directory, "fuzz a.json --seeds 0..2 --results new", 0);
+    let new: Vec<&str> = new.lines().take(4).collect();
+
+    let mut old = String::new();
+    for line in fs::read_to_string(directory.join("new")).unwrap().lines() {
+        let mut line: Value = serde_json::from_str(line).unwrap();
+        if let Some(Value::Object(tally)) = line.pointer_mut("/chunk/tally") {
+            assert!(tally.remove("caveats").is_some());
+        }
+        old += &format!("{line}\n");
+    }
+    fs::write(directory.join("old"), old).unwrap();
+
+    assert_reported(&directory, "merge old --junit out.xml", "liveness was not checked (2 of 2 runs)");
+    assert_reported(&directory, "merge old --junit out.xml", "never started again in 2 runs");
+    for merge in ["merge old new --scenario a.json", "merge new old --scenario a.json"] {
+        assert_eq!(printed(&directory, merge, 0).lines().take(4).collect::<Vec<_>>(), new);
+    }
+}
+
+#[test]
+fn a_cluster_prints_its_caveats_once() {
+    let output = output_of_test("a_cluster_skips_a_drill", Path::new(""), false);
+    assert_eq!(output.matches("`catch_up` was skipped").count(), 1, "{output}");
+    assert!(!output.contains("no client made a call"), "{output}");
+}
+
+/// The variable that gives a file to the tests below.
+const FILE: &str = "CAVEATS_OF_FILE";
+
+/// Returns the file that [`output_of_test`] has given, or an example.
+fn given_file() -> PathBuf {
+    env::var_os(FILE)
+        .map_or_else(|| root().join("scenarios/leader_disconnect_reconnect_5.json"), PathBuf::from)
+}
+
+/// Runs a test of this module in a process of its own, and returns its standard error.
+fn output_of_test(name: &str, file: &Path, shows_captured: bool) -> String {
+    let mut command = Command::new(env::current_exe().unwrap());
+    command.args([&format!("caveats::forms::{name}"), "--exact"]).env(FILE, file);
+    command.args(shows_captured.then_some("--nocapture")).env_remove("RUST_TEST_NOCAPTURE");
+
+    let output = command.output().unwrap();
+    assert!(text(&output.stdout).contains(" 1 passed"), "{}", text(&output.stdout));
+    text(&output.stderr)
+}
+
+#[test]
+fn a_folder_is_checked() {
+    seaworthy::testing::Cluster::builder().check_folder(given_file());
+}
+
+#[test]
+fn a_scenario_is_checked() {
+    let scenario = seaworthy::Scenario::read(&given_file()).unwrap();
+    seaworthy::strategy::check(&scenario).unwrap();
+}
+
+#[test]
+fn a_cluster_skips_a_drill() {
+    let end = scenario(r#""end": { "live": { "drills": ["catch_up"] } }"#).end;
+    let builder = seaworthy::testing::Cluster::builder().nodes(2).configure(move |it| it.end = end.clone());
+    builder.run_seeds(0..2, |_| ());
+}
