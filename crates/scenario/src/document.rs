@@ -332,6 +332,7 @@ pub enum Expect {
     /// No violation.
     #[default]
     Pass,
-    /// A violation of this property, before any other.
+    /// A violation of this property. The run ends at the first event that breaks any property, so this one
+    /// must be among those.
     Violation(Property),
 }
