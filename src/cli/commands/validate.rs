@@ -12,6 +12,9 @@ use crate::scenario::{Scenario, Spelling};
 use crate::text::{escaped, short};
 use crate::words::shown;
 
+/// The most steps of one file that get a line each.
+const LINES_MAX: usize = 100;
+
 pub(crate) fn validate(args: &Validate, output: &mut Output) -> Result<Exit, Failure> {
     let files = find(&args.files)?;
     let mut bad = 0;
@@ -25,7 +28,8 @@ pub(crate) fn validate(args: &Validate, output: &mut Output) -> Result<Exit, Fai
             }
         };
 
-        let idle = IdleStep::written(&scenario);
+        let mut idle = IdleStep::written(&scenario);
+        idle.sort_by_key(|step| !step.reason.is_error());
         let lines = warnings(&scenario, &idle);
         if idle.iter().any(|step| step.reason.is_error() || scenario.check_steps) {
             bad += 1;
@@ -43,8 +47,15 @@ pub(crate) fn validate(args: &Validate, output: &mut Output) -> Result<Exit, Fai
 
 /// Returns the lines about idle steps and unused options, to follow another line.
 fn warnings(scenario: &Scenario, idle: &[IdleStep]) -> String {
-    let lines = IdleStep::lines(idle, scenario).into_iter().chain(scenario.unused());
-    lines.map(|line| format!("\n     {}", escaped(&line))).collect()
+    // One by one, because a longer list is cut short with advice that only fits a run.
+    let first = idle.chunks(1).take(LINES_MAX);
+    let mut lines: Vec<String> = first.flat_map(|step| IdleStep::lines(step, scenario)).collect();
+    if idle.len() > LINES_MAX {
+        lines.push(format!("and {} more", idle.len() - LINES_MAX));
+    }
+
+    lines.extend(scenario.unused());
+    lines.iter().map(|line| format!("\n     {}", escaped(line))).collect()
 }
 
 /// Returns the lines about spellings that only this program reads, to follow another line.

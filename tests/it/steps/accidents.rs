@@ -101,6 +101,7 @@ fn a_predicate_that_holds_because_something_is_missing_is_named() {
             r#"{ "not_committed": "x" }"#,
             "holds only because a crash resets",
         ),
+        (COMMIT, r#"{ "not": { "vote": { "nodes": 0, "is": "followers" } } }"#, "which are several nodes"),
         (COMMIT, r#"{ "logs_equal": "leader" }"#, "compares node 0 only with itself"),
         (compacted, r#"{ "members": { "nodes": 0, "at": 1, "absent": true } }"#, "node 0 has compacted"),
         (
@@ -169,6 +170,23 @@ fn an_index_that_no_served_read_has_checked_is_named() {
     assert_line(&read(r#""within": "0ms""#), "did not check `at_least_index`");
     assert_line(&read(r#""nodes": [0, 1]"#), "node 1 served no read");
     assert_no_line(&read(r#""nodes": 0"#));
+}
+
+#[test]
+fn silence_is_no_result_of_a_node_that_is_down() {
+    let read =
+        r#"{ "read": { "nodes": 0, "kind": "read_index", "expect": "unanswered", "within": "50ms" } }"#;
+    assert_line(&format!(r#"{{ "crash": 0 }}, {read}"#), "did not reach node 0: it is down");
+    assert_no_line(&format!(r#"{{ "isolate": 0 }}, {read}"#));
+}
+
+#[test]
+fn a_wait_for_clients_that_have_made_no_call_is_named() {
+    let call = r#"{ "call": { "get": "k", "wait": false } }"#;
+    for wait in [r#""await_clients""#, r#"{ "until": "clients_done" }"#] {
+        assert_line(&format!(r#"{wait}, {call}, {{ "sleep": "1s" }}"#), "no client waited");
+        assert_no_line(&format!("{call}, {wait}"));
+    }
 }
 
 #[test]

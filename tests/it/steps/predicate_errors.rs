@@ -141,6 +141,22 @@ fn validate_prints_each_line_that_the_file_alone_shows() {
 }
 
 #[test]
+fn validate_lists_errors_before_any_number_of_other_lines() {
+    let typos = r#"{ "assert": { "not_committed": "typo" } }, "#.repeat(120);
+    let text =
+        format!(r#"{{ "name": "many", "nodes": 3, "steps": [{typos}{{ "assert": {ON_MAJORITY} }}] }}"#);
+    let report = printed(&directory_with("validate_many", &[("a.json", &text)]), "validate a.json", 3);
+    assert!(report.contains("steps[120] `assert` cannot be evaluated"), "{report}");
+    assert!(report.contains("and 22 more"), "{report}");
+}
+
+#[test]
+fn null_as_an_expected_value_is_refused_with_the_answer_for_no_value() {
+    let error = Step::from_json(r#"{ "call": { "get": "x", "expect": { "value": null } } }"#).unwrap_err();
+    assert!(error.contains(r#""expect": "not_found""#), "{error}");
+}
+
+#[test]
 fn a_null_that_reads_like_an_expectation_is_named_in_any_step() {
     let call = r#"{ "call": { "get": "x", "expect": null } }"#;
     let members = r#""members": { "nodes": 0, "voters": "all", "learners": null }"#;

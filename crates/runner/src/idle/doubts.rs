@@ -150,6 +150,16 @@ fn vacuity(cluster: &Evaluator<'_>, predicate: &Predicate, holds: bool) -> Optio
             let mut nodes = cluster.nodes_of(of).ok()?.into_iter();
             nodes.find(|node| cluster.node(*node).log.base() >= *index).map(IdleReason::Compacted)
         }
+        (Predicate::Vote(VoteIs { is: Some(target), .. }), false) => {
+            let are_several = cluster.nodes_of(target).ok()?.len() > 1;
+            let why = || format!("a `vote` for `{target}`, which are several nodes: name one");
+            are_several.then(|| IdleReason::Constant(why()))
+        }
+
+        (Predicate::ClientsDone(_), true) => {
+            let calls = cluster.sim.observer().requests.calls(|_| true);
+            (calls == 0).then_some(IdleReason::NoCall)
+        }
         (Predicate::WithoutService(asked), _) => {
             let calls = &cluster.sim.observer().stats.calls;
             let gap = calls.longest_gap(asked.since.as_ref(), cluster.sim.now());

@@ -6,13 +6,17 @@ use super::{IdleReason, IdleStep};
 use crate::fit::predicate_of;
 use crate::targets::is_random;
 use seaworthy_scenario::{Call, Key, NullField, Predicate, PredicateError, ReadKind, Scenario, Step, Target};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 impl IdleStep {
     /// Returns the idle steps that the text of a scenario shows, once for each reason.
     #[must_use]
     pub fn written(scenario: &Scenario) -> Vec<Self> {
-        let mut finder = Finder { nodes: scenario.nodes, nulls: scenario.null_fields(), ..Finder::default() };
+        let mut finder = Finder { nodes: scenario.nodes, ..Finder::default() };
+        for null in scenario.null_fields() {
+            finder.nulls.entry(&null.step).or_default().push(null);
+        }
+
         finder.learn(&scenario.steps, 0);
         for entry in scenario.initial.values().flat_map(|state| &state.log) {
             finder.commands.extend(entry.command.clone(), 0);
@@ -42,7 +46,8 @@ fn always_stops(step: &Step) -> bool {
 #[derive(Default)]
 struct Finder<'s> {
     nodes: u16,
-    nulls: &'s [NullField],
+    /// By the paths of their steps.
+    nulls: BTreeMap<&'s str, Vec<&'s NullField>>,
     commands: Texts,
     keys: Texts,
     /// Whether the store may have keys such as `k7` that no call uses.
@@ -116,7 +121,7 @@ impl Finder<'_> {
             });
         }
 
-        for null in self.nulls.iter().filter(|null| null.step == path) {
+        for null in self.nulls.get(path).into_iter().flatten() {
             errors.push(IdleReason::Null { field: null.field.into(), advice: null.advice.into() });
         }
         errors

@@ -52,6 +52,7 @@ impl Executor<'_> {
             let facts = Facts::ClientsNotDone { within: awaited.within, reason: unmet.into_text() };
             return Err(self.driver.failed(None, facts));
         }
+        self.driver.track_predicate("await_clients", &done);
         self.driver.annotate(MarkKind::Check, "waited until the clients are done");
         Ok(())
     }

@@ -77,6 +77,9 @@ impl Executor<'_> {
         if read.expect == came {
             self.driver.idle().meet_expectation();
         }
+        if read.expect == ReadAnswer::Unanswered && refusal == Some(StepRefusal::Down) {
+            self.driver.idle().refuse(IdleReason::Refused { node, why: StepRefusal::Down });
+        }
         if read.at_least_index.is_some() && index.is_none() {
             self.driver.idle().refuse(IdleReason::UncheckedIndex(node));
         }

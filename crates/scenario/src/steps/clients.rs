@@ -187,6 +187,8 @@ pub enum CallAnswer {
     Ok,
     /// The value read, or the one that a `cas` found instead of the expected one. For `execute` and `query`,
     /// the answer in JSON, with sorted keys and without spaces.
+    #[serde(deserialize_with = "expected_value")]
+    #[schemars(with = "String")]
     Value(String),
     /// A `cas` did nothing, because the value was not the expected one.
     Mismatch,
@@ -202,6 +204,12 @@ tagged!(
     CallAnswer,
     "one of \"ok\", \"mismatch\", \"not_found\", \"timeout\" and \"not_leader\", or {\"value\": \"1\"}"
 );
+
+/// Reads the value that a call must get, and names the answer that null may have meant.
+fn expected_value<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
+    let advice = "found null: expected text in quotes, or \"expect\": \"not_found\" for no value";
+    Option::deserialize(deserializer)?.ok_or_else(|| serde::de::Error::custom(advice))
+}
 
 /// The result of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
