@@ -67,6 +67,17 @@ fn init_writes_a_scenario_that_passes_with_its_schema_and_replaces_nothing() {
     assert_eq!(read("first.jsonc"), "mine");
 }
 
+#[test]
+fn init_hides_failures_from_git_and_keeps_the_settings_of_the_user() {
+    let directory = directory_with("installed/proptest", &[(".gitignore", "mine\n")]);
+    let wrote = printed(&directory, "init --proptest -- -new", 0);
+    assert!(wrote.ends_with("next: cd ./-new && cargo test\n"), "{wrote}");
+    assert_eq!(fs::read_to_string(directory.join("-new/.gitignore")).unwrap(), "/target/\n.seaworthy/\n");
+
+    printed(&directory, "init --proptest .", 0);
+    assert_eq!(fs::read_to_string(directory.join(".gitignore")).unwrap(), "mine\n");
+}
+
 /// `cargo xtask package` builds the package, and `nodes::adapter_mistakes` runs the adapter in Python.
 #[test]
 fn init_writes_a_rust_package_that_cargo_reads_and_replaces_nothing() {

@@ -92,7 +92,9 @@ fn the_tutorial_is_a_transcript_from_an_empty_directory_in_which_each_step_fits_
                     "export CARGO_TARGET_DIR='{}/tutorial-target' RUST_BACKTRACE=0",
                     env!("CARGO_TARGET_TMPDIR")
                 );
-                let printed = example.run(&target, &directory);
+                // Each command has its own shell, and the reader stays in the package after `cd`.
+                let package = if example.line.starts_with("cd ") { "." } else { "raft-tests" };
+                let printed = example.run(&target, &directory.join(package));
                 example.assert_shown(&printed);
                 assert_fits_a_screen(&printed[printed.find("running 1 test").unwrap()..]);
             }

@@ -10,6 +10,7 @@ use crate::cli::terminal::output::Output;
 use crate::cli::{Exit, Failure};
 use crate::report::{Replay, argument, quoted};
 use crate::search::accepted::toml_string;
+use crate::testing::FOLDER;
 use crate::words::shown;
 use std::path::{Path, PathBuf};
 
@@ -96,6 +97,16 @@ fn property_test() -> Vec<(&'static str, String)> {
     vec![("Cargo.toml", format!("{package}\n{profile}")), ("tests/first.rs", template!("first_test.rs"))]
 }
 
+/// Returns the settings for other tools that a Cargo package lacks. Those of the user stay.
+fn missing_settings(folder: &Path, has_tests: bool) -> Vec<(PathBuf, String)> {
+    let mut files = vec![(folder.join(".gitignore"), format!("/target/\n{FOLDER}/\n"))];
+    if has_tests {
+        files.push((folder.join(".config/nextest.toml"), template!("nextest.toml")));
+    }
+    files.retain(|(path, _)| path.symlink_metadata().is_err());
+    files
+}
+
 pub(crate) fn init(args: &Init, edition: Edition, output: &mut Output) -> Result<Exit, Failure> {
     if args.go_module {
         return go_module(
@@ -131,9 +142,14 @@ pub(crate) fn init(args: &Init, edition: Edition, output: &mut Output) -> Result
         files.push((folder.join(SCHEMA), format!("{:#}\n", crate::scenario::schema())));
     }
 
+    let is_cargo_package = args.proptest || language == Some(Language::Rust);
+    if is_cargo_package {
+        files.extend(missing_settings(folder, args.proptest));
+    }
+
     write_all(&files, output)?;
 
-    if (args.proptest || language == Some(Language::Rust)) && sources().is_none() {
+    if is_cargo_package && sources().is_none() {
         output.warn(&format!(
             "warning: the sources of this program are gone: replace {NO_SOURCES} in Cargo.toml"
         ));
@@ -144,13 +160,16 @@ pub(crate) fn init(args: &Init, edition: Edition, output: &mut Output) -> Result
 
     let first = files.swap_remove(0).0;
     let word = |path: &Path| quoted(&path.to_string_lossy());
+    // `cd` would take a leading hyphen for an option.
+    let here = if folder.to_string_lossy().starts_with('-') { "./" } else { "" };
+    let enter = format!("cd {here}{} && ", word(folder));
     output.next(&match language {
-        Some(Language::Rust) => format!("cd {} && cargo run --release -- check-node", word(folder)),
+        Some(Language::Rust) => format!("{enter}cargo run --release -- check-node"),
         Some(Language::Python) => {
             format!("{} check-node --node {NODE} --project {}", quoted(&program()), word(&first))
         }
         Some(Language::Go) => format!("{} nodes --go {}", quoted(&program()), quoted(&argument(folder))),
-        None if args.proptest => format!("cargo test --manifest-path {}", word(&first)),
+        None if args.proptest => format!("{enter}cargo test"),
         None => {
             Replay { program: program(), scenario: Some(first), ..Replay::default() }.command("run", None)
         }
