@@ -93,10 +93,12 @@ struct Search<'a> {
 /// Shrinks a failure of a test's state machine to a sequence of calls, if it needs no fault but a restart
 /// from a snapshot.
 fn shrink_sequence_of_calls(search: &mut Search<'_>) {
-    if search.run.outcome.violation().is_some_and(Violation::may_come_from_test_machine)
-        && let Some(plan) = sequential::plan(search.reducer, &search.scenario)
+    if let Some(violation) = search.run.outcome.violation()
+        && violation.may_come_from_test_machine()
+        && let Some((plan, outcome, size)) = sequential::shrunk(search.reducer, &search.scenario, violation)
     {
-        search.shrink(vec![plan], &ORDERS[..1]);
+        let is_minimal = !search.reducer.budget.is_spent();
+        search.results.push(Reproduction { plan, outcome, size, is_minimal });
     }
 }
 

@@ -3,16 +3,26 @@
 //!
 //! Most such failures depend only on the sequence of commands. Other passes must remove a call and its
 //! messages together.
+//!
+//! A machine that is not deterministic fails only in some runs, so its candidates get several.
 
-use super::plan::{self, Plan};
+use super::Size;
+use super::plan::{self, Plan, TimedStep};
 use super::reducer::Reducer;
+use crate::execute::Outcome as RunOutcome;
 use crate::record::{Action, Effect, Hash64, MessageFacts, Note, Outcome, Record};
-use crate::scenario::{Call, Nodes, Operation, Scenario, Sleep, Step, Target, WITHIN_DEFAULT};
-use sim_core::{Interest, Observer, RecordKind, Stamp};
+use crate::scenario::{
+    Call, Nodes, Operation, Predicate, Scenario, Sleep, Step, Target, Until, WITHIN_DEFAULT,
+};
+use crate::violation::{RuleId, Violation};
+use sim_core::{Interest, Observer, RecordKind, Span, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// How many of the calls without an effect are tried as the one that fails.
 const SUSPECTS_MAX: usize = 8;
+
+/// The runs for a candidate that may pass by chance. A hash map with two keys hides in all once in 256 times.
+const TRIES: usize = 8;
 
 /// The calls that a test's state machine got in a run.
 #[derive(Default)]
@@ -80,8 +90,59 @@ impl CallLog {
     }
 }
 
+/// Returns the shortest sequence of calls that fails in the same way as the scenario, if there is one, with
+/// the outcome and the size of its run.
+pub(super) fn shrunk(
+    reducer: &mut Reducer,
+    scenario: &Scenario,
+    violation: &Violation,
+) -> Option<(Plan, RunOutcome, Size)> {
+    // The two other rules also have causes in Raft, for which no number of tries finds a sequence.
+    let may_need_faults = matches!(violation.rule_id(), Some(RuleId::Panicked | RuleId::InvariantBroken));
+    let mut plan = find(reducer, scenario, if may_need_faults { 1 } else { TRIES / 2 })?;
+    reducer.shrink(&mut plan);
+
+    let tries = if is_steady(reducer, &plan) { 1 } else { TRIES };
+    let mut failed_tries = 0;
+    while failed_tries < tries && !reducer.budget.is_spent() {
+        let is_simpler = fewer_nodes(reducer, &mut plan) || tries > 1 && reducer.minimise(&mut plan);
+        failed_tries = if is_simpler { 0 } else { failed_tries + 1 };
+    }
+
+    // The check needs two failures in a row.
+    let mut verified = |plan: Plan| {
+        let (outcome, size) = (0..tries * tries).find_map(|_| reducer.verified(&plan))?;
+        Some((plan, outcome, size))
+    };
+    let results = [verified(plan.clone()), verified(after_election(plan))];
+    results.into_iter().flatten().min_by_key(|(.., size)| size.events())
+}
+
+/// Returns whether a plan always fails in the same words.
+fn is_steady(reducer: &mut Reducer, plan: &Plan) -> bool {
+    let scenario = plan.scenario();
+    let first = reducer.outcome(&scenario);
+    (0..TRIES).all(|_| reducer.outcome(&scenario) == first)
+}
+
+/// Tries the calls on one and on two voters. The steps name no other node than the first.
+fn fewer_nodes(reducer: &mut Reducer, plan: &mut Plan) -> bool {
+    let smaller = (1..plan.header.nodes.min(3)).find_map(|nodes| {
+        let header = Scenario { nodes, members: None, ..plan.header.clone() };
+        reducer.fails(&Plan { header, ..plan.clone() })
+    });
+    smaller.map(|smaller| *plan = smaller).is_some()
+}
+
+/// Returns the plan with a wait for the first leader, so that its client need not retry until there is one.
+fn after_election(mut plan: Plan) -> Plan {
+    let until = Until { that: Predicate::single_leader(), within: patience(&plan.header), bind: None };
+    plan.events.insert(0, TimedStep { at: Span::ZERO, step: Step::Until(until) });
+    plan
+}
+
 /// Returns a sequential plan that fails in the same way as the scenario, if there is one.
-pub(super) fn plan(reducer: &mut Reducer, scenario: &Scenario) -> Option<Plan> {
+fn find(reducer: &mut Reducer, scenario: &Scenario, tries: usize) -> Option<Plan> {
     let log = reducer.observe_run(scenario, CallLog::default())?;
     let sequences = log.sequences();
 
@@ -90,7 +151,7 @@ pub(super) fn plan(reducer: &mut Reducer, scenario: &Scenario) -> Option<Plan> {
     let mut try_with = |after_each: &[Step]| {
         candidates(scenario, &sequences, after_each).find_map(|candidate| reducer.fails(&candidate))
     };
-    try_with(&[]).or_else(|| try_with(&restore))
+    (0..tries).find_map(|_| try_with(&[]).or_else(|| try_with(&restore)))
 }
 
 /// Returns a plan for each sequence and size of cluster, the smallest clusters first.
@@ -107,7 +168,7 @@ fn candidates(
 
 /// Returns a plan in which one client makes these calls.
 fn candidate(scenario: &Scenario, nodes: u16, sequence: &[&Operation], after_each: &[Step]) -> Plan {
-    let within = WITHIN_DEFAULT.max(scenario.raft.election_timeout.1.times(10));
+    let within = patience(scenario);
     let mut candidate = without_faults(scenario, nodes);
     for &operation in sequence {
         candidate.steps.push(Step::Call(Call { within, ..Call::of(operation.clone()) }));
@@ -117,6 +178,11 @@ fn candidate(scenario: &Scenario, nodes: u16, sequence: &[&Operation], after_eac
     // Followers apply the last command after its answer.
     candidate.steps.push(wait(scenario));
     plan::written(&candidate)
+}
+
+/// Returns a time in which a healthy cluster elects a leader and answers.
+fn patience(scenario: &Scenario) -> Span {
+    WITHIN_DEFAULT.max(scenario.raft.election_timeout.1.times(10))
 }
 
 const fn wait(scenario: &Scenario) -> Step {
