@@ -93,6 +93,13 @@ impl<M> Default for Actions<M> {
     }
 }
 
+impl<M> Actions<M> {
+    /// Returns an empty list with the same clock and the same next write.
+    pub(crate) const fn fork(&self) -> Self {
+        Self { now: self.now, list: Vec::new(), last_write: self.last_write }
+    }
+}
+
 /// Implements all of [`Host`] except `send` by recording in the [`Actions`] that `$actions` names.
 macro_rules! record_calls {
     ($this:ident => $actions:expr) => {

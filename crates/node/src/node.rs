@@ -57,7 +57,8 @@ pub trait Node: Send + Sized + 'static {
         panic!("the node declares the feature `set_term`, but does not implement `Node::set_term`");
     }
 
-    /// Returns a copy of the node, if it can be cloned. The debugger needs copies.
+    /// Returns a copy of the node, if it can be cloned. The debugger and some searches need copies.
+    /// A copy must share no mutable state with the node, as a cloned `Arc<Mutex<_>>` would.
     ///
     /// By default there is none: the simulator then starts a new node and replays the events, when it first
     /// uses a copy.

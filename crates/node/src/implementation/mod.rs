@@ -1,6 +1,8 @@
 //! Hides the types of a node and its messages, so that the simulator is compiled once for all
 //! implementations.
 
+mod copies;
+
 use crate::actions::Converting;
 use crate::{Actions, Convention, Declaration, Event, MessageFacts, Node, NodeId, Start, Term};
 use core::any::{Any, TypeId};
