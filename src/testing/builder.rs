@@ -1,11 +1,11 @@
 //! Describes what a test runs: the cluster, and the code of the user in it.
 
 use super::cluster::Cluster;
-use super::environment::{self, TestCommand};
+use super::command::TestCommand;
 use super::machine::{Machine, Model, Store};
 use super::replicas::ReplicasOf;
 use super::view::View;
-use super::{folder, used_seeds};
+use super::{environment, folder, used_seeds};
 use crate::execute::{Invariant, UserCode, adapt_written, skip_reason};
 use crate::fuzz::OptionsChange;
 use crate::node::Implementation;
@@ -77,7 +77,7 @@ impl<M: Machine> Builder<M> {
     /// Checks that the answers of your state machine are linearizable for this model.
     /// Without one, replicas need only agree.
     pub fn model<T: Model<M>>(mut self) -> Self {
-        self.settings.code.machine = Some(|| Box::new(ReplicasOf::<M>::new(|| Some(Box::new(T::default())))));
+        self.settings.code.machine = Some(|| Box::new(ReplicasOf::<M>::new(|| Some(Arc::new(T::default())))));
         self.settings.code.has_model = true;
         self
     }

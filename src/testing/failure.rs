@@ -1,7 +1,9 @@
 //! The message of a failed test: the finding, the decisive events, the files that were written, and the line
 //! that replays it.
 
-use super::environment::{self, TestCommand};
+use super::command::TestCommand;
+use super::explanation::{ExplainedRun, events, is_between_replicas};
+use super::{determinism, environment};
 use crate::capsule::{self, Capsule};
 use crate::execute::{Limits, Outcome, Run, Unavailable};
 use crate::fingerprint::Fingerprint;
@@ -18,11 +20,8 @@ use std::path::{Path, PathBuf};
 /// The directory for failures, relative to the working directory: for `cargo test`, that of the package.
 pub const FOLDER: &str = ".seaworthy";
 
-/// The most events in a message. With the longest finding, the message then has less than 40 lines.
-const EVENTS_MAX: usize = 14;
-
-const NOT_DETERMINISTIC: &str = "warning: a second run with this seed differs, so the replay may differ too: \
-    look for hash maps, clocks, random numbers and global state in your code";
+/// The most attempts to repeat the failure of code that is not deterministic.
+const ATTEMPTS_MAX: usize = 8;
 
 /// What replays a failure.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -72,9 +71,26 @@ thread_local! {
 }
 
 impl Failure<'_> {
+    /// Runs some of a test's passing cases again.
+    ///
+    /// # Errors
+    ///
+    /// The message, if the test's Raft or state machine is not deterministic.
+    pub(crate) fn check_determinism(&self, outcome: &Outcome) -> Result<(), String> {
+        match determinism::finding(self.scenario, self.limits, outcome) {
+            Some(lines) => Err(format!("{}\nreplay: {}", lines.join("\n"), self.line_without_file())),
+            None => Ok(()),
+        }
+    }
+
     /// Shrinks a run that has not met its expectation, writes capsule and report, and returns the message.
     pub(crate) fn of_outcome(&self, outcome: &Outcome) -> String {
         let Some(violation) = outcome.violation() else { return self.of_missing_violation(outcome) };
+        if let Some(Facts::TestFailed { message }) = violation.facts.as_deref() {
+            let lines = message.lines().map(report::clipped).collect::<Vec<_>>().join("\n  ");
+            return format!("{lines}\nreplay: {}", self.line_without_file());
+        }
+
         let identity = Identity {
             caller: self.caller,
             source: self.source,
@@ -115,23 +131,34 @@ impl Failure<'_> {
         outcome: &Outcome,
         violation: &Violation,
     ) -> Result<(PathBuf, String), Unavailable> {
-        let capsule = Capsule::with_reproduction(self.scenario, outcome, self.limits)?
-            .expect("the run has a violation");
+        let mut capsule = Capsule::of(self.scenario, outcome, self.limits)?.expect("the run has a violation");
         let path = self.folder.join(capsule.file_name());
         let replay =
             self.replay(&path, |path| Replay { capsule: Some(path), ..program() }.command("replay", None));
+        if environment::may_time_out() {
+            // Shrinking may outlast the time limit. The complete message reports a failed write.
+            drop(capsule::keep(self.folder, &capsule));
+            environment::warn(&format!("found a violation of {}, and shrinks it", violation.property));
+            environment::print(&format!("replay: {replay}"));
+        }
 
-        let shown = page::shown_run(&capsule);
-        let (again, kept) = page::record(&shown, shown.seed.0, self.limits)?;
-        let mut lines = match again.violation().filter(|found| capsule.is_same_failure(found)) {
-            Some(found) if capsule.story.is_some() => {
-                [self.finding(found), events("the minimal reproduction", found, &kept)].concat()
+        let is_repeated = Run::unchecked(self.scenario).limits(self.limits).run()?.digest == outcome.digest;
+        let is_of_machine = self.scenario.test_code.machine && violation.may_come_from_test_machine();
+        let may_vary = is_between_replicas(violation) || is_of_machine && !is_repeated;
+        let attempts = if may_vary { ATTEMPTS_MAX } else { 1 };
+        for _ in 0..attempts {
+            // A shrink ends at once if its first run fails in another way.
+            if capsule.shrink()? {
+                break;
             }
-            Some(found) => [self.finding(found), events("the run", found, &kept)].concat(),
-            None => self.finding(violation),
-        };
-        if Run::unchecked(self.scenario).limits(self.limits).run()?.digest != outcome.digest {
-            lines.push(NOT_DETERMINISTIC.to_string());
+        }
+
+        let mut lines = self.explain(&capsule, violation)?;
+        if !is_repeated && !lines.iter().any(|line| line.contains(determinism::ADVICE)) {
+            lines.push(format!(
+                "warning: a second run with this seed differs, so the replay may differ too: {} in your code",
+                determinism::ADVICE
+            ));
         }
 
         let mut line = file_line("capsule", capsule::keep(self.folder, &capsule));
@@ -148,6 +175,20 @@ impl Failure<'_> {
         lines.extend(report.map(|written| file_line("report", written)));
         lines.push(format!("replay: {replay}"));
         Ok((path, lines.join("\n")))
+    }
+
+    /// Returns the finding in the shortest run of a capsule, and what has led to it.
+    fn explain(&self, capsule: &Capsule, original: &Violation) -> Result<Vec<String>, Unavailable> {
+        let shown = page::shown_run(capsule);
+        let name = if capsule.story.is_some() { "the minimal reproduction" } else { "the run" };
+
+        for _ in 0..2 * ATTEMPTS_MAX {
+            let run = ExplainedRun::of(&shown, self.limits)?;
+            if let Some(found) = run.outcome.violation().filter(|found| capsule.is_same_failure(found)) {
+                return Ok([self.finding(found), run.lines(name)].concat());
+            }
+        }
+        Ok(self.finding(original))
     }
 
     /// Writes the scenario and report of a run after which the test itself failed, and returns the message.
@@ -250,13 +291,6 @@ pub(crate) fn command_of(scenario: &Scenario) -> TestCommand {
 
 fn program() -> Replay {
     Replay { program: "seaworthy".to_string(), ..Replay::default() }
-}
-
-/// Returns the decisive events of a run, under a heading.
-pub(super) fn events(run: &str, violation: &Violation, kept: &Kept) -> Vec<String> {
-    let events = kept.records().decisive_events(violation, EVENTS_MAX);
-    let heading = (!events.is_empty()).then(|| format!("the decisive events of {run}:"));
-    heading.into_iter().chain(events.iter().map(|event| report::clipped(event))).collect()
 }
 
 /// Returns the line that names a file, or says why it is missing.

@@ -1,7 +1,8 @@
 //! Runs scenario files and capsules with the code of a test.
 
-use super::failure::{FOLDER, command_of, events, file_line};
-use super::{environment, warnings};
+use super::explanation::ExplainedRun;
+use super::failure::{FOLDER, command_of, file_line};
+use super::{determinism, environment, warnings};
 use crate::capsule::{Answer, Capsule, NEARBY_RUNS, Standing};
 use crate::execute::{Limits, Run, Unavailable, UserCode, build};
 use crate::node::Builtin;
@@ -82,6 +83,11 @@ fn check_scenario(path: &Path, mut scenario: Scenario, test: &Scenario) -> Resul
     }
 
     let outcome = Run::unchecked(&scenario).run()?;
+    if outcome.verdict.as_expected()
+        && let Some(lines) = determinism::finding(&scenario, Limits::of(&scenario), &outcome)
+    {
+        return Ok(FileResult::Failed(lines));
+    }
     if outcome.verdict.as_expected() {
         warnings::print(path.display(), &scenario, &outcome, |_| false);
         return Ok(FileResult::Passed);
@@ -138,9 +144,9 @@ fn explanation_with_finding(path: &Path, capsule: &Capsule) -> Result<Vec<String
 
 /// Writes the report of a failing run. Returns its decisive events and the path of the report.
 fn explanation(path: &Path, scenario: &Scenario, limits: Limits) -> Result<Vec<String>, Unavailable> {
-    let (outcome, kept) = page::record(scenario, scenario.seed.0, limits)?;
-    let mut lines =
-        outcome.violation().map(|violation| events("the run", violation, &kept)).unwrap_or_default();
+    let run = ExplainedRun::of(scenario, limits)?;
+    let mut lines = run.lines("the run");
+    let ExplainedRun { outcome, kept, .. } = run;
 
     let about = report::about(scenario, &outcome, command_of(scenario).with_file(path), None);
     let name = format!("{}-{:016x}.html", scenario.name, outcome.digest);

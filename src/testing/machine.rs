@@ -15,6 +15,9 @@ pub enum Store {}
 /// after every command. The cluster keeps the sessions of clients, so a command that a client sends again is
 /// applied only once.
 ///
+/// `Clone` must copy deeply, also what is behind an `Arc`, and `Default` must create a new state: the checks
+/// keep clones of earlier states. The same commands must always give the same state and answers.
+///
 /// Commands and queries are stored in scenarios and capsules as JSON, of at most 65,536 bytes each. They and
 /// the answers must have the same JSON in every run, so use a `BTreeSet` there, and no `HashSet`.
 pub trait Machine: Clone + Debug + Default + PartialEq + Send + Sync + 'static {
@@ -45,7 +48,7 @@ pub trait Machine: Clone + Debug + Default + PartialEq + Send + Sync + 'static {
 }
 
 /// The simplest program that gives the right answers for the machine `M`, one call at a time.
-/// It starts as its `Default`.
+/// It starts as its `Default`, and its `Clone` must copy deeply.
 pub trait Model<M: Machine>: Clone + Default + Send + Sync + 'static {
     /// Applies a command.
     fn apply(&mut self, command: &M::Command) -> M::Answer;
@@ -80,7 +83,7 @@ pub(crate) fn to_json<T: Serialize + DeserializeOwned + Debug>(value: &T) -> Str
     json
 }
 
-fn sorted_bytes(text: &str) -> Vec<u8> {
+pub(super) fn sorted_bytes(text: &str) -> Vec<u8> {
     let mut bytes = text.as_bytes().to_vec();
     bytes.sort_unstable();
     bytes

@@ -23,7 +23,10 @@
 mod arguments;
 mod builder;
 mod cluster;
+mod command;
+mod determinism;
 pub(crate) mod environment;
+mod explanation;
 pub(crate) mod failure;
 pub(crate) mod folder;
 pub(crate) mod machine;

@@ -2,12 +2,16 @@
 #![allow(clippy::unwrap_used, reason = "all of this is test code")]
 
 mod bank;
+mod determinism;
 mod driving;
+mod explaining;
 mod failing;
 mod folders;
 mod machines;
 mod mistakes;
 mod mit;
+#[cfg(unix)]
+mod pasting;
 mod queue;
 #[path = "../../examples/small-raft/src/raft.rs"]
 #[expect(dead_code, reason = "these tests choose the name and the bug themselves")]
@@ -15,6 +19,7 @@ mod raft;
 mod readme;
 mod replaying;
 mod searching;
+mod sharing;
 mod support;
 mod transitions;
 mod unusual_machines;

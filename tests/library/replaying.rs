@@ -4,10 +4,14 @@ use crate::support::{assert_has, folder, line};
 use std::path::Path;
 use std::process::Command;
 
+const COMMANDS: &str = "the commands in log order";
+const EVENTS: &str = "the decisive events";
+
 /// Runs this test program in a new folder as `cargo test` would for the line, and returns what the failed
 /// test prints.
 fn run(command: &str, directory: &str) -> String {
-    let (variables, arguments) = command.split_once("cargo test -p seaworthy ").unwrap();
+    let (variables, arguments) = command.split_once("cargo test ").unwrap();
+    let test = arguments.split(' ').find(|word| word.starts_with("failing::")).unwrap();
     let output = Command::new(std::env::current_exe().unwrap())
         .current_dir(folder(directory))
         .envs([
@@ -16,8 +20,9 @@ fn run(command: &str, directory: &str) -> String {
             ("RUST_TEST_NOCAPTURE", "0"),
             ("CARGO_PKG_NAME", "seaworthy"),
         ])
+        .env_remove("NEXTEST")
         .envs(variables.split_whitespace().map(|variable| variable.split_once('=').unwrap()))
-        .args(arguments.split(' ').filter(|word| *word != "--"))
+        .args([test, "--exact"])
         .output()
         .unwrap();
 
@@ -38,11 +43,12 @@ fn assert_replays(test: &str, parts: &[&str]) {
         &format!("{test}/here"),
     );
     assert_has(&first, parts);
-    assert_has(&first, &["the decisive events", "replay: SEAWORTHY_SEED=0x"]);
+    assert_has(&first, &["replay: SEAWORTHY_SEED=0x"]);
     assert!(first.lines().count() <= 40, "{first}");
 
     let report = Path::new(line(&first, "report: "));
-    assert_has(&std::fs::read_to_string(report).unwrap(), &[line(&first, "replay: ")]);
+    let (command, _) = line(&first, "replay: ").split_once(" | ").unwrap();
+    assert_has(&std::fs::read_to_string(report).unwrap(), &[command]);
     assert_eq!(
         report.parent().unwrap().read_dir().unwrap().count(),
         2,
@@ -55,27 +61,27 @@ fn assert_replays(test: &str, parts: &[&str]) {
 
 #[test]
 fn a_broken_invariant_replays() {
-    assert_replays("invariant", &["the invariant \"the queue is short\" is false", "(shrunk to "]);
+    assert_replays("invariant", &["the invariant \"the queue is short\" is false", COMMANDS, "(shrunk to "]);
 }
 
 #[test]
 fn a_failed_assertion_replays() {
-    assert_replays("assertion", &["it panicked at ", "failing.rs:", "scenario: "]);
+    assert_replays("assertion", &["it panicked at ", "failing.rs:", EVENTS, "scenario: "]);
 }
 
 #[test]
 fn a_panic_replays() {
-    assert_replays("panic", &["FAIL no_panic", "the queue is full", "queue.rs:", "(shrunk to "]);
+    assert_replays("panic", &["FAIL no_panic", "the queue is full", "queue.rs:", COMMANDS, "(shrunk to "]);
 }
 
 #[test]
 fn a_wrong_answer_of_a_state_machine_replays() {
-    assert_replays("machine", &["the answer to Pop", "the model: Some(", "(shrunk to "]);
+    assert_replays("machine", &["the answer to Pop", "the model: Some(", COMMANDS, "(shrunk to "]);
 }
 
 #[test]
 fn a_bug_in_a_raft_replays() {
-    assert_replays("raft", &["FAIL commit_legality on mine@1", "(shrunk to "]);
+    assert_replays("raft", &["FAIL commit_legality on mine@1", EVENTS, "(shrunk to "]);
 }
 
 #[test]
@@ -121,6 +127,24 @@ fn a_scenario_file_gets_the_invariants_of_a_search() {
         "written/run",
     );
     assert_has(&printed, &["\"the queue is short\" is false"]);
+}
+
+#[test]
+fn under_a_time_limit_the_line_comes_before_shrinking() {
+    for variable in ["NEXTEST", "PROPTEST_FORK"] {
+        let output = Command::new(std::env::current_exe().unwrap())
+            .current_dir(folder(variable))
+            .env_remove("NEXTEST")
+            .envs([("WITH_BUGS", "1"), ("PROPTEST_RNG_SEED", "1"), (variable, "true")])
+            .args(["failing::machine", "--exact"])
+            .output()
+            .unwrap();
+
+        let printed = String::from_utf8([output.stderr, output.stdout].concat()).unwrap();
+        let (early, late) = printed.split_once("FAIL state_machine_safety").expect(&printed);
+        assert_has(early, &["found a violation of state_machine_safety, and shrinks it"]);
+        assert_eq!(line(early, "replay: "), line(late, "replay: "));
+    }
 }
 
 #[test]

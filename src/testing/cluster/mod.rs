@@ -252,6 +252,9 @@ impl<M> Cluster<M> {
             };
             panic!("{heading}{}", self.failure(&scenario).of_outcome(&outcome));
         }
+        if let Err(message) = self.failure(&scenario).check_determinism(&outcome) {
+            panic!("{message}");
+        }
 
         // The test has seen the results of its calls.
         warnings::print(format_args!("seed {}", scenario.seed), &scenario, &outcome, |caveat| {

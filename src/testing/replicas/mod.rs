@@ -3,68 +3,42 @@
 //! Replicas are compared only if they have executed the same commands.
 //! So a bug in Raft is never blamed on the machine.
 
-use super::machine::{Machine, Model, from_json, sorted_json};
+mod fields;
+mod history;
+mod journal;
+mod model;
+mod sharing;
+mod texts;
+
+pub(super) use journal::Journal;
+
+use super::machine::{Machine, from_json, sorted_json};
 use crate::adapter::{AppliedAt, Handle, Replicas};
 use crate::execute::Evaluator;
 use crate::record::Outcome;
 use crate::violation::Facts;
 use core::any::Any;
 use core::fmt::Debug;
-use sim_core::{Digest, ProcessId};
+use history::History;
+use model::{AnyModel, Models, NewModel};
+use sharing::Bystander;
+use sim_core::ProcessId;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use texts::{Query, contrasted, excerpt, shown};
 
 /// The most states that are kept for replicas that lag.
 /// One that lags further is compared again once it is within this range.
 const RECENT_MAX: usize = 1_024;
-
-/// The most characters of a state or an answer in a violation.
-const SHOWN_MAX: usize = 300;
-
-/// A [`Model`] of any type.
-pub(super) trait AnyModel<M: Machine>: Send + Sync {
-    /// Returns the model after a command, and its answer.
-    fn after(&self, command: &M::Command) -> (Box<dyn AnyModel<M>>, M::Answer);
-
-    fn answer(&self, query: &M::Query) -> M::Answer;
-}
-
-impl<M: Machine, T: Model<M>> AnyModel<M> for T {
-    fn after(&self, command: &M::Command) -> (Box<dyn AnyModel<M>>, M::Answer) {
-        let mut model = self.clone();
-        let answer = model.apply(command);
-        (Box::new(model), answer)
-    }
-
-    fn answer(&self, query: &M::Query) -> M::Answer {
-        self.query(query)
-    }
-}
-
-type NewModel<M> = fn() -> Option<Box<dyn AnyModel<M>>>;
-
-/// Identifies a sequence of commands.
-#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-struct History {
-    length: u64,
-    hash: u64,
-}
-
-impl History {
-    fn then(self, command: &[u8]) -> Self {
-        let mut digest = Digest::new();
-        digest.word(self.hash);
-        digest.bytes(command);
-        Self { length: self.length + 1, hash: digest.value() }
-    }
-}
 
 /// The result of a sequence of commands on the first node that executed it, and in the model.
 struct Reference<M: Machine> {
     history: History,
     node: ProcessId,
     machine: M,
-    model: Option<Box<dyn AnyModel<M>>>,
+    /// The same state, restored from a snapshot. It shows whether `machine`, a clone, has changed.
+    restored: Option<M>,
+    model: Option<Arc<dyn AnyModel<M>>>,
 }
 
 /// The first answer to a call after a sequence of commands. Clients receive this one from every node.
@@ -86,8 +60,8 @@ struct Replica<M: Machine> {
 #[derive(Clone)]
 pub(super) struct ReplicasOf<M: Machine> {
     replicas: BTreeMap<ProcessId, Replica<M>>,
-    /// Creates the model. It runs inside a node, so that a panic is reported.
-    model: NewModel<M>,
+    models: Models<M>,
+    bystander: Option<Arc<Bystander<M>>>,
     recent: BTreeMap<History, Arc<Reference<M>>>,
     /// The first snapshot after each sequence of commands.
     /// Its reference has the model, which cannot be restored from bytes.
@@ -107,7 +81,8 @@ impl<M: Machine> ReplicasOf<M> {
     pub(super) const fn new(model: NewModel<M>) -> Self {
         Self {
             replicas: BTreeMap::new(),
-            model,
+            models: Models::new(model),
+            bystander: None,
             recent: BTreeMap::new(),
             snapshots: BTreeMap::new(),
             answers: BTreeMap::new(),
@@ -133,33 +108,94 @@ impl<M: Machine> ReplicasOf<M> {
     /// Keeps the first answer to a call, and compares each later one with it.
     fn keep_answer(&mut self, at: AppliedAt, handle: Handle, call: &dyn Debug, answer: M::Answer) {
         if let Some(first) = self.answers.get(&handle) {
-            self.report(other_answer(at, call, &answer, first.node, &first.answer));
+            self.report(self.other_answer(at, call, &answer, first));
         } else {
             let commands = self.replica(at.node).reference.history.length;
             self.answers.insert(handle, FirstAnswer { node: at.node, commands, answer });
         }
     }
 
+    /// Compares the answer of a replica with the first one.
+    fn other_answer(
+        &self,
+        at: AppliedAt,
+        call: &dyn Debug,
+        answer: &M::Answer,
+        first: &FirstAnswer<M::Answer>,
+    ) -> Option<Facts> {
+        if *answer == first.answer {
+            return None;
+        }
+
+        // The cause is often a field that `==` leaves out.
+        let Replica { machine, reference } = &self.replicas[&at.node];
+        contrast_replicas(at, machine, &reference.machine);
+        contrast_replicas(at, answer, &first.answer);
+
+        let [answer, other_answer] = contrasted(answer, &first.answer);
+        Some(Facts::AnswersDiffer {
+            index: at.index,
+            call: shown(call),
+            answer,
+            other: first.node,
+            other_answer,
+        })
+    }
+
     fn report(&mut self, failure: Option<Facts>) {
-        self.failure = self.failure.take().or(failure);
+        if self.failure.is_none() && failure.is_some() {
+            self.failure = failure;
+            journal::fail();
+        }
+    }
+
+    /// Reports a mistake in the test's types that makes the checks meaningless.
+    fn refuse(&mut self, message: Option<String>) {
+        self.report(message.map(|message| Facts::TestFailed { message }));
+    }
+
+    /// Applies a command to a replica, and checks that its clone stays as it was.
+    fn apply(&mut self, node: ProcessId, command: &M::Command) -> M::Answer {
+        let Replica { machine, reference } = self.replica(node);
+        let clone = &reference.machine;
+        let original = reference.restored.as_ref().filter(|state| reference.node == node && *state == clone);
+        let answer = machine.apply(command);
+
+        let changed = original.filter(|state| *state != clone);
+        let message = changed.map(|original| sharing::changed_clone(command, original, clone));
+        self.refuse(message);
+        answer
     }
 
     /// Checks the first replica that has executed a command against the model, and keeps it for the others.
     fn add_reference(
         &mut self,
         at: AppliedAt,
-        history: History,
+        json: &[u8],
         command: &M::Command,
         answer: &M::Answer,
     ) -> Arc<Reference<M>> {
         let Replica { machine, reference: before } = self.replica(at.node).clone();
+        let history = before.history.then(json);
+        self.refuse(self.bystander.as_ref().and_then(|bystander| bystander.change(command)));
+
         let (model, expected) = before.model.as_ref().map(|model| model.after(command)).unzip();
-        self.report(before.wrong_answer(at, command, answer, expected));
+        if let Some(expected) = expected {
+            self.models.add_command(before.history, json);
+            self.refuse(self.models.changed_answer());
+            if history.length == 1 || expected != *answer {
+                self.refuse(self.models.other_answer_to_command(history, &expected));
+            }
+            self.report(before.wrong_answer(at, command, answer, &expected));
+        }
 
         // A node can take a snapshot at any time, so every state must survive one.
-        self.restored(at, &machine.snapshot(), &machine);
+        let restored = match self.failure {
+            None => self.restored(at, &machine.snapshot(), &machine),
+            Some(_) => None,
+        };
 
-        let reference = Arc::new(Reference { history, node: at.node, machine, model });
+        let reference = Arc::new(Reference { history, node: at.node, machine, restored, model });
         self.recent.insert(history, Arc::clone(&reference));
         if self.recent.len() > RECENT_MAX {
             self.recent.pop_first();
@@ -172,6 +208,7 @@ impl<M: Machine> ReplicasOf<M> {
         let failure = match M::restore(snapshot) {
             Ok(restored) if restored == *taken => return Some(restored),
             Ok(restored) => {
+                journal::contrast([("taken", taken), ("restored", &restored)]);
                 let [state, restored] = contrasted(taken, &restored);
                 Facts::RestoredOtherState { index, state, restored }
             }
@@ -183,16 +220,20 @@ impl<M: Machine> ReplicasOf<M> {
 }
 
 impl<M: Machine> Reference<M> {
-    /// Compares the answer to a call in this state with that of the model, if there is one.
+    /// Compares the answer to a call in this state with that of the model.
     fn wrong_answer(
         &self,
         at: AppliedAt,
         call: &dyn Debug,
         answer: &M::Answer,
-        expected: Option<M::Answer>,
+        expected: &M::Answer,
     ) -> Option<Facts> {
-        let expected = expected.filter(|expected| expected != answer)?;
-        let [answer, expected] = contrasted(answer, &expected);
+        if answer == expected {
+            return None;
+        }
+
+        journal::contrast([("the machine", answer), ("the model", expected)]);
+        let [answer, expected] = contrasted(answer, expected);
         Some(Facts::WrongAnswer {
             index: at.index,
             call: shown(call),
@@ -204,7 +245,12 @@ impl<M: Machine> Reference<M> {
 
     /// Compares the state of another replica with this one.
     fn other_state(&self, at: AppliedAt, command: &M::Command, machine: &M) -> Option<Facts> {
-        let [state, other_state] = (*machine != self.machine).then(|| contrasted(machine, &self.machine))?;
+        if *machine == self.machine {
+            return None;
+        }
+
+        contrast_replicas(at, machine, &self.machine);
+        let [state, other_state] = contrasted(machine, &self.machine);
         Some(Facts::ReplicasDiffer {
             index: at.index,
             command: shown(command),
@@ -217,24 +263,33 @@ impl<M: Machine> Reference<M> {
 
 impl<M: Machine> Replicas for ReplicasOf<M> {
     fn start(&mut self, node: ProcessId) {
+        if self.replicas.is_empty() {
+            self.bystander = Bystander::new().map(Arc::new);
+        }
+
         let history = History::default();
-        let initial = || Reference { history, node, machine: M::default(), model: (self.model)() };
+        let create_model = self.models.create;
+        let initial =
+            || Reference { history, node, machine: M::default(), restored: None, model: create_model() };
         let reference = Arc::clone(self.recent.entry(history).or_insert_with(|| Arc::new(initial())));
         self.replicas.insert(node, Replica { machine: M::default(), reference });
     }
 
     fn execute(&mut self, at: AppliedAt, json: &[u8]) -> Handle {
         let command = from_json(json);
-        let replica = self.replica(at.node);
-        let answer = replica.machine.apply(&command);
-        let history = replica.reference.history.then(json);
+        let before = self.replica(at.node).reference.history;
+        let history = before.then(json);
+        let _running = journal::command(at, before, history, &command);
+
+        let answer = self.apply(at.node, &command);
+        journal::answer(history, &answer);
 
         let reference = match self.recent.get(&history).cloned() {
             Some(first) => {
                 self.report(first.other_state(at, &command, &self.replicas[&at.node].machine));
                 first
             }
-            None => self.add_reference(at, history, &command, &answer),
+            None => self.add_reference(at, json, &command, &answer),
         };
 
         self.replica(at.node).reference = reference;
@@ -246,17 +301,26 @@ impl<M: Machine> Replicas for ReplicasOf<M> {
 
     fn query(&mut self, at: AppliedAt, json: &[u8]) -> Handle {
         let query = from_json(json);
-        let replica = self.replica(at.node);
-        let answer = replica.machine.query(&query);
-        let reference = Arc::clone(&replica.reference);
+        let reference = Arc::clone(&self.replica(at.node).reference);
+        let _running = journal::query(reference.history, &query);
+        let answer = self.replica(at.node).machine.query(&query);
 
-        let expected = reference.model.as_ref().map(|model| model.answer(&query));
-        self.report(reference.wrong_answer(at, &query, &answer, expected));
-        self.report(other_answer(at, &query, &answer, reference.node, &reference.machine.query(&query)));
+        let call = Query(&query);
+        if let Some(model) = &reference.model {
+            let expected = self.models.ask(model, json);
+            if expected != answer {
+                self.refuse(self.models.other_answer_to_query(reference.history));
+            }
+            self.report(reference.wrong_answer(at, &call, &answer, &expected));
+        }
+
+        let commands = reference.history.length;
+        let first = FirstAnswer { node: reference.node, commands, answer: reference.machine.query(&query) };
+        self.report(self.other_answer(at, &call, &answer, &first));
 
         // The complement keeps a query apart from a command with the same JSON.
         let handle = Handle(!reference.history.then(json).hash);
-        self.keep_answer(at, handle, &query, answer);
+        self.keep_answer(at, handle, &call, answer);
         handle
     }
 
@@ -269,6 +333,7 @@ impl<M: Machine> Replicas for ReplicasOf<M> {
 
     fn snapshot(&mut self, at: AppliedAt) -> Handle {
         let Replica { machine, reference } = &self.replicas[&at.node];
+        let _running = journal::snapshot(reference.history);
         let handle = Handle(reference.history.hash);
         self.snapshots.entry(handle).or_insert_with(|| (machine.snapshot(), Arc::clone(reference)));
         handle
@@ -276,6 +341,7 @@ impl<M: Machine> Replicas for ReplicasOf<M> {
 
     fn restore(&mut self, at: AppliedAt, snapshot: Handle) {
         let (bytes, reference) = self.snapshots[&snapshot].clone();
+        let _running = journal::restore(at, reference.history);
         let machine =
             self.restored(at, &bytes, &reference.machine).unwrap_or_else(|| reference.machine.clone());
         self.replicas.insert(at.node, Replica { machine, reference });
@@ -290,49 +356,14 @@ impl<M: Machine> Replicas for ReplicasOf<M> {
     }
 }
 
-/// Compares the answer of a replica with that of the node `other`.
-fn other_answer<A: Debug + PartialEq>(
-    at: AppliedAt,
-    call: &dyn Debug,
-    answer: &A,
-    other: ProcessId,
-    expected: &A,
-) -> Option<Facts> {
-    let [answer, other_answer] = (answer != expected).then(|| contrasted(answer, expected))?;
-    Some(Facts::AnswersDiffer { index: at.index, call: shown(call), answer, other, other_answer })
-}
-
-fn shown(value: &dyn Debug) -> String {
-    excerpt(&format!("{value:?}"), 0)
-}
-
-/// Returns two values as texts. Of long ones, it returns the part around their first difference.
-fn contrasted(one: &dyn Debug, other: &dyn Debug) -> [String; 2] {
-    let texts = [format!("{one:?}"), format!("{other:?}")];
-    if texts[0] == texts[1] {
-        return [
-            shown(one),
-            format!("{} (prints the same, but `==` is false, as it is for NaN)", shown(other)),
-        ];
-    }
-
-    let common = texts[0].chars().zip(texts[1].chars()).take_while(|(one, other)| one == other).count();
-    let is_long = texts.iter().any(|text| text.chars().count() > SHOWN_MAX);
-    let start = if is_long { common.saturating_sub(SHOWN_MAX / 2) } else { 0 };
-    texts.map(|text| excerpt(&text, start))
-}
-
-/// Returns at most [`SHOWN_MAX`] characters from `start` on, in one line.
-fn excerpt(text: &str, start: usize) -> String {
-    let mut rest = text.chars().skip(start);
-    let middle: String = rest.by_ref().take(SHOWN_MAX).collect();
-    let ellipsis = |is_cut: bool| if is_cut { "…" } else { "" };
-    format!("{}{}{}", ellipsis(start > 0), middle.replace('\n', " "), ellipsis(rest.next().is_some()))
+/// Notes the fields in which the state or the answer of a replica differs from an earlier one.
+fn contrast_replicas(at: AppliedAt, own: &dyn Debug, earlier: &dyn Debug) {
+    journal::contrast([(&format!("node {}", at.node), own), ("earlier", earlier)]);
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{AppliedAt, Facts, Machine, ProcessId, Replicas, ReplicasOf, SHOWN_MAX, contrasted};
+    use super::{AppliedAt, Facts, Machine, ProcessId, Replicas, ReplicasOf};
     use core::cell::Cell;
 
     thread_local! {
@@ -377,18 +408,5 @@ mod tests {
         HOUR.set(1);
         replicas.query(at, b"null");
         assert!(matches!(replicas.take_failure(), Some(Facts::AnswersDiffer { .. })));
-    }
-
-    #[test]
-    fn long_states_are_shown_where_they_differ() {
-        let one = vec!["é"; 1_000];
-        let mut other = one.clone();
-        other[700] = "odd";
-
-        let [one, other] = contrasted(&one, &other);
-        assert!(other.contains("odd") && !one.contains("odd"));
-        assert_eq!(other.chars().count(), SHOWN_MAX + 2);
-        assert!(contrasted(&1, &1)[1].contains("NaN"));
-        assert_eq!(contrasted(&[1, 2], &[1, 3]), ["[1, 2]", "[1, 3]"]);
     }
 }

@@ -1,0 +1,135 @@
+//! The shell command that runs the current test again.
+//!
+//! Pasted in the folder where the tests were started, it builds the same test program and runs the same test.
+//! It succeeds only if a test has run and passed.
+
+mod build;
+mod harness;
+mod manifest;
+
+use super::environment::{self, FILE, SEED, variable};
+use crate::report::{argument, quoted};
+use crate::scenario::Seed;
+use build::Build;
+use harness::Selection;
+use std::path::Path;
+
+/// The command that runs the current test again.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct TestCommand {
+    /// The variables that the test depends on, as `NAME=value`.
+    variables: Vec<String>,
+}
+
+impl TestCommand {
+    pub(super) fn set(&mut self, name: &str, value: &str) {
+        self.variables.push(format!("{name}={}", quoted(value)));
+    }
+
+    /// Returns the line that runs the test with one seed.
+    pub(crate) fn with_seed(&self, seed: u64) -> String {
+        format!("{SEED}={} {}", Seed(seed), self.line())
+    }
+
+    /// Returns the line that runs the test with one file.
+    /// A relative path begins at the package, where Cargo starts tests.
+    pub(crate) fn with_file(&self, path: &Path) -> String {
+        let line = format!("{FILE}={} {}", quoted(&argument(path)), self.line());
+        match environment::seed() {
+            Some(seed) => format!("{SEED}={} {line}", Seed(seed)),
+            None => line,
+        }
+    }
+
+    /// Returns the line that runs the whole test.
+    pub(super) fn line(&self) -> String {
+        let mut words = self.variables.clone();
+        // A test may be behind a `cfg` that is no feature.
+        if let Some(flags) = variable("RUSTFLAGS").filter(|flags| flags.contains("--cfg")) {
+            words.push(format!("RUSTFLAGS={}", quoted(&flags)));
+        }
+
+        let build = Build::of_this_program();
+        let selection = Selection::of_this_test();
+        match &selection.test {
+            Some(test) if environment::is_under_nextest() => words.extend(nextest(build, test, &selection)),
+            _ => words.extend(cargo_test(build, &selection)),
+        }
+        words.join(" ")
+    }
+}
+
+fn cargo_test(build: &Build, selection: &Selection) -> Vec<String> {
+    let mut words = vec!["cargo test".to_string()];
+    words.extend(cargo_options(build, "--profile"));
+
+    let mut filters = selection.filters.clone();
+    if let Some(test) = &selection.test {
+        words.push(quoted(test));
+        filters = vec!["--exact".to_string()];
+    }
+    if selection.runs_ignored {
+        filters.push("--include-ignored".to_string());
+    }
+    if !filters.is_empty() {
+        words.push("--".to_string());
+        words.extend(filters.iter().map(|word| quoted(word)));
+    }
+
+    if selection.has_harness {
+        words.push(demand_of_a_pass(build));
+    }
+    words
+}
+
+/// Returns a pipe that fails unless a test has passed. `cargo test` also succeeds if it finds no test, and
+/// has no option to change that.
+fn demand_of_a_pass(build: &Build) -> String {
+    // Without a target, several programs run, and Cargo stops after the first that fails.
+    let reset = if build.target.is_empty() { "/^running [1-9]/ {ok=0} " } else { "" };
+    let end = r#"END {if (!ok) {print "NOT PASSED"; exit 101}}"#;
+    format!("| awk '1; {reset}/^test result: ok. [1-9]/ {{ok=1}} {end}'")
+}
+
+fn nextest(build: &Build, test: &str, selection: &Selection) -> Vec<String> {
+    let mut words = vec!["cargo nextest run".to_string()];
+    words.extend(cargo_options(build, "--cargo-profile"));
+    if selection.runs_ignored {
+        words.push("--run-ignored=all".to_string());
+    }
+
+    // Without capture, a replay that passes shows its warnings.
+    words.push(format!("--no-tests=fail --no-capture -E {}", quoted(&format!("test(={test})"))));
+    words
+}
+
+/// Returns the options with which Cargo builds the test program, quoted for a shell.
+fn cargo_options(build: &Build, profile_option: &str) -> Vec<String> {
+    let mut features = Vec::new();
+    if build.lacks_default_features {
+        features.push("--no-default-features".to_string());
+    }
+    if !build.features.is_empty() {
+        features.extend(["--features".to_string(), build.features.join(",")]);
+    }
+
+    let mut words = Vec::new();
+    if let Some(path) = manifest::path_to_name(!features.is_empty()) {
+        words.extend(["--manifest-path".to_string(), argument(&path)]);
+    }
+    if let Some(package) = variable("CARGO_PKG_NAME").or_else(|| build.package.clone()) {
+        words.extend(["-p".to_string(), package]);
+    }
+    words.extend_from_slice(&build.target);
+    words.extend(features);
+
+    match build.profile.as_deref() {
+        None | Some("debug") => {}
+        Some("release") => words.push("--release".to_string()),
+        Some(profile) => words.extend([profile_option.to_string(), profile.to_string()]),
+    }
+    if let Some(platform) = &build.platform {
+        words.extend(["--target".to_string(), platform.clone()]);
+    }
+    words.iter().map(|word| quoted(word)).collect()
+}

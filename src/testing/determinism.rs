@@ -1,0 +1,123 @@
+//! Runs a few passing cases of a test again, to find code that is not deterministic before a replay needs it.
+//!
+//! Code is accused only if two runs of one scenario differ, and a `duplicate` only if its node alone is
+//! deterministic.
+
+use crate::execute::{Limits, Outcome, Run, UserCode};
+use crate::record::{Note, Record};
+use crate::report::clipped;
+use crate::scenario::Scenario;
+use crate::text::time;
+use crate::view::diff::{self, Row, Side};
+use core::cell::Cell;
+use sim_core::Stamp;
+
+/// The first cases of a test run twice, and then one in [`PERIOD`].
+const FIRST_CASES: u64 = 8;
+const PERIOD: u64 = 64;
+
+/// The most runs that look for a second difference. A hash map with two keys hides in all once in 256 times.
+const RUNS_MAX: usize = 8;
+
+pub(super) const ADVICE: &str = "look for hash maps, clocks, random numbers and global state";
+
+thread_local! {
+    /// The passing runs of the running test that had its code.
+    static CASES: Cell<u64> = const { Cell::new(0) };
+}
+
+type Records = Vec<(Stamp, Record)>;
+
+/// Returns the lines that name a test's Raft or state machine as not deterministic, if this passing run is
+/// due for a check and shows that.
+pub(super) fn finding(scenario: &Scenario, limits: Limits, outcome: &Outcome) -> Option<Vec<String>> {
+    let code = scenario.attachments.get::<UserCode>()?;
+    let has_code = code.node.is_some() || scenario.test_code.machine;
+    if !has_code || !is_due() {
+        return None;
+    }
+
+    let repeats = |scenario: &Scenario| {
+        Run::unchecked(scenario).limits(limits).run().is_ok_and(|again| again.digest == outcome.digest)
+    };
+    if !repeats(scenario) {
+        return two_runs(scenario, code, limits);
+    }
+
+    let mut with_copies = scenario.clone();
+    let node = Some(code.node.as_ref()?.with_dropped_copies());
+    with_copies.attachments.set(UserCode { node, ..code.clone() });
+    if repeats(&with_copies) {
+        return None;
+    }
+    two_runs(scenario, code, limits).or_else(|| shared_copies(scenario, &with_copies, limits))
+}
+
+fn is_due() -> bool {
+    let earlier = CASES.replace(CASES.get() + 1);
+    earlier < FIRST_CASES || earlier.is_multiple_of(PERIOD)
+}
+
+/// Looks for two runs that differ, and describes them.
+fn two_runs(scenario: &Scenario, code: &UserCode, limits: Limits) -> Option<Vec<String>> {
+    let (digest, one) = record(scenario, limits)?;
+    let mut others = (0..RUNS_MAX).filter_map(|_| record(scenario, limits));
+    let (_, other) = others.find(|(other, _)| *other != digest)?;
+
+    let first = one.iter().zip(&other).find(|(one, other)| one != other);
+    let is_of_machine = first.is_some_and(|((_, one), (_, other))| is_result(one) || is_result(other));
+    let is_machine = code.node.is_none() || scenario.test_code.machine && is_of_machine;
+    let subject = if is_machine { "state machine" } else { "`Node`" };
+
+    let mut lines =
+        vec![format!("your {subject} is not deterministic, so no seed would replay its failures")];
+    lines.extend(divergence(scenario, [("one run", &one), ("another run", &other)]));
+    lines.push(format!("  {ADVICE}"));
+    Some(lines)
+}
+
+/// Returns whether a record has a result of the test's state machine.
+const fn is_result(record: &Record) -> bool {
+    matches!(record, Record::Noted { note: Note::Return(_) | Note::MachineFailed(_), .. })
+}
+
+/// Describes how the copies of a deterministic node change its run.
+fn shared_copies(scenario: &Scenario, with_copies: &Scenario, limits: Limits) -> Option<Vec<String>> {
+    let (digest, alone) = record(scenario, limits)?;
+    let (other_digest, copied) = record(with_copies, limits)?;
+    if digest == other_digest {
+        return None;
+    }
+
+    let mut lines = vec!["`Node::duplicate` returns a copy that shares state with your node".to_string()];
+    lines.extend(divergence(scenario, [("without copies", &alone), ("with copies", &copied)]));
+    lines.push("  copy the whole node deeply, also what is behind an `Arc`, or return `None`".to_string());
+    Some(lines)
+}
+
+/// Returns the digest and the records of a run.
+fn record(scenario: &Scenario, limits: Limits) -> Option<(u64, Records)> {
+    let mut records = Records::new();
+    let outcome = Run::unchecked(scenario).limits(limits).observer(&mut records).run().ok()?;
+    Some((outcome.digest, records))
+}
+
+/// Returns the first record in which each of two named runs differs from the other.
+fn divergence(scenario: &Scenario, runs: [(&str, &Records); 2]) -> Vec<String> {
+    let [one, other] = runs.map(|(name, records)| Side::whole(name, scenario.nodes, &[], records));
+
+    let mut lines = vec![format!("  two runs with the seed {} first differ here:", scenario.seed)];
+    for row in diff::diff(&one, &other, 1).rows {
+        let sides = match row {
+            Row::Same(_) => continue,
+            Row::Moved(left, right) | Row::Changed(left, right) => [Some(left), Some(right)],
+            Row::Left(left) => [Some(left), None],
+            Row::Right(right) => [None, Some(right)],
+        };
+        for (name, record) in [one.name, other.name].into_iter().zip(sides) {
+            let Some(record) = record else { continue };
+            lines.push(clipped(&format!("  {name}, at {}: {}", time(record.stamp.at.nanos()), record.text)));
+        }
+    }
+    lines
+}

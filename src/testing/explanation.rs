@@ -1,0 +1,73 @@
+//! Says what has led to the failure of a test.
+//!
+//! A failure of the test's state machine is explained by its commands, and any other by the events of Raft.
+
+use super::determinism::ADVICE;
+use super::replicas::Journal;
+use crate::execute::{Limits, Outcome, Unavailable};
+use crate::report::{clipped, page};
+use crate::scenario::{Scenario, Step};
+use crate::view::Kept;
+use crate::violation::{RuleId, Violation};
+
+/// The most events in a message. With the longest finding, the message then has less than 40 lines.
+const EVENTS_MAX: usize = 14;
+
+/// The most lines of commands in a message that has events too.
+const COMMANDS_BEFORE_EVENTS_MAX: usize = 6;
+
+/// A run with all that can explain its failure.
+pub(super) struct ExplainedRun {
+    pub(super) outcome: Outcome,
+    pub(super) kept: Kept,
+    journal: Journal,
+    has_only_calls: bool,
+}
+
+impl ExplainedRun {
+    pub(super) fn of(scenario: &Scenario, limits: Limits) -> Result<Self, Unavailable> {
+        let (recorded, journal) = Journal::of(|| page::record(scenario, scenario.seed.0, limits));
+        let (outcome, kept) = recorded?;
+        let is_call_or_wait = |step: &Step| matches!(step, Step::Call(_) | Step::Sleep(_) | Step::Until(_));
+        Ok(Self { outcome, kept, journal, has_only_calls: scenario.steps.iter().all(is_call_or_wait) })
+    }
+
+    /// Returns the lines that follow the finding. `name` is what they call the run.
+    pub(super) fn lines(&self, name: &str) -> Vec<String> {
+        let Some(violation) = self.outcome.violation() else { return Vec::new() };
+        let is_invariant = violation.rule_id() == Some(RuleId::InvariantBroken);
+        let is_of_machine = self.journal.has_failed() && violation.may_come_from_test_machine();
+        let commands = self.journal.commands(EVENTS_MAX);
+
+        let lines = if is_of_machine {
+            [self.journal.differences(), &self.cause(violation), &commands].concat()
+        } else if !is_invariant {
+            events(name, violation, &self.kept)
+        } else if self.has_only_calls && !commands.is_empty() {
+            commands
+        } else {
+            [self.journal.commands(COMMANDS_BEFORE_EVENTS_MAX), events(name, violation, &self.kept)].concat()
+        };
+        lines.iter().map(|line| clipped(line)).collect()
+    }
+
+    /// Names the cause if replicas differ, although each began in the initial state.
+    fn cause(&self, violation: &Violation) -> Vec<String> {
+        if !is_between_replicas(violation) || self.journal.has_restores() {
+            return Vec::new();
+        }
+        vec![format!("  cause: your state machine is not deterministic: {ADVICE}")]
+    }
+}
+
+/// Returns whether two replicas of the test's state machine differ after the same commands.
+pub(super) fn is_between_replicas(violation: &Violation) -> bool {
+    matches!(violation.rule_id(), Some(RuleId::ReplicasDiffer | RuleId::AnswersDiffer))
+}
+
+/// Returns the decisive events of a run, under a heading.
+pub(super) fn events(run: &str, violation: &Violation, kept: &Kept) -> Vec<String> {
+    let events = kept.records().decisive_events(violation, EVENTS_MAX);
+    let heading = (!events.is_empty()).then(|| format!("the decisive events of {run}:"));
+    heading.into_iter().chain(events.iter().map(|event| clipped(event))).collect()
+}

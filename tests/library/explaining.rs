@@ -1,0 +1,165 @@
+//! A failure of a user's state machine is explained by its commands and fields.
+#![expect(clippy::disallowed_types, reason = "users have hash maps")]
+
+use crate::queue::*;
+use crate::support::{assert_has, capsule, failure, found};
+use seaworthy::prelude::*;
+use std::collections::HashMap;
+use std::error::Error;
+
+/// Returns the lines below the heading of the commands, without their indexes.
+#[track_caller]
+fn commands(message: &str) -> Vec<&str> {
+    assert!(!message.contains("decisive events"), "{message}");
+    let (_, rest) = message.split_once("the commands in log order:\n").unwrap_or_else(|| panic!("{message}"));
+    let lines = rest.lines().take_while(|line| line.starts_with("  "));
+    lines.map(|line| line.split_once(": ").map_or(line.trim(), |(_, command)| command)).collect()
+}
+
+/// A counter whose snapshot forgets how often it was changed.
+#[derive(Clone, Debug, Default, PartialEq)]
+struct Forgetful {
+    total: u8,
+    changes: u8,
+}
+
+impl Machine for Forgetful {
+    type Command = u8;
+    type Query = ();
+    type Answer = u8;
+
+    fn apply(&mut self, amount: &u8) -> u8 {
+        self.total += amount;
+        self.changes += 1;
+        self.total
+    }
+
+    fn query(&self, (): &()) -> u8 {
+        self.total
+    }
+
+    fn snapshot(&self) -> Vec<u8> {
+        vec![self.total]
+    }
+
+    fn restore(snapshot: &[u8]) -> Result<Self, Box<dyn Error>> {
+        Ok(Self { total: snapshot[0], changes: 0 })
+    }
+}
+
+#[test]
+fn a_snapshot_that_forgets_a_field_has_one_command_and_no_retries() {
+    let search = Cluster::builder().machine::<Forgetful>().search().commands(Just(2)).queries(Just(()));
+    let message = found(search);
+    assert_has(&message, &["the field `changes` differs: 1 (taken), 0 (restored)"]);
+    assert_eq!(commands(&message), ["2 -> 2"]);
+
+    let reproduction = capsule(&message).story.unwrap();
+    assert_eq!(reproduction.scenario.nodes, 1);
+    assert!(reproduction.size.events() <= 5, "{message}");
+}
+
+/// A cache of two keys that evicts the first in the order of its hash map.
+#[derive(Clone, Debug, Default, PartialEq)]
+struct Cache {
+    entries: HashMap<u8, ()>,
+}
+
+impl Machine for Cache {
+    type Command = u8;
+    type Query = ();
+    type Answer = ();
+
+    fn apply(&mut self, key: &u8) {
+        if self.entries.len() == 2 {
+            let first = *self.entries.keys().next().unwrap();
+            self.entries.remove(&first);
+        }
+        self.entries.insert(*key, ());
+    }
+
+    fn query(&self, (): &()) {}
+
+    fn snapshot(&self) -> Vec<u8> {
+        self.entries.keys().copied().collect()
+    }
+
+    fn restore(snapshot: &[u8]) -> Result<Self, Box<dyn Error>> {
+        Ok(Self { entries: snapshot.iter().map(|key| (*key, ())).collect() })
+    }
+}
+
+#[test]
+fn a_bug_of_hash_order_shrinks_to_two_voters_and_three_commands() {
+    let with_learners = |scenario: &mut Scenario| {
+        scenario.members =
+            serde_json::from_value(json!({ "voters": [0], "learners": [1, 2, 3, 4] })).unwrap();
+    };
+    let message = failure(|| {
+        let mut cluster = Cluster::builder().nodes(5).configure(with_learners).machine::<Cache>().start();
+        for key in 0..20 {
+            cluster.call(key).unwrap();
+        }
+    });
+    assert_has(
+        &message,
+        &["the field `entries[", "missing", "cause: your state machine is not deterministic"],
+    );
+    assert_eq!(commands(&message).len(), 3, "{message}");
+
+    let shrunk = capsule(&message).story.unwrap().scenario;
+    assert_eq!((shrunk.nodes, shrunk.members), (2, None));
+}
+
+#[test]
+fn a_wrong_answer_names_its_query() {
+    let message = found(search_of(queue::<WRONG_LENGTH>()));
+    assert_has(&message, &["the answer to the query () at index"]);
+    assert_eq!(commands(&message)[3..], ["then the query ()"]);
+}
+
+#[test]
+fn the_command_that_panics_is_the_last_and_has_no_answer() {
+    let message = failure(|| {
+        let mut cluster = queue::<PANICS>().start();
+        for command in [Command::Pop, Command::Push(4), Command::Push(5), Command::Push(6)] {
+            cluster.call(command).unwrap();
+        }
+    });
+    assert_eq!(commands(&message), ["Push(4) -> Some(1)", "Push(5) -> Some(2)", "Push(6)"]);
+}
+
+#[test]
+fn a_broken_invariant_lists_the_commands_and_only_the_last_of_many() {
+    let message = failure(|| {
+        let is_short = |view: &View<'_, Queue<CORRECT>>| view.machines().all(|queue| queue.jobs.len() < 16);
+        let mut cluster = queue::<CORRECT>().nodes(1).invariant("short", is_short).start();
+        for job in 0..16 {
+            cluster.call(Command::Push(job)).unwrap();
+        }
+    });
+    let commands = commands(&message);
+    assert_has(commands[0], &["3 earlier lines"]);
+    assert_eq!(commands[13..], ["Push(15) -> Some(16)"]);
+}
+
+#[test]
+fn a_field_that_equality_ignores_is_named_with_the_restore_that_lost_it() {
+    let message = found(search_of(Cluster::builder().machine::<Queue<COLD_CACHE>>()));
+    assert_has(&message, &["the field `length` differs: ", "then a snapshot is restored on node 0"]);
+    assert!(!message.contains("not deterministic"), "{message}");
+}
+
+#[test]
+fn a_file_in_a_folder_is_explained_by_its_commands_too() {
+    let folder = crate::support::folder("forgetful");
+    let file = json!({
+        "name": "add", "nodes": 3, "test_code": { "machine": true },
+        "steps": [{ "call": { "op": { "execute": "5" } } }]
+    });
+    std::fs::write(folder.join("add.json"), file.to_string()).unwrap();
+
+    let message = failure(|| Cluster::builder().machine::<Forgetful>().check_folder(&folder));
+    assert_has(&message, &["the field `changes` differs"]);
+    assert_eq!(commands(&message), ["5 -> 5"]);
+}
