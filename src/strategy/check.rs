@@ -18,7 +18,8 @@ use std::path::Path;
 /// # Errors
 ///
 /// If the scenario is invalid, or a check fails. The failure is shrunk, and its capsule and its report are
-/// written to [`FOLDER`]. The last line of the message replays it.
+/// written to [`FOLDER`]. The last line of the message replays it. The first cases of a test with your Raft
+/// or state machine run twice, and fail if the runs differ.
 #[track_caller]
 pub fn check(scenario: &Scenario) -> Result<(), TestCaseError> {
     check_in(scenario, Path::new(FOLDER))
@@ -41,7 +42,17 @@ pub fn check_in(scenario: &Scenario, folder: &Path) -> Result<(), TestCaseError>
     }
 
     let outcome = Run::unchecked(&scenario).run().map_err(failed)?;
+    let failure = Failure {
+        scenario: &scenario,
+        limits: Limits::of(&scenario),
+        source,
+        folder,
+        caller: Location::caller(),
+    };
+
     if outcome.verdict.as_expected() {
+        failure.check_determinism(&outcome).map_err(failed)?;
+
         // A search leaves Raft's fault model in a few runs. That is news only to a user who has asked for it.
         let has_asked = source == Source::File
             || scope.and_then(|scope| scope.faults).is_some_and(|kinds| kinds.contains(&FaultKind::DataLoss));
@@ -56,13 +67,6 @@ pub fn check_in(scenario: &Scenario, folder: &Path) -> Result<(), TestCaseError>
         return Ok(());
     }
 
-    let failure = Failure {
-        scenario: &scenario,
-        limits: Limits::of(&scenario),
-        source,
-        folder,
-        caller: Location::caller(),
-    };
     Err(failed(failure.of_outcome(&outcome)))
 }
 

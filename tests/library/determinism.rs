@@ -1,12 +1,12 @@
 //! Code that is not deterministic, and a node whose copies share state, are named although all checks pass.
 #![expect(clippy::disallowed_types, reason = "users have hash sets")]
 
-use crate::support::{assert_has, failure};
+use crate::support::{assert_has, failure, runner};
 use seaworthy::node::{
     Declaration, Event, Host, Implementation, MessageFacts, Node, NodeId, Start, TimeoutRange, Timer,
 };
 use seaworthy::prelude::*;
-use seaworthy::scenario::End;
+use seaworthy::scenario::{End, Sleep, Step};
 use std::cell::Cell;
 use std::collections::HashSet;
 use std::sync::{Arc, Mutex};
@@ -88,6 +88,14 @@ fn a_node_that_sends_in_hash_order_fails_its_first_cluster() {
     let message = failure(|| greeters(Flaw::HashOrder).start().advance(secs(2)));
     assert_has(&message, HASH_ORDER);
     assert_has(&message, &["replay: SEAWORTHY_SEED=0x0 "]);
+}
+
+#[test]
+fn a_node_that_sends_in_hash_order_fails_the_first_case_of_a_search() {
+    let wait = |scenario: &mut Scenario| scenario.steps = vec![Step::Sleep(Sleep::For(secs(10)))];
+    let search = greeters(Flaw::HashOrder).configure(wait).search().faults([]);
+    let error = runner(1).run(&search, |scenario| check(&scenario)).unwrap_err();
+    assert_has(&error.to_string(), HASH_ORDER);
 }
 
 #[test]
