@@ -44,7 +44,7 @@ fn property_test(job: &Job, package: &Path) -> Result<()> {
         let (variables, arguments) = line.split_once("cargo ").unwrap_or_default();
         let mut command = job.command("cargo", arguments);
         command.envs(variables.split_whitespace().filter_map(|variable| variable.split_once('=')));
-        without_optimisation(&mut command).current_dir(package);
+        without_optimisation(&mut command).current_dir(package).env("PWD", package);
         command
     };
     output(&mut cargo("PROPTEST_CASES=20 cargo test"))?;
