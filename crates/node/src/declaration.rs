@@ -4,63 +4,12 @@
 use crate::{Abilities, BUILTIN, Program, Recognition, Setting, TimeoutRange, Transition};
 #[cfg(doc)]
 use crate::{Event, Host, Options, Start};
-use core::fmt;
-use core::str::FromStr;
+use seaworthy_checker::cluster_state::Difference;
+use seaworthy_checker::named_enum;
 use seaworthy_checker::violation::Property;
-use seaworthy_text::diagnostics::did_you_mean;
 use seaworthy_text::escaped;
 
-/// Defines an enum with one row per variant: documentation, name in Rust, name in files, and a phrase for
-/// messages.
-macro_rules! table {
-    (
-        $(#[$doc:meta])+
-        $type:ident $noun:literal { $($(#[$row:meta])+ $variant:ident $name:literal $phrase:literal;)+ }
-    ) => {
-        $(#[$doc])+
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-        #[non_exhaustive]
-        pub enum $type {
-            $($(#[$row])+ $variant,)+
-        }
-
-        impl $type {
-            #[doc = concat!("Every ", $noun, ".")]
-            pub const ALL: &[Self] = &[$(Self::$variant),+];
-
-            /// Returns the name in files and in the protocol of `--node-command`.
-            #[must_use]
-            pub const fn name(self) -> &'static str {
-                match self {
-                    $(Self::$variant => $name,)+
-                }
-            }
-        }
-
-        impl fmt::Display for $type {
-            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str(match self {
-                    $(Self::$variant => $phrase,)+
-                })
-            }
-        }
-
-        impl FromStr for $type {
-            type Err = String;
-
-            fn from_str(name: &str) -> Result<Self, String> {
-                Self::ALL.iter().copied().find(|one| one.name() == name).ok_or_else(|| {
-                    let names = [$($name),+];
-                    let hint = did_you_mean(name, names);
-                    let all = names.join(", ");
-                    format!("there is no {} `{}`: expected one of {all}{hint}", $noun, escaped(name))
-                })
-            }
-        }
-    };
-}
-
-table! {
+named_enum! {
     /// Something that a node can do besides elections and log replication.
     ///
     /// `run` skips a scenario that needs a feature the node lacks, and `fuzz` draws scenarios without it.
@@ -146,39 +95,7 @@ table! {
     }
 }
 
-table! {
-    /// A way in which a correct node may differ from the built-in one. The checks respect it, and `run` skips
-    /// scenarios that cannot hold with it.
-    Difference "difference" {
-        /// A configuration takes effect when its entry is applied, as in etcd, not when it is appended.
-        ConfigurationOnApply "configuration_on_apply" "uses a configuration only once it is applied";
-        /// A new leader always appends an empty entry.
-        AlwaysNoop "always_noop" "always appends an entry after an election";
-        /// A message that waited in a queue still leaves after the node has changed its term or role.
-        LateSends "late_sends" "sends queued messages late";
-        /// The node panics on purpose when it notices that a disk has lost durable data.
-        PanicsAfterDataLoss "panics_after_data_loss" "panics after a disk has lost durable data";
-        /// A leader takes over and passes on a commit index received from the leader of an earlier term.
-        InheritedCommitIndex "inherited_commit_index" "takes over the commit index of an earlier leader";
-        /// A new leader refuses proposals and changes until a quorum has answered it.
-        SlowStart "slow_start" "refuses proposals right after its election";
-        /// A follower refuses votes for an election timeout after a message from its leader, even without
-        /// CheckQuorum.
-        StickyLeader "sticky_leader" "refuses votes while it has a leader";
-        /// A leader that has lost its quorum refuses proposals, and stays leader even with CheckQuorum.
-        PausesWithoutQuorum "pauses_without_quorum" "pauses instead of stepping down without a quorum";
-        /// Even a change of one voter goes through a joint configuration, as in the Raft paper.
-        AlwaysJoint "always_joint" "uses joint consensus for every change";
-        /// A leader that has lost its quorum steps down, even without CheckQuorum.
-        AlwaysChecksQuorum "always_checks_quorum" "always steps down without a quorum";
-        /// A node asks for pre-votes before an election, even without PreVote.
-        AlwaysPreVotes "always_pre_votes" "always asks for pre-votes";
-        /// A cluster begins in term 1, with its configuration as the entry at index 1.
-        Bootstraps "bootstraps" "begins with term 1 and an entry for its configuration";
-    }
-}
-
-table! {
+named_enum! {
     /// A way of working to which the host adapts. Checks, scenarios and reports stay the same.
     Convention "convention" {
         /// [`Host::persist`] acts as if it blocked: the host holds the node's later actions and all its

@@ -77,7 +77,7 @@ pub mod transcript;
 
 pub use actions::{Action, Actions};
 pub use builtin::BUILTIN;
-pub use declaration::{Convention, Declaration, Difference, Feature};
+pub use declaration::{Convention, Declaration, Feature};
 pub use event::{Event, Start, Ticks};
 pub use host::Host;
 pub use implementation::Implementation;
@@ -93,6 +93,7 @@ pub use raft_node::{
     HardState, LocalTime, LogIndex, LogWrite, NodeId, Options, Payload, PersistId, ReadId, ReadMode, Refusal,
     RoleKind as Role, Snapshot, Term, TimeoutRange, Timer, Transition, Write,
 };
+pub use seaworthy_checker::cluster_state::Difference;
 pub use seaworthy_checker::record::MessageFacts;
 
 // For the runner.

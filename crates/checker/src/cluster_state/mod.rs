@@ -11,11 +11,12 @@ mod cells;
 mod differences;
 mod disk;
 mod log;
+mod named_enum;
 mod node;
 #[cfg(test)]
 mod tests;
 
-pub use differences::Differences;
+pub use differences::{Difference, Differences};
 pub use disk::{DiskState, Finding};
 pub use log::{LogCell, LogState};
 pub use node::NodeState;
@@ -141,6 +142,22 @@ impl ClusterState {
     /// Iterates over the terms above `term` that had a leader, each with its [winner](Self::winner).
     pub(crate) fn winners_after(&self, term: u64) -> impl Iterator<Item = (u64, ProcessId)> {
         self.winners.range(term..).map(|(term, node)| (*term, *node)).filter(move |(later, _)| *later > term)
+    }
+
+    /// Returns whether the entry of `term` at `index` is a founding entry of a node that
+    /// [bootstraps](Difference::Bootstraps). Such a cluster has at most one for each node, and no leader in
+    /// their term.
+    pub(crate) fn is_founding_entry(&self, node: &NodeState, index: u64, term: Option<u64>) -> bool {
+        node.differences.bootstraps
+            && term == Some(1)
+            && index <= self.nodes.len() as u64
+            && self.winner(1).is_none()
+    }
+
+    /// Counts the entries of a node up to `index` as applied, although its state machine did not see them.
+    pub(crate) fn skip_to(&mut self, process: ProcessId, index: u64) {
+        self.nodes[process.index()].applied = index;
+        self.version += 1;
     }
 
     /// Returns the lowest base of all logs, in memory and on disk, that have or had an entry. No log can

@@ -196,7 +196,7 @@ fn need_node(fields: &mut Fields<'_>, name: &'static str, header: &Header) -> Re
 
 fn covered(fields: &mut Fields<'_>, header: &Header) -> Result<Covered, EventError> {
     Ok(Covered {
-        index: fields.number("index", 1)?,
+        index: fields.log_index("index")?,
         term: fields.number("term", 0)?,
         state: fields.text_if_any("state")?,
         members: members(fields, header)?,
@@ -266,12 +266,12 @@ fn what(fields: &mut Fields<'_>, kind: EventKind, header: &Header) -> Result<Wha
         }
 
         EventKind::Append => What::Append {
-            index: fields.number("index", 1)?,
+            index: fields.log_index("index")?,
             term: fields.number("term", 0)?,
             command: fields.text("command")?,
         },
         EventKind::Truncate => {
-            let from = fields.number("from", 1)?;
+            let from = fields.log_index("from")?;
             match fields.number_if_any("to", from)? {
                 Some(to) => What::Delete { from, to },
                 None => What::Truncate { from },
@@ -282,7 +282,7 @@ fn what(fields: &mut Fields<'_>, kind: EventKind, header: &Header) -> Result<Wha
         EventKind::Apply => {
             let find = |name: &str| EFFECTS.into_iter().find(|(known, _)| *known == name).map(|(_, e)| e);
             What::Apply {
-                index: fields.number("index", 1)?,
+                index: fields.log_index("index")?,
                 term: fields.number("term", 0)?,
                 command: fields.text("command")?,
                 state: fields.text_if_any("state")?,
@@ -308,7 +308,7 @@ fn what(fields: &mut Fields<'_>, kind: EventKind, header: &Header) -> Result<Wha
 
         EventKind::Snapshot => What::Snapshot(covered(fields, header)?),
         EventKind::Install => What::Install(covered(fields, header)?),
-        EventKind::Compact => What::Compact { index: fields.number("index", 1)? },
+        EventKind::Compact => What::Compact { index: fields.log_index("index")? },
 
         EventKind::Send => What::Send {
             to: need_node(fields, "to", header)?,

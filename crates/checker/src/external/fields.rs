@@ -97,6 +97,18 @@ impl<'a> Fields<'a> {
         })
     }
 
+    /// Reads the index of an entry.
+    pub(super) fn log_index(&mut self, name: &'static str) -> Result<u64, EventError> {
+        let is_zero = |field: &Field<'_>| field.name == name && whole(&field.value.value, 0..=0).is_some();
+        let counts_from_zero = self.list.iter().any(is_zero);
+        self.number(name, 1).map_err(|mut error| {
+            if counts_from_zero {
+                error.message += ": if the log counts from 0, as in openraft, add 1 to every index";
+            }
+            error
+        })
+    }
+
     /// Reads an optional string.
     pub(super) fn text_if_any(&mut self, name: &'static str) -> Result<Option<Box<str>>, EventError> {
         self.optional(name, "a text", text)

@@ -1,7 +1,9 @@
 //! The first line of an events file: the nodes, and which kinds of event the file records.
 
+use crate::cluster_state::Difference;
 use crate::external::fields::Fields;
 use crate::external::{EventError, EventKind, inert_name};
+use seaworthy_text::short;
 use serde_json::{Map, Value, json};
 use sim_core::ProcessId;
 use std::collections::{BTreeMap, BTreeSet};
@@ -68,6 +70,8 @@ pub struct Header {
     pub log: Option<Box<str>>,
     /// The initial voters; `None` for all nodes.
     pub voters: Option<Vec<ProcessId>>,
+    /// How the nodes differ from the Raft paper.
+    pub differences: BTreeSet<Difference>,
     /// Whether a `send` may be recorded after the sender's state has changed, so that it cannot be compared
     /// with that state.
     pub sends_are_late: bool,
@@ -125,6 +129,28 @@ impl Header {
         self.tells.contains(&kind)
     }
 
+    /// Returns whether the nodes differ in this way.
+    #[must_use]
+    pub fn differs(&self, difference: Difference) -> bool {
+        self.differences.contains(&difference)
+    }
+
+    /// Returns why a file with this header cannot declare a difference, or `None` if it can.
+    pub(super) fn why_not(&self, difference: Difference) -> Option<&'static str> {
+        match difference {
+            Difference::PanicsAfterDataLoss => Some(
+                "it excuses a panic after the simulator has taken data from a disk, and in a file every \
+                 loss of durable data is a violation",
+            ),
+            Difference::AppliesOnlyCommands
+                if self.records(EventKind::Apply) && !self.records(EventKind::Append) =>
+            {
+                Some("`tells` lacks `append`, and only the log shows that a skipped entry is no command")
+            }
+            _ => None,
+        }
+    }
+
     /// Returns whether the name of each node is its number.
     #[must_use]
     pub fn counts_nodes(&self) -> bool {
@@ -176,6 +202,14 @@ impl Header {
         if let Some(names) = fields.texts_if_any("voters")? {
             header.voters = Some(header.list(&names).map_err(|what| fields.wrong("voters", what))?);
         }
+        for name in fields.texts_if_any("differences")?.unwrap_or_default() {
+            let difference =
+                short(&name).parse().map_err(|what: String| fields.wrong("differences", what))?;
+            if let Some(why) = header.why_not(difference) {
+                return Err(fields.wrong("differences", format_args!("`{name}` cannot apply here: {why}")));
+            }
+            header.differences.insert(difference);
+        }
 
         header.sends_are_late = fields.flag("sends_are_late")?;
         header.strict = fields.flag("strict")?;
@@ -218,6 +252,10 @@ impl Header {
         if let Some(voters) = &self.voters {
             let names: Vec<&str> = voters.iter().map(|voter| self.name_of(*voter)).collect();
             put("voters", json!(names));
+        }
+        if !self.differences.is_empty() {
+            let names: Vec<&str> = self.differences.iter().map(|difference| difference.name()).collect();
+            put("differences", json!(names));
         }
         if self.sends_are_late {
             put("sends_are_late", true.into());

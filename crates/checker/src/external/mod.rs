@@ -20,6 +20,7 @@ mod message_matching;
 mod reader;
 #[cfg(test)]
 mod tests;
+mod undeclared;
 mod verdict;
 
 pub use coverage::{Checked, How};
@@ -29,6 +30,7 @@ pub use header::{FORMAT, Header, NAME_MAX, Unit, VERSION};
 pub use kind::EventKind;
 pub use leaders::{Leaders, Leadership};
 pub use reader::{EVENTS_MAX, EventReader, Events, LINE_MAX};
+pub use undeclared::Undeclared;
 pub use verdict::{Cause, Judged, judge, judge_while_reading};
 
 #[doc(hidden)]

@@ -1,5 +1,6 @@
 //! Checks an events file.
 
+use crate::cluster_state::Differences;
 use crate::external::ahead::Lookahead;
 use crate::external::converter::Converter;
 use crate::external::initial_state::{InitialDisks, disk_without_log, has_log};
@@ -72,7 +73,7 @@ impl Judged {
 pub fn judge(events: &Events, watcher: impl Observer<MessageFacts, Note>) -> Result<Judged, EventError> {
     let mut firsts = Vec::with_capacity(events.list.len());
     let list = events.list.iter().cloned().map(Ok);
-    let judged = check(&events.header, list, watcher, (|first| firsts.push(first), |_| {}))?;
+    let judged = check(&events.header, list, watcher, |first| firsts.push(first), |_, _| {})?;
     Ok(Judged { firsts, ..judged })
 }
 
@@ -85,47 +86,64 @@ pub fn judge(events: &Events, watcher: impl Observer<MessageFacts, Note>) -> Res
 pub fn judge_while_reading<R: BufRead>(
     reader: &mut EventReader<R>,
     watcher: impl Observer<MessageFacts, Note>,
-    found: impl FnMut(u64),
+    mut found: impl FnMut(u64),
 ) -> Result<Judged, EventError> {
     let header = reader.header().clone();
-    check(&header, reader.by_ref(), watcher, (|_| {}, found)).map_err(|error| reader.located(error))
+    check(&header, reader.by_ref(), watcher, |_| {}, |record, _| found(record))
+        .map_err(|error| reader.located(error))
 }
 
-/// The `callbacks` receive the number of the first record of each event, and that of each violation.
-fn check(
+/// Checks events. `began` receives the number of the first record of each event. `broke` receives the
+/// number of the record of each violation, and its line.
+pub(super) fn check(
     header: &Header,
     events: impl Iterator<Item = Result<(u64, Event), EventError>>,
     watcher: impl Observer<MessageFacts, Note>,
-    callbacks: (impl FnMut(u64), impl FnMut(u64)),
+    began: impl FnMut(u64),
+    broke: impl FnMut(u64, u64),
 ) -> Result<Judged, EventError> {
     // Violations name the nodes as the file does.
     let names = header.nodes.iter().map(|name| inert_name(name).into()).collect();
-    let run = || check_named(header, events, watcher, callbacks);
+    let run = || check_named(header, events, watcher, began, broke);
     if header.counts_nodes() { run() } else { sim_core::with_names(names, run) }
 }
 
-fn check_named(
-    header: &Header,
-    events: impl Iterator<Item = Result<(u64, Event), EventError>>,
-    watcher: impl Observer<MessageFacts, Note>,
-    (mut began, mut broke): (impl FnMut(u64), impl FnMut(u64)),
-) -> Result<Judged, EventError> {
+/// Returns a judge that checks what a file with this header can show.
+fn judge_for(header: &Header) -> Judge {
     let mut judge = Judge::new(header.count());
     for property in Judge::SAFETY {
         if coverage::why_unchecked(property, header).is_some() {
             judge.disable(property);
         }
     }
+
     if !header.records(EventKind::Vote) {
         judge.count_no_votes();
     }
+    if !header.records(EventKind::Commit) {
+        judge.expect_inferred_commits();
+    }
+    if header.records(EventKind::Config) {
+        judge.use_default_voters();
+    }
     judge.expect_split_writes();
+
+    judge.allow(Differences::of(|difference| header.differs(difference)));
     if !header.strict {
         judge.be_lenient();
     }
+    judge
+}
 
+fn check_named(
+    header: &Header,
+    events: impl Iterator<Item = Result<(u64, Event), EventError>>,
+    watcher: impl Observer<MessageFacts, Note>,
+    mut began: impl FnMut(u64),
+    mut broke: impl FnMut(u64, u64),
+) -> Result<Judged, EventError> {
     let mut leaders = Leaders::default();
-    let mut converter = Converter::new(header, judge, (&mut leaders, watcher));
+    let mut converter = Converter::new(header, judge_for(header), (&mut leaders, watcher));
     let mut ahead = Lookahead::new(events);
     ahead.fill(1);
     converter.begin(ahead.waiting().next().map_or(VirtualTime::ZERO, |event| event.at));
@@ -143,7 +161,7 @@ fn check_named(
         let cause = Cause { line: Some(line), log_line: event.line };
         for violation in &converter.judge().violations()[causes.len()..] {
             causes.push(cause);
-            broke(violation.record);
+            broke(violation.record, line);
         }
         notes.extend(converter.judge().notes()[notes.len()..].iter().map(|note| (note.clone(), cause)));
     }

@@ -7,7 +7,8 @@
 //! - An entry that no node has committed before must be on the disks of a quorum of the leader's
 //!   configuration; in a joint configuration, of both halves (Raft §6). Learners do not count, nor does a
 //!   leader that removes itself.
-//! - A node that does not lead commits only what a leader has committed first.
+//! - A node that does not lead commits only what a leader has committed first. The exception is the first
+//!   commit of a cluster that bootstraps: that of its founding entries, before any node has led.
 //! - No node commits beyond the end of its log, or entries that differ from the committed log.
 //!
 //! Source: Raft §5.4.2; etcd's TLA+ `QuorumLogInv`, `CommittedIsDurableInv`.
@@ -58,6 +59,10 @@ impl Oracle for CommitLegality {
                 return;
             }
 
+            if matches!(breach, Breach::NotByLeader) && is_bootstrap(node, *index, seen) {
+                return;
+            }
+
             let facts = breach.facts(*index, node, seen);
             let is_harmless = match breach {
                 Breach::OtherTerm { .. } => {
@@ -76,6 +81,13 @@ impl Oracle for CommitLegality {
 /// Returns whether a node may commit `index` by all rules.
 pub(super) fn is_legal(node: &NodeState, index: u64, seen: Seen<'_>) -> bool {
     check(node, index, seen).is_ok()
+}
+
+/// Returns whether the node commits the founding entries of a new cluster.
+fn is_bootstrap(node: &NodeState, index: u64, seen: Seen<'_>) -> bool {
+    let cluster = seen.cluster();
+    let is_new = seen.committed_log().last_index() == 0 && cluster.winners_after(0).next().is_none();
+    is_new && cluster.is_founding_entry(node, index, node.log.term_at(index))
 }
 
 fn is_on_every_voter(node: &NodeState, index: u64, seen: Seen<'_>) -> bool {

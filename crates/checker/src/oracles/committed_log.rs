@@ -61,6 +61,8 @@ pub struct CommittedLog {
     /// The configuration that the cluster began with.
     initial: Arc<Members>,
     is_initial_known: bool,
+    /// Whether all nodes were voters at the start, unless a node reports another initial configuration.
+    has_default_initial: bool,
     /// By index.
     configurations: Vec<Configuration>,
 }
@@ -76,6 +78,7 @@ impl CommittedLog {
             committed_under: initial.clone(),
             initial,
             is_initial_known: false,
+            has_default_initial: false,
             configurations: Vec::new(),
         }
     }
@@ -187,11 +190,22 @@ impl CommittedLog {
     /// index, or if no node reported any configuration.
     #[must_use]
     pub fn members_at(&self, index: u64) -> Option<&Members> {
-        let is_any_known = self.is_initial_known || !self.configurations.is_empty();
+        let is_any_known =
+            self.is_initial_known || self.has_default_initial || !self.configurations.is_empty();
         if !is_any_known || index > self.last_index() || index < self.base() {
             return None;
         }
         Some(self.last_change(index).map_or(&*self.initial, |configuration| &configuration.members))
+    }
+
+    /// Makes all nodes the initial voters, until a node reports another initial configuration.
+    pub(super) const fn use_default_initial(&mut self) {
+        self.has_default_initial = true;
+    }
+
+    /// Returns the initial configuration of a node that has reported none, if there is a default.
+    pub(super) fn default_initial(&self) -> Option<&Members> {
+        self.has_default_initial.then_some(&*self.initial)
     }
 
     /// Returns the index and the command of the entry that holds [that configuration](Self::members_at).

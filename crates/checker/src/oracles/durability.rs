@@ -22,7 +22,7 @@
 //!
 //! Not asserted: that a quorum of the *current* configuration holds the log at each crash, because a node
 //! that was just added may hold nothing yet. Disks that lie or are wiped are outside the model, and waive
-//! this property.
+//! this property. Nor that a quorum holds the founding entries: each node writes them when it first starts.
 //!
 //! Cost: one branch per message; one comparison per voter at each crash, recovery and durable truncation.
 
@@ -45,6 +45,8 @@ pub struct Durability {
     removed: BTreeMap<ProcessId, Removal>,
     /// Whether a truncation may be only the first part of a write that restores the entries.
     pub(super) has_split_writes: bool,
+    /// Whether commits are inferred, so that the configuration under which one happened is unknown.
+    pub(super) has_inferred_commits: bool,
 }
 
 /// Committed entries that a restarted node has removed.
@@ -220,7 +222,17 @@ impl Durability {
         let members = committed.committed_under();
         let holds =
             |process| cluster.node(process).is_some_and(|node| committed.agrees(&node.durable.log, end));
-        if end > 0 && !members.is_quorum(holds) {
+        if end == 0
+            || members.is_quorum(holds)
+            || cluster.is_founding_entry(node, end, committed.term_at(end))
+        {
+            return;
+        }
+
+        // The leader used the configuration at that entry, or a later one of its log.
+        let later = committed.configurations().filter(|(index, _)| *index > end).map(|(_, members)| members);
+        let mut possible = committed.members_at(end).into_iter().chain(later);
+        if !(self.has_inferred_commits && possible.any(|members| members.is_quorum(holds))) {
             violations.add(Self::PROPERTY, stamp, process, || Facts::CommittedNotOnQuorum {
                 index: end,
                 disks: Quorum::of(members, holds),

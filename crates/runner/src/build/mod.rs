@@ -123,11 +123,7 @@ pub(crate) fn rules(kind: &dyn NodeKind, raft: &RaftOptions, is_strict: bool) ->
         is_lenient: (!is_strict && node.name() != BUILTIN) || node.abilities().has_inferred_records,
         program: node.recognition().cloned(),
         unreported: kind.unreported().to_vec(),
-        differences: Differences {
-            configuration_on_apply: node.differs(Difference::ConfigurationOnApply),
-            late_sends: node.differs(Difference::LateSends),
-            inherited_commit_index: node.differs(Difference::InheritedCommitIndex),
-        },
+        differences: Differences::of(|difference| node.differs(difference)),
         send_limits: node.has(Feature::FlowControl).then(|| SendLimits {
             messages: if node.has(Feature::InFlightMessages) {
                 raft.in_flight_messages.into()

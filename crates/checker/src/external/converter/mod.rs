@@ -9,6 +9,8 @@
 //!
 //! Must not check anything: events that no correct Raft would produce are converted as they are.
 
+mod applying;
+mod batches;
 mod restarts;
 
 use crate::cluster_state::{DiskState, LogState, NodeState};
@@ -17,7 +19,7 @@ use crate::external::message_matching::{MessageMatcher, Received};
 use crate::external::{Covered, Event, EventKind, FoundOnDisk, Header, What, inert_name};
 use crate::inference::{Evidence, Inferred, Known, LogSource, Rules};
 use crate::oracles::Judge;
-use crate::record::{MessageFacts, Note, Record, Role, SnapshotFacts};
+use crate::record::{MessageFacts, Note, Record, SnapshotFacts};
 use core::ops::Range;
 use sim_core::{
     Digest, Encode, Fault, InFlight, Observer, PanicReport, ProcessId, Stamp, VirtualTime, WriteId,
@@ -65,6 +67,10 @@ struct NodeTracker {
     /// Whether the node has appended or applied anything. The first entry must not follow a gap.
     has_log: bool,
     has_state: bool,
+    /// The term in which the node campaigned last, unless it has reported that it won.
+    open_election: Option<u64>,
+    /// The configuration that the node has replaced as the leader since its last commit.
+    replaced: Option<batches::Replaced>,
 }
 
 /// Describes the error of a file that begins after its nodes have filled their logs, but does not say so.
@@ -216,26 +222,17 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
                 };
                 self.emit(at, &Record::Panicked { process: node, report: Box::new(report), synced_lost: 0 });
             }
-            What::Role { role, term } => {
-                if *role == Role::Candidate {
-                    self.infer(at, node, Evidence::Candidate { node, term: *term }, None)?;
-                }
-                self.note(at, node, Note::Role { role: *role, term: *term });
-            }
+            What::Role { role, term } => self.role(at, node, *role, *term)?,
             What::Term { term } if *term == hard.0 => {}
             What::Term { term } => self.note(at, node, Note::Term { term: *term }),
-            What::Vote { term, candidate } => {
-                self.note(at, node, Note::Vote { term: *term, candidate: *candidate });
-            }
+            What::Vote { term, candidate } => self.vote(at, node, *term, *candidate),
             What::Append { index, term, command } => self.append(at, node, *index, *term, command)?,
             What::Truncate { from } => self.truncate(at, node, *from),
             What::Delete { from, to } => self.delete(at, node, *from, *to)?,
             What::Persist { index } => self.persist(at, node, *index),
-            What::Commit { index } => self.note(at, node, Note::Commit { index: *index }),
+            What::Commit { index } => self.commit(at, node, *index),
             What::Apply { .. } => self.apply(at, node, what)?,
-            What::Config { index, members } => {
-                self.note(at, node, Note::Members { index: *index, members: members.clone() });
-            }
+            What::Config { index, members } => self.config(at, node, *index, members),
             What::Snapshot(covered) | What::Install(covered) => {
                 self.snapshot(at, node, covered, matches!(what, What::Install(_)));
             }
@@ -329,21 +326,11 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
         }
     }
 
-    fn apply(&mut self, at: VirtualTime, node: ProcessId, what: &What) -> Result<(), String> {
-        let What::Apply { index, term, command, state, effect } = what else { return Ok(()) };
-        if !core::mem::replace(&mut self.trackers[node.index()].has_state, true)
-            && *index > self.node(node).applied + 1
-        {
-            return Err(begins_in_the_middle(*index));
-        }
-        self.infer(at, node, Evidence::Applied { index: *index, batch_end: *index }, Some((*term, command)))?;
-        let state = state.as_deref().map(hash).unwrap_or_default();
-        let command = hash(command);
-        self.note(at, node, Note::Apply { index: *index, term: *term, command, state, effect: *effect });
-        Ok(())
-    }
-
     fn snapshot(&mut self, at: VirtualTime, node: ProcessId, covered: &Covered, installs: bool) {
+        if !installs {
+            self.skip_unseen_entries(node, covered.index);
+        }
+
         let own = &self.node(node).log;
         let committed = self.judge.committed_log();
         let own = own.prefix_at(covered.index).filter(|_| !installs);
@@ -360,6 +347,7 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
     }
 
     fn compact(&mut self, at: VirtualTime, node: ProcessId, base: u64) {
+        self.skip_unseen_entries(node, base);
         if let Some(term) = self.node(node).log.term_at(base) {
             self.keep_end((base, term));
         }
@@ -404,6 +392,7 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
         facts: &MessageFacts,
     ) -> Result<(), String> {
         let id = self.mail.send(link, number, facts)?;
+        self.before_send(at, id.from, id.to, facts)?;
         self.emit(at, &Record::Sent { id, facts: *facts, bytes: 0 });
         Ok(())
     }

@@ -14,6 +14,8 @@ impl<O: Observer<MessageFacts, Note>> Converter<'_, O> {
         let tracker = &mut self.trackers[node.index()];
         tracker.snapshot = snapshot;
         tracker.pending.clear();
+        tracker.open_election = None;
+        tracker.replaced = None;
     }
 
     pub(super) fn crash(&mut self, at: VirtualTime, node: ProcessId) {

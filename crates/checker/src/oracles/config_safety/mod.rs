@@ -18,8 +18,9 @@
 //! Source: Raft §6, thesis §4.1 to §4.3; Ongaro, "bug in single-server membership changes", raft-dev, July
 //! 2015; etcd-io/raft `pendingConfIndex`; CCF `LogConfigurationConsistentInv`.
 //!
-//! Not asserted: anything about nodes that never reported a configuration, or about learners, which do not
-//! vote. Nor that all nodes begin with the same configuration: one that joins later may begin with none.
+//! Not asserted: anything about nodes that never reported a configuration, unless the initial one has a
+//! default, or about learners, which do not vote. Nor that all nodes begin with the same configuration: one
+//! that joins later may begin with none.
 //!
 //! Nodes that use a configuration only once it is applied have other rules: see `on_apply.rs`.
 //!
@@ -68,8 +69,14 @@ impl StartingPoint {
 
     /// Returns the configuration that the node's log implies, and the index of its entry (0 if it has none).
     fn expected<'a>(&'a self, node: &NodeState, committed: &'a CommittedLog) -> Option<(u64, &'a Members)> {
-        let start = self.members().map(|members| (0, members));
+        let start = self.members().or(committed.default_initial()).map(|members| (0, members));
         committed.members_in(&node.log, self.covered).or(start)
+    }
+
+    /// Returns whether it is known which configuration the node uses: it has reported one since it started,
+    /// or it still has the default one from its first start.
+    fn is_known(&self, node: &NodeState, committed: &CommittedLog) -> bool {
+        self.has_reported || (node.life == 1 && committed.default_initial() == Some(&*node.members))
     }
 }
 
@@ -88,16 +95,19 @@ impl ConfigSafety {
         process: ProcessId,
         node: &NodeState,
         (index, members): (u64, &Members),
-        committed: &CommittedLog,
+        seen: Seen<'_>,
         report: Report<'_>,
     ) -> Check {
         let Some(start) = self.starting_points.get_mut(process.index()) else { return Ok(()) };
         start.has_reported = true;
         if node.differences.configuration_on_apply {
-            return on_apply::check_report(node, (index, members), start.covered, committed, report);
+            return on_apply::check_report(node, (index, members), start.covered, seen, report);
         }
 
-        if index == 0 && start.snapshot.is_none() && start.initial.is_none() {
+        let committed = seen.committed_log();
+        // A leader that has committed with the default configuration cannot have begun with another one.
+        let has_used_default = committed.default_initial().is_some() && node.leads() && node.commit > 0;
+        if index == 0 && start.snapshot.is_none() && start.initial.is_none() && !has_used_default {
             start.initial = Some(members.clone());
         }
         if index > node.log.last_index() {
@@ -208,13 +218,15 @@ impl Oracle for ConfigSafety {
         let report = &mut |facts, is_harmless| violations.add_case(stamp, *process, facts, is_harmless);
         let verdict = match note {
             Note::Members { index, members } => {
-                self.check_report(*process, node, (*index, members), seen.committed_log(), report)
+                self.check_report(*process, node, (*index, members), seen, report)
             }
-            Note::Role { role: Role::Candidate | Role::Leader, .. } if start.has_reported => {
+            Note::Role { role: Role::Candidate | Role::Leader, .. }
+                if start.is_known(node, seen.committed_log()) =>
+            {
                 self.check_action(*process, node, NodeAction::Election, seen, report);
                 Ok(())
             }
-            Note::Commit { .. } if start.has_reported && node.leads() => {
+            Note::Commit { .. } if node.leads() && start.is_known(node, seen.committed_log()) => {
                 self.check_action(*process, node, NodeAction::Commit, seen, report);
                 Ok(())
             }

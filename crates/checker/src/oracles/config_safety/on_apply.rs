@@ -5,12 +5,15 @@
 //! - A node that starts an election, or commits as leader, is at most one configuration behind its own log.
 //!   With two, its quorum need not overlap that of a node that has applied both.
 //!
+//! The founding entries of a cluster that bootstraps hold its first configuration together. A node reports
+//! all of it for each of them when it bootstraps, and one more member for each when it applies them later.
+//!
 //! Source: etcd-io/raft, README, "Implementation notes".
 //! An entry is known as a configuration once any node has applied it.
 
 use super::{Report, has_same_voters, overlap, overlap_anyway};
 use crate::cluster_state::NodeState;
-use crate::oracles::{Check, CommittedLog};
+use crate::oracles::{Check, CommittedLog, Seen};
 use crate::record::Members;
 use crate::violation::{Facts, Mismatch, NodeAction};
 
@@ -18,21 +21,27 @@ pub(super) fn check_report(
     node: &NodeState,
     (index, members): (u64, &Members),
     covered: u64,
-    committed: &CommittedLog,
+    seen: Seen<'_>,
     report: Report<'_>,
 ) -> Check {
+    let committed = seen.committed_log();
     if index > node.commit {
         report(Facts::ConfigUncommitted { index, commit: node.commit }, committed.covers(&node.log, index));
     }
 
     // Snapshot consistency checks the configuration of a snapshot.
     let Some(prefix) = node.log.prefix_at(index).filter(|_| index > covered) else { return Ok(()) };
+    let is_founding = |index| seen.cluster().is_founding_entry(node, index, committed.term_at(index));
+    if is_founding(index + 1) {
+        return Ok(());
+    }
+
     let from = |other| Some(Mismatch::of_configurations(members, other));
     match (committed.configuration(index, prefix), committed.members_at(index - 1)) {
         (Some(known), _) if known != members => {
             Err(Facts::ConfigsDiffer { index, mismatch: from(known) }.into())
         }
-        (None, Some(before)) if before != members && !overlap(before, members) => {
+        (None, Some(before)) if before != members && !is_founding(index) && !overlap(before, members) => {
             report(
                 Facts::AppliedWithoutOverlap { index, mismatch: from(before) },
                 overlap_anyway(before, members),

@@ -1,8 +1,9 @@
-//! Holds nodes only to the rules that Raft needs, and follows the commits that such a node acts on before it
-//! reports them.
+//! Holds nodes only to the rules that Raft needs, and follows what such a node does not report: its first
+//! configuration, the commits that it acts on, and the entries that its state machine never sees.
 
 use super::Judge;
 use crate::oracles::{Seen, commit_legality};
+use crate::record::Hash64;
 use crate::violation::Violation;
 use sim_core::ProcessId;
 
@@ -24,6 +25,35 @@ impl Judge {
     #[must_use]
     pub fn notes(&self) -> &[Violation] {
         self.violations.notes()
+    }
+
+    /// Gives an initial configuration to nodes that report none: that of another node, or all nodes.
+    pub(crate) const fn use_default_voters(&mut self) {
+        self.committed.use_default_initial();
+    }
+
+    /// Allows for commits that are inferred from applied entries, and so come late.
+    pub(crate) const fn expect_inferred_commits(&mut self) {
+        self.oracles.durability.has_inferred_commits = true;
+    }
+
+    /// Counts the next entries of a node as applied, up to `index` or to the first command.
+    pub(crate) fn skip_entries_without_command(&mut self, process: ProcessId, index: u64) {
+        let Some(node) = self.cluster.node(process) else { return };
+        let skipped = (node.applied + 1..=index).take_while(|index| self.lacks_command(process, *index));
+        if let Some(last) = skipped.last() {
+            self.cluster.skip_to(process, last);
+        }
+    }
+
+    /// Returns whether the log of a node holds a no-op or a configuration at `index`.
+    pub(crate) fn lacks_command(&self, process: ProcessId, index: u64) -> bool {
+        let Some(node) = self.cluster.node(process) else { return false };
+        node.log.get(index).is_some_and(|entry| {
+            entry.command == Hash64::NOOP
+                || self.committed.configuration(index, entry.prefix).is_some()
+                || self.cluster.is_founding_entry(node, index, Some(entry.term))
+        })
     }
 
     /// Extends the committed log if a lenient leader treats `index` as committed, and may do so. Its

@@ -1,19 +1,22 @@
 //! `seaworthy check-events`: checks the events of any Raft implementation.
 
+mod advice;
+mod source;
+
 use crate::cli::args::{CheckEvents, Format, View};
-use crate::cli::input::text_file::open_lines;
 use crate::cli::terminal::output::{Output, source_name};
 use crate::cli::{Exit, Failure};
-use crate::external::{self, Cause, Checked, EventReader, Header, How, Judged, inert_name};
+use crate::external::{self, Cause, Checked, EventReader, Header, How, Judged, Undeclared, inert_name};
 use crate::record::{MessageFacts, Note, Record};
 use crate::text::{escaped, time};
 use crate::view::{Heading, table};
-use crate::violation::{RuleId, Violation};
+use crate::violation::Violation;
 use crate::words::counted;
 use core::cell::Cell;
 use serde_json::{Value, json};
 use sim_core::trace::{self, End, TraceWriter};
 use sim_core::{Observer, ProcessId, Stamp};
+use source::Source;
 use std::collections::VecDeque;
 use std::fs::File;
 use std::io::BufWriter;
@@ -54,8 +57,8 @@ pub(crate) fn check_events(args: &CheckEvents, output: &mut Output) -> Result<Ex
     let bad = |error: &dyn core::fmt::Display| {
         Failure::new(Exit::BadInput, format!("{path}: {error}")).about(&args.file)
     };
-    let source = open_lines(&args.file).map_err(|error| bad(&error))?;
-    let mut reader = EventReader::new(source).map_err(|error| bad(&error))?;
+    let mut source = Source::open(&args.file).map_err(|error| bad(&error))?;
+    let mut reader = EventReader::new(&mut source).map_err(|error| bad(&error))?;
     if args.strict {
         reader.be_strict();
     }
@@ -78,8 +81,16 @@ pub(crate) fn check_events(args: &CheckEvents, output: &mut Output) -> Result<Ex
     let violation = Cell::new(None);
     let mut recorder = Recorder { kept: draws.then(VecDeque::new), violation: &violation, trace };
     let broke = |record| violation.set(violation.get().or(Some(record)));
-    let judged =
-        external::judge_while_reading(&mut reader, &mut recorder, broke).map_err(|error| bad(&error))?;
+    let judged = external::judge_while_reading(&mut reader, &mut recorder, broke);
+    let is_cut_off = reader.is_cut_off();
+
+    let has_failed = !judged.as_ref().is_ok_and(|judged| judged.violations.is_empty());
+    let undeclared = if has_failed { advice::find_undeclared(&source, args.strict) } else { None };
+    let undeclared = undeclared.as_ref();
+    let judged = judged.map_err(|error| match undeclared {
+        Some(undeclared) => bad(&format!("{error}\n{}", advice::about_differences(&header, undeclared))),
+        None => bad(&error),
+    })?;
     let exit = match (judged.violations.is_empty(), judged.says_anything()) {
         (false, _) => Exit::Violation,
         (true, false) => Exit::Undecided,
@@ -102,13 +113,13 @@ pub(crate) fn check_events(args: &CheckEvents, output: &mut Output) -> Result<Ex
         output.raw(drawn.as_bytes())?;
     }
 
-    if reader.is_cut_off() {
+    if is_cut_off {
         output.info(&format!("{path}: the last line is cut off, and was not checked"));
     }
     match args.format {
-        Format::Json => output.json(&document(&path, exit, &header, &judged))?,
+        Format::Json => output.json(&document(&path, exit, &header, &judged, undeclared))?,
         Format::Text if output.quiet && exit == Exit::Clean => {}
-        Format::Text => output.line(&text(&path, exit, &header, &judged, shows_numbers(args)))?,
+        Format::Text => output.line(&text(&path, exit, &header, &judged, undeclared, shows_numbers(args)))?,
     }
     Ok(exit)
 }
@@ -160,7 +171,14 @@ fn position(header: &Header, cause: Cause) -> String {
     }
 }
 
-fn text(path: &str, exit: Exit, header: &Header, judged: &Judged, shows_numbers: bool) -> String {
+fn text(
+    path: &str,
+    exit: Exit,
+    header: &Header,
+    judged: &Judged,
+    undeclared: Option<&Undeclared>,
+    shows_numbers: bool,
+) -> String {
     let nodes = counted(header.nodes.len(), "node");
     let count = counted(judged.events, "event");
     let mut lines = vec![format!("{} {path}  {nodes}, {count}, {}", word(exit), time(judged.ended.nanos()))];
@@ -175,14 +193,11 @@ fn text(path: &str, exit: Exit, header: &Header, judged: &Judged, shows_numbers:
         ));
         lines.extend(why.iter().map(|why| format!("    cause: {}", escaped(why))));
         lines.push(format!("    {}", violation.rule()));
-        if violation.rule_id() == Some(RuleId::RemovedCommitted) {
-            lines.push(
-                "    If the log was compacted here, give the event its `to`, too: see \
-                 `seaworthy manual check-events`."
-                    .to_string(),
-            );
+        if undeclared.is_none() {
+            lines.extend(advice::about_reports(header, violation));
         }
     }
+    lines.extend(undeclared.map(|undeclared| advice::about_differences(header, undeclared)));
     for (note, cause) in &judged.notes {
         lines.push(format!("  {}, at {}", escaped(&crate::report::note(note)), position(header, *cause)));
     }
@@ -231,7 +246,13 @@ fn text(path: &str, exit: Exit, header: &Header, judged: &Judged, shows_numbers:
     lines.join("\n")
 }
 
-fn document(path: &str, exit: Exit, header: &Header, judged: &Judged) -> Value {
+fn document(
+    path: &str,
+    exit: Exit,
+    header: &Header,
+    judged: &Judged,
+    undeclared: Option<&Undeclared>,
+) -> Value {
     let name = |node: Option<ProcessId>| node.map(|node| header.name_of(node));
     let violation = |(violation, cause): (&Violation, &Cause)| {
         let mut row = json!(violation);
@@ -259,6 +280,7 @@ fn document(path: &str, exit: Exit, header: &Header, judged: &Judged) -> Value {
         })
     });
 
+    let differences = undeclared.iter().flat_map(|undeclared| &undeclared.differences);
     json!({
         "schema_version": 1,
         "tool_version": env!("CARGO_PKG_VERSION"),
@@ -271,6 +293,7 @@ fn document(path: &str, exit: Exit, header: &Header, judged: &Judged) -> Value {
         "ended_ns": judged.ended,
         "violations": judged.violations.iter().zip(&judged.causes).map(violation).collect::<Vec<_>>(),
         "notes": judged.notes.iter().map(|(note, cause)| violation((note, cause))).collect::<Vec<_>>(),
+        "undeclared_differences": differences.map(|difference| difference.name()).collect::<Vec<_>>(),
         "properties": judged.properties.iter().map(property).collect::<Vec<_>>(),
         "reigns": reigns.collect::<Vec<_>>(),
     })

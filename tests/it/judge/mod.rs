@@ -1,5 +1,7 @@
 //! `seaworthy import` and `seaworthy judge` on the log of another implementation.
 
+mod libraries;
+
 use crate::support::{program, root, text};
 use seaworthy::oracles::Judge;
 use serde_json::Value;
