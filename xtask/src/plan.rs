@@ -62,6 +62,7 @@ static TASKS: &[Task] = &[
     task("pages", When::Both, pages::browser, "HTML reports and playground in Chromium").with(Priority::High),
     task("openraft", When::Both, examples::openraft::check, "the example with openraft"),
     task("etcd", When::Both, examples::etcd::check, "the Go module, and the example with etcd's Raft"),
+    task("events", When::Both, examples::events::check, "event files of etcd's Raft and hashicorp/raft"),
     task("python", When::Both, examples::python::check, "the example in Python"),
     task("pysyncobj", When::Both, examples::pysyncobj::check, "the example with PySyncObj"),
     task("raft-rs", When::Both, examples::raft_rs::check, "the example with TiKV's raft crate"),

@@ -2,6 +2,7 @@
 
 mod checks;
 pub(crate) mod etcd;
+pub(crate) mod events;
 pub(crate) mod figures;
 pub(crate) mod noraft;
 pub(crate) mod openraft;
