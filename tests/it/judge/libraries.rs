@@ -167,6 +167,14 @@ fn a_node_that_never_reports_a_configuration_uses_the_default_voters() {
 }
 
 #[test]
+fn a_compaction_without_a_snapshot_brings_back_no_default_voters() {
+    let file = File::telling("role append commit config compact").lead("a", 1).append("ab", 1, 1, "");
+    let file = file.commit("a", 1).append("ab", 2, 1, "remove c").config("ab", 2, "ab");
+    let file = file.append("ab", 3, 1, "x").commit("a", 3).then("a", "compact", &json!({ "index": 3 }));
+    file.append("ab", 4, 1, "y").commit("a", 4).passes();
+}
+
+#[test]
 fn a_reported_first_configuration_replaces_the_default_voters() {
     let alone = File::telling("role append commit config").config("a", 0, "a").lead("a", 1);
     alone.append("a", 1, 1, "").commit("a", 1).append("a", 2, 1, "add b").config("a", 2, "ab").passes();

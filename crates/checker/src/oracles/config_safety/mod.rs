@@ -69,8 +69,13 @@ impl StartingPoint {
 
     /// Returns the configuration that the node's log implies, and the index of its entry (0 if it has none).
     fn expected<'a>(&'a self, node: &NodeState, committed: &'a CommittedLog) -> Option<(u64, &'a Members)> {
-        let start = self.members().or(committed.default_initial()).map(|members| (0, members));
-        committed.members_in(&node.log, self.covered).or(start)
+        let start = match committed.default_initial() {
+            None => self.members(),
+            // An event file may report compactions without their snapshots.
+            Some(_) if node.log.base() > self.covered => committed.members_at(node.log.base()),
+            Some(default) => self.members().or(Some(default)),
+        };
+        committed.members_in(&node.log, self.covered).or(start.map(|members| (0, members)))
     }
 
     /// Returns whether it is known which configuration the node uses: it has reported one since it started,
@@ -105,9 +110,8 @@ impl ConfigSafety {
         }
 
         let committed = seen.committed_log();
-        // A leader that has committed with the default configuration cannot have begun with another one.
-        let has_used_default = committed.default_initial().is_some() && node.leads() && node.commit > 0;
-        if index == 0 && start.snapshot.is_none() && start.initial.is_none() && !has_used_default {
+        let may_begin_so = start.snapshot.is_none() && settled_initial(node, committed).is_none();
+        if index == 0 && start.initial.is_none() && may_begin_so {
             start.initial = Some(members.clone());
         }
         if index > node.log.last_index() {
@@ -156,6 +160,11 @@ impl ConfigSafety {
             report(Facts::ActedWithOtherConfig { action, index: node.members_index, mismatch }, is_harmless);
         }
     }
+}
+
+/// Returns the default initial configuration if the node can claim no other: it has committed as the leader.
+fn settled_initial<'a>(node: &NodeState, committed: &'a CommittedLog) -> Option<&'a Members> {
+    if node.leads() && node.commit > 0 { committed.default_initial() } else { None }
 }
 
 /// Takes a broken rule that has an exception, and whether this is the exception.

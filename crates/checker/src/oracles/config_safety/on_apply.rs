@@ -11,7 +11,7 @@
 //! Source: etcd-io/raft, README, "Implementation notes".
 //! An entry is known as a configuration once any node has applied it.
 
-use super::{Report, has_same_voters, overlap, overlap_anyway};
+use super::{Report, has_same_voters, overlap, overlap_anyway, settled_initial};
 use crate::cluster_state::NodeState;
 use crate::oracles::{Check, CommittedLog, Seen};
 use crate::record::Members;
@@ -29,6 +29,13 @@ pub(super) fn check_report(
         report(Facts::ConfigUncommitted { index, commit: node.commit }, committed.covers(&node.log, index));
     }
 
+    let from = |other| Some(Mismatch::of_configurations(members, other));
+    if index == 0
+        && let Some(initial) = settled_initial(node, committed).filter(|initial| *initial != members)
+    {
+        return Err(Facts::ConfigsDiffer { index, mismatch: from(initial) }.into());
+    }
+
     // Snapshot consistency checks the configuration of a snapshot.
     let Some(prefix) = node.log.prefix_at(index).filter(|_| index > covered) else { return Ok(()) };
     let is_founding = |index| seen.cluster().is_founding_entry(node, index, committed.term_at(index));
@@ -36,7 +43,6 @@ pub(super) fn check_report(
         return Ok(());
     }
 
-    let from = |other| Some(Mismatch::of_configurations(members, other));
     match (committed.configuration(index, prefix), committed.members_at(index - 1)) {
         (Some(known), _) if known != members => {
             Err(Facts::ConfigsDiffer { index, mismatch: from(known) }.into())
