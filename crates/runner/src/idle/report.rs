@@ -2,6 +2,7 @@
 
 use core::fmt;
 use seaworthy_checker::record::StepRefusal;
+use seaworthy_text::literal;
 use serde::{Deserialize, Serialize};
 use sim_core::ProcessId;
 
@@ -122,9 +123,13 @@ impl fmt::Display for IdleStep {
             IdleReason::VoterAlready(node) => write!(f, "added no node: node {node} is a voter already"),
             IdleReason::NeverFired => f.write_str("never fired"),
 
-            IdleReason::UnknownCommand(command) => write!(f, "names {command:?}, which no step proposes"),
-            IdleReason::NotProposed(command) => write!(f, "names {command:?}, which was not proposed before"),
-            IdleReason::UnknownKey(key) => write!(f, "names the key {key:?}, which no call uses"),
+            IdleReason::UnknownCommand(command) => {
+                write!(f, "names {}, which no step proposes", literal(command))
+            }
+            IdleReason::NotProposed(command) => {
+                write!(f, "names {}, which was not proposed before", literal(command))
+            }
+            IdleReason::UnknownKey(key) => write!(f, "names the key {}, which no call uses", literal(key)),
             IdleReason::NoNode(target) => write!(f, "is about `{target}`, which matched no node"),
             IdleReason::NodeDown(node) => {
                 write!(
@@ -141,13 +146,15 @@ impl fmt::Display for IdleStep {
             IdleReason::NoCall => f.write_str("measures no call: no client waited in that time"),
             IdleReason::AppliedBeforeCrash(command) => write!(
                 f,
-                "holds only because a crash resets what a node has applied: {command:?} was committed, so \
-                 check before the crash"
+                "holds only because a crash resets what a node has applied: {} was committed, so \
+                 check before the crash",
+                literal(command)
             ),
             IdleReason::EarlierProposal(command) => write!(
                 f,
-                "counted an earlier proposal of {command:?}, and not the latest: give each proposal its own \
-                 command"
+                "counted an earlier proposal of {}, and not the latest: give each proposal its own \
+                 command",
+                literal(command)
             ),
             IdleReason::HigherTerm { leader, node } => write!(
                 f,

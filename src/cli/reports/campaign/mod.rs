@@ -240,23 +240,24 @@ fn caveat_lines(tally: &Tally, known: &AcceptedRuns<'_>, input: &ReportInput<'_>
     all_caveats(tally, known).lines(input.written, tally.runs + known.runs)
 }
 
-/// Returns the caveats for the terminal, except those that [`recognition`] has. Without `--verbose`, those
-/// that are usual for random scenarios share one line.
+/// Returns the caveats for the terminal, except those that [`recognition`] has.
 fn printed_caveats(
     tally: &Tally,
     known: &AcceptedRuns<'_>,
     input: &ReportInput<'_>,
     output: &Output,
 ) -> Vec<String> {
-    let is_brief = input.written.is_none() && !output.verbose;
+    let is_brief = is_brief(input, output);
     let mut lines = caveat_lines(tally, known, input);
     lines.retain(|line| !line.kind.is_about_node() && !(is_brief && line.kind.is_usual_if_drawn()));
 
-    let mut lines: Vec<String> = lines.iter().map(|line| report::clipped(&line.to_string())).collect();
-    if is_brief && !output.quiet {
-        lines.extend(tally.caveats.usual_if_drawn());
-    }
-    lines
+    lines.iter().map(|line| report::clipped(&line.to_string())).collect()
+}
+
+/// Returns whether the caveats that are usual for random scenarios get no lines of their own. A pass counts
+/// them in one line.
+const fn is_brief(input: &ReportInput<'_>, output: &Output) -> bool {
+    input.written.is_none() && !output.verbose
 }
 
 /// Returns what was recognised in the nodes, if they are programs. The results have it if any run passed.
@@ -353,8 +354,9 @@ fn print_pass(
     let states = input.states.map(|States { reached, dangerous }| {
         format!("{} protocol states reached, {} of them dangerous", reached.len(), dangerous.len())
     });
+    let usual = if is_brief(input, output) { caveats.usual_if_drawn() } else { None };
     let recognition = report::recognition(recognition(results).as_ref());
-    let warnings = printed_caveats(&tally, known, input, output).into_iter().chain(lost);
+    let warnings = printed_caveats(&tally, known, input, output).into_iter().chain(lost).chain(usual);
     for note in warnings.chain(recognition).chain(unchecked).chain(states) {
         output.line(&format!("  {note}"))?;
     }
