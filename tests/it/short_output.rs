@@ -32,9 +32,10 @@ fn a_directory_has_one_line_for_each_scenario_then_its_failures_and_a_summary() 
     let calm = r#"{ "name": "calm", "nodes": 3 }"#;
     let directory =
         directory_with("short_output/list", &[("a.json", calm), ("b.json", HASTY), ("c.json", calm)]);
+    let caveat = "  no client made a call (2 scenarios, such as calm)";
     assert_eq!(
         printed(&directory, "run a.json c.json", 0),
-        "PASS calm\nPASS calm\n\n2 scenarios passed on builtin\n"
+        format!("PASS calm\nPASS calm\n\n2 scenarios passed on builtin\n{caveat}\n")
     );
     let text = printed(&directory, "run .", 1);
     assert!(
@@ -43,7 +44,8 @@ fn a_directory_has_one_line_for_each_scenario_then_its_failures_and_a_summary() 
     );
     let (before, next) = text.trim_end().rsplit_once('\n').unwrap();
     assert!(
-        before.ends_with("\n1 of 3 scenarios failed on builtin") && next.ends_with(" explain ./b.json"),
+        before.ends_with(&format!("\n1 of 3 scenarios failed on builtin\n{caveat}"))
+            && next.ends_with(" explain ./b.json"),
         "{text}"
     );
 }
