@@ -88,10 +88,18 @@ func (m *mapping) serve(c *call, start, length int) syscall.Errno {
 		unsupported("a mapping of a file that becomes writable")
 	case c.number == syscall.SYS_MADVISE && c.int(2) == syscall.MADV_DONTNEED && m.file == nil && !m.isShared:
 		clear(m.memory[start:min(start+length, m.length)])
-	case c.number == syscall.SYS_MSYNC && c.int(2)&syscall.MS_SYNC != 0 && m.file != nil && m.isShared && m.file.canWrite() && length > 0:
-		return m.file.sync(diskSyncData, m.offset+start, m.offset+min(start+length, m.length))
+	case c.number == syscall.SYS_MSYNC && c.int(2)&syscall.MS_SYNC != 0 && m.file != nil && m.isShared && m.file.canWrite():
+		return m.sync(start, min(start+length, m.length))
 	}
 	return 0
+}
+
+// sync stores the pages of the file that a range of the mapping shows.
+func (m *mapping) sync(start, end int) syscall.Errno {
+	if start == end {
+		return 0
+	}
+	return m.file.sync(diskSyncData, m.offset+start, m.offset+end)
 }
 
 func mapMemory(c *call) (int, syscall.Errno) {

@@ -75,7 +75,7 @@ fn a_sync_of_a_range_leaves_an_earlier_page_unsynced_as_on_linux() {
         assert!(lines[1].starts_with("found [AAAA\0"), "{way}");
         assert_eq!(lines.last().unwrap(), "size 8388609", "{way}");
 
-        // Linux may write a page at any time, and Btrfs syncs whole files. So only a dirty page says something.
+        // Linux may write a page at any time, and Btrfs syncs whole files. Only a dirty page is evidence.
         #[cfg(target_os = "linux")]
         if natively(&[way]).ends(0, &[]).stdout != "true <nil>\n" {
             crate::support::skipped(&format!("`cachestat` shows no dirty page on this machine after {way}"));

@@ -88,7 +88,8 @@ var SyncedRanges = map[string]func(path string){
 		f := must(os.OpenFile(path, os.O_RDWR, 0))
 		defer f.Close()
 		data := mapOf(f, far, block)
-		if _, _, errno := syscall.Syscall(syscall.SYS_MSYNC, uintptr(unsafe.Pointer(&data[0])), block, syscall.MS_SYNC); errno != 0 {
+		_, _, errno := syscall.Syscall(syscall.SYS_MSYNC, uintptr(unsafe.Pointer(&data[0])), block, syscall.MS_SYNC)
+		if errno != 0 {
 			panic(errno)
 		}
 	},
@@ -132,7 +133,8 @@ func init() {
 			return list(list(transferWith(true, fd, 0, withAppend, []byte("!"))), must(f.Seek(0, 1)), textOf("f"))
 		}),
 		onFile("refused", both, func(_ *os.File, fd int) any {
-			return list(failureOf(transferWith(true, fd, -2, 0, []byte("x"))), failureOf(transferWith(true, fd, 0, 1<<30, []byte("x"))))
+			negative := failureOf(transferWith(true, fd, -2, 0, []byte("x")))
+			return list(negative, failureOf(transferWith(true, fd, 0, 1<<30, []byte("x"))))
 		}),
 		Case{"a pipe", func() any {
 			r, w, _ := os.Pipe()

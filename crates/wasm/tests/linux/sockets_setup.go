@@ -54,7 +54,9 @@ func init() {
 		withListener("one source twice", func(l *net.TCPListener) any {
 			dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 3)}}
 			dialer.Control = func(_, _ string, raw syscall.RawConn) error {
-				return raw.Control(func(fd uintptr) { syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1) })
+				return raw.Control(func(fd uintptr) {
+					check(syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1))
+				})
 			}
 			first := must(dialer.Dial("tcp", l.Addr().String()))
 			defer first.Close()
