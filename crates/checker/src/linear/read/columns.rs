@@ -97,7 +97,13 @@ pub(super) fn event(text: &str, mut rest: Range<usize>) -> Result<Vec<Field<'_>>
         _ => true,
     };
     if fields.iter().all(counts) && !text[rest.clone()].trim().is_empty() {
-        let value = edn::Scanner::new(text, rest, Within::Line).value(0)?;
+        let value = edn::Scanner::new(text, rest.clone(), Within::Line).value(0)?;
+        // Where tabs separate the columns, the value fills its column. Otherwise a part of it would be lost.
+        let column = text[value.range.end..rest.end].split('\t').next().unwrap_or_default();
+        if text[rest].starts_with('\t') && !column.trim().is_empty() {
+            let message = "found more than one value in this column: expected one, with a text in quotes";
+            return Err(Flaw::new(value.range.start..value.range.end + column.len(), message));
+        }
         fields.push(Field { name: Cow::Borrowed("value"), name_range: value.range.clone(), value });
     }
     Ok(fields)

@@ -248,6 +248,7 @@ fn errors_name_the_position_and_what_was_expected() {
             "0\t:invoke\t:read\tnil\nhello\n",
             "test:2:1: found `hello`: expected an event, as in Jepsen's history.txt",
         ),
+        ("0\t:invoke\t:write\tNew York\n", "test:1:18: found more than one value in this column"),
         ("0\t:invoke\n", "test:1:10: found the end of the line: expected the column `f`"),
         ("0\t:invoke\t:write\t[1\n", "test:1:20: found the end of the line: expected a value"),
     ] {
