@@ -104,3 +104,19 @@ fn a_limit_that_another_field_sets_names_that_field() {
         assert!(error.contains(expected), "{error}");
     }
 }
+
+#[cfg(all(target_os = "linux", feature = "mutations"))]
+#[test]
+fn a_run_near_the_limit_needs_less_than_five_times_what_it_stores() {
+    use crate::support::{directory_with, shell, skips_until_night, text};
+
+    if skips_until_night("a run that needs 1.3 GiB of memory") {
+        return;
+    }
+    let scenario = r#"{ "name": "large", "nodes": 7, "steps": [{ "until": "single_leader" },
+        { "propose": { "command": "x", "bytes": 1048576, "count": 52 } }, { "until": "synced" }] }"#;
+    let directory = directory_with("near_the_limit", &[("large.json", scenario)]);
+    let script = format!("ulimit -v {}; seaworthy run large.json", 5 * 7 * 52 * 1024);
+    let output = shell(&script).current_dir(directory).output().expect("the shell starts");
+    assert!(output.status.success(), "{}", text(&output.stderr));
+}
