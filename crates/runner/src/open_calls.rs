@@ -6,6 +6,7 @@ use crate::{Driver, Halt, IdleReason};
 use seaworthy_checker::record::{Bytes, Outcome};
 use seaworthy_checker::violation::Facts;
 use seaworthy_scenario::{CallAnswer, CallOutcome};
+use seaworthy_text::literal;
 use sim_core::{ProcessId, Span};
 use std::collections::BTreeMap;
 
@@ -151,13 +152,13 @@ fn is_met(expected: &CallAnswer, result: &CallResult, to_one: bool) -> bool {
 /// Describes the result of a call.
 fn words(result: &CallResult) -> String {
     let value = |found: &Option<Bytes>| match found {
-        Some(found) => format!("{:?}", found.to_string()),
+        Some(found) => found.quoted(),
         None => "nothing".to_string(),
     };
     match &result.outcome {
         Outcome::Read(Some(found)) => value(&Some(found.clone())),
         Outcome::Read(None) => "not_found".to_string(),
-        Outcome::Answer { answer, .. } => format!("{answer:?}"),
+        Outcome::Answer { answer, .. } => literal(answer),
         Outcome::Done => "ok".to_string(),
         Outcome::Length(length) => format!("ok, {length} bytes"),
         Outcome::Deleted(true) => "ok, deleted".to_string(),

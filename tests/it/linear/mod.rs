@@ -10,6 +10,7 @@ mod history_file;
 mod initial;
 mod orders;
 mod random;
+mod texts;
 
 use crate::support::bulk;
 use compare::{Source, Tally, compare, compare_long};

@@ -10,6 +10,7 @@ use seaworthy_scenario::{
     Amount, Committed, CommittedAt, Count, Entries, Index, IndexIs, IndexRef, LastEntry, NotCommitted,
     Predicate, PredicateError, Target, Which,
 };
+use seaworthy_text::literal;
 use sim_core::ProcessId;
 
 /// Returns an index of a node.
@@ -38,7 +39,7 @@ impl Evaluator<'_> {
         let hash = self.hash(&asked.command);
         let nodes = self.among_all(asked.among.as_ref())?;
         match nodes.into_iter().find(|node| self.applied(*node, hash).is_some()) {
-            Some(node) => no!(explain, "node {node} has applied {:?}", asked.command),
+            Some(node) => no!(explain, "node {node} has applied {}", literal(&asked.command)),
             None => Ok(None),
         }
     }
@@ -114,7 +115,7 @@ impl Evaluator<'_> {
 
                 found += 1;
                 if let Some(command) = wanted.next().filter(|command| self.hash(command) != entry) {
-                    no!(explain, "node {node} has another entry than {command:?} at index {index}");
+                    no!(explain, "node {node} has another entry than {} at index {index}", literal(command));
                 }
             }
 
@@ -217,7 +218,7 @@ impl Evaluator<'_> {
         if bounds.holds(count as u64) {
             return Ok(None);
         }
-        no!(explain, "{count} nodes have applied {:?}, expected {bounds}", asked.command;
+        no!(explain, "{count} nodes have applied {}, expected {bounds}", literal(&asked.command);
             outside(&bounds, count as u64))
     }
 

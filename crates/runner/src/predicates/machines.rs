@@ -84,7 +84,7 @@ impl Evaluator<'_> {
         let held = self.held(node, key?)?;
         let key = key?.as_str().escape_debug();
         Some(match held {
-            Some(value) => format!(", {key} is {:?}", value.to_string()),
+            Some(value) => format!(", {key} is {}", value.quoted()),
             None => format!(", {key} is absent"),
         })
     }
@@ -97,8 +97,7 @@ impl Evaluator<'_> {
             let value = self.machine(node).and_then(|machine| machine.read(number?));
             if value.map(kv::Value::as_slice) != wanted {
                 let found = self.held(node, &asked.key).flatten();
-                let found =
-                    found.map_or_else(|| "absent".to_string(), |found| format!("{:?}", found.to_string()));
+                let found = found.map_or_else(|| "absent".to_string(), |found| found.quoted());
                 no!(explain, "{} at node {node} is {found}", asked.key.as_str().escape_debug());
             }
         }

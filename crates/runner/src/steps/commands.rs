@@ -7,6 +7,7 @@ use crate::steps::Response;
 use crate::{Executor, Halt};
 use seaworthy_checker::record::Hash64;
 use seaworthy_scenario::{Answer, Propose, Step, Target};
+use seaworthy_text::literal;
 use sim_core::ProcessId;
 use sim_core::record::MarkKind;
 
@@ -69,12 +70,13 @@ impl Executor<'_> {
         } else {
             self.driver.memory.padded.remove(command);
         }
-        self.driver.annotate(MarkKind::Action, format_args!("propose {command:?} to node {node}"));
+        let shown = literal(command);
+        self.driver.annotate(MarkKind::Action, format_args!("propose {shown} to node {node}"));
         // Only an acceptance can be bound, so it is worth waiting for.
         let binds = propose.bind.is_some() && propose.expect == Answer::Any;
         let awaited = if binds { Answer::Accepted } else { propose.expect };
         let response = self.ask_leader(node, || Request::propose_as(bytes, command), awaited)?;
-        self.expect(node, format_args!("{command:?}"), response, propose.expect)?;
+        self.expect(node, format_args!("{shown}"), response, propose.expect)?;
         Ok(response)
     }
 }

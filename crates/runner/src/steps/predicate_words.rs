@@ -8,6 +8,7 @@ use seaworthy_scenario::{
     Amount, Calls, Entries, InConfig, Index, IndexIs, IndexRef, MembersAre, MessageBytes, Messages, Name,
     Predicate, Reads, SingleLeader, Target, TermIs, TermRef, Which,
 };
+use seaworthy_text::literal;
 use serde::Serialize;
 use sim_core::ProcessId;
 use std::collections::BTreeMap;
@@ -103,18 +104,18 @@ impl PredicateWords<'_> {
                     (Some(count), None) => format!("{count} of the nodes"),
                     (None, of) => of.unwrap_or_else(|| "all nodes".to_string()),
                 };
-                format!("{:?} is applied on {on}", asked.command)
+                format!("{} is applied on {on}", literal(&asked.command))
             }
             Predicate::NotCommitted(asked) => {
                 format!(
-                    "{:?} is not applied on {}",
-                    asked.command,
+                    "{} is not applied on {}",
+                    literal(&asked.command),
                     self.among(asked.among.as_ref(), "any node")
                 )
             }
             Predicate::Entries(asked) => self.entries(asked),
             Predicate::CommittedAt(asked) => match &asked.command {
-                Some(command) => format!("{command:?} is applied at index {}", asked.index),
+                Some(command) => format!("{} is applied at index {}", literal(command), asked.index),
                 None => format!("index {} is applied", asked.index),
             },
             Predicate::CommitIndex(asked) => index("commit", asked),
@@ -169,9 +170,8 @@ impl PredicateWords<'_> {
             Predicate::NotInConfig(asked) => is(&asked.nodes, &format!("not {}", self.in_config(asked))),
 
             Predicate::Value(asked) => {
-                let value =
-                    asked.equals.as_ref().map_or_else(|| "absent".to_string(), |text| format!("{text:?}"));
-                format!("{:?} is {value} on {}", asked.key.as_str(), self.nodes(&asked.of))
+                let value = asked.equals.as_deref().map_or_else(|| "absent".to_string(), literal);
+                format!("{} is {value} on {}", literal(asked.key.as_str()), self.nodes(&asked.of))
             }
             Predicate::ClientsDone(asked) => is(asked.clients.as_ref().unwrap_or(&Target::Clients), "done"),
             Predicate::Calls(Calls { by, op, outcome, since: mark, at_least, at_most }) => format!(
@@ -290,8 +290,7 @@ impl PredicateWords<'_> {
     }
 
     fn entries(self, asked: &Entries) -> String {
-        let list =
-            |commands: &[String]| joined(&commands.iter().map(|one| format!("{one:?}")).collect::<Vec<_>>());
+        let list = |commands: &[String]| joined(&commands.iter().map(|one| literal(one)).collect::<Vec<_>>());
         let [one, many] = ["entry", "entries"];
         let what = match (&asked.are, asked.count) {
             (Some(all), _) if all.is_empty() => "no command".to_string(),

@@ -86,8 +86,8 @@ fn a_search_that_runs_out_of_steps_says_so_and_names_the_keys() {
 fn a_hard_key_does_not_hide_a_violation_on_an_easy_one() {
     let mut history = History::default();
     let at = VirtualTime::ZERO;
-    // With a second append of "a", zones do not apply.
-    history.call(199, "a".into(), Action::Append("a".into()), at).unwrap();
+    // Zones do not apply if one appended value begins with another.
+    history.call(199, "a".into(), Action::Append("aa".into()), at).unwrap();
     hard(&mut history, "a", 0);
     history.call(200, "z".into(), Action::Get, at).unwrap();
     history.end(200, Outcome::Read(Some("never".into())), at).unwrap();
