@@ -296,3 +296,88 @@ fn a_file_from_windows_is_read_like_any_other() {
         assert_eq!(run(), clean);
     }
 }
+
+/// The ids of two users other than root.
+const STRANGER: u32 = 65_534;
+const BUILDER: u32 = 65_533;
+
+/// Gives a file to a user, without following a link. Only root can.
+fn give(user: u32, path: &Path) -> bool {
+    let is_given = std::os::unix::fs::lchown(path, Some(user), None).is_ok();
+    if !is_given {
+        crate::support::skipped("only root can give a file to another user");
+    }
+    is_given
+}
+
+#[test]
+fn a_file_of_a_stranger_starts_nothing_unless_it_is_named() {
+    let accepted = entry("scenario = 'lottery'");
+    let directory = project("stranger", &format!("[node.mock]\ncommand = 'sh node.sh'\n{accepted}"));
+    let below = directory.join("below");
+    if !give(STRANGER, &directory.join(FILE)) {
+        return;
+    }
+
+    for command in
+        ["fuzz --runs 1", "run example:figure_8", "check-node", "nodes --node mock", "score --node mock"]
+    {
+        let output = printed(&below, command, 2);
+        assert!(output.contains("../seaworthy.toml belongs to another user, and is not read"), "{output}");
+        assert!(output.contains("--project ../seaworthy.toml"), "{output}");
+    }
+    assert!(!directory.join("started").exists());
+
+    // Its entries hide no failure either.
+    printed(&below, "run ../lottery.json --seeds 0..9 --node builtin", 1);
+    printed(&below, "run ../lottery.json --seeds 0..9 --node builtin --project ../seaworthy.toml", 0);
+
+    printed(&below, "run ../campaign.json --project ../seaworthy.toml", 1);
+    assert!(directory.join("started").exists());
+}
+
+#[test]
+fn a_link_does_not_make_a_file_of_a_stranger_trusted() {
+    for theirs in [FILE, "target.toml"] {
+        let directory = project("stranger_link", "[node.mock]\ncommand = 'sh node.sh'");
+        fs::rename(directory.join(FILE), directory.join("target.toml")).unwrap();
+        std::os::unix::fs::symlink("target.toml", directory.join(FILE)).unwrap();
+        if !give(STRANGER, &directory.join(theirs)) {
+            return;
+        }
+
+        assert!(printed(&directory.join("below"), "run ../campaign.json", 2).contains("another user"));
+        assert!(!directory.join("started").exists(), "{theirs}");
+    }
+}
+
+#[test]
+fn a_file_of_a_stranger_is_read_in_the_current_directory_unless_that_is_shared() {
+    use std::os::unix::fs::PermissionsExt;
+
+    let directory = project("stranger_here", "[node.mock]\ncommand = 'sh node.sh'");
+    if !give(STRANGER, &directory.join(FILE)) {
+        return;
+    }
+
+    fs::set_permissions(&directory, fs::Permissions::from_mode(0o1777)).unwrap();
+    assert!(printed(&directory, "run campaign.json", 2).contains("--project seaworthy.toml"));
+    assert!(!directory.join("started").exists());
+
+    fs::set_permissions(&directory, fs::Permissions::from_mode(0o777)).unwrap();
+    printed(&directory, "run campaign.json", 1);
+    assert!(directory.join("started").exists());
+}
+
+#[test]
+fn a_file_of_the_user_or_of_the_owner_of_the_checkout_is_read() {
+    for given in [&["below"][..], &["below", FILE]] {
+        let directory = project("mounted", "[node.mock]\ncommand = 'sh node.sh'");
+        if !given.iter().all(|name| give(BUILDER, &directory.join(name))) {
+            return;
+        }
+
+        assert!(!printed(&directory.join("below"), "run ../campaign.json", 1).contains("another user"));
+        assert!(directory.join("started").exists(), "{given:?}");
+    }
+}

@@ -1,6 +1,6 @@
 //! Finds the node that a command line without one means. It starts and builds nothing.
 
-use super::project::{NamedNode, Project, main_node, projects_below, unread_above};
+use super::project::{NamedNode, Project, main_node, projects_below};
 use super::{go, server};
 use crate::cli::edition::Edition;
 use crate::node::{BUILTIN, Implementation};
@@ -83,9 +83,8 @@ impl Implied {
             );
         }
 
-        if let Some(path) = unread_above().filter(|_| !project.exists()) {
-            let why = "outside a repository, a project file above this directory is not read";
-            return Self::unclear(why, [format!("--project {}", shown(&path))]);
+        if let Some(unread) = &project.unread {
+            return Self::unclear(&unread.reason(), [unread.option()]);
         }
 
         let own_program = "`cargo run --release --` in place of this program, for a node in Rust";

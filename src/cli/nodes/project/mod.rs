@@ -5,6 +5,7 @@
 //! for `--node NAME` or for the only node of the file.
 
 mod read;
+mod search;
 mod server;
 #[cfg(test)]
 mod tests;
@@ -13,11 +14,13 @@ use crate::cli::server::{ServerTable, Template};
 use crate::cli::terminal::output::Output;
 use crate::cli::{Exit, Failure};
 use crate::node::BUILTIN;
+use crate::report::{argument, quoted};
 use crate::search::accepted::{Accepted, Finding};
 use crate::text::diagnostics::FileError;
 use crate::text::file;
 use crate::words::shown;
 use core::ops::Range;
+use search::{Doubt, Nearest, Unread, nearest};
 use sim_core::Span;
 use std::path::{Path, PathBuf};
 
@@ -27,9 +30,6 @@ const NAME: &str = "seaworthy.toml";
 /// The maximum size of the file in bytes.
 const SIZE_MAX: u64 = 1 << 20;
 
-/// A directory with one of these entries is the root of a repository.
-const ROOT_MARKS: [&str; 3] = [".git", ".hg", ".jj"];
-
 /// The contents of a project file. Without a file, it is empty.
 #[derive(Debug, Default)]
 pub(crate) struct Project {
@@ -37,6 +37,8 @@ pub(crate) struct Project {
     text: String,
     pub(crate) nodes: Vec<NamedNode>,
     findings: Vec<Finding>,
+    /// The nearest file, if it is not read.
+    pub(super) unread: Option<Unread>,
 }
 
 /// A `[node.NAME]` table.
@@ -85,30 +87,41 @@ fn failure(path: &Path, error: &FileError, output: &Output) -> Failure {
     Failure::new(Exit::BadInput, format!("{}\n{}", shown(path), rendered.trim_end())).about(path)
 }
 
-/// Returns the file of `--project`, or else the nearest one up to the root of the repository.
-///
-/// Outside a repository only the current directory counts: other users can write to some of those above it,
-/// such as `/tmp`.
+/// Returns the file of `--project`, or else the nearest one if it may be read.
 pub(crate) fn locate(named: Option<&Path>) -> Option<PathBuf> {
-    if let Some(path) = named {
-        return Some(path.to_path_buf());
+    match find(named)? {
+        Nearest::Trusted(path) => Some(path),
+        Nearest::Unread(_) => None,
     }
-    nearest(Path::new(""))
 }
 
-/// Returns the nearest file from a directory upwards. The empty path is the current directory.
-fn nearest(directory: &Path) -> Option<PathBuf> {
-    let exists = |path: &PathBuf| path.symlink_metadata().is_ok();
-    let depth = directory.join(".").canonicalize().ok()?.ancestors().position(is_root).unwrap_or(0);
-    let above = |up| core::iter::repeat_n("..", up).chain([NAME]).collect::<PathBuf>();
-    (0..=depth).map(|up| directory.join(above(up))).find(exists)
+fn find(named: Option<&Path>) -> Option<Nearest> {
+    named.map(|path| Nearest::Trusted(path.to_path_buf())).or_else(|| nearest(Path::new("")))
 }
 
-/// Returns the nearest file above this directory that [`locate`] leaves alone for lack of a repository.
-pub(super) fn unread_above() -> Option<PathBuf> {
-    let here = std::env::current_dir().ok()?;
-    let depth = here.ancestors().position(|directory| directory.join(NAME).is_file())?;
-    (!here.ancestors().any(is_root)).then(|| core::iter::repeat_n("..", depth).chain([NAME]).collect())
+impl Unread {
+    /// Returns the option that names the file on purpose.
+    pub(super) fn option(&self) -> String {
+        format!("--project {}", quoted(&argument(&self.path)))
+    }
+
+    /// Says why the file is not read.
+    pub(super) fn reason(&self) -> String {
+        match self.why {
+            Doubt::NoRepository => {
+                "outside a repository, a project file above this directory is not read".into()
+            }
+            Doubt::Stranger => format!("{} belongs to another user, and is not read", shown(&self.path)),
+        }
+    }
+
+    /// Warns of a stranger's file. A run without it may lack its nodes and its accepted failures.
+    fn warn(&self, output: &Output) {
+        if self.why == Doubt::Stranger {
+            let advice = format!("It can start commands: if you trust it, add `{}`", self.option());
+            output.for_messages().warn(&format!("warning: {}. {advice}", self.reason()));
+        }
+    }
 }
 
 /// Returns the directories directly below this one whose project has a node or an adapter.
@@ -128,24 +141,36 @@ pub(super) fn projects_below() -> Vec<PathBuf> {
     directories
 }
 
-fn is_root(directory: &Path) -> bool {
-    ROOT_MARKS.iter().any(|mark| directory.join(mark).symlink_metadata().is_ok())
-}
-
 impl Project {
     /// Reads the file that [`locate`] finds.
     pub(crate) fn open(named: Option<&Path>, output: &Output) -> Result<Self, Failure> {
-        let Some(path) = locate(named) else { return Ok(Self::default()) };
+        let path = match find(named) {
+            None => return Ok(Self::default()),
+            Some(Nearest::Trusted(path)) => path,
+            Some(Nearest::Unread(unread)) => {
+                unread.warn(output);
+                return Ok(Self { unread: Some(unread), ..Self::default() });
+            }
+        };
+
         let text = file::read_text(&path, SIZE_MAX).map_err(|error| Failure::file(&path, error))?;
         read::project(&path, &text).map_err(|error| failure(&path, &error, output))
     }
 
     /// Reads the file that a command in `directory` would find, if it has a server.
     pub(super) fn with_servers_near(directory: &Path, output: &Output) -> Result<Option<Self>, Failure> {
-        let has_server = |path: &PathBuf| {
+        let has_server = |path: &Path| {
             path.is_file() && file::read_text(path, SIZE_MAX).is_ok_and(|text| read::has_server(&text))
         };
-        nearest(directory).filter(has_server).map(|path| Self::open(Some(&path), output)).transpose()
+
+        match nearest(directory) {
+            Some(Nearest::Trusted(path)) if has_server(&path) => Self::open(Some(&path), output).map(Some),
+            Some(Nearest::Unread(unread)) if has_server(&unread.path) => {
+                unread.warn(output);
+                Ok(None)
+            }
+            _ => Ok(None),
+        }
     }
 
     /// Returns the error for a part of a template of this file.

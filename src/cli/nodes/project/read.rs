@@ -38,7 +38,7 @@ pub(super) type Text<'a> = (Range<usize>, &'a str);
 /// Reads the text of the file at `path`.
 pub(super) fn project(path: &Path, text: &str) -> Result<Project, FileError> {
     let (nodes, findings) = contents(text).map_err(|error| located(path, text, error))?;
-    Ok(Project { path: Some(path.into()), text: text.into(), nodes, findings })
+    Ok(Project { path: Some(path.into()), text: text.into(), nodes, findings, unread: None })
 }
 
 /// Gives an error its line and its column.
