@@ -5,20 +5,40 @@ use crate::name::{RESERVED, is_identifier};
 use core::str::FromStr;
 use seaworthy_text::diagnostics::did_you_mean;
 
+/// What users write in place of `all but`.
+const EXCLUSIONS: [&str; 9] =
+    ["!", "~", "^", "not ", "not-", "non-", "except ", "all except ", "all without "];
+
 impl FromStr for Target {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let tokens = tokens(text)?;
-        let mut rest = tokens.as_slice();
-        let target = parse(&mut rest, 0)?;
-        match rest {
-            [] => Ok(target),
-            [extra, ..] => {
-                Err(format!("`{extra}` does not belong after `{target}`: expected the end of the target"))
+        parse_whole(text).map_err(|error| match complement(text) {
+            Some(meant) => {
+                format!("`{text}` is no target: expected {}\ndid you mean `{meant}`?", Self::USUAL)
             }
+            None => error,
+        })
+    }
+}
+
+fn parse_whole(text: &str) -> Result<Target, String> {
+    let tokens = tokens(text)?;
+    let mut rest = tokens.as_slice();
+    let target = parse(&mut rest, 0)?;
+    match rest {
+        [] => Ok(target),
+        [extra, ..] => {
+            Err(format!("`{extra}` does not belong after `{target}`: expected the end of the target"))
         }
     }
+}
+
+/// Returns the target that a text such as `!leader` or `all except 2` means.
+fn complement(text: &str) -> Option<Target> {
+    let text = text.trim();
+    let excluded = EXCLUSIONS.iter().find_map(|start| text.strip_prefix(start))?;
+    parse_whole(excluded).ok().map(Target::all_but)
 }
 
 /// Splits words, numbers, brackets and commas.

@@ -90,3 +90,21 @@ fn only_numbers_are_literal() {
     assert_eq!(Target::List(vec![Target::Node(0), Target::Leader]).literal(), None);
     assert_eq!(Target::All.literal(), None);
 }
+
+#[test]
+fn the_advice_for_a_negation_keeps_its_meaning() {
+    let cases = [
+        ("!leader", "all but leader"),
+        ("not leader", "all but leader"),
+        ("non-voters", "all but voters"),
+        ("all except [0, 1]", "all but [0, 1]"),
+        ("~ 2", "all but 2"),
+    ];
+    for (text, meant) in cases {
+        let error = text.parse::<Target>().unwrap_err();
+        assert!(error.ends_with(&format!("did you mean `{meant}`?")), "{error}");
+    }
+
+    let nested = "[0, !leader]".parse::<Target>().unwrap_err();
+    assert!(!nested.contains("did you mean `leader`"), "{nested}");
+}
