@@ -258,3 +258,20 @@ fn a_history_that_is_not_linearizable_names_its_key_and_blames_no_event() {
     assert!(drawn.contains("passed: ") && drawn.contains(">>> the check of the whole run"), "{drawn}");
     assert!(drawn.contains(r#"get "door" from a follower reads "open""#), "{drawn}");
 }
+
+#[test]
+fn the_table_shows_a_snapshot_that_its_receiver_does_not_need() {
+    let steps = r#""nodes": 2, "raft": { "noop_on_election": true }, "end": { "stop": "enough" }, "steps": [
+        { "elect": 0 }, { "until": { "synced": "all" } }, { "snapshot": 0 }, { "sleep": "10ms" },
+        { "send_snapshot": 1 }, { "sleep": "20ms" }]"#;
+    let scenario = Scenario::parse("s.json", &format!(r#"{{ "name": "s", {steps} }}"#)).unwrap();
+    let table = Played::of(scenario, 0, LIMITS).table(200, Detail::Folded);
+
+    for event in [
+        "← node 0: InstallSnapshot",
+        "→ node 0: acknowledges the snapshot",
+        "← node 1: acknowledges the snapshot",
+    ] {
+        assert!(table.contains(event), "{event}\n{table}");
+    }
+}

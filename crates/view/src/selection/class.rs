@@ -103,6 +103,8 @@ pub(crate) enum Traffic {
     Answer,
     /// A request for votes, a snapshot, a transfer of leadership, or a message about a read index.
     Control,
+    /// An answer to a snapshot, or to a part of one.
+    SnapshotAnswer,
     /// A message whose effect a report states anyway.
     Upkeep,
 }
@@ -244,8 +246,8 @@ impl Traffic {
             | MessageFacts::TimeoutNow { .. }
             | MessageFacts::ReadIndex { .. }
             | MessageFacts::ReadIndexResponse { .. } => Self::Control,
-            MessageFacts::InstallSnapshotResponse { .. }
-            | MessageFacts::Forward { .. }
+            MessageFacts::InstallSnapshotResponse { .. } => Self::SnapshotAnswer,
+            MessageFacts::Forward { .. }
             | MessageFacts::ClientRequest { .. }
             | MessageFacts::ClientReply { .. } => Self::Upkeep,
         }

@@ -87,10 +87,12 @@ pub(crate) fn levels(record: &Record) -> Levels {
         OperationFailed                        => (None,           D::Never,    T::Always,    None),
 
         Sent(Control | Answer)                 => (None,           D::Never,    T::Always,    Some(Slight)),
+        Sent(SnapshotAnswer)                   => (None,           D::Never,    T::Always,    Some(Slight)),
         Sent(Heartbeat | Payload)              => (None,           D::Never,    T::IfNew,     Some(Slight)),
         Sent(Acknowledgement | Upkeep)         => (None,           D::Never,    T::Never,     Some(Slight)),
         Delivered(Answer)                      => (None,           D::Always,   T::IfAwaited, Some(Slight)),
-        Delivered(Control | Payload | Upkeep)  => (None,           D::Always,   T::Along,     Some(Slight)),
+        Delivered(Control | SnapshotAnswer)    => (None,           D::Always,   T::Always,    Some(Slight)),
+        Delivered(Payload | Upkeep)            => (None,           D::Always,   T::Along,     Some(Slight)),
         Delivered(Heartbeat | Acknowledgement) => (None,           D::IfEffect, T::Along,     Some(Slight)),
         Lost                                   => (None,           D::Always,   T::IfNew,     None),
         Duplicated | HeldOrReleased            => (None,           D::Never,    T::IfNew,     None),
