@@ -114,3 +114,19 @@ fn elect_fails_for_a_node_that_cannot_win() {
     );
     fails(r#""steps": [LED, { "crash": "f" }, { "elect": "f" }]"#, "is down and cannot be elected");
 }
+
+#[test]
+fn replace_names_a_removed_node_that_still_runs() {
+    let scenario = |before: &str| {
+        format!(
+            r#""nodes": 5, "members": {{ "voters": [0, 1, 2] }}, "raft": {{ "preset": "production" }}, "steps": [
+            {{ "elect": 0 }}, {{ "until": {{ "synced": "members" }} }}, {{ "change": ["+3", "-2"] }},
+            {{ "sleep": "500ms" }}, {before} {{ "replace": 1 }}]"#
+        )
+    };
+
+    // Node 4 was never a member, and may go on running.
+    fails(&scenario(""), "node 2 was removed but still runs");
+    fails(&scenario(""), r#"add `{ "shutdown": 2 }` before this step"#);
+    passes(&scenario(r#"{ "shutdown": 2 },"#));
+}

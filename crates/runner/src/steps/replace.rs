@@ -54,6 +54,10 @@ fn obstacle(members: &Members, old: ProcessId, new: ProcessId) -> Option<String>
     }
 }
 
+fn lack_of_removal(old: ProcessId) -> String {
+    format!("too many nodes lack the removal of node {old} to wipe its disk")
+}
+
 impl Executor<'_> {
     pub(super) fn replace(&mut self, step: &Step, replace: &Replace) -> Result<(), Halt> {
         let old = self.one(step, &replace.node)?;
@@ -67,7 +71,7 @@ impl Executor<'_> {
         );
 
         let replaced = self.try_to_replace(old, new, replace);
-        self.driver.operated.retired.clear();
+        let retired = core::mem::take(&mut self.driver.operated.retired);
         if self.driver.operated.blank.take().is_some() {
             self.driver.declare_changes();
         }
@@ -79,9 +83,8 @@ impl Executor<'_> {
             Err(Unfinished::UnsafeToWipe) if self.could_lead_alone(old) => {
                 format!("node {old} was once the only voter, and could elect itself: name another in `with`")
             }
-            Err(Unfinished::UnsafeToWipe) => {
-                format!("too many nodes lack the removal of node {old} to wipe its disk")
-            }
+            Err(Unfinished::UnsafeToWipe) if replace.may_fail => lack_of_removal(old),
+            Err(Unfinished::UnsafeToWipe) => self.obstacle_to_wipe(old, &retired),
         };
 
         if !replace.may_fail {
@@ -200,6 +203,42 @@ impl Executor<'_> {
         let is_released =
             |is_blank| judge.has_released_without(node, &self.driver.operated.retired, is_blank);
         is_released(true) && !is_released(false)
+    }
+
+    /// Says why the disk of `old` cannot be wiped, if the `retired` nodes stay down.
+    ///
+    /// A node that is no member never learns of the removal. While it runs, it could form a quorum of an
+    /// earlier configuration with the wiped node.
+    fn obstacle_to_wipe(&self, old: ProcessId, retired: &[ProcessId]) -> String {
+        let sim = &self.driver.sim;
+        let judge = &sim.observer().judge;
+        let Some((_, led)) = leader(sim) else { return lack_of_removal(old) };
+        let is_released =
+            |stopped: &[ProcessId]| judge.has_released_without(old, &[retired, stopped].concat(), false);
+
+        let is_outsider = |node: &ProcessId| sim.is_up(*node) && !led.members.contains(*node);
+        let mut to_stop: Vec<ProcessId> = all_nodes(sim).filter(is_outsider).collect();
+        if is_released(&[]) || !is_released(&to_stop) {
+            return lack_of_removal(old);
+        }
+        for node in to_stop.clone() {
+            let others: Vec<ProcessId> = to_stop.iter().copied().filter(|other| *other != node).collect();
+            if is_released(&others) {
+                to_stop = others;
+            }
+        }
+
+        let (subject, target) = match &to_stop[..] {
+            [only] => (format!("node {only} was removed but still runs"), only.to_string()),
+            all => {
+                let list = format!("{:?}", Vec::from_iter(all.iter().map(|node| node.0)));
+                (format!("the nodes {list} were removed but still run"), list)
+            }
+        };
+        format!(
+            "{subject}, so a wiped node {old} could join a quorum of an earlier configuration: add \
+             `{{ \"shutdown\": {target} }}` before this step"
+        )
     }
 
     /// Compacts the logs of the members. Once none can send a removed node a configuration from before its
