@@ -7,7 +7,7 @@ use crate::words::shown;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-/// The exit codes of the program, for scripts. Each has one meaning.
+/// The exit codes of the program, for scripts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum Exit {
@@ -17,11 +17,13 @@ pub enum Exit {
     Violation = 1,
     /// The command line is invalid.
     Usage = 2,
-    /// An input file is invalid or cannot be read, or an output file cannot be written.
+    /// An input file is invalid or cannot be read, an output file cannot be written, or `explain` got a run
+    /// that passes.
     BadInput = 3,
     /// There was nothing to run.
     NothingSelected = 4,
-    /// A replay gave another digest than expected, or the schedule of a capsule can no longer be followed.
+    /// A replay gave another digest than expected, the schedule of a capsule can no longer be followed, or
+    /// `shrink` got a run that passes.
     NotReproduced = 5,
     /// Neither a pass nor a violation: a history or events could not be checked, or merged results or a
     /// search are incomplete.
@@ -39,9 +41,10 @@ Exit codes:
    0  everything passed
    1  a check failed, a demanded violation did not happen, or two traces differ
    2  the command line is invalid
-   3  an input cannot be read or is invalid, or an output cannot be written
+   3  an input cannot be read or is invalid, or an output cannot be written;
+      `explain`: the run passes
    4  there was nothing to run
-   5  a replay gave another run than the recorded one
+   5  a replay gave another run than the recorded one; `shrink`: the run passes
    6  undecided: a check, a search or merged results are incomplete
   70  internal error: a bug in seaworthy
  130  a campaign was interrupted before it found a failure";
