@@ -1,5 +1,5 @@
-//! What worked with earlier versions must keep working. `second/` and `third/` have what those versions added. The rest is of
-//! the first (commit 499fc97, `sim_version` 7):
+//! What worked with earlier versions must keep working. `second/`, `third/` and `fourth/` have what those versions added.
+//! The rest is of the first (commit 499fc97, `sim_version` 7):
 //!
 //! - `api/`: every public item, checked by the compiler.
 //! - `examples/`: the programs of its documentation.
@@ -14,6 +14,7 @@ mod api;
 mod commands;
 mod examples;
 mod files;
+mod fourth;
 mod program;
 mod second;
 mod third;

@@ -71,6 +71,7 @@ pub(crate) enum Version {
     First,
     Second,
     Third,
+    Fourth,
 }
 
 impl Version {
@@ -79,6 +80,7 @@ impl Version {
             Self::First => "tests/released/files",
             Self::Second => "tests/released/second/files",
             Self::Third => "tests/released/third/files",
+            Self::Fourth => "tests/released/fourth/files",
         })
     }
 

@@ -1,0 +1,3 @@
+module example.com/released4
+
+go 1.24
