@@ -6,12 +6,21 @@ use std::process::Command;
 
 const MODULE: &str = "tests/released/third/go";
 
+/// The module of the first version with whole servers.
+const SERVERS: &str = "tests/released/fourth/go";
+
 #[test]
 fn an_adapter_runs_by_its_name_in_a_project_file() {
     go(MODULE, "run scenarios --node threaded").ends(0, &["3 scenarios passed"]);
 
     go(MODULE, "run scenarios/racing_appliers.json --node threaded --mutation racing_appliers")
         .ends(1, &["state_machine_safety"]);
+}
+
+#[test]
+fn the_table_of_a_server_starts_it() {
+    go(SERVERS, "run local_read.json --node httpstore").ends(0, &["PASS"]);
+    go(SERVERS, "run local_read.json --node httpstore --mutation local_read").ends(1, &["linearizability"]);
 }
 
 #[test]
@@ -25,10 +34,10 @@ fn the_go_packages_keep_their_names_and_types() {
     };
 
     // The example chooses the version of hashicorp/raft.
-    let modules = [MODULE, "go", "examples/hashicorp"].map(|module| root().join(module));
+    let modules = [MODULE, SERVERS, "go", "examples/hashicorp"].map(|module| root().join(module));
     CommandOutput::of(tool("work init").args(modules)).ends(0, &[]);
 
-    CommandOutput::of(tool("build -tags seaworthy ./api").env("GOOS", "wasip1").env("GOARCH", "wasm"))
-        .ends(0, &[]);
+    let mut build = tool("build -tags seaworthy ./api ../../fourth/go/...");
+    CommandOutput::of(build.env("GOOS", "wasip1").env("GOARCH", "wasm")).ends(0, &[]);
     CommandOutput::of(&mut tool("test ./node")).ends(0, &[]);
 }
