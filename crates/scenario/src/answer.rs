@@ -26,8 +26,9 @@ pub enum Answer {
     ChangePending,
     /// It refuses: it has not committed an entry of its own term.
     NoCommitInTerm,
-    /// It refuses: the change is not possible, because it is already made, changes too much at once, changes
-    /// a joint configuration, or leaves a configuration that is not joint.
+    /// It refuses: the change is not possible, because it changes a joint configuration, leaves one that is
+    /// not joint, or would leave no voter or too many members. The built-in node accepts a change that is
+    /// already made.
     BadChange,
     /// It refuses: too many committed entries are not applied.
     TooMuchUnapplied,

@@ -164,7 +164,7 @@ const fn refusal(why: Refusal) -> &'static str {
         Refusal::ChangePending => "another change is pending",
         Refusal::NoCommitInTerm => "it has committed nothing in its term",
         Refusal::BadChange => "the change is not possible",
-        Refusal::Impossible => "there is nothing to do it with",
+        Refusal::Impossible => "the request is not possible",
     }
 }
 

@@ -1,6 +1,7 @@
 //! Steps for configuration changes and leadership.
 
 use super::{Example, fails, passes};
+use crate::support::{play, scenario};
 
 pub(crate) const EXAMPLES: &[Example] = &[
     ("elect", r#""steps": [LED, { "elect": "f" }, { "assert": { "leader_is": "f" } }]"#),
@@ -129,4 +130,54 @@ fn replace_names_a_removed_node_that_still_runs() {
     fails(&scenario(""), "node 2 was removed but still runs");
     fails(&scenario(""), r#"add `{ "shutdown": 2 }` before this step"#);
     passes(&scenario(r#"{ "shutdown": 2 },"#));
+}
+
+/// Returns the lines of a run in which node 0 leads the voters 0 to 2 and the learner 3.
+#[track_caller]
+fn lines(steps: &str) -> Vec<String> {
+    let scenario = scenario(&format!(
+        r#""nodes": 5, "members": {{ "voters": [0, 1, 2], "learners": [3] }}, "raft": {{ "noop_on_election": true }},
+        "steps": [{{ "elect": 0 }}, {{ "until": {{ "synced": "members" }} }}, {steps}]"#
+    ));
+    let outcome = play(&scenario);
+    assert_eq!(outcome.violation(), None, "{steps}");
+    outcome.idle_steps.iter().map(ToString::to_string).collect()
+}
+
+#[test]
+fn a_change_that_is_already_made_gets_a_line() {
+    let cases = [
+        (r#""-4""#, "removed no node: node 4 is no member"),
+        (r#""+1""#, "added no node: node 1 is a voter already"),
+        (r#""learner +3""#, "added no node: node 3 is a learner already"),
+        (r#"["+3", "-4"]"#, "removed no node: node 4 is no member"),
+        (r#"{ "changes": "+1", "expect": "accepted" }"#, "added no node: node 1 is a voter already"),
+    ];
+    for (change, line) in cases {
+        assert_eq!(lines(&format!(r#"{{ "change": {change} }}"#)), [format!("`change` {line}")]);
+    }
+
+    let paused = r#"{ "pause": 0 }, { "change": { "to": 0, "changes": "-4" } }, { "resume": 0 }"#;
+    assert_eq!(lines(paused), ["`change` removed no node: node 4 is no member"]);
+}
+
+#[test]
+fn a_change_that_changes_something_once_gets_no_line() {
+    let repeated = r#"{ "repeat": { "times": 2, "steps": [{ "change": "+4" }, { "sleep": "100ms" }] } }"#;
+    for steps in
+        [r#"{ "change": "+3" }"#, r#"{ "change": "learner +2" }"#, r#"{ "change": "+[2, 3]" }"#, repeated]
+    {
+        assert_eq!(lines(steps), [""; 0], "{steps}");
+    }
+}
+
+#[test]
+fn a_transfer_without_a_successor_says_what_is_wrong() {
+    assert_eq!(lines(r#"{ "transfer": 0 }"#), ["`transfer` had no effect: node 0 already leads"]);
+    assert_eq!(lines(r#"{ "transfer": 3 }"#), ["`transfer` had no effect: node 3 is no voter"]);
+    assert_eq!(lines(r#"{ "transfer": { "to": 0, "expect": "refused" } }"#), [""; 0]);
+    assert_eq!(
+        lines(r#"{ "hand_over": { "among": "crashed", "expect": "refused" } }"#),
+        ["`hand_over` is about `crashed`, which matched no node"]
+    );
 }

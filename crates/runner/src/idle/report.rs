@@ -37,8 +37,16 @@ pub enum IdleReason {
     NoEffect,
     /// It gave up before its end.
     Unfinished,
-    /// It replaces a node by this one, which is a voter already.
+    /// It adds this node as a voter, or replaces another by it. The node is a voter already.
     VoterAlready(ProcessId),
+    /// It adds this node as a learner, which is one already.
+    LearnerAlready(ProcessId),
+    /// It removes this node, which is no member.
+    NoMember(ProcessId),
+    /// It transfers the leadership from this node to itself.
+    LeadsAlready(ProcessId),
+    /// It transfers the leadership to this node, which is no voter.
+    NoVoter(ProcessId),
     /// The operation or message that it waited for did not come.
     NeverFired,
     /// Its predicate names this command, which no step proposes.
@@ -121,6 +129,10 @@ impl fmt::Display for IdleStep {
             IdleReason::NoEffect => f.write_str("had no effect"),
             IdleReason::Unfinished => f.write_str("gave up before its end"),
             IdleReason::VoterAlready(node) => write!(f, "added no node: node {node} is a voter already"),
+            IdleReason::LearnerAlready(node) => write!(f, "added no node: node {node} is a learner already"),
+            IdleReason::NoMember(node) => write!(f, "removed no node: node {node} is no member"),
+            IdleReason::LeadsAlready(node) => write!(f, "had no effect: node {node} already leads"),
+            IdleReason::NoVoter(node) => write!(f, "had no effect: node {node} is no voter"),
             IdleReason::NeverFired => f.write_str("never fired"),
 
             IdleReason::UnknownCommand(command) => {

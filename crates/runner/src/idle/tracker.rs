@@ -26,6 +26,8 @@ struct Round {
     path: String,
     /// The number of nodes that may still take it.
     undecided: usize,
+    /// Why it does nothing even if a node takes it.
+    futility: Option<IdleReason>,
 }
 
 /// The step that is being executed.
@@ -38,6 +40,8 @@ struct CurrentStep {
     has_trigger: bool,
     /// Whether a node has answered as the step demands.
     is_as_expected: bool,
+    /// Why its request does nothing even if a node takes it.
+    futility: Option<IdleReason>,
 }
 
 /// Tracks which steps have done nothing. The default tracks none.
@@ -99,6 +103,8 @@ impl IdleTracker {
             Some(
                 reason @ (IdleReason::Refused { .. }
                 | IdleReason::AmbiguousAnswer(_)
+                | IdleReason::LeadsAlready(_)
+                | IdleReason::NoVoter(_)
                 | IdleReason::NotServed
                 | IdleReason::Unfinished
                 | IdleReason::EarlierProposal(_)
@@ -126,7 +132,14 @@ impl IdleTracker {
         let is_repair = matches!(step, Step::FreeDisk(_));
         self.progress(path.clone(), verb);
         self.begin_round();
-        self.current = Some(CurrentStep { path, verb, is_repair, has_trigger: false, is_as_expected: false });
+        self.current = Some(CurrentStep {
+            path,
+            verb,
+            is_repair,
+            has_trigger: false,
+            is_as_expected: false,
+            futility: None,
+        });
     }
 
     /// Begins a request that at least one node must take.
@@ -141,9 +154,9 @@ impl IdleTracker {
         let Some((step, result)) = self.current.take().zip(result) else { return };
 
         let reason = match result {
-            _ if step.is_as_expected => None,
+            _ if step.is_as_expected => step.futility,
             StepResult::Done if step.has_trigger => return,
-            StepResult::Done => None,
+            StepResult::Done => step.futility,
             StepResult::NoEffect => Some(IdleReason::NoEffect),
             StepResult::Unfinished => Some(IdleReason::Unfinished),
             StepResult::Refused { node, why } => Some(IdleReason::Refused { node, why }),
@@ -154,6 +167,13 @@ impl IdleTracker {
     /// Notes that a node may have taken another proposal of a command that has these entries already.
     pub(crate) fn repeat_proposal(&mut self, earlier: EarlierEntries) {
         self.proposals.repeat(earlier);
+    }
+
+    /// Notes that the next request of the current step does nothing even if a node takes it.
+    pub(crate) fn mark_futile(&mut self, reason: IdleReason) {
+        if let Some(step) = &mut self.current {
+            step.futility.get_or_insert(reason);
+        }
     }
 
     /// Counts the current step as done, because a node has answered as it demands.
@@ -173,7 +193,7 @@ impl IdleTracker {
         }
 
         step.has_trigger = true;
-        let new = || Round { path: step.path.clone(), undecided: 0 };
+        let new = || Round { path: step.path.clone(), undecided: 0, futility: step.futility.clone() };
         self.open_rounds.entry(self.round).or_insert_with(new).undecided += 1;
     }
 
@@ -186,7 +206,7 @@ impl IdleTracker {
                 self.open_rounds.insert(number, round);
             } else {
                 let verb = self.steps[&round.path].verb;
-                self.add(round.path, verb, reason);
+                self.add(round.path, verb, reason.or(round.futility));
             }
         }
     }

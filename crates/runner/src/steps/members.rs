@@ -4,13 +4,30 @@ use crate::adapter::{self, ChangeRequest, Request, node_id};
 use crate::kind::running;
 use crate::replies::NodeReply;
 use crate::steps::Response;
-use crate::{Executor, Halt, state_of};
-use seaworthy_checker::record::Refusal;
+use crate::{Executor, Halt, IdleReason, state_of};
+use seaworthy_checker::record::{Members, Refusal};
 use seaworthy_node::Feature;
 use seaworthy_scenario::{
     Answer, Change, HandOver, MemberChange, ReportUnreachable, Step, Target, Transfer, Transition,
 };
 use sim_core::ProcessId;
+
+/// Returns why a change of these nodes leaves a configuration as it is, if it does.
+fn already_made(change: &MemberChange, nodes: &[ProcessId], members: &Members) -> Option<IdleReason> {
+    let first = *nodes.first()?;
+    let (is_made, reason) = match change {
+        MemberChange::AddVoter(_) => {
+            (nodes.iter().all(|node| members.voters.contains(node)), IdleReason::VoterAlready(first))
+        }
+        MemberChange::AddLearner(_) => {
+            (nodes.iter().all(|node| members.learners.contains(node)), IdleReason::LearnerAlready(first))
+        }
+        MemberChange::Remove(_) => {
+            (nodes.iter().all(|node| !members.contains(*node)), IdleReason::NoMember(first))
+        }
+    };
+    is_made.then_some(reason)
+}
 
 impl Executor<'_> {
     pub(super) fn change(&mut self, step: &Step, change: &Change) -> Result<(), Halt> {
@@ -25,6 +42,13 @@ impl Executor<'_> {
                     self.driver.note_late_promises(*node);
                 }
             }
+            if !change.expect.is_refusal()
+                && let Some(leader) = self.driver.evaluator().leader()
+                && let Some(reason) = already_made(one, &nodes, &state_of(&self.driver.sim, leader).members)
+            {
+                self.driver.idle().mark_futile(reason);
+            }
+
             changes.extend(nodes.into_iter().map(node_id).map(|node| match one {
                 MemberChange::AddVoter(_) => adapter::Change::AddVoter(node),
                 MemberChange::AddLearner(_) => adapter::Change::AddLearner(node),
@@ -77,9 +101,26 @@ impl Executor<'_> {
         let nodes = self.annotate_step(step, &transfer.from, &format!(" to node {to}"))?;
         self.require_node(&transfer.from, &nodes, transfer.expect)?;
         for node in nodes {
+            if !transfer.expect.is_refusal()
+                && let Some(reason) = self.obstacle_to_transfer(node, to)
+            {
+                self.driver.idle().refuse(reason);
+            }
             self.ask_for_transfer(node, Request::Transfer { to }, transfer.expect)?;
         }
         Ok(())
+    }
+
+    /// Returns why a leader cannot hand over to a node. Its answer does not tell these reasons apart.
+    fn obstacle_to_transfer(&self, from: ProcessId, to: ProcessId) -> Option<IdleReason> {
+        let state = state_of(&self.driver.sim, from);
+        if !state.leads() || state.paused {
+            None
+        } else if to == from {
+            Some(IdleReason::LeadsAlready(to))
+        } else {
+            (!state.members.is_voter(to)).then_some(IdleReason::NoVoter(to))
+        }
     }
 
     /// Lets the leader choose its successor. For a node that cannot, chooses by what that node has received.
@@ -87,6 +128,11 @@ impl Executor<'_> {
         let candidates = self.nodes(step, &hand_over.among)?;
         let nodes = self.annotate_step(step, &hand_over.from, "")?;
         self.require_node(&hand_over.from, &nodes, hand_over.expect)?;
+        if candidates.is_empty() {
+            // The refusal that follows says nothing about the leader, even if the step expects it.
+            let path = self.driver.path.in_file();
+            self.driver.idle().add_later(path, IdleReason::NoNode(hand_over.among.to_string()));
+        }
 
         for node in nodes {
             let mut among = candidates.clone();

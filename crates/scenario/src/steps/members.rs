@@ -128,7 +128,8 @@ impl Transition {
     }
 }
 
-/// Requests a configuration change: the changes, which go to the leader, or an object with `changes`.
+/// Requests a configuration change: the changes, which go to the leader, or an object with `changes`. A
+/// change that is already made, such as the removal of a node that is no member, gets a line.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "Self", deny_unknown_fields)]
 #[schemars(rename = "Change", transform = or_changes)]
