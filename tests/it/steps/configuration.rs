@@ -174,7 +174,10 @@ fn a_change_that_changes_something_once_gets_no_line() {
 #[test]
 fn a_transfer_without_a_successor_says_what_is_wrong() {
     assert_eq!(lines(r#"{ "transfer": 0 }"#), ["`transfer` had no effect: node 0 already leads"]);
-    assert_eq!(lines(r#"{ "transfer": 3 }"#), ["`transfer` had no effect: node 3 is no voter"]);
+    assert_eq!(
+        lines(r#"{ "transfer": 3 }"#),
+        ["`transfer` was refused by node 0: the successor is no voter, or is not ready to lead"]
+    );
     assert_eq!(lines(r#"{ "transfer": { "to": 0, "expect": "refused" } }"#), [""; 0]);
     assert_eq!(
         lines(r#"{ "hand_over": { "among": "crashed", "expect": "refused" } }"#),

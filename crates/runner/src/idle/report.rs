@@ -1,7 +1,7 @@
 //! An idle step, and its sentence.
 
 use core::fmt;
-use seaworthy_checker::record::StepRefusal;
+use seaworthy_checker::record::{Refusal, StepRefusal};
 use seaworthy_text::literal;
 use serde::{Deserialize, Serialize};
 use sim_core::ProcessId;
@@ -45,8 +45,6 @@ pub enum IdleReason {
     NoMember(ProcessId),
     /// It transfers the leadership from this node to itself.
     LeadsAlready(ProcessId),
-    /// It transfers the leadership to this node, which is no voter.
-    NoVoter(ProcessId),
     /// The operation or message that it waited for did not come.
     NeverFired,
     /// Its predicate names this command, which no step proposes.
@@ -115,9 +113,7 @@ impl fmt::Display for IdleStep {
                 StepRefusal::Down => write!(f, "did not reach node {node}: it is down"),
                 StepRefusal::Unanswered => write!(f, "got no answer from node {node}"),
                 StepRefusal::CannotRead => write!(f, "was refused by node {node}"),
-                StepRefusal::Answered(why) => {
-                    write!(f, "was refused by node {node}: {}", crate::steps::reason(*why))
-                }
+                StepRefusal::Answered(why) => write!(f, "was refused by node {node}: {}", self.refusal(*why)),
             },
             IdleReason::AmbiguousAnswer(node) => {
                 write!(f, "is not checked: an answer of node {node} fits several open requests")
@@ -132,7 +128,6 @@ impl fmt::Display for IdleStep {
             IdleReason::LearnerAlready(node) => write!(f, "added no node: node {node} is a learner already"),
             IdleReason::NoMember(node) => write!(f, "removed no node: node {node} is no member"),
             IdleReason::LeadsAlready(node) => write!(f, "had no effect: node {node} already leads"),
-            IdleReason::NoVoter(node) => write!(f, "had no effect: node {node} is no voter"),
             IdleReason::NeverFired => f.write_str("never fired"),
 
             IdleReason::UnknownCommand(command) => {
@@ -196,6 +191,18 @@ impl fmt::Display for IdleStep {
 }
 
 impl IdleStep {
+    /// Describes a refusal of its request.
+    fn refusal(&self, why: Refusal) -> &'static str {
+        match (why, self.verb.as_str()) {
+            (Refusal::Impossible, "transfer") => "the successor is no voter, or is not ready to lead",
+            (Refusal::Impossible, "hand_over") => "no other voter is ready to lead",
+            (Refusal::Impossible, "send_snapshot") => {
+                "it has no snapshot, or the receiver is no other member"
+            }
+            _ => crate::steps::reason(why),
+        }
+    }
+
     /// Returns a key that sorts steps by their indexes.
     pub(super) fn position(&self) -> (Vec<usize>, String) {
         (self.step.split(['[', ']']).filter_map(|part| part.parse().ok()).collect(), self.step.clone())

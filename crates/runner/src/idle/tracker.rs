@@ -104,7 +104,6 @@ impl IdleTracker {
                 reason @ (IdleReason::Refused { .. }
                 | IdleReason::AmbiguousAnswer(_)
                 | IdleReason::LeadsAlready(_)
-                | IdleReason::NoVoter(_)
                 | IdleReason::NotServed
                 | IdleReason::Unfinished
                 | IdleReason::EarlierProposal(_)

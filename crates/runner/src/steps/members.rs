@@ -101,26 +101,12 @@ impl Executor<'_> {
         let nodes = self.annotate_step(step, &transfer.from, &format!(" to node {to}"))?;
         self.require_node(&transfer.from, &nodes, transfer.expect)?;
         for node in nodes {
-            if !transfer.expect.is_refusal()
-                && let Some(reason) = self.obstacle_to_transfer(node, to)
-            {
-                self.driver.idle().refuse(reason);
+            if to == node && state_of(&self.driver.sim, node).leads() && !transfer.expect.is_refusal() {
+                self.driver.idle().refuse(IdleReason::LeadsAlready(node));
             }
             self.ask_for_transfer(node, Request::Transfer { to }, transfer.expect)?;
         }
         Ok(())
-    }
-
-    /// Returns why a leader cannot hand over to a node. Its answer does not tell these reasons apart.
-    fn obstacle_to_transfer(&self, from: ProcessId, to: ProcessId) -> Option<IdleReason> {
-        let state = state_of(&self.driver.sim, from);
-        if !state.leads() || state.paused {
-            None
-        } else if to == from {
-            Some(IdleReason::LeadsAlready(to))
-        } else {
-            (!state.members.is_voter(to)).then_some(IdleReason::NoVoter(to))
-        }
     }
 
     /// Lets the leader choose its successor. For a node that cannot, chooses by what that node has received.
