@@ -15,10 +15,6 @@ use sim_core::{Latency, RandomStream, Span};
 /// Simplifies a scenario. It may already be that simple.
 type Simplify = fn(&mut Scenario);
 
-/// The options of disks that are not reset. Without its journal, a failure could become one that needs a
-/// harsher file system.
-const KEPT_STORAGE: &[&str] = &["write", "journal"];
-
 const COARSE: [Simplify; 9] = [
     |file| file.workload = None,
     |file| file.members = None,
@@ -27,15 +23,12 @@ const COARSE: [Simplify; 9] = [
     |file| file.clocks.clear(),
     |file| file.node_options.clear(),
     |file| file.network = NetworkOptions::default(),
+    reset_disks,
     |file| {
-        file.storage.nodes.retain(|_, disk| disk.journal.is_some());
-        for disk in file.storage.nodes.values_mut() {
-            *disk = DiskOptions { journal: disk.journal, ..DiskOptions::default() };
-        }
-    },
-    |file| {
+        reset_disks(file);
+        let nodes = core::mem::take(&mut file.storage.nodes);
         let StorageOptions { write, journal, .. } = file.storage;
-        file.storage = StorageOptions { write, journal, ..StorageOptions::default() };
+        file.storage = StorageOptions { write, journal, nodes, ..StorageOptions::default() };
     },
 ];
 
@@ -65,6 +58,14 @@ const FINE: [Simplify; 18] = [
         }
     },
 ];
+
+/// Resets the disks of single nodes, except their journals.
+fn reset_disks(file: &mut Scenario) {
+    file.storage.nodes.retain(|_, disk| disk.journal.is_some());
+    for disk in file.storage.nodes.values_mut() {
+        *disk = DiskOptions { journal: disk.journal, ..DiskOptions::default() };
+    }
+}
 
 fn change_past(file: &mut Scenario, change: impl FnOnce(&mut crate::scenario::Past)) {
     if let Some(past) = &mut file.past {
@@ -113,7 +114,7 @@ pub(super) fn fine(reducer: &mut Reducer, plan: &mut Plan) -> bool {
         });
     }
     changed |= numbers::lower_settings(reducer, plan);
-    changed |= reset_options(reducer, plan, |file| &mut file.storage, KEPT_STORAGE);
+    changed |= reset_storage(reducer, plan);
     changed | reset_options(reducer, plan, |file| &mut file.network, &[])
 }
 
@@ -121,10 +122,20 @@ pub(super) fn fine(reducer: &mut Reducer, plan: &mut Plan) -> bool {
 pub(super) fn reset(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     reset_own_settings(reducer, plan)
         | reset_options(reducer, plan, |file| &mut file.raft, &[])
-        | reset_options(reducer, plan, |file| &mut file.storage, KEPT_STORAGE)
+        | reset_storage(reducer, plan)
         | attempt(reducer, plan, |file| never_slow(&mut file.storage.write))
         | attempt(reducer, plan, |file| never_slow(&mut file.network.latency))
         | reset_options(reducer, plan, |file| &mut file.network, &[])
+}
+
+/// Resets single options of storage. Journals stay: without one, a failure could become one that needs a
+/// harsher file system.
+fn reset_storage(reducer: &mut Reducer, plan: &mut Plan) -> bool {
+    let mut kept = vec!["write", "journal"];
+    if plan.header.storage.nodes.values().any(|disk| disk.journal.is_some()) {
+        kept.push("nodes");
+    }
+    reset_options(reducer, plan, |file| &mut file.storage, &kept)
 }
 
 const fn never_slow(latency: &mut Latency) {

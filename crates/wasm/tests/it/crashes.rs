@@ -76,12 +76,15 @@ fn a_removed_file_returns_after_the_sync_of_another_only_without_an_ordered_jour
 
 #[test]
 fn a_minimal_reproduction_keeps_its_journal() {
-    let text = r#"{ "name": "s", "nodes": 1, "storage": { "crash": "any", "journal": "ordered" },
-        "steps": [{ "sleep": "1s" }, { "assert": "single_leader" }] }"#;
-    let package = Package::new(&[("s.json", text)]);
-    let mut shrink = program(package.path(), "shrink s.json --output small.json --go");
-    CommandOutput::of(shrink.arg(root().join(PROGRAM))).ends(0, &[]);
+    let disk = r#"{ "crash": "any", "journal": "ordered" }"#;
+    for storage in [disk.to_string(), format!(r#"{{ "nodes": {{ "0": {disk} }} }}"#)] {
+        let steps = r#"[{ "sleep": "1s" }, { "assert": "single_leader" }]"#;
+        let text = format!(r#"{{ "name": "s", "nodes": 1, "storage": {storage}, "steps": {steps} }}"#);
+        let package = Package::new(&[("s.json", &text)]);
+        let mut shrink = program(package.path(), "shrink s.json --output small.json --go");
+        CommandOutput::of(shrink.arg(root().join(PROGRAM))).ends(0, &[]);
 
-    let small = std::fs::read_to_string(package.path().join("small.json")).expect("it is written");
-    assert!(small.contains(r#""journal": "ordered""#) && !small.contains(r#""any""#), "{small}");
+        let small = std::fs::read_to_string(package.path().join("small.json")).expect("it is written");
+        assert!(small.contains(r#""journal": "ordered""#) && !small.contains(r#""any""#), "{small}");
+    }
 }
