@@ -73,6 +73,9 @@ impl<const SHARING: u8> Machine for Register<SHARING> {
 
     fn restore(snapshot: &[u8]) -> Result<Self, Box<dyn Error>> {
         let restored = Self::default();
+        if SHARING == COPY_ON_WRITE {
+            restored.calls.fetch_add(1, Ordering::Relaxed);
+        }
         *restored.value.lock().unwrap() = u64::from_le_bytes(snapshot[..8].try_into()?);
         Ok(restored)
     }

@@ -36,7 +36,13 @@ impl<M: Machine> Bystander<M> {
             Some(sorted_bytes(&text.ok()?.ok()?))
         };
         let snapshot = self.machine.snapshot();
-        if snapshot == self.snapshot || restored(&self.snapshot)? == restored(&snapshot)? {
+        if snapshot == self.snapshot {
+            return None;
+        }
+
+        // The texts show nothing if each restore prints another one, for example with a counter or a time.
+        let initial = restored(&self.snapshot)?;
+        if restored(&self.snapshot)? != initial || restored(&snapshot)? == initial {
             return None;
         }
 
