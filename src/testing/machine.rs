@@ -59,8 +59,11 @@ pub trait Model<M: Machine>: Clone + Default + Send + Sync + 'static {
 
 /// Writes a value as JSON, with the keys of hash maps in order.
 pub(super) fn sorted_json(value: &impl Serialize) -> serde_json::Result<String> {
-    // A JSON value sorts its keys, but cannot hold numbers of 128 bits.
-    serde_json::to_value(value).map(|value| value.to_string()).or_else(|_| serde_json::to_string(value))
+    // A JSON value can sort its keys, but cannot hold numbers of 128 bits.
+    let Ok(mut json) = serde_json::to_value(value) else { return serde_json::to_string(value) };
+    // Any dependency of the test may enable the feature `preserve_order` of serde_json.
+    json.sort_all_objects();
+    Ok(json.to_string())
 }
 
 /// Writes a command or a query as JSON.
