@@ -73,6 +73,9 @@ fn two_runs(scenario: &Scenario, code: &UserCode, limits: Limits) -> Option<Vec<
         vec![format!("your {subject} is not deterministic, so no seed would replay its failures")];
     lines.extend(divergence(scenario, [("one run", &one), ("another run", &other)]));
     lines.push(format!("  {ADVICE}"));
+    if is_machine {
+        lines.push("  an answer needs the same JSON in every run: use `BTreeSet`, not `HashSet`".to_string());
+    }
     Some(lines)
 }
 
