@@ -1,7 +1,7 @@
 //! The check at the end of a property test of a cluster.
 
 use super::seeds::DrawnFrom;
-use crate::execute::{CaveatKind, Limits, Run};
+use crate::execute::{CaveatKind, Limits, Outcome, Run};
 use crate::fuzz::{FaultKind, Scope};
 use crate::scenario::{Expect, Scenario, Validator};
 use crate::stored::{Fitted, Stored};
@@ -52,22 +52,27 @@ pub fn check_in(scenario: &Scenario, folder: &Path) -> Result<(), TestCaseError>
 
     if outcome.verdict.as_expected() {
         failure.check_determinism(&outcome).map_err(failed)?;
-
-        // A search leaves Raft's fault model in a few runs. That is news only to a user who has asked for it.
-        let has_asked = source == Source::File
-            || scope.and_then(|scope| scope.faults).is_some_and(|kinds| kinds.contains(&FaultKind::DataLoss));
-        // Any other scenario may have steps that proptest has drawn.
-        let is_from_file = scenario.location_of("steps[0]").is_some();
-        warnings::print(format_args!("seed {}", scenario.seed), &scenario, &outcome, |caveat| {
-            match caveat.kind() {
-                CaveatKind::IdleStep => !is_from_file,
-                kind => kind.is_warning() && !has_asked,
-            }
-        });
+        print_caveats(&scenario, source, scope.as_ref(), &outcome);
         return Ok(());
     }
 
     Err(failed(failure.of_outcome(&outcome)))
+}
+
+/// Prints the caveats of a case that has passed.
+pub(super) fn print_caveats(scenario: &Scenario, source: Source, scope: Option<&Scope>, outcome: &Outcome) {
+    // A search leaves Raft's fault model in a few runs. That is news only to a user who has asked for it.
+    let faults = scope.and_then(|scope| scope.faults.as_ref());
+    let has_asked = source == Source::File || faults.is_some_and(|it| it.contains(&FaultKind::DataLoss));
+    // Any other scenario may have steps that proptest has drawn.
+    let is_from_file = scenario.location_of("steps[0]").is_some();
+
+    warnings::print(format_args!("seed {}", scenario.seed), scenario, outcome, |caveat| {
+        match caveat.kind() {
+            CaveatKind::IdleStep => !is_from_file,
+            kind => kind.is_warning() && !has_asked,
+        }
+    });
 }
 
 /// Searches around the run of a drawn scenario for a failing branch, where `fuzz` does.

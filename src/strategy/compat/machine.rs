@@ -2,10 +2,11 @@
 //! records of a run from outside, unlike a [`Machine`](crate::testing::Machine).
 
 use crate::execute::{Limits, Outcome, Run, Verdict};
+use crate::fuzz::Scope;
 use crate::record::{Hash64, MessageFacts, Note, Record};
 use crate::report::page;
 use crate::scenario::{Scenario, Step};
-use crate::strategy::check::{check, failed, to_run};
+use crate::strategy::check::{check, failed, print_caveats, to_run};
 use crate::testing::FOLDER;
 use crate::testing::failure::Failure;
 use crate::violation::{Facts, Property, Violation};
@@ -55,7 +56,10 @@ pub fn check_machine<M: StateMachine>(scenario: &Scenario) -> Result<(), TestCas
     }
     // If a disk lost synced data, the state machine is not at fault.
     let is_excused = outcome.voided.iter().any(|(property, _)| *property == Property::StateMachineSafety);
-    let Some(wrong) = replicas.wrong.filter(|_| !is_excused) else { return Ok(()) };
+    let Some(wrong) = replicas.wrong.filter(|_| !is_excused) else {
+        print_caveats(scenario, source, scenario.attachments.get::<Scope>(), &outcome);
+        return Ok(());
+    };
 
     let failure = Failure {
         scenario,

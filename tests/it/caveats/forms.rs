@@ -6,6 +6,7 @@ use seaworthy::execute::{Caveat, CaveatFacts, CaveatKind, Outcome};
 use seaworthy::fuzz::Tally;
 use seaworthy::record::Recognition;
 use seaworthy::report;
+use seaworthy::strategy::{StateMachine, check_machine};
 use seaworthy::violation::{Facts, Property, Violation};
 use serde_json::{Value, json};
 use sim_core::{ProcessId, Stamp, VirtualTime};
@@ -268,6 +269,17 @@ fn a_cluster_prints_its_caveats_once() {
     assert!(!output.contains("no client made a call"), "{output}");
 }
 
+#[test]
+fn the_check_of_a_machine_with_texts_prints_the_caveats() {
+    let (Source::Fields(fields), words) = example(CaveatKind::SkippedDrill) else {
+        unreachable!("it has a file")
+    };
+    let directory = directory_with("caveats/machine", &[("a.json", &scenario(&fields).to_text())]);
+
+    let output = output_of_test("a_machine_with_texts_is_checked", &directory.join("a.json"), false);
+    assert!(output.contains(words), "{output}");
+}
+
 /// The variable that gives a file to the tests below.
 const FILE: &str = "CAVEATS_OF_FILE";
 
@@ -297,6 +309,29 @@ fn a_folder_is_checked() {
 fn a_scenario_is_checked() {
     let scenario = seaworthy::Scenario::read(&given_file()).unwrap();
     seaworthy::strategy::check(&scenario).unwrap();
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+struct Stateless;
+
+impl StateMachine for Stateless {
+    fn apply(&mut self, _: &str) -> String {
+        String::new()
+    }
+
+    fn snapshot(&self) -> Vec<u8> {
+        Vec::new()
+    }
+
+    fn restore(_: &[u8]) -> Result<Self, String> {
+        Ok(Self)
+    }
+}
+
+#[test]
+fn a_machine_with_texts_is_checked() {
+    let scenario = seaworthy::Scenario::read(&given_file()).unwrap();
+    check_machine::<Stateless>(&scenario).unwrap();
 }
 
 #[test]
