@@ -53,6 +53,25 @@ pub(crate) fn print(
     outcome: &Outcome,
     is_known: impl Fn(&Caveat) -> bool,
 ) {
+    let Lines { news, expected } = lines(scenario, outcome, is_known);
+    for line in news {
+        environment::warn(&format!("{run}: {line}"));
+    }
+    for line in expected {
+        print_captured(&format!("{run}: {line}"));
+    }
+}
+
+/// The lines about one run.
+pub(crate) struct Lines {
+    /// Those that a passing test shows.
+    pub(crate) news: Vec<String>,
+    /// Those that the test harness captures.
+    expected: Vec<String>,
+}
+
+/// Returns the lines for [`print()`], and counts them as printed.
+pub(crate) fn lines(scenario: &Scenario, outcome: &Outcome, is_known: impl Fn(&Caveat) -> bool) -> Lines {
     let is_news = |caveat: &Caveat| {
         let kind = caveat.kind();
         // Most tests of elections and logs have no client.
@@ -61,12 +80,11 @@ pub(crate) fn print(
         !is_usual && !is_known(caveat)
     };
 
-    for as_news in [true, false] {
-        let caveats = outcome.caveats.iter().filter(|caveat| is_news(caveat) == as_news);
-        for line in new_lines(caveats, as_news, scenario, outcome) {
-            let line = format!("{run}: {line}");
-            if as_news { environment::warn(&line) } else { print_captured(&line) }
-        }
+    let news = outcome.caveats.iter().filter(|caveat| is_news(caveat));
+    let expected = outcome.caveats.iter().filter(|caveat| !is_news(caveat));
+    Lines {
+        news: new_lines(news, true, scenario, outcome),
+        expected: new_lines(expected, false, scenario, outcome),
     }
 }
 

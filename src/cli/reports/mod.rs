@@ -10,3 +10,5 @@ pub(crate) mod overview;
 pub(crate) mod pages;
 pub(crate) mod play;
 pub(crate) mod suite;
+#[cfg(test)]
+mod tests;
