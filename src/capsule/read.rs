@@ -31,8 +31,10 @@ struct Version {
 const FINDINGS_MAX: usize = 5;
 
 /// Returns the origin of the scenario in a capsule that has no field for it.
-fn origin_in_old_name(name: &str) -> Origin {
-    match name.split_once('_') {
+fn origin_in_old_name(scenario: &Scenario) -> Origin {
+    match scenario.name.split_once('_') {
+        // No strategy checks steps. As a drawn one, the scenario would lose a failure that is an idle step.
+        Some(("fuzz", _)) if scenario.check_steps => Origin::Written,
         Some(("fuzz", strategy)) => strategy.parse().map_or(Origin::Written, Strategy::origin),
         Some(("shrunk", property)) if property.parse::<Property>().is_ok() => Origin::Shrunk,
         _ => Origin::Written,
@@ -101,7 +103,7 @@ impl Capsule {
             }
         }
 
-        let origin = capsule.origin.clone().unwrap_or_else(|| origin_in_old_name(&capsule.scenario.name));
+        let origin = capsule.origin.clone().unwrap_or_else(|| origin_in_old_name(&capsule.scenario));
         capsule.scenario.origin = origin.into();
         if let Some(reproduction) = &mut capsule.story {
             reproduction.scenario.origin = Origin::Shrunk.into();

@@ -1,7 +1,7 @@
 //! The origin of a scenario decides what a report leaves out, and its name does not.
 
 use crate::support::{directory_with, printed, root, scenario};
-use seaworthy::capsule::Capsule;
+use seaworthy::capsule::{Answer, Capsule};
 use seaworthy::execute::Limits;
 use seaworthy::fuzz::{Strategy, draw_by};
 use seaworthy::scenario::{Origin, Scenario};
@@ -74,4 +74,16 @@ fn an_old_capsule_has_the_origin_in_the_name_of_its_scenario() {
     assert_eq!(origin("shrunk_durable_vote"), Origin::Shrunk);
     assert_eq!(origin("fuzz_of_mine"), Origin::Written);
     assert_eq!(*Capsule::parse(&text).unwrap().story.unwrap().scenario.origin, Origin::Shrunk);
+}
+
+#[test]
+fn an_old_capsule_of_an_idle_step_still_fails_under_the_name_of_a_drawn_scenario() {
+    let idle = scenario(r#""steps": [{ "restart": 0 }]"#);
+    let failing = Scenario { name: "fuzz_race".into(), check_steps: true, ..idle };
+    let outcome = Run::new(&failing).run().unwrap();
+    let mut old = Capsule::of(&failing, &outcome, Limits::default()).unwrap().unwrap();
+    old.origin = None;
+
+    let read = Capsule::parse(&old.to_json()).unwrap();
+    assert_eq!(read.replay_approximately().unwrap().answer, Answer::StillFails);
 }
