@@ -64,9 +64,9 @@ impl<'a> Sweep<'a> {
         !self.has_passed() || self.caveats.is_urgent()
     }
 
-    /// Returns the lines about the caveats.
+    /// Returns the lines about the caveats. Their shares leave out the failed runs, as the sum does.
     pub(crate) fn caveat_lines(&self) -> Vec<CaveatLine> {
-        self.caveats.lines(Some(&self.subject.scenario), self.runs())
+        self.caveats.lines(Some(&self.subject.scenario), self.passed + self.known.runs)
     }
 
     /// Adds the next run. `observe` sees it too, unless it fails in an accepted way.

@@ -56,6 +56,17 @@ fn a_random_campaign_counts_its_usual_caveats_in_one_line() {
 }
 
 #[test]
+fn the_share_of_a_caveat_leaves_out_the_failed_runs() {
+    let steps = r#""steps": [LED, { "assert": { "single_leader": { "is": 0 } } }]"#;
+    let directory = directory_with("caveats/share", &[("a.json", &scenario(steps).to_text())]);
+
+    let output = printed(&directory, "run a.json --seeds 0..20", 1);
+    let (_, share) = output.split_once("no client made a call (").expect("several runs pass");
+    let words: Vec<&str> = share.split(' ').take(3).collect();
+    assert_eq!(words[0], words[2], "no run has a client: {output}");
+}
+
+#[test]
 fn a_fixed_bug_has_the_caveats_of_its_replay() {
     let steps = r#""steps": [LED, { "crash": "f" }, { "wipe": "f" }, { "restart": "f" }, { "sleep": "50ms" },
         { "assert": "no_leader" }]"#;
