@@ -193,6 +193,18 @@ fn the_bootstrap_of_etcd_passes_once_it_is_declared() {
 }
 
 #[test]
+fn a_node_that_acts_with_too_few_of_the_founders_fails() {
+    let file = bootstrapped().declaring(&["configuration_on_apply", "bootstraps"]);
+    let violation = "but its log implies another";
+    file.clone().append("a", 4, 2, "x").config("a", 2, "a").commit("a", 4).fails(violation);
+
+    let restarted = file.then("b", "boot", &json!({})).commit("b", 3);
+    let candidate = json!({ "role": "candidate", "term": 3 });
+    restarted.clone().config("b", 1, "b").then("b", "role", &candidate).fails(violation);
+    restarted.config("b", 2, "ab").then("b", "role", &candidate).passes();
+}
+
+#[test]
 fn a_follower_that_commits_by_itself_fails_with_every_declaration() {
     let violation = "commit_legality is violated";
     let begun = || File::telling("role append commit");

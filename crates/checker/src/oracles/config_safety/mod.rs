@@ -145,7 +145,7 @@ impl ConfigSafety {
         report: Report<'_>,
     ) {
         if node.differences.configuration_on_apply {
-            return on_apply::check_action(node, action, seen.committed_log(), report);
+            return on_apply::check_action(node, action, seen, report);
         }
 
         let expected = self

@@ -7,13 +7,14 @@
 //!
 //! The founding entries of a cluster that bootstraps hold its first configuration together. A node reports
 //! all of it for each of them when it bootstraps, and one more member for each when it applies them later.
+//! It must not act with such a part if a quorum of it need not overlap a quorum of the whole.
 //!
 //! Source: etcd-io/raft, README, "Implementation notes".
 //! An entry is known as a configuration once any node has applied it.
 
 use super::{Report, has_same_voters, overlap, overlap_anyway, settled_initial};
 use crate::cluster_state::NodeState;
-use crate::oracles::{Check, CommittedLog, Seen};
+use crate::oracles::{Check, Seen};
 use crate::record::Members;
 use crate::violation::{Facts, Mismatch, NodeAction};
 
@@ -58,13 +59,21 @@ pub(super) fn check_report(
     }
 }
 
-pub(super) fn check_action(
-    node: &NodeState,
-    action: NodeAction,
-    committed: &CommittedLog,
-    report: Report<'_>,
-) {
+pub(super) fn check_action(node: &NodeState, action: NodeAction, seen: Seen<'_>, report: Report<'_>) {
+    let committed = seen.committed_log();
     let index = node.members_index;
+
+    let is_founding = |entry: &u64| seen.cluster().is_founding_entry(node, *entry, committed.term_at(*entry));
+    let last_founding = (index.saturating_add(1)..u64::MAX).take_while(is_founding).last();
+    if let Some(founders) = last_founding.and_then(|last| committed.members_at(last))
+        && !overlap(&node.members, founders)
+        && !overlap_anyway(&node.members, founders)
+    {
+        let mismatch = Some(Mismatch::of_configurations(&node.members, founders));
+        report(Facts::ActedWithOtherConfig { action, index, mismatch }, false);
+        return;
+    }
+
     let latest_first = || committed.configurations_in(&node.log, index).map(|(_, members)| members);
     let later = latest_first().count();
     if later > 1 {
