@@ -158,6 +158,17 @@ fn the_first_change_of_members_is_checked_against_the_default_voters() {
 }
 
 #[test]
+fn a_voter_cannot_claim_later_that_it_began_alone() {
+    let file = File::telling("boot role append commit config").then("abc", "boot", &json!({})).lead("a", 1);
+    let restarted = file.append("ab", 1, 1, "").commit("a", 1).then("a", "boot", &json!({}));
+    let alone = restarted.clone().config("a", 0, "a");
+    let violation = "uses its initial configuration, but its log implies another";
+    alone.always_fails(violation);
+    alone.set(1, "voters", json!(["a", "b", "c"])).always_fails(violation);
+    restarted.config("a", 0, "abc").passes();
+}
+
+#[test]
 fn a_node_that_never_reports_a_configuration_uses_the_default_voters() {
     let changed =
         File::telling("role append commit config").lead("a", 1).append("abc", 1, 1, "").commit("a", 1);

@@ -105,6 +105,17 @@ impl ConfigSafety {
     ) -> Check {
         let Some(start) = self.starting_points.get_mut(process.index()) else { return Ok(()) };
         start.has_reported = true;
+        if index == 0
+            && start.members().is_none()
+            && let Some(initial) = initial_in_use(process, node, seen)
+            && !members.voters.is_empty()
+            && !overlap_anyway(initial, members)
+        {
+            let mismatch = Some(Mismatch::of_configurations(members, initial));
+            report(Facts::ConfigDiffersFromLog { index, mismatch }, false);
+            return Ok(());
+        }
+
         if node.differences.configuration_on_apply {
             return on_apply::check_report(node, (index, members), start.covered, seen, report);
         }
@@ -165,6 +176,17 @@ impl ConfigSafety {
 /// Returns the default initial configuration if the node can claim no other: it has committed as the leader.
 fn settled_initial<'a>(node: &NodeState, committed: &'a CommittedLog) -> Option<&'a Members> {
     if node.leads() && node.commit > 0 { committed.default_initial() } else { None }
+}
+
+/// Returns the default initial configuration if the cluster has committed under it, and the node is one of
+/// its voters and has the first entry. A cluster that bootstraps begins with its founding entries instead.
+fn initial_in_use<'a>(process: ProcessId, node: &NodeState, seen: Seen<'a>) -> Option<&'a Members> {
+    let committed = seen.committed_log();
+    let initial = committed.default_initial()?;
+    let is_in_use =
+        committed.last_index() > 0 && !seen.cluster().is_founding_entry(node, 1, committed.term_at(1));
+    let takes_part = initial.is_voter(process) && node.log.get(1).is_some();
+    (is_in_use && takes_part).then_some(initial)
 }
 
 /// Takes a broken rule that has an exception, and whether this is the exception.
