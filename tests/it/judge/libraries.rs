@@ -275,6 +275,12 @@ fn a_skipped_command_fails_with_every_declaration() {
     // Term 1 has a leader here, so its entries are no founding entries.
     let led = File::telling("role append apply").lead("a", 1).append("a", 1, 1, "x").append("a", 2, 1, "y");
     led.apply("a", 2, 1, "y").always_fails("state_machine_safety");
+
+    // Without roles, an applied command shows that.
+    let log = File::telling("append apply").append("ab", 1, 1, "x").append("ab", 2, 1, "y");
+    let begun = log.append("ab", 3, 1, "z").apply("a", 1, 1, "x");
+    begun.clone().apply("a", 3, 1, "z").always_fails("state_machine_safety");
+    begun.apply("b", 2, 1, "y").always_fails("state_machine_safety");
 }
 
 #[test]

@@ -49,10 +49,12 @@ impl Judge {
     /// Returns whether the log of a node holds a no-op or a configuration at `index`.
     pub(crate) fn lacks_command(&self, process: ProcessId, index: u64) -> bool {
         let Some(node) = self.cluster.node(process) else { return false };
+        // Founding entries come before all commands, and no state machine has seen them.
+        let may_be_founding = node.applied == 0 && self.committed.applied(index).is_none();
         node.log.get(index).is_some_and(|entry| {
             entry.command == Hash64::NOOP
                 || self.committed.configuration(index, entry.prefix).is_some()
-                || self.cluster.is_founding_entry(node, index, Some(entry.term))
+                || (may_be_founding && self.cluster.is_founding_entry(node, index, Some(entry.term)))
         })
     }
 
