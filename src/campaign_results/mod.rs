@@ -17,7 +17,7 @@ pub use evidence::{Evidence, EvidenceKind};
 pub use read::{Reader, ResultsError};
 
 use crate::SIM_VERSION;
-use crate::execute::{Caveats, IdleSteps};
+use crate::execute::IdleSteps;
 use crate::fingerprint::Fingerprint;
 use crate::fuzz::Tally;
 use crate::scenario::{Scenario, Seed};
@@ -241,19 +241,10 @@ pub struct Chunk {
 }
 
 impl Chunk {
-    /// Returns how much a version of a chunk says, to compare it with another one.
-    fn extent(&self) -> (u64, bool) {
-        (self.runs, !self.tally.caveats.is_empty())
-    }
-
     /// Returns whether two versions of a chunk agree: the runs that both have must fail in the same way.
     fn agrees_with(&self, other: &Self, size: u64) -> bool {
         if self.runs == other.runs {
-            // Older results have no sum of caveats.
-            let without = |chunk: &Self| Tally { caveats: Caveats::default(), ..chunk.tally.clone() };
-            let is_older = self.tally.caveats.is_empty() || other.tally.caveats.is_empty();
-            return self == other
-                || (is_older && self.failed == other.failed && without(self) == without(other));
+            return self == other;
         }
         let (shorter, longer) = if self.runs < other.runs { (self, other) } else { (other, self) };
         let end = (self.number * size).saturating_add(shorter.runs);
@@ -352,7 +343,7 @@ impl CampaignResults {
             Some(there) if !there.agrees_with(&chunk, size) => {
                 return Err(ResultsError::conflict(&chunk, size));
             }
-            Some(there) if there.extent() >= chunk.extent() => {}
+            Some(there) if there.runs >= chunk.runs => {}
             _ => {
                 self.chunks.insert(chunk.number, chunk);
             }
