@@ -77,6 +77,14 @@ fn a_leader_below_the_highest_term_is_named() {
 }
 
 #[test]
+fn nodes_that_are_synced_before_they_apply_their_logs_are_named() {
+    let held = r#"{ "hold_applies": "all" }, { "propose": "x" }, { "sleep": "200ms" }"#;
+    let synced = r#"{ "until": "synced" }"#;
+    assert_line(&format!("{held}, {synced}"), "node 0 had not applied its log");
+    assert_no_line(&format!(r#"{held}, {{ "release_applies": "all" }}, {{ "sleep": "100ms" }}, {synced}"#));
+}
+
+#[test]
 fn a_predicate_that_holds_because_something_is_missing_is_named() {
     let no_leader = r#"{ "crash": 0 }"#;
     let one_down = &format!(r#"{COMMIT}, {{ "crash": 2 }}"#);

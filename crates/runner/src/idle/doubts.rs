@@ -6,6 +6,7 @@
 
 use super::IdleReason;
 use crate::all_nodes;
+use crate::kind::running;
 use crate::predicates::{Evaluator, Unmet};
 use seaworthy_scenario::{
     Among, Amount, Committed, Count, Entries, InConfig, Index, IndexIs, LastEntry, MembersAre, Of, Predicate,
@@ -89,6 +90,7 @@ fn other_meaning(cluster: &Evaluator<'_>, predicate: &Predicate, holds: bool) ->
             return higher_term(cluster, predicate, asked.among.as_ref());
         }
         Predicate::LeaderIs(_) if holds => return higher_term(cluster, predicate, None),
+        Predicate::Synced(asked) if holds => return unapplied(cluster, asked.among.as_ref()),
         Predicate::Committed(asked) => (&asked.command, &asked.among, asked.on),
         Predicate::NotCommitted(asked) => (&asked.command, &asked.among, Some(Count::exactly(0))),
         _ => return None,
@@ -112,6 +114,12 @@ fn higher_term(cluster: &Evaluator<'_>, predicate: &Predicate, among: Option<&Ta
     let term = cluster.node(leader).term;
     let node = cluster.among(among).ok()?.into_iter().find(|node| cluster.node(*node).term > term)?;
     Some(IdleReason::HigherTerm { leader, node })
+}
+
+/// Finds one of the nodes to check whose state machine is behind its commit index.
+fn unapplied(cluster: &Evaluator<'_>, among: Option<&Target>) -> Option<IdleReason> {
+    let is_behind = |node: &ProcessId| running(cluster.sim, *node).is_some_and(|it| it.unapplied() > 0);
+    cluster.among(among).ok()?.into_iter().find(is_behind).map(IdleReason::Unapplied)
 }
 
 fn vacuity(cluster: &Evaluator<'_>, predicate: &Predicate, holds: bool) -> Option<IdleReason> {
@@ -224,11 +232,10 @@ fn deciding_crash(cluster: &Evaluator<'_>, predicate: &Predicate, holds: bool) -
     };
 
     let nodes = cluster.nodes_of(target).ok()?;
-    let (running, crashed): (Vec<ProcessId>, Vec<_>) =
-        nodes.iter().partition(|node| cluster.sim.is_up(**node));
+    let (up, crashed): (Vec<ProcessId>, Vec<_>) = nodes.iter().partition(|node| cluster.sim.is_up(**node));
     let down = *crashed.first()?;
-    *target = Target::nodes(running.iter().map(|node| node.0));
-    (running.is_empty() || cluster.truth(&on_running) != Ok(holds)).then_some(down)
+    *target = Target::nodes(up.iter().map(|node| node.0));
+    (up.is_empty() || cluster.truth(&on_running) != Ok(holds)).then_some(down)
 }
 
 /// Returns why it shows nothing that nodes have not applied a command.

@@ -74,6 +74,8 @@ pub enum IdleReason {
         /// The node in a higher term.
         node: ProcessId,
     },
+    /// Its predicate found the nodes in sync, although this one had not applied all committed entries.
+    Unapplied(ProcessId),
     /// Its predicate cannot be evaluated. The text names the cause and the correction.
     NotEvaluated(String),
     /// A part of its predicate has the same result in every run. The text says which, and why.
@@ -167,6 +169,11 @@ impl fmt::Display for IdleStep {
                 f,
                 "took node {leader} for the leader, although node {node} was in a higher term: add \
                  `terms_agree`, or name the `nodes` of `single_leader`"
+            ),
+            IdleReason::Unapplied(node) => write!(
+                f,
+                "found the nodes `synced`, although node {node} had not applied its log: add `committed` \
+                 for the last command"
             ),
             IdleReason::NotEvaluated(error) => write!(f, "cannot be evaluated: {error}"),
             IdleReason::Constant(why) => write!(f, "checks nothing with {why}"),

@@ -108,6 +108,7 @@ impl IdleTracker {
                 | IdleReason::Unfinished
                 | IdleReason::EarlierProposal(_)
                 | IdleReason::HigherTerm { .. }
+                | IdleReason::Unapplied(_)
                 | IdleReason::NotEvaluated(_)
                 | IdleReason::UncheckedIndex(_)),
             ) => {
