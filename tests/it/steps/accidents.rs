@@ -154,6 +154,7 @@ fn something_missing_gets_no_line_if_the_result_does_not_rest_on_it() {
 fn bounds_that_give_the_same_result_in_every_run_are_named() {
     for (predicate, expected) in [
         (r#"{ "messages": { "at_least": 0 } }"#, "`messages` whose bounds cannot fail"),
+        (r#"{ "messages": { "kind": "ClientRequest", "at_most": 0 } }"#, r#"add "from": "clients""#),
         (r#"{ "elapsed": { "at_least": "0s" } }"#, "`elapsed` whose bounds cannot fail"),
         (r#"{ "term": { "at_least": 0 } }"#, "`term` whose bounds cannot fail"),
         (r#"{ "index": { "nodes": 0, "which": "last", "at_least": 0 } }"#, "`index` whose bounds cannot"),

@@ -16,6 +16,12 @@ pub(super) fn why_constant(predicate: &Predicate, nodes: u16) -> Option<String> 
         Predicate::Vote(asked) if asked.is.as_ref().and_then(size).is_some_and(|size| size > 1) => {
             return Some("a `vote` for several nodes, which never holds: use `any` with one for each".into());
         }
+        Predicate::Messages(Messages { kind: Some(kind), from: None, .. })
+        | Predicate::MessageBytes(MessageBytes { kind: Some(kind), from: None, .. })
+            if kind.name() == "ClientRequest" =>
+        {
+            return Some(format!(r#"a `{name}` that counts only what nodes send: add "from": "clients""#));
+        }
         Predicate::Committed(asked) => (asked.on?, asked.among.as_ref().and_then(size).unwrap_or(nodes)),
         Predicate::Up(bounds) => (*bounds, nodes),
         Predicate::Count(CountOf { of, at_least, at_most, equals }) => {
