@@ -6,8 +6,22 @@ use core::str::FromStr;
 use seaworthy_text::diagnostics::did_you_mean;
 
 /// What users write in place of `all but`.
-const EXCLUSIONS: [&str; 9] =
-    ["!", "~", "^", "not ", "not-", "non-", "except ", "all except ", "all without "];
+const EXCLUSIONS: [&str; 14] = [
+    "!",
+    "~",
+    "^",
+    "-",
+    "no ",
+    "not ",
+    "not-",
+    "non ",
+    "non-",
+    "but ",
+    "except ",
+    "without ",
+    "all except ",
+    "all without ",
+];
 
 impl FromStr for Target {
     type Err = String;

@@ -95,6 +95,8 @@ fn only_numbers_are_literal() {
 fn the_advice_for_a_negation_keeps_its_meaning() {
     let cases = [
         ("!leader", "all but leader"),
+        ("-leader", "all but leader"),
+        ("but leader", "all but leader"),
         ("not leader", "all but leader"),
         ("non-voters", "all but voters"),
         ("all except [0, 1]", "all but [0, 1]"),

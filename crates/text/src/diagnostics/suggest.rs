@@ -3,8 +3,8 @@
 use strsim::osa_distance;
 
 /// The prefixes that turn a word into its opposite, the longer of two similar ones first.
-const NEGATIONS: [&str; 12] =
-    ["!", "~", "^", "not_", "not-", "not", "non_", "non-", "non", "no_", "un", "dis"];
+const NEGATIONS: [&str; 14] =
+    ["!", "~", "^", "not_", "not-", "not", "non_", "non-", "non", "no_", "no-", "no ", "un", "dis"];
 
 /// Returns a help line with the nearest of `candidates`, or an empty text if none is near. It begins with a
 /// newline, because everything after the first line of a message is shown as help.

@@ -67,6 +67,14 @@ fn of_key(
     }
 
     let value = written(&property.value);
+    // `key` has lost this sign, so the fixes below would say the opposite.
+    if let Some(plain) = property.name.as_str().strip_prefix(['!', '~', '^']) {
+        if !Predicate::NAMES.contains(&plain) {
+            return Vec::new();
+        }
+        return vec![Edit::of(property, format!("\"not\": {{ {}: {value} }}", quoted(plain)))];
+    }
+
     let mut fixes = Vec::from_iter(of_tagged(parent, expected).map(|text| Edit::of(parent, text)));
     fixes.extend(
         of_request(&key, &value)

@@ -192,6 +192,13 @@ pub(crate) fn best<'e>(word: &str, expected: &[&'e str]) -> Option<&'e str> {
         })
         // `crash leader` for `crash`.
         .or_else(|| same(word.split_once([' ', '_', '-', ':'])?.0, expected).filter(|one| one.len() > 4))
+        // `assert_not` is the opposite of `assert`.
+        .filter(|one| !has_part(word, "not") || has_part(one, "not") || has_part(one, "no"))
+}
+
+/// Returns whether one of the words of a name is `part`.
+fn has_part(name: &str, part: &str) -> bool {
+    name.split([' ', '_', '-', ':']).any(|word| word == part)
 }
 
 /// The longest list of words in an error. A longer one hides the line that helps.
@@ -217,7 +224,7 @@ pub(in crate::read) fn listed(what: &str, best: Option<&str>, expected: &[&str])
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Step;
+    use crate::{Scenario, Step};
 
     #[test]
     fn words_of_other_tools_lead_to_ours() {
@@ -239,5 +246,20 @@ mod tests {
         assert_eq!(best("frobnicate", &verbs), None);
         assert_eq!(same("drop-pending", &verbs), Some("drop_pending"));
         assert_eq!(same("sigkill", &verbs), None);
+    }
+
+    #[test]
+    fn no_advice_drops_a_negation() {
+        for (step, opposite) in [
+            (r#"{ "assert": { "!committed": "x" } }"#, r#"write { "assert": { "committed""#),
+            (r#"{ "assert_not": "synced" }"#, r#"write { "assert": "synced" }"#),
+            (r#"{ "assert": { "leader_is_not": 0 } }"#, r#"write { "assert": { "leader_is""#),
+            (r#"{ "crash": "no leader" }"#, r#"write { "crash": "leader" }"#),
+            (r#"{ "crash": "-leader" }"#, "did you mean `leader`"),
+        ] {
+            let text = format!(r#"{{ "name": "negated", "nodes": 3, "steps": [{step}] }}"#);
+            let error = Scenario::parse("negated.json", &text).unwrap_err().render(false, 200);
+            assert!(!error.contains(opposite), "{error}");
+        }
     }
 }
