@@ -370,6 +370,22 @@ fn a_file_of_a_stranger_is_read_in_the_current_directory_unless_that_is_shared()
 }
 
 #[test]
+fn a_project_of_a_stranger_below_a_shared_directory_is_not_suggested() {
+    use std::os::unix::fs::PermissionsExt;
+
+    let directory = project("stranger_below", "[node.mock]\ncommand = 'sh node.sh'");
+    let theirs = directory.join("below").join(FILE);
+    fs::rename(directory.join(FILE), &theirs).unwrap();
+    if !give(STRANGER, &theirs) {
+        return;
+    }
+    assert!(printed(&directory, "run campaign.json", 2).contains("cd ./below"));
+
+    fs::set_permissions(&directory, fs::Permissions::from_mode(0o1777)).unwrap();
+    assert!(!printed(&directory, "run campaign.json", 0).contains("cd ./below"));
+}
+
+#[test]
 fn a_file_of_the_user_or_of_the_owner_of_the_checkout_is_read() {
     for given in [&["below"][..], &["below", FILE]] {
         let directory = project("mounted", "[node.mock]\ncommand = 'sh node.sh'");

@@ -20,7 +20,7 @@ use crate::text::diagnostics::FileError;
 use crate::text::file;
 use crate::words::shown;
 use core::ops::Range;
-use search::{Doubt, Nearest, Unread, nearest};
+use search::{Doubt, Nearest, Unread, is_strangers_below, nearest};
 use sim_core::Span;
 use std::path::{Path, PathBuf};
 
@@ -125,11 +125,14 @@ impl Unread {
 }
 
 /// Returns the directories directly below this one whose project has a node or an adapter.
+///
+/// Leaves out those of other users in a shared directory: a command that runs there would read their file.
 pub(super) fn projects_below() -> Vec<PathBuf> {
     let has_raft = |directory: &PathBuf| {
         let path = directory.join(NAME);
         let has_node = |text: String| read::project(&path, &text).is_ok_and(|it| !it.nodes.is_empty());
         path.is_file()
+            && !is_strangers_below(&path)
             && (directory.join("src/adapter.rs").is_file()
                 || file::read_text(&path, SIZE_MAX).is_ok_and(has_node))
     };

@@ -6,7 +6,7 @@
 //! - It is in the directory in which the search begins, or above it in the same repository.
 //! - If it is above, it belongs to the user or to the owner of that directory. The second case is a checkout
 //!   that a container or a build server has mounted. Git has a similar rule since CVE-2022-24765.
-//! - The same goes for a file in that directory itself, if every user can create files there.
+//! - The same goes for a file in that directory itself, if it is sticky and writable for all, like `/tmp`.
 
 use super::NAME;
 use std::path::{Path, PathBuf};
@@ -59,6 +59,11 @@ pub(super) fn nearest(directory: &Path) -> Option<Nearest> {
         return Some(Nearest::Trusted(path));
     };
     Some(Nearest::Unread(Unread { path, why }))
+}
+
+/// Returns whether a file below the current directory is another user's, and that directory is shared.
+pub(super) fn is_strangers_below(file: &Path) -> bool {
+    is_strangers(file, Path::new("."), 0)
 }
 
 fn is_root(directory: &Path) -> bool {
