@@ -4,6 +4,7 @@ mod envelopes;
 mod fake_server;
 mod inference;
 mod machine;
+mod predicates;
 mod promises;
 mod requests;
 mod script;
