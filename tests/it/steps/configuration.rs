@@ -147,10 +147,10 @@ fn lines(steps: &str) -> Vec<String> {
 #[test]
 fn a_change_that_is_already_made_gets_a_line() {
     let cases = [
-        (r#""-4""#, "removed no node: node 4 is no member"),
+        (r#""-4""#, "did not remove node 4: it is no member"),
         (r#""+1""#, "added no node: node 1 is a voter already"),
         (r#""learner +3""#, "added no node: node 3 is a learner already"),
-        (r#"["+3", "-4"]"#, "removed no node: node 4 is no member"),
+        (r#"["+3", "-4"]"#, "did not remove node 4: it is no member"),
         (r#"{ "changes": "+1", "expect": "accepted" }"#, "added no node: node 1 is a voter already"),
     ];
     for (change, line) in cases {
@@ -158,7 +158,7 @@ fn a_change_that_is_already_made_gets_a_line() {
     }
 
     let paused = r#"{ "pause": 0 }, { "change": { "to": 0, "changes": "-4" } }, { "resume": 0 }"#;
-    assert_eq!(lines(paused), ["`change` removed no node: node 4 is no member"]);
+    assert_eq!(lines(paused), ["`change` did not remove node 4: it is no member"]);
 }
 
 #[test]
@@ -177,6 +177,9 @@ fn a_transfer_without_a_successor_says_what_is_wrong() {
     assert_eq!(
         lines(r#"{ "transfer": 3 }"#),
         ["`transfer` was refused by node 0: the successor is no voter, or is not ready to lead"]
+    assert_eq!(
+        lines(r#"{ "hand_over": { "among": 0 } }"#),
+        ["`hand_over` had no effect: node 0 already leads"]
     );
     assert_eq!(lines(r#"{ "transfer": { "to": 0, "expect": "refused" } }"#), [""; 0]);
     assert_eq!(

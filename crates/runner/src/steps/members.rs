@@ -121,6 +121,13 @@ impl Executor<'_> {
         }
 
         for node in nodes {
+            if !hand_over.expect.is_refusal()
+                && let [only] = candidates[..]
+                && let Some(reason) = self.obstacle_to_transfer(node, only)
+            {
+                self.driver.idle().refuse(reason);
+            }
+
             let mut among = candidates.clone();
             let request = if self.driver.kinds[node].declaration().has(Feature::HandOver) {
                 Request::HandOver { among }
