@@ -103,6 +103,7 @@ fn a_predicate_that_holds_because_something_is_missing_is_named() {
         (one_down, r#"{ "not": { "durable": "all" } }"#, "node 2, which was down"),
         (one_down, r#"{ "members": { "nodes": 2, "at": 1, "absent": true } }"#, "node 2, which was down"),
         (all_down, r#"{ "logs_equal": "all" }"#, "node 0, which was down"),
+        (all_down, r#"{ "not": { "committed_at": 1 } }"#, "node 0, which was down"),
         (all_down, r#"{ "not_committed": "x" }"#, "node 0, which was down"),
         (
             r#"{ "propose": "x" }, { "until": { "committed": { "command": "x", "nodes": 0 } } }, { "crash": 0 }"#,

@@ -136,6 +136,12 @@ fn vacuity(cluster: &Evaluator<'_>, predicate: &Predicate, holds: bool) -> Optio
             denial(cluster, command, among.as_ref())
         }
         (Predicate::Committed(asked), false) => denial(cluster, &asked.command, asked.among.as_ref()),
+        (Predicate::CommittedAt(asked), false) => {
+            let down = all_nodes(cluster.sim).find(|node| !cluster.sim.is_up(*node))?;
+            let was_applied = cluster.sim.observer().requests.command_at(asked.index).is_some();
+            let is_forgotten = all_nodes(cluster.sim).all(|node| cluster.node(node).applied < asked.index);
+            (was_applied && is_forgotten).then_some(IdleReason::NodeDown(down))
+        }
 
         (Predicate::NoLeader(Among { among: None }), true) => {
             let is_overlooked = cluster.connected().is_empty() && cluster.leader().is_some();
