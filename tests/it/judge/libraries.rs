@@ -405,3 +405,9 @@ fn a_file_gets_the_same_advice_as_a_pipe_every_time() {
     assert_eq!(of_file(), of_file());
     assert_eq!(of_file().replace(path, "standard input"), File::named("etcd_bootstrap").checked(&[], 1));
 }
+
+#[test]
+fn a_leader_of_term_1_needs_what_was_committed_as_a_founding_entry() {
+    let file = File::telling("role append commit").append("a", 1, 1, "x").commit("a", 1).lead("b", 1);
+    file.declaring(&["bootstraps"]).fails("leader_completeness");
+}

@@ -37,7 +37,11 @@ impl Oracle for LeaderCompleteness {
         let Record::Noted { process, note: Note::Role { role: Role::Leader, term } } = record else { return };
         let Some(node) = seen.cluster().node(*process) else { return };
         violations.count_check(Self::PROPERTY);
-        let due = seen.committed_log().last_index_committed_below(*term);
+
+        // Founding entries have term 1, but were committed before any leader.
+        let is_founded = seen.cluster().is_founding_entry(node, 1, seen.committed_log().term_at(1));
+        let below = if is_founded { (*term).max(2) } else { *term };
+        let due = seen.committed_log().last_index_committed_below(below);
         if !seen.committed_log().agrees(&node.log, due) {
             violations.add(Self::PROPERTY, stamp, *process, || {
                 let lacks = seen.committed_log().first_difference(&node.log, due).unwrap_or(due);
