@@ -259,7 +259,7 @@ fn a_predicate_about_nothing_is_named() {
 #[test]
 fn a_replacement_that_may_fail_says_what_it_has_not_done() {
     let by_voter = r#"{ "replace": { "node": 1, "with": 2, "may_fail": true } }"#;
-    let expected = ["`replace` added no node: node 2 is a voter already", "`replace` had no effect"];
+    let expected = ["`replace` did not add node 2: it is a voter already", "`replace` had no effect"];
     assert_eq!(idle(&format!("{by_voter}, {by_voter}")), expected);
 
     let within =

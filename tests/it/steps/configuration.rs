@@ -148,10 +148,11 @@ fn lines(steps: &str) -> Vec<String> {
 fn a_change_that_is_already_made_gets_a_line() {
     let cases = [
         (r#""-4""#, "did not remove node 4: it is no member"),
-        (r#""+1""#, "added no node: node 1 is a voter already"),
-        (r#""learner +3""#, "added no node: node 3 is a learner already"),
+        (r#""+1""#, "did not add node 1: it is a voter already"),
+        (r#""learner +3""#, "did not add node 3: it is a learner already"),
+        (r#""-[2, 4]""#, "did not remove node 4: it is no member"),
         (r#"["+3", "-4"]"#, "did not remove node 4: it is no member"),
-        (r#"{ "changes": "+1", "expect": "accepted" }"#, "added no node: node 1 is a voter already"),
+        (r#"{ "changes": "+1", "expect": "accepted" }"#, "did not add node 1: it is a voter already"),
     ];
     for (change, line) in cases {
         assert_eq!(lines(&format!(r#"{{ "change": {change} }}"#)), [format!("`change` {line}")]);
@@ -165,7 +166,7 @@ fn a_change_that_is_already_made_gets_a_line() {
 fn a_change_that_changes_something_once_gets_no_line() {
     let repeated = r#"{ "repeat": { "times": 2, "steps": [{ "change": "+4" }, { "sleep": "100ms" }] } }"#;
     for steps in
-        [r#"{ "change": "+3" }"#, r#"{ "change": "learner +2" }"#, r#"{ "change": "+[2, 3]" }"#, repeated]
+        [r#"{ "change": "+3" }"#, r#"{ "change": "learner +2" }"#, r#"{ "change": "+members" }"#, repeated]
     {
         assert_eq!(lines(steps), [""; 0], "{steps}");
     }
@@ -177,6 +178,7 @@ fn a_transfer_without_a_successor_says_what_is_wrong() {
     assert_eq!(
         lines(r#"{ "transfer": 3 }"#),
         ["`transfer` was refused by node 0: the successor is no voter, or is not ready to lead"]
+    );
     assert_eq!(
         lines(r#"{ "hand_over": { "among": 0 } }"#),
         ["`hand_over` had no effect: node 0 already leads"]

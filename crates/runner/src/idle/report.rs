@@ -126,8 +126,8 @@ impl fmt::Display for IdleStep {
             }
             IdleReason::NoEffect => f.write_str("had no effect"),
             IdleReason::Unfinished => f.write_str("gave up before its end"),
-            IdleReason::VoterAlready(node) => write!(f, "added no node: node {node} is a voter already"),
-            IdleReason::LearnerAlready(node) => write!(f, "added no node: node {node} is a learner already"),
+            IdleReason::VoterAlready(node) => write!(f, "did not add node {node}: it is a voter already"),
+            IdleReason::LearnerAlready(node) => write!(f, "did not add node {node}: it is a learner already"),
             IdleReason::NoMember(node) => write!(f, "did not remove node {node}: it is no member"),
             IdleReason::LeadsAlready(node) => write!(f, "had no effect: node {node} already leads"),
             IdleReason::NeverFired => f.write_str("never fired"),

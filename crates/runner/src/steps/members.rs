@@ -12,21 +12,24 @@ use seaworthy_scenario::{
 };
 use sim_core::ProcessId;
 
-/// Returns why a change of these nodes leaves a configuration as it is, if it does.
+/// Returns the part of a change of these nodes that is already made.
+///
+/// A node that the user has named by its number counts alone. Any other target, such as `all`, may well
+/// include nodes that need no change.
 fn already_made(change: &MemberChange, nodes: &[ProcessId], members: &Members) -> Option<IdleReason> {
-    let first = *nodes.first()?;
-    let (is_made, reason) = match change {
-        MemberChange::AddVoter(_) => {
-            (nodes.iter().all(|node| members.voters.contains(node)), IdleReason::VoterAlready(first))
-        }
+    let of_node = |node: &ProcessId| match change {
+        MemberChange::AddVoter(_) => members.voters.contains(node).then_some(IdleReason::VoterAlready(*node)),
         MemberChange::AddLearner(_) => {
-            (nodes.iter().all(|node| members.learners.contains(node)), IdleReason::LearnerAlready(first))
+            members.learners.contains(node).then_some(IdleReason::LearnerAlready(*node))
         }
-        MemberChange::Remove(_) => {
-            (nodes.iter().all(|node| !members.contains(*node)), IdleReason::NoMember(first))
-        }
+        MemberChange::Remove(_) => (!members.contains(*node)).then_some(IdleReason::NoMember(*node)),
     };
-    is_made.then_some(reason)
+
+    let made: Vec<IdleReason> = nodes.iter().filter_map(of_node).collect();
+    if change.nodes().literal().is_none() && made.len() < nodes.len() {
+        return None;
+    }
+    made.into_iter().next()
 }
 
 impl Executor<'_> {
