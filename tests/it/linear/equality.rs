@@ -148,6 +148,16 @@ fn json_has_types_only_if_it_names_its_operations_as_jepsen_does() {
 }
 
 #[test]
+fn a_write_of_nil_empties_the_register() {
+    let history = |read: &str| {
+        let writes = "0 :invoke :write 1\n0 :ok :write 1\n0 :invoke :write nil\n0 :ok :write nil\n";
+        format!("{writes}0 :invoke :read nil\n0 :ok :read {read}\n")
+    };
+    reports(&["--null-is-absent"], history("nil").as_bytes(), 0);
+    reports(&[], history("1").as_bytes(), 1);
+}
+
+#[test]
 fn a_text_that_is_read_for_a_number_is_a_violation() {
     let (out, _) = run(&["text_for_number.edn"], b"", 1);
     assert!(

@@ -324,6 +324,8 @@ impl HistoryEvent<'_> {
             None => self.missing("value", &format!("what to {name}")),
         };
         match *name {
+            // In Jepsen, a register that holds `nil` is an empty one.
+            "put" if self.is_jepsen && written()?.value == Json::Null => Ok(Action::Delete),
             "put" => Ok(Action::Put(self.values.present(written()?)?)),
             "append" => Ok(Action::Append(self.values.appended(written()?)?)),
             "cas" => match &self.value {
@@ -346,6 +348,7 @@ impl HistoryEvent<'_> {
         let asked = asked(&call.action);
         if let Some((name, range)) = &self.op
             && *name != call.action.name()
+            && !(self.is_jepsen && *name == "put" && call.action == Action::Delete)
         {
             let message = format!("found the end of a {name}: expected that of the call {location}, {asked}");
             return Err(Flaw::new(range.clone(), message));
