@@ -104,9 +104,7 @@ impl Executor<'_> {
         let nodes = self.annotate_step(step, &transfer.from, &format!(" to node {to}"))?;
         self.require_node(&transfer.from, &nodes, transfer.expect)?;
         for node in nodes {
-            if to == node && state_of(&self.driver.sim, node).leads() && !transfer.expect.is_refusal() {
-                self.driver.idle().refuse(IdleReason::LeadsAlready(node));
-            }
+            self.report_own_succession(node, &[to], transfer.expect);
             self.ask_for_transfer(node, Request::Transfer { to }, transfer.expect)?;
         }
         Ok(())
@@ -124,12 +122,7 @@ impl Executor<'_> {
         }
 
         for node in nodes {
-            if !hand_over.expect.is_refusal()
-                && let [only] = candidates[..]
-                && let Some(reason) = self.obstacle_to_transfer(node, only)
-            {
-                self.driver.idle().refuse(reason);
-            }
+            self.report_own_succession(node, &candidates, hand_over.expect);
 
             let mut among = candidates.clone();
             let request = if self.driver.kinds[node].declaration().has(Feature::HandOver) {
@@ -150,6 +143,13 @@ impl Executor<'_> {
             self.ask_for_transfer(node, request, hand_over.expect)?;
         }
         Ok(())
+    }
+
+    /// Gives the step a line if a leader is its only possible successor. Its refusal would not say that.
+    fn report_own_succession(&mut self, node: ProcessId, successors: &[ProcessId], expected: Answer) {
+        if successors == [node] && state_of(&self.driver.sim, node).leads() && !expected.is_refusal() {
+            self.driver.idle().refuse(IdleReason::LeadsAlready(node));
+        }
     }
 
     fn ask_for_transfer(&mut self, node: ProcessId, request: Request, expected: Answer) -> Result<(), Halt> {
