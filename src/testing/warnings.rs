@@ -9,7 +9,7 @@ use crate::record::Cause;
 use crate::scenario::Scenario;
 use crate::text::escaped;
 use crate::violation::RuleId;
-use core::cell::RefCell;
+use core::cell::Cell;
 use core::fmt::Display;
 use std::collections::BTreeSet;
 
@@ -42,7 +42,7 @@ impl Subject {
 
 thread_local! {
     /// What the running test has printed, and whether as news. A test of many runs prints each subject once.
-    static PRINTED: RefCell<BTreeSet<(Subject, bool)>> = const { RefCell::new(BTreeSet::new()) };
+    static PRINTED: Cell<BTreeSet<(Subject, bool)>> = const { Cell::new(BTreeSet::new()) };
 }
 
 /// Prints the caveats of a run, except those that an earlier run of the test had. `is_known` says which ones
@@ -95,10 +95,11 @@ fn new_lines<'a>(
     scenario: &Scenario,
     outcome: &Outcome,
 ) -> Vec<String> {
+    let mut printed = PRINTED.take();
     let mut all = Vec::new();
     for caveat in caveats {
         let subject = (Subject::of(caveat, scenario), as_news);
-        let is_new = PRINTED.with_borrow(|printed| !printed.contains(&subject));
+        let is_new = !printed.contains(&subject);
         all.push((caveat, is_new.then_some(subject)));
     }
 
@@ -107,12 +108,14 @@ fn new_lines<'a>(
         |caveat: &Caveat| caveat.kind().is_warning() && caveat.kind() != CaveatKind::IdleStep;
     let has_new_harm = all.iter().any(|(caveat, subject)| subject.is_some() && is_about_waiver(caveat));
     all.retain(|(caveat, subject)| subject.is_some() || (has_new_harm && is_about_waiver(caveat)));
-    if all.is_empty() {
+
+    let caveats: Vec<Caveat> = all.iter().map(|(caveat, _)| (*caveat).clone()).collect();
+    printed.extend(all.into_iter().filter_map(|(_, subject)| subject));
+    PRINTED.set(printed);
+    if caveats.is_empty() {
         return Vec::new();
     }
 
-    let caveats = all.iter().map(|(caveat, _)| (*caveat).clone()).collect();
-    PRINTED.with_borrow_mut(|printed| printed.extend(all.into_iter().filter_map(|(_, subject)| subject)));
     let lines = Outcome { caveats, ..outcome.clone() }.caveat_lines(Some(scenario));
     lines.iter().map(ToString::to_string).collect()
 }

@@ -13,7 +13,7 @@ fn commands(message: &str) -> Vec<&str> {
     assert!(!message.contains("decisive events"), "{message}");
     let (_, rest) = message.split_once("the commands in log order:\n").unwrap_or_else(|| panic!("{message}"));
     let lines = rest.lines().take_while(|line| line.starts_with("  "));
-    lines.map(|line| line.split_once(": ").map_or(line.trim(), |(_, command)| command)).collect()
+    lines.map(|line| line.split_once(": ").map_or_else(|| line.trim(), |(_, command)| command)).collect()
 }
 
 /// A counter whose snapshot forgets how often it was changed.

@@ -118,9 +118,9 @@ fn assert_reported(directory: &Path, command: &str, words: &str) {
     assert!(output.contains(words), "{command}: no `{words}` in\n{output}");
 
     for file in command.split(' ').filter(|word| word.starts_with("out.")) {
-        let report = fs::read_to_string(directory.join(file)).unwrap();
+        let report = fs::read_to_string(directory.join(file)).expect("the report was written");
         assert!(report.contains(words), "{command}: no `{words}` in {file}");
-        fs::remove_file(directory.join(file)).unwrap();
+        fs::remove_file(directory.join(file)).expect("the report can be removed");
     }
 }
 
@@ -172,7 +172,7 @@ fn assert_in_reports_of_an_outcome(facts: CaveatFacts, words: &str) {
     let json = report::run_json(&scenario, &outcome, "");
     assert!(json["caveats"].to_string().contains(words), "{json}");
     assert_eq!(
-        serde_json::from_value::<Vec<Caveat>>(json["caveat_details"].clone()).unwrap(),
+        serde_json::from_value::<Vec<Caveat>>(json["caveat_details"].clone()).expect("they are caveats"),
         outcome.caveats
     );
 
@@ -180,7 +180,7 @@ fn assert_in_reports_of_an_outcome(facts: CaveatFacts, words: &str) {
     tally.add(&outcome, true);
     let campaign = Campaign::new("0x1".into(), "portfolio".into(), Some(scenario), None);
     let mut results = CampaignResults::new(campaign, Some(1));
-    results.add(Chunk { number: 0, runs: 1, tally, failed: Vec::new() }).unwrap();
+    results.add(Chunk { number: 0, runs: 1, tally, failed: Vec::new() }).expect("the chunk is new");
 
     let directory = directory_with(&format!("caveats/{kind:?}"), &[("results", &results.text())]);
     assert_reported(&directory, "merge results --junit out.xml --html out.html", words);
@@ -287,11 +287,11 @@ fn given_file() -> PathBuf {
 
 /// Runs a test of this module in a process of its own, and returns its standard error.
 fn output_of_test(name: &str, file: &Path, shows_captured: bool) -> String {
-    let mut command = Command::new(env::current_exe().unwrap());
+    let mut command = Command::new(env::current_exe().expect("the tests have a program"));
     command.args([&format!("caveats::forms::{name}"), "--exact"]).env(FILE, file);
     command.args(shows_captured.then_some("--nocapture")).env_remove("RUST_TEST_NOCAPTURE");
 
-    let output = command.output().unwrap();
+    let output = command.output().expect("the tests start again");
     assert!(text(&output.stdout).contains(" 1 passed"), "{}", text(&output.stdout));
     text(&output.stderr)
 }
@@ -303,7 +303,7 @@ fn a_folder_is_checked() {
 
 #[test]
 fn a_scenario_is_checked() {
-    let scenario = seaworthy::Scenario::read(&given_file()).unwrap();
+    let scenario = seaworthy::Scenario::read(given_file()).unwrap();
     seaworthy::strategy::check(&scenario).unwrap();
 }
 
@@ -326,7 +326,7 @@ impl StateMachine for Stateless {
 
 #[test]
 fn a_machine_with_texts_is_checked() {
-    let scenario = seaworthy::Scenario::read(&given_file()).unwrap();
+    let scenario = seaworthy::Scenario::read(given_file()).unwrap();
     check_machine::<Stateless>(&scenario).unwrap();
 }
 

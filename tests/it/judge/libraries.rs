@@ -19,9 +19,9 @@ struct File(Vec<Value>);
 
 impl File {
     fn named(name: &str) -> Self {
-        let text =
-            std::fs::read_to_string(root().join(format!("tests/it/judge/files/{name}.ndjson"))).unwrap();
-        Self(text.lines().map(|line| serde_json::from_str(line).unwrap()).collect())
+        let text = std::fs::read_to_string(root().join(format!("tests/it/judge/files/{name}.ndjson")))
+            .expect("the file exists");
+        Self(text.lines().map(|line| serde_json::from_str(line).expect("each line is JSON")).collect())
     }
 
     /// Returns a file without events, for the nodes `a` to `c`.
@@ -83,11 +83,20 @@ impl File {
     fn checked(&self, options: &[&str], code: i32) -> String {
         let mut command = program();
         command.args(["check-events", "-"]).args(options);
-        let mut child =
-            command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-        child.stdin.take().unwrap().write_all(self.text().as_bytes()).unwrap();
+        let mut child = command
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped())
+            .spawn()
+            .expect("the program starts");
+        child
+            .stdin
+            .take()
+            .expect("it has a pipe")
+            .write_all(self.text().as_bytes())
+            .expect("it reads its input");
 
-        let output = child.wait_with_output().unwrap();
+        let output = child.wait_with_output().expect("the program ends");
         let printed = text(&output.stdout) + &text(&output.stderr);
         assert_eq!(output.status.code(), Some(code), "{printed}\n{}", self.text());
         printed

@@ -49,7 +49,7 @@ fn builder(raft: seaworthy::node::Implementation) {
 
 fn searching(it: Search<Counter>) -> impl Strategy<Value = Scenario> {
     it.nodes([3u16]).options(|_: &mut RaftOptions| ()).faults(FaultKind::ALL).duration_max(secs(1)).command_bytes_max(1u64)
-        .strategy("swarm".parse::<seaworthy::fuzz::Strategy>().unwrap()).commands(0..3u8).queries(Just(())).calls(1..=2u64)
+        .strategy(seaworthy::fuzz::Strategy::Swarm).commands(0..3u8).queries(Just(())).calls(1..=2u64)
 }
 
 fn driving(mut it: Cluster, step: Step, target: Target) {

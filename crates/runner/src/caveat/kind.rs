@@ -1,4 +1,5 @@
 //! A caveat, and the table of its kinds.
+#![expect(clippy::disallowed_types, reason = "the code that serde derives for `flatten` names floats")]
 
 use crate::{IdleReason, IdleStep};
 use seaworthy_checker::record::Cause;

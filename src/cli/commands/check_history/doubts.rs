@@ -85,12 +85,10 @@ impl<'a> Doubts<'a> {
         let Verdict::Violation(explanation) = &self.checked.verdict else { return None };
         let call = &self.history.operations()[explanation.fits_nowhere.0];
         let seen = match (&call.action, &call.outcome) {
-            (_, Outcome::Read(seen) | Outcome::Mismatch(seen)) | (Action::Cas { expected: seen, .. }, _) => {
-                seen
-            }
+            (_, Outcome::Read(seen) | Outcome::Mismatch(seen)) => seen.as_ref()?,
+            (Action::Cas { expected, .. }, _) => expected.as_ref()?,
             _ => return None,
         };
-        let seen = seen.as_ref()?;
         let written = self.history.written_with_other_type(seen)?;
         Some(format!(
             "a call wrote {written}, which is not {seen}: values are compared as Clojure's `=` does"

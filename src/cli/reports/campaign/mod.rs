@@ -249,7 +249,10 @@ fn printed_caveats(
 ) -> Vec<String> {
     let is_brief = is_brief(input, output);
     let mut lines = caveat_lines(tally, known, input);
-    lines.retain(|line| !line.kind.is_about_node() && !(is_brief && line.kind.is_usual_if_drawn()));
+    lines.retain(|line| !line.kind.is_about_node());
+    if is_brief {
+        lines.retain(|line| !line.kind.is_usual_if_drawn());
+    }
 
     lines.iter().map(|line| report::clipped(&line.to_string())).collect()
 }

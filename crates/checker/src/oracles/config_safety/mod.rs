@@ -75,7 +75,7 @@ impl StartingPoint {
             Some(_) if node.log.base() > self.covered => committed.members_at(node.log.base()),
             Some(default) => self.members().or(Some(default)),
         };
-        committed.members_in(&node.log, self.covered).or(start.map(|members| (0, members)))
+        committed.members_in(&node.log, self.covered).or_else(|| start.map(|members| (0, members)))
     }
 
     /// Returns whether it is known which configuration the node uses: it has reported one since it started,
