@@ -77,8 +77,8 @@ fn varied<T: Serialize + JsonSchema>(drawn: &[T], usual: &T) -> (BTreeSet<String
     let value = |one: &T| serde_json::to_value(one).expect("options can be written");
     let usual = value(usual);
     let drawn: Vec<_> = drawn.iter().map(value).collect();
-    // A preset only stands for other options.
-    let fields: BTreeSet<String> = fields.filter(|field| field != "preset").collect();
+    // A preset only stands for other options, and a journal only rules out crashes that are drawn without it.
+    let fields: BTreeSet<String> = fields.filter(|field| field != "preset" && field != "journal").collect();
     let differs = |field: &&String| drawn.iter().any(|one| one[*field] != usual[*field]);
     (fields.iter().filter(differs).cloned().collect(), fields.clone())
 }
