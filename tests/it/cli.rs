@@ -228,9 +228,13 @@ fn traces_do_not_change_the_run_and_show_the_same_table() {
     assert_eq!(traced.stdout, plain.stdout);
 
     let shown = text(&seaworthy(&["show", path]).stdout);
-    assert!(
-        text(&plain.stdout).starts_with(shown.split_once('\n').expect("it has a heading").1),
-        "the table of the trace is the same"
+    let plain = text(&plain.stdout);
+    let is_of_command =
+        |line: &&str| ["PASS ", "replay: ", "next: "].iter().any(|label| line.starts_with(label));
+    assert_eq!(
+        Vec::from_iter(shown.lines().skip(1)),
+        Vec::from_iter(plain.lines().filter(|line| !is_of_command(line))),
+        "the table and the caveats of the trace are the same"
     );
 
     let formats = ["mermaid", "shiviz", "chrome", "json"].map(|format| {
