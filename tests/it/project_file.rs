@@ -397,3 +397,15 @@ fn a_file_of_the_user_or_of_the_owner_of_the_checkout_is_read() {
         assert!(directory.join("started").exists(), "{given:?}");
     }
 }
+
+#[test]
+fn a_file_of_a_stranger_is_named_as_that_outside_a_repository_too() {
+    let outside = tempfile::tempdir().unwrap();
+    let below = outside.path().join("below");
+    fs::create_dir(&below).unwrap();
+    fs::write(outside.path().join(FILE), "").unwrap();
+
+    if give(STRANGER, &outside.path().join(FILE)) {
+        assert!(printed(&below, "fuzz --runs 1", 2).contains("belongs to another user"));
+    }
+}

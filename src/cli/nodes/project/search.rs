@@ -51,10 +51,10 @@ pub(super) fn nearest(directory: &Path) -> Option<Nearest> {
 
     let upwards: PathBuf = core::iter::repeat_n("..", depth).collect();
     let path = directory.join(upwards).join(NAME);
-    let why = if root.is_none() && depth > 0 {
-        Doubt::NoRepository
-    } else if is_strangers(&path, &start, depth) {
+    let why = if is_strangers(&path, &start, depth) {
         Doubt::Stranger
+    } else if root.is_none() && depth > 0 {
+        Doubt::NoRepository
     } else {
         return Some(Nearest::Trusted(path));
     };
