@@ -56,7 +56,8 @@ pub fn check_machine<M: StateMachine>(scenario: &Scenario) -> Result<(), TestCas
     }
     // If a disk lost synced data, the state machine is not at fault.
     let is_excused = outcome.voided.iter().any(|(property, _)| *property == Property::StateMachineSafety);
-    let Some(wrong) = replicas.wrong.filter(|_| !is_excused) else {
+    let wrong = if is_excused { None } else { replicas.wrong };
+    let Some(wrong) = wrong else {
         print_caveats(scenario, source, scenario.attachments.get::<Scope>(), &outcome);
         return Ok(());
     };
