@@ -56,7 +56,7 @@ impl ExplainedRun {
         if !is_between_replicas(violation) || self.journal.has_restores() {
             return Vec::new();
         }
-        vec![format!("  cause: your state machine is not deterministic: {ADVICE}")]
+        vec![format!("  cause: your state machine is not deterministic, or has a NaN: {ADVICE}")]
     }
 }
 
