@@ -3,7 +3,7 @@
 use crate::linux::{command, on_one_node, printed};
 use crate::support::{bulk, go, skips_until_night};
 
-const BOLT: &str = "crates/wasm/tests/bolt";
+const BOLT: &str = "crates/go/tests/bolt";
 const RESTART: &str = r#"{ "restart": 0 }"#;
 const REBOOT: &str = r#"{ "reboot": 0 }"#;
 

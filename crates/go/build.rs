@@ -25,7 +25,7 @@ fn files(directory: &Path) -> io::Result<Vec<PathBuf>> {
 #[expect(clippy::disallowed_types, reason = "another hash function only costs a compilation")]
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let module = Path::new("../../go");
-    for input in [module, Path::new("src"), Path::new("overlay"), Path::new("Cargo.lock")] {
+    for input in [module, Path::new("src"), Path::new("overlay"), Path::new("../../Cargo.lock")] {
         println!("cargo::rerun-if-changed={}", input.display());
     }
 
@@ -39,7 +39,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     }
 
     let directory = PathBuf::from(env::var("OUT_DIR")?);
-    let engine = [files(Path::new("src/engine"))?, vec!["Cargo.lock".into()]];
+    let engine = [files(Path::new("src/engine"))?, vec!["../../Cargo.lock".into()]];
     let builder = [files(Path::new("src/guest"))?, files(Path::new("overlay"))?];
     for (name, sources) in [("engine.digest", engine), ("builder.digest", builder)] {
         let mut digest = std::hash::DefaultHasher::new();
