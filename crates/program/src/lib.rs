@@ -5,10 +5,12 @@
 //! runner exchanges frames with the program, and knows nothing of the engine.
 
 mod engine;
+mod files;
 mod site;
 mod stalls;
 
 pub use engine::{Death, Input, Instance, Module, Output};
+pub use files::{FileAction, FileOperation, Unsynced, UnsyncedOperation};
 pub use sim_core::DeathKind;
 pub use site::{Frame, Site, Thread};
 pub use stalls::{PlannedStall, RandomStalls, Stall, StallKind, Stalls};

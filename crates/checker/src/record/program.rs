@@ -2,7 +2,9 @@
 
 use crate::record::{ClientNote, Hash64};
 use crate::violation::{BrokenRule, Property};
-pub use seaworthy_program::{Frame, Site, Stall, StallKind, Thread};
+pub use seaworthy_program::{
+    FileAction, FileOperation, Frame, Site, Stall, StallKind, Thread, Unsynced, UnsyncedOperation,
+};
 use serde::{Deserialize, Serialize};
 use sim_core::disk::tree::Survival;
 use sim_core::{Digest, Encode, ProcessId};
@@ -59,73 +61,6 @@ pub struct StateTexts {
     pub other: ProcessId,
     /// Its state.
     pub of_other: String,
-}
-
-/// A storage operation on a file or a directory of a program.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FileOperation {
-    /// Its number, which `crash_at` takes.
-    pub number: u64,
-    /// What it does.
-    pub action: FileAction,
-    /// The path of the file.
-    pub path: String,
-    /// The line that asked for it, if that is in the program's own code.
-    pub at: Option<Frame>,
-}
-
-/// What a [`FileOperation`] does.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum FileAction {
-    /// Creates the file.
-    Create,
-    /// Creates the directory.
-    MakeDirectory,
-    /// Writes to the file.
-    Write {
-        /// The position of the first byte.
-        offset: u64,
-        /// The number of bytes.
-        bytes: u64,
-    },
-    /// Sets its size.
-    Resize(u64),
-    /// Moves it to this path.
-    Rename(String),
-    /// Gives it this path too.
-    Link(String),
-    /// Removes it.
-    Remove,
-    /// Syncs it.
-    Sync,
-    /// Reserves room for this many bytes.
-    Allocate(u64),
-}
-
-/// An operation that was not durable when its node crashed.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct UnsyncedOperation {
-    /// The operation.
-    pub operation: FileOperation,
-    /// What is left of it.
-    pub survival: Survival,
-    /// Why it was not durable.
-    pub why: Unsynced,
-}
-
-/// Why an operation was not durable at a crash. Only the last two are suspect.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Unsynced {
-    /// Its sync had not ended.
-    DuringSync,
-    /// The program had not come to its sync.
-    BeforeSync,
-    /// The program had gone on without a sync, and sent a message.
-    NoSync,
-    /// The program was killed before a sync, and has started again with what it had written.
-    AfterKill,
 }
 
 /// What is known about a program before a run.
