@@ -1,0 +1,230 @@
+//! The files of a program: answers its system calls from the tree of its disk, and records those that change
+//! or sync it.
+//!
+//! [`sim_core::disk::tree`] decides what is durable and what a crash keeps. This module adds what Linux puts
+//! on top: paths, open files, and the error of each call. Every change and every sync is one storage
+//! operation, so a crash can fall between any two. Permissions and times are durable at once.
+//!
+//! | file | contents |
+//! |---|---|
+//! | `calls.rs`, `answers.rs` | the calls, and what they return |
+//! | `paths.rs` | what a path names |
+//! | `queries.rs`, `updates.rs`, `syncs.rs` | the rules of the three kinds of call |
+
+mod answers;
+mod calls;
+mod paths;
+mod queries;
+mod syncs;
+mod updates;
+
+pub use answers::{DirectoryEntry, FileAnswer, FileKind, FileResult, Status};
+pub use calls::{Access, FileCall, Flags, Handle, Query, SyncCall, Update, Whence, WriteSync};
+
+use crate::errno::Errno;
+use crate::host::{FileRecord, Fx, Host};
+use core::marker::PhantomData;
+use seaworthy_program::{FileAction, FileOperation, Frame};
+use sim_core::disk::tree::{Attributes, Change, ErrorCursor, Inode, Tree};
+use sim_core::{DiskError, FileId, WriteId};
+use std::collections::BTreeMap;
+use syncs::RunningSync;
+
+/// What a [`Handle`] stands for.
+#[derive(Clone, Debug)]
+struct OpenFile {
+    inode: Inode,
+    flags: Flags,
+    position: u64,
+    /// The entries that a directory had when it was first read.
+    listing: Vec<DirectoryEntry>,
+    /// The failed syncs that it has reported: those of its file, and for `syncfs` those of all files.
+    errors: ErrorCursor,
+    disk_errors: ErrorCursor,
+}
+
+impl OpenFile {
+    fn new(inode: Inode, flags: Flags, tree: &Tree) -> Self {
+        let errors = tree.error_cursor(inode);
+        let disk_errors = tree.error_cursor(Inode::ALL);
+        Self { inode, flags, position: 0, listing: Vec::new(), errors, disk_errors }
+    }
+}
+
+/// The files of a running program.
+#[derive(Clone, Debug)]
+pub struct Files<H> {
+    is_strict: bool,
+    open: BTreeMap<Handle, OpenFile>,
+    syncs: BTreeMap<WriteId, RunningSync>,
+    /// The time on the program's wall clock at its last update.
+    time: i64,
+    /// The line that makes the current call, or has made the last one. The engine sets it for the records.
+    pub at: Option<Frame>,
+    has_failed: bool,
+    /// Whether the program has asked for the free space of a disk that a fault limits.
+    has_seen_limit: bool,
+    host: PhantomData<H>,
+}
+
+impl<H: Host> Files<H> {
+    /// Mounts the disk of a program that starts. Also returns whether the disk is new, and has only `/tmp`.
+    ///
+    /// In faults and records, all its files count as `file`. With `is_strict`, a sync of a new file does not
+    /// make its name durable, as POSIX allows.
+    pub fn mount(file: FileId, is_strict: bool, fx: Fx<'_, '_, H>) -> (Self, bool) {
+        let is_new = fx.mount(file, &["tmp"]);
+        let root = OpenFile::new(Inode::ROOT, Flags::default(), fx.tree());
+        let files = Self {
+            is_strict,
+            open: BTreeMap::from([(Handle::ROOT, root)]),
+            syncs: BTreeMap::new(),
+            time: 0,
+            at: None,
+            has_failed: false,
+            has_seen_limit: false,
+            host: PhantomData,
+        };
+        (files, is_new)
+    }
+
+    /// Records what the last crash has left of the operations that were not durable, unless it has kept all.
+    /// Call it once at each start, after [`Self::mount`].
+    pub fn report_crash(fx: Fx<'_, '_, H>) {
+        let id = fx.id();
+        // Only a kill leaves changes pending.
+        if fx.tree().oldest_pending().is_some() {
+            return H::notebook(fx).pending.entry(id).or_default().note_kill();
+        }
+
+        let pending = H::notebook(fx).pending.remove(&id).unwrap_or_default();
+        let unsynced = pending.after_crash(fx.tree().last_crash());
+        if !unsynced.is_empty() {
+            H::record(FileRecord::Unsynced(unsynced), fx);
+        }
+    }
+
+    /// Returns whether a call has returned an error of the disk, or a write was cut short.
+    #[must_use]
+    pub const fn has_failed(&self) -> bool {
+        self.has_failed
+    }
+
+    /// Returns whether its disk has given the program a reason to end.
+    #[must_use]
+    pub const fn excuses_exit(&self) -> bool {
+        self.has_failed || self.has_seen_limit
+    }
+
+    /// Returns whether a call waits for a sync.
+    #[must_use]
+    pub fn is_syncing(&self) -> bool {
+        !self.syncs.is_empty()
+    }
+
+    /// Makes a call, and returns its result. Returns `None` if the call waits for a sync: [`Self::end_sync`]
+    /// then returns the result with `waiter`, which can be the number of a thread.
+    pub fn call(
+        &mut self,
+        waiter: u64,
+        handle: Handle,
+        call: FileCall<'_>,
+        fx: Fx<'_, '_, H>,
+    ) -> Option<FileResult> {
+        let answer = match self.serve(handle, call, fx) {
+            Ok(answer) => answer,
+            Err(errno) => return Some(Err(errno)),
+        };
+        let Some(request) = self.sync_after(handle, call, &answer) else { return Some(Ok(answer)) };
+        self.begin_sync(waiter, request, answer, fx);
+        None
+    }
+
+    fn fail(&mut self, operation: FileOperation, error: DiskError, fx: Fx<'_, '_, H>) -> Errno {
+        self.has_failed = true;
+        H::record(FileRecord::Failed(operation), fx);
+        error.into()
+    }
+
+    fn record(&self, action: FileAction, path: String, fx: Fx<'_, '_, H>) -> FileOperation {
+        let operation = FileOperation { number: fx.next_operation(), action, path, at: self.at.clone() };
+        let id = fx.id();
+        let oldest = fx.tree().oldest_pending().unwrap_or(operation.number);
+        H::notebook(fx).pending.entry(id).or_default().add(&operation, oldest);
+        H::record(FileRecord::Began(operation.clone()), fx);
+        operation
+    }
+
+    fn change(&mut self, inode: Inode, change: Change, fx: Fx<'_, '_, H>) -> Result<(), Errno> {
+        let (action, path) = describe(fx.tree(), inode, &change);
+
+        let modified = match change.entries() {
+            [None, None] => [Some(inode), None],
+            entries => entries.map(|entry| Some(entry?.directory)),
+        };
+        for inode in modified.into_iter().flatten() {
+            self.touch(inode, fx, |attributes| attributes.modified = self.time);
+        }
+
+        let operation = self.record(action, path, fx);
+        fx.change(inode, change).map_err(|error| self.fail(operation, error, fx))
+    }
+
+    /// Edits the attributes of an inode, and notes when.
+    fn touch(&self, inode: Inode, fx: Fx<'_, '_, H>, edit: impl FnOnce(&mut Attributes)) {
+        let mut attributes = Attributes { changed: self.time, ..fx.tree().attributes(inode).clone() };
+        edit(&mut attributes);
+        fx.set_attributes(inode, attributes);
+    }
+
+    fn open_file(&mut self, handle: Handle) -> Result<&mut OpenFile, Errno> {
+        self.open.get_mut(&handle).ok_or(Errno::BadDescriptor)
+    }
+
+    fn serve(&mut self, handle: Handle, call: FileCall<'_>, fx: Fx<'_, '_, H>) -> FileResult {
+        match call {
+            FileCall::Query(query) => {
+                if let Query::Read { .. } = query {
+                    fx.begin_read().inspect_err(|_| self.has_failed = true)?;
+                }
+                self.has_seen_limit |= matches!(query, Query::Space(_)) && fx.room() < u64::MAX;
+                self.open_file(handle)?.query::<H>(query, fx)
+            }
+            FileCall::Update(update, time) => {
+                self.time = time;
+                self.update(handle, update, fx)
+            }
+
+            FileCall::Close => {
+                self.open.remove(&handle);
+                self.free(fx);
+                Ok(FileAnswer::Done)
+            }
+            FileCall::Sync(_) => self.open_file(handle).and(Ok(FileAnswer::Done)),
+        }
+    }
+
+    /// Frees the removed files that no handle keeps.
+    fn free(&self, fx: Fx<'_, '_, H>) {
+        fx.keep_only_open(self.open.values().map(|open| open.inode));
+    }
+}
+
+/// Returns the action and the path that the record of a change shows.
+fn describe(tree: &Tree, inode: Inode, change: &Change) -> (FileAction, String) {
+    let of_entry = |entry| paths::of_entry(tree, entry);
+    let own = || paths::of_inode(tree, inode);
+    match change {
+        Change::Create { entry, is_directory: true } => (FileAction::MakeDirectory, of_entry(entry)),
+        Change::Create { entry, .. } => (FileAction::Create, of_entry(entry)),
+        Change::Move { from: Some(from), to } => {
+            (to.as_ref().map_or(FileAction::Remove, |to| FileAction::Rename(of_entry(to))), of_entry(from))
+        }
+        Change::Move { from: None, to } => (FileAction::Link(to.iter().map(of_entry).collect()), own()),
+        Change::Write { offset, bytes } => {
+            (FileAction::Write { offset: *offset, bytes: bytes.len() as u64 }, own())
+        }
+        Change::Resize(length) => (FileAction::Resize(*length), own()),
+        Change::Allocate { end, .. } => (FileAction::Allocate(*end), own()),
+    }
+}

@@ -1,0 +1,52 @@
+//! What a machine needs from the process that contains it.
+
+use crate::pending::PendingOperations;
+use seaworthy_program::{FileOperation, UnsyncedOperation};
+use sim_core::{Effects, Process, ProcessId};
+use std::collections::BTreeMap;
+
+pub(crate) type Fx<'a, 'w, H> = &'a mut Effects<'w, <H as Host>::Process>;
+
+/// Connects machines to one kind of [`Process`]. Implement it for a type without data.
+pub trait Host {
+    /// The process whose disk, TCP and clock a machine uses.
+    type Process: Process;
+
+    /// Adds a record to the run, as a [note](Effects::note) of the process.
+    fn record(record: FileRecord, fx: &mut Effects<'_, Self::Process>);
+
+    /// Returns the [epoch](sim_core::Label::epoch) of a sync that begins now, or 0 if there are none.
+    fn epoch(fx: &mut Effects<'_, Self::Process>) -> u64;
+
+    /// Returns the machines' part of the [notebook](Effects::notebook) of the run.
+    fn notebook<'a>(fx: &'a mut Effects<'_, Self::Process>) -> &'a mut Notebook;
+}
+
+/// What a machine reports about its files.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum FileRecord {
+    /// A change or a sync begins.
+    Began(FileOperation),
+    /// It returns an error of the disk.
+    Failed(FileOperation),
+    /// The last crash has lost or torn the first of these operations, and perhaps others.
+    Unsynced(Vec<UnsyncedOperation>),
+}
+
+/// What the machines of a run share, and what outlasts their crashes besides their disks.
+#[derive(Clone, Debug, Default)]
+pub struct Notebook {
+    /// The time of day at which the run begins, in nanoseconds.
+    pub(crate) beginning: Option<u64>,
+    pub(crate) pending: BTreeMap<ProcessId, PendingOperations>,
+}
+
+impl Notebook {
+    /// Notes that a process sends a message, which makes a later loss of its unsynced changes suspect.
+    /// [`Sockets`](crate::Sockets) does this itself; call it for a message that takes another way.
+    pub fn note_message(&mut self, sender: ProcessId) {
+        if let Some(pending) = self.pending.get_mut(&sender) {
+            pending.note_message();
+        }
+    }
+}
