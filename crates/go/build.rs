@@ -6,6 +6,15 @@ use std::hash::{Hash, Hasher};
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
+/// The sources that decide the machine code of a module. The rest of the engine only runs that code.
+const COMPILER_SOURCES: [&str; 2] = ["src/engine/mod.rs", "src/engine/memory.rs"];
+const REWRITER: &str = "src/engine/rewrite";
+
+/// The prefixes of the names of the dependencies that decide it.
+const COMPILER_PACKAGES: [&str; 5] = ["cranelift", "regalloc", "wasm-encoder", "wasmparser", "wasmtime"];
+
+const LOCK_FILE: &str = "../../Cargo.lock";
+
 /// Returns the files in and below a directory, except tests, in the order of their paths.
 fn files(directory: &Path) -> io::Result<Vec<PathBuf>> {
     let mut found = Vec::new();
@@ -21,11 +30,28 @@ fn files(directory: &Path) -> io::Result<Vec<PathBuf>> {
     Ok(found)
 }
 
-#[expect(clippy::disallowed_methods, reason = "Cargo talks to a build script through the environment")]
+/// Returns the name and the version of each of the [`COMPILER_PACKAGES`] in a lock file.
+fn compiler_versions(lock: &str) -> Vec<Vec<&str>> {
+    let packages = lock.split("\nname = \"");
+    let ours = packages.filter(|package| COMPILER_PACKAGES.iter().any(|name| package.starts_with(name)));
+    ours.map(|package| package.lines().take(2).collect()).collect()
+}
+
+/// Returns a digest of the contents of some files, and of a further input.
 #[expect(clippy::disallowed_types, reason = "another hash function only costs a compilation")]
+fn digest(files: &[PathBuf], further: impl Hash) -> io::Result<String> {
+    let mut digest = std::hash::DefaultHasher::new();
+    for file in files {
+        fs::read(file)?.hash(&mut digest);
+    }
+    further.hash(&mut digest);
+    Ok(format!("{:016x}", digest.finish()))
+}
+
+#[expect(clippy::disallowed_methods, reason = "Cargo talks to a build script through the environment")]
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let module = Path::new("../../go");
-    for input in [module, Path::new("src"), Path::new("overlay"), Path::new("../../Cargo.lock")] {
+    for input in [module, Path::new("src"), Path::new("overlay"), Path::new(LOCK_FILE)] {
         println!("cargo::rerun-if-changed={}", input.display());
     }
 
@@ -39,15 +65,12 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     }
 
     let directory = PathBuf::from(env::var("OUT_DIR")?);
-    let engine = [files(Path::new("src/engine"))?, vec!["../../Cargo.lock".into()]];
-    let builder = [files(Path::new("src/guest"))?, files(Path::new("overlay"))?];
-    for (name, sources) in [("engine.digest", engine), ("builder.digest", builder)] {
-        let mut digest = std::hash::DefaultHasher::new();
-        for file in sources.concat() {
-            fs::read(file)?.hash(&mut digest);
-        }
-        fs::write(directory.join(name), format!("{:016x}", digest.finish()))?;
-    }
+    let lock = fs::read_to_string(LOCK_FILE)?;
+    let compiler = [COMPILER_SOURCES.map(PathBuf::from).to_vec(), files(Path::new(REWRITER))?].concat();
+    fs::write(directory.join("compiler.digest"), digest(&compiler, compiler_versions(&lock))?)?;
+
+    let builder = [files(Path::new("src/guest"))?, files(Path::new("overlay"))?].concat();
+    fs::write(directory.join("builder.digest"), digest(&builder, ())?)?;
 
     Ok(fs::write(directory.join("module.rs"), format!("&[{list}]"))?)
 }

@@ -13,12 +13,13 @@ use cache::Cache;
 use guest::{Course, Guest, Options};
 use seaworthy::cli::{Counting, Go, GoNode, Lab, Loaders, Progress};
 use seaworthy_program::Module;
+use std::fs::File;
 use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
 
-/// A digest of the engine's sources and dependencies.
-const ENGINE_DIGEST: &str = include_str!(concat!(env!("OUT_DIR"), "/engine.digest"));
+/// A digest of the sources and dependencies that decide the machine code of a program.
+const COMPILER_DIGEST: &str = include_str!(concat!(env!("OUT_DIR"), "/compiler.digest"));
 
 const SEE_LABS: &str = "see `seaworthy-go manual labs`";
 
@@ -91,8 +92,6 @@ fn compiled(
     cache: &Cache,
     busy: &mut dyn FnMut(),
 ) -> Result<Compiled, String> {
-    let digest = cache::name(&[&guest.wasm]);
-    let code = cache::name(&[&*digest, &*engine::version(), ENGINE_DIGEST].map(str::as_bytes)) + ".code";
     let coverage = counting.cloned().unwrap_or_default();
     coverage.declare(guest.blocks.clone());
     let load = |file| {
@@ -100,13 +99,25 @@ fn compiled(
         let reach = Box::new(move |block| coverage.reach(block as usize));
         engine::load(file, guest.own.clone(), guest.without_cgo.clone(), reach)
     };
+    load_code(&guest.wasm, cache, busy, &load)
+}
+
+/// Calls `load` with the file that has the machine code of `wasm`, and compiles that code if it must.
+fn load_code(
+    wasm: &[u8],
+    cache: &Cache,
+    busy: &mut dyn FnMut(),
+    load: &dyn Fn(File) -> Result<Arc<dyn Module>, String>,
+) -> Result<Compiled, String> {
+    let digest = cache::name(&[wasm]);
+    let code = cache::name(&[&*digest, &*engine::version(), COMPILER_DIGEST].map(str::as_bytes)) + ".code";
 
     let module = cache.in_turn(&code, || {
         if let Some(module) = cache.find(&code).and_then(|file| load(file).ok()) {
             return Ok(module);
         }
         busy();
-        load(cache.store(&code, &engine::compile(&guest.wasm)?)?)
+        load(cache.store(&code, &engine::compile(wasm)?)?)
     })?;
     cache.trim(cache::SIZE_MAX);
     Ok(Compiled { module, digest })

@@ -1,5 +1,8 @@
 //! Changes a module before it is compiled: it counts its work, runs faster, has a limited memory, and exports
 //! its globals.
+//!
+//! Compiled code stays in the cache until a source that `build.rs` lists changes. A value from another module
+//! may reach the result only if that module is in the list.
 
 mod function;
 mod registers;

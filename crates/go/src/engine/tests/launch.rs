@@ -1,28 +1,17 @@
 //! Starts and ends the unchanged main package in `tests/launch`.
 
 use super::*;
-use crate::engine;
 
 const SIGTERM: u8 = 15;
 
 fn build(server: &str) -> Result<crate::guest::Guest, String> {
-    let scratch = tempfile::tempdir().expect("there is a temporary folder");
-    let cache = crate::Cache::open_in(scratch.path()).expect("the folder is ours");
-    crate::guest::whole::server(
-        &folder().with_file_name("launch"),
-        server,
-        false,
-        &cache,
-        "a.wasm",
-        &mut || (),
-    )
+    let directory = folder().with_file_name("launch");
+    crate::guest::whole::server(&directory, server, false, &cache(), "launch.wasm", &mut || ())
 }
 
 static SERVER: LazyLock<Arc<dyn Module>> = LazyLock::new(|| {
     let guest = build(".").expect("it builds");
-    let mut file = tempfile::tempfile().expect("there is a temporary file");
-    file.write_all(&engine::compile(&guest.wasm).expect("it compiles")).expect("it is writable");
-    engine::load(file, guest.own, Vec::new(), Box::new(drop)).expect("it loads")
+    load_program(&guest.wasm, &guest.own, &[])
 });
 
 // Frames with small numbers and lengths are ASCII.

@@ -1,4 +1,4 @@
-//! Tests of the engine with the Go program in `tests/engine`, which is built once.
+//! Tests of the engine with the Go program in `tests/engine`, which is compiled once for all runs.
 
 mod deaths;
 mod launch;
@@ -6,6 +6,7 @@ mod loops;
 mod stalls;
 mod steps;
 
+use crate::cache::Cache;
 use seaworthy_program::{Death, Frame, Input, Instance, Module, Output, Stalls};
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -24,21 +25,27 @@ pub(crate) fn goroot() -> PathBuf {
     String::from_utf8_lossy(&output.stdout).trim().into()
 }
 
+/// Returns a cache that outlasts the tests.
+fn cache() -> Cache {
+    Cache::open_in(Path::new(env!("OUT_DIR"))).expect("the folder is ours")
+}
+
 static WASM: LazyLock<Vec<u8>> = LazyLock::new(|| {
-    let scratch = tempfile::tempdir().expect("there is a temporary folder");
-    let cache = crate::Cache::open_in(scratch.path()).expect("the folder is ours");
-    crate::guest::build(&folder(), Default::default(), &cache, "engine.wasm", &mut || ())
+    crate::guest::build(&folder(), Default::default(), &cache(), "engine.wasm", &mut || ())
         .expect("it builds")
         .wasm
 });
 
-/// Loads the program, without the machines and caches of other tests.
+/// Loads a program, without the machines and caches of other tests.
+fn load_program(wasm: &[u8], own: &[String], without_cgo: &[String]) -> Arc<dyn Module> {
+    let load = |file| super::load(file, own.to_vec(), without_cgo.to_vec(), Box::new(drop));
+    crate::load_code(wasm, &cache(), &mut || (), &load).expect("it compiles and loads").module
+}
+
+/// Does so for the program in `tests/engine`.
 fn load() -> Arc<dyn Module> {
-    static COMPILED: LazyLock<Vec<u8>> = LazyLock::new(|| super::compile(&WASM).expect("it compiles"));
-    let mut file = tempfile::tempfile().expect("there is a temporary file");
-    file.write_all(&COMPILED).expect("it is writable");
-    let own = vec!["seaworthy/enginetest".into(), "seaworthy/in".into()];
-    super::load(file, own, vec!["example.com/sqlite".into()], Box::new(drop)).expect("it loads")
+    let own = ["seaworthy/enginetest".into(), "seaworthy/in".into()];
+    load_program(&WASM, &own, &["example.com/sqlite".into()])
 }
 
 /// Returns the file and line with the comment `// line NAME`.
@@ -154,4 +161,13 @@ fn a_module_that_is_not_for_this_engine_is_refused() {
             .is_err_and(|error| error.starts_with("cannot load"))
     );
     assert_eq!(super::version(), super::version());
+}
+
+#[test]
+fn the_rewriter_imports_only_what_the_name_of_compiled_code_covers() {
+    // `build.rs` lists `memory`. The other two only decide which modules are refused.
+    let source = include_str!("../rewrite/mod.rs");
+    let imports = source.lines().filter(|line| line.contains("super::") || line.contains("crate::"));
+    let others: Vec<&str> = imports.filter(|line| !line.starts_with("use super::memory::")).collect();
+    assert_eq!(others, ["use super::{host, wasi};"]);
 }
