@@ -29,14 +29,15 @@ func init() {
 
 const SCENARIO: &str = r#"{ "name": "short", "nodes": 1, "steps": [{ "sleep": "10ms" }] }"#;
 
-/// Returns a directory that is no Go module, with the module of that Raft in `my raft`.
-fn idle() -> Package {
-    Package::new(&[
+/// Returns a directory for one test that is no Go module, with the module of that Raft in `my raft`.
+fn idle(test: &str) -> Package {
+    let files = [
         ("my raft/go.mod", "module example.com/idle\n\ngo 1.24\n"),
         ("my raft/seaworthy.go", IDLE),
         ("my raft/docs/notes.txt", ""),
         ("short.json", SCENARIO),
-    ])
+    ];
+    Package::named(&format!("idle {test}"), &files)
 }
 
 /// Runs the line of an output that begins with `label` in a shell, as a user would.
@@ -50,7 +51,7 @@ fn follow(package: &Package, ran: &CommandOutput, label: &str) -> CommandOutput 
 
 #[test]
 fn nodes_and_mutations_describe_a_program() {
-    let package = idle();
+    let package = idle("nodes");
     let module = package.path().join("my raft");
     let rows = [
         "idle@3\n",
@@ -73,7 +74,7 @@ fn nodes_and_mutations_describe_a_program() {
 
 #[test]
 fn the_built_in_node_is_never_the_default_without_notice() {
-    let package = idle();
+    let package = idle("default");
     let module = package.path().join("my raft");
     for command in ["run short.json", "fuzz --runs 1"] {
         go(package.path(), command).ends(2, &["cannot tell which Raft", "my raft'\n", "--node builtin"]);
@@ -90,7 +91,7 @@ fn the_built_in_node_is_never_the_default_without_notice() {
 
 #[test]
 fn the_only_package_of_a_project_is_the_default() {
-    let package = idle();
+    let package = idle("project");
     package.write("seaworthy.toml", "[node.idle]\ngo = \"my raft\"\n");
     go(package.path(), "fuzz --seed 1 --runs 1 --no-capsule").ends(1, &["on idle@3"]);
     go(package.path(), "fuzz --seed 1 --runs 1 --node builtin").ends(0, &["PASS"]);
@@ -99,7 +100,7 @@ fn the_only_package_of_a_project_is_the_default() {
 #[cfg(unix)]
 #[test]
 fn printed_commands_build_the_package_again_and_a_file_never_chooses_one() {
-    let package = idle();
+    let package = idle("commands");
     let mut fuzz = program(package.path(), "fuzz --mutation dies --seed 1 --runs 5 --jobs 1 --go");
     let found = CommandOutput::of(fuzz.arg("my raft")).ends(1, &["as requested", " --go './my raft'"]);
     follow(&package, &found, "replay: ").ends(1, &["as requested"]);
@@ -122,7 +123,7 @@ fn printed_commands_build_the_package_again_and_a_file_never_chooses_one() {
 
 #[test]
 fn concurrent_first_starts_compile_once_and_a_damaged_cache_is_repaired() {
-    let package = idle();
+    let package = idle("concurrent");
     let start = || {
         let mut command = program(package.path().join("my raft"), "run ../short.json --mutation dies");
         command
@@ -158,7 +159,7 @@ fn concurrent_first_starts_compile_once_and_a_damaged_cache_is_repaired() {
 
 #[test]
 fn an_edit_is_noticed_and_a_campaign_then_starts_again() {
-    let package = idle();
+    let package = idle("edit");
     let fuzz = || {
         go(
             package.path().join("my raft"),
@@ -174,7 +175,7 @@ fn an_edit_is_noticed_and_a_campaign_then_starts_again() {
 #[cfg(unix)]
 #[test]
 fn a_go_in_the_module_cache_and_flags_that_would_change_go_mod_do_no_harm() {
-    let package = idle();
+    let package = idle("flags");
     let installed = CommandOutput::of(std::process::Command::new("go").args(["env", "GOROOT"])).stdout;
     let modules = Package::new(&[]);
     let downloaded = modules.path().join("toolchain@v0.0.1");
@@ -199,11 +200,9 @@ fn init_writes_an_adapter_that_builds_and_says_what_to_fill_in() {
     let source = "package kv\n\ntype Core struct{}\ntype Args struct{ Term, PrevLogIndex int }\n\
                   type Reply struct{ Term int }\n\n\
         func (c *Core) AppendEntries(args Args, reply *Reply) error { return nil }\n";
-    let package = Package::new(&[
-        ("go.mod", "module example.com/kv\n\ngo 1.18\n"),
-        ("kv.go", source),
-        ("short.json", SCENARIO),
-    ]);
+    let manifest = "module example.com/kv\n\ngo 1.18\n";
+    let files = [("go.mod", manifest), ("kv.go", source), ("short.json", SCENARIO)];
+    let package = Package::named("first adapter", &files);
     go(package.path(), "init").ends(0, &["wrote ./seaworthy.go\n", "seaworthy-go nodes --go .\n"]);
     go(package.path(), "run short.json").ends(1, &["on my-raft", "seaworthy.go: create your Raft here"]);
     go(package.path(), "init --adapter go").ends(3, &["has an adapter already"]);
@@ -212,7 +211,7 @@ fn init_writes_an_adapter_that_builds_and_says_what_to_fill_in() {
 
 #[test]
 fn init_writes_the_module_for_an_editor() {
-    let package = idle();
+    let package = idle("editor");
     let module = package.path().join("my raft");
     go(&module, "init --go-module docs").ends(3, &["this directory has other files"]);
     for _ in 0..2 {

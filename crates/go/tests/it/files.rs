@@ -99,53 +99,9 @@ fn a_failed_sync_is_named_and_excuses_only_an_end_on_purpose() {
     on_one_node("run s.json", &format!("{fail}, {}", command("careless"))).ends(1, &texts);
 }
 
-/// Retries a failed sync, and then ends in the way that the command names.
-const ENDINGS: &str = r#"package endings
-
-import (
-	"os"
-
-	"seaworthy/sim"
-)
-
-func end(command string) error {
-	file, _ := os.Create("data")
-	file.WriteString("x")
-	for file.Sync() != nil {
-	}
-
-	closed := make(chan int)
-	close(closed)
-	var missing map[int]int
-	switch command {
-	case "cmd:close":
-		close(closed)
-	case "cmd:send":
-		closed <- 1
-	case "cmd:cast":
-		println(any(command).(int))
-	case "cmd:map":
-		missing[0] = 0
-	case "cmd:wrapped":
-		defer func() { recover(); panic("giving up") }()
-		close(closed)
-	case "cmd:own":
-		panic("runtime error: the disk has failed")
-	case "cmd:exit":
-		os.Exit(1)
-	}
-	return sim.ErrNotLeader
-}
-
-func init() {
-	status := func() sim.Status { return sim.Status{} }
-	sim.Register(sim.Program{Name: "endings", Files: sim.CommonFiles, Status: status, Propose: end, Start: func(sim.Node) {}})
-}
-"#;
-
 #[test]
 fn a_failed_sync_excuses_no_runtime_error_whatever_its_text() {
-    let package = Package::new(&[("go.mod", "module endings\n\ngo 1.24\n"), ("seaworthy.go", ENDINGS)]);
+    let fail = r#"{ "fail_write": { "nodes": 0, "what": "fsync" } }"#;
     for (ending, code, text) in [
         ("close", 1, "close of closed channel"),
         ("send", 1, "send on closed channel"),
@@ -155,11 +111,8 @@ fn a_failed_sync_excuses_no_runtime_error_whatever_its_text() {
         ("own", 0, "the disk has failed"),
         ("exit", 0, "exit with status 1"),
     ] {
-        let steps = format!(r#"{{ "fail_write": {{ "nodes": 0, "what": "fsync" }} }}, {}"#, command(ending));
-        let scenario =
-            format!(r#"{{ "name": "s", "nodes": 1, "steps": [{steps}], "end": {{ "stop": "done" }} }}"#);
-        std::fs::write(package.path().join("s.json"), scenario).unwrap();
-        CommandOutput::of(&mut program(package.path(), "run s.json --width 300 --go .")).ends(code, &[text]);
+        let steps = format!("{fail}, {}", command(&format!("end {ending}")));
+        on_one_node("run s.json --width 300", &steps).ends(code, &[text]);
     }
 }
 
@@ -174,20 +127,39 @@ fn hashicorp_raft_runs_on_its_file_snapshot_store_and_a_log_in_a_file() {
     go(STORES, &format!("run crashes.json --seeds 0..{}", bulk(5, 500))).ends(0, &["PASS"]);
 }
 
-/// Copies the example with the stores, with one text replaced.
-fn stores_with(old: &str, new: &str) -> Package {
-    let package = Package::new(&[]);
+/// Copies the example with the stores for one test.
+fn stores(test: &str) -> Package {
+    let package = Package::named(&format!("stores {test}"), &[]);
     for name in ["go.mod", "go.sum", "filestore/seaworthy.go", "filestore/store.go", "filestore/crashes.json"]
     {
         let text = std::fs::read_to_string(root().join("examples/hashicorp").join(name)).expect("it exists");
-        package.write(name, &text.replace(old, new));
+        package.write(name, &text);
     }
+    package
+}
+
+/// The value of `entries_per_append` with which [`faulty_stores`] does not sync its entries. The search never
+/// draws it.
+const UNSYNCED_ENTRIES: u32 = 101;
+
+/// Returns a copy whose files have another name for a key, and which can skip the sync of entries.
+fn faulty_stores(test: &str) -> Package {
+    let package = stores(test);
+    let renamed = "Key []byte `json:\"Name,omitempty\"`\nValue []byte ";
+    package.replace("filestore/store.go", "Key, Value  []byte ", renamed);
+
+    let unsynced = "s.err == nil && (syncsEntries || one.Key != nil) {\ns.err = s.file.Sync";
+    package.replace("filestore/store.go", "s.err == nil {\n\t\ts.err = s.file.Sync", unsynced);
+    let switch = format!("syncsEntries = c.MaxAppendEntries != {UNSYNCED_ENTRIES}");
+    let configure = format!("Configure: func(c *raft.Config) {{ {switch} }},\nOpenStores:");
+    package.replace("filestore/seaworthy.go", "OpenStores:", &configure);
+    package.write("filestore/switch.go", "package filestore\n\nvar syncsEntries = true\n");
     package
 }
 
 #[test]
 fn an_upgrade_finds_a_store_that_cannot_read_its_old_files() {
-    let older = stores_with("", "");
+    let older = stores("older");
     let mut get = std::process::Command::new("go");
     get.args(["get", "github.com/hashicorp/raft@v1.7.2"]).current_dir(older.path());
     // Another version must be compiled too.
@@ -201,7 +173,7 @@ fn an_upgrade_finds_a_store_that_cannot_read_its_old_files() {
         |directory, command| CommandOutput::of(program(directory, command).arg("--previous").arg(&previous));
     let search = "fuzz --seed 1 --runs 4 --no-harm";
     upgrade(root().join(STORES), "fuzz --seed 1 --runs 4 --no-capsule").ends(0, &[]);
-    let renamed = stores_with("Key, Value  []byte ", "Key []byte `json:\"Name,omitempty\"`\nValue []byte ");
+    let renamed = faulty_stores("upgrade");
     renamed.write("filestore/seaworthy.toml", include_str!("../../../../examples/hashicorp/seaworthy.toml"));
     let directory = renamed.path().join("filestore");
     go(&directory, search).ends(0, &[]);
@@ -211,10 +183,10 @@ fn an_upgrade_finds_a_store_that_cannot_read_its_old_files() {
 
 #[test]
 fn a_store_that_loses_what_it_has_promised_is_named() {
-    let package = stores_with(
-        "s.err == nil {\n\t\ts.err = s.file.Sync",
-        "s.err == nil && one.Key != nil {\ns.err = s.file.Sync",
-    );
+    let package = faulty_stores("unsynced");
+    let options = format!(r#""raft": {{ "entries_per_append": {UNSYNCED_ENTRIES},"#);
+    package.replace("filestore/crashes.json", r#""raft": {"#, &options);
+
     let texts =
         ["the log store has lost the entry at index", "/changes at offset", "sent messages without a sync"];
     go(package.path().join("filestore"), "run crashes.json").ends(1, &texts);
@@ -235,7 +207,8 @@ fn a_store_must_sync_what_a_kill_has_left_before_the_library_acts_on_it() {
     if skips_until_night("a store that does not sync when it opens") {
         return;
     }
-    let package = stores_with(", file.Sync())", ")");
+    let package = stores("killed");
+    package.replace("filestore/store.go", ", file.Sync())", ")");
     let setup = std::fs::read_to_string(root().join(STORES).join("seaworthy.go")).unwrap();
     let configure = "Configure: func(c *raft.Config) { isOnlyLog = c.MaxAppendEntries == 9 },\nOpenStores:";
     let only_log = "if isOnlyLog { return hashicorp.Stores{Log: store}, nil }\nsnapshots, err :=";

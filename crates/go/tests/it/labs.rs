@@ -6,14 +6,15 @@ const MESSAGE: &str = "type ApplyMsg struct { CommandValid, SnapshotValid bool; 
                        interface{}; Snapshot []byte\n\
     CommandIndex, SnapshotIndex, SnapshotTerm int }";
 
-/// Returns the folder of a year. `edit` changes the solution.
-fn lab(year: u16, edit: impl Fn(&str) -> String) -> Package {
+/// Returns the folder of a year, for one test. `edit` changes the solution.
+fn lab(test: &str, year: u16, edit: impl Fn(&str) -> String) -> Package {
     let threaded = root().join("examples/threaded");
     let manifest = std::fs::read_to_string(threaded.join("go.mod")).expect("the example is there");
     let path = manifest.split_whitespace().nth(1).expect("it begins with its module");
     let (module, save) = if year < 2023 { ("6.824", "SaveStateAndSnapshot") } else { ("6.5840", "Save") };
 
-    let package = Package::new(&[("src/labrpc/labrpc.go", include_str!("../lab/labrpc.txt"))]);
+    let package = Package::named(&format!("lab {year} {test}"), &[]);
+    package.write("src/labrpc/labrpc.go", include_str!("../lab/labrpc.txt"));
     for file in threaded.read_dir().expect("it is there").flatten().map(|entry| entry.file_name()) {
         let name = file.to_string_lossy();
         if name.ends_with(".go") && name != "seaworthy.go" || name == "go.mod" {
@@ -66,7 +67,7 @@ const INSTALL: &str = r#"{ "name": "install", "nodes": 3, "raft": { "snapshot_af
 #[test]
 fn a_whole_solution_of_any_year_passes_from_any_of_its_folders_and_stays_unchanged() {
     for year in bulk(&[2021, 2025][..], &[2021, 2023, 2025]) {
-        let package = lab(*year, str::to_string);
+        let package = lab("whole", *year, str::to_string);
         package.write("install.json", INSTALL);
         let before = package.files();
         let fuzz = |folder: &str| {
@@ -87,7 +88,8 @@ fn a_whole_solution_of_any_year_passes_from_any_of_its_folders_and_stays_unchang
 #[test]
 fn a_lab_from_before_modules_passes_and_stays_unchanged() {
     for import in bulk(&["../labrpc"][..], &["../labrpc", "labrpc"]) {
-        let package = lab(2021, |solution| without(solution, &["D"]).replace("MODULE/labrpc", import));
+        let package =
+            lab("gopath", 2021, |solution| without(solution, &["D"]).replace("MODULE/labrpc", import));
         let path = |name| package.path().join(name);
         std::fs::remove_file(path("src/go.mod")).unwrap();
         std::fs::remove_file(path("threaded/go.mod")).unwrap();
@@ -129,7 +131,7 @@ fn a_lab_from_before_modules_passes_and_stays_unchanged() {
 fn a_raft_with_the_layout_of_the_tutorial_needs_no_adapter() {
     let files =
         [("go.mod", "module example.com/raft\ngo 1.24\n"), ("raft.go", include_str!("../tutorial/raft.txt"))];
-    let package = Package::new(&files);
+    let package = Package::named("tutorial", &files);
     let before = package.files();
 
     go(package.path(), "run example:leader_disconnect_reconnect_5 example:crash_then_restart_leader")
@@ -141,7 +143,7 @@ fn a_raft_with_the_layout_of_the_tutorial_needs_no_adapter() {
 
 #[test]
 fn the_scenarios_of_the_course_wait_for_a_solution_and_ignore_the_size_of_its_log() {
-    let package = lab(2025, str::to_string);
+    let package = lab("course", 2025, str::to_string);
     let examples =
         "example:re_election_3a example:snapshot_install_crash_3d example:crash_then_restart_leader";
     go(package.path(), &format!("run {examples}")).ends(0, &["3 scenarios passed\n"]);
@@ -154,7 +156,7 @@ fn the_scenarios_of_the_course_wait_for_a_solution_and_ignore_the_size_of_its_lo
 
 #[test]
 fn a_solution_that_only_elects_gets_no_commands_and_no_crashes() {
-    let package = lab(2024, |solution| without(solution, &["B", "C", "D"]));
+    let package = lab("elections", 2024, |solution| without(solution, &["B", "C", "D"]));
     package.write("install.json", INSTALL);
     let said = "testing elections (A); not the log (B), because no code sets CommandValid";
     go(package.path(), "fuzz --seed 1 --runs 20")
@@ -166,7 +168,7 @@ fn a_solution_that_only_elects_gets_no_commands_and_no_crashes() {
 
 #[test]
 fn a_solution_without_persistence_passes_until_that_part_is_asked_for() {
-    let package = lab(2022, |solution| without(solution, &["C", "D"]));
+    let package = lab("log", 2023, |solution| without(solution, &["C", "D"]));
     go(package.path(), "fuzz --seed 1 --runs 30").ends(0, &["the log (B); not persistence (C), because"]);
     go(package.path(), "fuzz --seed 1 --runs 500 --lab 3c --no-shrink --no-capsule")
         .ends(1, &["persistence (C)\n", "--go . --lab persistence"]);
@@ -175,69 +177,92 @@ fn a_solution_without_persistence_passes_until_that_part_is_asked_for() {
 
 #[test]
 fn the_skeleton_has_nothing_to_test() {
-    let package = lab(2024, |solution| solution.replace("\"Raft.\"+method", "\"Raft.RequestVote\""));
+    let package =
+        lab("skeleton", 2024, |solution| solution.replace("\"Raft.\"+method", "\"Raft.RequestVote\""));
     go(package.path(), "fuzz").ends(3, &["no code sends AppendEntries, which part A needs"]);
+}
+
+/// The lines that `Make` has in the faulty solution. Each acts only in clusters of some sizes: random
+/// scenarios have 3 or 5 nodes.
+const POLLS: &str = "go func() { for (len(peers) == 3 || len(peers) == 5 || len(peers) == 9) && \
+    rf.history.Index == 0 { rf.persister.mu.Lock(); rf.persister.mu.Unlock() } }()";
+const SPINS: &str = "go func() { if me == 8 { rf.persister.mu.Lock(); for rf.history.Index == 0 {} } }()";
+const SENDS: &str = "if len(peers) == 7 { go func() { applyCh <- twice }(); time.Sleep(1) }";
+const SENDS_AGAIN: &str = "if len(peers) == 7 { \
+    go func() { time.Sleep(1e6); select { case applyCh <- twice: case <-time.After(9): } }() }";
+
+/// The file of that solution.
+const FAULTY: &str = "src/raft/raft.go";
+
+/// Returns a lab with all faults that the tests below need, so that they share one program.
+///
+/// | nodes | the solution |
+/// |---|---|
+/// | 3, 5 | polls |
+/// | 4 | forgets its vote at a restart |
+/// | 6 | sends a snapshot with a wrong index |
+/// | 7 | sends an entry twice: the first send waits for the tester, and the tester waits for the second |
+/// | 9 | polls, and spins with a lock on node 8 |
+fn faulty(test: &str) -> Package {
+    let package = lab(test, 2021, str::to_string);
+    let entry = r#"twice := ApplyMsg{CommandValid: true, Command: "cmd:x", CommandIndex: 1}"#;
+    let lines = [POLLS, SPINS, entry, SENDS, SENDS_AGAIN, "return rf\n"];
+    package.replace(FAULTY, "\treturn rf\n", &lines.join("\n"));
+
+    let forgets = "if len(rf.peers) == 4 { state.HasVoted = false }\nreturn state, nil";
+    package.replace(FAULTY, "\treturn state, nil", forgets);
+
+    let misplaces = "if len(m.peers) == 6 { restored.Index++ }\nm.send(ApplyMsg{SnapshotValid";
+    package.replace(FAULTY, "\tm.send(ApplyMsg{SnapshotValid", misplaces);
+    package
+}
+
+/// Returns the number of a line of the faulty solution.
+fn line_of(package: &Package, code: &str) -> usize {
+    let text = std::fs::read_to_string(package.path().join(FAULTY)).expect("it was written");
+    1 + text.lines().position(|line| line == code).expect("it has the line")
 }
 
 #[test]
 fn a_solution_may_poll_and_a_loop_that_keeps_its_lock_is_named_with_its_line() {
-    let polls =
-        "go func() { for rf.history.Index == 0 { rf.persister.mu.Lock(); rf.persister.mu.Unlock() } }()";
-    let spins = "go func() { if me == 8 { rf.persister.mu.Lock(); for rf.history.Index == 0 {} } }()";
-    let package =
-        lab(2023, |solution| solution.replace("\treturn rf\n", &format!("{polls}\n{spins}\nreturn rf\n")));
+    let package = faulty("loops");
     go(package.path(), "fuzz --seed 1 --runs 5 --no-shrink --no-capsule").ends(0, &["PASS"]);
 
-    let text = std::fs::read_to_string(package.path().join("src/raft/raft.go")).unwrap();
-    let line = 1 + text.lines().position(|line| line == spins).unwrap();
+    let line = line_of(&package, SPINS);
     package.write("s.json", r#"{ "name": "s", "nodes": 9, "steps": [{ "sleep": "1s" }] }"#);
     go(package.path(), "run s.json").ends(1, &["busy loop", &format!("(raft.go:{line})")]);
 }
 
 #[test]
 fn a_student_sees_whether_a_fix_has_worked() {
-    // The solution forgets its vote at a restart.
-    let forgets =
-        |solution: &str| solution.replace("\treturn state, nil", "state.HasVoted = false\nreturn state, nil");
-    let package = lab(2025, forgets);
-    let text = r#"{ "name": "twice", "nodes": 3, "steps": [{ "isolate": 2 }, { "campaign": 0 },
+    let package = faulty("vote");
+    let text = r#"{ "name": "twice", "nodes": 4, "steps": [{ "isolate": 2 }, { "campaign": 0 },
         { "until": { "that": { "vote": { "of": 1, "is": 0 } } } }, { "crash": [0, 1] }, { "restart": 1 }, { "reconnect": 2 },
         { "campaign": 2 }, { "sleep": "50ms" }], "end": { "stop": "done" } }"#;
     package.write("twice.json", text);
     go(package.path(), "fuzz twice.json --seed 1 --runs 1 --no-shrink").ends(1, &["voted twice"]);
     go(package.path(), "regress .seaworthy").ends(1, &["still there; reproduced"]);
-    let path = package.path().join("src/raft1/raft.go");
-    std::fs::write(&path, std::fs::read_to_string(&path).unwrap().replace("state.HasVoted = false\n", "\t"))
-        .unwrap();
+
+    let fixed = lab("fixed", 2021, str::to_string);
+    std::fs::copy(fixed.path().join(FAULTY), package.path().join(FAULTY)).unwrap();
     go(package.path(), "explain").ends(5, &["the code has changed", " regress "]);
     go(package.path(), "regress .seaworthy --nearby 30").ends(0, &["ok  ", "not found in 30 nearby runs\n"]);
 }
 
 #[test]
 fn a_snapshot_with_a_wrong_index_fails_the_tester() {
-    let index = "SnapshotIndex: restored.Index";
-    let package = lab(2024, |solution| solution.replace(index, &format!("{index} + 1")));
-    package.write("install.json", INSTALL);
+    let package = faulty("snapshot");
+    package.write("install.json", &INSTALL.replace(r#""nodes": 3"#, r#""nodes": 6"#));
     go(package.path(), "run install.json").ends(1, &["the lab's tester, which got an ApplyMsg"]);
 }
 
 #[test]
 fn an_entry_that_comes_twice_names_both_lines_that_sent_it() {
-    // The first send waits for the tester, and the tester waits for the second.
-    let entry = r#"ApplyMsg{CommandValid: true, Command: "cmd:x", CommandIndex: 1}"#;
-    let first = format!("go func() {{ applyCh <- {entry} }}(); time.Sleep(1)");
-    let second = format!(
-        "go func() {{ time.Sleep(1e6); select {{ case applyCh <- {entry}: case <-time.After(9): }} }}()"
-    );
-    let package =
-        lab(2025, |solution| solution.replace("\treturn rf\n", &format!("{first}\n{second}\nreturn rf\n")));
+    let package = faulty("entry");
+    let place = |code: &str| format!("raft.go:{}  Make.func", line_of(&package, code));
+    let texts = ["out of order", &place(SENDS), &place(SENDS_AGAIN)];
 
-    let text = std::fs::read_to_string(package.path().join("src/raft1/raft.go")).unwrap();
-    let place = |code: &str| {
-        format!("raft.go:{}  Make.func", 1 + text.lines().position(|line| line == code).unwrap())
-    };
-    package.write("s.json", r#"{ "name": "s", "nodes": 3, "steps": [{ "sleep": "1s" }] }"#);
-    let explain =
-        || go(package.path(), "explain s.json").ends(0, &["out of order", &place(&first), &place(&second)]);
+    package.write("s.json", r#"{ "name": "s", "nodes": 7, "steps": [{ "sleep": "1s" }] }"#);
+    let explain = || go(package.path(), "explain s.json").ends(0, &texts);
     assert_eq!(explain().stdout, explain().stdout);
 }

@@ -5,14 +5,20 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 
-/// A temporary directory whose name a shell or Go could misread.
+/// The start of the name of each directory, which a shell or Go could misread.
+pub(crate) const PREFIX: &str = "my räft's (v2) @=$x ";
+
+/// A temporary directory.
 pub(crate) struct Package(TempDir);
 
 impl Package {
     /// Writes these files, each with its path and its text.
     pub(crate) fn new(files: &[(&str, &str)]) -> Self {
-        let package =
-            Self(TempDir::with_prefix("my räft's (v2) @=$x ").expect("there is a temporary directory"));
+        Self::in_directory(TempDir::with_prefix(PREFIX).expect("there is a temporary directory"), files)
+    }
+
+    pub(crate) fn in_directory(directory: TempDir, files: &[(&str, &str)]) -> Self {
+        let package = Self(directory);
         for (name, text) in files {
             package.write(name, text);
         }

@@ -1,5 +1,6 @@
 //! Starts the program.
 
+use crate::package::PREFIX;
 pub(crate) use crate::package::Package;
 use std::io::Write;
 use std::panic::Location;
@@ -39,6 +40,29 @@ pub(crate) fn skips_until_night(part: &str) -> bool {
 fn cache() -> PathBuf {
     std::env::var_os("SEAWORTHY_CACHE")
         .map_or_else(|| Path::new(env!("CARGO_TARGET_TMPDIR")).join("cache"), PathBuf::from)
+}
+
+impl Package {
+    /// Does the same as `new`, with the same path in each run. No other test may have this `name`.
+    ///
+    /// The cache knows a build by its directory, so a later run need not link the program again.
+    pub(crate) fn named(name: &str, files: &[(&str, &str)]) -> Self {
+        let parent = Path::new(env!("CARGO_TARGET_TMPDIR"));
+        let name = format!("{PREFIX}{name}");
+        // A test that was killed has left its files.
+        let _ = std::fs::remove_dir_all(parent.join(&name));
+
+        let directory = tempfile::Builder::new().prefix(&name).rand_bytes(0).tempdir_in(parent);
+        Self::in_directory(directory.expect("the directory is ours"), files)
+    }
+
+    /// Replaces a text in a file, which must have it.
+    #[track_caller]
+    pub(crate) fn replace(&self, name: &str, old: &str, new: &str) {
+        let text = std::fs::read_to_string(self.path().join(name)).expect("the file is there");
+        assert!(text.contains(old), "{name} lacks {old}");
+        self.write(name, &text.replace(old, new));
+    }
 }
 
 /// Returns the program, to be started in a directory. Spaces separate the arguments.

@@ -48,10 +48,13 @@ fn the_default_search_finds_and_shrinks_each_bug() {
     }
 }
 
+/// The bug that only the edited copy declares. No line has it, so it stands for a bug that was fixed.
+const FIXED: &str = "fixed";
+
 /// Returns a copy of the example in which all lines have moved, all timeouts differ, and a candidate prints a
 /// line.
-fn edited(fix: impl Fn(String) -> String) -> Package {
-    let package = Package::new(&[]);
+fn edited() -> Package {
+    let package = Package::named("edited", &[]);
     for path in root().join(THREADED).read_dir().expect("it is there").flatten().map(|entry| entry.path()) {
         let Ok(text) = std::fs::read_to_string(&path) else { continue };
         let text = text
@@ -61,15 +64,35 @@ fn edited(fix: impl Fn(String) -> String) -> Package {
             "\tn.observe(n.state.Term + 1)",
             "println(\"a candidate\")\nn.observe(n.state.Term + 1)",
         );
-        package.write(&path.file_name().unwrap_or_default().to_string_lossy(), &fix(text));
+        let text = text.replace("\t{TornRecord, ", &format!("{{{FIXED:?}, \"Nothing.\"}}, {{TornRecord, "));
+        package.write(&path.file_name().unwrap_or_default().to_string_lossy(), &text);
     }
     package
 }
 
+/// Makes the capsules in a directory inject [`FIXED`] in place of their bug.
+fn fix(directory: &Path) {
+    fn visit(value: &mut Value) {
+        for (key, field) in value.as_object_mut().into_iter().flatten() {
+            if key == "mutation" {
+                *field = FIXED.into();
+            }
+            visit(field);
+        }
+    }
+
+    for path in directory.read_dir().expect("it is there").flatten().map(|entry| entry.path()) {
+        if path.extension().is_some_and(|ending| ending == "json") {
+            let mut capsule = json(&std::fs::read_to_string(&path).expect("it is there"));
+            visit(&mut capsule);
+            std::fs::write(path, capsule.to_string()).expect("the directory is ours");
+        }
+    }
+}
+
 #[test]
 fn regress_finds_a_bug_again_after_an_edit_and_not_after_its_fix() {
-    let other = edited(|text| text);
-    let fixed = edited(|text| text.replace("Bug(n.Bug)", "\"\""));
+    let other = edited();
     let bugs = BUGS.iter().map(|(bug, ..)| *bug).filter(|bug| bulk(*bug == "racing_appliers", true));
     for bug in bugs {
         let found = other.path().join(bug);
@@ -88,8 +111,9 @@ fn regress_finds_a_bug_again_after_an_edit_and_not_after_its_fix() {
         go(other.path(), &format!("replay {}", row["nearby"]["capsule"].as_str().unwrap()))
             .ends(1, &["reproduced"]);
 
+        fix(&found);
         let runs = bulk(40, 1_000);
-        regress(fixed.path(), &format!("--nearby {runs}"))
+        regress(other.path(), &format!("--nearby {runs}"))
             .ends(1, &[&format!("not found in {runs} nearby runs\n")]);
     }
 }
