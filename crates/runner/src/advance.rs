@@ -8,7 +8,7 @@ use seaworthy_scenario::Predicate;
 use sim_core::{Span, VirtualTime};
 
 /// The shortest `sleep` that a scenario may have.
-pub(crate) const SLEEP_MIN: Span = Span::from_nanos(1);
+pub const SLEEP_MIN: Span = Span::from_nanos(1);
 
 /// Returns whether a check has found a violation, or the run has used up its events.
 #[inline(always)]
@@ -18,7 +18,7 @@ fn must_halt(sim: &Cluster<'_>, limits: Limits) -> bool {
 
 impl Driver<'_> {
     /// Advances time by `span`.
-    pub(crate) fn advance(&mut self, span: Span) -> Result<(), Halt> {
+    pub fn advance(&mut self, span: Span) -> Result<(), Halt> {
         self.run_to(self.sim.now().after(span), |_| false).map(|_| ())
     }
 
@@ -83,7 +83,7 @@ impl Driver<'_> {
     /// Has the same effect as [`advance`](Self::advance) by the span that it leaves in `passed`, which is at
     /// least 1 ns. No waiver for a hidden clock jump may become due on the way, because `advance` records
     /// that before its first event.
-    pub(crate) fn advance_by_instants(
+    pub fn advance_by_instants(
         &mut self,
         within: Span,
         passed: &mut Span,

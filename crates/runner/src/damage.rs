@@ -13,14 +13,14 @@ type NodeFile = (ProcessId, FileId);
 
 /// The damaged files.
 #[derive(Clone, Default, Hash)]
-pub(super) struct Damages {
+pub struct Damages {
     /// The damaged files, and the number of the last replacement of each when it was damaged.
     files: BTreeMap<NodeFile, u64>,
     /// The files whose next append will be misdirected, and the number of misdirected appends that had
     /// reached each at the last count.
     expected: BTreeMap<NodeFile, u64>,
     /// The nodes that are down and whose disks have lost durable data, with the fault.
-    pub(super) losses: BTreeMap<ProcessId, Cause>,
+    pub losses: BTreeMap<ProcessId, Cause>,
     /// The nodes that were down, with promises in flight, when a step added them to the configuration.
     pub(super) late_promises: BTreeSet<ProcessId>,
 }
@@ -37,7 +37,7 @@ impl Damages {
     }
 
     /// Returns the damaged files of a node.
-    pub(super) fn of(&self, node: ProcessId) -> Vec<FileId> {
+    pub fn of(&self, node: ProcessId) -> Vec<FileId> {
         self.files.keys().filter(|(damaged, _)| *damaged == node).map(|(_, file)| *file).collect()
     }
 

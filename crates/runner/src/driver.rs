@@ -30,7 +30,7 @@ use std::collections::BTreeMap;
 const TIMERS: [TimerId; 2] = [ELECTION, HEARTBEAT];
 
 /// Returns the hash of the text of a step, by which its draws are counted.
-pub(crate) fn hash_of(step: &impl serde::Serialize) -> u64 {
+pub fn hash_of(step: &impl serde::Serialize) -> u64 {
     let text = serde_json::to_string(step).expect("a step can be written as JSON");
     let mut digest = Digest::new();
     digest.text(&text);
@@ -38,19 +38,19 @@ pub(crate) fn hash_of(step: &impl serde::Serialize) -> u64 {
 }
 
 /// Returns every node of the cluster in order, without the clients.
-pub(crate) fn all_nodes(sim: &Cluster<'_>) -> impl Iterator<Item = ProcessId> + Clone + use<> {
+pub fn all_nodes(sim: &Cluster<'_>) -> impl Iterator<Item = ProcessId> + Clone + use<> {
     let count = sim.observer().judge.cluster().nodes.len();
     ProcessId::all(u16::try_from(count).expect("a scenario has at most 255 nodes"))
 }
 
 /// Returns what the records say about a node.
-pub(crate) fn state_of<'a>(sim: &'a Cluster<'_>, node: ProcessId) -> &'a NodeState {
+pub fn state_of<'a>(sim: &'a Cluster<'_>, node: ProcessId) -> &'a NodeState {
     &sim.observer().judge.cluster().nodes[node.index()]
 }
 
 /// The nodes that a name stands for.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct BoundNodes {
+pub struct BoundNodes {
     pub(crate) nodes: Vec<ProcessId>,
     /// The highest term of these nodes when the name was bound.
     pub(crate) term: u64,
@@ -76,15 +76,16 @@ pub(crate) struct MarkedState {
 
 /// What steps remember for later steps.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Memory {
-    pub(crate) names: BTreeMap<Name, BoundNodes>,
+pub struct Memory {
+    /// The nodes that steps have bound to each name.
+    pub names: BTreeMap<Name, BoundNodes>,
     pub(crate) marks: BTreeMap<Name, MarkedState>,
     /// Commands that were padded when they were proposed, and the hash of the padded command.
     pub(crate) padded: BTreeMap<String, Hash64>,
     /// The numbers of the keys that the scenario names.
-    pub(crate) keys: BTreeMap<Key, seaworthy_kv::Key>,
+    pub keys: BTreeMap<Key, seaworthy_kv::Key>,
     /// The clients of the scenario.
-    pub(crate) clients: Clients,
+    pub clients: Clients,
     /// Whether only clients see the nodes.
     pub(crate) is_opaque: bool,
     pub(crate) memo: Memo,
@@ -92,7 +93,7 @@ pub(crate) struct Memory {
 
 /// Why a run ends early.
 #[derive(Debug)]
-pub(crate) enum Halt {
+pub enum Halt {
     /// A check found a violation.
     Found,
     /// An expectation of the scenario was not met.
@@ -102,25 +103,31 @@ pub(crate) enum Halt {
 }
 
 /// A simulated cluster, and the faults that it has had.
-pub(crate) struct Driver<'s> {
+pub struct Driver<'s> {
     /// The options of the run. Do not read its steps: a recorder adds more to its own copy.
-    pub(crate) scenario: Cow<'s, Scenario>,
+    pub scenario: Cow<'s, Scenario>,
     pub(crate) seed: u64,
     pub(crate) limits: Limits,
-    pub(crate) kinds: Kinds,
-    pub(crate) sim: Cluster<'s>,
-    pub(crate) memory: Memory,
+    /// What runs on each node.
+    pub kinds: Kinds,
+    /// The simulation.
+    pub sim: Cluster<'s>,
+    /// What steps remember.
+    pub memory: Memory,
     /// Calls that no step waited for.
-    pub(crate) open_calls: OpenCalls,
+    pub open_calls: OpenCalls,
     /// Until when every node must notice that its clock was set back.
-    pub(crate) jumps_show_until: Option<VirtualTime>,
-    pub(crate) damages: Damages,
-    pub(crate) operated: Operated,
+    pub jumps_show_until: Option<VirtualTime>,
+    /// The damaged files.
+    pub damages: Damages,
+    /// What operators have changed.
+    pub operated: Operated,
     /// How often each step has drawn, by the hash of its text.
     pub(crate) drawn: BTreeMap<u64, u64>,
     /// The path of the current step in the scenario.
-    pub(crate) path: StepPath,
-    pub(crate) result: PartialResult,
+    pub path: StepPath,
+    /// The result of the current step so far.
+    pub result: PartialResult,
     /// The executed steps, if the caller wants them.
     pub(crate) log: Option<Log>,
     /// When to switch to another seed.
@@ -131,7 +138,7 @@ pub(crate) struct Driver<'s> {
 
 impl<'s> Driver<'s> {
     /// Creates a run that has not begun.
-    pub(crate) fn new(
+    pub fn new(
         scenario: Cow<'s, Scenario>,
         seed: u64,
         limits: Limits,
@@ -174,7 +181,7 @@ impl<'s> Driver<'s> {
     }
 
     /// Starts the processes.
-    pub(crate) fn boot(&mut self) -> Result<(), Halt> {
+    pub fn boot(&mut self) -> Result<(), Halt> {
         self.waive_unlisted();
         if self.memory.is_opaque {
             return self.boot_servers();
@@ -196,7 +203,7 @@ impl<'s> Driver<'s> {
     }
 
     /// Stops the run if a check found a violation or a call returned something unexpected.
-    pub(crate) fn check(&mut self) -> Result<(), Halt> {
+    pub fn check(&mut self) -> Result<(), Halt> {
         self.inspect_if_due()?;
         self.follow_disks();
         self.check_invariants_if_due();
@@ -208,30 +215,32 @@ impl<'s> Driver<'s> {
     }
 
     /// Tells the oracles something, as a record.
-    pub(crate) fn direct(&mut self, directive: Directive) {
+    pub fn direct(&mut self, directive: Directive) {
         self.sim.declare(directive.into());
     }
 
-    pub(crate) fn now(&self) -> Stamp {
+    /// Returns the stamp of the latest record.
+    pub fn now(&self) -> Stamp {
         Stamp { number: self.sim.records(), at: self.sim.now() }
     }
 
     /// Returns a violation at the current step.
-    pub(crate) fn failed(&self, node: Option<ProcessId>, facts: Facts) -> Halt {
+    pub fn failed(&self, node: Option<ProcessId>, facts: Facts) -> Halt {
         self.failed_at(&self.path.text(), node, facts)
     }
 
     /// Returns a violation at `path` in the scenario.
-    pub(crate) fn failed_at(&self, path: &str, node: Option<ProcessId>, facts: Facts) -> Halt {
+    pub fn failed_at(&self, path: &str, node: Option<ProcessId>, facts: Facts) -> Halt {
         Halt::Failed(Violation::of(facts, self.now(), node).in_step(path))
     }
 
     /// Returns the violation for a current step that cannot be executed.
-    pub(crate) fn impossible(&self, reason: impl Into<String>) -> Halt {
+    pub fn impossible(&self, reason: impl Into<String>) -> Halt {
         self.failed(None, Facts::StepImpossible { reason: reason.into() })
     }
 
-    pub(crate) fn evaluator(&self) -> Evaluator<'_> {
+    /// Returns a view of the cluster that evaluates predicates and resolves targets.
+    pub fn evaluator(&self) -> Evaluator<'_> {
         Evaluator { sim: &self.sim, kinds: &self.kinds, memory: &self.memory }
     }
 
@@ -246,12 +255,12 @@ impl<'s> Driver<'s> {
 
     /// Adds a mark to the record, for its readers. Most runs have none, so pass a text that is not formatted
     /// yet.
-    pub(crate) fn annotate(&mut self, kind: MarkKind, text: impl fmt::Display) {
+    pub fn annotate(&mut self, kind: MarkKind, text: impl fmt::Display) {
         self.sim.caption_as(kind, text);
     }
 
     /// Injects a fault. A restart first waives the properties that depend on lost data.
-    pub(crate) fn inject(&mut self, fault: &Fault) -> Result<(), Halt> {
+    pub fn inject(&mut self, fault: &Fault) -> Result<(), Halt> {
         if let Fault::Restart { process } = *fault
             && process.0 < self.scenario.nodes
             && !self.sim.is_up(process)
@@ -271,7 +280,7 @@ impl<'s> Driver<'s> {
     }
 
     /// Sends a request to a process. Returns false if the process is down.
-    pub(crate) fn request(&mut self, process: ProcessId, request: Request) -> bool {
+    pub fn request(&mut self, process: ProcessId, request: Request) -> bool {
         self.sim.request(process, request)
     }
 

@@ -10,7 +10,8 @@ pub struct DynObserver<'w> {
 }
 
 impl<'w> DynObserver<'w> {
-    pub(super) fn new(observer: impl Observer<MessageFacts, Note> + 'w) -> Self {
+    /// Boxes an observer.
+    pub fn new(observer: impl Observer<MessageFacts, Note> + 'w) -> Self {
         Self { interest: observer.interest(), observer: Box::new(observer) }
     }
 }

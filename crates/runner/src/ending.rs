@@ -23,7 +23,7 @@ const WATCH_MAX: Span = Span::from_secs(60);
 /// # Errors
 ///
 /// If a node has met a limit of the simulator, so that the run has no verdict.
-pub(crate) fn finish(
+pub fn finish(
     mut executor: Executor<'_>,
     scenario: &Scenario,
     played: Result<(), Halt>,

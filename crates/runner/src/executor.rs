@@ -11,14 +11,15 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Executes steps.
-pub(crate) struct Executor<'s> {
-    pub(crate) driver: Driver<'s>,
+pub struct Executor<'s> {
+    /// The cluster on which the steps run.
+    pub driver: Driver<'s>,
     /// The nodes whose state machines are held.
-    pub(crate) held_applies: BTreeSet<ProcessId>,
+    pub held_applies: BTreeSet<ProcessId>,
     /// The number of calls that steps requested, by client.
     pub(crate) calls_made: BTreeMap<ProcessId, u64>,
     /// The result of the last `call` step that waited.
-    pub(crate) last_call: Option<record::Outcome>,
+    pub last_call: Option<record::Outcome>,
     /// The number of commands that all `provoke` steps have proposed.
     pub(crate) provoked_commands: u64,
     /// The path of the `stop` step that has ended the run.
@@ -32,7 +33,8 @@ pub(crate) struct Executor<'s> {
 }
 
 impl<'s> Executor<'s> {
-    pub(crate) const fn new(driver: Driver<'s>) -> Self {
+    /// Creates an executor that has run no step.
+    pub const fn new(driver: Driver<'s>) -> Self {
         Self {
             driver,
             held_applies: BTreeSet::new(),
@@ -47,7 +49,7 @@ impl<'s> Executor<'s> {
     }
 
     /// Starts the processes, and executes the steps of a scenario.
-    pub(crate) fn start(&mut self, steps: &[Step]) -> Result<(), Halt> {
+    pub fn start(&mut self, steps: &[Step]) -> Result<(), Halt> {
         if self.driver.memory.is_opaque
             && let Some(step @ Step::RestartWith(restart)) = steps.first()
             && (restart.nodes == Target::All || restart.nodes.literal().is_some())
@@ -68,7 +70,7 @@ impl<'s> Executor<'s> {
     }
 
     /// Executes the step at `index` of a list.
-    pub(crate) fn step_at(&mut self, list: Cow<'static, str>, index: usize, step: &Step) -> Result<(), Halt> {
+    pub fn step_at(&mut self, list: Cow<'static, str>, index: usize, step: &Step) -> Result<(), Halt> {
         self.as_step(list, index, |executor| {
             let numbered = executor.in_this_round(step);
             let step = numbered.as_ref().unwrap_or(step);
@@ -78,7 +80,7 @@ impl<'s> Executor<'s> {
     }
 
     /// Runs `action` as the step at `index` of a list, and checks the run after it.
-    pub(crate) fn as_step(
+    pub fn as_step(
         &mut self,
         list: Cow<'static, str>,
         index: usize,

@@ -64,7 +64,7 @@ const NEEDS_DISKS: [Property; 26] = [
 
 /// The properties that depend on clocks within `clock_drift_max` if reads use leases (thesis §6.4.1): a
 /// leader that trusts an expired lease serves stale reads. Nothing else can go wrong.
-pub(super) const NEEDS_LEASES: [Property; 2] = [Property::ReadSafety, Property::Linearizability];
+pub const NEEDS_LEASES: [Property; 2] = [Property::ReadSafety, Property::Linearizability];
 
 /// Whether a clock change exceeds the drift that the leases of the scenario allow.
 fn breaks_leases(driver: &Driver<'_>, clock: ClockChange) -> bool {
@@ -91,7 +91,8 @@ fn uneven_leases(scenario: &Scenario) -> Option<[u16; 2]> {
 }
 
 impl Driver<'_> {
-    pub(super) fn is_waived(&self, property: Property) -> bool {
+    /// Returns whether a fault outside the model has waived a property.
+    pub fn is_waived(&self, property: Property) -> bool {
         self.sim.observer().judge.is_waived(property)
     }
 

@@ -51,6 +51,8 @@ mod fault_model;
 mod fit;
 mod idle;
 mod inspector;
+#[doc(hidden)]
+pub mod internals;
 mod kind;
 mod liveness;
 mod notebook;

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 
 /// The calls that no step waited for, in the order of their steps.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct OpenCalls {
+pub struct OpenCalls {
     calls: BTreeMap<u64, OpenCall>,
     /// The key of each call in `calls`, by client and number.
     keys: BTreeMap<(ProcessId, u64), u64>,
@@ -35,7 +35,7 @@ impl OpenCalls {
     }
 
     /// Returns how long the open calls of a client can take.
-    pub(crate) fn longest(&self, client: ProcessId) -> Span {
+    pub fn longest(&self, client: ProcessId) -> Span {
         let keys = self.keys.range((client, 0)..=(client, u64::MAX));
         keys.filter_map(|(_, key)| self.calls.get(key)).fold(Span::ZERO, |sum, open| sum.plus(open.within))
     }

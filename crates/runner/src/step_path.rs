@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 /// A path such as `steps[3].then[0]`.
 #[derive(Default)]
-pub(crate) struct StepPath {
+pub struct StepPath {
     /// The name of each list and the index in it, the outermost first.
     parts: Vec<Part>,
     /// The texts of the first parts.

@@ -8,7 +8,7 @@ use sim_core::{Fault, ProcessId};
 
 /// The result of the current step so far.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct PartialResult(Option<StepResult>);
+pub struct PartialResult(Option<StepResult>);
 
 impl PartialResult {
     /// The state between steps, which no part changes.
@@ -22,12 +22,12 @@ impl PartialResult {
     }
 
     /// Adds a part that had an effect, or none.
-    pub(crate) fn add_effect(&mut self, has_effect: bool) {
+    pub fn add_effect(&mut self, has_effect: bool) {
         self.add(if has_effect { StepResult::Done } else { StepResult::NoEffect });
     }
 
     /// Adds a request, and why the node has refused it if it has.
-    pub(crate) fn add_request(&mut self, node: ProcessId, refusal: Option<StepRefusal>) {
+    pub fn add_request(&mut self, node: ProcessId, refusal: Option<StepRefusal>) {
         self.add(refusal.map_or(StepResult::Done, |why| StepResult::Refused { node, why }));
     }
 }
@@ -55,7 +55,7 @@ impl Driver<'_> {
 
 impl Executor<'_> {
     /// Executes a step of the scenario, and records its result unless it is done.
-    pub(crate) fn step_with_result(&mut self, step: &Step) -> Result<(), Halt> {
+    pub fn step_with_result(&mut self, step: &Step) -> Result<(), Halt> {
         // The faults and requests of such a step are only attempts, or belong to its inner steps.
         if is_flow(step) {
             return self.step(step);

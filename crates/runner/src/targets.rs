@@ -204,7 +204,7 @@ fn no_leader() -> Unmet {
 }
 
 /// Whether any part of the target is random.
-pub(crate) fn is_random(target: &Target) -> bool {
+pub fn is_random(target: &Target) -> bool {
     match target {
         Target::Minority { .. } | Target::Majority { .. } | Target::Random => true,
         Target::List(items) => items.iter().any(is_random),

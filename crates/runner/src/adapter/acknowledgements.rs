@@ -6,10 +6,11 @@ use sim_core::ProcessId;
 
 /// Each sender with the highest term and index that it has acknowledged. The latest sender comes last.
 #[derive(Clone, Debug, Default, Hash)]
-pub(crate) struct Acknowledgements(Vec<(ProcessId, (u64, u64))>);
+pub struct Acknowledgements(Vec<(ProcessId, (u64, u64))>);
 
 impl Acknowledgements {
-    pub(super) fn note(&mut self, from: ProcessId, facts: MessageFacts) {
+    /// Notes a message that has arrived.
+    pub fn note(&mut self, from: ProcessId, facts: MessageFacts) {
         let before = match self.0.iter().position(|(node, _)| *node == from) {
             Some(position) => self.0.remove(position).1,
             None => (0, 0),

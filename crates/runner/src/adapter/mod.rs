@@ -24,7 +24,8 @@ mod server;
 mod service;
 mod store;
 
-pub(crate) use acknowledgements::Acknowledgements;
+#[doc(hidden)]
+pub use acknowledgements::Acknowledgements;
 pub use client::{ClientConfig, ClientProcess};
 pub(crate) use client::{ClientStatus, scripted_call};
 pub(crate) use kind::InServer;

@@ -33,12 +33,12 @@ impl Clients {
     }
 
     /// Returns the processes of the clients in the workload.
-    pub(crate) fn workers(&self) -> impl Iterator<Item = ProcessId> + use<> {
+    pub fn workers(&self) -> impl Iterator<Item = ProcessId> + use<> {
         (self.first..self.first + self.workers).map(ProcessId)
     }
 
     /// Returns the processes of all clients.
-    pub(crate) fn all(&self) -> impl Iterator<Item = ProcessId> + use<> {
+    pub fn all(&self) -> impl Iterator<Item = ProcessId> + use<> {
         (self.first..self.first + self.count()).map(ProcessId)
     }
 
@@ -67,7 +67,7 @@ impl Clients {
     }
 
     /// Returns the process of the client with this name in `call` steps.
-    pub(crate) fn caller(&self, name: &Name) -> Option<ProcessId> {
+    pub fn caller(&self, name: &Name) -> Option<ProcessId> {
         let index = *self.callers.get(name)?;
         Some(ProcessId(self.first + self.workers + index))
     }

@@ -18,7 +18,7 @@ pub(crate) fn numbers(scenario: &Scenario) -> BTreeMap<Key, kv::Key> {
 }
 
 /// The numbers that keys have taken so far.
-pub(crate) struct Numbering {
+pub struct Numbering {
     /// The numbers that names such as `k7` state.
     given: BTreeSet<u32>,
     /// The lowest number that the next other name may get.
@@ -34,7 +34,7 @@ impl Default for Numbering {
 impl Numbering {
     /// Adds the keys of further steps to `numbers`. Returns false if one states the number that an earlier
     /// name got: all keys must then be numbered again.
-    pub(crate) fn extend(&mut self, numbers: &mut BTreeMap<Key, kv::Key>, steps: &[Step]) -> bool {
+    pub fn extend(&mut self, numbers: &mut BTreeMap<Key, kv::Key>, steps: &[Step]) -> bool {
         let mut keys = Vec::new();
         of_steps(steps, &mut keys);
 

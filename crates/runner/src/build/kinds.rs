@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// Returns the kind of each node: the implementation that `own` has for it, or else that of the scenario.
-pub(crate) fn kinds(scenario: &Scenario, own: &BTreeMap<u16, Implementation>) -> Result<Kinds, Unavailable> {
+pub fn kinds(scenario: &Scenario, own: &BTreeMap<u16, Implementation>) -> Result<Kinds, Unavailable> {
     let bug = names::mutation(scenario)?;
     let tampering = bug.and_then(names::tampering);
     let guest = |implementation| -> Result<Arc<dyn NodeKind>, Unavailable> {

@@ -11,7 +11,7 @@ mod resolved;
 
 #[doc(hidden)]
 pub use crate::compat::build::*;
-pub(crate) use kinds::kinds;
+pub use kinds::kinds;
 pub use names::{
     Unavailable, abilities, implementation, injected_bug, mutation, named_implementation, node_of,
     unknown_name,
@@ -146,7 +146,7 @@ pub(crate) fn rules(kind: &dyn NodeKind, raft: &RaftOptions, is_strict: bool) ->
 
 /// What a simulation is built for. This decides what it tracks, and changes no event.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Purpose {
+pub enum Purpose {
     /// Executes only the steps of its scenario.
     Run,
     /// May be cloned, and asked for any predicate.
@@ -156,7 +156,7 @@ pub(crate) enum Purpose {
 }
 
 /// Returns the simulation of a scenario, before any process starts.
-pub(crate) fn cluster<'w>(
+pub fn cluster<'w>(
     scenario: &Scenario,
     kinds: &Kinds,
     seed: u64,

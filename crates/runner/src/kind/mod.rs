@@ -19,10 +19,10 @@ use sim_core::{FileId, ProcessId, VirtualTime};
 use std::sync::Arc;
 
 /// Returns the contents of a file of one node.
-pub(crate) type Files<'a> = &'a dyn Fn(FileId) -> &'a [u8];
+pub type Files<'a> = &'a dyn Fn(FileId) -> &'a [u8];
 
 /// What runs on a node, and how it uses its disk.
-pub(crate) trait NodeKind: Send + Sync {
+pub trait NodeKind: Send + Sync {
     /// Returns its name, features and differences.
     fn declaration(&self) -> &Declaration;
 
@@ -117,17 +117,17 @@ pub(crate) fn no_previous(node: &Declaration) -> Unavailable {
 }
 
 /// What a node would start with.
-pub(crate) struct Recovered {
+pub struct Recovered {
     /// The configuration that it uses at first, with its index.
-    pub(crate) configuration: (u64, Members),
+    pub configuration: (u64, Members),
     /// The later ones in its log, if it uses a configuration only once it is applied.
-    pub(crate) unapplied: Vec<(u64, Members)>,
+    pub unapplied: Vec<(u64, Members)>,
     /// The term and index of its last entry.
-    pub(crate) last: (u64, u64),
+    pub last: (u64, u64),
 }
 
 /// What the records of a running node do not show.
-pub(crate) trait RunningNode {
+pub trait RunningNode {
     /// Returns its key-value store, if it runs ours.
     fn store(&self) -> Option<&Machine>;
 
@@ -197,13 +197,13 @@ pub(crate) trait RunningNode {
 }
 
 /// Returns a node unless it is down, or has refused to start.
-pub(crate) fn running<'a>(sim: &'a Cluster<'_>, node: ProcessId) -> Option<&'a dyn RunningNode> {
+pub fn running<'a>(sim: &'a Cluster<'_>, node: ProcessId) -> Option<&'a dyn RunningNode> {
     sim.process(node)?.running()
 }
 
 /// The kind of each node of a cluster, resolved once before a run.
 #[derive(Clone)]
-pub(crate) struct Kinds(pub(crate) Vec<Arc<dyn NodeKind>>);
+pub struct Kinds(pub(crate) Vec<Arc<dyn NodeKind>>);
 
 impl Index<ProcessId> for Kinds {
     type Output = dyn NodeKind;
@@ -215,7 +215,7 @@ impl Index<ProcessId> for Kinds {
 
 impl Kinds {
     /// Returns the declaration of each kind. Neighbours of one kind count once.
-    pub(crate) fn declarations(&self) -> impl Iterator<Item = &Declaration> {
+    pub fn declarations(&self) -> impl Iterator<Item = &Declaration> {
         self.0.chunk_by(Arc::ptr_eq).map(|same| same[0].declaration())
     }
 
@@ -238,7 +238,7 @@ impl Kinds {
     }
 
     /// Fails if a kind of node can no longer be started.
-    pub(crate) fn check_available(&self) -> Result<(), Unavailable> {
+    pub fn check_available(&self) -> Result<(), Unavailable> {
         let outage = self.0.iter().find_map(|kind| Some((kind.declaration(), kind.outage()?)));
         outage.map_or(Ok(()), |(node, message)| {
             Err(Unavailable { name: node.label(), message: message.into() })

@@ -13,8 +13,9 @@ use sim_core::ProcessId;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+/// What operators have changed since the run began.
 #[derive(Clone, Default)]
-pub(crate) struct Operated {
+pub struct Operated {
     /// The options that nodes were restarted with.
     pub(crate) options: BTreeMap<ProcessId, RaftOptions>,
     /// The settings that programs were restarted with.
@@ -40,12 +41,12 @@ pub(crate) struct Operated {
 
 impl Driver<'_> {
     /// Returns the options that a node has now.
-    pub(crate) fn options_of(&self, node: u16) -> RaftOptions {
+    pub fn options_of(&self, node: u16) -> RaftOptions {
         self.operated.options.get(&ProcessId(node)).cloned().unwrap_or_else(|| self.scenario.options_of(node))
     }
 
     /// Returns the configuration that a node with an empty disk starts in, if it is a member of it.
-    pub(crate) fn founders(&self) -> Configuration {
+    pub fn founders(&self) -> Configuration {
         self.operated
             .founder
             .map_or_else(|| build::first_membership(&self.scenario), |node| build::alone(node_id(node)))
@@ -57,7 +58,7 @@ impl Driver<'_> {
     }
 
     /// Returns the kind of a node in the current version, even if it runs the previous one.
-    pub(crate) fn current_kind(&self, node: ProcessId) -> &dyn NodeKind {
+    pub fn current_kind(&self, node: ProcessId) -> &dyn NodeKind {
         self.operated.current.get(&node).map_or(&self.kinds[node], |kind| &**kind)
     }
 

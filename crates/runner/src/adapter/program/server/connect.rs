@@ -19,7 +19,7 @@ use std::sync::Arc;
 const STEPS_MAX: u32 = 10_000;
 
 /// A server whose client has described itself.
-pub(crate) struct ConnectedServer {
+pub struct ConnectedServer {
     pub(crate) server: Server,
     pub(crate) offer: ServerOffer,
     /// Whether a read may return an old state.
