@@ -5,14 +5,13 @@
 //! Steps that damage disks or break Raft's fault model are removed, because only their own strategy knows
 //! which of them may be combined.
 
-use crate::portfolio::{Strategy, draw_sized};
 use crate::swarm::MS;
-use crate::{random_node, stream_for};
+use crate::{Strategy, aimed, priority, race, random_node, stream_for, swarm};
 use seaworthy_scenario::{NodeKey, Predicate, Scenario, Sleep, Step, Target};
 use sim_core::{Latency, RandomStream, Ratio, Span};
 
 /// The strategies that draw the scenarios to combine.
-const PARENTS: [Strategy; 4] = [Strategy::Swarm, Strategy::Priority, Strategy::Race, Strategy::Aimed];
+const PARENTS: [fn(u64, Option<u16>) -> Scenario; 4] = [swarm::draw, priority::draw, race::draw, aimed::draw];
 
 /// A scenario with this many pins gets no more.
 const PINS_MAX: usize = 100;
@@ -21,7 +20,10 @@ const PINS_MAX: usize = 100;
 #[must_use]
 pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     let mut stream = stream_for(seed, "splice");
-    let mut parent = || draw_sized(*stream.pick(&PARENTS), stream.bits(), nodes);
+    let mut parent = || {
+        let draw = *stream.pick(&PARENTS);
+        draw(stream.bits(), nodes)
+    };
     let one = parent();
     let other = parent();
     combine(seed, &mut stream, one, other)

@@ -4,10 +4,10 @@
 mod transfers;
 
 use crate::insert::insert;
-use crate::scope::timing::{self, Scale};
-use crate::scope::{FaultKind, for_each_step, retain_faults, retain_steps};
 use crate::swarm::work::if_led;
-use crate::{duration, random_node, stream_for};
+use crate::timing::{self, Scale};
+use crate::walk::{for_each_step, retain_steps};
+use crate::{FaultKind, duration, fault_kinds, random_node, stream_for};
 use seaworthy_node::{Declaration, Feature, Program, Storage};
 use seaworthy_scenario::{
     Administer, Connectivity, Core, Crash, CrashAt, Cut, Drill, End, Ends, Held, Hold, InitialMembers,
@@ -80,7 +80,7 @@ const fn percent(scenario: &Scenario, percent: u64) -> Span {
 
 /// Keeps only crashes, partitions, and lost or late messages.
 fn retain_course_faults(scenario: &mut Scenario) {
-    retain_faults(scenario, &[FaultKind::Partitions, FaultKind::Messages, FaultKind::Crashes]);
+    fault_kinds::retain(scenario, &[FaultKind::Partitions, FaultKind::Messages, FaultKind::Crashes]);
     retain_steps(&mut scenario.steps, &mut |step| {
         let is_one_way = matches!(
             step,

@@ -1,7 +1,6 @@
 //! The reasons why a scope has no scenario.
 
-use super::FaultKind;
-use crate::Strategy;
+use crate::{FaultKind, Strategy};
 use core::fmt;
 use seaworthy_scenario::NODES_MAX;
 use sim_core::Span;

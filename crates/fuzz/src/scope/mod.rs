@@ -5,24 +5,18 @@
 //! without one pays nothing.
 
 mod error;
-mod faults;
-mod kinds;
 mod options;
 mod sizes;
 #[cfg(test)]
 mod tests;
-pub(crate) mod timing;
 
 pub use error::ScopeError;
-pub(crate) use faults::retain as retain_faults;
-pub use faults::within_model;
-pub use kinds::FaultKind;
 
 use crate::portfolio::{draw_sized, draw_sized_for};
-use crate::{Strategy, crashes, duration, stream_for};
+use crate::{FaultKind, Strategy, crashes, duration, fault_kinds, stream_for};
 use core::fmt;
 use seaworthy_node::Declaration;
-use seaworthy_scenario::{Drill, End, NODES_MAX, RaftOptions, Scenario, Seed, Step};
+use seaworthy_scenario::{NODES_MAX, RaftOptions, Scenario, Seed};
 use sim_core::Span;
 use std::sync::Arc;
 
@@ -49,7 +43,7 @@ pub struct Scope {
     /// All drawn times, such as latencies and sleeps, change in proportion to the shortest election timeout.
     pub options: Option<OptionsChange>,
     /// The only kinds of fault that may occur. An empty list allows none, and [`FaultKind::ALL`] those of
-    /// `fuzz --beyond-model`. Without a list, faults stay [`within_model`].
+    /// `fuzz --beyond-model`. Without a list, faults stay [`within_model`](crate::within_model).
     pub faults: Option<Vec<FaultKind>>,
     /// The most bytes that a command is padded to.
     pub command_bytes_max: Option<u64>,
@@ -114,7 +108,7 @@ impl Scope {
 
     /// Checks that a strategy has the faults and the nodes that it is about.
     fn check_strategy(&self, strategy: Strategy, nodes: Option<u16>) -> Result<(), ScopeError> {
-        if let Some(&kind) = kinds::of_strategy(strategy).iter().find(|kind| !self.allows(**kind)) {
+        if let Some(&kind) = fault_kinds::of_strategy(strategy).iter().find(|kind| !self.allows(**kind)) {
             return Err(ScopeError::StrategyNeedsFault { strategy, kind });
         }
 
@@ -165,9 +159,9 @@ impl Scope {
         }
 
         if let Some(kinds) = &self.faults {
-            faults::retain(scenario, kinds);
+            fault_kinds::retain(scenario, kinds);
         } else {
-            faults::retain_within_model(scenario);
+            fault_kinds::retain_within_model(scenario);
         }
 
         if let Some(max) = self.command_bytes_max {
@@ -205,32 +199,4 @@ impl fmt::Debug for Scope {
 
 fn validate(scenario: &Scenario) -> Result<(), ScopeError> {
     scenario.check().map_err(|problems| ScopeError::Invalid { problems })
-}
-
-/// Keeps the steps that `keep` accepts, also inside conditions. Strategies draw no other nested steps.
-pub(crate) fn retain_steps(steps: &mut Vec<Step>, keep: &mut dyn FnMut(&mut Step) -> bool) {
-    steps.retain_mut(|step| {
-        let Step::If(condition) = step else {
-            assert!(step.blocks().is_empty(), "strategies nest steps only in `if`");
-            return keep(step);
-        };
-
-        assert!(condition.otherwise.is_empty(), "a drawn `if` has one branch");
-        retain_steps(&mut condition.then, keep);
-        !condition.then.is_empty()
-    });
-}
-
-/// Visits all steps, also inside conditions.
-pub(crate) fn for_each_step(steps: &mut Vec<Step>, mut visit: impl FnMut(&mut Step)) {
-    retain_steps(steps, &mut |step| {
-        visit(step);
-        true
-    });
-}
-
-fn retain_drills(scenario: &mut Scenario, keep: impl Fn(Drill) -> bool) {
-    if let End::Live(live) = &mut scenario.end {
-        live.drills.retain(|drill| keep(*drill));
-    }
 }

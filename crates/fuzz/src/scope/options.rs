@@ -1,7 +1,8 @@
 //! Applies a caller's change to the drawn options, and fits the rest of the scenario to the result.
 
-use super::timing::{self, Scale, Timed};
-use super::{OptionsChange, ScopeError, for_each_step, retain_drills, retain_steps, sizes, validate};
+use super::{OptionsChange, ScopeError, sizes, validate};
+use crate::timing::{self, Scale, Timed};
+use crate::walk::{for_each_step, retain_drills, retain_steps};
 use seaworthy_node::Declaration;
 use seaworthy_scenario::{
     Drift, Drill, NodeKey, Periodic, Pin, RaftChange, RaftOptions, RestartWith, Scenario, Step,

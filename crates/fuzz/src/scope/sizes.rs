@@ -1,6 +1,7 @@
 //! Fits the sizes of commands, logs and snapshots to a scope.
 
-use super::{ScopeError, for_each_step, retain_drills};
+use super::ScopeError;
+use crate::walk::{for_each_step, retain_drills};
 use seaworthy_scenario::{Drill, Propose, RaftOptions, Scenario, Step};
 
 /// The size of the commands with which the drills `growth`, `restarts` and `round_trips` fill logs.

@@ -1,11 +1,12 @@
 //! Checks scopes against what their runs do.
 
 use super::*;
+use crate::walk::for_each_step;
 use crate::{LIMITS, draw_by, draw_for, within_model};
 use seaworthy_checker::record::{Cause, MESSAGE_KINDS, Note, Record};
 use seaworthy_node::{Feature, Program};
 use seaworthy_runner::{Done, Outcome, Run};
-use seaworthy_scenario::RestartWith;
+use seaworthy_scenario::{RestartWith, Step};
 use sim_core::{ClockChange, DropReason, Fault, Ratio, Stamp, VirtualTime};
 use std::collections::BTreeSet;
 
@@ -128,7 +129,7 @@ fn kinds_in(run: &ObservedRun) -> BTreeSet<FaultKind> {
         kinds.extend(if stops_outsider { Some(FaultKind::Membership) } else { kind_of(record, run.nodes) });
     }
     for done in &run.steps {
-        kinds.extend(kinds::of_step(&done.step).iter().filter(|_| done.after.number < ending));
+        kinds.extend(fault_kinds::of_step(&done.step).iter().filter(|_| done.after.number < ending));
     }
 
     // A shutdown consists of a handover, a pause and a crash.

@@ -3,8 +3,8 @@
 //! The strategies are tuned for election timeouts of a few hundred milliseconds. With the same proportions,
 //! other timeouts get the same races in the same number of events.
 
-use super::for_each_step;
 use crate::duration::{proportion, scaled};
+use crate::walk::for_each_step;
 use seaworthy_scenario::{
     End, Fate, LinkRule, NetworkOptions, Periodic, Pin, Scenario, Sleep, Step, StorageOptions,
 };
@@ -18,7 +18,7 @@ pub(crate) struct Scale {
 }
 
 /// A value that contains times.
-pub(super) trait Timed {
+pub(crate) trait Timed {
     /// Multiplies the times by a factor.
     fn scale(&mut self, by: Scale);
 }

@@ -1,6 +1,7 @@
 //! Removes the excluded kinds of fault from a drawn scenario.
 
-use super::{FaultKind, kinds, retain_drills, retain_steps};
+use super::{FaultKind, OF_QUORUM_ENDING, of_drill, of_reaction, of_step, of_trigger};
+use crate::walk::{retain_drills, retain_steps};
 use seaworthy_scenario::{Core, End, NetworkOptions, Reaction, Scenario, Step, Trigger};
 use sim_core::{Bandwidth, Latency, Span};
 
@@ -24,10 +25,11 @@ pub fn within_model(mut drawn: Scenario) -> Scenario {
     drawn
 }
 
-pub(super) fn retain_within_model(scenario: &mut Scenario) {
+/// Does the same as [`within_model`], in place.
+pub(crate) fn retain_within_model(scenario: &mut Scenario) {
     retain_steps(&mut scenario.steps, &mut |step| {
         let corrupts = matches!(step, Step::Rot(_) | Step::MisdirectWrite(_));
-        !corrupts && !kinds::of_step(step).contains(&FaultKind::DataLoss)
+        !corrupts && !of_step(step).contains(&FaultKind::DataLoss)
     });
 }
 
@@ -37,12 +39,12 @@ pub(crate) fn retain(scenario: &mut Scenario, allowed: &[FaultKind]) {
 
     retain_steps(&mut scenario.steps, &mut |step| {
         if let Step::Provoke(chain) = step {
-            retain_choices(&mut chain.on, Trigger::ALL, kinds::of_trigger, allows);
-            retain_choices(&mut chain.with, Reaction::ALL, kinds::of_reaction, allows);
+            retain_choices(&mut chain.on, Trigger::ALL, of_trigger, allows);
+            retain_choices(&mut chain.with, Reaction::ALL, of_reaction, allows);
         }
-        allows(kinds::of_step(step))
+        allows(of_step(step))
     });
-    scenario.pins.retain(|pin| allows(kinds::of_step(&Step::Pin(pin.clone()))));
+    scenario.pins.retain(|pin| allows(of_step(&Step::Pin(pin.clone()))));
 
     if !allows(&[FaultKind::Messages]) {
         repair_network(scenario);
@@ -63,9 +65,9 @@ pub(crate) fn retain(scenario: &mut Scenario, allowed: &[FaultKind]) {
         scenario.members = None;
     }
 
-    retain_drills(scenario, |drill| allows(kinds::of_drill(drill)));
+    retain_drills(scenario, |drill| allows(of_drill(drill)));
     if let End::Live(live) = &mut scenario.end
-        && !allows(kinds::OF_QUORUM_ENDING)
+        && !allows(OF_QUORUM_ENDING)
     {
         live.core = Core::All;
     }

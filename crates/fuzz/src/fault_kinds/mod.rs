@@ -1,5 +1,10 @@
 //! The kinds of fault, and which of them each step, trigger, reaction, drill and strategy needs.
 
+mod retain;
+
+pub use retain::within_model;
+pub(crate) use retain::{retain, retain_within_model};
+
 use crate::Strategy;
 use FaultKind::{Clocks, Crashes, DataLoss, Disks, Membership, Messages, Operations, Partitions, Pauses};
 use seaworthy_scenario::{Drill, Pin, Reaction, Step, Trigger};
@@ -43,10 +48,10 @@ impl FaultKind {
 }
 
 /// The kinds of an ending that heals only a quorum. It crashes or cuts off the others, and drops messages.
-pub(super) const OF_QUORUM_ENDING: &[FaultKind] = &[Partitions, Messages, Crashes];
+pub(crate) const OF_QUORUM_ENDING: &[FaultKind] = &[Partitions, Messages, Crashes];
 
 /// Returns the kinds of fault that a step causes or undoes, without those of the steps that it runs.
-pub(super) const fn of_step(step: &Step) -> &'static [FaultKind] {
+pub(crate) const fn of_step(step: &Step) -> &'static [FaultKind] {
     match step {
         Step::Isolate(_)
         | Step::Reconnect(_)
@@ -136,7 +141,7 @@ pub(super) const fn of_step(step: &Step) -> &'static [FaultKind] {
 }
 
 /// Returns the kinds of fault with which `provoke` brings about a trigger.
-pub(super) const fn of_trigger(trigger: Trigger) -> &'static [FaultKind] {
+pub(crate) const fn of_trigger(trigger: Trigger) -> &'static [FaultKind] {
     match trigger {
         Trigger::TwoLeaders | Trigger::Snapshot => &[Partitions],
         Trigger::OldMessage => &[Messages],
@@ -147,7 +152,7 @@ pub(super) const fn of_trigger(trigger: Trigger) -> &'static [FaultKind] {
 }
 
 /// Returns the kinds of fault that a reaction causes.
-pub(super) const fn of_reaction(reaction: Reaction) -> &'static [FaultKind] {
+pub(crate) const fn of_reaction(reaction: Reaction) -> &'static [FaultKind] {
     match reaction {
         Reaction::Split => &[Partitions],
         Reaction::Delay | Reaction::Duplicate | Reaction::Drop | Reaction::Deliver => &[Messages],
@@ -160,7 +165,7 @@ pub(super) const fn of_reaction(reaction: Reaction) -> &'static [FaultKind] {
 }
 
 /// Returns the kinds of fault that a drill causes. Every drill first drops the messages in flight.
-pub(super) const fn of_drill(drill: Drill) -> &'static [FaultKind] {
+pub(crate) const fn of_drill(drill: Drill) -> &'static [FaultKind] {
     match drill {
         Drill::All => &FaultKind::ALL,
         Drill::Requests | Drill::Idle | Drill::Growth | Drill::SteadyLoad | Drill::Transfer => &[Messages],
@@ -182,7 +187,7 @@ pub(super) const fn of_drill(drill: Drill) -> &'static [FaultKind] {
 }
 
 /// Returns the kinds of fault that a strategy needs, including those of its search after the draw.
-pub(super) const fn of_strategy(strategy: Strategy) -> &'static [FaultKind] {
+pub(crate) const fn of_strategy(strategy: Strategy) -> &'static [FaultKind] {
     match strategy {
         Strategy::Priority | Strategy::Aimed => &[Messages],
         Strategy::Crashes => &[Crashes],
