@@ -58,6 +58,11 @@ impl RandomStream {
         ratio.happens(crate::chance::upper(self.bits()))
     }
 
+    /// Returns true in one of `count` draws, and always if `count` is 0.
+    pub fn one_in(&mut self, count: u64) -> bool {
+        self.below(count) == 0
+    }
+
     /// Returns true with a probability of one half.
     pub fn coin(&mut self) -> bool {
         self.bits() >> 63 == 1
