@@ -1,8 +1,9 @@
-//! Few faults, each aimed at messages of one kind and one term, and perhaps crashes at storage operations
-//! (after Winter et al., "Randomized testing of Byzantine fault tolerant algorithms", OOPSLA 2023, which aims
-//! at rounds).
+//! The strategy `aimed`: few faults, each aimed at messages of one kind and one term (after Winter et al.,
+//! "Randomized testing of Byzantine fault tolerant algorithms", OOPSLA 2023, which aims at rounds).
 //!
-//! Nothing else goes wrong, so the effects come from these faults alone.
+//! A run has one to five pins. Each drops or delays such messages, for example all votes that node 1 sends in
+//! term 2. Half of the runs also crash nodes at storage operations. Nothing else goes wrong, so the effects
+//! come from these faults alone.
 
 use crate::swarm::{self, Features, MS, faults, interventions, leads_again, work};
 use crate::timeline::Timeline;
@@ -17,7 +18,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     let features = Features::draw(seed).without_faults();
     let mut scenario = swarm::cluster(seed, nodes, features);
     let mut stream = stream_for(seed, "aimed");
-    let horizon = swarm::horizon(&mut stream, &scenario, (200, 1_000));
+    let horizon = swarm::horizon(&mut stream, &scenario, 200..=1_000);
     let nodes = scenario.nodes;
 
     let network = &mut scenario.network;
@@ -65,7 +66,7 @@ fn pin(stream: &mut RandomStream, scenario: &Scenario) -> MessagePin {
     };
 
     let any = u8::try_from(stream.index(STANDARD_KINDS)).unwrap_or(0);
-    let kind = if stream.below(4) > 0 { *stream.pick(&DECISIVE) } else { any };
+    let kind = if !stream.one_in(4) { *stream.pick(&DECISIVE) } else { any };
     let kind = MessageKind::from_index(kind).expect("it is a place in the list of kinds");
 
     let (shortest, longest) = scenario.raft.election_timeout;

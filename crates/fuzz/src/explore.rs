@@ -1,14 +1,20 @@
-//! A short exhaustive search from a dangerous moment of a drawn run.
+//! The strategy `explore`: a short exhaustive search from a dangerous moment of a drawn run.
+//!
+//! The run is the first chain of faults of `reactive`, without clients. [`explored`] then tries every order
+//! of the next few events, up to a number of states. A branch that fails replaces the drawn scenario.
 
 use crate::{LIMITS, Strategy, crashes, reactive, stream_for};
 use seaworthy_runner::explore::probe;
 use seaworthy_scenario::Scenario;
 
-/// The states of a search in the portfolio, and with `--strategy explore`. Seven cost about as much as a run.
-const STATES: [u32; 2] = [25, 400];
+/// The states of a search in the portfolio. Seven cost about as much as a run.
+const STATES_IN_PORTFOLIO: u32 = 25;
+
+/// The states of a search with `--strategy explore`.
+const STATES_IF_ASKED: u32 = 400;
 
 /// In the portfolio, one in this many runs of `crashes` tries every crash point, at the cost of 30 runs.
-const SWEEP_RARITY: u64 = 20;
+const SWEEP_ONE_IN: u64 = 20;
 
 /// Draws a short run with few messages in flight, so that a small budget covers several events.
 pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
@@ -25,14 +31,16 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
 #[must_use]
 pub fn explored(strategy: Strategy, seed: u64, scenario: Scenario) -> Scenario {
     let is_asked = strategy != Strategy::Portfolio;
-    let drawn_by = Strategy::of_scenario(&scenario).filter(|_| !is_asked);
+    let drawn_by = if is_asked { None } else { Strategy::of_scenario(&scenario) };
     match drawn_by.unwrap_or_else(|| strategy.of(seed)) {
-        Strategy::Crashes if is_asked || stream_for(seed, "sweep").below(SWEEP_RARITY) == 0 => {
+        Strategy::Crashes if is_asked || stream_for(seed, "sweep").one_in(SWEEP_ONE_IN) => {
             return crashes::sweep(&scenario, seed).unwrap_or(scenario);
         }
         Strategy::Explore if is_asked || scenario.implementation.is_none() => {}
         _ => return scenario,
     }
+
+    let states = if is_asked { STATES_IF_ASKED } else { STATES_IN_PORTFOLIO };
     // The run itself reports a node that is not available.
-    probe(&scenario, seed, LIMITS, STATES[usize::from(is_asked)]).ok().flatten().unwrap_or(scenario)
+    probe(&scenario, seed, LIMITS, states).ok().flatten().unwrap_or(scenario)
 }

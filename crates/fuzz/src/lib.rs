@@ -22,6 +22,25 @@
 //!
 //! A drawn scenario may have faults that Raft need not survive. [`within_model`] removes them.
 
+// Owns what a seed draws. Must not know injected bugs, except in `canary.rs`, nor files, threads or reports.
+//
+// | module | contents |
+// |---|---|
+// | `strategy.rs`, `portfolio.rs` | the strategies' names and shares; the draw for a seed and a node |
+// | `swarm/`, `reactive.rs`, `dense/`, … | one module for each strategy, which opens with its model |
+// | `programs/`, `servers/` | what whole programs get in addition; the one strategy for whole servers |
+// | `scope/`, `fault_kinds/`, `timing.rs`, `duration.rs` | narrow a drawn scenario to what a test allows |
+// | `tally/`, `coverage.rs` | what the runs have reached |
+//
+// To add a strategy, write its module. Add its row and its shares in `strategy.rs`, its arm in `portfolio.rs`
+// and in `fault_kinds/mod.rs`, and its row in `docs/fuzzing.md`.
+//
+// To add a step, give it its arm in `fault_kinds/mod.rs`. Then draw it, with its durations in `timing.rs`, or
+// list it in `NOT_DRAWN` of `swarm/tests.rs`.
+//
+// To add a drill, give it its kinds in `fault_kinds/mod.rs`. If few nodes can run it, list it in
+// `RARE_DRILLS` of `swarm/service.rs`.
+
 mod aimed;
 mod canary;
 mod coverage;
@@ -40,6 +59,7 @@ mod race;
 mod reactive;
 mod scope;
 mod servers;
+mod shares;
 mod sizes;
 mod splice;
 mod spread;
@@ -75,7 +95,7 @@ pub const LIMITS: Limits = Limits { events_max: 200_000 };
 /// Returns the limits of a run that was drawn for a node. A server has an event for each segment and drag.
 #[must_use]
 pub fn limits_for(node: &Declaration) -> Limits {
-    if node.abilities().is_opaque { Limits { events_max: 4_000_000 } } else { LIMITS }
+    if node.server().is_some() { Limits { events_max: 4_000_000 } } else { LIMITS }
 }
 
 /// Returns the seed of run `index` of a campaign.

@@ -1,7 +1,11 @@
-//! What operators do to a cluster, between chains of faults or among random ones: one kind of operation in
-//! each run, or a drill.
+//! The strategy `operations`: what operators do to a cluster that has faults.
+//!
+//! A run is one of `reactive`, or sometimes of `swarm`, with one [`Procedure`]. The steps of a procedure form
+//! groups, and faults may come between two groups. For example, a backup is one group, and the crash, restore
+//! and restart of that node are a second one.
 
 use crate::insert::insert;
+use crate::shares::weighted;
 use crate::swarm::faults::crash_at;
 use crate::swarm::work::if_led;
 use crate::swarm::{self, MS, options, service};
@@ -57,8 +61,8 @@ impl Procedure {
 /// Draws the scenario of a seed.
 pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     let stream = &mut stream_for(seed, "operations");
-    let (kind, _) = Procedure::WEIGHTS[stream.weighted(&Procedure::WEIGHTS.map(|(_, weight)| weight))];
-    let mut scenario = if kind.fits_random_faults() && stream.below(3) == 0 {
+    let kind = weighted(stream, Procedure::WEIGHTS);
+    let mut scenario = if kind.fits_random_faults() && stream.one_in(3) {
         swarm::draw(seed, nodes)
     } else {
         reactive::draw(seed, nodes)
@@ -103,14 +107,14 @@ pub(crate) fn add_upgrade(seed: u64, scenario: &mut Scenario) {
     };
     let old = Version::Previous;
     let new = Version::Current;
-    let (first, second) = if stream.below(4) == 0 { (new, old) } else { (old, new) };
+    let (first, second) = if stream.one_in(4) { (new, old) } else { (old, new) };
 
     let mut order: Vec<u16> = (0..scenario.nodes).collect();
     stream.shuffle(&mut order);
-    if stream.below(3) == 0 {
+    if stream.one_in(3) {
         order.truncate(1 + stream.index(order.len()));
     }
-    let back = if stream.below(4) == 0 { &order[..] } else { &[] };
+    let back = if stream.one_in(4) { &order[..] } else { &[] };
 
     let turns = order.iter().map(|node| (*node, second)).chain(back.iter().map(|node| (*node, first)));
     let groups =
@@ -152,7 +156,7 @@ fn with_drill(stream: &mut RandomStream, mut scenario: Scenario) -> Scenario {
             scenario.raft.uncommitted_bytes = Some(stream.between(1, 600));
             scenario.raft.forward_proposals |= stream.coin();
         }
-        Drill::Outage | Drill::Restarts if stream.below(4) > 0 => {
+        Drill::Outage | Drill::Restarts if !stream.one_in(4) => {
             scenario.raft.snapshot_after = Some(stream.between(2, 8));
             scenario.raft.snapshot_keep = *stream.pick(&[0, 0, 2, 20]);
             scenario.raft.snapshot_chunk = *stream.pick(&[8, 16, 65_536]);
@@ -172,10 +176,10 @@ fn other_options(stream: &mut RandomStream, scenario: &mut Scenario) -> Groups {
     let mut change = options::change(stream, &scenario.raft);
     change.snapshot_keep = stream.coin().then(|| *stream.pick(&[0, 2, 100]));
     change.snapshot_after =
-        change.snapshot_after.or_else(|| (stream.below(3) == 0).then(|| stream.between(1, 5)));
-    change.in_flight_messages = (stream.below(3) == 0).then(|| *stream.pick(&[1, 256]));
-    change.apply_window = (stream.below(4) == 0).then_some(2);
-    change.uncommitted_bytes = (stream.below(4) == 0).then(|| stream.between(1, 200));
+        change.snapshot_after.or_else(|| (stream.one_in(3)).then(|| stream.between(1, 5)));
+    change.in_flight_messages = (stream.one_in(3)).then(|| *stream.pick(&[1, 256]));
+    change.apply_window = (stream.one_in(4)).then_some(2);
+    change.uncommitted_bytes = (stream.one_in(4)).then(|| stream.between(1, 200));
 
     let mut order: Vec<u16> = (0..scenario.nodes).collect();
     stream.shuffle(&mut order);
@@ -183,7 +187,7 @@ fn other_options(stream: &mut RandomStream, scenario: &mut Scenario) -> Groups {
     let back = stream.coin().then(|| (order[0], RaftChange::default()));
     let turns = order.into_iter().map(|node| (node, change.clone())).chain(back);
 
-    let restart = |(node, raft)| {
+    let mut restart = |node, raft| {
         let restart = RestartWith {
             nodes: Target::node(node),
             raft: Some(Box::new(raft)),
@@ -192,14 +196,14 @@ fn other_options(stream: &mut RandomStream, scenario: &mut Scenario) -> Groups {
         };
         vec![Step::RestartWith(restart), write("options", node), pause(stream, 40)]
     };
-    turns.map(restart).collect()
+    turns.map(|(node, raft)| restart(node, raft)).collect()
 }
 
 fn replacement(stream: &mut RandomStream, node: u16, nodes: u16) -> Groups {
-    let with = (nodes > 1 && stream.below(3) == 0).then(|| Target::node(other_node(stream, node, nodes)));
+    let with = (nodes > 1 && stream.one_in(3)).then(|| Target::node(other_node(stream, node, nodes)));
     let within = MS(if stream.coin() { stream.between(5, 100) } else { 600 });
     let mut steps = Vec::new();
-    if stream.below(3) == 0 {
+    if stream.one_in(3) {
         let victim = Target::node(random_node(stream, nodes));
         steps.push(Step::CrashAt(crash_at(victim, stream.between(1, 20), stream)));
     }
@@ -211,7 +215,7 @@ fn replacement(stream: &mut RandomStream, node: u16, nodes: u16) -> Groups {
 fn new_cluster(stream: &mut RandomStream, node: u16, nodes: u16) -> Groups {
     let mut groups = Vec::new();
     let mut steps = Vec::new();
-    if stream.below(3) == 0 {
+    if stream.one_in(3) {
         groups.push(vec![Step::Backup(one(node))]);
         steps.extend([Step::Crash(Crash::of(Target::node(node))), Step::Restore(one(node))]);
     }

@@ -70,7 +70,7 @@ pub(crate) fn draw_sized_for(
 
     let nodes = nodes.or_else(|| programs::size(seed, node));
     let mut scenario = draw_sized(strategy.of_node(seed, Some(node)), seed, nodes);
-    if node.previous().is_some() && stream_for(seed, "versions").below(4) > 0 {
+    if node.previous().is_some() && !stream_for(seed, "versions").one_in(4) {
         operations::add_upgrade(seed, &mut scenario);
     }
 

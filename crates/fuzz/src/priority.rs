@@ -1,6 +1,6 @@
-//! Priorities for causal chains: each directed link is a chain, and a few links change their priority during
-//! the run (after Ozkan et al., "Randomized testing of distributed systems with probabilistic guarantees",
-//! OOPSLA 2018).
+//! The strategy `priority`: each directed link is a causal chain with a priority, and a few links change
+//! theirs during the run (after Ozkan et al., "Randomized testing of distributed systems with probabilistic
+//! guarantees", OOPSLA 2018).
 //!
 //! There is no scheduler, so a priority is a class of latency. Each class is twice as slow as the one before,
 //! so messages on a fast link arrive before those on a slow one. Each of the d - 1 change points moves one
@@ -19,7 +19,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     let features = Features::draw(seed).without_faults();
     let mut scenario = swarm::cluster(seed, nodes, features);
     let mut stream = stream_for(seed, "priority");
-    let horizon = swarm::horizon(&mut stream, &scenario, (200, 1_000));
+    let horizon = swarm::horizon(&mut stream, &scenario, 200..=1_000);
     let nodes = scenario.nodes;
 
     // Only the classes may reorder messages.
@@ -60,7 +60,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
         interventions::timers(&mut timeline, &mut timers, &scenario, horizon);
     }
     let mut crashes = stream_for(seed, "writes");
-    if crashes.below(3) == 0 {
+    if crashes.one_in(3) {
         faults::in_writes(&mut timeline, &mut crashes, nodes, horizon);
     }
     if features.reads {

@@ -1,6 +1,8 @@
-//! Races without faults: messages overtake each other, several nodes campaign at once, and disks are slow.
+//! The strategy `race`: no faults, but messages overtake each other, and several nodes campaign at once.
 //!
-//! Faults slow a cluster down and hide races between healthy nodes.
+//! Faults slow a cluster down and hide races between healthy nodes. So links lose nothing and reorder 10 to
+//! 70 % of their messages, and a third of the runs have slow disks. In half of the runs, most nodes get
+//! almost the same first election timeouts.
 
 use crate::stream_for;
 use crate::swarm::{self, Features, MS, interventions, work};
@@ -16,7 +18,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     // A snapshot that is overtaken by entries is a race too.
     features.snapshots |= stream.coin();
     let mut scenario = swarm::cluster(seed, nodes, features);
-    let horizon = swarm::horizon(&mut stream, &scenario, (200, 1_000));
+    let horizon = swarm::horizon(&mut stream, &scenario, 200..=1_000);
 
     let percent = |stream: &mut RandomStream, least, most| {
         Ratio::from_percent(u32::try_from(stream.between(least, most)).unwrap_or(0))
@@ -28,7 +30,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     scenario.network.reorder_by = MS(stream.between(20, 400));
     scenario.network.fifo = false;
     scenario.network.duplicate = if stream.coin() { percent(&mut stream, 10, 50) } else { Ratio::ZERO };
-    if stream.below(3) == 0 {
+    if stream.one_in(3) {
         scenario.storage.write = Latency::Uniform(Span::ZERO, MS(stream.between(5, 60)));
     }
 
@@ -56,7 +58,7 @@ fn rivals(timeline: &mut Timeline, stream: &mut RandomStream, scenario: &Scenari
     let (shortest, longest) = scenario.raft.election_timeout;
     let delay = stream.span(shortest, longest);
     for node in 0..scenario.nodes {
-        if stream.below(3) > 0 {
+        if !stream.one_in(3) {
             let delays = (0..stream.between(1, 3)).map(|_| delay.plus(MS(stream.below(3)))).collect();
             timeline.at(Span::ZERO, Step::Pin(Pin::ElectionTimeout(TimeoutPin { node, delays })));
         }

@@ -1,7 +1,12 @@
-//! Faults that react to the protocol: a few `provoke` steps on a cluster in which nothing else goes wrong.
+//! The strategy `reactive`: faults that react to the protocol, in a cluster in which nothing else goes wrong.
 //!
-//! Each run uses a random part of the triggers and actions, so that the remaining ones meet more often.
+//! A run has two to four `provoke` steps. Each is a chain: it waits for a trigger, such as a new leader,
+//! answers with a reaction, such as a crash, and waits for the next trigger. That reaches bugs that need
+//! several faults in order, which random times rarely give.
+//!
+//! Each run uses a random part of the triggers and reactions, so that the remaining ones meet more often.
 
+use crate::shares::weighted;
 use crate::stream_for;
 use crate::swarm::{self, Features, MS};
 use seaworthy_scenario::{
@@ -9,18 +14,24 @@ use seaworthy_scenario::{
 };
 use sim_core::{Latency, RandomStream, Ratio, Span};
 
+/// The numbers of triggers in a chain, each with its weight.
+const CHAIN_LENGTHS: [(u32, u32); 5] = [(1, 3), (2, 3), (3, 2), (4, 1), (5, 1)];
+
+/// The share of the runs that have a revealing choice, in eighths.
+const REVEALING_EIGHTHS: u64 = 6;
+
 /// Draws the scenario of a seed.
 #[must_use]
 pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     let mut stream = stream_for(seed, "reactive");
     let drawn = Features::draw(seed).without_faults();
-    let features = Features { uneven: false, members: stream.coin(), clients: stream.below(3) == 0, ..drawn };
+    let features = Features { uneven: false, members: stream.coin(), clients: stream.one_in(3), ..drawn };
     let mut scenario = swarm::cluster(seed, nodes, features);
 
     // Fast links let more happen within a lease or a timeout. Drills are harder on slow ones.
     let has_drill = matches!(&scenario.end, End::Live(live) if !live.drills.is_empty());
     let latency = Latency::Uniform(MS(1), MS(if has_drill { 10 } else { *stream.pick(&[1, 2, 5]) }));
-    let duplicate = if stream.below(4) == 0 { scenario.network.duplicate } else { Ratio::ZERO };
+    let duplicate = if stream.one_in(4) { scenario.network.duplicate } else { Ratio::ZERO };
     scenario.network = NetworkOptions { latency, duplicate, ..NetworkOptions::default() };
 
     if let Some(workload) = &mut scenario.workload {
@@ -29,7 +40,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
         workload.think.1 = MS(*stream.pick(&[10, 40, 100]));
     }
 
-    if !features.mixed && stream.below(5) == 0 {
+    if !features.mixed && stream.one_in(5) {
         scenario.raft.check_quorum = true;
         scenario.raft.lease_reads = true;
     }
@@ -58,7 +69,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     for later in (0..stream.between(2, 4)).rev() {
         // Some liveness checks begin in the middle of a chain.
         let stop_after = (later == 0 && stream.coin()).then(|| stream.span(MS(5), MS(400)));
-        let length = [1, 2, 3, 4, 5][stream.weighted(&[3, 3, 2, 1, 1])];
+        let length = weighted(&mut stream, CHAIN_LENGTHS);
         scenario.steps.push(Step::Provoke(Provoke {
             length,
             on: on.clone(),
@@ -67,7 +78,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
         }));
     }
 
-    if stream.below(3) == 0 {
+    if stream.one_in(3) {
         // The cluster must also recover from its disks alone.
         scenario.steps.push(Step::Crash(Crash::of(Target::All)));
     }
@@ -76,9 +87,13 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
 
 /// Draws a part of the choices. It mostly has those of `revealing`, which show what the others have done.
 fn part<T: Copy + PartialEq>(stream: &mut RandomStream, all: &[T], revealing: &[T]) -> Vec<T> {
-    let eighths = stream.between(2, 5);
-    all.iter()
-        .copied()
-        .filter(|one| stream.below(8) < if revealing.contains(one) { 6 } else { eighths })
-        .collect()
+    let usual_eighths = stream.between(2, 5);
+    let mut part = Vec::new();
+    for choice in all {
+        let eighths = if revealing.contains(choice) { REVEALING_EIGHTHS } else { usual_eighths };
+        if stream.below(8) < eighths {
+            part.push(*choice);
+        }
+    }
+    part
 }

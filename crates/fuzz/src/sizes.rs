@@ -1,9 +1,13 @@
-//! Old clusters and large data: a scenario of another strategy, with some of its sizes near a power of two.
+//! The strategy `sizes`: old clusters and large data.
+//!
+//! A run is one of `reactive` or `swarm`, with some sizes near a power of two, where an integer or a buffer
+//! overflows. For example, a log begins at index 65,533, and the run crosses 65,536.
 //!
 //! High terms and indexes cost nothing, so most runs have them. Long logs and large values cost time, so few
 //! do.
 
 use crate::insert::insert;
+use crate::shares::weighted;
 use crate::swarm::MS;
 use crate::swarm::work::if_led;
 use crate::{random_node, reactive, stream_for, swarm};
@@ -21,19 +25,19 @@ const PARTS_MAX: u64 = 24;
 /// Draws the scenario of a seed.
 pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     let stream = &mut stream_for(seed, "sizes");
-    let is_reactive = stream.below(3) > 0;
+    let is_reactive = !stream.one_in(3);
     let mut scenario = if is_reactive { reactive::draw(seed, nodes) } else { swarm::draw(seed, nodes) };
     scenario.storage.capacity = None;
     for disk in scenario.storage.nodes.values_mut() {
         disk.capacity = None;
     }
 
-    if stream.below(4) > 0 {
+    if !stream.one_in(4) {
         scenario.past = Some(past(stream, &mut scenario));
     }
 
     let mut entries = scenario.past.as_ref().map_or(0, |past| past.entries);
-    if scenario.past.is_none() || stream.below(4) == 0 {
+    if scenario.past.is_none() || stream.one_in(4) {
         for number in 1..=stream.between(1, 2) {
             let propose = commands(stream, number);
             entries += propose.count.unwrap_or(1);
@@ -46,24 +50,28 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
             insert(stream, &mut scenario.steps, groups);
         }
     }
-    if is_reactive && stream.below(16) == 0 {
+    if is_reactive && stream.one_in(16) {
         entries += long_session(stream, &mut scenario);
     }
 
-    if stream.below(5) == 0 {
+    if stream.one_in(5) {
         scenario.network.bandwidth = bandwidth(stream);
     }
-    if stream.below(5) == 0 {
+    if stream.one_in(5) {
         scenario.storage.bandwidth = bandwidth(stream);
     }
 
-    if let (End::Live(live), 0) = (&mut scenario.end, stream.below(8)) {
+    if stream.one_in(8)
+        && let End::Live(live) = &mut scenario.end
+    {
         *live = Live { core: Core::All, drills: vec![Drill::Idle], ..live.clone() };
     }
 
     fit_options(stream, &mut scenario, entries.into());
     slow_node(stream, &mut scenario);
-    if let (Some(workload), 0) = (&mut scenario.workload, stream.below(6)) {
+    if stream.one_in(6)
+        && let Some(workload) = &mut scenario.workload
+    {
         workload.mix.put_empty = workload.mix.put;
     }
     scenario
@@ -91,14 +99,15 @@ fn past(stream: &mut RandomStream, scenario: &mut Scenario) -> Past {
         bytes: size(stream, &[(0, 60), (8, 4), (12, 8), (16, 12), (20, 2)]),
         ..Past::default()
     };
-    if stream.below(4) == 0 {
+    if stream.one_in(4) {
         scenario.raft.sessions_max = size(stream, &[(2, 4), (6, 4), (8, 6), (10, 1)]).max(1);
-        past.sessions = scenario.raft.sessions_max - u32::from(stream.below(3) == 0);
+        past.sessions = scenario.raft.sessions_max - u32::from(stream.one_in(3));
     }
 
-    let [term, index] = [(); 2].map(|()| *stream.pick(&BITS));
-    past.term = if stream.coin() { near(stream, term, 2) } else { stream.between(1, 9) };
-    past.index = near(stream, index, 8).max(past.commands() + u64::from(past.entries));
+    let term_bits = *stream.pick(&BITS);
+    let index_bits = *stream.pick(&BITS);
+    past.term = if stream.coin() { near(stream, term_bits, 2) } else { stream.between(1, 9) };
+    past.index = near(stream, index_bits, 8).max(past.commands() + u64::from(past.entries));
 
     let voters =
         scenario.members.as_ref().map_or_else(|| scenario.nodes.into(), |members| members.voters.len());
@@ -122,17 +131,29 @@ fn past(stream: &mut RandomStream, scenario: &mut Scenario) -> Past {
     past
 }
 
+/// The commands of one proposal.
+#[derive(Clone, Copy)]
+enum Commands {
+    Empty,
+    Large,
+    Many,
+}
+
+impl Commands {
+    const WEIGHTS: [(Self, u32); 3] = [(Self::Empty, 2), (Self::Large, 8), (Self::Many, 2)];
+}
+
 /// Draws an empty command, a few large ones, or many at once.
 fn commands(stream: &mut RandomStream, number: u64) -> Propose {
     let small = Propose::to_leader(format!("size{number}x"));
-    match stream.weighted(&[2, 8, 2]) {
-        0 => Propose { bytes: Some(0), ..Propose::to_leader("") },
-        1 => {
+    match weighted(stream, Commands::WEIGHTS) {
+        Commands::Empty => Propose { bytes: Some(0), ..Propose::to_leader("") },
+        Commands::Large => {
             let bytes = size(stream, &[(5, 4), (8, 8), (12, 12), (16, 24), (20, 3)]).min(1 << 20);
-            let count = (bytes < 1 << 17 && stream.below(3) == 0).then_some(3);
+            let count = (bytes < 1 << 17 && stream.one_in(3)).then_some(3);
             Propose { bytes: Some(bytes), count, ..small }
         }
-        _ => Propose { count: Some(size(stream, &[(4, 4), (6, 6), (8, 3)])), ..small },
+        Commands::Many => Propose { count: Some(size(stream, &[(4, 4), (6, 6), (8, 3)])), ..small },
     }
 }
 
@@ -150,11 +171,11 @@ fn long_session(stream: &mut RandomStream, scenario: &mut Scenario) -> u32 {
 /// Sometimes limits the bandwidth of the links to one node, or of its disk, so that it falls behind.
 fn slow_node(stream: &mut RandomStream, scenario: &mut Scenario) {
     let node = random_node(stream, scenario.nodes);
-    if scenario.nodes > 1 && stream.below(10) == 0 {
+    if scenario.nodes > 1 && stream.one_in(10) {
         let links = LinkRule::new(Target::All, Target::node(node));
         scenario.network.links.push(LinkRule { bandwidth: Some(bandwidth(stream)), ..links });
     }
-    if stream.below(10) == 0 {
+    if stream.one_in(10) {
         scenario.storage.nodes.entry(NodeKey(node)).or_default().bandwidth = Some(bandwidth(stream));
     }
 }

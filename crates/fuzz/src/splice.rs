@@ -1,5 +1,5 @@
-//! Combines two scenarios: removes, repeats and moves steps, appends the end of one scenario to the beginning
-//! of the other, and changes an option.
+//! The strategy `splice`: appends the end of one scenario to the beginning of another, removes, repeats and
+//! moves steps, and changes an option.
 //!
 //! This changes the scenario, not the random draws behind it, so the remaining steps keep their meaning.
 //! Steps that damage disks or break Raft's fault model are removed, because only their own strategy knows
@@ -47,14 +47,14 @@ fn combine(seed: u64, stream: &mut RandomStream, mut scenario: Scenario, mut oth
 
     let mut steps = core::mem::take(&mut scenario.steps);
     let mut tail = other.steps;
-    if stream.below(4) > 0 {
+    if !stream.one_in(4) {
         steps.truncate(stream.index(steps.len() + 1));
         let begin = stream.index(tail.len() + 1);
         steps.append(&mut tail.split_off(begin));
     }
 
     // Limit the pins: a scenario may be the result of many combinations.
-    if stream.below(3) == 0 && scenario.pins.len() < PINS_MAX {
+    if stream.one_in(3) && scenario.pins.len() < PINS_MAX {
         scenario.pins.append(&mut other.pins);
     }
 
@@ -85,16 +85,21 @@ fn fits(step: &Step, scenario: &Scenario) -> bool {
 
 /// Removes, repeats and moves some steps, and changes the length of some sleeps.
 fn varied(stream: &mut RandomStream, steps: Vec<Step>, nodes: u16) -> Vec<Step> {
-    let dropped = stream.below(20);
-    let doubled = stream.below(10);
-    let moved = stream.below(15);
-    let shifted = stream.below(30);
+    let dropped_percent = stream.below(20);
+    let doubled_percent = stream.below(10);
+    let moved_percent = stream.below(15);
+    let shifted_percent = stream.below(30);
 
     let mut varied = Vec::new();
-    let mut happens = |hundredths: u64| stream.below(100) < hundredths;
+    let mut happens = |percent: u64| stream.below(100) < percent;
     let mut draws = Vec::new();
     for _ in &steps {
-        draws.push([happens(dropped), happens(doubled), happens(moved), happens(shifted)]);
+        draws.push([
+            happens(dropped_percent),
+            happens(doubled_percent),
+            happens(moved_percent),
+            happens(shifted_percent),
+        ]);
     }
 
     for (mut step, [is_dropped, is_doubled, is_moved, is_shifted]) in steps.into_iter().zip(draws) {

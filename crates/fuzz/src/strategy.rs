@@ -3,6 +3,7 @@
 //! Each seed picks one strategy, by its share. If that strategy does not suit the node, another one gets its
 //! share: `explore` cannot order the timers of a Go program, so such a seed draws with `reactive`.
 
+use crate::shares::weighted;
 use crate::stream_for;
 use core::fmt;
 use core::str::FromStr;
@@ -136,8 +137,7 @@ impl Strategy {
 
         let is_costly = node.is_some_and(|node| node.abilities().is_costly);
         let shares = if is_costly { Self::COSTLY_SHARES } else { Self::SHARES };
-        let weights = shares.map(|(_, weight)| weight);
-        let picked = shares[stream_for(seed, "portfolio").weighted(&weights)].0;
+        let picked = weighted(&mut stream_for(seed, "portfolio"), shares);
         node.map_or(picked, |node| picked.or_substitute(node))
     }
 

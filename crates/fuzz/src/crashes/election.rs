@@ -35,7 +35,7 @@ pub(super) fn draw(stream: &mut RandomStream, nodes: u16) -> Vec<Step> {
     // A second election, in which one node may not be asked.
     let leader = other_than(stream, nodes, &[0]);
     let unasked = other_than(stream, nodes, &[0, leader]);
-    if stream.below(4) > 0 {
+    if !stream.one_in(4) {
         let from = Target::All;
         let to = Target::node(unasked);
         let kind = MessageKind::from_index(REQUEST_VOTE).expect("it is a place in the list of kinds");
@@ -46,7 +46,7 @@ pub(super) fn draw(stream: &mut RandomStream, nodes: u16) -> Vec<Step> {
     steps.push(Step::Unpin(Unpin { of: None }));
 
     // One node, mostly the old leader, misses an entry and the third election.
-    let late = if stream.below(3) > 0 { 0 } else { other_than(stream, nodes, &[leader]) };
+    let late = if !stream.one_in(3) { 0 } else { other_than(stream, nodes, &[leader]) };
     steps.push(Step::Isolate(Isolate { nodes: Target::node(late), in_flight: InFlight::Drop }));
     steps.extend(write("b"));
 

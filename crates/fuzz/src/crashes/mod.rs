@@ -1,9 +1,13 @@
-//! Crashes in the middle of an operation with several writes: at one storage operation, or at each one in
-//! turn with each outcome that the disk allows (Pillai et al., "All file systems are not created equal", OSDI
-//! 2014).
+//! The strategy `crashes`: a crash in the middle of an operation with several writes (Pillai et al., "All
+//! file systems are not created equal", OSDI 2014).
+//!
+//! The cluster has no other faults. One node crashes at one storage operation, restarts, writes and restarts
+//! again. In half of the runs it is in an election, and otherwise in an [`Operation`]. A [`sweep`] repeats
+//! the run with the crash at each storage operation in turn, and with each outcome that the disk allows.
 
 mod election;
 
+use crate::shares::weighted;
 use crate::swarm::work::{if_any, if_follows, if_led};
 use crate::swarm::{self, Features, MS};
 use crate::{LIMITS, one, stream_for};
@@ -25,6 +29,34 @@ const SUBSETS_UP_TO: u32 = 5;
 
 /// The size of a command of which three exceed the usual buffer of 64 KiB.
 const LARGE: u32 = 40_000;
+
+/// What the node that crashes is doing.
+#[derive(Clone, Copy)]
+enum Operation {
+    /// It installs a snapshot.
+    Install,
+    /// It enters a new term, and replaces entries by others or by a snapshot.
+    Replace,
+    /// It takes a snapshot and compacts its log, while it appends.
+    Compact,
+    /// It recovers from a torn write.
+    Recover,
+    /// It votes, as the old leader, a follower or the candidate.
+    Vote,
+    /// It changes the configuration.
+    Reconfigure,
+}
+
+impl Operation {
+    const WEIGHTS: [(Self, u32); 6] = [
+        (Self::Install, 2),
+        (Self::Replace, 3),
+        (Self::Compact, 3),
+        (Self::Recover, 2),
+        (Self::Vote, 2),
+        (Self::Reconfigure, 1),
+    ];
+}
 
 fn sleep(ms: u64) -> Step {
     Step::Sleep(Sleep::For(MS(ms)))
@@ -75,7 +107,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     let elections = &mut stream_for(seed, "crashes in elections");
     if elections.coin() {
         // Pre-votes keep most nodes with an old log from asking for votes.
-        scenario.raft.pre_vote &= elections.below(3) == 0;
+        scenario.raft.pre_vote &= elections.one_in(3);
         steps.extend(election::draw(elections, nodes));
         return scenario.steps(steps);
     }
@@ -101,7 +133,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     ]);
 
     // What it writes after its recovery must fit what it has found.
-    let bytes = (stream.below(4) == 0).then_some(LARGE);
+    let bytes = (stream.one_in(4)).then_some(LARGE);
     let after = if_led(vec![Step::Propose(Propose { bytes, ..Propose::to_leader("after") })]);
     for _ in 0..if bytes.is_some() { 3 } else { 1 } {
         steps.extend([after.clone(), sleep(*stream.pick(&[3, 60]))]);
@@ -116,15 +148,13 @@ fn operation(stream: &mut RandomStream, nodes: u16, steps: &mut Vec<Step>) -> (u
     let in_flight = InFlight::Drop;
     let isolate = |node| Step::Isolate(Isolate { nodes: Target::node(node), in_flight });
 
-    match stream.weighted(&[2, 3, 3, 2, 2, 1]) {
-        // It installs a snapshot.
-        0 => {
+    match weighted(stream, Operation::WEIGHTS) {
+        Operation::Install => {
             steps.extend([isolate(2), write(stream, 0, "c"), sleep(20)]);
             steps.extend(compact(0, nodes));
             (2, vec![Step::Heal, write(stream, 0, "d")])
         }
-        // It enters a new term, and replaces entries by others or by a snapshot.
-        1 => {
+        Operation::Replace => {
             steps.extend([
                 isolate(0),
                 write(stream, 0, "c"),
@@ -133,16 +163,18 @@ fn operation(stream: &mut RandomStream, nodes: u16, steps: &mut Vec<Step>) -> (u
                 write(stream, 1, "d"),
                 sleep(20),
             ]);
-            steps.extend(compact(1, nodes).into_iter().filter(|_| stream.below(4) > 0));
+            for step in compact(1, nodes) {
+                if !stream.one_in(4) {
+                    steps.push(step);
+                }
+            }
             (0, vec![Step::Heal, write(stream, 1, "e")])
         }
-        // It takes a snapshot and compacts its log, while it appends.
-        2 => {
+        Operation::Compact => {
             let [snapshot, pause, compact] = compact(any, nodes);
             (any, vec![snapshot, write(stream, 0, "c"), pause, compact])
         }
-        // It recovers from a torn write.
-        3 => {
+        Operation::Recover => {
             let operation = OperationRef::Coming(stream.between(1, 5));
             steps.push(Step::CrashAt(CrashAt {
                 node: Target::node(any),
@@ -156,10 +188,8 @@ fn operation(stream: &mut RandomStream, nodes: u16, steps: &mut Vec<Step>) -> (u
             steps.extend([write(stream, 0, "c"), sleep(10)]);
             (any, vec![Step::Restart(one(any)), write(stream, 0, "d")])
         }
-        // It votes, as the old leader, a follower or the candidate.
-        4 => (*stream.pick(&[0, 1, 2]), vec![campaign(2)]),
-        // It changes the configuration.
-        _ => {
+        Operation::Vote => (*stream.pick(&[0, 1, 2]), vec![campaign(2)]),
+        Operation::Reconfigure => {
             let changes = MemberChanges(vec![MemberChange::AddLearner(Target::node(2))]);
             (any, vec![Step::Change(Change { to: Target::node(0), ..Change::of_leader(changes) })])
         }

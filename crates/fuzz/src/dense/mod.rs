@@ -1,13 +1,15 @@
-//! Long runs that are dense with faults and requests.
+//! The strategy `dense`: runs of 15 to 35 election timeouts, with a fault or a request in most of them.
 //!
 //! They suit bugs that need a thread that stalls, or a call that is late, for as long as an election takes.
-//! All times are multiples of the shortest election timeout. As in `swarm`, each run leaves out a random part
-//! of the faults.
+//! Each run draws a weight for each [`Happening`], often 0, so it leaves out a random part of them as `swarm`
+//! does. All times are shares of the shortest election timeout.
 
+use crate::shares::Percent;
 use crate::swarm::work::{self, if_any, if_follows, if_led, if_role};
 use crate::swarm::{faults, members, service};
 use crate::timeline::Timeline;
 use crate::{random_node, step_of, stream_for};
+use core::ops::RangeInclusive;
 use seaworthy_checker::record::Role;
 use seaworthy_scenario::{
     Answer, Change, Connectivity, Core, Crash, DiskOperation, End, FailWrite, Isolate, Keep, Live,
@@ -68,7 +70,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
 
     let retries = stream_for(seed, "retries");
     let mut drawing = Drawing { stream, scenario, timeline: Timeline::default(), retries };
-    let horizon = drawing.between(1_500, 3_500);
+    let horizon = drawing.share_of_timeout(Percent(1_500)..=Percent(3_500));
     drawing.options();
     drawing.environment();
     drawing.commands(horizon);
@@ -87,19 +89,21 @@ fn leaders() -> Target {
 }
 
 impl Drawing {
-    /// Returns a part of the shortest election timeout.
-    fn percent(&self, percent: u64) -> Span {
-        Span::from_nanos(self.scenario.raft.election_timeout.0.nanos() / 100 * percent)
+    /// Returns a share of the shortest election timeout.
+    const fn of_timeout(&self, share: Percent) -> Span {
+        share.of_timeout(&self.scenario)
     }
 
-    fn one_of(&mut self, percents: &[u64]) -> Span {
-        let percent = *self.stream.pick(percents);
-        self.percent(percent)
+    /// Draws one of these shares of the shortest election timeout.
+    fn one_share_of_timeout(&mut self, shares: &[Percent]) -> Span {
+        let share = *self.stream.pick(shares);
+        self.of_timeout(share)
     }
 
-    fn between(&mut self, min: u64, max: u64) -> Span {
-        let percent = self.stream.between(min, max);
-        self.percent(percent)
+    /// Draws a share of the shortest election timeout.
+    fn share_of_timeout(&mut self, range: RangeInclusive<Percent>) -> Span {
+        let share = Percent::draw(&mut self.stream, range);
+        self.of_timeout(share)
     }
 
     fn node(&mut self) -> u16 {
@@ -109,7 +113,7 @@ impl Drawing {
     fn options(&mut self) {
         let Self { stream, scenario, .. } = self;
         let raft = &mut scenario.raft;
-        raft.pre_vote = stream.below(4) == 0;
+        raft.pre_vote = stream.one_in(4);
         raft.check_quorum = stream.coin();
         raft.noop_on_election = stream.coin();
         raft.entries_per_append = *stream.pick(&[2, 64]);
@@ -118,11 +122,11 @@ impl Drawing {
     }
 
     fn environment(&mut self) {
-        let usual = self.one_of(&[1, 3, 10, 25]);
+        let usual = self.one_share_of_timeout(&[1, 3, 10, 25].map(Percent));
         let least = Span::from_micros(100);
-        let slow = self.percent(350);
-        let write = self.one_of(&[1, 3, 8]);
-        let slow_write = self.percent(250);
+        let slow = self.of_timeout(Percent(350));
+        let write = self.one_share_of_timeout(&[1, 3, 8].map(Percent));
+        let slow_write = self.of_timeout(Percent(250));
 
         let Self { stream, scenario, .. } = self;
         let mut mostly =
@@ -145,25 +149,26 @@ impl Drawing {
     /// Heals only a quorum in some runs.
     fn end(&mut self) {
         let quorum = Core::Quorum(Quorum { connectivity: Connectivity::Full });
-        let core = if self.stream.below(4) == 0 { quorum } else { Core::All };
-        self.scenario.end = End::Live(Live { core, stable_for: Some(self.percent(100)), ..Live::default() });
+        let core = if self.stream.one_in(4) { quorum } else { Core::All };
+        self.scenario.end =
+            End::Live(Live { core, stable_for: Some(self.of_timeout(Percent(100))), ..Live::default() });
     }
 
     /// Adds proposals, also to nodes that have lost their leadership, and in some runs clients.
     fn commands(&mut self, horizon: Span) {
-        if self.stream.below(3) == 0 {
+        if self.stream.one_in(3) {
             let mut workload = work::workload(&mut self.stream, &self.scenario);
-            let timeout = self.between(50, 300);
+            let timeout = self.share_of_timeout(Percent(50)..=Percent(300));
             workload.timeout = timeout;
             workload.give_up = timeout.times(4);
             workload.operations *= 3;
             self.scenario.workload = Some(workload);
         }
 
-        let gap = *self.stream.pick(&[20, 60, 150, 400]);
-        let mut at = self.percent(100);
+        let gap = *self.stream.pick(&[20, 60, 150, 400].map(Percent));
+        let mut at = self.of_timeout(Percent(100));
         for number in 1.. {
-            at = at.plus(self.between(0, gap));
+            at = at.plus(self.share_of_timeout(Percent(0)..=gap));
             if at >= horizon {
                 break;
             }
@@ -175,13 +180,15 @@ impl Drawing {
 
     /// Adds reads in half of the runs, each at one node that acts as a leader.
     fn reads(&mut self, horizon: Span) {
-        let Some(gap) = *self.stream.pick(&[None, None, Some(30), Some(100)]) else { return };
-        let mut at = self.percent(200);
+        let Some(gap) = *self.stream.pick(&[None, None, Some(Percent(30)), Some(Percent(100))]) else {
+            return;
+        };
+        let mut at = self.of_timeout(Percent(200));
         while at < horizon {
             let node = Target::node(self.node());
             let read = Read { at: node.clone(), within: Span::ZERO, ..Read::at_leader(ReadKind::ReadIndex) };
             self.timeline.at(at, if_role(node, Role::Leader, vec![Step::Read(read)]));
-            at = at.plus(self.between(1, gap));
+            at = at.plus(self.share_of_timeout(Percent(1)..=gap));
         }
     }
 
@@ -195,10 +202,10 @@ impl Drawing {
             self.scenario.members = members::initial(&mut self.stream, self.scenario.nodes);
         }
 
-        let gap = *self.stream.pick(&[80, 200, 600]);
-        let mut at = self.percent(200);
+        let gap = *self.stream.pick(&[80, 200, 600].map(Percent));
+        let mut at = self.of_timeout(Percent(200));
         loop {
-            at = at.plus(self.between(0, gap));
+            at = at.plus(self.share_of_timeout(Percent(0)..=gap));
             if at >= horizon {
                 break;
             }
@@ -209,7 +216,7 @@ impl Drawing {
 
     /// Returns a request to the leader, or in some cases to a node in any role.
     fn request(&mut self, to: impl Fn(Target) -> Step) -> Step {
-        if self.stream.below(5) > 0 {
+        if !self.stream.one_in(5) {
             return if_led(vec![to(Target::Leader)]);
         }
 
@@ -228,14 +235,14 @@ impl Drawing {
 
         let isolate = |nodes| Step::Isolate(Isolate { nodes, in_flight: InFlight::Drop });
         if self.retries.coin() {
-            let before = Span::from_nanos(at.nanos() - self.percent(100).nanos());
+            let before = Span::from_nanos(at.nanos() - self.of_timeout(Percent(100)).nanos());
             self.timeline.at(before, isolate(Target::node(node)));
         }
 
         let mut last = at;
         for _ in 0..tries {
-            let gap = self.retries.between(101, 150);
-            at = at.plus(self.percent(gap));
+            let gap = Percent::draw(&mut self.retries, Percent(101)..=Percent(150));
+            at = at.plus(self.of_timeout(gap));
             if at < horizon {
                 self.timeline.at(at, request.clone());
                 last = at;
@@ -245,7 +252,7 @@ impl Drawing {
         if self.retries.coin() {
             self.timeline.at(last, if_led(vec![isolate(Target::Leader)]));
         }
-        self.timeline.at(last.plus(self.percent(300)).min(horizon), Step::Heal);
+        self.timeline.at(last.plus(self.of_timeout(Percent(300))).min(horizon), Step::Heal);
     }
 
     fn happen(&mut self, happening: Happening, at: Span, horizon: Span) {
@@ -257,8 +264,8 @@ impl Drawing {
         let aimed = |step| if hits_leader { if_led(vec![step]) } else { step };
 
         let in_flight = *self.stream.pick(&[InFlight::Drop, InFlight::Keep]);
-        let longest = *self.stream.pick(&[5, 300]);
-        let mut later = at.plus(self.between(1, longest));
+        let longest = *self.stream.pick(&[5, 300].map(Percent));
+        let mut later = at.plus(self.share_of_timeout(Percent(1)..=longest));
 
         let (step, undo) = match happening {
             Happening::Partition => {
@@ -277,7 +284,7 @@ impl Drawing {
                 (Some(aimed(Step::Crash(Crash::of(victim)))), Some(Step::Restart(nodes(Target::Crashed))))
             }
             Happening::CrashInWrite => {
-                later = later.plus(self.percent(100));
+                later = later.plus(self.of_timeout(Percent(100)));
                 let crash = faults::crash_at(victim, self.stream.between(1, 8), &mut self.stream);
                 (Some(aimed(Step::CrashAt(crash))), Some(Step::Restart(nodes(Target::Crashed))))
             }
@@ -285,7 +292,7 @@ impl Drawing {
                 (Some(Step::Crash(Crash::of(Target::All))), Some(Step::Restart(nodes(Target::Crashed))))
             }
             Happening::DiskError => {
-                later = later.plus(self.percent(100));
+                later = later.plus(self.of_timeout(Percent(100)));
                 let what = *self.stream.pick(&[DiskOperation::Append, DiskOperation::Fsync]);
                 let fail = FailWrite { nodes: victim, what, after: self.stream.below(4) };
                 (Some(aimed(Step::FailWrite(fail))), Some(Step::Restart(nodes(Target::Crashed))))
@@ -294,7 +301,7 @@ impl Drawing {
                 (Some(aimed(Step::Shutdown(nodes(victim)))), Some(Step::Restart(nodes(Target::Crashed))))
             }
             Happening::Pause => {
-                later = at.plus(self.between(1, 500));
+                later = at.plus(self.share_of_timeout(Percent(1)..=Percent(500)));
                 (Some(aimed(Step::Pause(nodes(victim)))), Some(Step::Resume(nodes(Target::All))))
             }
             Happening::Campaign => (Some(if_follows(one.clone(), vec![Step::Campaign(one)])), None),

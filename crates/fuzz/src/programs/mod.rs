@@ -4,6 +4,7 @@
 mod transfers;
 
 use crate::insert::insert;
+use crate::shares::Percent;
 use crate::swarm::work::if_led;
 use crate::timing::{self, Scale};
 use crate::walk::{for_each_step, retain_steps};
@@ -19,8 +20,8 @@ use std::collections::BTreeMap;
 /// The entries that stay in the log after a snapshot, in a run with a drill.
 const DRILL_SNAPSHOT_KEEP: u64 = 1_000;
 
-/// The longest timeout of a call, in percent of the shortest election timeout.
-const LONG_CALL: u64 = 800;
+/// The longest timeout of a call.
+const LONG_CALL: Percent = Percent(800);
 
 /// Draws the setting that chooses between real parts and stand-ins, if the node has both.
 pub(crate) fn parts(seed: u64, node: &Declaration) -> BTreeMap<String, String> {
@@ -29,7 +30,7 @@ pub(crate) fn parts(seed: u64, node: &Declaration) -> BTreeMap<String, String> {
     }
 
     let (name, real) = Program::REAL_PARTS;
-    let is_real = stream_for(seed, "parts").below(Program::REAL_PARTS_ONE_IN) == 0;
+    let is_real = stream_for(seed, "parts").one_in(Program::REAL_PARTS_ONE_IN);
     BTreeMap::from([(name.into(), if is_real { real } else { "stand_ins" }.into())])
 }
 
@@ -73,11 +74,6 @@ pub(crate) fn fit(seed: u64, scenario: &mut Scenario, node: &Declaration) {
     }
 }
 
-/// Returns a part of the shortest election timeout.
-const fn percent(scenario: &Scenario, percent: u64) -> Span {
-    Span::from_nanos(scenario.raft.election_timeout.0.nanos() / 100 * percent)
-}
-
 /// Keeps only crashes, partitions, and lost or late messages.
 fn retain_course_faults(scenario: &mut Scenario) {
     fault_kinds::retain(scenario, &[FaultKind::Partitions, FaultKind::Messages, FaultKind::Crashes]);
@@ -109,9 +105,9 @@ fn add_learners(stream: &mut RandomStream, scenario: &mut Scenario) {
 }
 
 fn vary_settings(stream: &mut RandomStream, scenario: &mut Scenario, node: &Declaration) {
-    let call_timeout = *stream.pick(&[None, None, Some(300), Some(LONG_CALL)]);
+    let call_timeout = *stream.pick(&[None, None, Some(Percent(300)), Some(LONG_CALL)]);
     if node.abilities().makes_calls {
-        scenario.program.call_timeout = call_timeout.map(|share| percent(scenario, share));
+        scenario.program.call_timeout = call_timeout.map(|share| share.of_timeout(scenario));
     }
 
     for setting in node.settings() {
@@ -130,10 +126,10 @@ fn add_kills(stream: &mut RandomStream, scenario: &mut Scenario) {
 
     let mut has_kill_in_write = false;
     for_each_step(&mut scenario.steps, |step| match step.clone() {
-        Step::Crash(crash) if crash == Crash::of(crash.nodes.clone()) && stream.below(3) > 0 => {
+        Step::Crash(crash) if crash == Crash::of(crash.nodes.clone()) && !stream.one_in(3) => {
             *step = Step::Kill(Nodes { nodes: crash.nodes });
         }
-        Step::CrashAt(CrashAt { node, operation, when, .. }) if stream.below(3) > 0 => {
+        Step::CrashAt(CrashAt { node, operation, when, .. }) if !stream.one_in(3) => {
             *step = Step::KillAt(KillAt { node, operation, when });
             has_kill_in_write = true;
         }
@@ -142,10 +138,11 @@ fn add_kills(stream: &mut RandomStream, scenario: &mut Scenario) {
 
     // What a kill leaves unsynced is at stake only until the next sync, so the power fails soon after it.
     for step in core::mem::take(&mut scenario.steps) {
-        let loses_power = has_kill_in_write && matches!(step, Step::Restart(_)) && stream.below(3) == 0;
+        let loses_power = has_kill_in_write && matches!(step, Step::Restart(_)) && stream.one_in(3);
         scenario.steps.push(step);
         if loses_power {
-            let soon = Step::Sleep(Sleep::For(percent(scenario, stream.between(1, 60))));
+            let delay = Percent::draw(stream, Percent(1)..=Percent(60));
+            let soon = Step::Sleep(Sleep::For(delay.of_timeout(scenario)));
             scenario.steps.extend([soon, Step::Reboot(Nodes { nodes: Target::All })]);
         }
     }
@@ -182,7 +179,7 @@ fn add_drill(stream: &mut RandomStream, scenario: &mut Scenario, node: &Declarat
     let has_same_options = scenario.node_options.is_empty()
         && !scenario.steps.iter().any(|step| matches!(step, Step::RestartWith(_)));
     live.drills.clear();
-    if live.core == Core::All && has_same_options && stream.below(4) == 0 {
+    if live.core == Core::All && has_same_options && stream.one_in(4) {
         live.drills.push(*stream.pick(&declared));
         // With tiny limits, a Raft may need a heartbeat for each entry, and a snapshot for each follower.
         scenario.raft.snapshot_keep = DRILL_SNAPSHOT_KEEP * u64::from(scenario.raft.snapshot_after.is_some());
@@ -192,7 +189,7 @@ fn add_drill(stream: &mut RandomStream, scenario: &mut Scenario, node: &Declarat
 
 fn add_stalls(stream: &mut RandomStream, scenario: &mut Scenario) {
     let sites = Ratio::from_percent(*stream.pick(&[0, 3, 6, 12]));
-    let longest = percent(scenario, *stream.pick(&[100, 500, 500]));
+    let longest = stream.pick(&[100, 500, 500].map(Percent)).of_timeout(scenario);
     if sites != Ratio::ZERO {
         scenario.steps.insert(0, Step::StallRandomly(StallRandomly::of(Target::All, sites, longest)));
     }
@@ -201,7 +198,7 @@ fn add_stalls(stream: &mut RandomStream, scenario: &mut Scenario) {
 /// Gives a healed cluster 60 election timeouts, and twice as long as the faults have lasted, because a node
 /// may retry less and less often. A bare quorum keeps the usual limit: perhaps only one node can win.
 fn limit_recovery(scenario: &mut Scenario) {
-    let within = duration::of_steps(scenario).times(2).plus(percent(scenario, 6_000));
+    let within = duration::of_steps(scenario).times(2).plus(Percent(6_000).of_timeout(scenario));
     if let End::Live(live) = &mut scenario.end
         && live.core == Core::All
     {

@@ -67,11 +67,17 @@ fn a_program_gets_the_faults_that_it_has_to_survive() {
     );
     assert_eq!(drawn(|it| it.has_course_faults = true), "propose crash crash_at isolate clients");
     assert_eq!(
-        drawn(|it| (it.has_course_faults, it.lacks_persistence) = (true, true)),
+        drawn(|it| {
+            it.has_course_faults = true;
+            it.lacks_persistence = true;
+        }),
         "propose isolate clients"
     );
     assert_eq!(
-        drawn(|it| (it.lacks_commands, it.lacks_persistence) = (true, true)),
+        drawn(|it| {
+            it.lacks_commands = true;
+            it.lacks_persistence = true;
+        }),
         "pause campaign cut isolate torn"
     );
 }

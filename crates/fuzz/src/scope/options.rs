@@ -27,7 +27,7 @@ macro_rules! options {
             let before = shared.with(own);
             let after = changed(&before, change);
 
-            RaftChange { $($option: own.$option.filter(|_| before.$option == after.$option)),+ }
+            RaftChange { $($option: if before.$option == after.$option { own.$option } else { None }),+ }
         }
     };
 }
@@ -171,7 +171,7 @@ fn fit_node_options(scenario: &mut Scenario, drawn: &RaftOptions, change: &Optio
 
 /// Removes the drill that restarts nodes with other limits, unless the change leaves these limits free.
 fn fit_rolling_upgrade(scenario: &mut Scenario, change: &OptionsChange) {
-    let is_free = |(count, bytes)| {
+    let is_free = |count, bytes| {
         let limits = RaftChange {
             entries_per_append: Some(count),
             in_flight_messages: Some(count),
@@ -181,8 +181,8 @@ fn fit_rolling_upgrade(scenario: &mut Scenario, change: &OptionsChange) {
         permitted(&limits, &scenario.raft, change) == limits
     };
 
-    let extremes = [(1, 1), (256, 1 << 20)];
-    if !extremes.into_iter().all(is_free) {
+    let are_extremes_free = is_free(1, 1) && is_free(256, 1 << 20);
+    if !are_extremes_free {
         retain_drills(scenario, |drill| drill != Drill::RollingUpgrade);
     }
 }

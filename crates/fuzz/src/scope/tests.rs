@@ -77,7 +77,12 @@ fn varied(seed: u64) -> Scope {
     let mut stream = stream_for(seed, "test");
     let mut scope = with_options(CHANGES[usize::try_from(seed).unwrap() % CHANGES.len()]);
 
-    let mut kinds: Vec<FaultKind> = FaultKind::ALL.into_iter().filter(|_| stream.coin()).collect();
+    let mut kinds = Vec::new();
+    for kind in FaultKind::ALL {
+        if stream.coin() {
+            kinds.push(kind);
+        }
+    }
     if kinds.contains(&FaultKind::DataLoss) {
         kinds.push(FaultKind::Crashes);
     }
@@ -129,7 +134,9 @@ fn kinds_in(run: &ObservedRun) -> BTreeSet<FaultKind> {
         kinds.extend(if stops_outsider { Some(FaultKind::Membership) } else { kind_of(record, run.nodes) });
     }
     for done in &run.steps {
-        kinds.extend(fault_kinds::of_step(&done.step).iter().filter(|_| done.after.number < ending));
+        if done.after.number < ending {
+            kinds.extend(fault_kinds::of_step(&done.step));
+        }
     }
 
     // A shutdown consists of a handover, a pause and a crash.

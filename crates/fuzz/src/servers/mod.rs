@@ -9,11 +9,13 @@ mod operations;
 #[cfg(test)]
 mod tests;
 
+use crate::shares::Percent;
 use crate::timeline::Timeline;
 use crate::{random_node, stream_for};
+use core::ops::RangeInclusive;
 use faults::Fault;
 use seaworthy_kv::{Mix, Workload};
-use seaworthy_node::{Declaration, Implementation, ServerOffer};
+use seaworthy_node::{Declaration, ServerOffer};
 use seaworthy_scenario::{Keep, Scenario, Seed, Target};
 use sim_core::{Latency, RandomStream, Span};
 
@@ -42,14 +44,15 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &S
         scenario.program.settings.insert(setting.name.clone(), value.clone());
     }
 
-    let current = seaworthy_node::find(&node.label());
-    let wants_upgrade = node.previous().is_some() && stream_for(seed, "versions").below(4) > 0;
-    let previous = current.as_ref().filter(|_| wants_upgrade).and_then(Implementation::previous);
+    let wants_upgrade = node.previous().is_some() && !stream_for(seed, "versions").one_in(4);
 
     let faults = Fault::draw_kinds(&mut stream, scenario.nodes);
     let horizon = scenario.raft.election_timeout.0.times(stream.between(6, 12));
     let mut drawing = Drawing { server, stream, scenario, timeline: Timeline::default(), faults, horizon };
-    if let Some(previous) = previous {
+    if wants_upgrade
+        && let Some(current) = seaworthy_node::find(&node.label())
+        && let Some(previous) = current.previous()
+    {
         drawing.upgrade(previous.declaration());
     }
     drawing.environment();
@@ -72,38 +75,40 @@ fn size(stream: &mut RandomStream, server: &ServerOffer) -> u16 {
 }
 
 impl Drawing<'_> {
-    /// Returns a share of the shortest election timeout.
-    fn percent(&self, percent: u64) -> Span {
-        Span::from_nanos(self.scenario.raft.election_timeout.0.nanos().div_ceil(100) * percent)
+    /// Returns a share of the shortest election timeout. One percent is rounded up, so that time advances.
+    const fn of_timeout(&self, share: Percent) -> Span {
+        Span::from_nanos(self.scenario.raft.election_timeout.0.nanos().div_ceil(100) * share.0)
     }
 
-    fn one_of(&mut self, percents: &[u64]) -> Span {
-        let percent = *self.stream.pick(percents);
-        self.percent(percent)
+    /// Draws one of these shares of the shortest election timeout.
+    fn one_share_of_timeout(&mut self, shares: &[Percent]) -> Span {
+        let share = *self.stream.pick(shares);
+        self.of_timeout(share)
     }
 
-    fn between(&mut self, min: u64, max: u64) -> Span {
-        let percent = self.stream.between(min, max);
-        self.percent(percent)
+    /// Draws a share of the shortest election timeout.
+    fn share_of_timeout(&mut self, range: RangeInclusive<Percent>) -> Span {
+        let share = Percent::draw(&mut self.stream, range);
+        self.of_timeout(share)
     }
 
     fn any_node(&mut self) -> Target {
         Target::node(random_node(&mut self.stream, self.scenario.nodes))
     }
 
-    /// Returns times up to the horizon, at most `gap_max` percent apart.
-    fn moments(&mut self, gap_max: u64) -> Vec<Span> {
+    /// Returns times up to the horizon, at most `gap_max` apart.
+    fn moments(&mut self, gap_max: Percent) -> Vec<Span> {
         let mut moments = Vec::new();
-        let mut at = self.between(10, gap_max);
+        let mut at = self.share_of_timeout(Percent(10)..=gap_max);
         while at < self.horizon {
             moments.push(at);
-            at = at.plus(self.between(10, gap_max));
+            at = at.plus(self.share_of_timeout(Percent(10)..=gap_max));
         }
         moments
     }
 
     fn environment(&mut self) {
-        let most = self.percent(2);
+        let most = self.of_timeout(Percent(2));
         let least = Span::from_micros(100).min(most);
         let up_to = |millis: &u64| Latency::Uniform(least, Span::from_millis(*millis).min(most));
 
@@ -120,7 +125,7 @@ impl Drawing<'_> {
         let (keys, get) = *self.stream.pick(&[(3, 8), (20, 4), (200, 1)]);
         let cas = *self.stream.pick(&[0, 2]);
         let delete = *self.stream.pick(&[0, 0, 2]);
-        let give_up = self.one_of(&[50, 100, 100, 300]);
+        let give_up = self.one_share_of_timeout(&[50, 100, 100, 300].map(Percent));
 
         self.scenario.workload = Some(Workload {
             clients: self.scenario.nodes.clamp(3, 5),
@@ -128,7 +133,7 @@ impl Drawing<'_> {
             operations: 10_000,
             keys,
             mix: Mix { get, put: 6, cas, append: 0, delete, put_empty: 0 },
-            think: (Span::ZERO, self.one_of(&[10, 20, 30])),
+            think: (Span::ZERO, self.one_share_of_timeout(&[10, 20, 30].map(Percent))),
             timeout: give_up,
             give_up,
             ..Workload::default()

@@ -1,6 +1,7 @@
 //! What an operator does to a server during the faults.
 
 use super::Drawing;
+use crate::shares::Percent;
 use seaworthy_node::{Declaration, ServerOffer};
 use seaworthy_scenario::{Administer, RestartWith, Step, Target, Version};
 use sim_core::Span;
@@ -26,13 +27,13 @@ impl Drawing<'_> {
 
         let mut order: Vec<u16> = (0..self.scenario.nodes).collect();
         self.stream.shuffle(&mut order);
-        if self.stream.below(3) == 0 {
+        if self.stream.one_in(3) {
             order.truncate(1 + self.stream.index(order.len()));
         }
 
         let mut at = Span::ZERO;
         for node in order {
-            at = at.plus(self.between(50, 250));
+            at = at.plus(self.share_of_timeout(Percent(50)..=Percent(250)));
             self.timeline.at(at, restart(Target::node(node), Version::Current));
         }
     }
@@ -44,16 +45,18 @@ impl Drawing<'_> {
         if names.is_empty() || self.stream.coin() {
             return;
         }
-        if self.stream.below(3) > 0 {
+        if !self.stream.one_in(3) {
             names = vec![*self.stream.pick(&names)];
         }
 
         let crash = self.faults.iter().copied().find(|kind| kind.is_crash());
-        for at in self.moments(150) {
+        for at in self.moments(Percent(150)) {
             let node = self.any_node();
             let name = *self.stream.pick(&names);
             self.administer(at, name, node.clone());
-            if let Some(kind) = crash.filter(|_| self.stream.below(3) == 0) {
+            if let Some(kind) = crash
+                && self.stream.one_in(3)
+            {
                 self.crash_in_write(at, kind, node);
             }
         }
@@ -62,14 +65,14 @@ impl Drawing<'_> {
     /// Removes a node and lets it join again, in some runs.
     pub(super) fn replacement(&mut self) {
         let can_remove = self.scenario.nodes >= 3 && self.server.administers(ServerOffer::REMOVE);
-        if !can_remove || self.stream.below(6) > 0 {
+        if !can_remove || !self.stream.one_in(6) {
             return;
         }
 
         let node = self.any_node();
         let mut at = Span::ZERO;
         for name in MEMBERSHIP {
-            at = at.plus(self.between(50, 600));
+            at = at.plus(self.share_of_timeout(Percent(50)..=Percent(600)));
             if self.server.administers(name) {
                 self.administer(at, name, node.clone());
             }
@@ -79,7 +82,8 @@ impl Drawing<'_> {
     fn administer(&mut self, at: Span, name: &str, node: Target) {
         let operation = name.parse().expect("the names of operations are checked when a client connects");
         let wait = MEMBERSHIP.contains(&name);
-        let step = Administer { operation, node, within: self.percent(300), wait, may_fail: true };
+        let step =
+            Administer { operation, node, within: self.of_timeout(Percent(300)), wait, may_fail: true };
         self.timeline.at(at, Step::Administer(step));
     }
 }

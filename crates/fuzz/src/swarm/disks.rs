@@ -32,7 +32,7 @@ pub(crate) fn failing(timeline: &mut Timeline, stream: &mut RandomStream, nodes:
         let after = stream.between(0, 6);
         let what = *stream.pick(&[DiskOperation::Append, DiskOperation::Fsync]);
         let free = stream.between(0, 600);
-        if stream.below(3) == 0 {
+        if stream.one_in(3) {
             timeline.at(at, Step::FillDisk(FillDisk { nodes: node.clone(), free }));
             timeline.at(back, Step::FreeDisk(all_of(node.clone())));
         } else {

@@ -2,6 +2,7 @@
 
 use super::{Features, MS};
 use crate::random_node;
+use crate::shares::weighted;
 use seaworthy_scenario::{
     ClockOptions, DiskOptions, Drift, Keep, LinkRule, NetworkOptions, NodeKey, Periodic, Scenario,
     StorageOptions, Target,
@@ -51,13 +52,13 @@ pub(crate) fn uneven(stream: &mut RandomStream, features: Features, scenario: &m
             notice: stream.coin().then(|| latency(stream, 30)),
             crash: Some(*stream.pick(&[Keep::Lose, Keep::Prefix, Keep::Any])),
             torn: stream.coin().then(|| stream.coin()),
-            capacity: (stream.below(4) == 0).then(|| stream.between(1_000, 20_000)),
+            capacity: (stream.one_in(4)).then(|| stream.between(1_000, 20_000)),
             ..DiskOptions::default()
         };
         scenario.storage.nodes.insert(NodeKey(random_node(stream, nodes)), disk);
     }
 
-    if stream.below(8) == 0 {
+    if stream.one_in(8) {
         scenario.storage.capacity = Some(stream.between(4_000, 40_000));
     }
 }
@@ -70,17 +71,32 @@ fn rate(stream: &mut RandomStream, percent_max: u64) -> Ratio {
     Ratio::from_ppm(u32::try_from(stream.between(1_000, percent_max * 10_000)).unwrap_or(0))
 }
 
+/// The latencies of a network.
+#[derive(Clone, Copy)]
+enum Links {
+    Fast,
+    Slow,
+    HeavyTail,
+    Bimodal,
+    Constant,
+}
+
+impl Links {
+    const WEIGHTS: [(Self, u32); 5] =
+        [(Self::Fast, 4), (Self::Slow, 2), (Self::HeavyTail, 2), (Self::Bimodal, 1), (Self::Constant, 1)];
+}
+
 fn network(stream: &mut RandomStream) -> NetworkOptions {
-    let latency = match stream.weighted(&[4, 2, 2, 1, 1]) {
-        0 => Latency::Uniform(MS(1), MS(5)),
-        1 => Latency::Uniform(MS(1), MS(stream.between(10, 60))),
-        2 => Latency::HeavyTail { min: MS(1), typical: MS(3), max: MS(500) },
-        3 => Latency::Bimodal {
+    let latency = match weighted(stream, Links::WEIGHTS) {
+        Links::Fast => Latency::Uniform(MS(1), MS(5)),
+        Links::Slow => Latency::Uniform(MS(1), MS(stream.between(10, 60))),
+        Links::HeavyTail => Latency::HeavyTail { min: MS(1), typical: MS(3), max: MS(500) },
+        Links::Bimodal => Latency::Bimodal {
             fast: (MS(1), MS(4)),
             slow: (MS(50), MS(400)),
             slow_share: Ratio::from_percent(10),
         },
-        _ => Latency::Constant(MS(stream.between(1, 10))),
+        Links::Constant => Latency::Constant(MS(stream.between(1, 10))),
     };
     NetworkOptions {
         latency,
@@ -88,8 +104,8 @@ fn network(stream: &mut RandomStream) -> NetworkOptions {
         duplicate: rate(stream, 30),
         reorder: rate(stream, 30),
         reorder_by: MS(stream.between(5, 200)),
-        corrupt: if stream.below(4) == 0 { rate(stream, 10) } else { Ratio::ZERO },
-        fifo: stream.below(5) == 0,
+        corrupt: if stream.one_in(4) { rate(stream, 10) } else { Ratio::ZERO },
+        fifo: stream.one_in(5),
         ..NetworkOptions::default()
     }
 }

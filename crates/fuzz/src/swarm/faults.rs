@@ -45,7 +45,7 @@ pub(crate) fn plan(
         end,
         lasting,
         // Sometimes all nodes may be down at once: durable data must then be enough.
-        down_max: if stream.below(4) == 0 { scenario.nodes } else { (scenario.nodes - 1) / 2 },
+        down_max: if stream.one_in(4) { scenario.nodes } else { (scenario.nodes - 1) / 2 },
         partition,
         isolate,
         cut_one_way,
@@ -128,7 +128,7 @@ pub(crate) fn storm(
 ) {
     let crash = stream.coin();
     let gap = stream.between(80, 500);
-    let proposes = stream.below(4) > 0;
+    let proposes = !stream.one_in(4);
     let in_write = features.disks && stream.coin();
     let back = stream.between(1, 4);
 

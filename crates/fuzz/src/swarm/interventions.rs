@@ -28,7 +28,7 @@ pub(crate) fn messages(timeline: &mut Timeline, stream: &mut RandomStream, nodes
 
         match stream.below(7) {
             0 | 1 if from != to => {
-                let links = if stream.below(4) == 0 {
+                let links = if stream.one_in(4) {
                     Held::Of(Target::node(from))
                 } else {
                     Held::OneWay { from: Target::node(from), to: Target::node(to) }

@@ -14,7 +14,7 @@ use sim_core::{InFlight, RandomStream, Span};
 /// Adds the sequence to one scenario in eight, once or twice.
 pub(crate) fn draw(timeline: &mut Timeline, stream: &mut RandomStream, scenario: &Scenario, horizon: Span) {
     // It needs a quorum without the old leader.
-    if scenario.nodes < 3 || stream.below(8) > 0 {
+    if scenario.nodes < 3 || !stream.one_in(8) {
         return;
     }
     for number in 1..=stream.between(1, 2) {

@@ -2,12 +2,20 @@
 
 use super::{MS, work};
 use crate::random_node;
+use crate::shares::weighted;
 use crate::timeline::Timeline;
 use seaworthy_scenario::{
     Answer, Change, InitialMembers, LeaveJoint, MemberChange, MemberChanges, Nodes, Propose, Step, Target,
     Transfer, Transition,
 };
 use sim_core::{RandomStream, Span};
+
+/// Makes the change of one node.
+type ChangeOf = fn(Target) -> MemberChange;
+
+/// The changes of one node, each with its weight.
+const CHANGES: [(ChangeOf, u32); 3] =
+    [(MemberChange::AddVoter, 3), (MemberChange::AddLearner, 2), (MemberChange::Remove, 3)];
 
 /// Draws voters and learners. The other nodes can be added later. Returns `None` if all nodes are voters.
 pub(crate) fn initial(stream: &mut RandomStream, nodes: u16) -> Option<InitialMembers> {
@@ -18,7 +26,14 @@ pub(crate) fn initial(stream: &mut RandomStream, nodes: u16) -> Option<InitialMe
     stream.shuffle(&mut order);
     let count = usize::try_from(stream.between(1, u64::from(nodes))).unwrap_or(1);
     let mut voters = order.split_off(order.len() - count);
-    let mut learners: Vec<u16> = order.into_iter().filter(|_| stream.below(3) == 0).collect();
+
+    let mut learners = Vec::new();
+    for node in order {
+        if stream.one_in(3) {
+            learners.push(node);
+        }
+    }
+
     voters.sort_unstable();
     learners.sort_unstable();
     Some(InitialMembers { voters, learners })
@@ -38,18 +53,14 @@ pub(crate) fn changes(timeline: &mut Timeline, stream: &mut RandomStream, nodes:
 
         let mut list = Vec::new();
         for node in changed {
-            let node = Target::node(node);
-            list.push(match stream.weighted(&[3, 2, 3]) {
-                0 => MemberChange::AddVoter(node),
-                1 => MemberChange::AddLearner(node),
-                _ => MemberChange::Remove(node),
-            });
+            let change = weighted(stream, CHANGES);
+            list.push(change(Target::node(node)));
         }
 
         let transition = *stream.pick(&[Transition::Auto, Transition::Implicit, Transition::Explicit]);
         let change = Change { transition, ..Change::of_leader(MemberChanges(list)) };
         work::on_leader(timeline, at, Step::Change(change));
-        if transition == Transition::Explicit && stream.below(4) > 0 {
+        if transition == Transition::Explicit && !stream.one_in(4) {
             let leave = LeaveJoint { to: Target::Leader, expect: Answer::Any };
             work::on_leader(timeline, at.plus(MS(stream.between(20, 400))), Step::LeaveJoint(leave));
         }
@@ -62,7 +73,7 @@ pub(crate) fn transfers(timeline: &mut Timeline, stream: &mut RandomStream, node
         let at = stream.span(MS(150), horizon);
         let node = Target::node(random_node(stream, nodes));
         let transfer = Transfer { from: Target::Leader, to: node.clone(), expect: Answer::Any };
-        if stream.below(3) == 0 {
+        if stream.one_in(3) {
             work::on_follower(timeline, at, &node, Step::ForgetLeader(Nodes { nodes: node.clone() }));
         } else {
             work::on_leader(timeline, at, Step::Transfer(transfer));

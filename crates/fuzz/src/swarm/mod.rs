@@ -1,5 +1,5 @@
-//! Draws complete scenarios: cluster, options, configuration, network, disks, clocks, clients, faults and
-//! proposals.
+//! The strategy `swarm`: draws cluster, options, configuration, network, disks, clocks, clients, faults and
+//! proposals. Most other strategies begin with its [`cluster`].
 //!
 //! This is swarm testing: each run leaves out a random part of the features (Groce et al., "Swarm testing",
 //! ISSTA 2012), and there are many short runs with few commands instead of a few long ones. Many faults hit
@@ -19,12 +19,17 @@ pub(crate) mod options;
 pub(crate) mod service;
 pub(crate) mod work;
 
+use crate::shares::weighted;
 use crate::stream_for;
 use crate::timeline::Timeline;
+use core::ops::RangeInclusive;
 use seaworthy_scenario::{Connectivity, Core, End, Live, Quorum, Scenario};
 use sim_core::{RandomStream, Span};
 
 pub(crate) const MS: fn(u64) -> Span = Span::from_millis;
+
+/// The numbers of nodes, each with its share of the runs in percent.
+const SIZES: [(u16, u32); 6] = [(1, 1), (2, 3), (3, 54), (4, 6), (5, 33), (7, 3)];
 
 /// The features of a run.
 #[derive(Clone, Copy, Debug)]
@@ -64,23 +69,22 @@ pub(crate) struct Features {
 impl Features {
     pub(crate) fn draw(seed: u64) -> Self {
         let mut stream = stream_for(seed, "features");
-        let mut one_in = |count: u64| stream.below(count) == 0;
         Self {
-            clients: one_in(2),
-            members: one_in(3),
-            snapshots: one_in(3),
-            mixed: one_in(4),
-            transfers: one_in(4),
-            disks: one_in(2),
-            clocks: one_in(4),
-            messages: one_in(4),
-            reads: one_in(4),
-            timers: one_in(5),
-            applies: one_in(8),
-            uneven: one_in(4),
-            failing: one_in(6),
-            rotting: one_in(8),
-            data_loss: one_in(50),
+            clients: stream.one_in(2),
+            members: stream.one_in(3),
+            snapshots: stream.one_in(3),
+            mixed: stream.one_in(4),
+            transfers: stream.one_in(4),
+            disks: stream.one_in(2),
+            clocks: stream.one_in(4),
+            messages: stream.one_in(4),
+            reads: stream.one_in(4),
+            timers: stream.one_in(5),
+            applies: stream.one_in(8),
+            uneven: stream.one_in(4),
+            failing: stream.one_in(6),
+            rotting: stream.one_in(8),
+            data_loss: stream.one_in(50),
         }
     }
 
@@ -102,7 +106,7 @@ impl Features {
 /// Draws a cluster with its options, links, disks, clocks, clients and configuration. It has no steps yet.
 pub(crate) fn cluster(seed: u64, nodes: Option<u16>, features: Features) -> Scenario {
     let mut size = stream_for(seed, "size");
-    let nodes = nodes.unwrap_or_else(|| [1, 2, 3, 4, 5, 7][size.weighted(&[1, 3, 54, 6, 33, 3])]);
+    let nodes = nodes.unwrap_or_else(|| weighted(&mut size, SIZES));
     let mut scenario = Scenario::new("fuzz", nodes);
     scenario.seed = seaworthy_scenario::Seed(seed);
 
@@ -124,8 +128,9 @@ pub(crate) fn cluster(seed: u64, nodes: Option<u16>, features: Features) -> Scen
 }
 
 /// Draws the length of the run: mostly short, sometimes long.
-pub(crate) fn horizon(stream: &mut RandomStream, scenario: &Scenario, short: (u64, u64)) -> Span {
-    let storm = MS(if stream.below(50) == 0 { 8_000 } else { stream.between(short.0, short.1) });
+pub(crate) fn horizon(stream: &mut RandomStream, scenario: &Scenario, short_ms: RangeInclusive<u64>) -> Span {
+    let storm =
+        MS(if stream.one_in(50) { 8_000 } else { stream.between(*short_ms.start(), *short_ms.end()) });
     // With long election timeouts, the first election must fit in.
     storm.plus(scenario.raft.election_timeout.1)
 }
@@ -138,7 +143,7 @@ pub(crate) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     let mut stream = stream_for("swarm");
     let mut scenario = cluster(seed, nodes, features);
     let nodes = scenario.nodes;
-    let horizon = horizon(&mut stream, &scenario, (500, 1_600));
+    let horizon = horizon(&mut stream, &scenario, 500..=1_600);
 
     let mut timeline = Timeline::default();
     faults::plan(&mut timeline, &mut stream_for("faults"), features, &scenario, horizon);
@@ -149,7 +154,7 @@ pub(crate) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
         faults::in_writes(&mut timeline, &mut stream_for("writes"), nodes, horizon);
     }
 
-    if !features.clients || stream.below(3) > 0 {
+    if !features.clients || !stream.one_in(3) {
         work::proposals(&mut timeline, &mut stream_for("proposals"), features, nodes, horizon);
     }
     if stream.coin() {
@@ -195,7 +200,7 @@ fn intervene(
         disks::data_loss(timeline, &mut stream_for("faithless"), nodes, horizon);
     }
     let mut shutdowns = stream_for("shutdowns");
-    if shutdowns.below(8) == 0 {
+    if shutdowns.one_in(8) {
         disks::shutdowns(timeline, &mut shutdowns, nodes, horizon);
     }
 
@@ -216,7 +221,7 @@ fn intervene(
     }
 
     let mut breaks = stream_for("breaks");
-    if features.clients && breaks.below(4) == 0 {
+    if features.clients && breaks.one_in(4) {
         interventions::breaks(timeline, &mut breaks, horizon);
     }
     let mut jumps = stream_for("jumps");
@@ -236,7 +241,7 @@ fn end(stream: &mut RandomStream, scenario: &Scenario) -> End {
     let core = if stream.coin() { Core::All } else { Core::Quorum(Quorum { connectivity }) };
     // Within the longest election timeout every timer has fired. A few runs wait longer, for slower trouble.
     let longest = (0..scenario.nodes).map(|node| scenario.options_of(node).election_timeout.1).max();
-    let stable_for = longest.filter(|_| stream.below(8) > 0);
+    let stable_for = if longest.is_some() && !stream.one_in(8) { longest } else { None };
     End::Live(Live { core, stable_for, ..Live::default() })
 }
 

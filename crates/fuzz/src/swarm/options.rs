@@ -31,26 +31,26 @@ fn base(stream: &mut RandomStream, features: Features) -> RaftOptions {
         entries_per_append: *stream.pick(&[64, 64, 2, 1]),
         pre_vote: stream.coin(),
         check_quorum: stream.coin(),
-        forward_proposals: stream.below(4) == 0,
-        step_down_on_removal: stream.below(4) > 0,
+        forward_proposals: stream.one_in(4),
+        step_down_on_removal: !stream.one_in(4),
         ..RaftOptions::default()
     };
     raft.lease_reads = raft.check_quorum && stream.coin();
     raft.clock_drift_max = Ratio::from_percent(u32::try_from(stream.between(1, 10)).unwrap_or(1));
 
-    if stream.below(4) == 0 {
+    if stream.one_in(4) {
         bounds(stream, &mut raft);
     }
-    if stream.below(6) == 0 {
+    if stream.one_in(6) {
         raft.batch_delay = MS(stream.between(1, 20));
     }
-    if stream.below(5) == 0 {
+    if stream.one_in(5) {
         raft.apply_delay = Some(Latency::Uniform(Span::ZERO, MS(stream.between(1, 20))));
     }
-    if stream.below(5) == 0 {
+    if stream.one_in(5) {
         raft.apply_window = Some(u32::try_from(stream.between(1, 4)).unwrap_or(1));
     }
-    if stream.below(8) == 0 {
+    if stream.one_in(8) {
         raft.sessions_max = u32::try_from(stream.between(1, 3)).unwrap_or(1);
     }
 
@@ -74,14 +74,13 @@ fn bounds(stream: &mut RandomStream, raft: &mut RaftOptions) {
 /// timeout and `check_quorum` stay the same, because they must agree on all nodes.
 pub(crate) fn change(stream: &mut RandomStream, base: &RaftOptions) -> RaftChange {
     let mut change = RaftChange::default();
-    let mut some = || stream.below(3) == 0;
-    let noop = some();
-    let pre_vote = some();
-    let check_quorum = some();
-    let forwards = some();
-    let entries = some();
-    let priority = some();
-    let chunk = some();
+    let noop = stream.one_in(3);
+    let pre_vote = stream.one_in(3);
+    let check_quorum = stream.one_in(3);
+    let forwards = stream.one_in(3);
+    let entries = stream.one_in(3);
+    let priority = stream.one_in(3);
+    let chunk = stream.one_in(3);
 
     change.noop_on_election = noop.then_some(!base.noop_on_election);
     change.pre_vote = pre_vote.then_some(!base.pre_vote);

@@ -88,7 +88,7 @@ pub(crate) fn proposals(
         let at = stream.span(MS(100), horizon);
         let command = format!("x{number}");
 
-        if stream.below(4) == 0 {
+        if stream.one_in(4) {
             let node = random_node(stream, nodes);
             let propose = Propose { to: Target::node(node), ..Propose::to_leader(command) };
             timeline.at(at, if_any(Target::Up, 1, vec![Step::Propose(propose)]));

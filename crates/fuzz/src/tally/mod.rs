@@ -135,7 +135,9 @@ fn what_is_left(
         row("not reached, estimated", format!("{unseen} or more")),
     ];
     lines.extend(runs_per_new.map(|runs| row("runs to reach one more", format!("about {runs}"))));
-    lines.extend((!never_reached.is_empty()).then(|| "  never reached (some may be impossible)".to_string()));
+    if !never_reached.is_empty() {
+        lines.push("  never reached (some may be impossible)".to_string());
+    }
     lines.extend(never_reached.iter().take(NAMED_MAX).map(|one| format!("    {one}")));
     if never_reached.len() > NAMED_MAX {
         lines.push(format!("    and {} more; --format json lists all", never_reached.len() - NAMED_MAX));
@@ -178,7 +180,7 @@ impl Tally {
         {
             add_to(&mut self.judged, property.name(), count, is_first);
         }
-        if self.is_opaque() {
+        if !self.is_seen_inside() {
             for (property, count) in Property::OUTSIDE.into_iter().zip(outcome.outside_checks) {
                 add_to(&mut self.judged, property.name(), count, is_first);
             }
@@ -306,7 +308,7 @@ impl Tally {
     /// Returns an estimate of what more runs would reach. Results of early versions have none.
     #[must_use]
     pub fn estimate(&self) -> Option<Estimate> {
-        (!self.situations.is_empty() && !self.is_opaque()).then(|| self.situations.estimate(self.runs))
+        (!self.situations.is_empty() && self.is_seen_inside()).then(|| self.situations.estimate(self.runs))
     }
 
     /// Returns why a property is not checked in a whole program, if it is not.
@@ -334,8 +336,9 @@ impl Tally {
         actions.chain(faults.map(|(name, runs)| (format!("met the disk fault {name}"), *runs))).collect()
     }
 
-    fn is_opaque(&self) -> bool {
-        self.recognition.as_ref().is_some_and(Recognition::is_opaque)
+    /// Returns whether the records of the runs show their Raft, and not only their clients.
+    fn is_seen_inside(&self) -> bool {
+        !self.recognition.as_ref().is_some_and(Recognition::is_opaque)
     }
 
     fn actions(&self) -> impl Iterator<Item = (&'static str, u64)> {
@@ -350,7 +353,10 @@ impl Tally {
             ("crashed at a storage operation", self.crashed_at_operation),
             ("used clients", self.used_clients),
         ];
-        of_raft.into_iter().filter(|_| !self.is_opaque()).chain(others)
+
+        let mut actions = if self.is_seen_inside() { of_raft.to_vec() } else { Vec::new() };
+        actions.extend(others);
+        actions.into_iter()
     }
 
     /// Returns the statistics as text.
