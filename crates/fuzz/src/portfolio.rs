@@ -74,7 +74,8 @@ pub(crate) fn draw_sized_for(
         operations::add_upgrade(seed, &mut scenario);
     }
 
-    programs::fit(seed, &mut scenario, node);
+    programs::restrict(&mut scenario, node);
+    programs::extend(seed, &mut scenario, node);
     scenario.program.settings.extend(parts);
     seaworthy_runner::adapt(&mut scenario, node);
     scenario

@@ -67,7 +67,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
         *live = Live { core: Core::All, drills: vec![Drill::Idle], ..live.clone() };
     }
 
-    fit_options(stream, &mut scenario, entries.into());
+    raise_limits(stream, &mut scenario, entries.into());
     slow_node(stream, &mut scenario);
     if stream.one_in(6)
         && let Some(workload) = &mut scenario.workload
@@ -185,7 +185,7 @@ fn bandwidth(stream: &mut RandomStream) -> Bandwidth {
 }
 
 /// Raises the limits that would cut large data into many parts, and so make the run long.
-fn fit_options(stream: &mut RandomStream, scenario: &mut Scenario, entries: u64) {
+fn raise_limits(stream: &mut RandomStream, scenario: &mut Scenario, entries: u64) {
     let state = scenario.past.as_ref().map_or(0, |past| u64::from(past.bytes) + 8 * u64::from(past.sessions));
     let Scenario { raft, node_options, .. } = scenario;
 

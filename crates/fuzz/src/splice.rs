@@ -58,8 +58,7 @@ fn combine(seed: u64, stream: &mut RandomStream, mut scenario: Scenario, mut oth
         scenario.pins.append(&mut other.pins);
     }
 
-    let fits = |step: &Step| fits(step, &scenario);
-    steps.retain(fits);
+    steps.retain(|step| is_possible(step, &scenario));
     let mut steps = varied(stream, steps, scenario.nodes);
     // Leave time for the effects of the last step.
     steps.push(Step::Sleep(Sleep::For(stream.span(MS(50), MS(500)))));
@@ -70,7 +69,7 @@ fn combine(seed: u64, stream: &mut RandomStream, mut scenario: Scenario, mut oth
 }
 
 /// Returns whether a step is possible in this scenario.
-fn fits(step: &Step, scenario: &Scenario) -> bool {
+fn is_possible(step: &Step, scenario: &Scenario) -> bool {
     let alone = match step {
         Step::Rot(_) | Step::MisdirectWrite(_) | Step::LieAboutFsync(_) | Step::Wipe(_) => false,
         // A node whose writes are held can never shut down cleanly.
@@ -80,7 +79,7 @@ fn fits(step: &Step, scenario: &Scenario) -> bool {
         Step::SetClock(_) => !scenario.raft.lease_reads,
         _ => true,
     };
-    alone && step.blocks().into_iter().flatten().all(|step| fits(step, scenario))
+    alone && step.blocks().into_iter().flatten().all(|step| is_possible(step, scenario))
 }
 
 /// Removes, repeats and moves some steps, and changes the length of some sleeps.

@@ -1,5 +1,9 @@
-//! Fits the scenario of any strategy to a whole program, and adds what only a program has: settings, stalls,
-//! kills and administrative operations. Knows only what the program declares.
+//! Changes what any strategy draws for a whole program. Knows only what the program declares.
+//!
+//! [`restrict`] keeps the draw to what is worth testing: its times follow the program's timeouts, and a
+//! solution of a course gets only the course's faults. [`extend`] adds what only a program has: settings,
+//! stalls, kills and administrative operations. Neither removes what a node cannot do: the runner's `adapt`
+//! does that afterwards, as for every node.
 
 mod transfers;
 
@@ -40,11 +44,8 @@ pub(crate) fn size(seed: u64, node: &Declaration) -> Option<u16> {
     node.abilities().needs_three_voters.then(|| *stream_for(seed, "program size").pick(sizes))
 }
 
-/// Changes a drawn scenario as the abilities of a node ask for. Most nodes need nothing.
-pub(crate) fn fit(seed: u64, scenario: &mut Scenario, node: &Declaration) {
-    let stream = |name| stream_for(seed, name);
-    let abilities = node.abilities();
-
+/// Scales a drawn scenario to the fixed timeouts of a node, and keeps only the faults that it must survive.
+pub(crate) fn restrict(scenario: &mut Scenario, node: &Declaration) {
     if let Some((_, timeout)) = node.fixed_timing() {
         let to = Span::from_nanos(timeout.min_ns);
         timing::scale(scenario, Scale { from: scenario.raft.election_timeout.0, to });
@@ -53,6 +54,12 @@ pub(crate) fn fit(seed: u64, scenario: &mut Scenario, node: &Declaration) {
     if node.has_course_faults() {
         retain_course_faults(scenario);
     }
+}
+
+/// Draws the additions that the abilities of a node allow. Most nodes get none.
+pub(crate) fn extend(seed: u64, scenario: &mut Scenario, node: &Declaration) {
+    let stream = |name| stream_for(seed, name);
+    let abilities = node.abilities();
 
     if abilities.is_costly && node.has(Feature::Learners) {
         add_learners(&mut stream("learners"), scenario);

@@ -1,8 +1,10 @@
 //! Narrows the search to some cluster sizes, options, kinds of fault and sizes.
 //!
-//! The strategies know only the number of nodes. This module fits the scenario that they have drawn to the
-//! rest of the scope, and draws again if it cannot. So no strategy can override the scope, and a search
-//! without one pays nothing.
+//! The strategies know only the number of nodes. This module narrows the scenario that they have drawn to
+//! the rest of the scope, and draws again if it cannot. So no strategy can override the scope, and a search
+//! without one pays nothing. For example, a scope without `Clocks` removes the drawn drifts and jumps.
+//!
+//! A scope says what a test wants, not what a node can do. For that it asks the runner's `adapt`.
 
 mod error;
 mod options;
@@ -68,7 +70,7 @@ impl Scope {
                 None => draw_sized(self.strategy, candidate, nodes),
             };
 
-            match self.fit(&mut scenario, node) {
+            match self.narrow(&mut scenario, node) {
                 Ok(()) => return Ok(scenario.seeded(Seed(seed))),
                 Err(error) => conflict = Some(error),
             }
@@ -153,7 +155,7 @@ impl Scope {
     }
 
     /// Changes a drawn scenario so that it is within the scope.
-    fn fit(&self, scenario: &mut Scenario, node: Option<&Declaration>) -> Result<(), ScopeError> {
+    fn narrow(&self, scenario: &mut Scenario, node: Option<&Declaration>) -> Result<(), ScopeError> {
         if let Some(change) = &self.options {
             options::apply(scenario, change, node)?;
         }

@@ -1,4 +1,4 @@
-//! Applies a caller's change to the drawn options, and fits the rest of the scenario to the result.
+//! Applies a caller's change to the drawn options, and adjusts the rest of the scenario to the result.
 
 use super::{OptionsChange, ScopeError, sizes, validate};
 use crate::timing::{self, Scale, Timed};
@@ -49,18 +49,18 @@ pub(super) fn apply(
     scenario.raft = resolve(&drawn, change);
     check(&scenario.raft, node)?;
 
-    sizes::fit_past(scenario, &drawn)?;
-    fit_node_options(scenario, &drawn, change);
-    fit_rolling_upgrade(scenario, change);
+    sizes::adjust_past(scenario, &drawn)?;
+    adjust_node_options(scenario, &drawn, change);
+    adjust_rolling_upgrade(scenario, change);
 
     if scenario.raft.election_timeout != drawn.election_timeout {
-        fit_times(scenario, &drawn);
+        adjust_times(scenario, &drawn);
     }
     if scenario.raft.lease_reads != drawn.lease_reads {
-        fit_reads(scenario);
+        adjust_reads(scenario);
     }
     if scenario.raft.lease_reads && !drawn.lease_reads {
-        fit_clocks_to_leases(scenario);
+        adjust_clocks_to_leases(scenario);
     }
     if scenario.raft.lease_reads || scenario.raft.clock_drift_max < drawn.clock_drift_max {
         limit_drift(scenario);
@@ -79,25 +79,25 @@ fn changed(raft: &RaftOptions, change: &OptionsChange) -> RaftOptions {
 fn resolve(drawn: &RaftOptions, change: &OptionsChange) -> RaftOptions {
     let trial = changed(drawn, change);
     let by = Scale { from: drawn.election_timeout.0, to: trial.election_timeout.0 };
-    let mut fitted = drawn.clone();
+    let mut adjusted = drawn.clone();
 
     if trial.heartbeat == drawn.heartbeat {
-        fitted.heartbeat.scale(by);
+        adjusted.heartbeat.scale(by);
     }
     if trial.batch_delay == drawn.batch_delay {
-        fitted.batch_delay.scale(by);
+        adjusted.batch_delay.scale(by);
     }
     if trial.apply_delay == drawn.apply_delay {
-        fitted.apply_delay.scale(by);
+        adjusted.apply_delay.scale(by);
     }
 
     // Leases need `check_quorum`. With these values, the change can set either one alone.
     if trial.lease_reads && !trial.check_quorum {
-        fitted.lease_reads = false;
-        fitted.check_quorum = true;
+        adjusted.lease_reads = false;
+        adjusted.check_quorum = true;
     }
 
-    changed(&fitted, change)
+    changed(&adjusted, change)
 }
 
 /// Checks that options are valid, let a correct cluster make progress, and are followed by the node.
@@ -106,9 +106,7 @@ fn check(raft: &RaftOptions, node: Option<&Declaration>) -> Result<(), ScopeErro
     validate(&bare)?;
 
     // The scope cannot change the fixed timing of a program.
-    let has_fixed_timing =
-        node.and_then(Declaration::program).is_some_and(|program| program.timing.is_some());
-    if !has_fixed_timing {
+    if node.and_then(Declaration::fixed_timing).is_none() {
         check_timing(raft)?;
     }
 
@@ -137,11 +135,11 @@ fn check_timing(raft: &RaftOptions) -> Result<(), ScopeError> {
 }
 
 /// Removes the options of single nodes that contradict the change, or that suit only the drawn options.
-fn fit_node_options(scenario: &mut Scenario, drawn: &RaftOptions, change: &OptionsChange) {
+fn adjust_node_options(scenario: &mut Scenario, drawn: &RaftOptions, change: &OptionsChange) {
     let Scenario { raft, node_options, steps, .. } = scenario;
     let has_new_leases = raft.lease_reads && !drawn.lease_reads;
 
-    let fit = |own: &mut RaftChange| {
+    let adjust = |own: &mut RaftChange| {
         if has_new_leases {
             own.check_quorum = None;
         }
@@ -158,19 +156,19 @@ fn fit_node_options(scenario: &mut Scenario, drawn: &RaftOptions, change: &Optio
     };
 
     for own in node_options.values_mut() {
-        fit(own);
+        adjust(own);
     }
     node_options.retain(|_, own| *own != RaftChange::default());
 
     for_each_step(steps, |step| {
         if let Step::RestartWith(RestartWith { raft: Some(own), .. }) = step {
-            fit(own);
+            adjust(own);
         }
     });
 }
 
 /// Removes the drill that restarts nodes with other limits, unless the change leaves these limits free.
-fn fit_rolling_upgrade(scenario: &mut Scenario, change: &OptionsChange) {
+fn adjust_rolling_upgrade(scenario: &mut Scenario, change: &OptionsChange) {
     let is_free = |count, bytes| {
         let limits = RaftChange {
             entries_per_append: Some(count),
@@ -188,7 +186,7 @@ fn fit_rolling_upgrade(scenario: &mut Scenario, change: &OptionsChange) {
 }
 
 /// Scales all times with the shortest election timeout, and keeps fixed timeouts within the new range.
-fn fit_times(scenario: &mut Scenario, drawn: &RaftOptions) {
+fn adjust_times(scenario: &mut Scenario, drawn: &RaftOptions) {
     let (shortest, longest) = scenario.raft.election_timeout;
     timing::scale(scenario, Scale { from: drawn.election_timeout.0, to: shortest });
 
@@ -202,7 +200,7 @@ fn fit_times(scenario: &mut Scenario, drawn: &RaftOptions) {
 }
 
 /// Lets clients ask for lease reads exactly if nodes have leases.
-fn fit_reads(scenario: &mut Scenario) {
+fn adjust_reads(scenario: &mut Scenario) {
     let Some(workload) = &mut scenario.workload else { return };
     let reads = &mut workload.reads;
 
@@ -216,7 +214,7 @@ fn fit_reads(scenario: &mut Scenario) {
 
 /// Removes the drawn clock jumps, which would waive the checks of reads. Allows those of `provoke`, which a
 /// node must notice.
-fn fit_clocks_to_leases(scenario: &mut Scenario) {
+fn adjust_clocks_to_leases(scenario: &mut Scenario) {
     retain_steps(
         &mut scenario.steps,
         &mut |step| !matches!(step, Step::SetClock(clock) if clock.step.is_some()),

@@ -1,4 +1,4 @@
-//! Fits the sizes of commands, logs and snapshots to a scope.
+//! Keeps the sizes of commands, logs and snapshots within a scope.
 
 use super::ScopeError;
 use crate::walk::{for_each_step, retain_drills};
@@ -42,8 +42,8 @@ fn limit_padding(propose: &mut Propose, max: u32) {
     }
 }
 
-/// Fits the past of an old cluster to options that have replaced the `drawn` ones.
-pub(super) fn fit_past(scenario: &mut Scenario, drawn: &RaftOptions) -> Result<(), ScopeError> {
+/// Adjusts the past of an old cluster to options that have replaced the `drawn` ones.
+pub(super) fn adjust_past(scenario: &mut Scenario, drawn: &RaftOptions) -> Result<(), ScopeError> {
     let Some(past) = &mut scenario.past else { return Ok(()) };
     past.sessions = past.sessions.min(scenario.raft.sessions_max);
 
