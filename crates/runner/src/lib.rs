@@ -79,7 +79,7 @@ pub use build::{Unavailable, resolved, unknown_name};
 pub use caveat::{
     Caveat, CaveatFacts, CaveatKind, CaveatLine, Caveats, IdleSteps, Runs, Warnings, some_names,
 };
-pub use fit::{adapt, adapt_written, skip_reason};
+pub use fit::{adapt, adapt_written, fit, skip_reason};
 pub use idle::{IdleReason, IdleStep};
 pub use outcome::{Limits, Outcome, Verdict};
 pub use run::{Reseed, Run};

@@ -1,7 +1,7 @@
 //! Fitting scenarios to the abilities and differences of a node.
 
 use super::*;
-use seaworthy_node::{Abilities, Builtin, Program, Storage, TimeoutRange};
+use seaworthy_node::{Abilities, Difference, Feature, Program, Storage, TimeoutRange};
 use sim_core::Span;
 
 fn scenario(fields: &str) -> Scenario {
@@ -62,7 +62,8 @@ fn what_a_program_keeps_to_itself_skips_a_written_scenario_and_leaves_a_drawn_on
         );
 
         adapt(&mut file, &node);
-        assert_eq!((file.check(), skip_reason(&file, &node)), (Ok(()), None), "{fields}");
+        assert_eq!(file.check(), Ok(()), "{fields}");
+        assert_eq!(skip_reason(&file, &node), None, "{fields}");
     }
 
     let bytes = r#"{ "builtin_only": { "that": { "disk_bytes": { "of": 0, "at_most": 9000 } }, "why": "its format" } }"#;
@@ -82,14 +83,10 @@ fn fixed_timeouts_replace_those_of_a_scenario_unless_it_depends_on_them() {
         skip_reason(&elects("800ms"), &node).unwrap(),
         "whole is a Go program, which has fixed timeouts"
     );
-    let mut patient = elects("20s");
-    assert_eq!(skip_reason(&patient, &node), None);
-    adapt_written(&mut patient, &node);
+    let patient = fit(&elects("20s"), &node).unwrap();
     let options = patient.options_of(1);
-    assert_eq!(
-        (options.heartbeat, options.election_timeout.1),
-        (Span::from_millis(100), Span::from_millis(1_200))
-    );
+    assert_eq!(options.heartbeat, Span::from_millis(100));
+    assert_eq!(options.election_timeout.1, Span::from_millis(1_200));
     assert!(patient.node_options.is_empty());
 }
 

@@ -192,6 +192,21 @@ fn or_text(schema: &mut schemars::Schema) {
     or(schema, &serde_json::json!({ "type": "string", "maxLength": 200 }));
 }
 
+impl Step {
+    /// Returns the predicate of an `until`, `assert`, `always` or `if`.
+    #[must_use]
+    #[inline]
+    pub const fn predicate(&self) -> Option<&Predicate> {
+        match self {
+            Self::Until(Until { that, .. })
+            | Self::Assert(Assert { that, .. })
+            | Self::Always(Always { that, .. })
+            | Self::If(If { that, .. }) => Some(that),
+            _ => None,
+        }
+    }
+}
+
 impl StepValue for Sleep {
     fn check(&self, c: &mut Checker) {
         match self {

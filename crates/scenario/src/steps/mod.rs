@@ -11,6 +11,7 @@ mod links;
 mod members;
 mod messages;
 mod operations;
+mod parts;
 mod pins;
 mod processes;
 mod provoke;

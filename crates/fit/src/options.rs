@@ -1,5 +1,6 @@
 //! The options of a scenario that belong to each feature and difference.
 
+use crate::blocks::for_each_block;
 use core::mem::take;
 use seaworthy_node::{Declaration, Difference, Feature, ServerOffer};
 use seaworthy_scenario::{
@@ -10,7 +11,7 @@ use seaworthy_scenario::{
 type Imitate = fn(&mut Scenario);
 
 /// The differences that the built-in node can imitate, to see whether a scenario holds with them.
-pub(super) const IMITATIONS: [(Difference, Imitate); 3] = [
+pub(crate) const IMITATIONS: [(Difference, Imitate); 3] = [
     (Difference::AlwaysChecksQuorum, |scenario| {
         scenario.raft.check_quorum = true;
         for own in scenario.node_options.values_mut() {
@@ -36,23 +37,32 @@ pub(super) const IMITATIONS: [(Difference, Imitate); 3] = [
     }),
 ];
 
-/// Whether a scenario that sets the options of this feature is usually about something else.
-pub(super) const fn is_tuning(feature: Feature) -> bool {
-    matches!(
-        feature,
+/// How much an option means to a scenario that sets it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Weight {
+    /// The scenario is about it.
+    Essential,
+    /// The scenario is usually about something else, and trials decide.
+    Tuning,
+}
+
+/// Returns the weight of the options of a feature.
+pub(crate) const fn weight(feature: Feature) -> Weight {
+    match feature {
         Feature::OptionalNoop
-            | Feature::SnapshotChunks
-            | Feature::EntriesPerAppend
-            | Feature::BytesPerAppend
-            | Feature::InFlightMessages
-            | Feature::InFlightBytes
-            | Feature::UncommittedBytes
-            | Feature::BatchDelay
-            | Feature::ApplyWindow
-            | Feature::CatchUpKeep
-            | Feature::UnappliedEntries
-            | Feature::Transfer
-    )
+        | Feature::SnapshotChunks
+        | Feature::EntriesPerAppend
+        | Feature::BytesPerAppend
+        | Feature::InFlightMessages
+        | Feature::InFlightBytes
+        | Feature::UncommittedBytes
+        | Feature::BatchDelay
+        | Feature::ApplyWindow
+        | Feature::CatchUpKeep
+        | Feature::UnappliedEntries
+        | Feature::Transfer => Weight::Tuning,
+        _ => Weight::Essential,
+    }
 }
 
 /// Visits the options of every `restart_with`.
@@ -61,12 +71,12 @@ fn for_each_change(steps: &mut [Step], visit: &mut dyn FnMut(&mut RaftChange)) {
         if let Step::RestartWith(RestartWith { raft: Some(change), .. }) = step {
             visit(change);
         }
-        super::steps::for_each_block(step, |steps| for_each_change(steps, visit));
+        for_each_block(step, |steps| for_each_change(steps, visit));
     }
 }
 
 /// Sets the options of a feature to what a node without it does.
-pub(super) fn remove(scenario: &mut Scenario, feature: Feature, node: &Declaration) {
+pub(crate) fn remove(scenario: &mut Scenario, feature: Feature, node: &Declaration) {
     let without =
         RaftOptions { noop_on_election: node.differs(Difference::AlwaysNoop), ..RaftOptions::default() };
     macro_rules! reset {

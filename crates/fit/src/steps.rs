@@ -1,10 +1,10 @@
 //! What each step needs of a node.
 
-use super::{abilities, servers};
-use seaworthy_node::{Convention, Declaration, Feature, Program, Transition as NodeTransition};
+use crate::blocks::for_each_block;
+use crate::{abilities, servers};
+use seaworthy_node::{Convention, Declaration, Difference, Feature, Program, Transition as NodeTransition};
 use seaworthy_scenario::{
-    Always, Assert, Call, Change, Fate, If, MemberChange, Pin, Predicate, Read, ReadKind, RestartWith,
-    Scenario, Step, Transition, Until,
+    Call, Change, Fate, MemberChange, Pin, Read, ReadKind, RestartWith, Scenario, Step, Transition,
 };
 
 /// Why a node cannot do something.
@@ -19,8 +19,45 @@ pub(crate) enum Lack {
     Other(&'static str),
 }
 
+impl Lack {
+    /// Returns the sentence about a node.
+    pub(crate) fn in_words(self, node: &Declaration) -> String {
+        let name = node.name();
+        match self {
+            Self::Feature(Feature::OptionalNoop) if node.differs(Difference::AlwaysNoop) => {
+                format!("{name} {}", Difference::AlwaysNoop)
+            }
+            Self::Feature(feature) => format!("{name} lacks {feature}"),
+            Self::Threads => format!("{name} is not a Go program, and has no threads to stall"),
+            Self::Ability(does) if node.server().is_some() => {
+                format!("{name} is a whole server, which {does}")
+            }
+            Self::Ability(does) => format!("{name} is a Go program, which {does}"),
+            Self::Other(does) => format!("{name} {does}"),
+        }
+    }
+}
+
+/// Returns whether a node can execute a step itself, whatever the steps inside it are.
+#[must_use]
+pub fn can_do(step: &Step, node: &Declaration) -> bool {
+    lacking(step, node).is_none()
+}
+
+/// Returns why a node cannot execute a step itself, whatever the steps inside it are.
+#[must_use]
+pub fn refusal(step: &Step, node: &Declaration) -> Option<String> {
+    lacking(step, node).map(|lack| lack.in_words(node))
+}
+
+/// Returns why a node cannot execute a step, or one inside it.
+#[must_use]
+pub fn deep_refusal(step: &Step, node: &Declaration) -> Option<String> {
+    first_lacking(core::slice::from_ref(step), node).map(|lack| lack.in_words(node))
+}
+
 /// Returns why a node cannot do the step itself.
-pub(crate) fn lacking(step: &Step, node: &Declaration) -> Option<Lack> {
+fn lacking(step: &Step, node: &Declaration) -> Option<Lack> {
     if let Some(does) = node.server().and_then(|offer| servers::against_step(step, offer)) {
         return Some(Lack::Ability(does));
     }
@@ -94,14 +131,14 @@ fn lacking_for_change(Change { changes, transition, .. }: &Change, node: &Declar
 }
 
 /// Returns why a node cannot do one of these steps, or one inside them.
-pub(super) fn first_lacking(steps: &[Step], node: &Declaration) -> Option<Lack> {
+pub(crate) fn first_lacking(steps: &[Step], node: &Declaration) -> Option<Lack> {
     let inside = |step: &Step| step.blocks().into_iter().find_map(|steps| first_lacking(steps, node));
     steps.iter().find_map(|step| lacking(step, node).or_else(|| inside(step)))
 }
 
 /// Whether a scenario duplicates a certain message, or lets others overtake it. Shares of random faults do
 /// not count: most scenarios that set them are about something else.
-pub(super) fn needs_disorder(scenario: &Scenario) -> bool {
+pub(crate) fn needs_disorder(scenario: &Scenario) -> bool {
     fn is_overtaken(pin: &Pin) -> bool {
         matches!(pin, Pin::Message(pin) if pin.nth.is_some() && matches!(pin.fate, Fate::Latency(_)))
     }
@@ -116,74 +153,8 @@ pub(super) fn needs_disorder(scenario: &Scenario) -> bool {
     scenario.pins.iter().any(is_overtaken) || any(&scenario.steps)
 }
 
-pub(super) fn for_each_block(step: &mut Step, mut visit: impl FnMut(&mut Vec<Step>)) {
-    match step {
-        Step::Repeat(repeat) => visit(&mut repeat.steps),
-        Step::Choose(branches) => {
-            for branch in branches {
-                visit(&mut branch.steps);
-            }
-        }
-        Step::If(condition) => {
-            visit(&mut condition.then);
-            visit(&mut condition.otherwise);
-        }
-        _ => {}
-    }
-}
-
-/// Returns the predicate of a step.
-pub(crate) const fn predicate_of(step: &Step) -> Option<&Predicate> {
-    match step {
-        Step::Until(Until { that, .. })
-        | Step::Assert(Assert { that, .. })
-        | Step::Always(Always { that, .. })
-        | Step::If(If { that, .. }) => Some(that),
-        _ => None,
-    }
-}
-
-/// Replaces each `builtin_only` by the constant that helps the predicate to have the `wanted` result.
-pub(crate) fn leave_out_builtin_only(predicate: &mut Predicate, wanted: bool) {
-    match predicate {
-        Predicate::BuiltinOnly(_) if wanted => *predicate = Predicate::All(Vec::new()),
-        Predicate::BuiltinOnly(_) => *predicate = Predicate::All(Vec::new()).negated(),
-        Predicate::All(parts) | Predicate::Any(parts) => {
-            for part in parts {
-                leave_out_builtin_only(part, wanted);
-            }
-        }
-        Predicate::Not(inner) => leave_out_builtin_only(inner, !wanted),
-        _ => {}
-    }
-}
-
-/// Makes each `builtin_only` of a condition true, so that a `not` around it swaps the branches.
-fn assume_builtin_only(predicate: &mut Predicate) {
-    match predicate {
-        Predicate::BuiltinOnly(_) => *predicate = Predicate::All(Vec::new()),
-        Predicate::All(parts) | Predicate::Any(parts) => parts.iter_mut().for_each(assume_builtin_only),
-        Predicate::Not(inner) => assume_builtin_only(inner),
-        _ => {}
-    }
-}
-
-/// Leaves out each `builtin_only` of these steps.
-pub(super) fn waive_builtin_only(steps: &mut [Step]) {
-    for step in steps {
-        match step {
-            Step::Until(Until { that, .. })
-            | Step::Assert(Assert { that, .. })
-            | Step::Always(Always { that, .. }) => leave_out_builtin_only(that, true),
-            Step::If(If { that, .. }) => assume_builtin_only(that),
-            _ => {}
-        }
-        for_each_block(step, |steps| waive_builtin_only(steps));
-    }
-}
-
 /// Removes the steps that the node cannot do.
-pub(super) fn retain(steps: &mut Vec<Step>, node: &Declaration) {
+pub(crate) fn retain(steps: &mut Vec<Step>, node: &Declaration) {
     let mut removed = None;
     steps.retain_mut(|step| {
         for_each_block(step, |steps| retain(steps, node));
@@ -192,7 +163,9 @@ pub(super) fn retain(steps: &mut Vec<Step>, node: &Declaration) {
         false
     });
     // A loop or a condition without steps would be invalid.
-    if let Some((lack, verb)) = removed.filter(|_| steps.is_empty()) {
+    if steps.is_empty()
+        && let Some((lack, verb)) = removed
+    {
         steps.push(Step::Note(match lack {
             Lack::Feature(feature) => format!("left out: {feature}"),
             Lack::Threads | Lack::Ability(_) | Lack::Other(_) => format!("left out: `{verb}`"),

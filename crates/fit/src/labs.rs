@@ -1,6 +1,6 @@
 //! Fits a written scenario to a solution of a course, whose timeouts and compaction are unknown.
 
-use super::steps::for_each_block;
+use crate::blocks::for_each_block;
 use seaworthy_checker::violation::Property;
 use seaworthy_node::Declaration;
 use seaworthy_scenario::{Answer, Assert, Predicate, Scenario, Step, Until, Which};
@@ -10,7 +10,7 @@ use sim_core::Span;
 const PATIENCE: Span = Span::from_secs(10);
 
 /// Makes each expectation wait as the course's tester does, and leaves out those about the size of a log.
-pub(super) fn relax(scenario: &mut Scenario, node: &Declaration) {
+pub(crate) fn relax(scenario: &mut Scenario, node: &Declaration) {
     if node.is_lab() {
         relax_steps(&mut scenario.steps, node);
     }

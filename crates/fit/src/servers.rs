@@ -1,14 +1,12 @@
-//! The steps that an opaque server cannot do: those that need its Raft, or more than its client offers.
+//! The steps that a whole server cannot do: those that need its Raft, or more than its client offers.
 
-use super::steps::predicate_of;
-use crate::servers::{needs_leader, targets_in};
 use seaworthy_node::{ClientOperation, ServerOffer};
 use seaworthy_scenario::{Operation, Pin, Predicate, Step, Target};
 
 const INSIDE: &str = "shows no terms, logs or messages of its Raft";
 
 /// Returns why a server cannot do a step.
-pub(super) fn against_step(step: &Step, offer: &ServerOffer) -> Option<&'static str> {
+pub(crate) fn against_step(step: &Step, offer: &ServerOffer) -> Option<&'static str> {
     let own = match step {
         Step::Propose(_) | Step::Read(_) => Some("takes requests only from clients: use `call`"),
         Step::Elect(_)
@@ -23,13 +21,13 @@ pub(super) fn against_step(step: &Step, offer: &ServerOffer) -> Option<&'static 
         Step::Administer(administer) => (!offer.administers(administer.operation.as_str()))
             .then_some("has no such administrative operation in its client"),
         Step::Call(call) => against_call(&call.op, offer),
-        _ => predicate_of(step).is_some_and(looks_inside).then_some(INSIDE),
+        _ => step.predicate().is_some_and(looks_inside).then_some(INSIDE),
     };
 
-    let targets = targets_in(step);
+    let targets = step.named_targets();
     let is_inner =
         |it: &Target| matches!(it, Target::LeaderOfTerm(_) | Target::Candidates | Target::Learners);
-    let lacks_leader = needs_leader(&targets) && !offer.offers(ClientOperation::Leader);
+    let lacks_leader = step.needs_leader() && !offer.offers(ClientOperation::Leader);
     own.or_else(|| targets.iter().any(is_inner).then_some(INSIDE))
         .or_else(|| lacks_leader.then_some("has no `Leader` in its client"))
 }

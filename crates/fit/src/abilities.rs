@@ -1,6 +1,6 @@
 //! The steps and settings that the abilities of a node rule out, such as holding a timer that it runs itself.
 
-use super::steps::predicate_of;
+use crate::options::Weight;
 use seaworthy_checker::violation::Property;
 use seaworthy_node::{Declaration, Storage};
 use seaworthy_scenario::{File, MisdirectWrite, Pin, Predicate, RaftChange, Rot, Scenario, Step, Which};
@@ -13,7 +13,7 @@ const COMMANDS: &str = "does not replicate commands yet";
 const APPLIES: &str = "applies entries at its own pace";
 
 /// Returns why a node cannot do a step.
-pub(super) fn against_step(step: &Step, node: &Declaration) -> Option<&'static str> {
+pub(crate) fn against_step(step: &Step, node: &Declaration) -> Option<&'static str> {
     let abilities = node.abilities();
     match step {
         Step::HoldTimers(_) | Step::ReleaseTimers(_) | Step::Tick(_) | Step::Pin(Pin::ElectionTimeout(_)) => {
@@ -53,7 +53,7 @@ pub(super) fn against_step(step: &Step, node: &Declaration) -> Option<&'static s
         {
             Some("does not persist its state yet")
         }
-        _ => against_predicate(predicate_of(step)?, node),
+        _ => against_predicate(step.predicate()?, node),
     }
 }
 
@@ -82,54 +82,53 @@ fn against_predicate(predicate: &Predicate, node: &Declaration) -> Option<&'stat
 }
 
 /// A change to the settings of a scenario that a node needs.
-pub(super) struct Change {
+pub(crate) struct Change {
     /// What the node does.
-    pub(super) why: &'static str,
-    /// Whether a scenario with such settings is usually about something else.
-    pub(super) is_tuning: bool,
+    pub(crate) why: &'static str,
+    pub(crate) weight: Weight,
     is_needed: fn(&Declaration) -> bool,
-    pub(super) apply: fn(&mut Scenario, &Declaration),
+    pub(crate) apply: fn(&mut Scenario, &Declaration),
 }
 
 /// Returns the changes that a node needs.
-pub(super) fn changes(node: &Declaration) -> impl Iterator<Item = &'static Change> {
+pub(crate) fn changes(node: &Declaration) -> impl Iterator<Item = &'static Change> {
     CHANGES.iter().filter(|change| (change.is_needed)(node))
 }
 
 const CHANGES: &[Change] = &[
     Change {
         why: FORMAT,
-        is_tuning: false,
+        weight: Weight::Essential,
         is_needed: |node| node.abilities().owns_storage(),
         apply: |scenario, _| remove_initial_state(scenario),
     },
     Change {
         why: FILES,
-        is_tuning: false,
+        weight: Weight::Essential,
         is_needed: |node| node.abilities().storage == Storage::OwnKeys,
         apply: |scenario, _| remove_capacities(scenario),
     },
     Change {
         why: COMMANDS,
-        is_tuning: false,
+        weight: Weight::Essential,
         is_needed: Declaration::lacks_commands,
         apply: |scenario, _| scenario.workload = None,
     },
     Change {
         why: TIMERS,
-        is_tuning: false,
+        weight: Weight::Essential,
         is_needed: |node| node.abilities().owns_timers,
         apply: |scenario, _| scenario.pins.retain(|pin| !matches!(pin, Pin::ElectionTimeout(_))),
     },
     Change {
         why: APPLIES,
-        is_tuning: true,
+        weight: Weight::Tuning,
         is_needed: |node| node.abilities().owns_state_machine,
         apply: |scenario, _| remove_apply_delay(scenario),
     },
     Change {
         why: "has fixed timeouts",
-        is_tuning: true,
+        weight: Weight::Tuning,
         is_needed: |node| node.fixed_timing().is_some(),
         apply: set_timing,
     },
