@@ -91,10 +91,10 @@ const ROWS: &[Row] = &[
         typed: "",
     },
     Row {
-        command: "replay DIR",
+        command: "regress DIR",
         unit: "capsules",
         usual: 10,
-        arguments: |inputs, size| Ok(words(&["replay"], inputs.capsules(size)?)),
+        arguments: |inputs, size| Ok(words(&["regress"], inputs.capsules(size)?)),
         typed: "",
     },
     Row {
