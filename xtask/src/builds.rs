@@ -1,5 +1,9 @@
 //! The builds that tasks share. The first task that needs one makes it, and the others wait.
+//!
+//! All builds for this machine are in one target directory and have the same features, so Cargo compiles each
+//! of our crates once for a profile. The gate has only the profile `dev`.
 
+use crate::artifacts::Artifacts;
 use crate::job::{Job, output, read, root};
 use crate::options::Size;
 use crate::tools;
@@ -9,6 +13,13 @@ use std::env::consts::EXE_SUFFIX;
 use std::path::PathBuf;
 use std::process::Command;
 use std::sync::OnceLock;
+
+/// The packages of the examples in Rust.
+pub(crate) const EXAMPLES: &[&str] =
+    &["seaworthy-noraft", "seaworthy-openraft", "seaworthy-raft-rs", "small-raft"];
+
+/// The packages of `seaworthy-go`.
+pub(crate) const GO: &[&str] = &["seaworthy-go", "seaworthy-go-engine"];
 
 /// The result of work that is done at most once.
 pub(crate) struct Shared<T>(OnceLock<Result<T, String>>);
@@ -24,7 +35,7 @@ impl<T> Shared<T> {
     }
 }
 
-/// Returns Cargo's target directory for the main workspace.
+/// Returns Cargo's target directory.
 pub(crate) fn target() -> PathBuf {
     root().join(std::env::var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into()))
 }
@@ -60,71 +71,71 @@ pub(crate) fn package_field(job: &Job, field: &str) -> Result<String> {
         .to_string())
 }
 
-/// Returns the arguments of the README's test command.
-pub(crate) fn test_arguments() -> Result<String> {
+/// Returns the arguments of the README's first Cargo command with this subcommand.
+pub(crate) fn readme_command(subcommand: &str) -> Result<String> {
     let readme = read("README.md")?;
-    let line = readme.lines().find(|line| line.starts_with("cargo test "));
-    Ok(line.context("README.md has no test command")?["cargo ".len()..].to_string())
+    let mut commands = readme.lines().filter_map(|line| line.strip_prefix("cargo "));
+    let arguments = commands.find(|arguments| arguments.split(' ').next() == Some(subcommand));
+    Ok(arguments.with_context(|| format!("README.md has no `cargo {subcommand}`"))?.to_string())
 }
 
-/// Runs Cargo in the main workspace, and returns the program that it has built.
-fn build_program(job: &Job, arguments: &str) -> Result<PathBuf> {
+/// Runs Cargo, and returns what it has built.
+pub(crate) fn build(job: &Job, arguments: &str) -> Result<Artifacts> {
     job.say(format!("$ cargo {arguments}"));
-    let mut command = job.command("cargo", arguments);
-    program_in(&output(command.arg("--message-format=json-render-diagnostics"))?)
+    let (subcommand, rest) = arguments.split_once(' ').unwrap_or((arguments, ""));
+    let arguments = format!("{subcommand} --locked --message-format=json-render-diagnostics {rest}");
+    Ok(Artifacts::parse(&output(&mut job.command("cargo", &arguments))?))
 }
 
-/// Finds the program `seaworthy` in Cargo's messages.
-fn program_in(messages: &str) -> Result<PathBuf> {
-    let messages: Vec<Value> = messages.lines().map(serde_json::from_str).collect::<Result<_, _>>()?;
-    let is_executable = |message: &&Value| {
-        let target = &message["target"];
-        target["name"] == "seaworthy" && target["kind"][0] == "bin" && message["profile"]["test"] == false
-    };
-
-    let path = messages.iter().find(is_executable).and_then(|message| message["filenames"][0].as_str());
-    path.map(PathBuf::from).context("Cargo has not built the program")
+/// Builds what the README's test command runs.
+pub(crate) fn tests(job: &Job) -> Result<&'static Artifacts> {
+    static BUILD: Shared<Artifacts> = Shared::new();
+    BUILD.get(|| build(job, &format!("{} --no-run", readme_command("test")?)))
 }
 
-/// Returns the program of the README's test command.
+/// Builds the program with a profile.
+fn program(job: &Job, profile: &str) -> Result<PathBuf> {
+    build(job, &format!("build --profile {profile} --bin seaworthy"))?.program("seaworthy")
+}
+
+/// Returns the program of the README's commands.
 pub(crate) fn debug(job: &Job) -> Result<&'static PathBuf> {
     static BUILD: Shared<PathBuf> = Shared::new();
-    BUILD.get(|| build_program(job, &format!("{} --locked --no-run", test_arguments()?)))
+    BUILD.get(|| program(job, "dev"))
 }
 
-/// Returns the program for the job's size, with the profile `test`, `release` or `campaign`.
+/// Returns the program for the job's size, with the profile `dev`, `release` or `campaign`.
 pub(crate) fn sized(job: &Job) -> Result<&'static PathBuf> {
     static BUILD: Shared<PathBuf> = Shared::new();
     match job.size {
         Size::Gate => debug(job),
-        Size::Night => BUILD.get(|| build_program(job, "build --locked --release")),
-        Size::Full => BUILD.get(|| build_program(job, "build --locked --profile campaign")),
+        Size::Night => BUILD.get(|| program(job, "release")),
+        Size::Full => BUILD.get(|| program(job, "campaign")),
     }
 }
 
-/// Returns a Cargo command for the workspace of the examples.
-pub(crate) fn cargo_for_examples(job: &Job, subcommand: &str) -> Command {
+/// Returns Cargo's options for packages outside the default members, at the job's size.
+pub(crate) fn selecting(job: &Job, packages: &[&str]) -> String {
     let profile = job.size.pick(["dev", "release", "release"]);
-    let arguments =
-        format!("{subcommand} --quiet --locked --profile {profile} --manifest-path examples/Cargo.toml");
-    cargo_in(job, "examples", &arguments)
+    format!("--profile {profile} -p seaworthy-features -p {}", packages.join(" -p "))
 }
 
-/// Returns a Cargo command for `crates/wasm`.
-///
-/// All sizes have the release profile, because wasmtime is too slow without optimisation.
-pub(crate) fn cargo_for_go(job: &Job, subcommand: &str) -> Command {
-    let arguments = format!("{subcommand} --quiet --locked --release --manifest-path crates/wasm/Cargo.toml");
-    cargo_in(job, "go", &arguments)
+/// Builds the examples in Rust.
+pub(crate) fn examples(job: &Job) -> Result<&'static Artifacts> {
+    static BUILD: Shared<Artifacts> = Shared::new();
+    tools::program(job, "protoc", "protobuf-compiler")?;
+    BUILD.get(|| build(job, &format!("build {}", selecting(job, EXAMPLES))))
+}
+
+/// Builds `seaworthy-go`.
+pub(crate) fn go(job: &Job) -> Result<&'static Artifacts> {
+    static BUILD: Shared<Artifacts> = Shared::new();
+    BUILD.get(|| build(job, &format!("build {}", selecting(job, GO))))
 }
 
 /// Returns the program `seaworthy-go`.
-pub(crate) fn seaworthy_go(job: &Job) -> Result<&'static PathBuf> {
-    static BUILD: Shared<PathBuf> = Shared::new();
-    BUILD.get(|| {
-        job.run(&mut cargo_for_go(job, "build"))?;
-        Ok(side_target("go").join(format!("release/seaworthy-go{EXE_SUFFIX}")))
-    })
+pub(crate) fn seaworthy_go(job: &Job) -> Result<PathBuf> {
+    go(job)?.program("seaworthy-go")
 }
 
 /// Returns the program of `--built` with this name.
@@ -139,14 +150,7 @@ pub(crate) fn seaworthy(job: &Job) -> Result<PathBuf> {
 
 /// Returns the program of an example in Rust.
 pub(crate) fn example(job: &Job, name: &str) -> Result<PathBuf> {
-    static BUILD: Shared<()> = Shared::new();
-    if let Some(program) = built(job, name) {
-        return Ok(program);
-    }
-    tools::program(job, "protoc", "protobuf-compiler")?;
-    BUILD.get(|| job.run(&mut cargo_for_examples(job, "build")).map(drop))?;
-    let directory = job.size.pick(["debug", "release", "release"]);
-    Ok(side_target("examples").join(directory).join(format!("{name}{EXE_SUFFIX}")))
+    built(job, name).map_or_else(|| examples(job)?.program(name), Ok)
 }
 
 /// Returns the wasm module of the playground. The gate's is not optimised.
@@ -155,11 +159,11 @@ pub(crate) fn wasm_module(job: &Job) -> Result<&'static PathBuf> {
 
     let toolchain = tools::wasm_toolchain(job)?;
     BUILD.get(|| {
-        let (profile, directory) =
-            if job.size == Size::Gate { ("dev", "debug") } else { ("release", "release") };
-        let manifest = "--manifest-path crates/playground/Cargo.toml";
-        let arguments =
-            format!("build --quiet --locked --profile {profile} --target {} {manifest}", tools::WASM);
+        let profile = job.size.pick(["playground-dev", "playground", "playground"]);
+        let arguments = format!(
+            "build --quiet --locked --profile {profile} --target {} -p seaworthy-module",
+            tools::WASM
+        );
         let mut command = match toolchain {
             Some(toolchain) => tools::cargo_of(job, &toolchain, &arguments)?,
             None => job.command("cargo", &arguments),
@@ -170,29 +174,6 @@ pub(crate) fn wasm_module(job: &Job) -> Result<&'static PathBuf> {
         }
 
         job.run(command.env("CARGO_TARGET_DIR", side_target("wasm")))?;
-        Ok(side_target("wasm").join(tools::WASM).join(directory).join("seaworthy_module.wasm"))
+        Ok(side_target("wasm").join(tools::WASM).join(profile).join("seaworthy_module.wasm"))
     })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use serde_json::json;
-
-    #[test]
-    fn the_program_is_told_apart_from_its_tests() {
-        let message = |(name, kind, is_test, file)| {
-            let target = json!({ "name": name, "kind": [kind] });
-            format!("{}\n", json!({ "target": target, "profile": { "test": is_test }, "filenames": [file] }))
-        };
-        let messages = [
-            ("seaworthy_program", "lib", false, "other"),
-            ("seaworthy", "bin", true, "tests"),
-            ("seaworthy", "lib", false, "rlib"),
-            ("seaworthy", "bin", false, "program"),
-        ]
-        .map(message);
-        assert_eq!(program_in(&messages.concat()).unwrap(), PathBuf::from("program"));
-        assert!(program_in(&messages[..3].concat()).is_err());
-    }
 }

@@ -2,10 +2,12 @@
 //!
 //! It drives Cargo and the program from outside, and does not depend on any crate of Seaworthy.
 
+mod artifacts;
 mod builds;
 mod examples;
 mod job;
 mod options;
+mod passes;
 mod plan;
 mod program;
 mod schedule;
@@ -28,7 +30,7 @@ fn main() -> ExitCode {
         [tasks::book::PREPROCESSOR, "supports", _] => Ok(true),
         [tasks::slurm::INSIDE, runs] => tasks::slurm::inside(runs).map(|()| true),
         _ => match Options::parse(&arguments).and_then(|options| Ok((plan::select(&options)?, options))) {
-            Ok((tasks, options)) => Ok(schedule::run(&tasks, &options)),
+            Ok((tasks, options)) => schedule::run(&tasks, &options),
             Err(error) => {
                 eprintln!("error: {error:#}\n`cargo xtask` lists the tasks and options.");
                 return ExitCode::from(2);

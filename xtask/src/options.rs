@@ -14,6 +14,7 @@ Options:
   --output PATH    the file of `playground`, or the directory of `dist`
   --only NODE      a node that `figures` measures; repeatable [default: all]
   --built DIR      take the programs for the examples, the scorecard and the browser from this directory
+  --again          let `nightly` also run the tasks that have passed on this tree
   --install        install missing tools with apt-get, rustup or micromamba
   --online         let `deny` fetch the database of security advisories
   --allow-missing  pass even if a task is skipped because a tool is missing
@@ -47,6 +48,7 @@ pub(crate) struct Options {
     pub(crate) output: Option<PathBuf>,
     pub(crate) only: Vec<String>,
     pub(crate) built: Option<PathBuf>,
+    pub(crate) again: bool,
     pub(crate) install: bool,
     pub(crate) online: bool,
     pub(crate) allow_missing: bool,
@@ -72,6 +74,7 @@ impl Options {
                 "--output" => options.output = Some(std::path::absolute(value()?)?),
                 "--only" => options.only.push(value()?.to_string()),
                 "--built" => options.built = Some(std::path::absolute(value()?)?),
+                "--again" => options.again = true,
                 "--install" => options.install = true,
                 "--online" => options.online = true,
                 "--allow-missing" => options.allow_missing = true,

@@ -4,9 +4,9 @@ use crate::examples;
 use crate::job::Job;
 use crate::options::{Options, Size};
 use crate::tasks::{
-    book, campaign, dist, go, install, lints, package, pages, playground, scenarios, scorecard,
+    book, campaign, dist, go, install, lints, one_build, package, pages, playground, scenarios,
 };
-use crate::tasks::{search, slurm, tests};
+use crate::tasks::{scorecard, search, slurm, tests};
 use anyhow::{Context, Result};
 
 /// When a task runs.
@@ -54,9 +54,9 @@ static TASKS: &[Task] = &[
     task("format", When::Gate, lints::format, "rustfmt"),
     task("go", When::Both, go::run, "seaworthy-go, with its example Rafts and servers"),
     task("wasm", When::Both, pages::wasm, "the wasm module gives the native digests"),
-    task("clippy", When::Gate, lints::clippy, "clippy on all targets"),
+    task("clippy", When::Gate, lints::clippy, "clippy on all packages and targets"),
     task("rustdoc", When::Gate, lints::rustdoc, "the API documentation has no warnings"),
-    task("xtask", When::Gate, lints::xtask, "the tests and lints of these tasks"),
+    task("xtask", When::Gate, lints::xtask, "the tests of these tasks"),
     task("scripts", When::Gate, lints::scripts, "ruff, mypy, ESLint and tsc"),
     task("book", When::Gate, book::run, "write the manual to target/book, and check its links"),
     task("pages", When::Both, pages::browser, "HTML reports and playground in Chromium").with(Priority::High),
@@ -68,7 +68,8 @@ static TASKS: &[Task] = &[
     task("raft-rs", When::Both, examples::raft_rs::check, "the example with TiKV's raft crate"),
     task("noraft", When::Both, examples::noraft::check, "the example with the noraft crate"),
     task("small-raft", When::Both, examples::small_raft::check, "the example of docs/your-raft.md"),
-    task("example-tests", When::Gate, examples::tests, "the Rust tests and lints of the examples"),
+    task("example-tests", When::Gate, examples::tests, "the Rust tests of the examples"),
+    task("one-build", When::Gate, one_build::run, "the README's commands and the gate share one build"),
     task("search", When::Night, search::run, "every injected bug is found, shrunk and replayed"),
     task("campaign", When::Night, campaign::correct_node, "the correct node passes a long campaign"),
     task("scenarios", When::Night, scenarios::many_seeds, "the example scenarios pass with many seeds"),
@@ -80,7 +81,12 @@ static TASKS: &[Task] = &[
         package::run,
         "the package of `init` builds from `cargo package` and from git",
     ),
-    task("oldest-rust", When::Night, lints::oldest_rust, "the workspace compiles with its `rust-version`"),
+    task(
+        "oldest-rust",
+        When::Night,
+        lints::oldest_rust,
+        "the default members compile with their `rust-version`",
+    ),
     task("features", When::Night, lints::features, "clippy without the default features"),
     task("fuzz-targets", When::Night, lints::fuzz_targets, "tests/fuzz compiles"),
     task("peers", When::Night, lints::peers, "the tests and lints of benches/peers"),
@@ -100,6 +106,8 @@ static TASKS: &[Task] = &[
 pub(crate) struct Plan {
     pub(crate) tasks: Vec<&'static Task>,
     pub(crate) size: Size,
+    /// Whether the tasks that have passed on this tree are left out.
+    pub(crate) resumes: bool,
 }
 
 pub(crate) fn select(options: &Options) -> Result<Plan> {
@@ -119,14 +127,15 @@ pub(crate) fn select(options: &Options) -> Result<Plan> {
         TASKS.iter().filter(|task| tasks.iter().any(|named| named.name == task.name)).collect();
     let needs_release = tasks.iter().any(|task| matches!(task.when, When::Night | When::ByName));
     let smallest = if needs_release { Size::Night } else { Size::Gate };
-    Ok(Plan { tasks, size: options.size.unwrap_or(smallest) })
+    let resumes = options.tasks == ["nightly"] && !options.again;
+    Ok(Plan { tasks, size: options.size.unwrap_or(smallest), resumes })
 }
 
 /// Returns the list of tasks for the help.
 pub(crate) fn list() -> String {
     let mut text = String::from("Tasks:\n");
     text += "  ci                        what every change needs\n";
-    text += "  nightly                   the long checks\n\n";
+    text += "  nightly                   the long checks that have not passed on this tree\n\n";
     for task in TASKS {
         let when = match task.when {
             When::Gate => "ci",
@@ -164,8 +173,17 @@ mod unit_tests {
     }
 
     #[test]
+    fn only_the_nightly_command_resumes() {
+        let resumes = |arguments: &[&str]| select(&Options::parse(arguments).unwrap()).unwrap().resumes;
+        assert!(resumes(&["nightly", "--size", "full"]));
+        assert!(!resumes(&["nightly", "--again"]));
+        assert!(!resumes(&["search"]));
+        assert!(!resumes(&["ci"]));
+    }
+
+    #[test]
     fn the_guide_for_contributors_names_every_task() {
-        let guide = include_str!("../../CONTRIBUTING.md");
+        let guide = crate::job::read("CONTRIBUTING.md").unwrap();
         for task in TASKS {
             assert!(guide.contains(&format!("`{}`", task.name)), "{}", task.name);
         }

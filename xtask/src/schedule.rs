@@ -1,7 +1,9 @@
 //! Runs tasks side by side, goes on after a failure, and prints the summary.
 
-use crate::job::Job;
-use crate::options::Options;
+use crate::builds;
+use crate::job::{Job, root};
+use crate::options::{Options, Size};
+use crate::passes::{Pass, Passes};
 use crate::plan::{Plan, Priority, Task};
 use crate::tools::Missing;
 use anyhow::{Result, anyhow};
@@ -19,16 +21,23 @@ struct Outcome {
     result: Result<()>,
     /// The parts of the task that this machine cannot run.
     skipped: Vec<String>,
+    /// Whether this is the outcome of an earlier command.
+    is_earlier: bool,
 }
 
 /// Runs the tasks, and returns whether they passed.
-pub(crate) fn run(plan: &Plan, options: &Options) -> bool {
+pub(crate) fn run(plan: &Plan, options: &Options) -> Result<bool> {
     let start = Instant::now();
+    let passes = passes(plan, options)?;
     let (alone, together): (Vec<&Task>, Vec<&Task>) =
         plan.tasks.iter().partition(|task| task.priority == Priority::Alone);
     let queue = Mutex::new(together.into_iter());
     let next = || queue.lock().expect("no task runs under this lock").next();
-    let run = |task| run_one(task, plan, options);
+    let run = |task| match &passes {
+        Some(passes) => run_or_recall(task, plan, options, passes),
+        None => run_one(task, plan, options),
+    };
+
     let mut outcomes: Vec<Outcome> = std::thread::scope(|scope| {
         let work = || std::iter::from_fn(next).map(run).collect::<Vec<_>>();
         let workers: Vec<_> = (0..WORKERS).map(|_| scope.spawn(work)).collect();
@@ -36,9 +45,37 @@ pub(crate) fn run(plan: &Plan, options: &Options) -> bool {
     });
     outcomes.extend(alone.into_iter().map(run));
     outcomes.sort_by_key(|outcome| plan.tasks.iter().position(|task| task.name == outcome.name));
+
     let (text, has_passed) = summary(&outcomes, options.allow_missing);
     print!("\n== summary, after {} s\n{text}", start.elapsed().as_secs());
-    has_passed
+    Ok(has_passed)
+}
+
+/// Opens the record of passes, if these tasks are long and check the programs of this tree.
+fn passes(plan: &Plan, options: &Options) -> Result<Option<Passes>> {
+    if plan.size == Size::Gate || options.built.is_some() || !root().join(".git").exists() {
+        return Ok(None);
+    }
+
+    let Options { runs, online, output, .. } = options;
+    let options = format!("{:?}, runs {runs:?}, online {online}, output {output:?}", plan.size);
+    Passes::open(builds::side_target("passes.ndjson"), root(), options).map(Some)
+}
+
+/// Returns the earlier pass of a task if the plan resumes. Otherwise runs the task, and records its end.
+fn run_or_recall(task: &Task, plan: &Plan, options: &Options, passes: &Passes) -> Outcome {
+    if plan.resumes
+        && let Some(Pass { seconds, skipped }) = passes.find(task.name)
+    {
+        return Outcome { name: task.name, seconds, result: Ok(()), skipped, is_earlier: true };
+    }
+
+    let outcome = run_one(task, plan, options);
+    let pass = Pass { seconds: outcome.seconds, skipped: outcome.skipped.clone() };
+    if let Err(error) = passes.record(task.name, outcome.result.is_ok().then_some(&pass)) {
+        println!("warning: the end of {} is not recorded: {error:#}", task.name);
+    }
+    outcome
 }
 
 fn run_one(task: &Task, plan: &Plan, options: &Options) -> Outcome {
@@ -64,7 +101,7 @@ fn run_one(task: &Task, plan: &Plan, options: &Options) -> Outcome {
     } else {
         print!("\n== {} ({seconds} s)\n{}\n{error}", task.name, log.join("\n"));
     }
-    Outcome { name: task.name, seconds, result, skipped: skipped(&log) }
+    Outcome { name: task.name, seconds, result, skipped: skipped(&log), is_earlier: false }
 }
 
 /// Returns the reasons that follow `SKIPPED: ` in the output of a task or its tests.
@@ -80,7 +117,7 @@ fn summary(outcomes: &[Outcome], allow_missing: bool) -> (String, bool) {
     let mut missing = 0;
     let mut parts = 0;
 
-    for Outcome { name, seconds, result, skipped } in outcomes {
+    for Outcome { name, seconds, result, skipped, is_earlier } in outcomes {
         let (word, count) = match result {
             Ok(()) => ("ok", &mut passed),
             Err(error) if error.is::<Missing>() => ("SKIPPED", &mut missing),
@@ -88,7 +125,11 @@ fn summary(outcomes: &[Outcome], allow_missing: bool) -> (String, bool) {
         };
         *count += 1;
 
-        let why = result.as_ref().err().map(ToString::to_string).unwrap_or_default();
+        let why = match result {
+            Err(error) => error.to_string(),
+            Ok(()) if *is_earlier => "passed earlier on this tree".to_string(),
+            Ok(()) => String::new(),
+        };
         let line = format!("{word:<8}{name:<15}{seconds:>5} s  {}", why.lines().next().unwrap_or_default());
         text += &format!("{}\n", line.trim_end());
         for reason in skipped {
@@ -109,7 +150,7 @@ mod tests {
     use super::*;
 
     fn outcome(result: Result<()>) -> Outcome {
-        Outcome { name: "pages", seconds: 3, result, skipped: Vec::new() }
+        Outcome { name: "pages", seconds: 3, result, skipped: Vec::new(), is_earlier: false }
     }
 
     #[test]

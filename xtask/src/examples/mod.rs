@@ -13,14 +13,12 @@ pub(crate) mod small_raft;
 
 use crate::builds;
 use crate::job::Job;
-use crate::tasks::lints;
 use anyhow::Result;
 
 /// The scenario that every Raft passes.
 const REFERENCE: &str = "scenarios/leader_disconnect_reconnect_5.json";
 
 pub(crate) fn tests(job: &Job) -> Result<()> {
-    builds::example(job, "small-raft")?;
-    job.run(&mut builds::cargo_for_examples(job, "test"))?;
-    lints::deny_warnings(job, builds::cargo_for_examples(job, "clippy"))
+    builds::examples(job)?;
+    job.cargo(&format!("test --quiet --locked {}", builds::selecting(job, builds::EXAMPLES)))
 }

@@ -49,7 +49,9 @@ fn property_test(job: &Job, package: &Path) -> Result<()> {
     };
     output(&mut cargo("PROPTEST_CASES=20 cargo test"))?;
     let found = failure(&mut cargo("BUG=vote_not_persisted cargo test"))?;
-    let replayed = failure(&mut cargo(replay_line(&found)?))?;
+    // The filter at the end of the line needs a shell. The task `package` runs it.
+    let (command, _) = replay_line(&found)?.split_once(" | ").context("the replay line has no filter")?;
+    let replayed = failure(&mut cargo(command))?;
     same(replay_line(&found)?, replay_line(&replayed)?)
 }
 

@@ -3,7 +3,6 @@
 use crate::builds;
 use crate::job::{Job, output, root};
 use crate::options::Size;
-use crate::tasks::lints;
 use crate::tools;
 use anyhow::{Result, ensure};
 use std::ffi::OsStr;
@@ -17,7 +16,7 @@ const LARGE_MODULES: [&str; 2] = ["examples/etcd-server", "examples/nats-server"
 
 pub(crate) fn run(job: &Job) -> Result<()> {
     let go = tools::go(job)?;
-    let directories = format!("{} {} crates/wasm templates", MODULES.join(" "), LARGE_MODULES.join(" "));
+    let directories = format!("{} {} crates/go templates", MODULES.join(" "), LARGE_MODULES.join(" "));
     let unformatted = output(&mut job.command(go.with_file_name("gofmt"), &format!("-l {directories}")))?;
     ensure!(unformatted.is_empty(), "run `gofmt -w {directories}`");
     // Only in a workspace do the examples find our module, and our module hashicorp/raft.
@@ -39,16 +38,17 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     }
 
     let program = builds::seaworthy_go(job)?;
-    let mut tests = builds::cargo_for_go(job, "test");
+    let mut tests = job.command("cargo", &format!("test --locked {}", builds::selecting(job, builds::GO)));
+    // It outlasts the temporary files of tests: compiled packages are named by their inputs.
+    tests.env("SEAWORTHY_CACHE", builds::side_target("go-packages"));
     if job.size >= Size::Night {
         tests.env("SEAWORTHY_FULL_TESTS", "1");
     }
     job.run(tests.env("PATH", tools::path_with_go(job)?))?;
     if job.size >= Size::Night {
-        try_on_example(job, program, &tools::path_with(&tools::oldest_go(job)?)?)?;
+        try_on_example(job, &program, &tools::path_with(&tools::oldest_go(job)?)?)?;
     }
-
-    lints::deny_warnings(job, builds::cargo_for_go(job, "clippy"))
+    Ok(())
 }
 
 /// Vets a module in a workspace with only ours, so that it keeps the versions of its dependencies.

@@ -4,7 +4,6 @@
 
 use crate::builds;
 use crate::job::{Job, output, read, root};
-use crate::options::Size;
 use crate::program::Program;
 use crate::tools;
 use anyhow::{Context, Result, ensure};
@@ -43,7 +42,6 @@ pub(crate) fn install_quickly(job: &Job, command: &mut Command) -> Result<()> {
 
 pub(crate) fn run(job: &Job) -> Result<()> {
     let man = tools::program(job, "man", "man-db")?;
-    builds::sized(job)?;
     let home = job.temporary("");
     let (url, commit) = repository(job)?;
     let installed = home.join(".cargo/bin/seaworthy");
@@ -64,21 +62,17 @@ pub(crate) fn run(job: &Job) -> Result<()> {
             output(shell(line).env("HOME", &home))?;
             continue;
         }
+        // `dist` tries the optimised programs.
+        let mut install = shell(&format!("{line} --quiet --debug"));
         if line.ends_with("crates/wasm") {
-            builds::seaworthy_go(job)?;
-            job.run(shell(&format!("{line} --quiet")).env("CARGO_TARGET_DIR", builds::side_target("go")))?;
+            install_quickly(job, &mut install)?;
             job.run(&mut shell("seaworthy-go --quiet run example:figure_8 --node builtin"))?;
             continue;
         }
         if installed.exists() {
             std::fs::remove_file(&installed)?;
         }
-        // Cargo keeps its own home. At night, an installation from the checkout finds the release build.
-        if line.contains("--path") && job.size == Size::Night {
-            job.run(&mut shell(&format!("{line} --quiet")))?;
-        } else {
-            install_quickly(job, &mut shell(&format!("{line} --quiet --debug")))?;
-        }
+        install_quickly(job, &mut install)?;
         Program::new(job, &installed).passes("--quiet run scenarios/leader_disconnect_reconnect_5.json")?;
         if line.contains("--rev") {
             super::first_use::three_jobs(job, &installed)?;

@@ -7,44 +7,44 @@ use anyhow::{Result, ensure};
 use std::process::Command;
 
 /// The directories of all Cargo workspaces.
-const WORKSPACES: [&str; 7] =
-    [".", "benches/peers", "xtask", "examples", "crates/playground", "crates/wasm", "tests/fuzz"];
+const WORKSPACES: [&str; 3] = [".", "benches/peers", "tests/fuzz"];
 
 pub(crate) fn format(job: &Job) -> Result<()> {
     tools::component(job, "fmt", "rustfmt")?;
     for directory in WORKSPACES {
-        job.run(job.command("cargo", "fmt --check").current_dir(root().join(directory)))?;
+        // Elsewhere, `--all` would read our crates again.
+        let arguments = if directory == "." { "fmt --check --all" } else { "fmt --check" };
+        job.run(job.command("cargo", arguments).current_dir(root().join(directory)))?;
     }
     Ok(())
 }
 
 /// Runs a `cargo clippy` command on all targets. A warning fails it.
-pub(crate) fn deny_warnings(job: &Job, mut clippy: Command) -> Result<()> {
+fn deny_warnings(job: &Job, mut clippy: Command) -> Result<()> {
     tools::component(job, "clippy", "clippy")?;
     job.run(clippy.args(["--all-targets", "--", "-D", "warnings"])).map(drop)
 }
 
 pub(crate) fn clippy(job: &Job) -> Result<()> {
     // Cargo locks its target directory, and more tasks wait for the build than for the lints.
-    builds::debug(job)?;
-    deny_warnings(job, job.command("cargo", "clippy --quiet --locked --workspace --all-features"))
+    builds::tests(job)?;
+    tools::program(job, "protoc", "protobuf-compiler")?;
+    deny_warnings(job, job.command("cargo", "clippy --quiet --locked --workspace"))
 }
 
 pub(crate) fn features(job: &Job) -> Result<()> {
     tools::component(job, "clippy", "clippy")?;
-    job.cargo("clippy --quiet --locked --workspace --no-default-features --lib -- -D warnings")
+    job.cargo("clippy --quiet --locked -p seaworthy --no-default-features --lib -- -D warnings")
 }
 
 pub(crate) fn rustdoc(job: &Job) -> Result<()> {
-    builds::debug(job)?;
-    let mut command = job.command("cargo", "doc --quiet --locked --workspace --all-features --no-deps");
+    builds::tests(job)?;
+    let mut command = job.command("cargo", "doc --quiet --locked --no-deps");
     job.run(command.env("RUSTDOCFLAGS", "-D warnings")).map(drop)
 }
 
 pub(crate) fn xtask(job: &Job) -> Result<()> {
-    let options = "--quiet --locked --manifest-path xtask/Cargo.toml";
-    job.cargo(&format!("test {options}"))?;
-    deny_warnings(job, job.command("cargo", &format!("clippy {options}")))
+    job.cargo("test --quiet --locked -p xtask")
 }
 
 pub(crate) fn peers(job: &Job) -> Result<()> {
@@ -108,7 +108,7 @@ pub(crate) fn scripts(job: &Job) -> Result<()> {
 
 pub(crate) fn oldest_rust(job: &Job) -> Result<()> {
     let directory = tools::toolchain(job, &builds::package_field(job, "rust_version")?)?;
-    let arguments = "check --quiet --locked --workspace --all-features --all-targets";
+    let arguments = "check --quiet --locked --all-targets";
     let mut command = tools::cargo_of(job, &directory, arguments)?;
     job.run(command.env("CARGO_TARGET_DIR", builds::side_target("oldest-rust"))).map(drop)
 }
@@ -128,8 +128,12 @@ pub(crate) fn deny(job: &Job) -> Result<()> {
     } else {
         job.skip("security advisories need --online");
     }
+
+    // No release has these.
+    let excluded = format!("--exclude xtask --exclude {}", builds::EXAMPLES.join(" --exclude "));
     for manifest in ["Cargo.toml", "crates/wasm/Cargo.toml"] {
-        job.run(&mut job.command(&deny, &format!("--locked --manifest-path {manifest} check {checks}")))?;
+        let arguments = format!("--locked --manifest-path {manifest} {excluded} check {checks}");
+        job.run(&mut job.command(&deny, &arguments))?;
     }
     Ok(())
 }

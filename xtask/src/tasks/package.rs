@@ -11,18 +11,17 @@ use serde_json::json;
 
 pub(crate) fn run(job: &Job) -> Result<()> {
     let version = builds::package_field(job, "version")?;
-    job.cargo(
-        "package --quiet --workspace --exclude seaworthy-crate-tests --allow-dirty --no-verify \
-         --exclude-lockfile --target-dir $TMP/target",
-    )?;
+    let members = builds::members(job)?;
+    let names: Vec<&str> = members.iter().filter_map(|member| member["name"].as_str()).collect();
+    let options = "--quiet --allow-dirty --no-verify --exclude-lockfile --target-dir $TMP/target";
+    job.cargo(&format!("package {options} -p {}", names.join(" -p ")))?;
     for archive in files(job.temporary("target/package"), ".crate")? {
         output(job.command("tar", "-C $TMP/ -xzf").arg(archive))?;
     }
 
     // The unpacked crates take the place of the registry's.
     let mut patches = String::from("\n[patch.crates-io]\n");
-    for member in builds::members(job)? {
-        let name = member["name"].as_str().context("a package has no name")?;
+    for name in names {
         patches += &format!("{name}.path = \"../{name}-{version}\"\n");
     }
     build_and_run(job, "from-package", &format!("version = \"={version}\""), &patches)?;

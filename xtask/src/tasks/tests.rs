@@ -1,5 +1,5 @@
 //! The README's test command. It includes the digests of the example scenarios, and the programs and files of
-//! released versions.
+//! released versions. At night, it runs the bulk tests on the release build.
 
 use crate::builds;
 use crate::job::Job;
@@ -12,12 +12,13 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     tools::program(job, "python3", "python3")?;
     tools::program(job, "bash", "bash")?;
 
-    // Other tasks wait for this build, but not for the tests.
-    builds::debug(job)?;
-    let mut command = job.command("cargo", &builds::test_arguments()?);
-    if job.size >= Size::Night {
+    let mut command = job.command("cargo", &builds::readme_command("test")?);
+    if job.size == Size::Gate {
+        // Other tasks wait for this build, but not for the tests.
+        builds::tests(job)?;
+    } else {
         // A second run is long, so the first should show all failures.
-        command.arg("--no-fail-fast").env("SEAWORTHY_FULL_TESTS", "1");
+        command.args(["--release", "--no-fail-fast"]).env("SEAWORTHY_FULL_TESTS", "1");
     }
     if job.size == Size::Full {
         command
