@@ -9,6 +9,7 @@ use super::limits::{self, Growth};
 use super::loops::shared::Field;
 use super::loops::{Checkpoint, Loops, Next};
 use super::memory::{bytes, words, write};
+use super::rewrite::imports::HOST_MODULE;
 use super::rewrite::{IN_LOOP, INTERRUPT, REGISTERS_SIZE};
 use super::sites::{Point, Sites, Visit};
 use super::stack::{Cursor, FRAMES_MAX, Stack, Walker};
@@ -16,11 +17,6 @@ use super::symbols::Symbols;
 use seaworthy_program::{Death, DeathKind, Frame, Output, Stalls};
 use std::sync::Arc;
 use wasmtime::{Caller, Global, Linker, Memory, Val};
-
-pub(super) const MODULE: &str = "seaworthy";
-/// The functions that [`define`] adds.
-pub(super) const FUNCTIONS: [&str; 10] =
-    ["describe", "refuel", "resume", "visit", "dying", "die", "receive", "send", "identity", "reach"];
 
 /// The units of work that a frame counts as, since the simulator handles it. Two bytes count as one more.
 const FRAME_UNITS: usize = 500;
@@ -225,9 +221,9 @@ fn stop(caller: &mut Caller<'_, Host>, reason: Stop) -> wasmtime::Error {
 /// Adds the functions that the overlay and the package `seaworthy/internal/host` import, and the one with
 /// which counted code reports a block.
 pub(super) fn define(linker: &mut Linker<Host>, reach: Reach) -> wasmtime::Result<()> {
-    linker.func_wrap(MODULE, "reach", move |block: u32| reach(block))?;
+    linker.func_wrap(HOST_MODULE, "reach", move |block: u32| reach(block))?;
 
-    linker.func_wrap(MODULE, "describe", |mut caller: Caller<'_, Host>, address: u32| {
+    linker.func_wrap(HOST_MODULE, "describe", |mut caller: Caller<'_, Host>, address: u32| {
         serve(&mut caller, |memory, host| {
             let report = words(memory, address.into()).ok_or(Stop::BadAddress)?;
             host.kept.is_described = true;
@@ -237,7 +233,7 @@ pub(super) fn define(linker: &mut Linker<Host>, reach: Reach) -> wasmtime::Resul
     })?;
 
     linker.func_wrap(
-        MODULE,
+        HOST_MODULE,
         "refuel",
         |mut caller: Caller<'_, Host>, pc: u64, sp: u32, goroutine: u32, left: i64| {
             let cursor = Cursor { pc, sp: sp.into(), is_return: false };
@@ -245,7 +241,7 @@ pub(super) fn define(linker: &mut Linker<Host>, reach: Reach) -> wasmtime::Resul
         },
     )?;
 
-    linker.func_wrap(MODULE, "resume", |mut caller: Caller<'_, Host>, address: u32, sp: u32| {
+    linker.func_wrap(HOST_MODULE, "resume", |mut caller: Caller<'_, Host>, address: u32, sp: u32| {
         serve(&mut caller, |memory, host| {
             let registers = bytes(memory, address, REGISTERS_SIZE).ok_or(Stop::BadAddress)?;
             host.kept.loops.resume(sp.into(), registers);
@@ -264,28 +260,28 @@ pub(super) fn define(linker: &mut Linker<Host>, reach: Reach) -> wasmtime::Resul
         let visit = Visit { point, cursor: Cursor::calling(pc, sp), depth };
         serve(&mut caller, |memory, host| Ok(host.visit(memory, visit)))
     };
-    linker.func_wrap(MODULE, "visit", visit)?;
+    linker.func_wrap(HOST_MODULE, "visit", visit)?;
 
-    linker.func_wrap(MODULE, "dying", |mut caller: Caller<'_, Host>| {
+    linker.func_wrap(HOST_MODULE, "dying", |mut caller: Caller<'_, Host>| {
         caller.data_mut().console.begin_last_words()
     })?;
-    linker.func_wrap(MODULE, "die", |mut caller: Caller<'_, Host>, pc: u64, sp: u32, kind: u32| {
+    linker.func_wrap(HOST_MODULE, "die", |mut caller: Caller<'_, Host>, pc: u64, sp: u32, kind: u32| {
         serve::<()>(&mut caller, |memory, host| {
             Err(host.reported_death(memory, Cursor::calling(pc, sp), kind).into())
         })
     })?;
 
-    linker.func_wrap(MODULE, "identity", |mut caller: Caller<'_, Host>| {
+    linker.func_wrap(HOST_MODULE, "identity", |mut caller: Caller<'_, Host>| {
         let host = caller.data_mut();
         host.is_identified = true;
         // After the initialisers, the machine may have been that of another node.
         if host.kept.instant.is_none() { host.identity } else { 0 }
     })?;
 
-    linker.func_wrap(MODULE, "receive", |mut caller: Caller<'_, Host>, address: u32| {
+    linker.func_wrap(HOST_MODULE, "receive", |mut caller: Caller<'_, Host>, address: u32| {
         serve(&mut caller, |memory, host| write(memory, address, &host.frames).ok_or(Stop::BadAddress))
     })?;
-    linker.func_wrap(MODULE, "send", |mut caller: Caller<'_, Host>, address: u32, length: u32| {
+    linker.func_wrap(HOST_MODULE, "send", |mut caller: Caller<'_, Host>, address: u32, length: u32| {
         serve(&mut caller, |memory, host| {
             let frame = bytes(memory, address, length).ok_or(Stop::BadAddress)?;
             host.budget.spend(FRAME_UNITS + frame.len() / 2, memory)?;

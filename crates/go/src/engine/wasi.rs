@@ -6,11 +6,8 @@
 
 use super::host::{Host, Stop, serve};
 use super::memory::{bytes, bytes_mut, half, write};
+use super::rewrite::imports::WASI_MODULE;
 use wasmtime::{Caller, Linker};
-
-pub(super) const MODULE: &str = "wasi_snapshot_preview1";
-/// The functions that [`define`] adds.
-pub(super) const FUNCTIONS: [&str; 4] = ["clock_time_get", "random_get", "proc_exit", "fd_write"];
 
 const SUCCESS: u32 = 0;
 const BAD_DESCRIPTOR: u32 = 8;
@@ -49,18 +46,22 @@ fn fill_randomly(memory: &mut [u8], host: &mut Host, address: u32, length: u32) 
 /// Adds the system calls of Go's runtime.
 pub(super) fn define(linker: &mut Linker<Host>) -> wasmtime::Result<()> {
     linker.func_wrap(
-        MODULE,
+        WASI_MODULE,
         "clock_time_get",
         |mut caller: Caller<'_, Host>, _: u32, _: u64, time: u32| {
             let clock = caller.data().clock;
             answer(&mut caller, time, &clock.to_le_bytes())
         },
     )?;
-    linker.func_wrap(MODULE, "random_get", |mut caller: Caller<'_, Host>, address: u32, length: u32| {
-        serve(&mut caller, |memory, host| fill_randomly(memory, host, address, length))
-    })?;
+    linker.func_wrap(
+        WASI_MODULE,
+        "random_get",
+        |mut caller: Caller<'_, Host>, address: u32, length: u32| {
+            serve(&mut caller, |memory, host| fill_randomly(memory, host, address, length))
+        },
+    )?;
 
-    linker.func_wrap(MODULE, "proc_exit", |mut caller: Caller<'_, Host>, status: u32| {
+    linker.func_wrap(WASI_MODULE, "proc_exit", |mut caller: Caller<'_, Host>, status: u32| {
         serve::<()>(&mut caller, |_, _| Err(Stop::Exit(status)))
     })?;
 
@@ -72,6 +73,6 @@ pub(super) fn define(linker: &mut Linker<Host>) -> wasmtime::Result<()> {
             serve(&mut caller, |memory, host| print(memory, host, descriptor as usize - 1, list, count))?;
         answer(&mut caller, written, &total.to_le_bytes())
     };
-    linker.func_wrap(MODULE, "fd_write", fd_write)?;
+    linker.func_wrap(WASI_MODULE, "fd_write", fd_write)?;
     Ok(())
 }

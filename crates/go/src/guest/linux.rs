@@ -4,10 +4,15 @@
 //! packages that would need assembly, keep their own files.
 
 use super::toolchain::{Busy, Platform};
-use super::whole::{PROCESS, SERVER};
 use super::{Build, GENERATED, HOST, Package};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+
+/// The package that starts a server or its client.
+const PROCESS: &str = "seaworthy/internal/process";
+
+/// The package through which a server imports it.
+const SERVER: &str = "seaworthy/server";
 
 /// What ends the name of a file that was named for Linux or a processor. Go sees no condition in it.
 const RENAMED: &str = "_.go";

@@ -10,12 +10,6 @@ use std::path::Path;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
-/// The package that starts both programs.
-pub(super) const PROCESS: &str = "seaworthy/internal/process";
-
-/// The package through which a server imports it.
-pub(super) const SERVER: &str = "seaworthy/server";
-
 /// The package that a client file imports.
 const CLIENT: &str = "seaworthy/client";
 

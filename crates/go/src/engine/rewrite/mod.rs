@@ -5,11 +5,11 @@
 //! may reach the result only if that module is in the list.
 
 mod function;
-mod registers;
+pub(super) mod imports;
 
 use super::memory::{LARGE, SIZE_MAX, spare};
-use super::{host, wasi};
 use function::Context;
+use imports::{HOST_MODULE, is_offered};
 use wasm_encoder::reencode::{Reencode, RoundtripReencoder};
 use wasm_encoder::{
     BlockType, BranchHints, CodeSection, ConstExpr, ExportKind, ExportSection, Function, FunctionSection,
@@ -80,13 +80,11 @@ fn survey<'a>(payloads: &[Payload<'a>]) -> Result<Survey<'a>, Error> {
             Payload::ImportSection(imports) => {
                 for import in imports.clone().into_imports() {
                     let wasmparser::Import { module, name, ty } = import?;
-                    let is_offered = module == wasi::MODULE && wasi::FUNCTIONS.contains(&name)
-                        || module == host::MODULE && host::FUNCTIONS.contains(&name);
-                    if !is_offered || !matches!(ty, TypeRef::Func(_)) {
+                    if !is_offered(module, name) || !matches!(ty, TypeRef::Func(_)) {
                         return Err(unknown_import(module, name).into());
                     }
 
-                    if (module, name) == (host::MODULE, "refuel") {
+                    if (module, name) == (HOST_MODULE, "refuel") {
                         survey.refuel.get_or_insert(survey.imports);
                     }
                     survey.imports += 1;

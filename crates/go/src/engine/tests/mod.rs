@@ -165,9 +165,9 @@ fn a_module_that_is_not_for_this_engine_is_refused() {
 
 #[test]
 fn the_rewriter_imports_only_what_the_name_of_compiled_code_covers() {
-    // `build.rs` lists `memory`. The other two only decide which modules are refused.
+    // `build.rs` lists `memory`.
     let source = include_str!("../rewrite/mod.rs");
-    let imports = source.lines().filter(|line| line.contains("super::") || line.contains("crate::"));
-    let others: Vec<&str> = imports.filter(|line| !line.starts_with("use super::memory::")).collect();
-    assert_eq!(others, ["use super::{host, wasi};"]);
+    for line in source.lines().filter(|line| line.contains("super::") || line.contains("crate::")) {
+        assert!(line.starts_with("use super::memory::"), "{line}");
+    }
 }

@@ -17,7 +17,9 @@
 //! compiles faster code in less time. Only calls and backward jumps pass the top of the loop, so that is
 //! where a function counts, and where the engine can interrupt it.
 
-use super::{Error, IN_LOOP, REGISTERS, STACK_POINTER, registers};
+mod registers;
+
+use super::{Error, IN_LOOP, REGISTERS, STACK_POINTER};
 use wasm_encoder::reencode::{Reencode, RoundtripReencoder};
 use wasm_encoder::{BlockType, BranchHint, Function, InstructionSink, MemArg, ValType};
 use wasmparser::FunctionBody;
@@ -25,7 +27,7 @@ use wasmparser::Operator::{self, *};
 
 /// The locals with the position at which a function continues, and with its copy of the stack pointer.
 const POSITION: u32 = 0;
-pub(super) const LOCAL_STACK_POINTER: u32 = 1;
+const LOCAL_STACK_POINTER: u32 = 1;
 
 /// The units of work for a call of the engine.
 const IMPORT_UNITS: i64 = 32;
@@ -46,7 +48,7 @@ pub(super) struct Context {
 }
 
 /// The table at the start of a function.
-pub(super) struct Table {
+struct Table {
     /// The index of its first instruction, which reads the position.
     start: usize,
     /// The segment of each position. The last one is for all further positions, and is the last segment.
@@ -77,7 +79,7 @@ impl Table {
         Ok(Some(Self { start: 2 + blocks, segments }))
     }
 
-    pub(super) fn last(&self) -> u32 {
+    fn last(&self) -> u32 {
         self.segments[self.segments.len() - 1]
     }
 
@@ -86,7 +88,7 @@ impl Table {
     }
 
     /// Returns the segment that the code begins to jump to.
-    pub(super) fn jump(&self, code: &[Operator<'_>]) -> Option<u32> {
+    fn jump(&self, code: &[Operator<'_>]) -> Option<u32> {
         match code {
             [I32Const { value }, LocalSet { local_index: POSITION }, Br { .. }, ..] => {
                 Some(self.segment(*value))
@@ -98,14 +100,14 @@ impl Table {
 
 /// Where an instruction is.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Nesting {
-    pub(super) segment: u32,
+struct Nesting {
+    segment: u32,
     /// The blocks that are open inside the segment.
-    pub(super) depth: u32,
+    depth: u32,
 }
 
 impl Nesting {
-    pub(super) fn pass(&mut self, operator: &Operator<'_>) {
+    fn pass(&mut self, operator: &Operator<'_>) {
         match operator {
             Block { .. } | Loop { .. } | If { .. } => self.depth += 1,
             End if self.depth == 0 => self.segment += 1,

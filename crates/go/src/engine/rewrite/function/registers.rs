@@ -2,7 +2,7 @@
 //!
 //! An interrupted function saves only these. Saving others would keep them alive, which slows all its code.
 
-use super::function::{LOCAL_STACK_POINTER, Nesting, Table};
+use super::{LOCAL_STACK_POINTER, Nesting, Table};
 use wasmparser::Operator::{self, *};
 
 /// Returns the locals that may be read after a backward jump, or `None` if there is no such jump. `code`
