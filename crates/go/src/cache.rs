@@ -3,6 +3,9 @@
 //! Any file may be removed at any time. Some hold machine code, so only files that no other user can have
 //! written are opened. Each ends with a checksum, and a damaged one counts as missing. The directory may also
 //! have files of others, which stay.
+//!
+//! A build (`.wasm`) is named after the directory of its package, and its machine code (`.code`) after the
+//! bytes of the build. So a copy of a package in another directory is built again, but not compiled again.
 
 #![expect(clippy::disallowed_types, reason = "the ages of files decide only what is compiled again")]
 

@@ -1,7 +1,23 @@
-//! The program `seaworthy-go`: Seaworthy's command line, with the ability to run a Go package as a node.
+//! The Go engine: builds a Go package for WebAssembly, and runs it on wasmtime. [`main`] is Seaworthy's
+//! command line with that ability; `crates/wasm` makes the program `seaworthy-go` of it.
 //!
-//! `guest` builds the package for WebAssembly with the user's Go, `engine` compiles and runs the result, and
-//! `cache` keeps both. `server` uses them for a whole server and its client.
+//! This crate gives the simulator a [`Module`] whose instances take steps. It does not know what their frames
+//! mean, or what a fault is.
+//!
+//! | module | job |
+//! |---|---|
+//! | `guest` | builds a package with the user's Go |
+//! | `overlay` | patches Go's standard library, and adds the code in the directory `overlay/` |
+//! | `engine` | rewrites, compiles and runs the result; its `loops` lets time pass in loops |
+//! | `cache` | keeps builds and machine code |
+//! | `server` | makes a node of a whole server and its client, and fills in the templates that start it |
+//!
+//! To add a system call, add its case in `go/internal/linux/`, and a case in `tests/linux/`, which compares
+//! it with Linux. If it needs the disk or the network, it also needs a call in `crates/linux`, which
+//! `crates/go-host` reads from its frame.
+//!
+//! To add a function that programs import, define it in `engine/host.rs`, and list it in
+//! `engine/rewrite/imports.rs`.
 
 mod cache;
 mod engine;

@@ -90,7 +90,9 @@ impl Host {
     fn refuel(&mut self, memory: &mut [u8], cursor: Cursor, goroutine: u64, left: i64) -> Result<i64, Death> {
         let loops = &mut self.kept.loops;
         let mut next = Next::Run;
-        if let Some(layout) = self.walker.symbols.layout().copied().filter(|_| self.kept.is_described) {
+        if self.kept.is_described
+            && let Some(layout) = self.walker.symbols.layout().copied()
+        {
             let is_exhausted = self.budget.is_exhausted(memory);
             let mut at = Checkpoint::new(memory, &mut self.walker, &layout, cursor, goroutine);
             loops.charge(left.unsigned_abs());

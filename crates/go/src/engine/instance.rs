@@ -1,4 +1,7 @@
 //! The program and its instances. An instance is a snapshot, and borrows a machine from its first step on.
+//!
+//! Go's runtime and the initialisers run once for each variant, and once for each node if they ask which
+//! node they are on. The result is an image, and every start of a node begins with a copy of it.
 
 use super::Reach;
 use super::host::{self, Host};
@@ -205,7 +208,9 @@ impl Instance for Process {
 impl Drop for Process {
     fn drop(&mut self) {
         // After a panic of the engine, a machine may be in the middle of a step.
-        if let Some(machine) = lock(&self.state).machine.take().filter(|_| !std::thread::panicking()) {
+        if let Some(machine) = lock(&self.state).machine.take()
+            && !std::thread::panicking()
+        {
             self.pool.give_back(machine);
         }
     }

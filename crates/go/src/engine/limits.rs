@@ -1,4 +1,8 @@
 //! Tells a limit of this machine or of the simulator, which is an error of the tool, from a runaway program.
+//!
+//! A program that reaches a limit gets no verdict unless it would fail on a real machine too. For example,
+//! one that fills its 256 MiB may only need more, so the run ends with an error of the tool. One that asks
+//! for 1 GiB at once, after its start, is out of memory.
 
 use super::memory::SIZE_MAX;
 use seaworthy_program::{Death, DeathKind, Frame, Output};
@@ -56,6 +60,10 @@ pub(super) fn of_work(stack: Vec<Frame>) -> Death {
 /// Turns a death into an error of the tool if its reason names cgo, as the error of a stub does. `packages`
 /// were built without their cgo, and `outputs` are those of the last step.
 pub(super) fn of_cgo(death: Death, outputs: &[Output], packages: &[String]) -> Death {
+    if !death.kind.is_on_purpose() || packages.is_empty() {
+        return death;
+    }
+
     let last_line = outputs.iter().rev().find_map(|output| match output {
         Output::Line(line) if death.kind == DeathKind::Exit => Some(line),
         _ => None,
@@ -63,10 +71,7 @@ pub(super) fn of_cgo(death: Death, outputs: &[Output], packages: &[String]) -> D
     let names_cgo = |text: &&String| {
         text.split(|letter: char| !letter.is_alphanumeric()).any(|word| word.eq_ignore_ascii_case("cgo"))
     };
-    let reason = [&death.message].into_iter().chain(last_line).find(names_cgo);
-    let Some(reason) = reason.filter(|_| death.kind.is_on_purpose() && !packages.is_empty()) else {
-        return death;
-    };
+    let Some(reason) = [&death.message].into_iter().chain(last_line).find(names_cgo) else { return death };
 
     let message = format!("{} needs cgo, which WebAssembly lacks: {reason}", packages.join(" or "));
     Death { kind: DeathKind::Unsupported, message, ..death }

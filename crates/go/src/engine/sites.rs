@@ -1,5 +1,10 @@
-//! Finds the site of a stall point. This runs at every lock, so all machines of a module share a table of the
-//! stacks seen so far.
+//! Finds the site of a stall point.
+//!
+//! A stall point is where a goroutine can be held, such as before a `Lock` or after an `Unlock`. Its site is
+//! that call with the innermost frames of the program's own code: "before `Lock` at raft.go:120". A point
+//! without such a frame has no site, and never stalls.
+//!
+//! This runs at every lock, so all machines of a module share a table of the stacks seen so far.
 
 use super::memory::word;
 use super::stack::{Cursor, Stack, Walker};

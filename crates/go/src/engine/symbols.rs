@@ -11,6 +11,10 @@ const MAGIC: u32 = 0xffff_fff1;
 /// More inlined calls at one place mean that the table has a cycle.
 const INLINED_MAX: usize = 100;
 
+/// The flags of a function above which a stack cannot be read: Go's `FuncFlagTopFrame` and `FuncFlagSPWrite`.
+const OUTERMOST: u8 = 1;
+const SWITCHES_STACKS: u8 = 2;
+
 /// Addresses, offsets and constants that differ between programs and versions of Go. `simInit` reports them.
 #[derive(Clone, Copy)]
 pub(super) struct Layout {
@@ -69,6 +73,16 @@ pub(super) struct Location {
     pub(super) calls: Vec<Call>,
     /// Whether a goroutine may pause here, or `None` if that depends on the caller.
     pub(super) allows_pause: Option<bool>,
+}
+
+/// Where the files and lines of one function are.
+#[derive(Clone, Copy)]
+struct SourceTables {
+    /// The index of the first file of its compilation unit.
+    unit: u64,
+    /// The offsets of the tables with the file and the line of each position.
+    files: u64,
+    lines: u64,
 }
 
 /// The tables of one module.
@@ -150,15 +164,17 @@ impl Symbols {
             };
             if u64::from(kind) != layout.wrapper {
                 let name = self.text(layout.names + name)?;
-                let own = self.own_frame(layout, &name, [unit?, files?, lines?], at);
+                let tables = SourceTables { unit: unit?, files: files?, lines: lines? };
+                let own = self.own_frame(layout, &name, tables, at);
                 calls.push(Call { name, own });
             }
             let Some(entry) = inlined else { break };
             at = half(&self.data, entry + 8)?.into();
         }
 
-        // The flags mark the outermost function of a stack, and functions that switch stacks.
-        let frame_size = self.value(layout, sizes?, position).filter(|_| flags & 3 == 0);
+        let sizes = sizes?;
+        let has_caller = flags & (OUTERMOST | SWITCHES_STACKS) == 0;
+        let frame_size = if has_caller { self.value(layout, sizes, position) } else { None };
         // A loop may begin with an inlined call, such as `Lock`. Only the function around it counts.
         let allows_pause = calls.last().and_then(Call::allows_pause);
         Some(Location { frame_size, calls, allows_pause })
@@ -182,13 +198,8 @@ impl Symbols {
         None
     }
 
-    fn own_frame(
-        &self,
-        layout: &Layout,
-        name: &str,
-        [unit, files, lines]: [u64; 3],
-        at: u64,
-    ) -> Option<Frame> {
+    fn own_frame(&self, layout: &Layout, name: &str, tables: SourceTables, at: u64) -> Option<Frame> {
+        let SourceTables { unit, files, lines } = tables;
         let file = half(&self.data, layout.units + 4 * (unit + u64::from(self.value(layout, files, at)?)))?;
         let path = self.text(layout.files + u64::from(file))?;
         let (_, file) = path.rsplit_once('/')?;
@@ -207,7 +218,11 @@ impl Symbols {
 
     /// Returns a table's value at a position, unless negative. A table has pairs of a change and a length.
     fn value(&self, layout: &Layout, table: u64, position: u64) -> Option<u32> {
-        let start = usize::try_from(layout.tables + table).ok().filter(|_| table != 0)?;
+        if table == 0 {
+            return None;
+        }
+
+        let start = usize::try_from(layout.tables + table).ok()?;
         let mut bytes = self.data.get(start..)?.iter();
         let mut number = || {
             let mut number = 0;
@@ -269,7 +284,8 @@ mod tests {
             ("a/b.(*List[go.shape.struct { a/c.x []int }]).Add", "(*List).Add", "Add"),
             ("a.Point.function", "Point.function", "function"),
         ] {
-            assert_eq!((&*without_package(name), &*short_name(name)), (function, short));
+            assert_eq!(without_package(name), function);
+            assert_eq!(short_name(name), short);
         }
     }
 }

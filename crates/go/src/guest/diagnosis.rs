@@ -111,15 +111,16 @@ pub(super) fn of_build(build: &Build<'_>, target: &str, errors: &str) -> String 
 
     // The standard library has no module. It fails if the changes of the engine do not fit it.
     if matches!(&*module.path, "seaworthy" | "") {
-        let library =
-            packages.iter().find(|one| one.import_path == HASHICORP).filter(|_| path == HASHICORP_ADAPTER);
-        return match library.map(|library| &library.module.version) {
-            Some(version) => format!(
+        if path == HASHICORP_ADAPTER
+            && let Some(library) = packages.iter().find(|one| one.import_path == HASHICORP)
+        {
+            let version = &library.module.version;
+            return format!(
                 "Seaworthy's adapter does not compile with this hashicorp/raft {version}\n{output}\n\
                  it needs v1.7.0 or newer: run `go get {HASHICORP}@v1.7.3` in your module"
-            ),
-            None => format!("{path} does not compile with this Go\n{output}\n{}", super::toolchain::INSTALL),
-        };
+            );
+        }
+        return format!("{path} does not compile with this Go\n{output}\n{}", super::toolchain::INSTALL);
     }
     if module.main {
         return of_own_code(errors, build.named);

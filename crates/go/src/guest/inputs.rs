@@ -44,7 +44,9 @@ impl Record {
 
     /// Returns the program, if it was built from these inputs.
     pub(super) fn program(&self, cache: &Cache, name: &str, inputs: &[String; 2]) -> Option<Vec<u8>> {
-        self.inputs.as_ref().filter(|old| *old == inputs)?;
+        if self.inputs.as_ref() != Some(inputs) {
+            return None;
+        }
         cache.read(name).filter(|wasm| crc32c::crc32c(wasm) == self.checksum)
     }
 }

@@ -51,7 +51,11 @@ fn without_conditions(source: &str) -> String {
     let mut is_header = true;
     let lines = source.trim_start_matches('\u{feff}').split_inclusive('\n').map(|line| {
         is_header &= !line.starts_with("package ");
-        let comment = line.trim_start().strip_prefix("//").filter(|_| is_header).unwrap_or_default();
+        if !is_header {
+            return line.to_string();
+        }
+
+        let comment = line.trim_start().strip_prefix("//").unwrap_or_default();
         if comment.trim_start().starts_with("+build") {
             return "\n".to_string();
         }
@@ -203,7 +207,9 @@ impl Build<'_> {
     fn choose(&self, target: &str, busy: Busy<'_>) -> Result<BTreeMap<String, Choice>, String> {
         let mut choices = BTreeMap::new();
         let mut missing = vec![target.to_string()];
-        missing.extend(self.server.is_some().then(|| SERVER.to_string()));
+        if self.server.is_some() {
+            missing.push(SERVER.to_string());
+        }
         let mut requested = BTreeSet::new();
 
         // Other files may have other imports.

@@ -1,4 +1,14 @@
 //! Builds a Go package for WebAssembly, with the user's Go and modules. It changes none of their files.
+//!
+//! Every change is in an overlay: files that Go sees in place of those on the disk. A build has these steps:
+//!
+//! 1. `toolchain` finds Go, `modules` adds our module, and `go list` describes the package.
+//! 2. [`crate::overlay`] adapts the standard library. `course` connects the Raft lab and eliben/raft, and
+//!    `whole` builds a server and its client.
+//! 3. `inputs` skips the rest if nothing has changed since the last build.
+//! 4. `linux` chooses the files that Linux would get. `counting` reports executed blocks, and `answers` marks
+//!    the lines that set replies; both ask Go's parser through `outline`.
+//! 5. `go build` runs, and `diagnosis` rewords its errors.
 
 pub(crate) mod adapter;
 mod answers;
@@ -268,8 +278,8 @@ impl<'a> Build<'a> {
         }
 
         let package = imported.pop().unwrap_or_default();
-        if let Some(LoadError { pos, err }) =
-            package.error.as_ref().filter(|_| !package.invalid_go_files.is_empty())
+        if !package.invalid_go_files.is_empty()
+            && let Some(LoadError { pos, err }) = &package.error
         {
             return Err(diagnosis::of_own_code(format!("{pos}: {err}").trim_start_matches(": "), self.named));
         }
@@ -435,7 +445,7 @@ pub(crate) fn build(
 
     let previous = build.begin(name, busy)?;
     if let Some(course) = course {
-        build.add(course.overlay(&build.directory, (&package.name, &package.import_path))?)?;
+        build.add(course.overlay(&build.directory, &package)?)?;
     }
     let target = build.generate(&package, has_adapter)?;
 
@@ -444,9 +454,11 @@ pub(crate) fn build(
     if course.is_some() {
         build.rafts.insert(package.import_path.clone());
     } else {
-        let own =
-            surveyed.iter().map(|one| &one.module).filter(|module| has_adapter && is_own_or_raft(module));
-        build.rafts = own.map(|module| module.path.clone()).chain([HASHICORP.to_string()]).collect();
+        if has_adapter {
+            let own = surveyed.iter().map(|one| &one.module).filter(|module| is_own_or_raft(module));
+            build.rafts.extend(own.map(|module| module.path.clone()));
+        }
+        build.rafts.insert(HASHICORP.to_string());
         build.rafts.remove("seaworthy");
     }
     let built = build.finish(target, previous, &surveyed, course.is_some(), busy)?;
@@ -456,8 +468,10 @@ pub(crate) fn build(
         course.is_none() && !one.module.path.is_empty() && package.imports.contains(&one.import_path)
     };
     let is_own = |one: &&Package| is_own_or_raft(&one.module) || is_direct(one);
-    let own = imported.iter().chain([&package]).filter(|_| has_adapter).filter(is_own).map(|one| &one.module);
-    let own: BTreeSet<&str> =
-        own.map(|module| &*module.path).filter(|path| *path != "seaworthy").chain([HASHICORP]).collect();
+    let mut own = BTreeSet::from([HASHICORP]);
+    if has_adapter {
+        own.extend(surveyed.iter().copied().filter(is_own).map(|one| &*one.module.path));
+        own.remove("seaworthy");
+    }
     Ok(Guest { own: own.into_iter().map(String::from).collect(), has_adapter, ..built })
 }

@@ -66,7 +66,10 @@ impl Environment {
     /// Returns the linker's flags in `GOFLAGS`, without a pattern of packages before them.
     pub(super) fn linker_flags(&self) -> &str {
         let flags = self.flag("ldflags").unwrap_or_default().trim();
-        flags.split_once('=').filter(|_| !flags.starts_with('-')).map_or(flags, |(_, rest)| rest)
+        if flags.starts_with('-') {
+            return flags;
+        }
+        flags.split_once('=').map_or(flags, |(_, rest)| rest)
     }
 }
 
@@ -243,7 +246,8 @@ mod tests {
     fn a_quoted_flag_may_have_spaces() {
         let with = |flags: &str| Environment { goflags: flags.into(), ..Environment::default() };
         let quoted = with(r#" '-tags=a b'  "-ldflags=all=-X 'main.v=1 2'" -mod=mod"#);
-        assert_eq!([&quoted.tags(), quoted.linker_flags()], ["a,b", "-X 'main.v=1 2'"]);
+        assert_eq!(quoted.tags(), "a,b");
+        assert_eq!(quoted.linker_flags(), "-X 'main.v=1 2'");
         assert_eq!(with("-ldflags=-X=main.v=1").linker_flags(), "-X=main.v=1");
         assert_eq!(with("'-tags=a").tags(), "");
     }

@@ -1,4 +1,7 @@
 //! Builds a whole server from its unchanged main package, and its client as a second program.
+//!
+//! Stacks and stalls show the user's modules, the server's repository, and its libraries for consensus and
+//! storage. For etcd, that is `go.etcd.io/etcd`, `go.etcd.io/raft` and Bolt, but not its logger.
 
 use super::toolchain::{Busy, Platform};
 use super::{Build, GENERATED, Guest, Module, Package, diagnosis, is_own_or_raft};
@@ -27,7 +30,8 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(15);
 /// Returns the parts of a module's path that name its repository.
 fn repository(module: &str) -> Vec<&str> {
     let has_owner = module.split('/').next().is_some_and(|host| FORGES.contains(&host));
-    module.split('/').take(2 + usize::from(has_owner)).collect()
+    let parts = if has_owner { 3 } else { 2 };
+    module.split('/').take(parts).collect()
 }
 
 /// Returns whether stacks and stalls show a module that the module `server` uses.

@@ -27,7 +27,8 @@ fn readings(seed: u64) -> (Vec<u64>, BTreeSet<u64>) {
 fn nodes_restarts_and_seeds_have_their_own_wall_clocks() {
     let (clocks, initialised) = readings(1);
     let milliseconds: BTreeSet<_> = clocks[..9].iter().map(|clock| clock / 1_000_000).collect();
-    assert_eq!((milliseconds.len(), initialised.len()), (9, 10));
+    assert_eq!(milliseconds.len(), 9, "one for each node");
+    assert_eq!(initialised.len(), 10, "one for each start");
     assert!(clocks.iter().all(|clock| clock.abs_diff(clocks[0]) < 50_000_000), "{clocks:?}");
     assert!(clocks[9] > clocks[0]);
 

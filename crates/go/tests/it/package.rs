@@ -44,7 +44,9 @@ impl Package {
                 directory.read_dir().expect("it is ours").map(|entry| entry.expect("it is ours").path())
             {
                 files.insert(path.clone(), fs::read(&path).unwrap_or_default());
-                directories.extend(path.is_dir().then_some(path));
+                if path.is_dir() {
+                    directories.push(path);
+                }
             }
         }
         files

@@ -107,7 +107,8 @@ fn regress_finds_a_bug_again_after_an_edit_and_not_after_its_fix() {
         let again =
             |jobs| json(&regress(other.path(), &format!("--format json --jobs {jobs}")).ends(0, &[]).stdout);
         let row = again(1)["capsules"][0].clone();
-        assert_eq!((&row, &row["answer"]), (&again(3)["capsules"][0], &Value::from("still_fails")));
+        assert_eq!(row, again(3)["capsules"][0]);
+        assert_eq!(row["answer"], "still_fails");
         go(other.path(), &format!("replay {}", row["nearby"]["capsule"].as_str().unwrap()))
             .ends(1, &["reproduced"]);
 

@@ -127,11 +127,8 @@ fn what_is_not_checked_is_said_once_and_is_no_warning() {
         let text = ran
             .ends(0, &["terms and votes in RequestVote", "not checked, because the program does not say"])
             .stdout;
-        assert_eq!(
-            [text.matches("recognised: ").count(), text.matches("commit_legality").count()],
-            [1, 1],
-            "{text}"
-        );
+        assert_eq!(text.matches("recognised: ").count(), 1, "{text}");
+        assert_eq!(text.matches("commit_legality").count(), 1, "{text}");
         assert!(!text.contains("waive") && !text.contains("warning"), "{text}");
     }
     assert!(

@@ -1,6 +1,10 @@
 //! How much time the work of one goroutine takes, and when its loop has lasted too long.
 //!
 //! Work is in the units of the [budget](crate::engine::budget), and times are in nanoseconds.
+//!
+//! A goroutine that computes pauses for 2 ms after each 2 million units. One that polls pauses for longer the
+//! longer it has waited: after 32 ms, for 1 to 2 ms. A loop has lasted too long after 30 s without news, or
+//! after 5 s without contact if it holds a lock or has passed the limit for computations.
 
 use super::watch::Purpose;
 
@@ -11,7 +15,9 @@ const SLICE: u64 = 2_000_000;
 /// The work between two pauses of a goroutine that has passed the limit for computations.
 const SHORT_SLICE: u64 = 30_000;
 
-/// A goroutine that polls pauses for a sixteenth of its wait so far, within these bounds.
+/// A goroutine that polls pauses for at most its wait so far divided by this.
+const WAIT_PER_PAUSE: u64 = 16;
+/// The bounds of that longest pause. The pause itself is drawn from its upper half.
 const PAUSE_MIN: u64 = 50_000;
 const PAUSE_MAX: u64 = 8_000_000;
 
@@ -115,7 +121,7 @@ impl Pace {
 
         let length = if polls || self.is_over_limit {
             // Nodes that looked at the same instants would time out together too often.
-            let longest = (self.waited / 16).clamp(PAUSE_MIN, PAUSE_MAX);
+            let longest = (self.waited / WAIT_PER_PAUSE).clamp(PAUSE_MIN, PAUSE_MAX);
             longest - random % (longest / 2)
         } else {
             (self.work.done - self.work.at_pause).min(SLICE)

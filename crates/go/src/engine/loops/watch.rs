@@ -1,4 +1,7 @@
 //! Follows a goroutine call by call, to find its loop and to see whether a round of it changes anything.
+//!
+//! A loop polls if a whole round leaves the registers, the stack and all memory as they were, apart from
+//! readings of the clock. `for !done {}` polls, and `for i := 0; ; i++ {}` computes.
 
 use super::Checkpoint;
 use super::shared::Field;

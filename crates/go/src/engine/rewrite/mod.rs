@@ -110,7 +110,7 @@ fn survey<'a>(payloads: &[Payload<'a>]) -> Result<Survey<'a>, Error> {
 fn rewrite(wasm: &[u8]) -> Result<Vec<u8>, Error> {
     let payloads = Parser::new(0).parse_all(wasm).collect::<Result<Vec<_>, _>>()?;
     let survey = survey(&payloads)?;
-    let Some(refuel) = survey.refuel.filter(|_| survey.has_step) else {
+    let Survey { refuel: Some(refuel), has_step: true, .. } = survey else {
         return Err("it was not built with Seaworthy's overlay and its Go module".into());
     };
 

@@ -9,8 +9,9 @@ fn check(deaths: &[(&str, &str, &[&str])]) {
     let module = load();
     for (command, message, names) in deaths {
         let death = Node::rested(&module).finish(command).expect_err(command);
-        let stack = names.iter().map(|name| line(name)).collect();
-        assert_eq!((&*death.message, lines(&death.stack)), (*message, stack), "{command}");
+        let stack: Vec<String> = names.iter().map(|name| line(name)).collect();
+        assert_eq!(death.message, *message, "{command}");
+        assert_eq!(lines(&death.stack), stack, "{command}");
         assert_eq!(Node::rested(&module).finish(command), Err(death));
     }
 }
@@ -95,13 +96,15 @@ fn what_may_be_a_runaway_is_an_error_of_the_tool_with_its_line() {
         ("hoard", "allocating without end", "hoards"),
     ] {
         let death = Node::rested(&module).finish(command).expect_err(command);
-        assert_eq!((death.kind, death.stack[0].to_string()), (DeathKind::Unsupported, line(name)));
+        assert_eq!(death.kind, DeathKind::Unsupported, "{command}");
+        assert_eq!(death.stack[0].to_string(), line(name));
         assert!(death.message.contains(&format!("may be {suspicion}")), "{death:?}");
         assert_eq!(Node::rested(&module).finish(command), Err(death));
     }
 
     let death = Node::of(&module).step("fibonacci").unwrap_err();
-    assert_eq!((death.kind, &*death.stack[0].function), (DeathKind::Unsupported, "fibonacci"));
+    assert_eq!(death.kind, DeathKind::Unsupported);
+    assert_eq!(death.stack[0].function, "fibonacci");
 }
 
 #[test]
@@ -140,7 +143,8 @@ fn a_program_can_die_in_an_initialiser() {
         (8, "an init function waits for ever", "init blocks"),
     ] {
         let death = module.start(variant).err().unwrap();
-        assert_eq!((&*death.message, lines(&death.stack)), (message, vec![line(name)]));
+        assert_eq!(death.message, message);
+        assert_eq!(lines(&death.stack), [line(name)]);
         assert_eq!(death.kind == DeathKind::Unsupported, variant == 7);
     }
 }

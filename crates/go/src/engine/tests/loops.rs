@@ -16,7 +16,8 @@ fn a_goroutine_that_polls_needs_few_steps_and_sees_a_change_at_once() {
         node.ask(poller);
         assert!(node.timer < Some(MILLISECOND), "{poller} is taken for a computation");
         assert!(node.wait(150).is_empty() && node.now > 400 * MILLISECOND, "{poller}: {}", node.now);
-        assert_eq!((node.ask("set"), node.timer), (vec!["ended".into()], None), "{poller}");
+        assert_eq!(node.ask("set"), ["ended"], "{poller}");
+        assert_eq!(node.timer, None, "{poller}");
     }
 }
 
@@ -52,7 +53,8 @@ fn a_computation_keeps_its_values_and_takes_a_realistic_time_also_in_a_copy() {
         let mut copy = node.copy();
         assert_eq!(node.finish(""), Ok(vec![result.into()]));
         assert!((MILLISECOND..=200 * MILLISECOND).contains(&node.now), "{commands}: {}", node.now);
-        assert_eq!((copy.finish(""), copy.now), (Ok(vec![result.into()]), node.now));
+        assert_eq!(copy.finish(""), Ok(vec![result.into()]));
+        assert_eq!(copy.now, node.now);
     }
 }
 
@@ -62,7 +64,8 @@ fn a_loop_may_poll_for_ever_in_a_program_that_goes_on_unless_it_keeps_a_lock() {
     let mut node = Node::of(&module);
     assert_eq!(node.finish("cancel variable"), Ok(Vec::new()));
     let thread = node.instance.threads().remove(0);
-    assert_eq!((&*thread.waits_in, &lines(&thread.frames)[0]), ("for", &line("reads variable")));
+    assert_eq!(thread.waits_in, "for");
+    assert_eq!(lines(&thread.frames)[0], line("reads variable"));
 
     for commands in ["cancel handed", "cancel trying"] {
         assert_eq!(Node::of(&module).finish(commands), Ok(Vec::new()), "{commands}");
@@ -104,5 +107,6 @@ fn a_jump_of_the_clock_makes_no_loop_endless() {
 #[test]
 fn readings_of_the_clock_do_not_move_a_timer() {
     let mut node = Node::of(&load());
-    assert_eq!((node.finish("deadline"), node.now), (Ok(vec!["true".into()]), SECOND));
+    assert_eq!(node.finish("deadline"), Ok(vec!["true".into()]));
+    assert_eq!(node.now, SECOND);
 }

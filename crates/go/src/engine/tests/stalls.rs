@@ -70,9 +70,12 @@ fn the_adapter_is_hidden_where_other_own_code_calls_it() {
         node.stalls.plan(anywhere(1));
         node.ask(command);
         let [Output::Stalled { stall, .. }] = &node.outputs[..] else { panic!("{:?}", node.outputs) };
-        assert_eq!((&*stall.site.call, lines(&stall.site.frames)), (call, vec![line(name)]));
+        assert_eq!(stall.site.call, call);
+        assert_eq!(lines(&stall.site.frames), [line(name)]);
+
         let thread = node.instance.threads().pop().unwrap();
-        assert_eq!((&*thread.waits_in, &thread.frames), (call, &stall.site.frames));
+        assert_eq!(thread.waits_in, call);
+        assert_eq!(thread.frames, stall.site.frames);
     }
 }
 
@@ -94,10 +97,10 @@ fn a_stalled_goroutine_waits_for_its_own_id_also_in_a_copy() {
     }
     let mut copy = node.copy();
     assert!(copy.ask("7").is_empty());
-    assert_eq!(
-        (copy.ask("1"), copy.ask("1"), copy.instance.threads().len()),
-        (vec!["done".into()], vec![], 1)
-    );
+    assert_eq!(copy.ask("1"), ["done"]);
+    assert!(copy.ask("1").is_empty());
+    assert_eq!(copy.instance.threads().len(), 1);
+
     copy.stalls.plan(anywhere(1));
     copy.ask("2");
     assert!(matches!(copy.outputs[..], [Output::Stalled { id: 3, .. }]));

@@ -8,19 +8,22 @@ use std::collections::BTreeSet;
 #[test]
 fn the_clock_and_the_timers_follow_the_input() {
     let mut node = Node::of(&load());
-    assert_eq!(
-        (node.ask("clock signal"), node.timer),
-        (vec!["2024-01-01T00:00:00.000000004Z true".into()], None)
-    );
+    assert_eq!(node.ask("clock signal"), ["2024-01-01T00:00:00.000000004Z true"]);
+    assert_eq!(node.timer, None);
+
     node.now = 5 * SECOND + 7;
     assert_eq!(node.ask("clock sleep cancel"), ["2024-01-01T00:00:05.000000015Z true"]);
     assert_eq!(node.timer, Some(6 * SECOND + 7));
+
     node.now += SECOND - 1;
     assert!(node.ask("").is_empty());
-    assert_eq!((node.wait(1), node.timer), (vec!["awake".into()], Some(65 * SECOND + 7)));
+    assert_eq!(node.wait(1), ["awake"]);
+    assert_eq!(node.timer, Some(65 * SECOND + 7));
     assert_eq!(node.ask("idle order").last().unwrap(), "idle");
+
     node.now = u64::MAX;
-    assert_eq!((node.ask("sleep"), node.timer), (vec!["idle".into()], None));
+    assert_eq!(node.ask("sleep"), ["idle"]);
+    assert_eq!(node.timer, None);
 }
 
 #[test]
@@ -31,7 +34,9 @@ fn a_variant_decides_what_the_initialisers_see() {
     };
     let first = seen();
     assert_eq!(first.iter().flat_map(|text| text.split(' ')).collect::<BTreeSet<_>>().len(), 6);
-    assert_eq!((&first[0], &first), (&first[3], &seen()));
+    assert_eq!(first[0], first[3]);
+    assert_eq!(first, seen());
+
     let mut sleeper = Node::new(load().start(5).unwrap()).copy();
     sleeper.ask("");
     assert_eq!(sleeper.outputs, [Output::Line("slept for 3.000000001s".into())]);

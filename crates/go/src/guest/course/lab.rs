@@ -127,9 +127,9 @@ impl Solution {
         format!("the Raft lab{place}: testing {}{rest}", tested.join(", "))
     }
 
-    /// Returns the files that connect the solution. `directory` is its absolute path, and `package` its name
-    /// and import path.
-    pub(super) fn overlay(&self, directory: &Path, (name, path): (&str, &str)) -> Result<Overlay, String> {
+    /// Returns the files that connect the solution. `directory` is its absolute path, `name` the name of its
+    /// package, and `path` its import path.
+    pub(super) fn overlay(&self, directory: &Path, name: &str, path: &str) -> Result<Overlay, String> {
         if called(&self.own) == BTreeSet::from(["RequestVote"]) {
             return Err(
                 "there is nothing to test yet: no code sends AppendEntries, which part A needs".to_string()
@@ -190,7 +190,11 @@ impl Solution {
 /// Adds a write to the first line of a method of `Persister` that saves.
 fn saving(line: &str) -> Option<String> {
     let (receiver, rest) = line.strip_prefix("func (")?.split_once(" *Persister) ")?;
-    let (head, body) = line.split_once(") {").filter(|_| rest.starts_with("Save"))?;
+    if !rest.starts_with("Save") {
+        return None;
+    }
+
+    let (head, body) = line.split_once(") {")?;
     Some(format!("{head}) {{ defer {receiver}.seaworthySave(); {body}"))
 }
 

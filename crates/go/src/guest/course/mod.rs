@@ -5,6 +5,7 @@ mod gopath;
 mod lab;
 mod tutorial;
 
+use super::Package;
 use super::modules::Overlay;
 use super::outline::{self, Outline};
 use super::toolchain::Busy;
@@ -99,12 +100,11 @@ impl Course {
         self.copy.as_ref().map_or_else(|| self.directory.clone(), |copy| copy.path().join(gopath::PACKAGE))
     }
 
-    /// Returns the files that connect it. `directory` is the absolute path of what Go builds, and `package`
-    /// its name and import path.
-    pub(super) fn overlay(&self, directory: &Path, package: (&str, &str)) -> Result<Overlay, String> {
+    /// Returns the files that connect it. `directory` is the absolute path of what Go builds.
+    pub(super) fn overlay(&self, directory: &Path, package: &Package) -> Result<Overlay, String> {
         match &self.solution {
-            Some(solution) => solution.overlay(directory, package),
-            None => tutorial::overlay(directory, package.0),
+            Some(solution) => solution.overlay(directory, &package.name, &package.import_path),
+            None => tutorial::overlay(directory, &package.name),
         }
     }
 }

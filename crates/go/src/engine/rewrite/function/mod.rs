@@ -363,10 +363,14 @@ impl Writer<'_> {
             if let Some(label) = forward(code) {
                 self.add().br(label);
                 index += 3;
-            } else if let Some(label) = forward(&code[1..]).filter(|_| is_if(3)) {
+            } else if is_if(3)
+                && let Some(label) = forward(&code[1..])
+            {
                 self.add().br_if(label);
                 index += 5;
-            } else if let Some((address, function)) = plain_call(&code[1..]).filter(|_| is_if(PLAIN_CALL)) {
+            } else if is_if(PLAIN_CALL)
+                && let Some((address, function)) = plain_call(&code[1..])
+            {
                 // A call inside an `if` grows the stack or panics. Neither comes back.
                 let is_nil_check =
                     matches!(self.code[index - 1], I64Eqz) && *on_nil.get_or_insert(function) == function;
