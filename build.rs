@@ -1,46 +1,75 @@
-//! Lists the example scenarios and the pages of the manual, which the program contains
-//! (`src/cli/input/embedded.rs`).
+//! Lists the example scenarios and the pages of the manual for `src/cli.rs`.
+//!
+//! The program contains them, with one exception: a build with the dev profile in a checkout reads the manual
+//! when it runs, so that a changed page rebuilds nothing.
 
+#![expect(clippy::disallowed_methods, reason = "Cargo talks to a build script through the environment")]
+
+use std::error::Error;
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
-/// Adds the files in and below a directory that have this extension.
-fn collect(directory: &Path, extension: &str, found: &mut Vec<PathBuf>) -> io::Result<()> {
+/// Adds the files in and below a directory.
+fn collect(directory: &Path, found: &mut Vec<PathBuf>) -> io::Result<()> {
     for entry in fs::read_dir(directory)? {
         let path = entry?.path();
         if path.is_dir() {
-            collect(&path, extension, found)?;
-        } else if path.extension().is_some_and(|own| own == extension) {
+            collect(&path, found)?;
+        } else {
             found.push(path);
         }
     }
     Ok(())
 }
 
-#[expect(clippy::disallowed_methods, reason = "Cargo talks to a build script through the environment")]
-fn main() -> Result<(), Box<dyn std::error::Error>> {
-    println!("cargo::rerun-if-changed=build.rs");
+/// Returns the code for the name and text of each file below `directory` for whose path `name_of` has a name.
+fn embed(directory: &str, name_of: fn(&str) -> Option<&str>) -> Result<String, Box<dyn Error>> {
+    let mut files = Vec::new();
+    collect(Path::new(directory), &mut files)?;
+    files.sort();
+
+    let mut list = String::new();
+    for file in files {
+        let path = file.strip_prefix(directory)?.to_string_lossy().replace('\\', "/");
+        if let Some(name) = name_of(&path) {
+            let path = format!("/{directory}/{path}");
+            writeln!(list, "({name:?}, include_str!(concat!(env!(\"CARGO_MANIFEST_DIR\"), {path:?}))),")?;
+        }
+    }
+    Ok(format!("&[{list}]"))
+}
+
+/// Returns the name of an example scenario.
+fn example_name(path: &str) -> Option<&str> {
+    path.strip_suffix(".json").filter(|name| !name.ends_with(".schema"))
+}
+
+/// Returns whether the sources are a checkout of the user. A package has no other crates in it, and Cargo
+/// marks the copies that it may delete.
+fn is_checkout() -> bool {
+    Path::new("crates/cli/Cargo.toml").is_file() && !Path::new(".cargo-ok").exists()
+}
+
+fn main() -> Result<(), Box<dyn Error>> {
+    // With the whole path, Cargo runs this script again after the sources have moved.
+    let sources = env::var("CARGO_MANIFEST_DIR")?;
+    println!("cargo::rerun-if-changed={sources}/build.rs");
     if env::var_os("CARGO_FEATURE_CLI").is_none() {
         return Ok(());
     }
 
-    for (directory, extension) in [("scenarios", "json"), ("docs", "md")] {
-        println!("cargo::rerun-if-changed={directory}");
-        let mut files = Vec::new();
-        collect(Path::new(directory), extension, &mut files)?;
-        files.sort();
+    println!("cargo::rerun-if-changed=scenarios");
+    let examples = embed("scenarios", example_name)?;
+    let manual = if env::var("PROFILE")? == "debug" && is_checkout() {
+        "None".to_string()
+    } else {
+        println!("cargo::rerun-if-changed=docs");
+        format!("Some({})", embed("docs", |path| path.strip_suffix(".md"))?)
+    };
 
-        let mut list = String::new();
-        for file in files {
-            let path = format!("/{}", file.to_string_lossy().replace('\\', "/"));
-            let name = &path[directory.len() + 2..path.len() - extension.len() - 1];
-            if !name.ends_with(".schema") {
-                writeln!(list, "({name:?}, include_str!(concat!(env!(\"CARGO_MANIFEST_DIR\"), {path:?}))),")?;
-            }
-        }
-        fs::write(Path::new(&env::var("OUT_DIR")?).join(format!("{directory}.rs")), format!("&[{list}]"))?;
-    }
-
-    Ok(())
+    let bundle = format!(
+        "Bundle {{ sources: {sources:?}, examples: {examples}, templates: TEMPLATES, manual: {manual} }}"
+    );
+    Ok(fs::write(Path::new(&env::var("OUT_DIR")?).join("bundle.rs"), bundle)?)
 }

@@ -26,52 +26,24 @@
 //! | check what another Raft implementation did | [`external`] |
 //! | simulate a protocol without Raft | the crate [`sim-core`](sim_core) |
 //!
-//! The command `seaworthy` does all of this without a program; `cargo run --release -- --help` lists its
+//! The command `seaworthy` does all of this without a program; `cargo run -- --help` lists its
 //! commands.
 
-#[doc(hidden)]
-pub mod campaign_results;
-pub mod capsule;
 #[cfg(feature = "cli")]
 #[doc(hidden)]
 pub mod cli;
 mod compat;
-mod cost;
-#[doc(hidden)]
-pub mod debug;
-#[doc(hidden)]
-pub mod fingerprint;
-#[doc(hidden)]
-pub mod harm;
-#[cfg(feature = "cli")]
-mod node_check;
-#[cfg(feature = "cli")]
-#[doc(hidden)]
-pub mod parallel;
-#[doc(hidden)]
-pub mod point_of_no_return;
 pub mod prelude;
-#[cfg(feature = "cli")]
-mod replay;
-#[doc(hidden)]
-pub mod report;
-#[doc(hidden)]
-pub mod score;
-#[cfg(feature = "cli")]
-mod search;
-pub mod shrink;
-#[doc(hidden)]
-pub mod stored;
 #[cfg(feature = "strategy")]
 pub mod strategy;
 pub mod testing;
-#[cfg(feature = "cli")]
-mod words;
 
 #[cfg(feature = "cli")]
 #[doc(inline)]
 pub use cli::main_with as main;
 pub use seaworthy_checker::{external, linear, oracles, record, violation};
+#[doc(inline)]
+pub use seaworthy_failure::{SIM_VERSION, capsule, shrink};
 pub use seaworthy_fuzz as fuzz;
 pub use seaworthy_kv as kv;
 pub use seaworthy_node as node;
@@ -82,6 +54,14 @@ pub use sim_core;
 // For the program, and for programs that build their own simulation or views.
 #[doc(hidden)]
 pub use seaworthy_checker::cluster_state;
+#[cfg(feature = "cli")]
+#[doc(hidden)]
+pub use seaworthy_cli::{debug, score};
+#[cfg(feature = "cli")]
+#[doc(hidden)]
+pub use seaworthy_failure::parallel;
+#[doc(hidden)]
+pub use seaworthy_failure::{campaign_results, fingerprint, harm, point_of_no_return, report, stored};
 #[doc(hidden)]
 pub use seaworthy_runner::{self as execute, adapter};
 #[doc(hidden)]
@@ -91,7 +71,3 @@ pub use seaworthy_view as view;
 
 #[doc(hidden)]
 pub use compat::*;
-
-/// The version of what a seed means. It rises whenever the digest of any run changes, so that seeds and
-/// digests of other versions are recognized.
-pub const SIM_VERSION: u32 = 31;

@@ -1,4 +1,4 @@
-//! The program. Everything is in the library: see [`seaworthy::cli`].
+//! The program. Its commands are in the crate `seaworthy-cli`.
 
 use std::process::ExitCode;
 

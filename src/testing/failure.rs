@@ -17,8 +17,8 @@ use core::fmt::Display;
 use core::panic::Location;
 use std::path::{Path, PathBuf};
 
-/// The directory for failures, relative to the working directory: for `cargo test`, that of the package.
-pub const FOLDER: &str = ".seaworthy";
+#[doc(inline)]
+pub use crate::stored::FOLDER;
 
 /// The most attempts to repeat the failure of code that is not deterministic.
 const ATTEMPTS_MAX: usize = 8;

@@ -124,3 +124,29 @@ fn new_lines<'a>(
 fn print_captured(line: &str) {
     eprintln!("{}", escaped(line));
 }
+
+#[cfg(test)]
+#[path = "../../crates/cli/src/reports/tests/examples.rs"]
+mod examples;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::execute::Run;
+    use crate::violation::Property;
+
+    #[test]
+    fn the_caveats_of_other_nodes_are_in_rust_tests() {
+        let scenario = Scenario::new("story", 3);
+        let passed = Run::new(&scenario).run().unwrap();
+
+        for (facts, words) in examples::examples() {
+            let kind = facts.kind();
+            let caveats = vec![Caveat::new(facts, &[Property::DurableVote])];
+            let outcome = Outcome { caveats, ..passed.clone() };
+
+            let news = lines(&scenario, &outcome, |_| false).news;
+            assert!(news.concat().contains(words), "{kind:?} in a Rust test: {news:?}");
+        }
+    }
+}

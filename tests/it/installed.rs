@@ -33,6 +33,20 @@ fn every_example_is_inside_the_program_and_gives_the_same_run_as_its_file() {
 }
 
 #[test]
+fn the_help_names_only_examples_that_the_program_has() {
+    let empty = directory_with("installed/help", &[]);
+    let help = printed(&empty, "--help", 0) + &printed(&empty, "man", 0);
+    let commands = help.lines().filter(|line| line.contains("  seaworthy "));
+    let examples: Vec<&str> =
+        commands.flat_map(str::split_whitespace).filter(|word| word.starts_with("example:")).collect();
+
+    assert!(examples.len() >= 3, "{examples:?}");
+    for example in examples {
+        printed(&empty, &format!("validate {example}"), 0);
+    }
+}
+
+#[test]
 fn a_missing_scenario_is_never_replaced_by_an_example_but_the_error_names_it() {
     let empty = directory_with("installed/missing", &[]);
     for (arguments, advice) in [
@@ -129,7 +143,7 @@ fn messages_name_pages_that_the_program_has_and_no_file_of_the_repository() {
         let named = code
             .filter(|line| line.contains("docs/") && line.contains(".md") && !line.contains("include_str"));
         assert_eq!(
-            named.filter(|_| path != "src/cli/commands/manual.rs").collect::<Vec<_>>(),
+            named.filter(|_| path != "crates/cli/src/commands/manual.rs").collect::<Vec<_>>(),
             [""; 0],
             "{path}"
         );

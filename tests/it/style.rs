@@ -103,8 +103,8 @@ fn no_code_asks_whether_a_node_is_a_program() {
     });
 }
 
-/// The modules of `src/cli`. Each may import only later ones.
-const CLI_LAYERS: [&str; 12] = [
+/// The modules of `crates/cli`. Each may import only later ones.
+const CLI_LAYERS: [&str; 16] = [
     "commands",
     "limits",
     "reports",
@@ -113,32 +113,37 @@ const CLI_LAYERS: [&str; 12] = [
     "context",
     "terminal",
     "args",
+    "bundle",
     "edition",
     "server",
     "code_coverage",
     "exit",
+    "debug",
+    "node_check",
+    "score",
 ];
 
 #[test]
 fn commands_use_what_they_share_and_nothing_uses_a_command() {
-    let import = pattern(r"\bcli::(\{[^;]*\}|\w+)");
+    let import = pattern(r"\bcrate::(\{[^;]*\}|\w+)");
     let layer_of = |name: &str| CLI_LAYERS.iter().position(|layer| *layer == name);
 
-    for (path, text) in SOURCES.iter().filter(|(path, _)| path.starts_with("src/")) {
-        let product = text.split("#[cfg(test)]\nmod tests").next().unwrap();
-        let parts: Vec<&str> = path.split(['/', '.']).collect();
-        match parts[1..] {
-            ["lib" | "main", "rs"] | ["cli", "mod", "rs"] => {}
-            ["cli", name, ..] => {
-                // No command imports another one.
-                let first = layer_of(name).expect("the module has a layer").max(1);
-                let imports =
-                    import.find_iter(product).flat_map(|it| it.as_str().split([':', '{', '}', ',']));
-                for used in imports.map(str::trim) {
-                    assert!(layer_of(used).is_none_or(|layer| layer >= first), "{path} imports `{used}`");
-                }
-            }
-            _ => assert!(!import.is_match(product) && !product.contains("clap::"), "{path} needs the CLI"),
+    for (path, text) in SOURCES.iter() {
+        let Some(module) = path.strip_prefix("crates/cli/src/") else { continue };
+        let name = module.split(['/', '.']).next().unwrap();
+        if ["lib", "compat"].contains(&name) {
+            continue;
         }
+
+        // No command imports another one.
+        let first = layer_of(name).expect("the module has a layer").max(1);
+        let product = text.split("#[cfg(test)]\nmod tests {").next().unwrap();
+        let imports = import.find_iter(product).flat_map(|it| it.as_str().split([':', '{', '}', ',']));
+        for used in imports.map(str::trim) {
+            assert!(layer_of(used).is_none_or(|layer| layer >= first), "{path} imports `{used}`");
+        }
+
+        let is_library = first > layer_of("exit").unwrap();
+        assert!(!is_library || !product.contains("clap::"), "{path} needs the command line");
     }
 }

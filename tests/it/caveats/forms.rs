@@ -23,7 +23,7 @@ const PUT: &str = r#"{ "call": { "op": { "put": { "key": "k", "value": "v" } }, 
 enum Source {
     /// A scenario with these fields.
     Fields(String),
-    /// Only other nodes than the built-in one have it. `src/cli/reports/tests.rs` has the private reports.
+    /// Only other nodes than the built-in one have it. `crates/cli/src/reports/tests/` has the rest.
     Constructed(CaveatFacts),
 }
 

@@ -1,0 +1,73 @@
+//! The options of the commands that read the files of other systems.
+
+use crate::args::{Format, VIEWS, View};
+use clap::{Args, ValueEnum};
+use std::path::PathBuf;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(crate) enum ModelName {
+    Register,
+    Kv,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct CheckHistory {
+    /// History files: JSON, or Jepsen's history.edn, history.txt or jepsen.log; `-` for standard input. See
+    /// `seaworthy manual check-history`
+    #[arg(required = true, value_name = "FILE")]
+    pub(crate) files: Vec<PathBuf>,
+    /// What the clients use: one register with get, put and cas, or keys that also have append and delete
+    #[arg(long, value_enum, default_value_t = ModelName::Kv)]
+    pub(crate) model: ModelName,
+    /// Initial value of the register or of every key, in EDN for a history of Jepsen [default: none]
+    #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
+    pub(crate) initial: Option<String>,
+    /// The register or keys had no value at first: do not guess one for a history of Jepsen
+    #[arg(long, conflicts_with = "initial")]
+    pub(crate) initially_absent: bool,
+    /// Check reads of null in histories of Jepsen's registers too: the register had no value
+    #[arg(long)]
+    pub(crate) null_is_absent: bool,
+    /// Steps after which a search stops undecided; a step looks at one event, or at 32 bytes of an appended
+    /// value [default: 500 for each operation, at least 5000000 and at most 100000000]
+    #[arg(long, value_name = "STEPS", value_parser = clap::value_parser!(u64).range(1..))]
+    pub(crate) budget: Option<u64>,
+    /// Write a page that draws the calls, their longest valid order, and the call that fits nowhere
+    #[arg(long, value_name = "FILE")]
+    pub(crate) html: Option<PathBuf>,
+    /// Output format
+    #[arg(long, value_enum, default_value_t = Format::Text, env = "SEAWORTHY_FORMAT", hide_env = true)]
+    pub(crate) format: Format,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct CheckEvents {
+    /// Events, one per line (see `seaworthy manual check-events`); `-` for standard input
+    #[arg(value_name = "FILE")]
+    pub(crate) file: PathBuf,
+    /// Write a trace for `show` and `diff`
+    #[arg(long, value_name = "FILE")]
+    pub(crate) trace: Option<PathBuf>,
+    /// Also fail on what is legal but unusual, and otherwise a note
+    #[arg(long)]
+    pub(crate) strict: bool,
+    #[arg(long, help = VIEWS, value_enum, default_value_t = View::None)]
+    #[arg(env = "SEAWORTHY_VIEW", hide_env = true)]
+    pub(crate) view: View,
+    /// Output format
+    #[arg(long, value_enum, default_value_t = Format::Text, env = "SEAWORTHY_FORMAT", hide_env = true)]
+    pub(crate) format: Format,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Import {
+    /// Output of `go test -v` or `go test -json`, or the table drawn from it; `-` for standard input
+    #[arg(value_name = "LOG")]
+    pub(crate) log: PathBuf,
+    /// Write the events to this file instead of printing them
+    #[arg(long = "output", alias = "out", value_name = "FILE")]
+    pub(crate) out: Option<PathBuf>,
+    /// Test to convert, if the log has several
+    #[arg(long, value_name = "NAME")]
+    pub(crate) test: Option<String>,
+}

@@ -1,0 +1,71 @@
+//! The options that choose a node.
+
+use crate::edition::Lab;
+use clap::Args;
+use sim_core::Span;
+use std::path::PathBuf;
+
+/// The options that choose a node.
+#[derive(Args, Debug)]
+pub(crate) struct NodeArgs {
+    /// Raft implementation to run; `nodes` lists them [default: the one that the file names, or the
+    /// only one of this program or project]
+    #[arg(long, value_name = "NAME", help_heading = "Raft implementation")]
+    pub(crate) node: Option<String>,
+    /// Shell command that starts a Raft implementation in any language; see `seaworthy manual node-protocol`
+    #[arg(long, value_name = "COMMAND", help_heading = "Raft implementation", value_parser = command)]
+    pub(crate) node_command: Option<String>,
+    /// Directory of a Go package to build and run [default: the current one]
+    #[arg(long, value_name = "DIR", help_heading = "Raft implementation", conflicts_with = "node_command")]
+    pub(crate) go: Option<PathBuf>,
+    /// Last part to test of a solution of the Raft lab; see `seaworthy manual labs` [default: the last one
+    /// that has code]
+    #[arg(long, value_name = "PART", help_heading = "Raft implementation")]
+    #[arg(conflicts_with_all = ["node", "node_command"])]
+    #[arg(value_enum, ignore_case = true)]
+    pub(crate) lab: Option<Lab>,
+    /// Previous version of the node, for rolling upgrades: a command, a directory or a name, like the node
+    /// itself
+    #[arg(long, value_name = "NODE", help_heading = "Raft implementation", value_parser = command)]
+    pub(crate) previous: Option<String>,
+    /// Time limit for each answer of a node's command [default: 1s]
+    #[arg(long, value_name = "DURATION", help_heading = "Raft implementation")]
+    #[arg(value_parser = timeout)]
+    pub(crate) node_timeout: Option<Span>,
+    #[arg(long, value_name = "FILE", help = PROJECT, help_heading = "Raft implementation")]
+    #[arg(overrides_with = "project")]
+    pub(crate) project: Option<PathBuf>,
+}
+
+/// The help of `--project`.
+pub(crate) const PROJECT: &str =
+    "Project file with names for --node and accepted failures [default: the nearest seaworthy.toml]";
+
+pub(crate) fn command(text: &str) -> Result<String, &'static str> {
+    if text.trim().is_empty() {
+        Err("expected a command, such as \"python3 raft.py\"")
+    } else {
+        Ok(text.into())
+    }
+}
+
+pub(crate) fn main_package(text: &str) -> Result<String, String> {
+    if text.is_empty() || text.starts_with(['-', '/']) || text.contains("...") {
+        return Err("expected one main package: an import path, or a directory such as ./cmd/server".into());
+    }
+    if text.contains('@') {
+        return Err("expected a package without a version\n`go get -tool PACKAGE@VERSION` sets that".into());
+    }
+    Ok(text.into())
+}
+
+pub(crate) fn timeout(text: &str) -> Result<Span, String> {
+    let span = text.parse::<Span>().map_err(|error| error.to_string())?;
+    if span < Span::from_millis(1) { Err("expected at least 1ms".into()) } else { Ok(span) }
+}
+
+impl NodeArgs {
+    pub(crate) const fn is_used(&self) -> bool {
+        self.node.is_some() || self.node_command.is_some() || self.go.is_some() || self.lab.is_some()
+    }
+}

@@ -1,0 +1,56 @@
+//! The options of the commands that connect a Raft: `init` and `check-node`.
+
+use crate::args::{Format, NodeArgs};
+use crate::node_check;
+use clap::{Args, ValueEnum};
+use seaworthy_text::diagnostics::did_you_mean;
+use std::path::PathBuf;
+
+#[derive(Args, Debug)]
+pub(crate) struct Init {
+    /// Directory for the files [default: scenarios; with --adapter, my-raft, or . for Go; with --proptest,
+    /// raft-tests; with --server, .; with --go-module, .seaworthy-go]
+    #[arg(value_name = "DIR")]
+    pub(crate) folder: Option<PathBuf>,
+    /// Copy this example in place of the first scenario, such as example:figure_8
+    #[arg(long, value_name = "EXAMPLE", conflicts_with = "proptest")]
+    pub(crate) from: Option<String>,
+    /// Write a Cargo package with a property test
+    #[arg(long)]
+    pub(crate) proptest: bool,
+    /// Write an adapter around a small Raft for you to replace. For Go, write one file into your package
+    #[arg(long, value_name = "LANGUAGE", conflicts_with_all = ["from", "proptest"])]
+    pub(crate) adapter: Option<Language>,
+    /// Connect a whole server, by the path or import path of its main package
+    #[arg(long, value_name = "PACKAGE", value_parser = super::node::main_package)]
+    #[arg(conflicts_with_all = ["from", "proptest", "adapter", "go_module"])]
+    pub(crate) server: Option<String>,
+    /// Write or update the Go module that adapters import, for your editor; a build does not need it
+    #[arg(long, conflicts_with_all = ["from", "proptest", "adapter"])]
+    pub(crate) go_module: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Language {
+    Rust,
+    Python,
+    Go,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct CheckNode {
+    /// Leave out these steps, such as one that a known bug of your Raft fails
+    #[arg(long, value_name = "STEP", value_delimiter = ',', value_parser = step_name)]
+    pub(crate) skip: Vec<String>,
+    /// Output format
+    #[arg(long, value_enum, default_value_t = Format::Text, env = "SEAWORTHY_FORMAT", hide_env = true)]
+    pub(crate) format: Format,
+    #[command(flatten)]
+    pub(crate) node: NodeArgs,
+}
+
+fn step_name(name: &str) -> Result<String, String> {
+    let names = || node_check::steps().map(|step| step.name);
+    let known = names().find(|known| *known == name).map(String::from);
+    known.ok_or_else(|| format!("there is no such step{}", did_you_mean(name, names())))
+}

@@ -1,0 +1,28 @@
+//! The page of `check-history --html`.
+
+use super::doubts::Doubts;
+use super::{idle, text};
+use seaworthy_checker::linear::{Checked, History, Model, Verdict};
+use seaworthy_view::{Content, Document};
+
+pub(super) fn page(
+    name: &str,
+    history: &History,
+    model: &Model,
+    checked: &Checked,
+    doubts: &Doubts<'_>,
+) -> String {
+    let (verdict, headline) = match (&checked.verdict, idle(history, checked)) {
+        (Verdict::Violation(_), _) => ("FAIL", "The history is not linearizable"),
+        (Verdict::Undecided { .. }, _) => ("UNDECIDED", "The search reached no verdict"),
+        (Verdict::Linearizable, Some(_)) => ("SKIP", "The history has nothing to check"),
+        (Verdict::Linearizable, None) => ("PASS", "The history is linearizable"),
+    };
+
+    let mut page = Document::new(verdict, verdict != "PASS", name, headline);
+    page.list(&doubts.notes());
+    page.history(history, model, checked);
+    page.heading("The verdict in words");
+    page.paragraph(&Content::Code(text(name, history, checked, doubts)));
+    page.finish()
+}

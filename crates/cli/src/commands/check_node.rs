@@ -1,0 +1,150 @@
+//! `seaworthy check-node`: prints the steps that a node passes, and the first mistake in its adapter.
+
+use crate::args::{CheckNode, Format};
+use crate::context::Context;
+use crate::edition::program;
+use crate::node_check::{self, Report, Step, Verdict};
+use crate::nodes::Nodes;
+use crate::nodes::implied::Implied;
+use crate::terminal::output::{Output, print_result};
+use crate::{Exit, Failure};
+use seaworthy_failure::report::{self, Replay};
+use seaworthy_failure::words::counted;
+use seaworthy_node::BUILTIN;
+use seaworthy_runner::build::named_implementation;
+use seaworthy_text::escaped;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+
+impl Verdict {
+    const fn word(&self) -> &'static str {
+        match self {
+            Self::Passed(_) => "PASS",
+            Self::Skipped(_) => "SKIP",
+            Self::Failed(_) => "FAIL",
+        }
+    }
+
+    fn json(&self, step: &Step) -> Value {
+        let mut row = json!({ "name": step.name, "shows": step.shows, "verdict": self.word() });
+        match self {
+            Self::Passed(notes) => row["notes"] = json!(notes),
+            Self::Skipped(reason) => row["reason"] = json!(reason),
+            Self::Failed(Report { mistake, what, log, advice, command }) => {
+                row["mistake"] =
+                    json!({ "id": mistake.id(), "what": what, "advice": advice, "command": command });
+                if !log.is_empty() {
+                    row["mistake"]["log"] = json!(log);
+                }
+            }
+        }
+        row
+    }
+
+    fn print(&self, step: &Step, width: usize, output: &mut Output) -> std::io::Result<()> {
+        let line = |text: &str| format!("{} {:<width$}  {text}", self.word(), step.name);
+
+        match self {
+            Self::Failed(Report { mistake, what, log, advice, command }) => {
+                let advice: String = advice.iter().map(|text| format!("  {text}\n")).collect();
+                // With a server's log comes the whole violation, which may have several lines.
+                let what = if log.is_empty() {
+                    escaped(what)
+                } else {
+                    what.lines().map(escaped).collect::<Vec<_>>().join("\n  ")
+                };
+                let log: String =
+                    log.iter().map(|line| format!("  {}\n", escaped(&line.replace('\t', "  ")))).collect();
+                let text =
+                    format!("{}\n  {what}\n{log}mistake: {}\n{advice}", line(step.shows), mistake.id());
+                print_result(&text, true, output)?;
+                output.line(&format!("see the run: {command}"))
+            }
+            _ if output.quiet => Ok(()),
+            Self::Passed(notes) => {
+                output.line(&line(step.shows))?;
+                for note in notes {
+                    output.line(&format!("  note: {}", escaped(&note.first_line())))?;
+                }
+                Ok(())
+            }
+            Self::Skipped(reason) => output.line(&line(reason)),
+        }
+    }
+}
+
+pub(crate) fn check_node(args: &CheckNode, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
+    let mut nodes = Nodes::new(&args.node, context, output)?;
+    // Above a project, a released command line checks the built-in node. It gets a warning.
+    nodes.implied = Implied::find_here(&nodes.project, context.edition);
+    let node = nodes.declaration()?;
+    let implementation = named_implementation(&node.label())?;
+    let arguments = nodes.arguments(node.label_in_files().as_deref());
+    let replay = Replay { program: program(), node: arguments, ..Replay::default() };
+
+    if node.abilities().has_inferred_records && !node.abilities().is_opaque {
+        let message = format!(
+            "check-node checks what an adapter reports, and {} is a Go program, which reports nothing\n\
+             see what is recognised in it: {}\nthen search for failures: {}",
+            node.label(),
+            replay.command("nodes", None),
+            replay.command("fuzz", None)
+        );
+        return Err(Failure::new(Exit::NothingSelected, message));
+    }
+
+    let steps = node_check::steps_of(node);
+    let width = steps.iter().map(|step| step.name.len()).max().unwrap_or(0);
+    let programs: Vec<_> = context.programs().collect();
+    let mut rows = Vec::new();
+    let mut passed = 0;
+    let mut has_failed = false;
+    let mut noted = BTreeSet::new();
+
+    for step in steps {
+        let is_skipped = args.skip.iter().any(|name| name == step.name);
+        let mut verdict = if is_skipped {
+            Verdict::Skipped("left out by --skip".into())
+        } else {
+            node_check::take(step, &implementation, &replay, &programs)?
+        };
+        if let Verdict::Passed(notes) = &mut verdict {
+            notes.retain(|note| noted.insert(note.rule_id()));
+        }
+
+        if args.format == Format::Text {
+            verdict.print(step, width, output)?;
+        }
+        rows.push(verdict.json(step));
+        passed += usize::from(matches!(verdict, Verdict::Passed(_)));
+        has_failed = matches!(verdict, Verdict::Failed(_));
+        if has_failed {
+            break;
+        }
+    }
+
+    if args.format == Format::Json {
+        let verdict = if has_failed { "FAIL" } else { "PASS" };
+        let fields = json!({ "implementation": node.label(), "verdict": verdict, "steps": rows });
+        context.print_json(report::document(Vec::new(), fields), output)?;
+    } else if !has_failed {
+        if let Some(warning) = context.loss_warning() {
+            output.warn(&warning);
+        }
+        if !output.quiet {
+            let skipped = Some(rows.len() - passed).filter(|count| *count > 0);
+            let skipped = skipped.map(|count| format!("; {count} skipped")).unwrap_or_default();
+            output.line(&format!("\n{} passed {}{skipped}", node.label(), counted(passed, "step")))?;
+        }
+        if node.name() == BUILTIN && !args.node.is_used() {
+            output.warn("warning: this is Seaworthy's own node; choose yours with --node or --node-command");
+        }
+        output.next(&replay.command("fuzz", None))?;
+    }
+
+    Ok(match (has_failed, passed) {
+        (true, _) => Exit::Violation,
+        (false, 0) => Exit::NothingSelected,
+        (false, _) => Exit::Clean,
+    })
+}

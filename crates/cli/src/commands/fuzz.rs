@@ -1,0 +1,267 @@
+//! `seaworthy fuzz`: runs random scenarios, or one scenario with many seeds, until a run fails.
+
+use crate::args::Fuzz;
+use crate::code_coverage::{CodeCoverage, Profile};
+use crate::context::Context;
+use crate::input::{files, results};
+use crate::nodes::Nodes;
+use crate::reports::campaign::{self, Extent, ReportInput, find_canary};
+use crate::reports::junit;
+use crate::terminal::interrupt;
+use crate::terminal::output::Output;
+use crate::terminal::progress::{Progress, rate};
+use crate::{Exit, Failure};
+use core::num::NonZeroU8;
+use core::time::Duration;
+use seaworthy_failure::campaign_results::file::{ResultsFile, build_digest};
+use seaworthy_failure::campaign_results::{CHUNK, CHUNKS_MAX, Campaign, CampaignResults};
+use seaworthy_failure::search::{Ending, Plan, Seeds, Shard, Watch, scenario_of};
+use seaworthy_failure::words::{counted, shown};
+use seaworthy_fuzz::Strategy;
+use seaworthy_runner::build;
+use seaworthy_scenario::{Scenario, Seed};
+use sim_core::Span;
+use std::path::Path;
+
+/// The duration of a campaign without `--time`, `--runs` or `--seeds`.
+const TIME_DEFAULT: Span = Span::from_secs(30);
+
+/// The same for an opaque node, whose runs take about a second.
+const OPAQUE_TIME_DEFAULT: Span = Span::from_secs(120);
+
+/// The runs in a chunk for such a node: threads, shards, progress and results all go by chunks.
+const OPAQUE_CHUNK: Option<NonZeroU8> = NonZeroU8::new(4);
+
+pub(crate) fn fuzz(args: &Fuzz, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
+    run_campaign(args, context, output)
+        .inspect_err(|failure| junit::abort(args.report.junit.as_deref(), failure, context, output))
+}
+
+fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
+    if let Some(why) = args.overrides.misuse(args.scenario.is_none()) {
+        return Err(Failure::new(Exit::Usage, why));
+    }
+    let shard = shard(args)?;
+    check_bound(args, CHUNK)?;
+    let bound = bound(args);
+    let code_coverage = args.cover_profile.as_ref().map(|_| context.count_code());
+    let nodes = Nodes::new(&args.node, context, output)?;
+    let scenario = scenario(args, &nodes, output)?;
+
+    let opened = args.results.as_deref().map(|path| results::open(path, output)).transpose()?;
+    let (mut file, begun) = opened.unzip();
+    let begun = begun.flatten();
+    // Without --seed, a resumed campaign keeps its own.
+    let of_file = begun.as_ref().and_then(|begun| begun.campaign().seeds.parse::<Seed>().ok());
+    let seed = args.seed.or(of_file).map_or_else(Watch::new_seed, |seed| seed.0);
+
+    let mut campaign = define(args, seed, scenario, &nodes)?;
+    if code_coverage.is_some_and(|coverage| !coverage.is_declared()) {
+        return Err(Failure::new(Exit::Usage, "--cover-profile needs a Go package or a whole server"));
+    }
+    let mut results = match &mut file {
+        Some(file) => {
+            campaign.build = build_digest(context.package_digest());
+            begin(file, begun, campaign.clone(), bound, output)?
+        }
+        None => CampaignResults::new(campaign.clone(), bound),
+    };
+    let earlier_runs = results.runs();
+    announce(args, &campaign, earlier_runs, output);
+
+    let usual_time = if campaign.is_of_opaque_node() { OPAQUE_TIME_DEFAULT } else { TIME_DEFAULT };
+    let plan = Plan {
+        campaign: &campaign,
+        strategy: args.strategy,
+        seeds: args
+            .seeds
+            .as_ref()
+            .map_or(Seeds::DerivedFrom(seed), |seeds| Seeds::CountedFrom(seeds.0.start)),
+        shard,
+        bound,
+        time_limit: bound.is_none().then(|| Duration::from_nanos(args.time.unwrap_or(usual_time).nanos())),
+        failures_max: args.max_fail,
+        accepted: &campaign::accepted(&campaign, &nodes, &args.report),
+        counts_states: args.coverage,
+        threads: args.jobs.count(),
+        program: context.sole_program(),
+        stop: &interrupt::listen(),
+    };
+    let canary = find_canary(args.strategy, &campaign, output)?;
+    plan.check_determinism()?;
+
+    let watch = Watch::start();
+    let mut progress = Progress::new(bound.map(|bound| bound / shard.count), output);
+    let summary = plan.run(&mut results, file, &watch, |runs, failed| progress.at(runs, failed, &watch));
+    progress.finish();
+    let summary = summary?;
+
+    let extent = match args.results.as_deref().zip(summary.write_error) {
+        Some((path, error)) => {
+            output.not_written(Failure::file(path, error));
+            Extent::Incomplete("the results could not be written, so the campaign ended early".to_string())
+        }
+        None => extent(plan.ending(&results, summary.chunks), args),
+    };
+    // Before the report: a failure is the last thing on the screen.
+    if summary.chunks > 0 {
+        output.detail(&rate(results.runs() - earlier_runs, watch.elapsed()));
+    }
+    // Shrinking makes more runs, which do not count.
+    let profile = code_coverage.map(CodeCoverage::profile);
+    if let Some((path, profile)) = args.cover_profile.as_deref().zip(profile.as_ref()) {
+        write_profile(path, profile, output);
+    }
+
+    let input = ReportInput {
+        profile: profile.as_ref(),
+        strategy: args.strategy,
+        scenario: args.scenario.as_deref(),
+        written: campaign.scenario.as_deref(),
+        canary,
+        states: args.coverage.then_some(&summary.states),
+        extent: &extent,
+        nodes: &nodes,
+        accepted: &plan.accepted.within_rates(&results),
+        stop: plan.stop,
+    };
+    let result = campaign::print_report(&results, &input, &args.report, output);
+    if matches!(extent, Extent::Interrupted) && args.results.is_some() {
+        output.info("interrupted; run the same command again to resume");
+    }
+    result
+}
+
+fn write_profile(path: &Path, profile: &Profile<'_>, output: &mut Output) {
+    match std::fs::write(path, profile.text()) {
+        Ok(()) => output.info(&format!("{}; the profile is in {}", profile.summary(), shown(path))),
+        Err(error) => output.not_written(Failure::file(path, error)),
+    }
+}
+
+fn shard(args: &Fuzz) -> Result<Shard, Failure> {
+    let index = args.shard_index;
+    let count = args.shard_count;
+    if index >= count {
+        let what = format!("--shard-index {index}: expected less than --shard-count, which is {count}");
+        return Err(Failure::new(Exit::Usage, what));
+    }
+    Ok(Shard { index, count })
+}
+
+/// Returns the number of runs; none if the campaign has a time limit instead.
+fn bound(args: &Fuzz) -> Option<u64> {
+    args.seeds.as_ref().map(|seeds| seeds.0.end - seeds.0.start).or(args.runs)
+}
+
+fn check_bound(args: &Fuzz, runs_per_chunk: u64) -> Result<(), Failure> {
+    if bound(args).is_some_and(|bound| bound > CHUNKS_MAX * runs_per_chunk) {
+        let what = format!("a campaign has at most {} runs", CHUNKS_MAX * runs_per_chunk);
+        return Err(Failure::new(Exit::Usage, what));
+    }
+    Ok(())
+}
+
+/// Reads the scenario of the command line, and fits it to its node.
+fn scenario(args: &Fuzz, nodes: &Nodes<'_>, output: &Output) -> Result<Option<Scenario>, Failure> {
+    let Some(path) = &args.scenario else { return Ok(None) };
+    let mut scenario = files::read(path, output)?;
+    // The campaign holds the bug of the command line separately.
+    let own = scenario.mutation.clone();
+    nodes.fit(path, &mut scenario, args.overrides.mutation.as_ref())?;
+    scenario.mutation = own;
+    Ok(Some(scenario))
+}
+
+/// Returns the campaign that the options describe. Fails if the node cannot run it.
+fn define(
+    args: &Fuzz,
+    seed: u64,
+    scenario: Option<Scenario>,
+    nodes: &Nodes<'_>,
+) -> Result<Campaign, Failure> {
+    let seeds = match &args.seeds {
+        Some(seeds) => format!("{}..{}", Seed(seeds.0.start), Seed(seeds.0.end)),
+        None => Seed(seed).to_string(),
+    };
+    let implementation = match &scenario {
+        Some(scenario) => scenario.implementation.clone(),
+        None => nodes.declaration()?.label_in_files(),
+    };
+    let mut campaign = Campaign {
+        implementation,
+        within_model: scenario.is_none() && !args.overrides.beyond_model,
+        check_anyway: args.overrides.check_anyway,
+        check_steps: args.overrides.check_steps,
+        strict: args.overrides.strict,
+        ..Campaign::new(seeds, args.strategy.to_string(), scenario, args.overrides.mutation.clone())
+    };
+
+    if campaign.is_of_opaque_node() {
+        campaign.chunk_runs = OPAQUE_CHUNK;
+        check_bound(args, campaign.runs_per_chunk())?;
+        if args.strategy != Strategy::Portfolio || args.overrides.beyond_model || args.coverage {
+            let message = "--strategy, --beyond-model and --coverage need a node that shows its Raft: leave \
+                           them out for a whole server";
+            return Err(Failure::new(Exit::Usage, message));
+        }
+    }
+
+    let first = scenario_of(&campaign, args.strategy, seed).0;
+    build::mutation(&first)?;
+    if args.strategy == Strategy::Explore && !build::abilities(&first).can_be_explored() {
+        let message = "--strategy explore cannot hold the timers of a Go program: leave the option out";
+        return Err(Failure::new(Exit::Usage, message));
+    }
+    Ok(campaign)
+}
+
+/// Begins or resumes a campaign in its results file.
+fn begin(
+    file: &mut ResultsFile,
+    begun: Option<CampaignResults>,
+    campaign: Campaign,
+    bound: Option<u64>,
+    output: &mut Output,
+) -> Result<CampaignResults, Failure> {
+    let name = shown(file.path());
+    let warn = |kept: &Path| {
+        output.warn(&format!(
+            "{name} has the results of another build of this program: they are kept as {}, and the campaign \
+             starts again",
+            shown(kept)
+        ));
+    };
+
+    file.begin(begun, campaign, bound, warn).map_err(|error| Failure::file(file.path(), error))
+}
+
+fn announce(args: &Fuzz, campaign: &Campaign, earlier_runs: u64, output: &mut Output) {
+    let which = if args.seeds.is_some() { "seeds" } else { "campaign seed" };
+    output.info(&format!("{which} {}", campaign.seeds));
+
+    if earlier_runs > 0 {
+        output.info(&format!("resuming after {}", counted(earlier_runs, "run")));
+    }
+    if cfg!(debug_assertions) {
+        output.info("this is a debug build; a release build is many times faster");
+    }
+}
+
+/// Puts the ending of a campaign into words.
+fn extent(ending: Ending, args: &Fuzz) -> Extent {
+    let reason = match ending {
+        Ending::Complete => return Extent::Complete,
+        Ending::Interrupted => return Extent::Interrupted,
+        Ending::NoTime => "nothing was run: the time limit was reached before the first run".to_string(),
+        Ending::EmptyShard => {
+            "nothing to run: the campaign has fewer chunks than shards, and none for this one".to_string()
+        }
+        Ending::DoneEarlier => format!(
+            "nothing to run: {} already has every planned run; for new ones, use another --seed and another \
+             --results file",
+            args.results.as_deref().map(shown).unwrap_or_default()
+        ),
+    };
+    Extent::Nothing(reason)
+}

@@ -1,0 +1,265 @@
+//! `seaworthy init`: writes a first scenario, adapter, client or property test.
+//!
+//! It never replaces a user's file.
+
+use crate::args::{Init, Language};
+use crate::bundle::Bundle;
+use crate::edition::{Edition, program};
+use crate::input::embedded;
+use crate::nodes::go;
+use crate::terminal::output::Output;
+use crate::{Exit, Failure};
+use seaworthy_failure::report::{Replay, argument, quoted};
+use seaworthy_failure::search::accepted::toml_string;
+use seaworthy_failure::stored::FOLDER;
+use seaworthy_failure::words::shown;
+use std::path::{Path, PathBuf};
+
+/// Returns the text of a file in `templates/`.
+fn template(path: &str) -> String {
+    Bundle::installed().template(path).to_string()
+}
+
+/// The name of the node in the templates.
+const NODE: &str = "my-raft";
+
+/// Returns the names and the texts of the files of an adapter. The project file, if any, is the first.
+fn adapter(
+    language: Language,
+    folder: &Path,
+    edition: Edition,
+) -> Result<Vec<(&'static str, String)>, Failure> {
+    let accept = template("accept.toml");
+
+    Ok(match language {
+        Language::Rust => {
+            let package = package(NODE, "[dependencies]", r#"["cli", "mutations"]"#);
+            vec![
+                ("seaworthy.toml", accept),
+                ("Cargo.toml", format!("{package}\n{}", template("rust/profile.toml"))),
+                ("src/main.rs", template("rust/main.rs")),
+                ("src/adapter.rs", template("rust/adapter.rs")),
+                ("src/raft.rs", template("rust/raft.rs")),
+            ]
+        }
+        Language::Python => vec![
+            ("seaworthy.toml", format!("[node.{NODE}]\ncommand = \"python3 adapter.py\"\n\n{accept}")),
+            ("adapter.py", template("python/adapter.py")),
+            ("raft.py", template("python/raft.py")),
+            ("seaworthy_node.py", template("python/seaworthy_node.py")),
+        ],
+        Language::Go => {
+            let text = (edition.go("--adapter go")?.adapter)(folder);
+            vec![("seaworthy.go", text.map_err(|why| go::failure(&shown(folder), &why))?)]
+        }
+    })
+}
+
+/// The file of the JSON schema, next to the scenarios. It is generated, so a newer program replaces it.
+const SCHEMA: &str = "scenario.schema.json";
+
+/// What a manifest has in place of the path of sources that are not found.
+const NO_SOURCES: &str = "PATH-OF-A-CHECKOUT";
+
+/// Returns the directory with the sources of this program: that of its archive, or where it was built.
+fn sources() -> Option<PathBuf> {
+    let program = std::env::current_exe().ok();
+    // Some systems name the link that has started the program.
+    let linked = program.as_ref().and_then(|link| Some(link.parent()?.join(link.read_link().ok()?)));
+    let in_archive = linked.or(program).map(|program| program.with_file_name("source"));
+    let has_sources = |directory: &PathBuf| directory.join("templates/first_test.rs").is_file();
+    in_archive.into_iter().chain([Bundle::installed().sources.into()]).find(has_sources)
+}
+
+/// Returns the beginning of a manifest.
+fn package(name: &str, section: &str, features: &str) -> String {
+    let path = serde_json::Value::from(sources().unwrap_or_else(|| NO_SOURCES.into()).to_string_lossy());
+    format!(
+        r#"[package]
+name = "{name}"
+edition = "2024"
+
+# A workspace of its own, so that it builds inside another one.
+[workspace]
+
+{section}
+# To share this package, name a git repository here that others can reach too.
+seaworthy = {{ path = {path}, default-features = false, features = {features} }}
+"#
+    )
+}
+
+/// Returns the names and the texts of the files of a property test. The manifest is the first.
+fn property_test() -> Vec<(&'static str, String)> {
+    let package = package("raft-tests", "[dev-dependencies]", r#"["strategy", "mutations"]"#);
+    let profile = template("test_profile.toml");
+    vec![("Cargo.toml", format!("{package}\n{profile}")), ("tests/first.rs", template("first_test.rs"))]
+}
+
+/// Returns the settings for other tools that a Cargo package lacks. Those of the user stay.
+fn missing_settings(folder: &Path, has_tests: bool) -> Vec<(PathBuf, String)> {
+    let mut files = vec![(folder.join(".gitignore"), format!("/target/\n{FOLDER}/\n"))];
+    if has_tests {
+        files.push((folder.join(".config/nextest.toml"), template("nextest.toml")));
+    }
+    files.retain(|(path, _)| path.symlink_metadata().is_err());
+    files
+}
+
+pub(crate) fn init(args: &Init, edition: Edition, output: &mut Output) -> Result<Exit, Failure> {
+    if args.go_module {
+        return go_module(
+            args.folder.as_deref().unwrap_or_else(|| Path::new(".seaworthy-go")),
+            edition,
+            output,
+        );
+    }
+
+    let package = args.folder.as_deref().unwrap_or_else(|| Path::new("."));
+    if let Some(main) = &args.server {
+        edition.loaders("--server")?;
+        return server(package, main, output);
+    }
+
+    let copy = args.from.as_deref().map(copy_of).transpose()?;
+    let is_go = copy.is_none() && !args.proptest && edition.has_go() && go::is_package(package);
+    let language = args.adapter.or_else(|| is_go.then_some(Language::Go));
+    let (default, files) = match (language, &copy) {
+        (Some(language), _) => {
+            (if language == Language::Go { "." } else { NODE }, adapter(language, package, edition)?)
+        }
+        _ if args.proptest => ("raft-tests", property_test()),
+        (_, Some((name, text))) => ("scenarios", vec![(name.as_str(), text.clone())]),
+        (_, None) => ("scenarios", vec![("first.jsonc", template("first.jsonc"))]),
+    };
+
+    let folder = args.folder.as_deref().unwrap_or_else(|| Path::new(default));
+    let mut files: Vec<(PathBuf, String)> =
+        files.into_iter().map(|(name, text)| (folder.join(name), text)).collect();
+    check_new(&files)?;
+    if !args.proptest && language.is_none() {
+        files.push((folder.join(SCHEMA), format!("{:#}\n", seaworthy_scenario::schema())));
+    }
+
+    let is_cargo_package = args.proptest || language == Some(Language::Rust);
+    if is_cargo_package {
+        files.extend(missing_settings(folder, args.proptest));
+    }
+
+    write_all(&files, output)?;
+
+    if is_cargo_package && sources().is_none() {
+        output.warn(&format!(
+            "warning: the sources of this program are gone: replace {NO_SOURCES} in Cargo.toml"
+        ));
+    }
+    if language == Some(Language::Go) && !output.quiet && folder.join("main.go").is_file() {
+        output.line("to test this package as a whole server, remove that file and use `init --server .`")?;
+    }
+
+    let first = files.swap_remove(0).0;
+    let word = |path: &Path| quoted(&path.to_string_lossy());
+    // `cd` would take a leading hyphen for an option.
+    let here = if folder.to_string_lossy().starts_with('-') { "./" } else { "" };
+    let enter = format!("cd {here}{} && ", word(folder));
+    output.next(&match language {
+        Some(Language::Rust) => format!("{enter}cargo run --release -- check-node"),
+        Some(Language::Python) => {
+            format!("{} check-node --node {NODE} --project {}", quoted(&program()), word(&first))
+        }
+        Some(Language::Go) => format!("{} nodes --go {}", quoted(&program()), quoted(&argument(folder))),
+        None if args.proptest => format!("{enter}cargo test"),
+        None => {
+            Replay { program: program(), scenario: Some(first), ..Replay::default() }.command("run", None)
+        }
+    })?;
+    Ok(Exit::Clean)
+}
+
+/// Writes the project file and the client for the main package `main`.
+fn server(folder: &Path, main: &str, output: &mut Output) -> Result<Exit, Failure> {
+    let is_local = main.starts_with('.') || folder.join(main).is_dir();
+    if is_local && !go::is_package(&folder.join(main)) {
+        return Err(Failure::file(&folder.join(main), "expected the directory of a main package in Go"));
+    }
+
+    // The client is one directory below the project file.
+    let names = main.split('/').filter(|name| !matches!(*name, "" | "."));
+    let from_client: Vec<&str> = is_local.then_some("..").into_iter().chain(names).collect();
+    let table =
+        template("server/seaworthy.toml").replace("\"PACKAGE\"", &toml_string(&from_client.join("/")));
+    let files = [
+        (folder.join("seaworthy.toml"), table),
+        (folder.join("seaworthy/client.go"), template("server/client.go")),
+    ];
+    let (project, table) = &files[0];
+    let has_project = project.is_file();
+    let new = &files[usize::from(has_project)..];
+    check_new(new)?;
+    write_all(new, output)?;
+
+    if has_project {
+        output.line(&format!("add this to {}:\n", shown(project)))?;
+        output.raw(format!("{table}\n").as_bytes())?;
+    }
+    if !output.quiet {
+        output.line("change the table to the flags of your server, and the client to its API")?;
+        if !is_local {
+            output
+                .line(&format!("if the server is in another module, run: go get -tool {}", quoted(main)))?;
+        }
+    }
+    output.next(&format!("{} check-node --go {}", quoted(&program()), quoted(&argument(folder))))?;
+    Ok(Exit::Clean)
+}
+
+fn check_new(files: &[(PathBuf, String)]) -> Result<(), Failure> {
+    if let Some((path, _)) = files.iter().find(|(path, _)| path.symlink_metadata().is_ok()) {
+        return Err(Failure::file(path, "this file exists already; remove it, or name another directory"));
+    }
+    Ok(())
+}
+
+fn write_all(files: &[(PathBuf, String)], output: &mut Output) -> Result<(), Failure> {
+    for (path, text) in files {
+        write(path, text)?;
+        if !output.quiet {
+            output.line(&format!("wrote {}", shown(path)))?;
+        }
+    }
+    Ok(())
+}
+
+fn write(path: &Path, text: &str) -> Result<(), Failure> {
+    let created = path.parent().map_or(Ok(()), std::fs::create_dir_all);
+    created.and_then(|()| std::fs::write(path, text)).map_err(|error| Failure::file(path, error))
+}
+
+/// Writes the Go module into a directory that is empty, or holds an earlier copy.
+fn go_module(folder: &Path, edition: Edition, output: &mut Output) -> Result<Exit, Failure> {
+    let files = edition.go("--go-module")?.module;
+    let is_empty = folder.read_dir().map_or(true, |mut entries| entries.next().is_none());
+    let manifest = std::fs::read_to_string(folder.join("go.mod")).unwrap_or_default();
+    if !is_empty && manifest.lines().next() != Some("module seaworthy") {
+        return Err(Failure::file(folder, "this directory has other files; name an empty one"));
+    }
+    for (name, text) in files {
+        write(&folder.join(name), text)?;
+    }
+    if !output.quiet {
+        output.line(&format!("wrote the Go module seaworthy to {}", shown(folder)))?;
+        output.line("let your editor build with -tags=seaworthy, and add the module to a go.work")?;
+    }
+    output.next(&format!("go work init . {}", quoted(&argument(folder))))?;
+    Ok(Exit::Clean)
+}
+
+/// Returns the file name and the text for a copy of an example.
+fn copy_of(example: &str) -> Result<(String, String), Failure> {
+    let path = PathBuf::from(format!("example:{}", example.trim_start_matches("example:")));
+    let text =
+        embedded::example(&path).unwrap_or_else(|| Err("this is a file, expected an example".to_string()));
+    let text = text.map_err(|why| Failure::file(&path, why))?;
+    let name = example.trim_end_matches(".json").rsplit([':', '/']).next().unwrap_or(example);
+    Ok((format!("{name}.jsonc"), text.replace(&format!("\"../{SCHEMA}\""), &format!("\"{SCHEMA}\""))))
+}

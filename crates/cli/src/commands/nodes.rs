@@ -1,0 +1,101 @@
+//! `seaworthy nodes`: lists the Raft implementations, and what they declare.
+
+use crate::args::NodeArgs;
+use crate::context::Context;
+use crate::nodes::Nodes;
+use crate::nodes::implied::Implied;
+use crate::nodes::project::{NamedNode, Source};
+use crate::terminal::output::Output;
+use crate::{Exit, Failure};
+use seaworthy_node::{Declaration, Difference, Feature};
+use seaworthy_text::{escaped, wrap};
+
+/// Returns what `nodes` says about a node besides its features, each text with its label.
+fn declared_rows(node: &Declaration) -> Vec<(&'static str, String)> {
+    let mut rows = Vec::new();
+    if let Some(offer) = node.server() {
+        rows.push(("sizes", offer.sizes.iter().map(u16::to_string).collect::<Vec<_>>().join(", ")));
+    }
+
+    for setting in node.settings() {
+        let values = setting.values.iter().enumerate();
+        let values =
+            values.map(|(at, value)| if at == 0 { format!("{value} (default)") } else { value.clone() });
+        rows.push(("setting", format!("{}: {}", setting.name, values.collect::<Vec<_>>().join(", "))));
+    }
+    rows.extend(node.drawn_parts().map(|parts| ("parts", parts)));
+    rows.push(("bugs", node.bugs().iter().map(|(name, _)| name.as_str()).collect::<Vec<_>>().join(", ")));
+
+    if let Some(recognition) = node.recognition() {
+        rows.extend(recognition.recognised.iter().map(|what| ("recognised", what.clone())));
+        for (properties, why) in &recognition.unchecked {
+            let names: Vec<&str> = properties.iter().map(|property| property.name()).collect();
+            rows.push(("unchecked", format!("{}: {why}", names.join(", "))));
+        }
+    }
+
+    rows.into_iter().map(|(label, text)| (label, escaped(&text))).collect()
+}
+
+pub(crate) fn nodes(args: &NodeArgs, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
+    const LABEL: usize = 12;
+
+    let nodes = Nodes::new(args, context, output)?;
+    for (node, is_default) in nodes.listed()? {
+        let node = node.declaration();
+        output.line(&format!("{}{}", node.label(), if is_default { "  (default)" } else { "" }))?;
+
+        let features = |has: bool| {
+            let features = Feature::ALL.iter().filter(|feature| node.has(**feature) == has);
+            features.map(|feature| feature.name()).collect::<Vec<_>>().join(", ")
+        };
+        let differences = Difference::ALL.iter().filter(|difference| node.differs(**difference));
+        let differences =
+            differences.map(|difference| ("differs", format!("{}: {difference}", difference.name())));
+        let rows = [("supports", features(true)), ("lacks", features(false))].into_iter().chain(differences);
+        // The Raft of an opaque node may have any feature.
+        let rows = rows.filter(|_| !node.abilities().is_opaque);
+        let rows: Vec<_> = rows.chain(declared_rows(node)).filter(|(_, text)| !text.is_empty()).collect();
+
+        let indent = rows.iter().map(|(label, _)| label.len() + 4).fold(LABEL, usize::max);
+        for (mut label, text) in rows {
+            for line in wrap(&[text], output.width.min(80) - indent) {
+                output.line(&format!(
+                    "{:<indent$}{}",
+                    format!("  {}", core::mem::take(&mut label)),
+                    line.trim()
+                ))?;
+            }
+        }
+    }
+
+    for NamedNode { name, source } in nodes.project.nodes.iter().filter(|_| !args.is_used()) {
+        let (label, text) = match source {
+            Source::Command { command, .. } => ("  command", command),
+            Source::Go(package) => ("  go", package),
+            Source::Server { directory, .. } => ("  go", directory),
+        };
+        let default = if matches!(&nodes.implied, Implied::Named(implied) if implied == name) {
+            "default, "
+        } else {
+            ""
+        };
+        output.line(&format!("{name}  ({default}in {})", nodes.project.name()))?;
+        output.line(&format!("{label:<LABEL$}{}", escaped(text)))?;
+        if let Source::Server { table, .. } = source {
+            output.line(&format!("{:<LABEL$}{}", "  server", escaped(&table.package)))?;
+        }
+    }
+
+    let has_server = nodes.project.nodes.iter().any(|node| node.server().is_some());
+    let page = if has_server {
+        "servers"
+    } else if context.package_digest().is_some() {
+        "go"
+    } else {
+        "node-protocol"
+    };
+    output
+        .next(&format!("{} manual {page}", seaworthy_failure::report::quoted(&crate::edition::program())))?;
+    Ok(Exit::Clean)
+}

@@ -1,0 +1,200 @@
+//! `seaworthy replay`: replays a seed or a capsule exactly. A [`Suite`] replays several capsules.
+
+use crate::args::{Format, NearbyOptions, Replay as Args, SeedOrCapsule};
+use crate::context::Context;
+use crate::input::file_kind::FileKind;
+use crate::input::{files, subject};
+use crate::nodes::Nodes;
+use crate::reports::capsules;
+use crate::reports::play::{Play, next_command};
+use crate::reports::suite::Suite;
+use crate::terminal::output::{Output, print_result};
+use crate::{Exit, Failure};
+use seaworthy_failure::capsule::Answer;
+use seaworthy_failure::replay::Subject;
+use seaworthy_failure::report;
+use seaworthy_failure::search::failed_run;
+use seaworthy_failure::words::shown;
+use seaworthy_runner::build::abilities;
+use seaworthy_scenario::{Expect, Scenario, Seed};
+use seaworthy_text::{escaped, time};
+use serde_json::json;
+use std::path::Path;
+
+/// The number of records to draw before and after a violation.
+const AROUND: u64 = 60;
+
+pub(crate) fn replay(args: &Args, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
+    let usage = |message: &str| Err(Failure::new(Exit::Usage, message));
+    let paths = args.paths();
+
+    match (&args.what[..], &paths[..]) {
+        ([SeedOrCapsule::Seed(_)], _) if args.approximate => {
+            usage("--approximate needs a capsule: a seed has no recorded schedule")
+        }
+        ([SeedOrCapsule::Seed(_)], _) if args.junit.is_some() => {
+            usage("--junit needs capsules; `run` takes it for a seed")
+        }
+        ([SeedOrCapsule::Seed(seed)], _) => replay_seed(seed.0, args, context, output),
+        (all, paths) if all.len() > paths.len() => {
+            usage("a seed must be the only argument; `fuzz --seeds A..B` runs many")
+        }
+        (_, [path]) if args.overrides.is_used() && FileKind::of(path) == Some(FileKind::Scenario) => {
+            usage(&format!("{} is a scenario: use `run`, with the same options", shown(path)))
+        }
+        _ if args.scenario.is_some()
+            || args.strategy.is_some()
+            || args.digest.is_some()
+            || args.overrides.is_used() =>
+        {
+            usage(
+                "--scenario, --strategy, --digest, --beyond-model, --check-steps, --mutation, --check-anyway \
+                 and --strict need a seed: a capsule has its own",
+            )
+        }
+        (_, [path]) if !path.is_dir() && args.junit.is_none() => replay_capsule(path, args, context, output),
+        _ if args.trace.is_some() || args.html.is_some() || args.save.is_some() || args.approximate => {
+            usage("--trace, --html, --output and --approximate need one capsule, not a regression suite")
+        }
+        (_, paths) => {
+            let suite = Suite {
+                files: paths,
+                junit: args.junit.as_deref(),
+                format: args.format,
+                node: &args.node,
+                nearby: &NearbyOptions::default(),
+            };
+            suite.run(context, output)
+        }
+    }
+}
+
+/// Returns how to write and draw a run, and writes its scenario if that is asked for.
+fn prepare<'a>(subject: &'a Subject, args: &'a Args, output: &mut Output) -> Result<Play<'a>, Failure> {
+    if let Some(path) = &args.save {
+        // Keeps the limit, so that a livelock is one in the saved scenario too.
+        let saved = Scenario { events_max: Some(subject.limits.events_max), ..subject.scenario.clone() };
+        std::fs::write(path, saved.to_json()).map_err(|error| Failure::file(path, error))?;
+        output.info(&format!("scenario written to {}", shown(path)));
+    }
+    let trace = args.trace.as_deref();
+    let html = args.html.as_deref();
+    Ok(Play { subject, trace, html, view: args.view, format: args.format, around: Some(AROUND) })
+}
+
+fn replay_seed(seed: u64, args: &Args, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
+    let nodes = Nodes::new(&args.node, context, output)?.with_digest(args.digest.is_some());
+    let subject = subject::of_line(args.digest.as_ref(), &args.overrides, |overrides| {
+        subject::of_seed(seed, args.scenario.as_deref(), args.strategy, overrides, &nodes, output)
+    })?;
+    let play = prepare(&subject, args, output)?;
+    let played = play.play(context, output)?;
+    let outcome = &played.outcome;
+
+    let is_same = args.digest.as_ref().map(|fingerprint| fingerprint.check(outcome).is_ok());
+    let (note, next) = match is_same {
+        Some(true) => {
+            (Some("reproduced: the digest is the same".to_string()), next_command(&subject, outcome))
+        }
+        Some(false) => (None, None),
+        // Nothing tells the seed of a campaign from that of a run.
+        None if outcome.verdict.as_expected()
+            && outcome.violation().is_none()
+            && outcome.tolerated.is_empty() =>
+        {
+            let note = format!(
+                "this was one run; if {} is a campaign seed, the next command repeats that campaign",
+                Seed(seed)
+            );
+            (Some(note), Some(format!("{} --seed {}", subject.replay.command("fuzz", None), Seed(seed))))
+        }
+        None => (None, next_command(&subject, outcome)),
+    };
+
+    play.print(&played, note.as_slice(), next, context, output)?;
+    if args.format == Format::Json {
+        let run = report::run_json(&subject.scenario, outcome, &subject.replay_line(outcome));
+        context.print_json(report::document(vec![run], json!({ "digest_matches": is_same })), output)?;
+    }
+
+    if let Some(expected) = &args.digest {
+        subject.compare(outcome, expected)?;
+    }
+    Ok(if outcome.verdict.as_expected() { Exit::Clean } else { Exit::Violation })
+}
+
+/// Replays a capsule. If it is reproduced, the drawing and the verdict are those of its minimal reproduction.
+fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
+    let nodes = Nodes::new(&args.node, context, output)?;
+    let capsule = files::read_capsule(path, &nodes)?;
+    let replayed = if args.approximate { capsule.replay_approximately() } else { capsule.replay() };
+    let replayed = replayed.map_err(|error| Failure::file(path, error))?;
+    let (what, exit) = capsules::explained(&replayed.answer, &capsule);
+
+    // Without the entries that exist, so that the proposal can replace a wide one.
+    let Scenario { implementation, mutation, name, .. } = &capsule.scenario;
+    let written = (!capsule.scenario.origin.is_drawn()).then_some(name.as_str());
+    let has_bug = mutation.is_some() && written.is_none();
+    let accepted = nodes.accepted(implementation.as_deref(), written, false).without_entries();
+    let entry = if replayed.answer == Answer::Reproduced && !has_bug && accepted.is_in_use() {
+        let run = failed_run(0, &capsule.scenario, capsule.limits(), &replayed.outcome, false)?;
+        accepted.entry_for(&run, accepted.minimal_run(&capsule)?.as_ref(), None)
+    } else {
+        None
+    };
+
+    let mut subject = Subject::of_capsule(capsule.clone(), context.replay_of(path), false);
+    subject.scenario.expect = Expect::Pass;
+    let play = prepare(&subject, args, output)?;
+    let is_drawn = replayed.answer == Answer::Reproduced && args.format == Format::Text;
+    let needs_run = is_drawn || args.trace.is_some() || args.html.is_some();
+    let played = if needs_run { Some(play.play(context, output)?) } else { None };
+
+    let next = match exit {
+        Exit::Violation => Some("explain"),
+        // The program may have been edited.
+        _ => abilities(&capsule.scenario).is_sensitive_to_edits.then_some("regress"),
+    };
+    let next = next.map(|command| subject.replay.command(command, None));
+
+    if args.format == Format::Json {
+        let mut document = json!({
+            "schema_version": 1,
+            "capsule": capsules::about(Some(path), &capsule),
+            "answer": capsules::word(&replayed.answer),
+            "told": what,
+            "entry": entry,
+            "violations": replayed.outcome.violations,
+        });
+        report::add_caveats(&mut document, None, &replayed.outcome);
+        context.print_json(document, output)?;
+    } else if let Some(played) = played.filter(|_| is_drawn) {
+        play.print(&played, &[what], None, context, output)?;
+        capsules::print_entry(entry, &accepted, output)?;
+        next.map_or(Ok(()), |command| output.next(&command))?;
+    } else {
+        let violation = &capsule.violation;
+        let title =
+            escaped(&report::on_node(violation.property.name(), capsule.scenario.implementation.as_deref()));
+        output.line(&format!(
+            "recorded: {title}  seed {}  at {}",
+            capsule.seed,
+            time(violation.at.nanos())
+        ))?;
+        output.line(&report::finding(violation).join("\n"))?;
+
+        let mut notes = Vec::from_iter(capsule.version_note().map(|note| escaped(&note)));
+        notes.extend(context.loss_warning());
+        if exit == Exit::Clean {
+            let caveats = replayed.outcome.caveat_lines(None);
+            notes.extend(caveats.iter().map(|line| report::clipped(&line.to_string())));
+        }
+        let word = if exit == Exit::Clean { "PASS" } else { "FAIL" };
+        let text = notes.iter().fold(format!("{word} {what}"), |text, note| format!("{text}\n  {note}"));
+        print_result(&text, exit != Exit::Clean, output)?;
+        if let Some(command) = &next {
+            output.next(command)?;
+        }
+    }
+    Ok(exit)
+}

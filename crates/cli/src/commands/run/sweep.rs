@@ -1,0 +1,124 @@
+//! The sums of the runs of one scenario, as text and JSON.
+
+use crate::context::Context;
+use crate::reports::overview;
+use crate::reports::play::{all_as, look_at_warning, next_command, verdict};
+use crate::terminal::output::{Output, print_result};
+use core::ops::Range;
+use indexmap::IndexMap;
+use seaworthy_checker::violation::Property;
+use seaworthy_failure::fingerprint::Fingerprint;
+use seaworthy_failure::replay::Subject;
+use seaworthy_failure::report::{self, Sentences};
+use seaworthy_failure::search::Sweep;
+use seaworthy_failure::words::counted;
+use seaworthy_runner::{IdleSteps, Outcome, Warnings};
+use seaworthy_scenario::{Expect, Seed};
+use seaworthy_text::escaped;
+use serde_json::{Value, json};
+
+/// What a failed run without a violation violated, in JSON.
+const NOTHING: &str = "nothing";
+
+/// Returns the first failed runs, and then the sums.
+pub(super) fn json(sweep: &Sweep<'_>, seeds: &Range<u64>) -> Vec<Value> {
+    let Subject { scenario, replay, .. } = sweep.subject;
+    let run =
+        |outcome| report::run_json(scenario, outcome, &replay.line(outcome.seed, &Fingerprint::of(outcome)));
+
+    let broken: IndexMap<&str, u64> = sweep
+        .broken
+        .iter()
+        .map(|(property, runs)| (property.map_or(NOTHING, Property::name), *runs))
+        .collect();
+    let lines = sweep.caveat_lines();
+    let warnings = [Sentences::of_runs(&lines).warnings, sweep.known.warnings()].concat();
+    let others = lines.iter().filter(|line| !report::is_warning_of_runs(line.kind));
+    let caveats: IndexMap<&str, u64> = others.map(|line| (line.sentence.as_str(), line.runs)).collect();
+
+    let sums = json!({
+        "name": scenario.name,
+        "implementation": scenario.implementation,
+        "node": report::node(scenario),
+        "seeds": [Seed(seeds.start).to_string(), Seed(seeds.end).to_string()],
+        "as_expected": sweep.passed,
+        "failed": sweep.failed(),
+        "accepted_runs": sweep.known.runs,
+        "broken": broken,
+        "caveats": caveats,
+        "caveat_counts": sweep.caveats,
+        "warnings": warnings,
+        "idle_steps": IdleSteps::from(&sweep.caveats),
+        "warning_counts": Warnings::from(&sweep.caveats),
+        "digest": format!("{:016x}", sweep.digest.value()),
+    });
+    sweep.failures.iter().map(run).chain([sums]).collect()
+}
+
+/// Returns the verdict on all runs, without the warnings.
+fn summary(sweep: &Sweep<'_>) -> String {
+    let scenario = &sweep.subject.scenario;
+    let runs = sweep.runs();
+    let name = escaped(&if runs > 1 { report::search_title(scenario) } else { report::title(scenario) });
+    let failure = |(property, count): (&Option<Property>, &u64)| {
+        let what = property.map_or("without the demanded violation", Property::name);
+        if runs == 1 { what.to_string() } else { format!("{count} {what}") }
+    };
+    let failures = sweep.broken.iter().map(failure).collect::<Vec<_>>().join(", ");
+
+    match (sweep.has_passed(), runs, scenario.expect) {
+        (true, 1, _) if sweep.known.runs > 0 => format!("KNOWN {name}  {}", sweep.known.reasons()),
+        (true, ..) if sweep.known.runs > 0 => {
+            format!("KNOWN {name}  {} of {runs} seeds fail: {}", sweep.known.runs, sweep.known.reasons())
+        }
+        (true, 1, Expect::Pass) => format!("PASS {name}"),
+        (true, 1, Expect::Violation(property)) => format!("PASS {name}  demands {property}"),
+        (true, _, expect) => {
+            format!("PASS {name}  {}, {}", counted(runs, "seed"), all_as(expect, &sweep.caveats))
+        }
+        (false, 1, _) => format!("FAIL {name}  {failures}"),
+        (false, ..) => format!("FAIL {name}  {} of {runs} seeds failed: {failures}", sweep.failed()),
+    }
+}
+
+/// Returns the result in one line.
+pub(super) fn row(sweep: &Sweep<'_>) -> String {
+    overview::row(summary(sweep), &sweep.caveats)
+}
+
+/// Prints the first failure, or with `--verbose` the first few, and the sums. `is_last` adds what concerns
+/// the whole command.
+pub(super) fn print(
+    sweep: &Sweep<'_>,
+    is_last: bool,
+    context: &Context,
+    output: &mut Output,
+) -> std::io::Result<()> {
+    let Subject { scenario, replay, .. } = sweep.subject;
+    let lost = context.loss_warning().filter(|_| is_last);
+    if output.quiet && !sweep.needs_attention() && lost.is_none() {
+        return Ok(());
+    }
+
+    // One run for each property is enough to begin with.
+    let property = |outcome: &Outcome| outcome.violation().map(|violation| violation.property);
+    for (index, outcome) in sweep.failures.iter().enumerate() {
+        if output.verbose || sweep.failures[..index].iter().all(|other| property(other) != property(outcome))
+        {
+            print_result(&verdict(scenario, replay, outcome, &[], output), true, output)?;
+        }
+    }
+
+    let caveats = sweep.caveat_lines().into_iter().filter(|line| !line.kind.is_about_node());
+    let caveats = caveats.map(|line| report::clipped(&line.to_string()));
+    let digest = output.verbose.then(|| format!("digest of all runs: {:016x}", sweep.digest.value()));
+    let recognition = report::recognition(sweep.recognition.as_ref().filter(|_| is_last && !output.quiet));
+    let accepted = sweep.known.occurred().into_iter().map(|(_, line)| line);
+    let notes = accepted.chain(caveats).chain(lost).chain(recognition).chain(digest);
+    let text = notes.fold(summary(sweep), |text, note| format!("{text}\n  {note}"));
+    print_result(&text, !sweep.has_passed(), output)?;
+
+    let of_failure = sweep.failures.first().and_then(|outcome| next_command(sweep.subject, outcome));
+    let next = of_failure.or_else(|| look_at_warning(&sweep.caveats, replay));
+    next.filter(|_| is_last).map_or(Ok(()), |command| output.next(&command))
+}

@@ -1,0 +1,144 @@
+//! `seaworthy shrink`: finds the minimal reproduction of a failure.
+
+use crate::args::Shrink;
+use crate::context::Context;
+use crate::edition::program;
+use crate::input::subject::no_violation;
+use crate::reports::capsules::{length, shrink_until, write_page};
+use crate::reports::harm;
+use crate::terminal::interrupt;
+use crate::terminal::output::Output;
+use crate::{Exit, Failure};
+use seaworthy_failure::capsule::{self, Answer, Capsule, MinimalReproduction};
+use seaworthy_failure::replay::Subject;
+use seaworthy_failure::report::Replay;
+use seaworthy_failure::words::{counted, shown};
+use seaworthy_runner::{self as execute, Unavailable};
+use seaworthy_scenario::{Expect, Scenario};
+use seaworthy_view::printable;
+use std::path::Path;
+
+pub(crate) fn shrink(args: &Shrink, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
+    let path = &args.file;
+    let Subject { scenario, seed, limits, capsule, .. } = args.run.open(path, context, output)?;
+    if let Some(mut capsule) = capsule {
+        if let Some(note) = capsule.version_note() {
+            output.info(&format!(
+                "{note}; the reproduction comes from this program, and keeps the capsule's label"
+            ));
+        }
+
+        match capsule.replay().map_err(|error| Failure::file(path, error))?.answer {
+            // Shrinking replaces a reproduction that does not match.
+            Answer::Edited { field } if !field.starts_with("story.") => {
+                let message = format!("{}: {}", shown(path), Answer::Edited { field }.describe(&capsule));
+                return Err(Failure::new(Exit::NotReproduced, message));
+            }
+            Answer::Differs { .. } => {
+                output.info(
+                    "the run differs from the one in the capsule (see `replay`); shrinking the new run",
+                );
+            }
+            _ => {}
+        }
+
+        let why = "the run does not fail in this build (see `replay`), ";
+        let exit = find_reproduction(&mut capsule, why, args, output)?;
+        // If the capsule came from a pipe, there is no file to update.
+        let written = if path.is_file() { replace(path, &capsule.to_json()) } else { Ok(()) };
+        if path.is_file() && written.is_ok() {
+            write_page(path, &capsule, context, output);
+        }
+
+        print_reproduction(&capsule, Expect::Pass, args, context, output)?;
+        if path.is_file() && written.is_ok() && !args.no_harm && exit == Exit::Clean {
+            let found =
+                harm::search(path, &capsule, context, output).map_err(|error| Failure::file(path, error))?;
+            for line in found.iter().flat_map(harm::Report::lines) {
+                output.info(&line);
+            }
+        }
+        return written.map(|()| exit);
+    }
+
+    let unknown = |error: Unavailable| Failure::file(path, error);
+    let outcome = execute::Run::unchecked(&scenario).seed(seed).limits(limits).run().map_err(unknown)?;
+    let Some(mut capsule) = Capsule::of(&scenario, &outcome, limits).map_err(unknown)? else {
+        return Err(Failure { exit: Exit::NotReproduced, ..Failure::file(path, no_violation(path, seed)) });
+    };
+
+    let exit = find_reproduction(&mut capsule, "", args, output)?;
+    let expected = Some(scenario.expect).filter(|it| *it == Expect::Violation(capsule.violation.property));
+    print_reproduction(&capsule, expected.unwrap_or(Expect::Pass), args, context, output)?;
+    Ok(exit)
+}
+
+/// Shrinks a capsule until a signal comes. `why` is a further reason for a failure to shrink.
+fn find_reproduction(
+    capsule: &mut Capsule,
+    why: &str,
+    args: &Shrink,
+    output: &mut Output,
+) -> Result<Exit, Failure> {
+    let stop = interrupt::listen();
+    let earlier = capsule.story.as_ref().map(|reproduction| reproduction.scenario.steps.len());
+    let result = stop.unless_abandoned(shrink_until(&stop, capsule, output));
+    interrupt::stop_listening();
+    let found = result.map_err(|error| Failure::file(&args.file, error))? == Some(true);
+
+    let exit = if stop.is_set() { Exit::Interrupted } else { Exit::Clean };
+    if stop.is_set() {
+        let steps = capsule.story.as_ref().map_or(0, |reproduction| reproduction.scenario.steps.len());
+        if !found || earlier.is_some_and(|earlier| earlier <= steps) {
+            return Err(Failure::new(exit, "interrupted before a shorter scenario was found"));
+        }
+        output.info("interrupted; this is the best result so far");
+    }
+
+    let Some(reproduction) = capsule.story.as_ref().filter(|_| found) else {
+        let message = format!(
+            "could not shrink: {why}no shorter scenario reproduces the failure, or the budget ran out"
+        );
+        return Err(Failure::new(Exit::NotReproduced, format!("{}: {message}", shown(&args.file))));
+    };
+    output.info(&format!("{}: {}", capsule.violation.property, length(capsule, reproduction)));
+    output.info(&format!("shrunk in {}", counted(reproduction.replays, "run")));
+    Ok(exit)
+}
+
+/// Writes the minimal reproduction to its file, or prints it if there is none or it cannot be written. With
+/// `expect`, it has the verdict of the run that was shrunk. Only `--save` makes it expect the violation in
+/// any case, as earlier versions did.
+fn print_reproduction(
+    capsule: &Capsule,
+    expect: Expect,
+    args: &Shrink,
+    context: &Context,
+    output: &mut Output,
+) -> Result<(), Failure> {
+    let Some(MinimalReproduction { scenario, .. }) = &capsule.story else { return Ok(()) };
+    let expect = if args.save.is_some() { scenario.expect } else { expect };
+    let text = Scenario { expect, ..scenario.clone() }.to_text();
+
+    let Some(path) = args.output.as_ref().or(args.save.as_ref()) else {
+        return Ok(output.raw(printable(&text).as_bytes())?);
+    };
+    if let Err(failure) = replace(path, &text) {
+        output.raw(printable(&text).as_bytes())?;
+        return Err(failure);
+    }
+
+    output.info(&format!("minimal reproduction written to {}", shown(path)));
+    let node = if scenario.implementation.is_none() && context.has_own_raft() {
+        ["--node", seaworthy_node::BUILTIN].map(String::from).to_vec()
+    } else {
+        context.node_arguments()
+    };
+    let saved = Replay { program: program(), scenario: Some(path.clone()), node, ..Replay::default() };
+    output.info(&format!("next: {}", saved.command("explain", None)));
+    Ok(())
+}
+
+fn replace(path: &Path, text: &str) -> Result<(), Failure> {
+    capsule::replace(path, text).map_err(|error| Failure::file(path, error))
+}

@@ -1,0 +1,166 @@
+//! What a command gets besides its arguments and its output: the edition, and the nodes that it has started.
+
+use crate::CodeCoverage;
+use crate::edition::{Counting, Edition, program};
+use crate::terminal::output::Output;
+use seaworthy_failure::report::Replay;
+use seaworthy_failure::words::counted;
+use seaworthy_node::Implementation;
+use seaworthy_process::Program;
+use seaworthy_text::escaped;
+use serde_json::{Value, json};
+use sim_core::Span;
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::{Arc, OnceLock};
+
+/// A node that this program has only because the command line asks for it.
+pub(crate) struct Started {
+    pub(crate) node: Implementation,
+    /// The program of its command, if it has one.
+    pub(crate) program: Option<Arc<Program>>,
+    /// The hash of its Go package, if it has one.
+    pub(crate) package_digest: Option<String>,
+}
+
+/// A started node, and the arguments that start it again.
+struct Connection {
+    started: Started,
+    arguments: Vec<String>,
+}
+
+/// The edition and the started nodes. The report of an error reads them after the command, to name lost
+/// processes.
+pub(crate) struct Context {
+    pub(crate) edition: Edition,
+    node: OnceLock<Connection>,
+    /// The node of `--previous`.
+    previous: OnceLock<Connection>,
+    has_own_raft: OnceLock<bool>,
+    code_coverage: OnceLock<Arc<CodeCoverage>>,
+}
+
+impl Context {
+    pub(crate) const fn new(edition: Edition) -> Self {
+        Self {
+            edition,
+            node: OnceLock::new(),
+            previous: OnceLock::new(),
+            has_own_raft: OnceLock::new(),
+            code_coverage: OnceLock::new(),
+        }
+    }
+
+    /// Makes the first Go program that is built report the blocks that run, and returns where it does.
+    pub(crate) fn count_code(&self) -> &CodeCoverage {
+        self.code_coverage.get_or_init(Arc::default)
+    }
+
+    /// Returns where the next program reports them. A previous version does not.
+    pub(crate) fn counting(&self) -> Counting<'_> {
+        self.code_coverage.get().filter(|coverage| !coverage.is_declared())
+    }
+
+    pub(crate) fn set_has_own_raft(&self, has_own_raft: bool) {
+        self.has_own_raft.get_or_init(|| has_own_raft);
+    }
+
+    /// Returns whether a command needs `--node builtin` here to run the built-in node.
+    pub(crate) fn has_own_raft(&self) -> bool {
+        self.has_own_raft.get() == Some(&true)
+    }
+
+    /// Registers a node. `arguments` start it again.
+    pub(crate) fn connect(
+        &self,
+        started: Started,
+        mut arguments: Vec<String>,
+        timeout: Option<Span>,
+    ) -> Implementation {
+        if let Some(timeout) = timeout {
+            arguments.extend(["--node-timeout".to_string(), timeout.to_string()]);
+        }
+
+        let node = &self.node.get_or_init(|| Connection { started, arguments }).started.node;
+        seaworthy_node::register(node.clone());
+        node.clone()
+    }
+
+    /// Keeps the previous version of the node. `value` is that of `--previous`.
+    pub(crate) fn connect_previous(&self, started: Started, value: &str) {
+        let arguments = vec!["--previous".to_string(), value.to_string()];
+        self.previous.get_or_init(|| Connection { started, arguments });
+    }
+
+    fn connections(&self) -> impl Iterator<Item = &Connection> {
+        [&self.node, &self.previous].into_iter().filter_map(OnceLock::get)
+    }
+
+    /// Returns the programs of the node's command and of its previous version.
+    pub(crate) fn programs(&self) -> impl Iterator<Item = &Program> {
+        self.connections().filter_map(|connection| connection.started.program.as_deref())
+    }
+
+    /// Returns the program of the node's command.
+    pub(crate) fn node_program(&self) -> Option<&Arc<Program>> {
+        self.node.get()?.started.program.as_ref()
+    }
+
+    /// Returns the same, unless the node has a previous version: a pipeline knows only one program.
+    pub(crate) fn sole_program(&self) -> Option<&Arc<Program>> {
+        self.node_program().filter(|_| self.previous.get().is_none())
+    }
+
+    /// Returns the hash of the first Go package that was built.
+    pub(crate) fn package_digest(&self) -> Option<&str> {
+        self.connections().find_map(|connection| connection.started.package_digest.as_deref())
+    }
+
+    /// Returns the arguments that start the nodes again, for replay lines.
+    pub(crate) fn node_arguments(&self) -> Vec<String> {
+        self.connections().flat_map(|connection| connection.arguments.clone()).collect()
+    }
+
+    /// Returns what it takes to replay a capsule.
+    pub(crate) fn replay_of(&self, capsule: &Path) -> Replay {
+        Replay {
+            program: program(),
+            capsule: Some(capsule.to_path_buf()),
+            node: self.node_arguments(),
+            ..Replay::default()
+        }
+    }
+
+    /// Returns how many processes of `--node-command` and `--previous` were lost so far, by cause.
+    fn lost_processes(&self) -> BTreeMap<String, u64> {
+        let mut all = BTreeMap::new();
+        for (cause, count) in self.programs().flat_map(|program| program.lost_processes()) {
+            *all.entry(cause).or_default() += count;
+        }
+        all
+    }
+
+    /// Returns a warning if a process of `--node-command` was lost so far.
+    pub(crate) fn loss_warning(&self) -> Option<String> {
+        let lost = self.lost_processes();
+        let causes: Vec<&str> = lost.keys().map(String::as_str).collect();
+        let times = counted(lost.values().sum::<u64>(), "time");
+        (!lost.is_empty())
+            .then(|| escaped(&format!("warning: the node's process was lost {times}: {}", causes.join("; "))))
+    }
+
+    /// Prints a JSON document, with the processes of `--node-command` that were lost so far.
+    pub(crate) fn print_json(&self, mut document: Value, output: &mut Output) -> std::io::Result<()> {
+        if self.node_program().is_some() {
+            document["lost_processes"] = json!(self.lost_processes());
+        }
+        output.json(&document)
+    }
+
+    /// Ends the processes of `--node-command`.
+    pub(crate) fn disconnect(&self) {
+        for program in self.programs() {
+            program.close();
+        }
+    }
+}

@@ -1,0 +1,301 @@
+//! Formats the screen after each move: the event in words, and a line for each node.
+
+use super::recording::{NodeStates, Recording};
+use anstyle::{AnsiColor, Color, Style};
+use seaworthy_text::{escaped, pad, time, width, wrap};
+use seaworthy_view::{Mark, Reach, Standing, style_of};
+use sim_core::ProcessId;
+use sim_core::record::MarkKind;
+use std::fmt::Write as _;
+
+/// Formats output for a terminal.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Renderer {
+    /// The number of columns.
+    pub width: usize,
+    /// Whether to use colours (ANSI escape sequences).
+    pub color: bool,
+    /// Whether to use ASCII characters only.
+    pub ascii: bool,
+}
+
+pub(super) const PLAIN: Style = Style::new();
+pub(super) const DIM: Style = Style::new().dimmed();
+pub(super) const BOLD: Style = Style::new().bold();
+pub(super) const WRONG: Style = Style::new().bold().fg_color(Some(Color::Ansi(AnsiColor::Red)));
+const NEW: Style = Style::new().bold().fg_color(Some(Color::Ansi(AnsiColor::Yellow)));
+
+/// The most nodes that are all listed after a move. In a larger cluster only leaders and changed nodes are.
+const NODES_MAX: usize = 9;
+
+/// A text and its style.
+pub(super) type Cell = (Style, String);
+
+impl Renderer {
+    pub(super) fn ink(self, style: Style, text: &str) -> String {
+        if self.color && style != PLAIN && !text.is_empty() {
+            format!("{}{text}{}", style.render(), style.render_reset())
+        } else {
+            text.to_string()
+        }
+    }
+
+    /// Wraps texts and indents each line by `indent` columns.
+    pub(super) fn lines(self, indent: usize, style: Style, texts: &[String]) -> String {
+        let mut out = String::new();
+        for text in texts {
+            for line in wrap(&[self.spelled(escaped(text))], self.width.saturating_sub(indent).max(20)) {
+                let _ = writeln!(out, "{:indent$}{}", "", self.ink(style, &line));
+            }
+        }
+        out
+    }
+
+    /// Aligns rows of cells in columns. If they are too wide, the texts of the widest column continue in
+    /// further lines.
+    pub(super) fn wrapped(self, rows: &[Vec<Cell>]) -> String {
+        let rows: Vec<Vec<Cell>> = rows.iter().map(|row| self.spelled_cells(row)).collect();
+        let widths = widths(&rows);
+        let Some(widest) = (0..widths.len()).max_by_key(|column| widths[*column]) else {
+            return String::new();
+        };
+        let others = widths.iter().map(|wide| wide + 2).sum::<usize>() - widths[widest];
+        let mut lines: Vec<Vec<Cell>> = Vec::new();
+        for row in rows {
+            let (style, text) = row[widest].clone();
+            let blank = vec![(PLAIN, String::new()); row.len()];
+            let texts = wrap(&[text], self.width.saturating_sub(others).max(20));
+            for (mut line, text) in [row].into_iter().chain(core::iter::repeat(blank)).zip(texts) {
+                line[widest] = (style, text);
+                lines.push(line);
+            }
+        }
+        self.columns(&lines)
+    }
+
+    /// Aligns rows of cells in columns.
+    pub(super) fn columns(self, rows: &[Vec<Cell>]) -> String {
+        let widths = widths(rows);
+        let mut out = String::new();
+        for row in rows {
+            let mut line = String::new();
+            let mut owed = 0;
+            for ((style, text), wide) in row.iter().zip(&widths) {
+                if !text.is_empty() {
+                    pad(&mut line, 0, owed);
+                    line.push_str(&self.ink(*style, text));
+                    owed = 0;
+                }
+                owed += wide - width(text) + 2;
+            }
+            let _ = writeln!(out, "  {line}");
+        }
+        out
+    }
+
+    fn spelled_cells(self, cells: &[Cell]) -> Vec<Cell> {
+        cells.iter().map(|(style, text)| (*style, self.spelled(text.clone()))).collect()
+    }
+
+    /// Replaces characters that are not ASCII, if the terminal needs that.
+    pub(super) fn spelled(self, text: String) -> String {
+        if !self.ascii || text.is_ascii() {
+            return text;
+        }
+        let spelled = |c: char| match c {
+            '→' => "->".to_string(),
+            '…' => "...".to_string(),
+            '←' => "<-".to_string(),
+            '×' | '✗' => "x".to_string(),
+            '►' => ">".to_string(),
+            '±' => "+-".to_string(),
+            c if c.is_ascii() => c.to_string(),
+            c => c.escape_unicode().to_string(),
+        };
+        text.chars().map(spelled).collect()
+    }
+}
+
+/// Returns the width of each column.
+fn widths(rows: &[Vec<Cell>]) -> Vec<usize> {
+    let count = rows.iter().map(Vec::len).max().unwrap_or(0);
+    let wide =
+        |column: usize| rows.iter().filter_map(|row| row.get(column)).map(|(_, text)| width(text)).max();
+    (0..count).map(|column| wide(column).unwrap_or(0)).collect()
+}
+
+/// Returns the state of a node as cells.
+fn row(picture: &NodeStates, node: ProcessId) -> Vec<Cell> {
+    let mirror = &picture.mirror.nodes[node.index()];
+    let mark = picture.cluster.mark(node);
+    let last = |log: &seaworthy_checker::cluster_state::LogState| log.last_index().to_string();
+    let is_up = !matches!(mark.standing, Standing::Absent | Standing::Down);
+    let alive = |text: String| if is_up { text } else { "-".to_string() };
+    let vote = mirror.vote.map_or_else(|| "-".to_string(), |vote| vote.to_string());
+    let reach = match mark.reach {
+        Reach::Everybody => String::new(),
+        Reach::Side(side) => format!("side {}", char::from(b'a' + side.min(25))),
+        Reach::Partly => "some links cut".to_string(),
+        Reach::Isolated => "cut off".to_string(),
+    };
+
+    let texts = [
+        node.to_string(),
+        mark.standing.name().to_string(),
+        alive(mirror.term.to_string()),
+        alive(vote),
+        alive(mirror.commit.to_string()),
+        alive(mirror.applied.to_string()),
+        alive(last(&mirror.log)),
+        alive(mirror.log.last_term().to_string()),
+        if picture.shows_disks { last(&mirror.durable.log) } else { "?".to_string() },
+        reach,
+    ];
+
+    let mut cells: Vec<Cell> = texts.into_iter().map(|text| (PLAIN, text)).collect();
+    cells[1].0 = plain(mark);
+    if picture.mirror.is_opaque() {
+        // Only the node, its state and its links are known.
+        cells.drain(2..cells.len() - 1);
+    }
+    cells
+}
+
+/// Uses the background colour of the role's letter as text colour: a filled word would be too loud.
+fn plain(mark: Mark) -> Style {
+    let style = style_of(mark, false);
+    match style.get_bg_color() {
+        Some(color) => PLAIN.fg_color(Some(color)),
+        None => style,
+    }
+}
+
+/// The headings of the table of nodes, in two lines.
+const HEADINGS: [[&str; 10]; 2] = [
+    ["", "", "", "voted", "commit", "applied", "last", "last", "index", ""],
+    ["node", "role", "term", "for", "index", "index", "index", "term", "on disk", ""],
+];
+
+impl Renderer {
+    /// Lists the nodes. Marks what has changed since `before`.
+    pub(super) fn nodes(self, now: &NodeStates, before: Option<&NodeStates>, all: bool) -> String {
+        let nodes = 0..u16::try_from(now.mirror.nodes.len()).unwrap_or(u16::MAX);
+        let mut rows: Vec<Vec<Cell>> =
+            HEADINGS.map(|line| line.map(|word| (DIM, word.to_string())).into()).into();
+        if now.mirror.is_opaque() {
+            rows = vec![["node", "state", ""].map(|word| (DIM, word.to_string())).into()];
+        }
+
+        let mut others = 0;
+        let is_many = !all && nodes.len() > NODES_MAX;
+
+        for node in nodes.map(ProcessId) {
+            let mut cells = row(now, node);
+            let mut has_changed = false;
+            for (cell, old) in
+                cells.iter_mut().zip(before.map(|before| row(before, node)).unwrap_or_default())
+            {
+                if cell.1 != old.1 {
+                    let old = if old.1.is_empty() { "ok" } else { &old.1 };
+                    let new = if cell.1.is_empty() { "ok" } else { &cell.1 };
+                    *cell = (NEW, format!("{old}→{new}"));
+                    has_changed = true;
+                }
+            }
+
+            if is_many && !has_changed && now.cluster.mark(node).standing != Standing::Leader {
+                others += 1;
+            } else {
+                rows.push(self.spelled_cells(&cells));
+            }
+        }
+
+        // The last column, about cut links, becomes a line of its own if the table is too wide with it.
+        let is_wide = widths(&rows).iter().map(|wide| wide + 2).sum::<usize>() > self.width;
+        let mut links = Vec::new();
+        if is_wide {
+            for row in &mut rows {
+                let last = row.pop();
+                if let Some((_, cut)) = last
+                    && !cut.is_empty()
+                {
+                    links.push(format!("node {}: {cut}", row[0].1));
+                }
+            }
+        }
+
+        let mut out = self.columns(&rows) + &self.lines(2, PLAIN, &links);
+        if others > 0 {
+            let _ =
+                writeln!(out, "  {}", self.ink(DIM, &format!("{others} other nodes are unchanged: `nodes`")));
+        }
+        out
+    }
+
+    /// Shows an event and the state of all nodes after it.
+    pub(super) fn event(self, recording: &Recording, event: usize, name: &str) -> String {
+        let head = recording.head(event);
+        let place = format!("#{} at {}", head.number, time(head.at.nanos()));
+        let which = format!("event {} of {}{name}", event + 1, recording.count());
+        let gap = self.width.saturating_sub(width(&place) + width(&which)).max(2);
+        let mut out = format!("{}{:gap$}{}\n", self.ink(BOLD, &place), "", self.ink(DIM, &which));
+
+        let mut sentences = recording.describe(event);
+        // The mark of a failed step says the same as its violation.
+        if recording.violations(event).next().is_some()
+            && let Some(index) = recording.failure_sentence(event)
+        {
+            sentences.remove(index);
+        }
+        out.push_str(&self.lines(0, PLAIN, &sentences));
+        for violation in recording.violations(event) {
+            let sentences = format!(
+                "✗ {}: {}",
+                violation.property,
+                violation.details().lines().next().unwrap_or_default().trim()
+            );
+            out.push_str(&self.lines(0, WRONG, &[sentences]));
+        }
+
+        let before = event.checked_sub(1).map(|before| recording.picture(before));
+        out.push_str(&self.nodes(&recording.picture(event), before.as_ref(), false));
+        out
+    }
+}
+
+/// The most sentences for one event: a leader of hundreds of nodes can do a lot at once.
+const SENTENCES_MAX: usize = 12;
+
+impl Recording {
+    /// Describes an event in sentences.
+    #[must_use]
+    pub fn describe(&self, event: usize) -> Vec<String> {
+        let mut sentences = self.sentences(event);
+        let more = sentences.len().saturating_sub(SENTENCES_MAX);
+        if more > 0 {
+            sentences.truncate(SENTENCES_MAX);
+            sentences.push(format!("… {more} more: `records`"));
+        }
+        sentences
+    }
+
+    fn sentences(&self, event: usize) -> Vec<String> {
+        let mut sentences = self.narrator.describe(self.records(event));
+        if event == 0 && *self.range().start() == 1 {
+            sentences.insert(0, "the nodes start".to_string());
+        } else if sentences.is_empty() {
+            sentences.push("no visible change".to_string());
+        }
+        sentences
+    }
+
+    /// Returns the index in [`Self::describe`] of the sentence for the mark of a failure, if there is one.
+    fn failure_sentence(&self, event: usize) -> Option<usize> {
+        let is_failure = |kind| matches!(kind, MarkKind::Failure | MarkKind::FailedExpectation);
+        let records = self.records(event);
+        let mark = records.iter().position(|(_, record)| record.mark_kind().is_some_and(is_failure))?;
+
+        let index = self.sentences(event).len() - self.narrator.describe(&records[mark..]).len();
+        (index < SENTENCES_MAX).then_some(index)
+    }
+}

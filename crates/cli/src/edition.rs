@@ -1,0 +1,109 @@
+//! Which of the two programs runs. Only `seaworthy-go` can build a Go package, and passes a [`Go`] for that.
+
+use crate::server::{ServerError, ServerTable};
+use crate::{CodeCoverage, Exit, Failure};
+use seaworthy_node::Implementation;
+use std::path::Path;
+use std::sync::Arc;
+
+/// What `seaworthy-go` adds to the command line. An error may have several lines, and need not be escaped.
+#[derive(Clone, Copy, Debug)]
+pub struct Go {
+    /// Builds the package in a directory.
+    pub load: fn(&Path, Option<Lab>, Progress<'_>) -> Result<GoNode, String>,
+    /// Returns the text of a first adapter for the package in a directory.
+    pub adapter: fn(&Path) -> Result<String, String>,
+    /// The path and the text of each file of the Go module `seaworthy`.
+    pub module: &'static [(&'static str, &'static str)],
+}
+
+/// Where a program reports the blocks that run, if the user has asked for that.
+pub type Counting<'a> = Option<&'a Arc<CodeCoverage>>;
+
+/// Builds packages and servers, also with code coverage.
+#[derive(Clone, Copy, Debug)]
+pub struct Loaders {
+    /// Takes the place of [`Go::load`].
+    pub package: fn(&Path, Option<Lab>, Counting<'_>, Progress<'_>) -> Result<GoNode, String>,
+    /// Builds a server, and the client in a directory.
+    pub server: fn(&Path, &ServerTable, Counting<'_>, Progress<'_>) -> Result<GoNode, ServerError>,
+}
+
+/// What to test of a solution of the Raft lab of MIT 6.5840. Each includes the earlier ones.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, clap::ValueEnum)]
+pub enum Lab {
+    /// Part A
+    #[value(alias = "A", alias = "2A", alias = "3A")]
+    Elections,
+    /// Part B
+    #[value(alias = "B", alias = "2B", alias = "3B")]
+    Log,
+    /// Part C
+    #[value(alias = "C", alias = "2C", alias = "3C")]
+    Persistence,
+    /// Part D
+    #[value(alias = "D", alias = "2D", alias = "3D")]
+    Snapshots,
+    /// All parts, with more faults than the course assumes
+    AllFaults,
+}
+
+/// A package that was built.
+#[derive(Debug)]
+pub struct GoNode {
+    /// Its node.
+    pub node: Implementation,
+    /// A hash of its program, which is the same on every machine that builds it.
+    pub digest: String,
+}
+
+/// Prints a line for the user who waits.
+pub type Progress<'a> = &'a mut dyn FnMut(&str);
+
+/// One of the two programs.
+#[derive(Clone, Copy, Debug)]
+pub enum Edition {
+    /// `seaworthy`, or a user's program with its command line.
+    Plain,
+    /// `seaworthy-go`.
+    Go(Go, Option<Loaders>),
+}
+
+impl Edition {
+    pub(crate) const fn has_go(self) -> bool {
+        matches!(self, Self::Go(..))
+    }
+
+    /// Returns the name under which this program is installed.
+    pub(crate) const fn name(self) -> &'static str {
+        if self.has_go() { "seaworthy-go" } else { "seaworthy" }
+    }
+
+    /// Makes the commands that one of our texts suggests begin with the name of this program.
+    pub(crate) fn with_name(self, text: &str) -> String {
+        text.replace("`seaworthy ", &format!("`{} ", self.name()))
+    }
+
+    /// Returns the support for Go, or says that `what` needs another program.
+    pub(crate) fn go(self, what: &str) -> Result<Go, Failure> {
+        let Self::Go(go, _) = self else { return Err(Self::needs_go(what)) };
+        Ok(go)
+    }
+
+    /// Does the same for whole servers and code coverage.
+    pub(crate) fn loaders(self, what: &str) -> Result<Loaders, Failure> {
+        let Self::Go(_, Some(loaders)) = self else { return Err(Self::needs_go(what)) };
+        Ok(loaders)
+    }
+
+    fn needs_go(what: &str) -> Failure {
+        let advice = "to build it, see `seaworthy manual install`";
+        let message = format!("{what}: Go packages need the program `seaworthy-go`\n{advice}");
+        Failure::new(Exit::Usage, message)
+    }
+}
+
+/// Returns the name of this program for a replay line.
+pub(crate) fn program() -> String {
+    std::env::args().next().filter(|name| !name.is_empty()).unwrap_or_else(|| "seaworthy".to_string())
+}

@@ -1,0 +1,39 @@
+//! Opens the results files of campaigns.
+
+use crate::Failure;
+use crate::input::text_file;
+use crate::terminal::output::Output;
+use seaworthy_failure::campaign_results::CampaignResults;
+use seaworthy_failure::campaign_results::file::{FileError, ResultsFile, read_lines};
+use seaworthy_failure::words::shown;
+use std::path::Path;
+
+/// Reads a results file.
+pub(crate) fn read(path: &Path, output: &mut Output) -> Result<CampaignResults, Failure> {
+    let source = text_file::open_lines(path).map_err(|error| Failure::file(path, error))?;
+    let (reader, _) = read_lines(source, true).map_err(|error| Failure::file(path, error))?;
+    if let Some(line) = reader.restart() {
+        output.warn(&format!(
+            "{}: the same campaign begins again in line {line}: several commands wrote to this file, or \
+             files were concatenated. Their runs agree and are merged. `merge --output FILE` writes a clean \
+             file.",
+            shown(path)
+        ));
+    }
+    reader.finish().map_err(|error| Failure::file(path, error))
+}
+
+/// Opens a results file to append to it, and returns the results that it holds.
+pub(crate) fn open(
+    path: &Path,
+    output: &mut Output,
+) -> Result<(ResultsFile, Option<CampaignResults>), Failure> {
+    ResultsFile::open(path).map_err(|error| {
+        // `merge` reads every encoding, but chunks are appended as UTF-8.
+        if matches!(error, FileError::Read(_)) && read(path, output).is_ok() {
+            let why = "the encoding was changed: `merge --output FILE` writes a file that can be resumed";
+            return Failure::file(path, why);
+        }
+        Failure::file(path, error)
+    })
+}

@@ -1,0 +1,115 @@
+//! The command-line program `seaworthy`.
+//!
+//! Results go to standard output, progress and diagnostics to standard error. [`Exit`] lists the exit codes.
+//!
+//! A module imports only those below it:
+//!
+//! | module | job |
+//! |---|---|
+//! | `commands` | one module for each command |
+//! | [`limits`] | the limits of the commands, for the manual |
+//! | `reports` | what several commands print and write |
+//! | `input` | reads what the arguments name |
+//! | `nodes` | chooses and starts the Raft implementation; the project file |
+//! | `context` | the edition, and the nodes that a command has started |
+//! | `terminal` | output, progress and signals |
+//! | `args` | the options and their help |
+//! | `bundle` | the examples, the templates and the manual |
+//! | `edition` | `seaworthy` or `seaworthy-go` |
+//! | `server` | the table of a whole server, which `seaworthy-go` builds |
+//! | `code_coverage` | the blocks of a Go program that have run |
+//! | `exit` | exit codes and errors |
+//! | [`debug`] | a session of the debugger, without a terminal |
+//! | `node_check` | the steps that check an adapter, and their advice |
+//! | [`score`] | the scorecard and its `situations/` |
+
+mod args;
+mod bundle;
+mod code_coverage;
+mod commands;
+mod compat;
+mod context;
+pub mod debug;
+mod edition;
+mod exit;
+mod input;
+pub mod limits;
+mod node_check;
+mod nodes;
+mod reports;
+pub mod score;
+mod server;
+mod terminal;
+
+pub use bundle::{Bundle, Files};
+pub use code_coverage::{CodeBlock, CodeCoverage};
+pub use edition::{Counting, Edition, Go, GoNode, Lab, Loaders, Progress};
+pub use exit::Exit;
+pub(crate) use exit::Failure;
+pub use server::{ServerError, ServerTable, Template};
+
+use args::{Cli, help};
+use clap::FromArgMatches;
+use context::Context;
+use reports::{junit, output_paths};
+use std::io::Write;
+use std::process::ExitCode;
+use terminal::interrupt;
+use terminal::output::Output;
+
+/// Runs the program with the arguments of this process.
+#[must_use]
+pub fn run(edition: Edition, bundle: &'static Bundle) -> ExitCode {
+    bundle.install();
+
+    let parsed = help::command(edition).try_get_matches().and_then(|matches| Cli::from_arg_matches(&matches));
+    let cli = match parsed {
+        Ok(cli) => cli,
+        Err(error) => {
+            junit::refuse(&error);
+            return print(&error).into();
+        }
+    };
+
+    interrupt::survive_size_limit();
+    let mut output = Output::new(&cli.common);
+    let context = Context::new(edition);
+    let result = sim_core::catch(|| {
+        output_paths::check(&cli.command, &mut output)?;
+        commands::dispatch(&cli.command, &context, &mut output)
+    });
+    context.disconnect();
+
+    let exit = match result.map(|done| done.and_then(|exit| output.take_unwritten().map_or(Ok(exit), Err))) {
+        Ok(Ok(exit)) => exit,
+        Ok(Err(failure)) => {
+            let failure = output_paths::redirect(&cli.command, failure);
+            output.error(&edition.with_name(&failure.message));
+            failure.exit
+        }
+        Err(report) => {
+            output.error(&format!(
+                "internal error, a bug in seaworthy: {} (at {})",
+                report.message, report.place
+            ));
+            Exit::Internal
+        }
+    };
+    exit.into()
+}
+
+/// Prints the help or the version to standard output, or an error in the command line to standard error.
+fn print(error: &clap::Error) -> Exit {
+    let printed = error.print().and_then(|()| std::io::stdout().flush());
+    if error.use_stderr() {
+        return Exit::Usage;
+    }
+    match printed {
+        Err(error) if error.kind() != std::io::ErrorKind::BrokenPipe => {
+            let failure = Failure::from(error);
+            let _ = writeln!(std::io::stderr(), "error: {}", failure.message);
+            failure.exit
+        }
+        _ => Exit::Clean,
+    }
+}

@@ -1,0 +1,131 @@
+//! Takes a node through small steps, finds the mistakes in its adapter, and says what to change.
+//!
+//! Must not know the command line.
+
+mod advice;
+mod declared;
+mod determinism;
+mod diagnosis;
+mod evidence;
+mod inspections;
+mod remedy;
+mod server;
+mod steps;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use steps::Step;
+
+use advice::{Interface, Mistake};
+use evidence::{Evidence, Finding};
+use remedy::Remedy;
+use seaworthy_checker::violation::{RuleId, Violation};
+use seaworthy_failure::report::Replay;
+use seaworthy_node::{Declaration, Implementation};
+use seaworthy_process::Program;
+use seaworthy_runner::{Unavailable, skip_reason};
+use steps::DETERMINISM;
+
+/// The group of examples that holds the scenarios of the steps. `example:all` leaves it out.
+const GROUP: &str = "check-node/";
+
+/// A run with more records is shown without its heartbeats, timers and writes.
+const RECORDS_IN_FULL: u64 = 300;
+
+/// Returns the steps that a node takes, in their order.
+pub(crate) fn steps_of(node: &Declaration) -> Vec<&'static Step> {
+    if node.abilities().is_opaque {
+        return server::STEPS.iter().collect();
+    }
+    steps::all().filter(|step| step.applies_to(node)).collect()
+}
+
+/// Returns the steps of all kinds of node.
+pub(crate) fn steps() -> impl Iterator<Item = &'static Step> {
+    steps::all().chain(server::STEPS)
+}
+
+/// Returns the scenario of the step that the name of an example stands for.
+pub(crate) fn example(name: &str) -> Option<String> {
+    let Some(name) = name.strip_prefix(GROUP) else { return server::example(name) };
+    steps::all().find(|step| step.name == name).map(Step::text)
+}
+
+/// The result of a step.
+pub(crate) enum Verdict {
+    /// With the harmless breaches of rules in its run.
+    Passed(Vec<Violation>),
+    Skipped(String),
+    Failed(Report),
+}
+
+/// What is wrong, and what to do.
+pub(crate) struct Report {
+    pub(crate) mistake: Mistake,
+    pub(crate) what: String,
+    /// What the nodes of a whole server have printed.
+    pub(crate) log: Vec<String>,
+    pub(crate) advice: Vec<String>,
+    /// The command that shows the run.
+    pub(crate) command: String,
+}
+
+/// Takes a node through one step. `programs` run the node, if it is in a child process.
+pub(crate) fn take(
+    step: &Step,
+    implementation: &Implementation,
+    replay: &Replay,
+    programs: &[&Program],
+) -> Result<Verdict, Unavailable> {
+    let node = implementation.declaration();
+    if let Some(offer) = node.server() {
+        return server::take(step, node, offer, replay);
+    }
+
+    // A feature may be of no use without another one.
+    if let Some(reason) = skip_reason(&step.scenario(), node) {
+        return Ok(Verdict::Skipped(reason));
+    }
+
+    let evidence = Evidence::gather(&step.fitted(node), implementation)?;
+    let finding = diagnosis::diagnose(step, &evidence);
+    if finding.is_none() && step.name != DETERMINISM {
+        return Ok(Verdict::Passed(evidence.outcome.notes));
+    }
+
+    // Further runs would each wait for the same hang, or the same livelock.
+    let rule = evidence.outcome.violation().and_then(|violation| violation.rule_id());
+    let has_lost_process = programs.iter().any(|program| !program.lost_processes().is_empty());
+    let is_slow = rule == Some(RuleId::EventLimit) || (finding.is_some() && has_lost_process);
+    // A node that is not deterministic can fail any step in any way, so that mistake comes first.
+    let unsteady = muted(programs, || if is_slow { None } else { determinism::check(&evidence) });
+    let may_have_remedy = unsteady.is_none() && !is_slow;
+    let Some(Finding { mistake, what }) = unsteady.or(finding) else {
+        return Ok(Verdict::Passed(evidence.outcome.notes));
+    };
+
+    let remedy = muted(programs, || may_have_remedy.then(|| Remedy::find(step, implementation))).flatten();
+    let mistakes = remedy.as_ref().map_or_else(|| vec![mistake], |remedy| remedy.mistakes(mistake));
+    let interface = if implementation.is_in_child_process() { Interface::Protocol } else { Interface::Trait };
+    let advice = mistakes.iter().map(|mistake| mistake.advice(interface));
+    let advice = remedy.map(|remedy| remedy.sentence(interface)).into_iter().chain(advice).collect();
+
+    let run = Replay { scenario: Some(format!("example:{GROUP}{}", step.name).into()), ..replay.clone() };
+    let view = if evidence.outcome.records <= RECORDS_IN_FULL { "full" } else { "table" };
+    let command = format!("{} --view {view}", run.command("run", None));
+    Ok(Verdict::Failed(Report { mistake: mistakes[0], what, log: Vec::new(), advice, command }))
+}
+
+/// Drops the standard error of programs during experiments that the user has not asked for.
+fn muted<T>(programs: &[&Program], experiments: impl FnOnce() -> T) -> T {
+    let set_muted = |is_muted| {
+        for program in programs {
+            program.set_muted(is_muted);
+        }
+    };
+
+    set_muted(true);
+    let result = experiments();
+    set_muted(false);
+    result
+}

@@ -1,0 +1,173 @@
+//! What the servers of a run printed, and how the operations of their clients ended.
+
+use seaworthy_checker::record::{Action, Answer, ClientNote, Note, Outcome, ProgramNote, Record, Request};
+use seaworthy_failure::words::counted;
+use sim_core::ProcessId;
+use std::collections::BTreeMap;
+
+/// How many of its first lines a log shows. The error about a flag comes before a long list of all flags.
+const FIRST_LINES: usize = 5;
+
+/// How many of its last lines it shows.
+const LAST_LINES: usize = 12;
+
+const WATCH: &str = "Watch";
+const SWAP: &str = "CompareAndSwap";
+
+/// The attempts at one operation.
+#[derive(Default)]
+struct Attempts<'a> {
+    count: usize,
+    has_succeeded: bool,
+    last_error: Option<&'a str>,
+}
+
+/// The records of a run, by node and by operation.
+pub(super) struct Transcript<'a> {
+    /// For each node, its lines since its last start.
+    logs: Vec<Vec<&'a str>>,
+    /// By the field of `client.Client`.
+    operations: BTreeMap<&'static str, Attempts<'a>>,
+    /// The open operation of each client.
+    open: BTreeMap<ProcessId, &'static str>,
+}
+
+impl<'a> Transcript<'a> {
+    pub(super) fn new(records: impl IntoIterator<Item = &'a Record>, nodes: u16) -> Self {
+        let logs = vec![Vec::new(); nodes.into()];
+        let mut transcript = Self { logs, operations: BTreeMap::new(), open: BTreeMap::new() };
+        for record in records {
+            match record {
+                Record::Booted { process, .. } if process.0 < nodes => {
+                    transcript.logs[process.index()].clear()
+                }
+                Record::Noted { process, note } => transcript.add(*process, note),
+                _ => {}
+            }
+        }
+        transcript
+    }
+
+    fn add(&mut self, process: ProcessId, note: &'a Note) {
+        match note {
+            Note::Call(call) => match call.action {
+                Action::Get => self.begin(process, "Get"),
+                Action::Put(_) => self.begin(process, "Put"),
+                Action::Cas(..) => self.begin(process, SWAP),
+                Action::Delete => self.begin(process, "Delete"),
+                Action::Append(_) | Action::Execute(_) | Action::Query(_) => {}
+            },
+            Note::Return(end) => {
+                // A swap that finds another value may count as refused.
+                let is_refused = end.outcome == Outcome::Refused && self.open.get(&process) != Some(&SWAP);
+                self.end(process, !is_refused && end.outcome != Outcome::Unknown);
+            }
+
+            Note::Program(note) => match (&**note, self.logs.get_mut(process.index())) {
+                (ProgramNote::Printed(line), Some(log)) => log.push(line),
+                (ProgramNote::Client(note), _) => self.add_of_client(process, note),
+                _ => {}
+            },
+            _ => {}
+        }
+    }
+
+    fn add_of_client(&mut self, client: ProcessId, note: &'a ClientNote) {
+        match note {
+            ClientNote::Request(Request::Append(_)) => self.begin(client, "Append"),
+            ClientNote::Request(Request::ReadLog { .. } | Request::ReadEntry(_)) => {
+                self.begin(client, "Read")
+            }
+            ClientNote::Request(Request::State) => self.begin(client, "State"),
+            // Empty states would always be equal.
+            ClientNote::Answer(Answer::State(state)) => self.end(client, !state.0.is_empty()),
+            ClientNote::Answer(answer) => self.end(client, answer.is_served()),
+            ClientNote::Error(error) => {
+                if let Some(operation) = self.open.get(&client).copied() {
+                    self.attempts(operation).last_error = Some(error);
+                }
+            }
+
+            ClientNote::WatchBegins { .. } => self.attempts(WATCH).count += 1,
+            ClientNote::Watched(_) => self.attempts(WATCH).has_succeeded = true,
+            ClientNote::WatchEnds(Some(error)) => self.attempts(WATCH).last_error = Some(error),
+            _ => {}
+        }
+    }
+
+    fn attempts(&mut self, operation: &'static str) -> &mut Attempts<'a> {
+        self.operations.entry(operation).or_default()
+    }
+
+    fn begin(&mut self, client: ProcessId, operation: &'static str) {
+        self.open.insert(client, operation);
+        self.attempts(operation).count += 1;
+    }
+
+    fn end(&mut self, client: ProcessId, has_succeeded: bool) {
+        if let Some(operation) = self.open.remove(&client) {
+            self.attempts(operation).has_succeeded |= has_succeeded;
+        }
+    }
+
+    /// Describes an operation that never succeeded. A search would take its errors for unknown outcomes.
+    pub(super) fn failing_operation(&self) -> Option<String> {
+        let (name, attempts) = self.operations.iter().find(|(_, attempts)| !attempts.has_succeeded)?;
+        let error = attempts.last_error.map(|error| format!("; its last error: {error}")).unwrap_or_default();
+        Some(format!("`{name}` gave no result in {}{error}", counted(attempts.count, "attempt")))
+    }
+
+    /// Returns both ends of the log of a node, or of every node if `suspect` is none of them.
+    pub(super) fn log(&self, suspect: Option<ProcessId>) -> Vec<String> {
+        let suspect = suspect.map(ProcessId::index).filter(|node| *node < self.logs.len());
+        let mut shown = Vec::new();
+        for (node, log) in
+            self.logs.iter().enumerate().filter(|(node, _)| suspect.is_none_or(|it| it == *node))
+        {
+            let what = if log.is_empty() { " nothing" } else { ":" };
+            shown.push(format!("since its last start, node {node} has printed{what}"));
+
+            let mut lines: Vec<String> = log.iter().map(|line| format!("| {line}")).collect();
+            let middle = FIRST_LINES..lines.len().saturating_sub(LAST_LINES);
+            if middle.len() > 1 {
+                lines.splice(middle.clone(), [format!("({} more lines)", middle.len())]);
+            }
+            shown.extend(lines);
+        }
+        shown
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn noted(process: u16, note: impl Into<Note>) -> Record {
+        Record::Noted { process: ProcessId(process), note: note.into() }
+    }
+
+    #[test]
+    fn an_operation_fails_unless_one_attempt_succeeds() {
+        let notes = [
+            ClientNote::Request(Request::ReadLog { from: 1, is_complete: false }),
+            ClientNote::Error("404".into()),
+            ClientNote::Answer(Answer::Unknown),
+            ClientNote::Request(Request::ReadLog { from: 1, is_complete: false }),
+            ClientNote::Answer(Answer::Entries(Vec::new())),
+        ];
+        let records = notes.map(|note| noted(1, note));
+
+        let failing = |count: usize| Transcript::new(&records[..count], 1).failing_operation();
+        assert_eq!(failing(4).as_deref(), Some("`Read` gave no result in 2 attempts; its last error: 404"));
+        assert_eq!(failing(5), None);
+    }
+
+    #[test]
+    fn a_long_log_shows_both_ends() {
+        let line = |number: u32| noted(0, ProgramNote::Printed(number.to_string().into()));
+        let records: Vec<Record> = (1..=30).map(line).collect();
+        let log = Transcript::new(&records, 2).log(None);
+        assert_eq!(log[5..8], ["| 5", "(13 more lines)", "| 19"]);
+        assert_eq!(log[18..], ["| 30", "since its last start, node 1 has printed nothing"]);
+    }
+}

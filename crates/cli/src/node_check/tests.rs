@@ -1,0 +1,104 @@
+//! The steps themselves. `tests/it/nodes/adapter_mistakes.rs` has the mistakes in adapters.
+
+use super::steps::Subject;
+use super::*;
+use seaworthy_node::{
+    Builtin, BuiltinSettings, Convention, Declaration, Event, Feature, Host, MessageFacts, Node, NodeId,
+    Options, Refusal, Start, register,
+};
+use seaworthy_runner::Run;
+
+/// The built-in node, without the options and events of any feature. With the setting `true`, it also misses
+/// its timers.
+struct Featureless(Builtin, bool);
+
+impl Node for Featureless {
+    type Message = <Builtin as Node>::Message;
+    type Settings = bool;
+
+    fn start(misses_timers: &bool, start: &Start, host: &mut impl Host<Self::Message>) -> Self {
+        let Options { heartbeat_ns, election_timeout_ns, .. } = &start.options;
+        let mut start = start.clone();
+        start.options = Options {
+            heartbeat_ns: *heartbeat_ns,
+            election_timeout_ns: *election_timeout_ns,
+            ..Options::default()
+        };
+        Self(Builtin::start(&BuiltinSettings::default(), &start, host), *misses_timers)
+    }
+
+    fn handle(&mut self, event: Event<Self::Message>, host: &mut impl Host<Self::Message>) {
+        match event {
+            Event::Timer(_) if self.1 => {}
+            Event::Message { .. }
+            | Event::Timer(_)
+            | Event::Durable(_)
+            | Event::Propose(_)
+            | Event::Campaign => {
+                self.0.handle(event, host);
+            }
+            Event::Change(_) => host.refuse(Refusal::Busy),
+            _ => {}
+        }
+    }
+
+    fn leader(&self) -> Option<NodeId> {
+        self.0.leader()
+    }
+
+    fn describe(message: &Self::Message) -> MessageFacts {
+        Builtin::describe(message)
+    }
+}
+
+/// Returns a node that declares every feature, and has none.
+fn featureless(name: &str, misses_timers: bool) -> Implementation {
+    let declaration = Declaration::new(name, "1").with_features(Feature::ALL.iter().copied());
+    let implementation = Implementation::new::<Featureless>(declaration, misses_timers);
+    register(implementation.clone());
+    implementation
+}
+
+#[test]
+fn every_feature_and_convention_has_a_step() {
+    let features = Feature::ALL.iter().map(|one| Subject::Feature(*one));
+    for subject in features.chain(Convention::ALL.iter().map(|one| Subject::Convention(*one))) {
+        assert!(steps::all().any(|step| step.subject == subject), "{subject:?}");
+    }
+}
+
+#[test]
+fn no_step_depends_on_its_seed() {
+    for step in steps::all() {
+        for seed in 0..10 {
+            let outcome = Run::new(&step.scenario()).seed(seed).run().unwrap();
+            assert_eq!(outcome.violation(), None, "{}, seed {seed}", step.name);
+        }
+    }
+}
+
+#[test]
+fn a_node_fails_the_steps_of_the_features_that_it_ignores() {
+    let node = featureless("deaf", false);
+    let passes = |step: &&Step| {
+        diagnosis::diagnose(step, &Evidence::gather(&step.fitted(node.declaration()), &node).unwrap())
+            .is_none()
+    };
+    let features = steps::all().filter(|step| matches!(step.subject, Subject::Feature(_)));
+    let passed: Vec<&str> = features.filter(passes).map(|step| step.name).collect();
+    // A hint may be ignored, a node without a lease cannot misuse it, flow control needs no option, and the
+    // server around a node does the operations.
+    assert_eq!(passed, ["report_unreachable", "clock_goes_back", "flow_control", "operations"]);
+}
+
+#[test]
+fn a_rust_node_gets_advice_in_the_words_of_the_trait() {
+    let node = featureless("idle", true);
+    let failure = steps::all().find_map(|step| match take(step, &node, &Replay::default(), &[]).unwrap() {
+        Verdict::Failed(report) => Some((step.name, report)),
+        _ => None,
+    });
+    let (step, report) = failure.unwrap();
+    assert_eq!((step, report.mistake), ("timer", Mistake::NoElection));
+    assert!(report.advice[0].starts_with("Start an election when `Timer::Election` fires"));
+}

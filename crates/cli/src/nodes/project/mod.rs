@@ -1,0 +1,237 @@
+//! The project file, `seaworthy.toml`: short names for commands, Go packages and servers, and the failures
+//! that the user accepts.
+//!
+//! Finding and reading the file starts and builds no program. Only [`Nodes`](crate::nodes::Nodes) does,
+//! for `--node NAME` or for the only node of the file.
+
+mod read;
+mod search;
+mod server;
+#[cfg(test)]
+mod tests;
+
+use crate::server::{ServerTable, Template};
+use crate::terminal::output::Output;
+use crate::{Exit, Failure};
+use core::ops::Range;
+use search::{Doubt, Nearest, Unread, is_strangers_below, nearest};
+use seaworthy_failure::report::{argument, quoted};
+use seaworthy_failure::search::accepted::{Accepted, Finding};
+use seaworthy_failure::words::shown;
+use seaworthy_node::BUILTIN;
+use seaworthy_text::diagnostics::FileError;
+use seaworthy_text::file;
+use sim_core::Span;
+use std::path::{Path, PathBuf};
+
+/// The name of the file.
+const NAME: &str = "seaworthy.toml";
+
+/// The maximum size of the file in bytes.
+const SIZE_MAX: u64 = 1 << 20;
+
+/// The contents of a project file. Without a file, it is empty.
+#[derive(Debug, Default)]
+pub(crate) struct Project {
+    path: Option<PathBuf>,
+    text: String,
+    pub(crate) nodes: Vec<NamedNode>,
+    findings: Vec<Finding>,
+    /// The nearest file, if it is not read.
+    pub(super) unread: Option<Unread>,
+}
+
+/// A `[node.NAME]` table.
+#[derive(Debug)]
+pub(crate) struct NamedNode {
+    pub(crate) name: String,
+    pub(crate) source: Source,
+}
+
+/// Where the node of a `[node.NAME]` table comes from.
+#[derive(Debug)]
+pub(crate) enum Source {
+    Command {
+        command: String,
+        timeout: Option<Span>,
+    },
+    /// The directory of a Go package, from that of the file.
+    Go(String),
+    /// A whole server, with the directory of its client.
+    Server {
+        directory: String,
+        table: Box<ServerTable>,
+    },
+}
+
+impl NamedNode {
+    pub(crate) fn server(&self) -> Option<&ServerTable> {
+        match &self.source {
+            Source::Server { table, .. } => Some(table),
+            Source::Command { .. } | Source::Go(_) => None,
+        }
+    }
+}
+
+/// Returns the only one of these nodes, or the one that all others are `like`.
+pub(super) fn main_node<'a>(nodes: &[&'a NamedNode]) -> Option<&'a NamedNode> {
+    let declared = |node: &'a NamedNode| node.server().map_or(&node.name, |table| &table.name);
+    match nodes {
+        [only] => Some(only),
+        _ => nodes.iter().copied().find(|main| nodes.iter().all(|other| *declared(other) == main.name)),
+    }
+}
+
+fn failure(path: &Path, error: &FileError, output: &Output) -> Failure {
+    let rendered = error.render(output.error_color, output.width);
+    Failure::new(Exit::BadInput, format!("{}\n{}", shown(path), rendered.trim_end())).about(path)
+}
+
+/// Returns the file of `--project`, or else the nearest one if it may be read.
+pub(crate) fn locate(named: Option<&Path>) -> Option<PathBuf> {
+    match find(named)? {
+        Nearest::Trusted(path) => Some(path),
+        Nearest::Unread(_) => None,
+    }
+}
+
+fn find(named: Option<&Path>) -> Option<Nearest> {
+    named.map(|path| Nearest::Trusted(path.to_path_buf())).or_else(|| nearest(Path::new("")))
+}
+
+impl Unread {
+    /// Returns the option that names the file on purpose.
+    pub(super) fn option(&self) -> String {
+        format!("--project {}", quoted(&argument(&self.path)))
+    }
+
+    /// Says why the file is not read.
+    pub(super) fn reason(&self) -> String {
+        match self.why {
+            Doubt::NoRepository => {
+                "outside a repository, a project file above this directory is not read".into()
+            }
+            Doubt::Stranger => format!("{} belongs to another user, and is not read", shown(&self.path)),
+        }
+    }
+
+    /// Warns of a stranger's file. A run without it may lack its nodes and its accepted failures.
+    fn warn(&self, output: &Output) {
+        if self.why == Doubt::Stranger {
+            let advice = format!("It can start commands: if you trust it, add `{}`", self.option());
+            output.for_messages().warn(&format!("warning: {}. {advice}", self.reason()));
+        }
+    }
+}
+
+/// Returns the directories directly below this one whose project has a node or an adapter.
+///
+/// Leaves out those of other users in a shared directory: a command that runs there would read their file.
+pub(super) fn projects_below() -> Vec<PathBuf> {
+    let has_raft = |directory: &PathBuf| {
+        let path = directory.join(NAME);
+        let has_node = |text: String| read::project(&path, &text).is_ok_and(|it| !it.nodes.is_empty());
+        path.is_file()
+            && !is_strangers_below(&path)
+            && (directory.join("src/adapter.rs").is_file()
+                || file::read_text(&path, SIZE_MAX).is_ok_and(has_node))
+    };
+
+    let entries = Path::new(".").read_dir().into_iter().flatten().flatten();
+    let mut directories: Vec<PathBuf> =
+        entries.map(|entry| entry.file_name().into()).filter(has_raft).collect();
+    directories.sort();
+    directories
+}
+
+impl Project {
+    /// Reads the file that [`locate`] finds.
+    pub(crate) fn open(named: Option<&Path>, output: &Output) -> Result<Self, Failure> {
+        let path = match find(named) {
+            None => return Ok(Self::default()),
+            Some(Nearest::Trusted(path)) => path,
+            Some(Nearest::Unread(unread)) => {
+                unread.warn(output);
+                return Ok(Self { unread: Some(unread), ..Self::default() });
+            }
+        };
+
+        let text = file::read_text(&path, SIZE_MAX).map_err(|error| Failure::file(&path, error))?;
+        read::project(&path, &text).map_err(|error| failure(&path, &error, output))
+    }
+
+    /// Reads the file that a command in `directory` would find, if it has a server.
+    pub(super) fn with_servers_near(directory: &Path, output: &Output) -> Result<Option<Self>, Failure> {
+        let has_server = |path: &Path| {
+            path.is_file() && file::read_text(path, SIZE_MAX).is_ok_and(|text| read::has_server(&text))
+        };
+
+        match nearest(directory) {
+            Some(Nearest::Trusted(path)) if has_server(&path) => Self::open(Some(&path), output).map(Some),
+            Some(Nearest::Unread(unread)) if has_server(&unread.path) => {
+                unread.warn(output);
+                Ok(None)
+            }
+            _ => Ok(None),
+        }
+    }
+
+    /// Returns the error for a part of a template of this file.
+    pub(super) fn template_failure(
+        &self,
+        template: &Template,
+        part: Option<Range<usize>>,
+        message: &str,
+        output: &Output,
+    ) -> Failure {
+        let error = (template.locate(part, &self.text), message.to_string());
+        failure(self.path(), &read::located(self.path(), &self.text, error), output)
+    }
+
+    /// Returns the path of the file, or its usual name if there is none.
+    pub(super) fn path(&self) -> &Path {
+        self.path.as_deref().unwrap_or_else(|| Path::new(NAME))
+    }
+
+    /// Returns the directory that a `go` of this file names.
+    pub(super) fn resolve(&self, directory: &str) -> PathBuf {
+        self.directory().map_or_else(|| directory.into(), |own| own.join(directory))
+    }
+
+    /// Returns the path of the file for messages.
+    pub(crate) fn name(&self) -> String {
+        shown(self.path())
+    }
+
+    /// Returns the directory in which commands run; none for the current one.
+    pub(crate) fn directory(&self) -> Option<&Path> {
+        self.path.as_deref()?.parent().filter(|parent| !parent.as_os_str().is_empty())
+    }
+
+    /// Returns what the file accepts for a node with these names, the declared one first.
+    pub(crate) fn accepted(&self, names: &[&str], scenario: Option<&str>, has_bug: bool) -> Accepted {
+        let node = names.first().copied().filter(|name| *name != BUILTIN || self.path.is_some());
+        Accepted::new(self.name(), &self.findings, names, node, scenario, has_bug)
+    }
+
+    pub(super) const fn exists(&self) -> bool {
+        self.path.is_some()
+    }
+
+    /// Returns the node of the first entry, unless an entry is for the built-in node.
+    pub(super) fn other_subject(&self) -> Option<&str> {
+        let has_builtin = self.findings.iter().any(|finding| finding.node == BUILTIN);
+        self.findings.first().filter(|_| !has_builtin).map(|finding| finding.node.as_str())
+    }
+
+    /// Returns whether entries name this scenario, and all of them are for the built-in node.
+    pub(super) fn is_for_builtin(&self, scenario: &str) -> bool {
+        let mut own = self.findings.iter().filter(|it| it.scenario.as_deref() == Some(scenario)).peekable();
+        own.peek().is_some() && own.all(|finding| finding.node == BUILTIN)
+    }
+
+    /// Returns the node for `name` or `name@version`.
+    pub(crate) fn node(&self, label: &str) -> Option<&NamedNode> {
+        self.nodes.iter().find(|node| label.split('@').next() == Some(&node.name))
+    }
+}

@@ -1,0 +1,236 @@
+//! Reads the `[node.NAME]` table of a whole server.
+
+use super::Source;
+use super::read::{SpannedError, Text, Value, expected, fields, parsed, string, table};
+use crate::args;
+use crate::server::{ServerTable, Template};
+use seaworthy_node::{Declaration, Setting};
+use seaworthy_scenario::NODES_MAX;
+use seaworthy_text::diagnostics::did_you_mean;
+use seaworthy_text::short;
+use sim_core::Span;
+use toml::de::{DeTable, DeValue};
+
+/// The keys of the table. Only `go` also belongs to other nodes.
+const KEYS: [&str; 13] = [
+    "go",
+    "server",
+    "like",
+    "version",
+    "arguments",
+    "environment",
+    "files",
+    "sizes",
+    "settings",
+    "bugs",
+    "heartbeat",
+    "election_timeout",
+    "start_interval",
+];
+
+const SIZE_DEFAULT: u16 = 3;
+const ELECTION_TIMEOUT_DEFAULT: Span = Span::from_secs(1);
+const INTERVAL_MIN: Span = Span::from_millis(1);
+const INTERVAL_MAX: Span = Span::from_secs(60);
+
+/// Returns whether the table of a node is meant for a server.
+pub(super) fn is_server(node: &DeTable<'_>) -> bool {
+    !node.contains_key("command") && KEYS[1..].iter().any(|key| node.contains_key(*key))
+}
+
+/// Reads the table `own`, which is one of `nodes`.
+pub(super) fn read<'a>(
+    (span, name): Text<'a>,
+    own: &'a DeTable<'a>,
+    nodes: &'a DeTable<'a>,
+) -> Result<Source, SpannedError> {
+    fields(own, KEYS)?;
+    let base = own.get("like").map(|like| base(like, nodes)).transpose()?;
+    let get = |key: &str| own.get(key).or_else(|| base?.1.get(key));
+    Declaration::try_new(name, "0").map_err(|why| (span.clone(), why))?;
+
+    let missing = || (span.clone(), "this node has no `server`: name its main package".to_string());
+    let package = package(get("server").ok_or_else(missing)?)?;
+    let directory = match get("go").map(string).transpose()? {
+        None => return Err((span, "this node has no `go`: name the directory of its client".to_string())),
+        Some((span, "")) => return Err((span, "expected a directory, such as \".\"".to_string())),
+        Some((_, directory)) => directory.to_string(),
+    };
+
+    let election_timeout_ns = election_timeout(get("election_timeout"))?;
+    let arguments = get("arguments").map(|value| list(value, "a list of strings")).transpose()?;
+    let server = ServerTable {
+        name: base.map_or(name, |(name, _)| name).to_string(),
+        variant: base.map(|_| name.to_string()),
+        version: own.get("version").map(version).transpose()?,
+        package,
+        arguments: arguments.into_iter().flatten().map(template).collect::<Result<_, _>>()?,
+        environment: entries(get("environment"), check_variable, template)?,
+        files: files(get("files"))?,
+        sizes: get("sizes").map_or_else(|| Ok(vec![SIZE_DEFAULT]), |sizes| alternatives(sizes, size))?,
+        settings: settings(get("settings"))?,
+        bugs: entries(get("bugs"), check_name, |text| Ok(string(text)?.1.to_string()))?,
+        heartbeat_ns: heartbeat(get("heartbeat"), election_timeout_ns[0])?,
+        election_timeout_ns,
+        start_interval: Span::from_nanos(get("start_interval").map_or(Ok(0), interval_ns)?),
+    };
+    Ok(Source::Server { directory, table: Box::new(server) })
+}
+
+/// Returns the name and the table that `like` refers to.
+fn base<'a>(like: &'a Value<'a>, nodes: &'a DeTable<'a>) -> Result<(&'a str, &'a DeTable<'a>), SpannedError> {
+    let (span, name) = string(like)?;
+    let Some(node) = nodes.get(name) else {
+        let advice = did_you_mean(name, nodes.keys().map(|key| &**key.get_ref()));
+        return Err((span, format!("this file has no node `{}`{advice}", short(name))));
+    };
+
+    let node = table(node, "`[node.NAME]`")?;
+    if node.contains_key("like") || !is_server(node) {
+        return Err((span, "expected a node that has a `server` and no `like`".to_string()));
+    }
+    Ok((name, node))
+}
+
+fn package(value: &Value<'_>) -> Result<String, SpannedError> {
+    let (span, package) = string(value)?;
+    args::node::main_package(package).map_err(|why| (span, why))
+}
+
+fn version(value: &Value<'_>) -> Result<String, SpannedError> {
+    let (span, version) = string(value)?;
+    Declaration::try_new("server", version).map_err(|why| (span, why))?;
+    Ok(version.to_string())
+}
+
+fn template(value: &Value<'_>) -> Result<Template, SpannedError> {
+    let (span, text) = string(value)?;
+    Ok(Template { text: text.to_string(), span })
+}
+
+fn list<'a>(value: &'a Value<'a>, what: &str) -> Result<&'a [Value<'a>], SpannedError> {
+    Ok(value.get_ref().as_array().ok_or_else(|| expected(value, what))?)
+}
+
+/// Reads a list of one or more different values.
+fn alternatives<T: PartialEq>(
+    value: &Value<'_>,
+    read: fn(&Value<'_>) -> Result<T, SpannedError>,
+) -> Result<Vec<T>, SpannedError> {
+    const ALTERNATIVES_MAX: usize = 64;
+
+    let items = list(value, "a list, with the default first")?;
+    if !(1..=ALTERNATIVES_MAX).contains(&items.len()) {
+        return Err((value.span(), format!("expected 1 to {ALTERNATIVES_MAX} values")));
+    }
+
+    let mut all = Vec::new();
+    for item in items {
+        let one = read(item)?;
+        if all.contains(&one) {
+            return Err((item.span(), "the list has this value already".to_string()));
+        }
+        all.push(one);
+    }
+    Ok(all)
+}
+
+/// Reads a table whose keys the user chooses, and sorts it by them.
+fn entries<T>(
+    value: Option<&Value<'_>>,
+    mut check_key: impl FnMut(&str) -> Result<(), &'static str>,
+    read: fn(&Value<'_>) -> Result<T, SpannedError>,
+) -> Result<Vec<(String, T)>, SpannedError> {
+    const ENTRIES_MAX: usize = 256;
+
+    let mut all = Vec::new();
+    for (key, value) in value.map(|value| table(value, "a table")).transpose()?.into_iter().flatten() {
+        if all.len() == ENTRIES_MAX {
+            return Err((key.span(), format!("expected at most {ENTRIES_MAX} keys in this table")));
+        }
+        check_key(key.get_ref()).map_err(|why| (key.span(), why.to_string()))?;
+        all.push((key.get_ref().to_string(), read(value)?));
+    }
+
+    all.sort_by(|one, other| one.0.cmp(&other.0));
+    Ok(all)
+}
+
+fn check_variable(name: &str) -> Result<(), &'static str> {
+    let is_valid = !name.is_empty() && !name.contains(['=', '\0']);
+    is_valid.then_some(()).ok_or("expected the name of a variable, without `=`")
+}
+
+fn check_name(name: &str) -> Result<(), &'static str> {
+    let is_valid = name.starts_with(|c: char| c.is_ascii_alphabetic())
+        && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
+    is_valid.then_some(()).ok_or("expected a name for templates: a letter, then letters, digits and `_`")
+}
+
+fn files(value: Option<&Value<'_>>) -> Result<Vec<(String, Template)>, SpannedError> {
+    let mut earlier: Vec<String> = Vec::new();
+    let check_path = |path: &str| {
+        // A server starts in the root directory.
+        let path = path.strip_prefix('/').or_else(|| path.strip_prefix("./")).unwrap_or(path);
+        if path.contains(['\0', '{']) || path.split('/').any(|name| matches!(name, "" | "." | "..")) {
+            return Err("expected the path of a file, without `..` and without a template");
+        }
+
+        let path = format!("{path}/");
+        if earlier.iter().any(|other| other.starts_with(&path) || path.starts_with(other)) {
+            return Err("another file has this path, or one above or below it");
+        }
+        earlier.push(path);
+        Ok(())
+    };
+
+    entries(value, check_path, |contents| match contents.get_ref() {
+        DeValue::Table(_) => Err(expected(contents, "a string, and quotes around a path with a dot")),
+        _ => template(contents),
+    })
+}
+
+fn size(value: &Value<'_>) -> Result<u16, SpannedError> {
+    let number = value.get_ref().as_integer().ok_or_else(|| expected(value, "a number of nodes"))?;
+    let size = u16::from_str_radix(number.as_str(), number.radix()).ok();
+    size.filter(|size| (1..=NODES_MAX).contains(size))
+        .ok_or_else(|| (value.span(), format!("expected 1 to {NODES_MAX} nodes")))
+}
+
+fn settings(value: Option<&Value<'_>>) -> Result<Vec<Setting>, SpannedError> {
+    let all =
+        entries(value, check_name, |values| alternatives(values, |one| Ok(string(one)?.1.to_string())))?;
+    Ok(all.into_iter().map(|(name, values)| Setting { name, values }).collect())
+}
+
+fn interval_ns(value: &Value<'_>) -> Result<u64, SpannedError> {
+    let interval: Span = parsed(value)?;
+    if !(INTERVAL_MIN..=INTERVAL_MAX).contains(&interval) {
+        return Err((value.span(), format!("expected {INTERVAL_MIN} to {INTERVAL_MAX}")));
+    }
+    Ok(interval.nanos())
+}
+
+fn election_timeout(value: Option<&Value<'_>>) -> Result<[u64; 2], SpannedError> {
+    const WHAT: &str = "the shortest and the longest timeout, such as [\"1s\", \"2s\"]";
+
+    let Some(value) = value else { return Ok([1, 2].map(|times| times * ELECTION_TIMEOUT_DEFAULT.nanos())) };
+    let ends: Vec<u64> = list(value, WHAT)?.iter().map(interval_ns).collect::<Result<_, _>>()?;
+    match ends[..] {
+        [min, max] if min <= max => Ok([min, max]),
+        _ => Err((value.span(), format!("expected {WHAT}"))),
+    }
+}
+
+fn heartbeat(value: Option<&Value<'_>>, election_ns: u64) -> Result<u64, SpannedError> {
+    let Some(value) = value else { return Ok(election_ns / 10) };
+    let heartbeat_ns = interval_ns(value)?;
+    if heartbeat_ns >= election_ns {
+        let election = Span::from_nanos(election_ns);
+        return Err((
+            value.span(),
+            format!("expected less than the shortest `election_timeout`, {election}"),
+        ));
+    }
+    Ok(heartbeat_ns)
+}

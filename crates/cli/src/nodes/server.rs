@@ -1,0 +1,82 @@
+//! Finds the server that a directory stands for, and builds servers.
+
+use super::go;
+use super::project::{NamedNode, Project, Source, main_node};
+use crate::context::{Context, Started};
+use crate::edition::GoNode;
+use crate::server::{ServerError, ServerTable};
+use crate::terminal::output::Output;
+use crate::{Exit, Failure};
+use seaworthy_failure::words::shown;
+use seaworthy_text::escaped;
+use std::path::Path;
+
+/// Builds a server of the project, and the client in `directory`. `what` names the option that asks for it.
+pub(super) fn load(
+    what: &str,
+    project: &Project,
+    directory: &str,
+    table: &ServerTable,
+    context: &Context,
+    output: &mut Output,
+) -> Result<Started, Failure> {
+    let build = context.edition.loaders(what)?.server;
+    match build(&project.resolve(directory), table, context.counting(), &mut |line| {
+        output.info(&escaped(line))
+    }) {
+        Ok(GoNode { node, digest }) => Ok(Started { node, program: None, package_digest: Some(digest) }),
+        Err(ServerError::Build(why)) => Err(go::failure(what, &why)),
+        Err(ServerError::Template { template, part, message }) => {
+            Err(project.template_failure(&template, part, &message, output))
+        }
+    }
+}
+
+/// Returns the servers whose client is in a directory. Without any, the directory of the project file stands
+/// for all servers, unless it is a node itself.
+pub(super) fn all_in<'a>(project: &'a Project, directory: &Path) -> Vec<&'a NamedNode> {
+    let Ok(directory) = directory.canonicalize() else { return Vec::new() };
+    let is_here = |path: &str| project.resolve(path).canonicalize().is_ok_and(|path| path == directory);
+    let has_client_here =
+        |node: &&NamedNode| matches!(&node.source, Source::Server { directory, .. } if is_here(directory));
+    let with_client: Vec<_> = project.nodes.iter().filter(has_client_here).collect();
+
+    let is_node = directory.join("seaworthy.go").exists()
+        || project.nodes.iter().any(|node| matches!(&node.source, Source::Go(package) if is_here(package)));
+    if with_client.is_empty() && is_here(".") && !is_node {
+        return project.nodes.iter().filter(|node| node.server().is_some()).collect();
+    }
+    with_client
+}
+
+/// Returns the project file in or above a directory, if only that one has a server for the directory.
+pub(super) fn own_project(
+    current: &Project,
+    directory: &Path,
+    output: &Output,
+) -> Result<Option<Project>, Failure> {
+    if !all_in(current, directory).is_empty() {
+        return Ok(None);
+    }
+    Ok(Project::with_servers_near(directory, output)?.filter(|own| !all_in(own, directory).is_empty()))
+}
+
+/// Returns the server that a directory stands for. `label`, from `--node`, chooses among several.
+pub(super) fn find<'a>(
+    project: &'a Project,
+    directory: &Path,
+    label: Option<&str>,
+) -> Result<Option<&'a NamedNode>, Failure> {
+    let all = all_in(project, directory);
+    let found = match label {
+        Some(label) => all.iter().copied().find(|node| node.name == super::name(label)),
+        None => main_node(&all),
+    };
+    if found.is_some() || all.is_empty() {
+        return Ok(found);
+    }
+
+    let options: Vec<String> = all.iter().map(|node| format!("`--node {}`", node.name)).collect();
+    let message = format!("{}: choose a server of this directory: {}", shown(directory), options.join(", "));
+    Err(Failure::new(Exit::Usage, message))
+}

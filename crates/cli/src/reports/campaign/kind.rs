@@ -1,0 +1,376 @@
+//! One kind of failure of a campaign: replays its shortest run, shrinks and saves it, and describes it as
+//! text and JSON.
+
+use super::{ReportInput, SEEDS_SHOWN, replay_command};
+use crate::Failure;
+use crate::args::ReportOptions;
+use crate::context::Context;
+use crate::reports::capsules::{self, SavedCapsule};
+use crate::reports::harm;
+use crate::reports::play::verdict;
+use crate::terminal::output::Output;
+use seaworthy_checker::violation::{Signature, Violation};
+use seaworthy_failure::campaign_results::{Campaign, CampaignResults, FailedRun, Group};
+use seaworthy_failure::capsule::{Capsule, MinimalReproduction};
+use seaworthy_failure::fingerprint::Fingerprint;
+use seaworthy_failure::report::{self, Replay};
+use seaworthy_failure::search::{Accepted, ReplayedFailure};
+use seaworthy_failure::words::shown;
+use seaworthy_runner::{self as execute, Limits};
+use seaworthy_scenario::{Expect, Scenario};
+use seaworthy_text::escaped;
+use seaworthy_view::Records;
+use serde_json::{Value, json};
+
+/// A kind of failure with its shortest run.
+pub(crate) struct FailureKind<'a> {
+    pub(crate) group: &'a Group<'a>,
+    accepted: &'a Accepted,
+    /// The run; none for results of another `sim_version`, where the seed gives another run.
+    replayed: Option<ReplayedFailure>,
+    replay: Replay,
+    /// The command that replays it.
+    pub(crate) line: String,
+    pub(crate) saved: Option<SavedCapsule>,
+    /// The run of its minimal reproduction, if an entry could be about it.
+    minimal: Option<FailedRun>,
+    /// The result of the search for its harm, if there was one.
+    pub(super) harm: Option<harm::Report>,
+}
+
+impl<'a> FailureKind<'a> {
+    /// Returns a kind of failure as the results describe it, without a replay.
+    pub(super) fn recorded(group: &'a Group<'a>, replay: &Replay, accepted: &'a Accepted) -> Self {
+        let line = replay.line(group.shortest.seed.0, &group.shortest.digest);
+        Self {
+            group,
+            accepted,
+            replayed: None,
+            replay: replay.clone(),
+            line,
+            saved: None,
+            minimal: None,
+            harm: None,
+        }
+    }
+
+    /// Returns the violations of the run that are not accepted, if it was replayed. The first is that of
+    /// the minimal reproduction, which the capsule and its page show.
+    pub(crate) fn violations(&self) -> Vec<&Violation> {
+        let all = self.replayed.iter().flat_map(|run| &run.outcome.violations);
+        let shrunk = self.shrunk().map(|reproduction| &reproduction.violation);
+        let all = shrunk.into_iter().chain(all.skip(shrunk.iter().len()));
+        all.filter(|violation| !self.accepted.covers(self.group.shortest, Some(&violation.signature())))
+            .collect()
+    }
+
+    /// Returns the minimal reproduction, if reports describe it. A failed step is best described by its file.
+    fn shrunk(&self) -> Option<&MinimalReproduction> {
+        self.saved.as_ref()?.capsule.story.as_ref().filter(|it| !it.violation.is_failed_step())
+    }
+
+    /// Returns the entry that would accept the failure.
+    pub(super) fn entry(&self, results: &CampaignResults) -> Option<String> {
+        self.accepted.entry_for(self.group.shortest, self.minimal.as_ref(), Some(results))
+    }
+
+    /// Says why the entries with its signature do not accept the failure.
+    pub(super) fn objections(&self) -> Vec<String> {
+        self.accepted.objections(self.group.shortest)
+    }
+
+    /// Returns whether the first violation is accepted, and only a later one is new.
+    fn begins_accepted(&self) -> bool {
+        self.accepted.covers(self.group.shortest, self.group.shortest.signature.as_ref())
+    }
+
+    /// Returns the lines about the new violations of a run whose verdict describes an accepted one.
+    fn later_violations(&self) -> Vec<String> {
+        let line = |violation: &Violation| {
+            let what = escaped(&violation.first_line());
+            format!("the first violation is accepted, but this one is new: {}: {what}", violation.property)
+        };
+        self.violations().into_iter().filter(|_| self.begins_accepted()).map(line).collect()
+    }
+
+    /// Returns what is wrong in the run, in one line.
+    pub(crate) fn what(&self) -> String {
+        match self.violations().first() {
+            Some(violation) => format!("{}: {}", violation.property, violation.details()),
+            None => {
+                self.signature().unwrap_or("the scenario demands a violation, but there was none").to_string()
+            }
+        }
+    }
+
+    /// Returns the first new signature; none if an expected violation is missing.
+    fn signature(&self) -> Option<&str> {
+        self.accepted.new_signatures(self.group.shortest).first().copied().map(Signature::as_str)
+    }
+
+    /// Names the parts of the run, if it was replayed and its program has a choice.
+    fn parts(&self) -> Option<String> {
+        let scenario = &self.replayed.as_ref()?.scenario;
+        let node = seaworthy_node::find(scenario.implementation.as_deref()?)?;
+        node.declaration().chosen_parts(&scenario.program.settings)
+    }
+
+    /// Returns the failure as text. With `defers_finding`, only its first line and its replay line.
+    pub(super) fn text(&self, campaign: &Campaign, defers_finding: bool, output: &Output) -> String {
+        let version = campaign.sim_version;
+        match &self.replayed {
+            Some(run) => {
+                let text =
+                    verdict(&run.scenario, &self.replay, &run.outcome, &self.later_violations(), output);
+                let named =
+                    Scenario { implementation: Some(campaign.node().to_string()), ..run.scenario.clone() };
+                let first = report::verdict_lines(&named, &run.outcome).swap_remove(0);
+
+                let replaced =
+                    if defers_finding { report::verdict_lines(&run.scenario, &run.outcome).len() } else { 1 };
+                let parts = self.parts().map(|parts| format!("  this run has {parts}"));
+                let head = [first.as_str()].into_iter().chain(parts.as_deref());
+                head.chain(text.lines().skip(replaced)).collect::<Vec<_>>().join("\n")
+            }
+            None => {
+                let FailedRun { seed, record, .. } = self.group.shortest;
+                let note = format!(
+                    "this command needs the program that found the failure, with sim_version {version}"
+                );
+                format!(
+                    "FAIL {}\n  seed {seed}, record {record}, on {}\n  {note}\nreplay: {}",
+                    self.what(),
+                    escaped(campaign.node()),
+                    self.line
+                )
+            }
+        }
+    }
+
+    /// Returns the command that explains the failure, if this program can replay it.
+    pub(super) fn explain(&self, context: &Context) -> Option<String> {
+        let run = self.replayed.as_ref().filter(|run| run.outcome.violation().is_some())?;
+        let capsule = self.saved.as_ref().and_then(|saved| saved.path.as_deref());
+        Some(
+            capsule
+                .map_or_else(|| self.replay.clone(), |path| context.replay_of(path))
+                .command("explain", Some(run.outcome.seed)),
+        )
+    }
+
+    /// Returns the failure as JSON. What only a replay could show is null.
+    pub(super) fn json(&self, campaign: &Campaign) -> Value {
+        let mut run = match &self.replayed {
+            Some(run) => report::run_json(&run.scenario, &run.outcome, &self.line),
+            None => {
+                let found = self.group.shortest;
+                let scenario = campaign.scenario.as_ref();
+                let violation = found.property.map(|property| {
+                    let what = self.signature().and_then(|signature| signature.split_once(": "));
+                    json!({
+                        "property": property,
+                        "record": found.record,
+                        "at": null,
+                        "node": null,
+                        "what": what.map(|(_, what)| what),
+                        "cause": null,
+                    })
+                });
+                let name = match scenario {
+                    Some(scenario) => scenario.name.clone(),
+                    None => format!("fuzz_{}", campaign.strategy),
+                };
+
+                json!({
+                    "name": name,
+                    "implementation": campaign.implementation,
+                    "seed": found.seed,
+                    "verdict": "FAIL",
+                    "expected": scenario.map_or(Expect::Pass, |scenario| scenario.expect),
+                    "violations": violation.into_iter().collect::<Vec<_>>(),
+                    "voided": [],
+                    "ended_ns": null,
+                    "liveness_excused": null,
+                    "records": found.digest.checkpoints.as_ref().map(|(records, _)| records),
+                    "digest": format!("{:016x}", found.digest.digest),
+                    "events": null,
+                    "messages_sent": null,
+                    "messages_delivered": null,
+                    "replay": self.line,
+                })
+            }
+        };
+
+        if let Some(parts) = self.parts() {
+            run["program"]["parts"] = parts.into();
+        }
+
+        let saved = self.saved.as_ref();
+        let capsule =
+            saved.map(|SavedCapsule { capsule, path, .. }| capsules::about(path.as_deref(), capsule));
+        run["capsule"] = capsule.unwrap_or_default();
+        run["harm"] = self.harm.as_ref().map(harm::Report::json).unwrap_or_default();
+        run
+    }
+}
+
+/// Replays the shortest run of a kind of failure, which must be the same as before.
+pub(super) fn replay<'a>(
+    campaign: &Campaign,
+    input: &ReportInput<'a>,
+    group: &'a Group<'a>,
+    output: &mut Output,
+) -> Result<FailureKind<'a>, Failure> {
+    let found = group.shortest;
+    let mut replay = replay_command(campaign, input);
+    let Some(mut run) = ReplayedFailure::of(found, campaign, input.strategy, input.stop)? else {
+        return Ok(FailureKind::recorded(group, &replay, input.accepted));
+    };
+
+    // Results do not hold the positions of the steps.
+    if let Some(written) = input.written {
+        run.scenario.attachments.clone_from(&written.attachments);
+    }
+    if campaign.scenario.as_ref().is_none_or(|file| file.mutation.is_none()) && run.drop_needless_bug() {
+        output.warn(
+            "warning: this run fails in the same way without the injected bug: the failure is the node's own",
+        );
+        replay.mutation = None;
+    }
+    let line = replay.line(found.seed.0, &Fingerprint::of(&run.outcome));
+    Ok(FailureKind {
+        group,
+        accepted: input.accepted,
+        replayed: Some(run),
+        replay,
+        line,
+        saved: None,
+        minimal: None,
+        harm: None,
+    })
+}
+
+/// Writes the capsule of a failure, unless `--no-capsule` is set. After a signal it is not shrunk, since that
+/// can take minutes.
+pub(super) fn save(
+    args: &ReportOptions,
+    input: &ReportInput<'_>,
+    one: &mut FailureKind<'_>,
+    output: &mut Output,
+) -> Result<(), Failure> {
+    let Some(run) = one.replayed.as_ref().filter(|_| !args.no_capsule) else { return Ok(()) };
+    let Some(mut capsule) = Capsule::of(&run.scenario, &run.outcome, run.limits)? else { return Ok(()) };
+    if shrinks(args, input, one) {
+        capsules::shrink_until(input.stop, &mut capsule, output)?;
+        one.minimal = input.stop.unless_abandoned(one.accepted.minimal_run(&capsule))?.flatten();
+    }
+
+    // Shrinking keeps the signature, but may arrive at another cause of it.
+    if one.minimal.take_if(|minimal| input.accepted.covers(minimal, minimal.signature.as_ref())).is_some() {
+        output.info("shrinking led to an accepted failure, so the capsule holds only the whole run");
+        capsule.story = None;
+    }
+    one.saved = Some(capsules::write(&args.capsules, capsule, input.nodes.context, output));
+    Ok(())
+}
+
+fn shrinks(args: &ReportOptions, input: &ReportInput<'_>, one: &FailureKind<'_>) -> bool {
+    // Shrinking keeps only the first violation.
+    !args.no_shrink && !input.stop.is_set() && !one.begins_accepted()
+}
+
+/// Returns whether the finding waits for the minimal reproduction, which has other nodes and indexes.
+pub(super) fn defers_finding(args: &ReportOptions, input: &ReportInput<'_>, one: &FailureKind<'_>) -> bool {
+    let violation = one.replayed.as_ref().and_then(|run| run.outcome.violation());
+    !args.no_capsule && shrinks(args, input, one) && violation.is_some_and(|it| !it.is_failed_step())
+}
+
+/// Prints what is wrong in the minimal reproduction, or without one in the whole run.
+fn print_finding(one: &FailureKind<'_>, output: &mut Output) -> Result<(), Failure> {
+    let Some(run) = &one.replayed else { return Ok(()) };
+    let lines = if let Some(reproduction) = one.shrunk() {
+        let scenario = Scenario { expect: Expect::Pass, ..reproduction.scenario.clone() };
+        let outcome = execute::Run::unchecked(&scenario).limits(run.limits).run()?;
+        report::verdict_lines(&scenario, &outcome)
+    } else {
+        output.line("in the whole run, which was not shrunk:")?;
+        report::verdict_lines(&run.scenario, &run.outcome)
+    };
+    Ok(output.line(&lines[1..].join("\n"))?)
+}
+
+/// Searches for the harm of a failure that was shrunk and saved, unless `--no-harm` is set.
+pub(super) fn find_harm(
+    args: &ReportOptions,
+    input: &ReportInput<'_>,
+    one: &FailureKind<'_>,
+    output: &mut Output,
+) -> Result<Option<harm::Report>, Failure> {
+    match &one.saved {
+        Some(SavedCapsule { capsule, path: Some(path), .. })
+            if !args.no_harm && shrinks(args, input, one) =>
+        {
+            Ok(input
+                .stop
+                .unless_abandoned(harm::search(path, capsule, input.nodes.context, output))?
+                .flatten())
+        }
+        _ => Ok(None),
+    }
+}
+
+/// Prints the stalls that a minimal reproduction needs.
+fn print_stalls(scenario: &Scenario, limits: Limits, output: &mut Output) -> Result<(), Failure> {
+    let outcome = execute::Run::unchecked(scenario).limits(limits).run()?;
+    let Some(violation) = outcome.violation() else { return Ok(()) };
+    let records = Records::whole(scenario.nodes, &outcome.happened.evidence);
+    for line in records.last_stalls(violation, outcome.happened.stalls) {
+        output.line(&format!("  {line}"))?;
+    }
+    Ok(())
+}
+
+/// Prints the other seeds of a kind of failure, its files, and a finding that was deferred.
+pub(super) fn print_saved(
+    one: &FailureKind<'_>,
+    defers_finding: bool,
+    output: &mut Output,
+) -> Result<(), Failure> {
+    let all = &one.group.all;
+    if all.len() > 1 {
+        let seeds: Vec<String> = all.iter().take(SEEDS_SHOWN).map(|found| found.seed.to_string()).collect();
+        let more = if all.len() > SEEDS_SHOWN { ", …" } else { "" };
+        output.line(&format!("{} runs fail in this way: seeds {}{more}", all.len(), seeds.join(", ")))?;
+    }
+
+    if let Some(SavedCapsule { capsule, path, page }) = &one.saved {
+        if let Some(path) = path {
+            output.line(&format!("capsule: {}", shown(path)))?;
+        }
+        if let Some(page) = page {
+            output.line(&format!("HTML report: {}", shown(page)))?;
+        }
+        if let Some(reproduction) = &capsule.story {
+            output.line(&format!("minimal reproduction: {}", capsules::length(capsule, reproduction)))?;
+            if !defers_finding && one.replayed.as_ref().is_some_and(|run| run.outcome.happened.stalls > 0) {
+                print_stalls(&reproduction.scenario, capsule.limits(), output)?;
+            }
+            if path.is_none() {
+                output.raw(reproduction.scenario.to_text().as_bytes())?;
+            }
+        }
+    }
+    if defers_finding { print_finding(one, output) } else { Ok(()) }
+}
+
+/// Prints the harm of a kind of failure, and the entry that would accept the failure.
+pub(super) fn print_harm_and_entry(
+    one: &FailureKind<'_>,
+    results: &CampaignResults,
+    output: &mut Output,
+) -> Result<(), Failure> {
+    for line in one.harm.iter().flat_map(harm::Report::lines).chain(one.objections()) {
+        output.line(&line)?;
+    }
+    Ok(capsules::print_entry(one.entry(results), one.accepted, output)?)
+}

@@ -1,0 +1,475 @@
+//! The report of a campaign as text and JSON. `page.rs` writes it as a page, and [`junit`] writes the reports
+//! for build servers.
+
+mod junit;
+mod kind;
+mod page;
+
+use crate::args::{Format, ReportOptions};
+use crate::code_coverage::Profile;
+use crate::edition::program;
+use crate::nodes::Nodes;
+use crate::reports::play::{all_as, look_at_warning};
+use crate::terminal::output::{Output, print_result};
+use crate::{Exit, Failure};
+use kind::{FailureKind, defers_finding, find_harm, print_harm_and_entry, print_saved, replay, save};
+use seaworthy_checker::record::Recognition;
+use seaworthy_failure::SIM_VERSION;
+use seaworthy_failure::campaign_results::{Campaign, CampaignResults, FailedRun, Group};
+use seaworthy_failure::report::{self, Replay, Sentences};
+use seaworthy_failure::search::{Accepted, AcceptedRuns, StopFlag};
+use seaworthy_failure::words::counted;
+use seaworthy_fuzz::{CANARY, CANARY_RUNS, States, Strategy, Tally, canary, has_canary, some_names};
+use seaworthy_runner::{CaveatKind, CaveatLine, Caveats};
+use seaworthy_scenario::{Expect, Scenario, Seed};
+use seaworthy_text::escaped;
+use serde_json::{Value, json};
+use std::path::Path;
+
+/// At most this many kinds of failure are shown, each by its shortest run, shrunk and saved.
+const GROUPS_SHOWN: usize = 20;
+
+/// At most this many seeds are listed for a kind of failure.
+const SEEDS_SHOWN: usize = 10;
+
+/// Returns the failures that the project file accepts in a campaign.
+pub(crate) fn accepted(campaign: &Campaign, nodes: &Nodes<'_>, args: &ReportOptions) -> Accepted {
+    if args.no_accept {
+        return Accepted::default();
+    }
+    let scenario = campaign.scenario.as_ref().map(|scenario| scenario.name.as_str());
+    nodes.accepted(campaign.implementation.as_deref(), scenario, campaign.mutation.is_some())
+}
+
+/// How far a campaign came. Without a failure, this decides the verdict.
+pub(crate) enum Extent {
+    /// Every run that was asked for is done.
+    Complete,
+    /// There was nothing to run, for this reason.
+    Nothing(String),
+    /// A signal ended the campaign before its last run.
+    Interrupted,
+    /// Runs are missing, for this reason.
+    Incomplete(String),
+}
+
+impl Extent {
+    /// Returns the verdict on runs without a failure.
+    pub(crate) const fn verdict(&self) -> &'static str {
+        match self {
+            Self::Complete => "PASS",
+            Self::Nothing(_) => "NOTHING RUN, done earlier:",
+            Self::Interrupted => "INTERRUPTED after",
+            Self::Incomplete(_) => "INCOMPLETE:",
+        }
+    }
+
+    /// Returns why the campaign did not pass, although no run failed.
+    pub(crate) fn reason(&self) -> Option<&str> {
+        match self {
+            Self::Complete => None,
+            Self::Interrupted => Some("the campaign was interrupted before its last run"),
+            Self::Nothing(why) | Self::Incomplete(why) => Some(why),
+        }
+    }
+
+    const fn exit(&self) -> Exit {
+        match self {
+            Self::Complete => Exit::Clean,
+            Self::Nothing(_) => Exit::NothingSelected,
+            Self::Interrupted => Exit::Interrupted,
+            Self::Incomplete(_) => Exit::Undecided,
+        }
+    }
+}
+
+/// What a report needs to know, in addition to the results.
+#[derive(Clone, Copy)]
+pub(crate) struct ReportInput<'a> {
+    pub(crate) strategy: Strategy,
+    /// The scenario file that the campaign runs; none if it draws scenarios.
+    pub(crate) scenario: Option<&'a Path>,
+    /// Its scenario, with the positions of the steps if the file was read.
+    pub(crate) written: Option<&'a Scenario>,
+    /// The run that found the canary; none if there was none.
+    pub(crate) canary: Option<u64>,
+    /// The protocol states that were reached, if they were counted.
+    pub(crate) states: Option<&'a States>,
+    /// The blocks of a Go program that have run, if they were counted.
+    pub(crate) profile: Option<&'a Profile<'a>>,
+    pub(crate) extent: &'a Extent,
+    pub(crate) nodes: &'a Nodes<'a>,
+    pub(crate) stop: &'a StopFlag,
+    pub(crate) accepted: &'a Accepted,
+}
+
+/// Reports the results of a campaign.
+pub(crate) fn print_report(
+    results: &CampaignResults,
+    input: &ReportInput<'_>,
+    args: &ReportOptions,
+    output: &mut Output,
+) -> Result<Exit, Failure> {
+    let version = results.campaign().sim_version;
+    let known = AcceptedRuns::of(input.accepted, results);
+    // Apart, so that a shorter run of a known cause does not stand for one that no entry matches.
+    let is_too_frequent = |run: &FailedRun| input.accepted.is_too_frequent(run);
+    let mut groups = results.groups_where(|run| !input.accepted.accepts(run) && !is_too_frequent(run));
+    groups.extend(results.groups_where(is_too_frequent));
+
+    let all_accepted = Extent::Incomplete(
+        "every run ended in an accepted failure, so none was checked to its end".to_string(),
+    );
+    let is_vacuous =
+        known.runs == results.runs() && known.runs > 0 && matches!(input.extent, Extent::Complete);
+    let input = &ReportInput { extent: if is_vacuous { &all_accepted } else { input.extent }, ..*input };
+
+    if version != SIM_VERSION && !groups.is_empty() && args.format == Format::Json {
+        output.info(&format!(
+            "these results have sim_version {version}, this program has {SIM_VERSION}: replay failures with \
+             the program that found them"
+        ));
+    }
+    if args.format == Format::Text
+        && let Some(first) = groups.iter().map(|group| group.all[0]).min_by_key(|found| found.run)
+    {
+        // Before the failures, which are the last lines on the screen.
+        let tally = results.tally();
+        if tally.runs > 0 {
+            output.detail(&format!("in the {} that passed:\n{}", counted(tally.runs, "run"), tally.text()));
+        }
+
+        let accepted = known.occurred().into_iter().map(|(_, line)| line).chain(known.warnings());
+        let accepted = accepted.filter(|_| !output.quiet);
+        let notes: Vec<String> = accepted
+            .chain(printed_caveats(&tally, &known, input, output))
+            .chain(input.nodes.context.loss_warning())
+            .collect();
+        let recognition = report::recognition(recognition(results).as_ref().filter(|_| !output.quiet));
+        for note in recognition.into_iter().chain(notes) {
+            output.line(&note)?;
+        }
+
+        // A search that stops at a failure leaves out the later runs on purpose.
+        if !matches!(results.holes()[..], [(start, _)] if start == first.run + 1) {
+            print_missing(results, output);
+        }
+        output.info(&format!("first failure in run {}", first.run + 1));
+    }
+
+    let mut failures = Vec::new();
+    for group in groups.iter().take(GROUPS_SHOWN) {
+        let mut one = replay(results.campaign(), input, group, output)?;
+        let defers_finding = defers_finding(args, input, &one);
+        if args.format == Format::Text {
+            // Printed first, since shrinking and writing files can fail.
+            print_result(&one.text(results.campaign(), defers_finding, output), true, output)?;
+        }
+
+        save(args, input, &mut one, output)?;
+        if args.format == Format::Text {
+            print_saved(&one, defers_finding, output)?;
+        }
+
+        one.harm = find_harm(args, input, &one, output)?;
+        if args.format == Format::Text {
+            print_harm_and_entry(&one, results, output)?;
+        }
+        failures.push(one);
+    }
+
+    let replay = replay_command(results.campaign(), input);
+    let rest: Vec<_> = groups
+        .iter()
+        .skip(GROUPS_SHOWN)
+        .map(|group| FailureKind::recorded(group, &replay, input.accepted))
+        .collect();
+    let all: Vec<&FailureKind<'_>> = failures.iter().chain(&rest).collect();
+
+    if args.format == Format::Json {
+        let runs = failures.iter().map(|one| one.json(results.campaign())).collect();
+        let about =
+            report::with_recognition(about(results, input, &all, &known), recognition(results).as_ref());
+        let document = report::document(runs, about);
+        input.nodes.context.print_json(document, output)?;
+    } else if groups.is_empty() {
+        print_pass(results, input, &known, output)?;
+    } else {
+        print_totals(results, &groups, output)?;
+        failures
+            .iter()
+            .find_map(|kind| kind.explain(input.nodes.context))
+            .map_or(Ok(()), |command| output.next(&command))?;
+    }
+
+    if let Some(path) = &args.junit {
+        junit::write_campaign(path, results, all.iter().copied(), input, &known, output);
+    }
+    if let Some(path) = &args.html
+        && let Err(error) = page::write(path, results, &all, input, &known)
+    {
+        output.not_written(Failure::file(path, error));
+    }
+    if args.github {
+        for one in &failures {
+            output.warn(&junit::annotation(one));
+        }
+    }
+
+    let reason = input.extent.reason();
+    if !groups.is_empty() {
+        if let Some(reason) = &reason {
+            output.info(reason);
+        }
+        return Ok(Exit::Violation);
+    }
+    if let (Extent::Nothing(_) | Extent::Incomplete(_), Some(reason)) = (input.extent, reason) {
+        output.error(reason);
+    }
+    Ok(input.extent.exit())
+}
+
+/// Returns the caveats of the runs that passed, and the idle steps of the accepted ones.
+fn all_caveats(tally: &Tally, known: &AcceptedRuns<'_>) -> Caveats {
+    let mut caveats = tally.caveats.clone();
+    caveats.merge(&known.idle_steps);
+    caveats
+}
+
+fn caveat_lines(tally: &Tally, known: &AcceptedRuns<'_>, input: &ReportInput<'_>) -> Vec<CaveatLine> {
+    all_caveats(tally, known).lines(input.written, tally.runs + known.runs)
+}
+
+/// Returns the caveats for the terminal, except those that [`recognition`] has.
+fn printed_caveats(
+    tally: &Tally,
+    known: &AcceptedRuns<'_>,
+    input: &ReportInput<'_>,
+    output: &Output,
+) -> Vec<String> {
+    let is_brief = is_brief(input, output);
+    let mut lines = caveat_lines(tally, known, input);
+    lines.retain(|line| !line.kind.is_about_node());
+    if is_brief {
+        lines.retain(|line| !line.kind.is_usual_if_drawn());
+    }
+
+    lines.iter().map(|line| report::clipped(&line.to_string())).collect()
+}
+
+/// Returns whether the caveats that are usual for random scenarios get no lines of their own. A pass counts
+/// them in one line.
+const fn is_brief(input: &ReportInput<'_>, output: &Output) -> bool {
+    input.written.is_none() && !output.verbose
+}
+
+/// Returns what was recognised in the nodes, if they are programs. The results have it if any run passed.
+fn recognition(results: &CampaignResults) -> Option<Recognition> {
+    let campaign = results.campaign();
+    let node = campaign.implementation.as_deref().and_then(seaworthy_node::find);
+    let declared = || node.as_ref()?.declaration().recognition().cloned();
+    let drawn_parts = node.as_ref().and_then(|node| node.declaration().drawn_parts());
+    let Some(parts) = drawn_parts.filter(|_| campaign.scenario.is_none()) else {
+        return results.tally().recognition.or_else(declared);
+    };
+
+    let mut recognition = declared()?;
+    recognition.recognised.insert(0, parts);
+    Some(recognition)
+}
+
+fn replay_command(campaign: &Campaign, input: &ReportInput<'_>) -> Replay {
+    Replay {
+        capsule: None,
+        program: program(),
+        scenario: input.scenario.map(Path::to_path_buf),
+        strategy: input.strategy,
+        mutation: campaign.mutation.clone(),
+        beyond_model: campaign.is_beyond_model(),
+        check_anyway: campaign.check_anyway,
+        check_steps: campaign.check_steps,
+        strict: campaign.strict,
+        node: input.nodes.arguments(campaign.implementation.as_deref()),
+    }
+}
+
+/// Returns missing runs as "5 to 9, 12".
+pub(crate) fn ranges(holes: &[(u64, u64)]) -> String {
+    let one = |(first, last): &(u64, u64)| {
+        if first == last { format!("{}", first + 1) } else { format!("{} to {}", first + 1, last + 1) }
+    };
+    holes.iter().map(one).collect::<Vec<_>>().join(", ")
+}
+
+/// Returns a warning if most runs end in an accepted failure: they check nothing after it.
+pub(crate) fn mostly_accepted(results: &CampaignResults, known: &AcceptedRuns<'_>) -> Option<String> {
+    (known.runs > results.runs() / 2).then(|| {
+        "warning: most runs end in an accepted failure, and check nothing after it: fix or avoid the most \
+         frequent"
+            .to_string()
+    })
+}
+
+/// Prints the verdict on runs without a new failure, and what it does not show.
+fn print_pass(
+    results: &CampaignResults,
+    input: &ReportInput<'_>,
+    known: &AcceptedRuns<'_>,
+    output: &mut Output,
+) -> std::io::Result<()> {
+    let campaign = results.campaign();
+    let tally = results.tally();
+    let lost = input.nodes.context.loss_warning();
+    print_missing(results, output);
+    if results.runs() == 0 {
+        let is_interrupted = matches!(input.extent, Extent::Interrupted);
+        return if is_interrupted { output.line("INTERRUPTED before a run had ended") } else { Ok(()) };
+    }
+
+    // `--beyond-model` damages disks on purpose, so a node that stays down is no news.
+    let caveats = all_caveats(&tally, known);
+    let is_news = |kind| campaign.scenario.is_some() || kind != CaveatKind::NodeStayedDown;
+    let is_urgent = caveats.kinds().any(|kind| kind.is_urgent() && is_news(kind));
+    let mostly = mostly_accepted(results, known);
+    if output.quiet && !is_urgent && lost.is_none() && mostly.is_none() && known.warnings().is_empty() {
+        return Ok(());
+    }
+
+    if output.verbose {
+        let which = if known.runs > 0 { " that passed" } else { "" };
+        output.line(&format!("in the {}{which}:\n{}", counted(tally.runs, "run"), tally.text()))?;
+    }
+
+    let what = all_as(campaign.scenario.as_ref().map_or(Expect::Pass, |scenario| scenario.expect), &caveats);
+    let runs = escaped(&report::on_node(&counted(results.runs(), "run"), Some(campaign.node())));
+    let what = match known.runs {
+        0 => format!("{} events, {what}", tally.events),
+        runs => format!("{runs} with an accepted failure, none with a new one"),
+    };
+    output.line(&format!("{} {runs}, {what}", input.extent.verdict()))?;
+    let occurred = known.occurred().into_iter().map(|(_, line)| line);
+    for note in occurred.chain(known.not_occurred(results.runs())).chain(known.warnings()).chain(mostly) {
+        output.line(&format!("  {note}"))?;
+    }
+
+    let unchecked = Some(some_names(tally.never_checked())).filter(|names| !names.is_empty());
+    let unchecked = unchecked.map(|names| format!("no run had anything to check for {names}"));
+    let states = input.states.map(|States { reached, dangerous }| {
+        format!("{} protocol states reached, {} of them dangerous", reached.len(), dangerous.len())
+    });
+    let usual = if is_brief(input, output) { caveats.usual_if_drawn() } else { None };
+    let recognition = report::recognition(recognition(results).as_ref());
+    let warnings = printed_caveats(&tally, known, input, output).into_iter().chain(lost).chain(usual);
+    for note in warnings.chain(recognition).chain(unchecked).chain(states) {
+        output.line(&format!("  {note}"))?;
+    }
+
+    let replay = replay_command(campaign, input);
+    let next = look_at_warning(&caveats, &replay);
+    let next = next.unwrap_or_else(|| format!("{} --time 10min", replay.command("fuzz", None)));
+    let can_run = campaign.scenario.is_some() == input.scenario.is_some();
+    if can_run && matches!(input.extent, Extent::Complete) { output.next(&next) } else { Ok(()) }
+}
+
+/// Prints how many runs failed, and in how many ways.
+fn print_totals(results: &CampaignResults, groups: &[Group<'_>], output: &mut Output) -> std::io::Result<()> {
+    if groups.len() > GROUPS_SHOWN {
+        output
+            .line(&format!("{} of failure not shown", counted(groups.len() - GROUPS_SHOWN, "more kind")))?;
+    }
+    let failed: usize = groups.iter().map(|group| group.all.len()).sum();
+    let kinds = if groups.len() == 1 {
+        "with one kind of failure".to_string()
+    } else {
+        format!("with {} kinds of failure", groups.len())
+    };
+    if failed > 1 {
+        output.line(&format!("{failed} of {} runs failed, {kinds}", results.runs()))
+    } else {
+        Ok(())
+    }
+}
+
+/// Prints which runs have no result, if any.
+fn print_missing(results: &CampaignResults, output: &mut Output) {
+    let holes = results.holes();
+    if !holes.is_empty() {
+        output.info(&format!("missing runs: {}", ranges(&holes)));
+    }
+}
+
+fn about(
+    results: &CampaignResults,
+    input: &ReportInput<'_>,
+    failures: &[&FailureKind<'_>],
+    known: &AcceptedRuns<'_>,
+) -> Value {
+    let campaign = results.campaign();
+    let key = if campaign.seeds.contains("..") { "seeds" } else { "campaign_seed" };
+    let kinds = failures.iter().map(|kind| {
+        let group = kind.group;
+        json!({
+            "property": group.shortest.property,
+            "signature": group.shortest.signature,
+            "new_signatures": input.accepted.new_signatures(group.shortest),
+            "entry": kind.entry(results),
+            "evidence": group.shortest.evidence,
+            "not_accepted": kind.objections(),
+            "count": group.all.len(),
+            "seeds": group.all.iter().take(SEEDS_SHOWN).map(|found| found.seed).collect::<Vec<Seed>>(),
+        })
+    });
+
+    let tally = results.tally();
+    let Sentences { mut warnings, caveats } = Sentences::of_runs(&caveat_lines(&tally, known, input));
+    warnings.extend(known.warnings());
+    warnings.extend(mostly_accepted(results, known));
+
+    json!({
+        "sim_version": campaign.sim_version,
+        key: campaign.seeds,
+        "strategy": campaign.strategy,
+        "implementation": campaign.implementation,
+        "node": campaign.node(),
+        "beyond_model": campaign.is_beyond_model(),
+        "runs_done": results.runs(),
+        "failed": results.failed().count() as u64 - known.runs,
+        "accepted_runs": known.runs,
+        "accepted": known.json(),
+        "failures": kinds.collect::<Vec<_>>(),
+        "holes": results.holes().iter().map(|(first, last)| json!([first, last])).collect::<Vec<_>>(),
+        "canary": input.canary.map(|run| json!({ "bug": CANARY, "found_in_run": run })),
+        "warnings": warnings,
+        "caveats": caveats,
+        "tally": Tally { recognition: None, ..tally.clone() },
+        "situations": tally.estimate(),
+        "coverage": input.states.map(|states| json!({
+            "reached": states.reached.len(),
+            "dangerous": states.dangerous.len(),
+        })),
+    })
+}
+
+/// Searches for an injected bug that every search must find, and returns the run that found it. Skipped with
+/// `--mutation`.
+pub(crate) fn find_canary(
+    strategy: Strategy,
+    campaign: &Campaign,
+    output: &mut Output,
+) -> Result<Option<u64>, Failure> {
+    if campaign.mutation.is_some() {
+        return Ok(None);
+    }
+    if !has_canary() {
+        output.detail("the search is not tested first: this build has no injected bugs");
+        return Ok(None);
+    }
+
+    let Some(run) = canary(strategy) else {
+        let what = format!("{CANARY_RUNS} runs did not find the injected bug {CANARY}");
+        return Err(Failure::new(Exit::Internal, format!("the search does not work: {what}")));
+    };
+    let of_node = if campaign.implementation.is_some() { " of the built-in node" } else { "" };
+    output.detail(&format!("test of the search: it finds the injected bug {CANARY}{of_node} in run {run}"));
+    Ok(Some(run))
+}

@@ -1,0 +1,165 @@
+//! Shrinks and writes capsules, and describes the result of their replay.
+
+use crate::context::Context;
+use crate::reports::pages;
+use crate::terminal::output::Output;
+use crate::terminal::progress::Lines;
+use crate::{Exit, Failure};
+use indicatif::ProgressBar;
+use seaworthy_failure::capsule::{self, Answer, Capsule, KeepError, MinimalReproduction, Standing};
+use seaworthy_failure::search::{Accepted, StopFlag, Watch};
+use seaworthy_failure::shrink::{EVENTS_MAX, Progress};
+use seaworthy_failure::words::counted;
+use seaworthy_runner::Unavailable;
+use seaworthy_runner::build::abilities;
+use seaworthy_scenario::Scenario;
+use serde_json::{Value, json};
+use std::path::{Path, PathBuf};
+
+/// A capsule and the files that were written for it.
+pub(crate) struct SavedCapsule {
+    pub(crate) capsule: Capsule,
+    /// The file of the capsule; none if it could not be written.
+    pub(crate) path: Option<PathBuf>,
+    /// The HTML report next to it.
+    pub(crate) page: Option<PathBuf>,
+}
+
+/// Writes the HTML report of a capsule. If that fails, the program reports the error at its end.
+pub(crate) fn write_page(
+    path: &Path,
+    capsule: &Capsule,
+    context: &Context,
+    output: &mut Output,
+) -> Option<PathBuf> {
+    pages::next_to(path, capsule, context).unwrap_or_else(|failure| {
+        output.not_written(failure);
+        None
+    })
+}
+
+/// Writes a capsule and its HTML report into a directory. A capsule that cannot be written is returned too,
+/// because shrinking took long; the program reports the error at the end.
+pub(crate) fn write(folder: &Path, capsule: Capsule, context: &Context, output: &mut Output) -> SavedCapsule {
+    let path = match capsule::keep(folder, &capsule) {
+        Ok(path) => Some(path),
+        Err(KeepError { path, error }) => {
+            output.not_written(Failure::file(&path, error));
+            None
+        }
+    };
+    let page = path.as_deref().and_then(|path| write_page(path, &capsule, context, output));
+    SavedCapsule { capsule, path, page }
+}
+
+/// Prints the entry that would accept a failure, if there is one.
+pub(crate) fn print_entry(
+    entry: Option<String>,
+    accepted: &Accepted,
+    output: &mut Output,
+) -> std::io::Result<()> {
+    let Some(entry) = entry.filter(|_| !output.quiet) else { return Ok(()) };
+    output.line(&format!("to accept this failure, add these lines and a reason to {}:", accepted.file()))?;
+    // Not wrapped: they are for copying.
+    output.raw(format!("  {}\n", entry.replace('\n', "\n  ")).as_bytes())
+}
+
+/// Returns the size of a minimal reproduction as its scenario file has it, and that of the original run.
+pub(crate) fn length(capsule: &Capsule, reproduction: &MinimalReproduction) -> String {
+    let Scenario { nodes, steps, .. } = &reproduction.scenario;
+    let doubt = if reproduction.one_minimal { "" } else { "; a shorter one may exist" };
+    let nodes = counted(*nodes, "node");
+    let steps = counted(steps.len(), "step");
+    format!("{steps} on {nodes}, shrunk from a run of {}{doubt}", counted(capsule.violation.record, "record"))
+}
+
+/// Returns a capsule as JSON, with its whole reproduction if it has no file.
+pub(crate) fn about(path: Option<&Path>, capsule: &Capsule) -> Value {
+    let reproduction = capsule.story.as_ref().map(|reproduction| {
+        let mut about = json!({
+            "violation": reproduction.violation,
+            "size": reproduction.size,
+            "replays": reproduction.replays,
+            "one_minimal": reproduction.one_minimal,
+        });
+        if path.is_none() {
+            about["scenario"] = json!(reproduction.scenario);
+        }
+        about
+    });
+
+    let file = path.map(Path::to_string_lossy);
+    json!({
+        "file": file,
+        "implementation": capsule.scenario.implementation,
+        "signature": capsule.signature,
+        "size": capsule.size,
+        "story": reproduction,
+    })
+}
+
+/// Returns the result of a replay in words, and its exit code.
+pub(crate) fn explained(answer: &Answer, capsule: &Capsule) -> (String, Exit) {
+    (answer.describe(capsule), exit_of(Standing::of(answer, false)))
+}
+
+/// Returns the exit code for the result of a replay.
+pub(crate) const fn exit_of(standing: Standing) -> Exit {
+    match standing {
+        Standing::AsExpected => Exit::Clean,
+        Standing::Unexpected => Exit::Violation,
+        Standing::NotReproduced => Exit::NotReproduced,
+    }
+}
+
+/// Returns the result of a replay as JSON has it.
+pub(crate) const fn word(answer: &Answer) -> &'static str {
+    match answer {
+        Answer::Reproduced => "reproduced",
+        Answer::StillFails => "still_fails",
+        Answer::FailsOtherwise { .. } => "fails_otherwise",
+        Answer::Fixed => "fixed",
+        Answer::NotPossible { .. } => "not_possible",
+        Answer::Differs { .. } => "differs",
+        Answer::StoryDiffers { .. } => "story_differs",
+        Answer::OtherViolation => "other_violation",
+        Answer::Edited { .. } => "edited",
+    }
+}
+
+/// Shrinks a capsule with a spinner on a terminal, and elsewhere with a line now and then. Returns whether it
+/// has shrunk.
+pub(crate) fn shrink_with_spinner(capsule: &mut Capsule, output: &mut Output) -> Result<bool, Unavailable> {
+    shrink_until(&StopFlag::default(), capsule, output)
+}
+
+/// Shrinks as [`shrink_with_spinner`] does, and keeps the best result so far once `stop` is set.
+pub(crate) fn shrink_until(
+    stop: &StopFlag,
+    capsule: &mut Capsule,
+    output: &mut Output,
+) -> Result<bool, Unavailable> {
+    let text = |Progress { candidates, steps, .. }| {
+        let size = steps.map(|steps| format!("{} left, ", counted(steps, "step"))).unwrap_or_default();
+        format!("shrinking the failure: {size}{} tried", counted(candidates, "run"))
+    };
+
+    if !output.draws_progress() {
+        let unit = if abilities(&capsule.scenario).is_opaque { "minutes" } else { "seconds" };
+        output.info(&format!("shrinking the failure; this may take some {unit}"));
+        let mut lines = Lines::new(output);
+        let watch = Watch::start();
+        let print = move |progress| lines.print_if_due(&watch, || text(progress));
+        return capsule.shrink_until(stop.0.clone(), EVENTS_MAX, print);
+    }
+
+    let spinner = ProgressBar::new_spinner().with_message("shrinking the failure");
+    spinner.tick();
+    let shown = spinner.clone();
+    let found = capsule.shrink_until(stop.0.clone(), EVENTS_MAX, move |progress| {
+        shown.set_message(text(progress));
+        shown.tick();
+    });
+    spinner.finish_and_clear();
+    found
+}

@@ -1,0 +1,304 @@
+//! JUnit reports: the file, the names and times of its tests, and the text of a failure. `docs/ci.md`
+//! describes them.
+//!
+//! No name depends on a seed or a result, because build servers follow a test by its name from one build to
+//! the next.
+
+mod properties;
+
+pub(crate) use properties::Properties;
+
+use crate::context::Context;
+use crate::terminal::output::Output;
+use crate::{Exit, Failure};
+use core::time::Duration;
+use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
+use seaworthy_checker::violation::Violation;
+use seaworthy_failure::capsule;
+use seaworthy_failure::report::Sentences;
+use seaworthy_text::time;
+use std::collections::BTreeSet;
+use std::fs::File;
+use std::io::Read;
+use std::path::Path;
+
+/// The first part of the class names of a command. Jenkins shows it as a package.
+#[derive(Clone, Copy)]
+pub(crate) enum Package {
+    Run,
+    /// Also for `merge`: shards cannot be seen in a report.
+    Fuzz,
+    Regress,
+}
+
+impl Package {
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Run => "seaworthy.run",
+            Self::Fuzz => "seaworthy.fuzz",
+            Self::Regress => "seaworthy.regress",
+        }
+    }
+}
+
+/// Writes a report that stays if the program is killed. Otherwise an earlier report would be taken for that
+/// of this command.
+pub(crate) fn begin(path: &Path, package: Package) -> Result<(), Failure> {
+    if path.metadata().is_ok_and(|there| !there.is_file()) {
+        // A pipe or a device would get two reports.
+        return Ok(());
+    }
+    Report::new(package).save(
+        path,
+        Some("the command did not end: it still runs, was killed, or could not begin"),
+        None,
+    )
+}
+
+/// Replaces the report of an earlier command if the command line cannot be parsed. Its inputs are unknown
+/// then, so no other kind of file is replaced.
+pub(crate) fn refuse(error: &clap::Error) {
+    if !error.use_stderr() {
+        return;
+    }
+    let words: Vec<_> = std::env::args_os().collect();
+    let paths = words.windows(2).filter_map(|pair| {
+        if pair[0] == "--junit" {
+            Some(Path::new(&pair[1]))
+        } else {
+            pair[1].to_str()?.strip_prefix("--junit=").map(Path::new)
+        }
+    });
+    for path in paths.filter(|path| path.is_file()) {
+        if let Some(package) = package_of(path) {
+            // The error in the command line is the one to report.
+            let _ = Report::new(package).save(path, Some(&error.to_string()), None);
+        }
+    }
+}
+
+/// Returns the package of a report of this program, or `None` for any other file.
+fn package_of(path: &Path) -> Option<Package> {
+    let mut head = Vec::new();
+    File::open(path).ok()?.take(512).read_to_end(&mut head).ok()?;
+    let head = String::from_utf8_lossy(&head);
+    let (_, name) = head.strip_prefix("<?xml")?.split_once("<testsuite name=\"")?;
+    [Package::Run, Package::Fuzz, Package::Regress]
+        .into_iter()
+        .find(|package| name.starts_with(package.name()))
+}
+
+/// Writes the error that ended a campaign before it had a report.
+pub(crate) fn abort(path: Option<&Path>, failure: &Failure, context: &Context, output: &mut Output) {
+    Report::new(Package::Fuzz).write(path, Some(&failure.message), context, output);
+}
+
+/// Runs a command that fills a report, and writes the report, also if the command ends with an error.
+pub(crate) fn reporting(
+    path: Option<&Path>,
+    package: Package,
+    context: &Context,
+    output: &mut Output,
+    command: impl FnOnce(&mut Report, &mut Output) -> Result<Exit, Failure>,
+) -> Result<Exit, Failure> {
+    let mut report = Report::new(package);
+    let result = command(&mut report, output);
+    report.write(path, result.as_ref().err().map(|failure| failure.message.as_str()), context, output);
+    result
+}
+
+/// The report of one command.
+pub(crate) struct Report {
+    package: Package,
+    suites: Vec<TestSuite>,
+    classes: BTreeSet<String>,
+}
+
+impl Report {
+    pub(super) fn new(package: Package) -> Self {
+        // No scenario may take the class of the command itself.
+        Self { package, suites: Vec::new(), classes: [format!("{}.command", package.name())].into() }
+    }
+
+    /// Adds the tests of a scenario or a capsule, which took `time` together.
+    pub(crate) fn add(
+        &mut self,
+        name: &str,
+        file: Option<&Path>,
+        tests: Vec<TestCase>,
+        time: Duration,
+    ) -> &mut TestSuite {
+        let class = self.new_class(name);
+        let mut suite = TestSuite::new(&class);
+
+        // Build servers add up the times of the tests, so the shares are whole milliseconds that add up
+        // exactly.
+        let mut millis = u64::try_from(time.as_micros().div_ceil(1_000)).unwrap_or(u64::MAX);
+        let has_run = |test: &TestCase| !matches!(test.status, TestCaseStatus::Skipped { .. });
+        let mut sharing = tests.iter().filter(|test| has_run(test)).count() as u64;
+        suite.set_time(Duration::from_millis(millis));
+        for mut test in tests {
+            let share = if has_run(&test) { millis.div_ceil(sharing) } else { 0 };
+            millis -= share;
+            sharing -= u64::from(has_run(&test));
+            test.set_classname(&class).set_time(Duration::from_millis(share));
+            if let Some(file) = file {
+                test.extra.insert("file".into(), plain(&file.to_string_lossy()).into());
+            }
+            suite.add_test_case(test);
+        }
+
+        self.suites.push(suite);
+        self.suites.last_mut().expect("a suite was just added")
+    }
+
+    /// Adds a test for each property of a scenario, and the caveats of its runs.
+    pub(crate) fn add_properties(
+        &mut self,
+        name: &str,
+        file: Option<&Path>,
+        properties: Properties<'_>,
+        time: Duration,
+    ) -> &mut TestSuite {
+        let lines = properties.caveat_lines();
+        let mut sentences = Sentences::of_runs(&lines);
+        sentences.warnings.extend(properties.notes.iter().cloned());
+
+        let suite = self.add(name, file, properties.tests(&lines), time);
+        annotate(suite, &sentences);
+        suite
+    }
+
+    /// Returns a class name that no other suite has: GitLab shows only one of two tests with the same names.
+    fn new_class(&mut self, name: &str) -> String {
+        // Jenkins splits a class name at its last dot.
+        let name = name.replace(|c: char| !(c.is_alphanumeric() || c == '-'), "_");
+        let first = format!("{}.{name}", self.package.name());
+        let mut class = first.clone();
+        let mut number = 1;
+        while !self.classes.insert(class.clone()) {
+            number += 1;
+            class = format!("{first}_{number}");
+        }
+        class
+    }
+
+    /// Writes the report if there is a path. `unfinished` says why the command did not do all of its work.
+    pub(super) fn write(
+        self,
+        path: Option<&Path>,
+        unfinished: Option<&str>,
+        context: &Context,
+        output: &mut Output,
+    ) {
+        if let Some(Err(failure)) = path.map(|path| self.save(path, unfinished, context.loss_warning())) {
+            output.not_written(failure);
+        }
+    }
+
+    fn save(mut self, path: &Path, unfinished: Option<&str>, warning: Option<String>) -> Result<(), Failure> {
+        let test = unfinished.map_or_else(|| passed("finished", ""), |why| error("finished", why));
+        self.classes.clear();
+        let sentences = Sentences { warnings: Vec::from_iter(warning), caveats: Vec::new() };
+        annotate(self.add("command", None, vec![test], Duration::ZERO), &sentences);
+
+        let mut report = quick_junit::Report::new("seaworthy");
+        report.set_time(self.suites.iter().filter_map(|suite| suite.time).sum());
+        report.add_test_suites(self.suites);
+        let text = report.to_string().map_err(|error| Failure::file(path, error))?;
+        capsule::replace(path, &text).map_err(|error| Failure::file(path, error))
+    }
+}
+
+/// Adds warnings and other caveats to a suite. Some build servers show only its properties, and others only
+/// its output.
+pub(crate) fn annotate(suite: &mut TestSuite, sentences: &Sentences) {
+    let mut output = Vec::new();
+    for (name, lines) in [("warnings", &sentences.warnings), ("caveats", &sentences.caveats)] {
+        if !lines.is_empty() {
+            let text = plain(&lines.join("\n"));
+            suite.add_property((name, text.as_str()));
+            output.push(text);
+        }
+    }
+    if !output.is_empty() {
+        suite.set_system_out(output.join("\n"));
+    }
+}
+
+/// Why a test failed. Some build servers show only the message and others only the body, so the body repeats
+/// the message.
+pub(crate) struct Finding {
+    message: String,
+    lines: Vec<String>,
+}
+
+impl Finding {
+    pub(crate) fn new(message: String) -> Self {
+        Self { lines: vec![message.clone()], message }
+    }
+
+    pub(crate) fn of(violation: &Violation) -> Self {
+        let headline = violation.headline();
+        let details = violation.details();
+        let first = details.lines().next().unwrap_or_default().trim_end_matches(':');
+        let finding = if headline.eq_ignore_ascii_case(first) {
+            Self { message: headline.clone(), lines: vec![details.replacen(first, &headline, 1)] }
+        } else {
+            Self { message: format!("{headline}: {first}"), lines: vec![format!("{headline}: {details}")] }
+        };
+        let finding = violation.cause.iter().fold(finding, |finding, cause| finding.with("cause", cause));
+        finding
+            .with("rule", violation.rule())
+            .with("at", format!("{}, record {}", time(violation.at.nanos()), violation.record))
+    }
+
+    /// Adds a line to the body.
+    pub(crate) fn with(mut self, label: &str, text: impl core::fmt::Display) -> Self {
+        self.lines.push(format!("{label}: {text}"));
+        self
+    }
+}
+
+pub(crate) fn passed(name: &str, note: &str) -> TestCase {
+    let mut test = TestCase::new(name, TestCaseStatus::success());
+    if !note.is_empty() {
+        test.set_system_out(plain(note));
+    }
+    test
+}
+
+fn skipped(name: &str, why: &str) -> TestCase {
+    let mut status = TestCaseStatus::skipped();
+    status.set_message(plain(why)).set_description(plain(why));
+    TestCase::new(name, status)
+}
+
+/// Returns a test with the message of the first finding and the bodies of all.
+pub(crate) fn failed(name: &str, findings: &[Finding]) -> TestCase {
+    let first = findings.first().expect("a failed test has a finding");
+    let bodies: Vec<String> = findings.iter().map(|finding| finding.lines.join("\n")).collect();
+    let mut status = TestCaseStatus::non_success(NonSuccessKind::Failure);
+    status.set_type(name).set_message(one_line(&first.message)).set_description(plain(&bodies.join("\n\n")));
+    TestCase::new(name, status)
+}
+
+/// Returns a test that has no verdict.
+pub(crate) fn error(name: &str, why: &str) -> TestCase {
+    // An error in a scenario file has the colours of the terminal.
+    let why = anstream::adapter::strip_str(why).to_string();
+    let mut status = TestCaseStatus::non_success(NonSuccessKind::Error);
+    status.set_type("incomplete").set_message(one_line(&why)).set_description(plain(&why));
+    TestCase::new(name, status)
+}
+
+/// Returns the first two lines of a text as one. The first may be only the name of a file.
+fn one_line(text: &str) -> String {
+    plain(&text.lines().map(str::trim).filter(|line| !line.is_empty()).take(2).collect::<Vec<_>>().join(" "))
+}
+
+/// Replaces the characters that XML cannot hold or that control a terminal.
+pub(crate) fn plain(text: &str) -> String {
+    let is_plain = |c: char| c == '\n' || !(c.is_control() || matches!(c, '\u{fffe}' | '\u{ffff}'));
+    text.chars().map(|c| if is_plain(c) { c } else { '\u{fffd}' }).collect()
+}

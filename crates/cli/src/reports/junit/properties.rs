@@ -1,0 +1,211 @@
+//! One test for each property of a scenario. It passes only if a run that passed has checked the property,
+//! and not every such run waived it.
+
+use super::{Finding, failed, passed, skipped};
+use quick_junit::TestCase;
+use seaworthy_checker::violation::Property;
+use seaworthy_failure::fingerprint::Fingerprint;
+use seaworthy_failure::report::Replay;
+use seaworthy_failure::search::AcceptedRuns;
+use seaworthy_failure::words::counted;
+use seaworthy_fuzz::Tally;
+use seaworthy_runner::{CaveatFacts, CaveatKind, CaveatLine, Caveats, Outcome, Verdict};
+use seaworthy_scenario::{End, Expect, Scenario, Step};
+use std::collections::BTreeMap;
+
+/// A test describes at most this many failures.
+const FINDINGS_MAX: usize = 20;
+
+/// What the runs have shown about one property.
+#[derive(Default)]
+struct Evidence {
+    checks: u64,
+    /// The fault that first waived it, if the runs were added one by one.
+    why_waived: Option<String>,
+    /// Why it is not checked in a whole program.
+    why_unchecked: Option<String>,
+    findings: Vec<Finding>,
+    /// A line for each accepted kind of failure.
+    accepted: Vec<String>,
+    /// The number of failures beyond [`FINDINGS_MAX`].
+    omitted: u64,
+}
+
+/// What the runs of a scenario have shown about each property.
+pub(crate) struct Properties<'a> {
+    /// None for random scenarios.
+    scenario: Option<&'a Scenario>,
+    /// The number of runs that were as expected.
+    passes: u64,
+    /// The runs that failed in an accepted way.
+    accepted_runs: u64,
+    /// The caveats of the runs that passed, and the idle steps of the accepted ones.
+    caveats: Caveats,
+    /// The warnings about accepted failures.
+    pub(crate) notes: Vec<String>,
+    evidence: BTreeMap<Property, Evidence>,
+}
+
+impl<'a> Properties<'a> {
+    pub(crate) fn new(scenario: Option<&'a Scenario>) -> Self {
+        Self {
+            scenario,
+            passes: 0,
+            accepted_runs: 0,
+            caveats: Caveats::default(),
+            notes: Vec::new(),
+            evidence: BTreeMap::new(),
+        }
+    }
+
+    /// Returns the tests of a scenario that was not run.
+    pub(crate) fn all_skipped(why: &str) -> Vec<TestCase> {
+        Property::ALL.iter().map(|property| skipped(property.name(), why)).collect()
+    }
+
+    /// Adds one run.
+    pub(crate) fn add_run(&mut self, outcome: &Outcome, replay: &Replay) {
+        let line = || replay.line(outcome.seed, &Fingerprint::of(outcome));
+
+        match outcome.verdict {
+            Verdict::Passed | Verdict::FailedAsExpected(_) => {
+                let mut tally = Tally::default();
+                tally
+                    .add(outcome, self.scenario.is_some_and(|scenario| matches!(scenario.end, End::Live(_))));
+                self.add_passes(&tally);
+                self.keep_reasons_for_waivers(outcome);
+            }
+            Verdict::FailedToFail(property) => {
+                let finding = Finding::new(format!("Expected a violation of {property}, but found none"));
+                self.add_failure(property, finding.with("replay", line()));
+            }
+            Verdict::Failed => {
+                for violation in &outcome.violations {
+                    self.add_failure(violation.property, Finding::of(violation).with("replay", line()));
+                }
+            }
+        }
+    }
+
+    fn keep_reasons_for_waivers(&mut self, outcome: &Outcome) {
+        for caveat in &outcome.caveats {
+            let CaveatFacts::Waiver { because, .. } = &caveat.facts else { continue };
+            for property in &caveat.properties {
+                self.evidence.entry(*property).or_default().why_waived.get_or_insert_with(|| because.clone());
+            }
+        }
+    }
+
+    /// Adds runs that were as expected.
+    pub(crate) fn add_passes(&mut self, tally: &Tally) {
+        self.caveats.merge(&tally.caveats);
+        self.passes += tally.runs;
+        // A step fails if it cannot be executed, so it is an expectation even if it asserts nothing.
+        let can_fail = |step: &Step| !matches!(step, Step::Sleep(_));
+        let has_expectations = self.scenario.is_some_and(|scenario| scenario.steps.iter().any(can_fail));
+        for property in Property::ALL {
+            let evidence = self.evidence.entry(*property).or_default();
+            if let Some(why) = tally.why_unchecked(*property) {
+                evidence.why_unchecked = Some(why.to_string());
+            }
+            if *property == Property::Expectation && has_expectations {
+                evidence.checks += tally.runs;
+            } else {
+                evidence.checks += tally.judged.get(property.name()).unwrap_or(&0);
+            }
+        }
+    }
+
+    /// Adds the accepted failures among `runs` runs.
+    pub(crate) fn add_known(&mut self, known: &AcceptedRuns<'_>, runs: u64) {
+        for (property, line) in known.occurred() {
+            let property = property.or_else(|| self.expected()).unwrap_or(Property::Expectation);
+            self.evidence.entry(property).or_default().accepted.push(line);
+        }
+        self.notes.extend(known.not_occurred(runs));
+        self.notes.extend(known.warnings());
+        self.accepted_runs += known.runs;
+        self.caveats.merge(&known.idle_steps);
+    }
+
+    pub(crate) fn add_failure(&mut self, property: Property, finding: Finding) {
+        let evidence = self.evidence.entry(property).or_default();
+        if evidence.findings.len() < FINDINGS_MAX {
+            evidence.findings.push(finding);
+        } else {
+            evidence.omitted += 1;
+        }
+    }
+
+    /// Returns the property that the scenario expects to be violated.
+    pub(crate) fn expected(&self) -> Option<Property> {
+        match self.scenario?.expect {
+            Expect::Pass => None,
+            Expect::Violation(property) => Some(property),
+        }
+    }
+
+    /// Returns the lines about the caveats.
+    pub(super) fn caveat_lines(&self) -> Vec<CaveatLine> {
+        self.caveats.lines(self.scenario, self.passes + self.accepted_runs)
+    }
+
+    /// Returns a test for every property.
+    pub(super) fn tests(mut self, caveats: &[CaveatLine]) -> Vec<TestCase> {
+        Property::ALL.iter().map(|property| self.test(*property, caveats)).collect()
+    }
+
+    fn test(&mut self, property: Property, caveats: &[CaveatLine]) -> TestCase {
+        let Evidence { checks, why_waived, why_unchecked, mut findings, accepted, omitted } =
+            self.evidence.remove(&property).unwrap_or_default();
+        let name = property.name();
+        let runs = counted(self.passes, "run");
+        if omitted > 0 {
+            findings.push(Finding::new(format!("{} not shown", counted(omitted, "more failure"))));
+        }
+
+        let count = |counts: &BTreeMap<Property, u64>| counts.get(&property).copied().unwrap_or(0);
+        let waived = count(self.caveats.properties(CaveatKind::Waiver));
+        let broken = count(self.caveats.properties(CaveatKind::Breach));
+        let breach = if broken > 0 {
+            format!("; broken after that in {}", counted(broken, "run"))
+        } else {
+            String::new()
+        };
+        let waiver = if waived > 0 {
+            format!("; waived in {}{breach}", counted(waived, "run"))
+        } else {
+            String::new()
+        };
+
+        // Waivers and what followed them are counted above.
+        let others =
+            caveats.iter().filter(|line| !line.kind.is_warning() || line.kind == CaveatKind::IdleStep);
+        let others = others.filter(|line| line.properties.contains(&property));
+        let with_others = |text: String| others.fold(text, |text, line| format!("{text}\n{line}"));
+
+        let causes: Vec<&str> = self.caveats.causes().keys().map(|cause| cause.phrase()).collect();
+        let why_waived = why_waived.unwrap_or_else(|| causes.join(", "));
+        match self.expected() {
+            _ if !findings.is_empty() => failed(name, &findings),
+            // An expected failure is no pass.
+            _ if !accepted.is_empty() => skipped(name, &accepted.join("\n")),
+            _ if self.passes == 0 => skipped(name, "not checked to the end: no run passed"),
+            Some(expected) if expected == property => {
+                passed(name, &format!("violated in {runs}, as the scenario demands"))
+            }
+            Some(expected) => skipped(
+                name,
+                &format!("not checked to the end: the scenario expects a violation of {expected}"),
+            ),
+            None if why_unchecked.is_some() => {
+                skipped(name, &format!("not checked: {}", why_unchecked.unwrap_or_default()))
+            }
+            None if checks > 0 && waived < self.passes => {
+                passed(name, &with_others(format!("{} in {runs}{waiver}", counted(checks, "check"))))
+            }
+            None if waived > 0 => skipped(name, &with_others(format!("waived: {why_waived}{breach}"))),
+            None => skipped(name, &with_others(format!("nothing to check in {runs}"))),
+        }
+    }
+}

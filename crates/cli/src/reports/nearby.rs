@@ -1,0 +1,72 @@
+//! Answers "did my fix work?" for a whole program, whose runs change with every edit.
+
+use crate::Failure;
+use crate::args::NearbyOptions;
+use crate::context::Context;
+use crate::reports::capsules::{self, shrink_with_spinner};
+use crate::terminal::output::Output;
+use crate::terminal::progress::Progress;
+use seaworthy_failure::capsule::{Capsule, KeepError, NearbySearch, write};
+use seaworthy_failure::search::Watch;
+use seaworthy_runner::Unavailable;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+
+/// Makes runs near a capsule until one has its failure, and writes a capsule of that one, unless
+/// this command has `written` one for the same failure.
+pub(crate) fn search(
+    capsule: &Capsule,
+    options: &NearbyOptions,
+    written: &mut BTreeSet<PathBuf>,
+    context: &Context,
+    output: &mut Output,
+) -> Result<NearbySearch, Unavailable> {
+    let mut search = search_in_parallel(capsule, options, output)?;
+    let Some(outcome) = &search.found else { return Ok(search) };
+
+    let name = capsule.nearby_file_name();
+    let path = options.capsules.join(&name);
+    if !written.contains(&path)
+        && let Some(scenario) = &search.scenario
+        && let Some(mut new) = Capsule::of(scenario, outcome, capsule.limits())?
+    {
+        shrink_with_spinner(&mut new, output)?;
+        match write(&options.capsules, &name, &new.to_json()) {
+            Ok(path) => {
+                capsules::write_page(&path, &new, context, output);
+                written.insert(path);
+            }
+            Err(KeepError { path, error }) => output.not_written(Failure::file(&path, error)),
+        }
+    }
+
+    search.capsule = written.get(&path).cloned();
+    Ok(search)
+}
+
+/// Makes the runs on several threads, and shows the progress.
+fn search_in_parallel(
+    capsule: &Capsule,
+    options: &NearbyOptions,
+    output: &mut Output,
+) -> Result<NearbySearch, Unavailable> {
+    let runs = options.nearby.unwrap_or_else(|| capsule.nearby_runs());
+    let mut progress = Progress::new(Some(runs), output);
+    let watch = Watch::start();
+
+    let show = |runs| progress.at(runs, 0, &watch);
+    let search = capsule.search_nearby_in_parallel(runs, options.jobs.count(), show);
+    progress.finish();
+    search
+}
+
+/// Returns the result of a search as JSON has it.
+pub(crate) fn json(search: &NearbySearch) -> Value {
+    json!({
+        "runs": search.runs,
+        "is_found": search.found.is_some(),
+        "capsule": search.capsule.as_ref().map(|path| path.to_string_lossy()),
+        "other_failures": search.other_failures,
+    })
+}

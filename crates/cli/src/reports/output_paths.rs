@@ -1,0 +1,294 @@
+//! Checks the output files of a command before it runs, so that no hour of work is lost because of a path. An
+//! output never replaces an input.
+
+use crate::args::{Command, ReportOptions};
+use crate::input::file_kind::{FileKind, mismatch};
+use crate::input::files;
+use crate::nodes::project;
+use crate::reports::junit::{self, Package};
+use crate::terminal::output::Output;
+use crate::{Exit, Failure};
+use core::fmt::Display;
+use same_file::Handle;
+use seaworthy_failure::capsule;
+use seaworthy_failure::words::shown;
+use std::fs::{File, OpenOptions};
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+
+/// The files of a command.
+#[derive(Default)]
+struct Paths<'a> {
+    inputs: Vec<PathBuf>,
+    /// The options that name outputs, and their values.
+    outputs: Vec<(&'static str, &'a Path)>,
+    /// The directory for capsules.
+    capsules: Option<&'a Path>,
+    /// The JUnit report, which is one of the outputs too.
+    junit: Option<(&'a Path, Package)>,
+}
+
+impl<'a> Paths<'a> {
+    fn input(mut self, path: Option<&PathBuf>) -> Self {
+        self.inputs.extend(path.cloned());
+        self
+    }
+
+    fn output(mut self, option: &'static str, path: Option<&'a PathBuf>) -> Self {
+        self.outputs.extend(path.map(|path| (option, path.as_path())));
+        self
+    }
+
+    fn report(mut self, report: &'a ReportOptions) -> Self {
+        self.capsules = (!report.no_capsule).then_some(&report.capsules);
+        self.junit(report.junit.as_ref(), Package::Fuzz).output("--html", report.html.as_ref())
+    }
+
+    fn junit(mut self, path: Option<&'a PathBuf>, package: Package) -> Self {
+        self.junit = path.map(|path| (path.as_path(), package));
+        self.output("--junit", path)
+    }
+
+    fn of(command: &'a Command) -> Self {
+        let paths = Self::default();
+
+        match command {
+            Command::Run(args) => {
+                // Only an output needs a search of directories. The command reports missing
+                // files.
+                let writes = args.trace.is_some() || args.html.is_some() || args.junit.is_some();
+                let inputs = if writes { files::find(&args.files).unwrap_or_default() } else { Vec::new() };
+                let paths = Self { inputs, ..paths }.junit(args.junit.as_ref(), Package::Run);
+                paths.output("--trace", args.trace.as_ref()).output("--html", args.html.as_ref())
+            }
+            Command::Fuzz(args) => {
+                let paths = paths.input(args.scenario.as_ref()).report(&args.report);
+                paths
+                    .output("--results", args.results.as_ref())
+                    .output("--cover-profile", args.cover_profile.as_ref())
+            }
+            Command::Merge(args) => {
+                let paths = Self { inputs: args.files.clone(), ..paths }.input(args.scenario.as_ref());
+                paths.report(&args.report).output("--output", args.output.as_ref())
+            }
+            Command::Replay(args) => {
+                let inputs = files::find_capsules(&args.paths()).unwrap_or_default();
+                let paths = Self { inputs, ..paths }.junit(args.junit.as_ref(), Package::Regress);
+                let paths = paths.input(args.scenario.as_ref()).output("--trace", args.trace.as_ref());
+                paths.output("--html", args.html.as_ref()).output("--output", args.save.as_ref())
+            }
+            Command::Score(args) => {
+                let inputs = [files::find(&args.files).unwrap_or_default(), args.load.clone()].concat();
+                Self { inputs, ..paths }.output("--svg", args.svg.as_ref())
+            }
+            Command::Shrink(args) => paths
+                .input(Some(&args.file))
+                .input(args.run.scenario.as_ref())
+                .output("--output", args.output.as_ref())
+                .output("--save", args.save.as_ref()),
+            Command::Explore(args) => paths
+                .input(Some(&args.file))
+                .input(args.run.scenario.as_ref())
+                .output("--output", args.save.as_ref()),
+            Command::Diff(args) => {
+                let paths = paths.input(Some(&args.one)).input(Some(&args.other));
+                paths.output("--html", args.html.as_ref())
+            }
+            Command::CheckEvents(args) => {
+                paths.input(Some(&args.file)).output("--trace", args.trace.as_ref())
+            }
+            Command::Import(args) => paths.input(Some(&args.log)).output("--output", args.out.as_ref()),
+            Command::Regress(args) => {
+                let inputs = args
+                    .junit
+                    .as_ref()
+                    .and_then(|_| files::find_capsules(&args.files).ok())
+                    .unwrap_or_default();
+                Self { inputs, ..paths }.junit(args.junit.as_ref(), Package::Regress)
+            }
+            Command::Explain(args) => paths.input(Some(&args.file)),
+            Command::Debug(args) => paths.input(Some(&args.file)),
+            Command::Show(args) => paths.input(Some(&args.file)),
+            Command::CheckHistory(args) => {
+                Self { inputs: args.files.clone(), ..paths }.output("--html", args.html.as_ref())
+            }
+            Command::Validate(_)
+            | Command::CheckNode(_)
+            | Command::Init(_)
+            | Command::Manual { .. }
+            | Command::List(_)
+            | Command::Schema(_)
+            | Command::Mutations(_)
+            | Command::Nodes(_)
+            | Command::Completions { .. }
+            | Command::Man => paths,
+        }
+    }
+}
+
+/// Checks the output files of a command, and replaces the JUnit report of an earlier one.
+pub(crate) fn check(command: &Command, output: &mut Output) -> Result<(), Failure> {
+    let Paths { mut inputs, outputs, capsules, junit } = Paths::of(command);
+    inputs.extend(project::locate(match command {
+        Command::Run(args) => args.node.project.as_deref(),
+        Command::Fuzz(args) => args.node.project.as_deref(),
+        Command::Merge(args) => args.node.project.as_deref(),
+        Command::Replay(args) => args.node.project.as_deref(),
+        _ => None,
+    }));
+
+    // First, so that a refusal of another path leaves no stale report.
+    if let Some((path, package)) = junit {
+        let others = outputs.iter().filter(|(option, _)| *option != "--junit").map(|(_, other)| *other);
+        let is_taken = others.chain(inputs.iter().map(PathBuf::as_path)).any(|other| is_same(other, path));
+        if !is_taken && kept_kind("--junit", path).is_none() && writable(path).is_ok() {
+            junit::begin(path, package)?;
+        }
+    }
+
+    for (index, (option, path)) in outputs.iter().enumerate() {
+        if let Some(input) = inputs.iter().find(|input| is_same(input, path)) {
+            let what = format!("{option} must not name an input of the command: {}", shown(input));
+            return Err(Failure::new(Exit::Usage, what));
+        }
+        if let Some((other, _)) = outputs[..index].iter().find(|(_, other)| is_same(other, path)) {
+            let what = format!("{other} and {option} must not name the same file: {}", shown(path));
+            return Err(Failure::new(Exit::Usage, what));
+        }
+        if let Some(kind) = kept_kind(option, path) {
+            let what = format!("{option} would replace {}: {}", kind.name(), shown(path));
+            return Err(Failure::new(Exit::Usage, what));
+        }
+        writable(path).map_err(|error| Failure::file(path, error))?;
+    }
+
+    let Some(folder) = capsules else { return Ok(()) };
+    match writable_directory(folder) {
+        Ok(()) => {}
+        // Programs run in read-only directories too. Without a capsule, the report of a failure has its whole
+        // scenario.
+        Err(error) if folder == Path::new(CAPSULES_DEFAULT) => {
+            output.info(&format!("no capsules will be written to {CAPSULES_DEFAULT}: {error}"));
+        }
+        Err(error) => return Err(Failure::file(folder, error)),
+    }
+    Ok(())
+}
+
+/// Returns the kind of a file that an option must not replace. In `--junit dir/*.json`, the shell makes an
+/// input its value.
+fn kept_kind(option: &str, path: &Path) -> Option<FileKind> {
+    let is_report = ["--junit", "--trace", "--html", "--svg"].contains(&option);
+    let is_input =
+        |kind: &FileKind| matches!(kind, FileKind::Scenario | FileKind::Capsule | FileKind::Results);
+    is_report.then(|| FileKind::of(path)).flatten().filter(is_input)
+}
+
+/// The default of `--capsules`.
+const CAPSULES_DEFAULT: &str = ".seaworthy";
+
+/// Returns whether two paths name the same file, also through links. Pipes and devices may have several uses.
+pub(crate) fn is_same(one: &Path, other: &Path) -> bool {
+    let handle = |path: &Path| {
+        let handle = if path == Path::new("-") {
+            Handle::stdin()
+        } else {
+            // Opening a pipe would take data from its reader.
+            path.metadata().and_then(|there| if there.is_file() { Handle::from_path(path) } else { none() })
+        };
+        handle.ok().filter(|handle| handle.as_file().metadata().is_ok_and(|there| there.is_file()))
+    };
+    match (handle(one), handle(other)) {
+        (Some(one), Some(other)) => one == other,
+        (None, None) => absent(one).is_some_and(|one| absent(other) == Some(one)),
+        _ => false,
+    }
+}
+
+fn none<T>() -> io::Result<T> {
+    Err(ErrorKind::InvalidInput.into())
+}
+
+/// Returns the full path of a file that does not exist yet.
+fn absent(path: &Path) -> Option<PathBuf> {
+    let is_absent = path.metadata().is_err_and(|error| error.kind() == ErrorKind::NotFound);
+    let path = capsule::target(path);
+    let folder = directory_of(&path).canonicalize().ok().filter(|_| is_absent)?;
+    Some(folder.join(path.file_name()?))
+}
+
+fn directory_of(path: &Path) -> &Path {
+    path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or_else(|| Path::new("."))
+}
+
+fn refused(why: impl Display) -> io::Error {
+    io::Error::other(why.to_string())
+}
+
+/// Checks that a file can be written. Changes neither the file nor its directory.
+fn writable(path: &Path) -> io::Result<()> {
+    match path.metadata() {
+        Ok(there) if there.is_dir() => Err(refused("this is a directory, expected the name of a file")),
+        Ok(there) if !there.is_file() => Ok(()),
+        Ok(there) if there.permissions().readonly() => Err(refused("the file is read-only")),
+        Ok(_) => OpenOptions::new().append(true).open(path).map(drop),
+        Err(error) if error.kind() == ErrorKind::NotFound => {
+            let path = capsule::target(path);
+            let folder = directory_of(&path);
+            if folder.metadata().is_err_and(|error| error.kind() == ErrorKind::NotFound) {
+                return Err(refused(format!("the directory {} does not exist", shown(folder))));
+            }
+            accepts_files(folder)
+        }
+        Err(error) => Err(error),
+    }
+}
+
+/// Checks that files can be written to a directory, which may have to be created.
+fn writable_directory(folder: &Path) -> io::Result<()> {
+    let there = folder.ancestors().find(|folder| folder.symlink_metadata().is_ok());
+    accepts_files(there.unwrap_or_else(|| Path::new(".")))
+}
+
+/// Creates and removes a file. Permissions do not show read-only file systems, and do not hold for root.
+fn accepts_files(folder: &Path) -> io::Result<()> {
+    if !folder.metadata()?.is_dir() {
+        return Err(refused(format!("{} is not a directory", shown(folder))));
+    }
+    let path = folder.join(format!(".seaworthy-{}.tmp", std::process::id()));
+    match File::create_new(&path) {
+        Ok(_) => std::fs::remove_file(&path),
+        // On a shared file system, a process with the same number on another machine does the same.
+        Err(error) if error.kind() == ErrorKind::AlreadyExists => Ok(()),
+        Err(error) => Err(refused(format!("no file can be created there: {error}"))),
+    }
+}
+
+/// Returns the kinds of file that a command takes; none if its reader calls [`mismatch`]
+/// itself.
+const fn taken_by(command: &Command) -> &'static [FileKind] {
+    use FileKind::{Capsule, Events, History, Results, Scenario, Trace};
+    match command {
+        Command::Explain(_) | Command::Explore(_) | Command::Shrink(_) | Command::Debug(_) => {
+            &[Scenario, Capsule]
+        }
+        Command::Show(_) => &[Trace, Scenario, Capsule],
+        Command::Diff(_) => &[Trace],
+        Command::Merge(args) if args.scenario.is_some() => &[Results, Scenario],
+        Command::Merge(_) => &[Results],
+        Command::CheckEvents(_) => &[Events],
+        Command::CheckHistory(_) => &[History],
+        _ => &[],
+    }
+}
+
+/// Replaces the error about an invalid input with a better one, if the input is meant for another command.
+pub(crate) fn redirect(command: &Command, failure: Failure) -> Failure {
+    let taken = taken_by(command);
+
+    if failure.exit != Exit::BadInput || taken.is_empty() {
+        return failure;
+    }
+    let path = Paths::of(command).inputs.into_iter().find(|path| failure.path.as_ref() == Some(path));
+    path.and_then(|path| mismatch(&path, taken)).unwrap_or(failure)
+}

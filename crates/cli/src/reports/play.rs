@@ -1,0 +1,242 @@
+//! A single run with its trace, HTML report, table and verdict.
+
+use crate::Failure;
+use crate::args::{Format, View};
+use crate::context::Context;
+use crate::reports::pages;
+use crate::terminal::output::{Output, print_result};
+use core::ops::RangeInclusive;
+use seaworthy_failure::fingerprint::Fingerprint;
+use seaworthy_failure::replay::{RecordedRun, Subject};
+use seaworthy_failure::report::{self, Likelihood, Replay, Sentences};
+use seaworthy_runner::{CaveatKind, Caveats, Outcome, resolved};
+use seaworthy_scenario::{Expect, Scenario, Seed};
+use seaworthy_text::escaped;
+use seaworthy_view::{About, Heading, Records, TableOptions};
+use std::fs::File;
+use std::path::Path;
+
+/// A single run, and what to write and draw of it.
+pub(crate) struct Play<'a> {
+    pub(crate) subject: &'a Subject,
+    pub(crate) trace: Option<&'a Path>,
+    pub(crate) html: Option<&'a Path>,
+    pub(crate) view: View,
+    pub(crate) format: Format,
+    /// The number of records to draw before and after the violation; none for all.
+    pub(crate) around: Option<u64>,
+}
+
+/// A failed run with more records than this is drawn only around its violation.
+const DRAWN_MAX: u64 = 20_000;
+
+/// The number of records to draw before and after the violation of a long run.
+const AROUND: u64 = 100;
+
+/// The overview of a run and its verdict fit a screen of this many rows, with the command above and a prompt
+/// below.
+const SCREEN_ROWS: usize = 58;
+
+/// The least and the most lines of an overview.
+const OVERVIEW_LINES: RangeInclusive<usize> = 12..=44;
+
+/// Prints the options of a scenario if `--verbose` is set.
+pub(crate) fn announce(scenario: &Scenario, seeds: &str, output: &mut Output) {
+    if output.verbose {
+        output.warn(&format!("{}  {seeds}", escaped(&scenario.name)));
+        for line in &resolved(scenario) {
+            output.warn(&format!("  {}", escaped(line)));
+        }
+    }
+}
+
+/// Returns the verdict of a run, with `notes` below it, and its replay line.
+pub(crate) fn verdict(
+    scenario: &Scenario,
+    replay: &Replay,
+    outcome: &Outcome,
+    notes: &[String],
+    output: &Output,
+) -> String {
+    let mut lines = report::verdict_lines(scenario, outcome);
+    lines.extend(notes.iter().map(|note| format!("  {note}")));
+
+    if output.verbose {
+        let waived: Vec<&str> = outcome.voided.iter().map(|(property, _)| property.name()).collect();
+        lines.extend((!waived.is_empty()).then(|| format!("  all waived properties: {}", waived.join(", "))));
+        let tolerated = outcome.tolerated.iter();
+        lines.extend(
+            tolerated.map(|found| format!("  broke {}: {}", found.property, escaped(&found.first_line()))),
+        );
+        lines.push(format!("  {} records, digest {:016x}", outcome.records, outcome.digest));
+    }
+
+    lines.push(format!("replay: {}", replay.line(outcome.seed, &output.digest(&Fingerprint::of(outcome)))));
+    lines.join("\n")
+}
+
+/// Returns the command to try after a run.
+pub(crate) fn next_command(subject: &Subject, outcome: &Outcome) -> Option<String> {
+    let replay = &subject.replay;
+    let seed = (replay.scenario.is_none() || outcome.seed != subject.scenario.seed.0).then_some(outcome.seed);
+    if outcome.violation().is_some() {
+        Some(replay.command("explain", seed))
+    } else if !outcome.tolerated.is_empty() && replay.capsule.is_none() {
+        Some(Replay { check_anyway: true, ..replay.clone() }.command("explain", seed))
+    } else {
+        replay.scenario.as_ref().map(|_| format!("{} --runs 1000", replay.command("fuzz", None)))
+    }
+}
+
+/// Returns the records to draw in the table of a long failed run: those around the violation.
+pub(crate) fn focus(
+    view: View,
+    records: u64,
+    violation: Option<u64>,
+    output: &mut Output,
+) -> Option<RangeInclusive<u64>> {
+    let at = violation.filter(|_| records > DRAWN_MAX && view == View::Table)?;
+    let window = at.saturating_sub(AROUND).max(1)..=records.min(at + AROUND);
+    let first = window.start();
+    let last = window.end();
+    output.info(&format!("records {first} to {last} of {records} are drawn; --view full draws more"));
+    Some(window)
+}
+
+/// Prints the overview of a run, or its table and summary. `rows_below` more rows will follow on the screen.
+pub(crate) fn print_table(
+    records: Records<'_>,
+    heading: &Heading,
+    view: View,
+    options: TableOptions,
+    rows_below: usize,
+    output: &mut Output,
+) -> std::io::Result<()> {
+    if view == View::Auto && options.window.is_none() {
+        let lines =
+            SCREEN_ROWS.saturating_sub(rows_below).clamp(*OVERVIEW_LINES.start(), *OVERVIEW_LINES.end());
+        return output.raw(records.overview(&options, lines).as_bytes());
+    }
+
+    output.raw(records.table(heading, &options).as_bytes())?;
+    // With a window, the records after it may not have been kept.
+    if options.window.is_none_or(|window| options.violation.is_some_and(|at| window.contains(&at))) {
+        output.lines(&format!("\n{}", records.summary()))?;
+    }
+    Ok(())
+}
+
+impl Play<'_> {
+    /// Runs the scenario, and writes its files.
+    pub(crate) fn play(&self, context: &Context, output: &mut Output) -> Result<RecordedRun, Failure> {
+        let Subject { scenario, seed, limits, .. } = self.subject;
+        announce(scenario, &format!("seed {}", Seed(*seed)), output);
+        let file = |error: std::io::Error| {
+            Failure::file(self.trace.unwrap_or_else(|| Path::new("the trace")), error)
+        };
+        let trace = self.trace.map(File::create).transpose().map_err(file)?;
+        let keeps_records = self.draws(output) || self.html.is_some();
+        let mut run = RecordedRun::of(self.subject, keeps_records, trace)?;
+
+        let likelihood = match self.html.or(self.trace) {
+            Some(_) => Likelihood::of(scenario, &run.outcome, *limits)?,
+            None => Likelihood::default(),
+        };
+        let mut sentences = Sentences::of_run(&report::below_verdict(scenario, &run.outcome));
+        sentences.warnings.extend(context.loss_warning());
+        let replay_line = self.subject.replay_line(&run.outcome);
+
+        if let Err(error) = run.finish_trace(&likelihood, &sentences, &replay_line) {
+            output.not_written(file(error));
+        }
+        if let Some(left_out) = run.kept.left_out() {
+            output.info(&format!("{left_out}; --trace FILE writes all of them"));
+        }
+
+        if let Some(path) = self.html {
+            let warnings = sentences.warnings;
+            let about = About { warnings, ..likelihood.about(scenario, &run.outcome, replay_line) };
+            if let Err(error) = pages::write(path, run.kept.records(), &about) {
+                output.not_written(Failure::file(path, error));
+            }
+        }
+        Ok(run)
+    }
+
+    fn draws(&self, output: &Output) -> bool {
+        self.view != View::None && self.format == Format::Text && !output.quiet
+    }
+
+    fn draw(
+        &self,
+        outcome: &Outcome,
+        records: Records<'_>,
+        rows_below: usize,
+        output: &mut Output,
+    ) -> Result<(), Failure> {
+        let violation = outcome.violation().map(seaworthy_view::record_to_mark);
+        let around = self.around.zip(violation).filter(|_| self.view != View::Auto);
+        let window = match around {
+            Some((around, at)) => Some(at.saturating_sub(around)..=at + around),
+            None => focus(self.view, outcome.records, violation, output),
+        };
+
+        let heading = Heading {
+            name: report::title(&self.subject.scenario),
+            verdict: report::verdict(
+                outcome.verdict.word(),
+                outcome.violation().map(|violation| violation.property),
+            ),
+            failed: !outcome.verdict.as_expected() || violation.is_some(),
+            seed: Seed(outcome.seed).to_string(),
+            digest: format!("{:016x}", outcome.digest),
+            ended: outcome.at,
+        };
+        let options = output.table_options(self.view, window, violation);
+        Ok(print_table(records, &heading, self.view, options, rows_below, output)?)
+    }
+
+    /// Draws the run, and prints its verdict with `notes` below it, its replay line and the command to try
+    /// `next`.
+    pub(crate) fn print(
+        &self,
+        played: &RecordedRun,
+        notes: &[String],
+        next: Option<String>,
+        context: &Context,
+        output: &mut Output,
+    ) -> Result<(), Failure> {
+        let RecordedRun { outcome, kept, .. } = played;
+        let is_wrong = !outcome.verdict.as_expected();
+        let lost = context.loss_warning();
+        let has_warning = lost.is_some() || Caveats::of(outcome).is_urgent();
+        if self.format != Format::Text || (output.quiet && !is_wrong && !has_warning) {
+            return Ok(());
+        }
+
+        let Subject { scenario, replay, .. } = self.subject;
+        let text = verdict(scenario, replay, outcome, &[lost.as_slice(), notes].concat(), output);
+        if self.draws(output) {
+            let rows = output.rows(&text)
+                + next.as_ref().map_or(0, |command| output.rows(&format!("next: {command}")));
+            self.draw(outcome, kept.records(), rows, output)?;
+        }
+        print_result(&text, is_wrong, output)?;
+        Ok(next.map_or(Ok(()), |command| output.next(&command))?)
+    }
+}
+
+/// Returns the result of runs that all passed.
+pub(crate) fn all_as(expect: Expect, caveats: &Caveats) -> String {
+    match expect {
+        Expect::Pass if caveats.runs(CaveatKind::Breach) > 0 => "none failed".to_string(),
+        Expect::Pass => "no violation".to_string(),
+        Expect::Violation(property) => format!("each with the demanded violation of {property}"),
+    }
+}
+
+/// Returns the command that explains a run with the worst warning.
+pub(crate) fn look_at_warning(caveats: &Caveats, replay: &Replay) -> Option<String> {
+    let strict = Replay { check_anyway: true, ..replay.clone() };
+    caveats.worst().map(|(_, runs)| strict.command("explain", Some(runs.seed.0)))
+}

@@ -1,0 +1,21 @@
+//! The caveats that no run of the built-in node has. A test in `src/testing/warnings.rs` uses them too.
+
+use seaworthy_checker::violation::{Facts, Violation};
+use seaworthy_runner::CaveatFacts;
+use sim_core::{ProcessId, Stamp, VirtualTime};
+
+/// Returns a caveat of each kind, and words that each of its sentences has.
+pub(super) fn examples() -> [(CaveatFacts, &'static str); 6] {
+    let node = ProcessId(1);
+    let facts = Facts::StepImpossible { reason: "harmless".into() };
+    let violation = Box::new(Violation::of(facts, Stamp { number: 1, at: VirtualTime::ZERO }, None));
+
+    [
+        (CaveatFacts::Note { violation }, "(legal"),
+        (CaveatFacts::MissedStall { node, point: "before Lock".into() }, "its stall before Lock"),
+        (CaveatFacts::OpaqueEntries, "log_matching and"),
+        (CaveatFacts::ServerProblem { what: "no Put succeeded".into() }, "no Put succeeded"),
+        (CaveatFacts::OpenCall { node, call: "Apply".into() }, "Apply had not returned on node 1"),
+        (CaveatFacts::NotChecked { because: "it hides its votes".into() }, "because it hides its votes"),
+    ]
+}

@@ -1,0 +1,54 @@
+//! Signals: the first one ends a campaign cleanly, the second one ends the program at once.
+
+use crate::Exit;
+use seaworthy_failure::search::StopFlag;
+use signal_hook::consts::signal;
+use signal_hook::flag;
+use std::sync::Arc;
+
+/// Ctrl-C, `kill`, and the end of the terminal or the connection.
+#[cfg(unix)]
+const SIGNALS: [i32; 3] = [signal::SIGINT, signal::SIGTERM, signal::SIGHUP];
+#[cfg(not(unix))]
+const SIGNALS: [i32; 2] = [signal::SIGINT, signal::SIGTERM];
+
+/// Starts to handle signals. If the system refuses, they kill the program as usual.
+pub(crate) fn listen() -> StopFlag {
+    let stop = StopFlag::default();
+    seaworthy_process::stop_waiting_when(Arc::clone(&stop.0));
+    for number in SIGNALS.into_iter().filter(|number| !is_ignored(*number)) {
+        let code = Exit::Interrupted as i32;
+        // The order matters: the first signal must find the flag unset.
+        let _ = flag::register_conditional_shutdown(number, code, Arc::clone(&stop.0))
+            .and_then(|_| flag::register(number, Arc::clone(&stop.0)));
+    }
+    stop
+}
+
+/// Lets the next signal end the program, once no partial result is left to keep.
+pub(crate) fn stop_listening() {
+    for number in SIGNALS.into_iter().filter(|number| !is_ignored(*number)) {
+        let _ = flag::register_conditional_shutdown(number, Exit::Interrupted as i32, Arc::new(true.into()));
+    }
+}
+
+/// Lets a write beyond `ulimit -f` fail with an error, instead of killing the program.
+pub(crate) fn survive_size_limit() {
+    #[cfg(unix)]
+    let _ = flag::register(signal::SIGXFSZ, Arc::default());
+}
+
+/// Returns whether the program was started with a signal ignored: `nohup` does this, and shells do it for
+/// background jobs. Such a signal stays ignored.
+fn is_ignored(number: i32) -> bool {
+    let Ok(status) = std::fs::read_to_string("/proc/self/status") else {
+        // Other systems have no such file. `nohup` never leaves standard error on a terminal.
+        #[cfg(unix)]
+        return number == signal::SIGHUP && !std::io::IsTerminal::is_terminal(&std::io::stderr());
+        #[cfg(not(unix))]
+        return false;
+    };
+    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
+    let mask = mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok()).unwrap_or_default();
+    mask >> (number - 1) & 1 == 1
+}

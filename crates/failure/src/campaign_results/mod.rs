@@ -1,0 +1,440 @@
+//! The results of a campaign in chunks, so that it can be stopped, continued, sharded and merged.
+//!
+//! Owns the definition of a campaign, the file format and the totals. A chunk depends only on the campaign
+//! and its number, not on the machine that ran it. Results are therefore sets of chunks, and merging them is
+//! a union. Must not know the command line.
+
+mod evidence;
+#[cfg(feature = "campaigns")]
+pub mod file;
+mod read;
+#[cfg(test)]
+mod tests;
+
+#[doc(hidden)]
+pub use crate::compat::in_campaign_results::*;
+pub use evidence::{Evidence, EvidenceKind};
+pub use read::{Reader, ResultsError};
+
+use crate::SIM_VERSION;
+use crate::fingerprint::Fingerprint;
+use core::num::NonZeroU8;
+use seaworthy_checker::violation::{Property, Signature};
+use seaworthy_fuzz::Tally;
+use seaworthy_runner::IdleSteps;
+use seaworthy_scenario::{Scenario, Seed};
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The usual number of runs in a chunk. When a campaign is killed, it loses the chunks in progress and those
+/// that were waiting to be written in order.
+pub const CHUNK: u64 = 256;
+
+/// The most chunks in a campaign.
+pub const CHUNKS_MAX: u64 = 1 << 26;
+
+/// Identifies a campaign. Equal campaigns have the same runs.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Campaign {
+    /// The [`SIM_VERSION`] of the program that ran it.
+    pub sim_version: u32,
+    /// The version of the program that began it.
+    pub tool_version: String,
+    /// A hash of the program that ran it. `None` for results of the first release, and for merged results of
+    /// several builds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub build: Option<String>,
+    /// The campaign's seed, or its range of seeds.
+    pub seeds: String,
+    /// The name of the strategy that draws scenarios.
+    pub strategy: String,
+    /// The scenario, if none are drawn.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub scenario: Option<Box<Scenario>>,
+    /// The name of the injected bug.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mutation: Option<String>,
+    /// Whether drawn scenarios stay within Raft's fault model. Results without this field have every fault.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub within_model: bool,
+    /// Whether waived properties fail a run too.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub check_anyway: bool,
+    /// Whether a step that does nothing fails a run too.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub check_steps: bool,
+    /// Whether notes fail a run too.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub strict: bool,
+    /// The name and version of the Raft implementation, unless it is the built-in one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub implementation: Option<String>,
+    /// The number of runs in a chunk, if they are so slow that it is below [`CHUNK`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub chunk_runs: Option<NonZeroU8>,
+}
+
+impl Campaign {
+    /// Creates a campaign of this version.
+    #[must_use]
+    pub fn new(
+        seeds: String,
+        strategy: String,
+        scenario: Option<Scenario>,
+        mutation: Option<String>,
+    ) -> Self {
+        let tool_version = env!("CARGO_PKG_VERSION").to_string();
+        let scenario = scenario.map(Box::new);
+        Self {
+            sim_version: SIM_VERSION,
+            tool_version,
+            build: None,
+            seeds,
+            strategy,
+            scenario,
+            mutation,
+            within_model: false,
+            check_anyway: false,
+            check_steps: false,
+            strict: false,
+            implementation: None,
+            chunk_runs: None,
+        }
+    }
+
+    /// Returns the node that it tests, also if that is the built-in one.
+    #[must_use]
+    pub fn node(&self) -> &str {
+        self.implementation.as_deref().unwrap_or(seaworthy_node::BUILTIN)
+    }
+
+    /// Returns the number of runs in a full chunk.
+    #[must_use]
+    pub fn runs_per_chunk(&self) -> u64 {
+        self.chunk_runs.map_or(CHUNK, |runs| runs.get().into())
+    }
+
+    /// Returns whether this program has its node, and only clients see that.
+    #[cfg(feature = "campaigns")]
+    pub fn is_of_opaque_node(&self) -> bool {
+        let node = self.implementation.as_deref().and_then(seaworthy_node::find);
+        node.is_some_and(|node| node.declaration().abilities().is_opaque)
+    }
+
+    /// Returns whether it draws faults that Raft need not survive.
+    #[must_use]
+    pub const fn is_beyond_model(&self) -> bool {
+        self.scenario.is_none() && !self.within_model
+    }
+
+    /// Returns whether another program ran the other campaign, as far as is known.
+    #[must_use]
+    pub fn is_of_another_build(&self, other: &Self) -> bool {
+        let builds = self.build.as_ref().zip(other.build.as_ref());
+        self.sim_version != other.sim_version
+            || self.tool_version != other.tool_version
+            || builds.is_some_and(|(one, other)| one != other)
+    }
+
+    /// Lists the differences from another campaign, such as `seed 0x1 there, 0x2 here`. The build is not one
+    /// of them.
+    #[must_use]
+    pub fn differences(&self, there: &Self) -> Vec<String> {
+        let none = || "none".to_string();
+        let name = |campaign: &Self| {
+            campaign.scenario.as_ref().map_or_else(|| "drawn".to_string(), |scenario| scenario.name.clone())
+        };
+
+        let pairs = [
+            ("sim_version", there.sim_version.to_string(), self.sim_version.to_string()),
+            ("tool_version", there.tool_version.clone(), self.tool_version.clone()),
+            ("seed", there.seeds.clone(), self.seeds.clone()),
+            ("strategy", there.strategy.clone(), self.strategy.clone()),
+            ("--check-anyway", there.check_anyway.to_string(), self.check_anyway.to_string()),
+            ("--check-steps", there.check_steps.to_string(), self.check_steps.to_string()),
+            ("--strict", there.strict.to_string(), self.strict.to_string()),
+            ("node", there.node().to_string(), self.node().to_string()),
+            ("--beyond-model", there.is_beyond_model().to_string(), self.is_beyond_model().to_string()),
+            ("runs in a chunk", there.runs_per_chunk().to_string(), self.runs_per_chunk().to_string()),
+            ("scenario", name(there), name(self)),
+            (
+                "mutation",
+                there.mutation.clone().unwrap_or_else(none),
+                self.mutation.clone().unwrap_or_else(none),
+            ),
+        ];
+
+        let differing = pairs.into_iter().filter(|(_, there, here)| there != here);
+        let mut differences: Vec<String> =
+            differing.map(|(name, there, here)| format!("{name} {there} there, {here} here")).collect();
+        if differences.is_empty() && self.scenario != there.scenario {
+            let fields = other_fields(self.scenario.as_deref(), there.scenario.as_deref());
+            differences.push(format!("the scenario has another {} there", fields.join(", ")));
+        }
+        differences
+    }
+}
+
+/// Returns the names of the fields that differ between two scenarios, in backquotes.
+fn other_fields(one: Option<&Scenario>, other: Option<&Scenario>) -> Vec<String> {
+    let fields = |scenario| match serde_json::to_value(scenario).expect("a scenario has a JSON form") {
+        Value::Object(fields) => fields,
+        _ => Map::new(),
+    };
+    let one = fields(one);
+    let other = fields(other);
+    let names: BTreeSet<&String> = one.keys().chain(other.keys()).collect();
+    let differing = names.into_iter().filter(|name| one.get(*name) != other.get(*name));
+    differing.map(|name| format!("`{name}`")).collect()
+}
+
+/// A failed run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct FailedRun {
+    /// The number of the run, from 0.
+    pub run: u64,
+    /// Its seed.
+    pub seed: Seed,
+    /// The first violated property, or `None` if a violation was expected and did not occur.
+    pub property: Option<Property>,
+    /// The violation without the parts that differ between runs.
+    pub signature: Option<Signature>,
+    /// The signatures of its further violations, in order.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub other_signatures: Vec<Signature>,
+    /// Whether it fails in the same way without the campaign's injected bug. False if the campaign has none.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub fails_without_bug: bool,
+    /// What led up to its first violation. Empty if it needs the injected bug, and in older results.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub evidence: Evidence,
+    /// Its steps that did nothing.
+    #[serde(default, skip_serializing_if = "IdleSteps::is_empty")]
+    pub idle_steps: IdleSteps,
+    /// Whether it has such steps although `check_steps` forbids them. No entry accepts it then.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub fails_check_steps: bool,
+    /// The number of the record at which it failed.
+    pub record: u64,
+    /// The digest of the run, as `replay` takes it.
+    #[serde(with = "crate::fingerprint::as_text")]
+    pub digest: Fingerprint,
+}
+
+/// The results of one chunk.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Chunk {
+    /// Its number, from 0. The number of its first run is this times [`Campaign::runs_per_chunk`].
+    pub number: u64,
+    /// How many runs of the chunk are done, from the first one on. The last chunk can be shorter, and so can
+    /// one in which the campaign reached its maximum number of failures.
+    pub runs: u64,
+    /// The statistics of the runs that passed.
+    pub tally: Tally,
+    /// The runs that failed, in order.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub failed: Vec<FailedRun>,
+}
+
+impl Chunk {
+    /// Returns whether two versions of a chunk agree: the runs that both have must fail in the same way.
+    fn agrees_with(&self, other: &Self, size: u64) -> bool {
+        if self.runs == other.runs {
+            return self == other;
+        }
+        let (shorter, longer) = if self.runs < other.runs { (self, other) } else { (other, self) };
+        let end = (self.number * size).saturating_add(shorter.runs);
+        longer.failed.iter().filter(|found| found.run < end).eq(&shorter.failed)
+    }
+}
+
+/// The results of a campaign.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct CampaignResults {
+    campaign: Campaign,
+    /// The planned number of runs, or `None` if the campaign runs until its time is up.
+    bound: Option<u64>,
+    chunks: BTreeMap<u64, Chunk>,
+}
+
+/// Failures that most likely have the same cause.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Group<'a> {
+    /// The failure with the fewest records, which is the easiest to understand.
+    pub shortest: &'a FailedRun,
+    /// All failures, in order of their runs.
+    pub all: Vec<&'a FailedRun>,
+}
+
+impl CampaignResults {
+    /// Creates empty results.
+    #[must_use]
+    pub const fn new(campaign: Campaign, bound: Option<u64>) -> Self {
+        Self { campaign, bound, chunks: BTreeMap::new() }
+    }
+
+    /// Returns the campaign.
+    #[must_use]
+    pub const fn campaign(&self) -> &Campaign {
+        &self.campaign
+    }
+
+    /// Returns the planned number of runs, if there is one.
+    #[must_use]
+    pub const fn bound(&self) -> Option<u64> {
+        self.bound
+    }
+
+    /// Raises the planned number of runs. `None` means no limit.
+    pub fn extend(&mut self, bound: Option<u64>) {
+        self.bound = self.bound.zip(bound).map(|(one, other)| one.max(other));
+    }
+
+    /// Returns the same results with another planned number of runs.
+    #[must_use]
+    pub fn with_bound(&self, bound: Option<u64>) -> Self {
+        Self { bound, ..self.clone() }
+    }
+
+    /// Returns the planned number of runs in a chunk.
+    #[must_use]
+    pub fn length(&self, chunk: u64) -> u64 {
+        let size = self.campaign.runs_per_chunk();
+        let begin = chunk.saturating_mul(size);
+        self.bound.map_or(size, |bound| bound.saturating_sub(begin).min(size))
+    }
+
+    /// Returns whether a chunk is complete.
+    #[must_use]
+    pub fn has(&self, chunk: u64) -> bool {
+        self.made(chunk).0 >= self.length(chunk)
+    }
+
+    /// Returns all chunks in order.
+    pub fn chunks(&self) -> impl DoubleEndedIterator<Item = &Chunk> {
+        self.chunks.values()
+    }
+
+    /// Returns a chunk by its number.
+    #[must_use]
+    pub fn chunk(&self, number: u64) -> Option<&Chunk> {
+        self.chunks.get(&number)
+    }
+
+    /// Returns how many runs of a chunk are done, and how many of them failed.
+    #[must_use]
+    pub fn made(&self, chunk: u64) -> (u64, u64) {
+        self.chunks.get(&chunk).map_or((0, 0), |there| (there.runs, there.failed.len() as u64))
+    }
+
+    /// Adds a chunk. Keeps the longer of two versions.
+    ///
+    /// # Errors
+    ///
+    /// If the two versions have different results for the same runs: the builds differ, or a build is not
+    /// deterministic.
+    pub fn add(&mut self, chunk: Chunk) -> Result<(), ResultsError> {
+        let size = self.campaign.runs_per_chunk();
+        match self.chunks.get(&chunk.number) {
+            Some(there) if !there.agrees_with(&chunk, size) => {
+                return Err(ResultsError::conflict(&chunk, size));
+            }
+            Some(there) if there.runs >= chunk.runs => {}
+            _ => {
+                self.chunks.insert(chunk.number, chunk);
+            }
+        }
+        Ok(())
+    }
+
+    /// Merges other results into these. Their order does not matter, nor does a repeated merge.
+    ///
+    /// # Errors
+    ///
+    /// If the results belong to another campaign, or the same runs have different results.
+    pub fn merge(&mut self, other: Self) -> Result<(), ResultsError> {
+        let differences = self.campaign.differences(&other.campaign);
+        if !differences.is_empty() {
+            return Err(ResultsError::of_another(&differences));
+        }
+        if self.campaign.build != other.campaign.build {
+            self.campaign.build = None;
+        }
+        self.extend(other.bound);
+        for chunk in other.chunks.into_values() {
+            self.add(chunk)?;
+        }
+        Ok(())
+    }
+
+    /// Returns the number of runs that are done.
+    #[must_use]
+    pub fn runs(&self) -> u64 {
+        self.chunks().map(|chunk| chunk.runs).sum()
+    }
+
+    /// Returns the statistics of all runs that passed.
+    #[must_use]
+    pub fn tally(&self) -> Tally {
+        let mut tally = Tally::default();
+        for chunk in self.chunks() {
+            tally.merge(&chunk.tally);
+        }
+        tally
+    }
+
+    /// Returns the failed runs in order.
+    pub fn failed(&self) -> impl Iterator<Item = &FailedRun> {
+        self.chunks().flat_map(|chunk| &chunk.failed)
+    }
+
+    /// Groups the failures by property and signature, the shortest first.
+    #[must_use]
+    pub fn groups(&self) -> Vec<Group<'_>> {
+        self.groups_where(|_| true)
+    }
+
+    /// Groups the failures for which `is_wanted` holds, as [`Self::groups`] does.
+    pub fn groups_where(&self, mut is_wanted: impl FnMut(&FailedRun) -> bool) -> Vec<Group<'_>> {
+        let mut groups: BTreeMap<(Option<Property>, Option<&Signature>), Vec<&FailedRun>> = BTreeMap::new();
+        for found in self.failed().filter(|found| is_wanted(found)) {
+            groups.entry((found.property, found.signature.as_ref())).or_default().push(found);
+        }
+        let length = |found: &&FailedRun| (found.record, found.run);
+        let mut groups: Vec<Group<'_>> = groups
+            .into_values()
+            .filter_map(|all| {
+                let shortest = all.iter().copied().min_by_key(length)?;
+                Some(Group { shortest, all })
+            })
+            .collect();
+        groups.sort_by_key(|group| length(&group.shortest));
+        groups
+    }
+
+    /// Returns the missing runs as pairs of first and last. Without a planned number of runs, only gaps
+    /// before the last run count.
+    #[must_use]
+    pub fn holes(&self) -> Vec<(u64, u64)> {
+        let size = self.campaign.runs_per_chunk();
+        let last = self.chunks().next_back().map_or(0, |chunk| chunk.number * size + chunk.runs);
+        let end = self.bound.unwrap_or(last);
+        let mut holes = Vec::new();
+        let mut next = 0;
+        for chunk in self.chunks() {
+            let begin = chunk.number * size;
+            if begin > next && next < end {
+                holes.push((next, begin.min(end) - 1));
+            }
+            next = begin + chunk.runs;
+        }
+        if next < end {
+            holes.push((next, end - 1));
+        }
+        holes
+    }
+}

@@ -1,0 +1,186 @@
+//! Reads and writes results: a line for the campaign, then a line for each chunk in the order of completion.
+
+use super::{CHUNKS_MAX, Campaign, CampaignResults, Chunk};
+use core::fmt;
+use seaworthy_scenario::{DocumentError, parse_document};
+use serde::{Deserialize, Serialize};
+
+/// Why a text is not valid results, or why two results cannot be merged.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ResultsError(String);
+
+impl fmt::Display for ResultsError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl core::error::Error for ResultsError {}
+
+impl ResultsError {
+    pub(super) fn conflict(chunk: &Chunk, size: u64) -> Self {
+        let begin = chunk.number * size;
+        let last = begin + chunk.runs.max(1) - 1;
+        Self(format!(
+            "runs {begin} to {last} have two different results: the builds differ, or one is not \
+             deterministic"
+        ))
+    }
+
+    pub(super) fn of_another(differences: &[String]) -> Self {
+        Self(format!("these results are from another campaign: {}", differences.join("; ")))
+    }
+}
+
+/// A line of the file.
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", deny_unknown_fields)]
+enum Line {
+    Campaign(Campaign),
+    Bound(Option<u64>),
+    Chunk(Box<Chunk>),
+}
+
+impl Line {
+    fn text(&self) -> String {
+        let mut text = serde_json::to_string(self).expect("numbers, text and lists can be written");
+        text.push('\n');
+        text
+    }
+}
+
+impl Chunk {
+    /// Returns the chunk as a line of the file.
+    #[must_use]
+    pub fn line(&self) -> String {
+        Line::Chunk(Box::new(self.clone())).text()
+    }
+
+    /// Returns whether the numbers can be true in a chunk of at most `size` runs.
+    fn is_plausible(&self, size: u64) -> bool {
+        if self.number >= CHUNKS_MAX || !(1..=size).contains(&self.runs) {
+            return false;
+        }
+        let begin = self.number * size;
+        let runs = || self.failed.iter().map(|found| found.run);
+        let sums = self.tally.is_plausible() && self.tally.runs + self.failed.len() as u64 == self.runs;
+        sums && runs().all(|run| (begin..begin + self.runs).contains(&run)) && runs().is_sorted()
+    }
+}
+
+impl CampaignResults {
+    /// Returns the first lines of the file.
+    #[must_use]
+    pub fn head(&self) -> String {
+        let campaign = Line::Campaign(self.campaign.clone());
+        format!("{}{}", campaign.text(), self.bound_line())
+    }
+
+    /// Returns the line with the planned number of runs.
+    #[must_use]
+    pub fn bound_line(&self) -> String {
+        Line::Bound(self.bound).text()
+    }
+
+    /// Returns the whole file, with the chunks in order.
+    #[must_use]
+    pub fn text(&self) -> String {
+        self.chunks().fold(self.head(), |text, chunk| text + &chunk.line())
+    }
+
+    /// Reads results. Ignores an incomplete last line, which a killed campaign can leave.
+    ///
+    /// # Errors
+    ///
+    /// As [`Reader::line`], and if there is no line.
+    pub fn parse(text: &str) -> Result<Self, ResultsError> {
+        let whole = text.rfind('\n').map_or("", |end| &text[..=end]);
+        let mut reader = Reader::default();
+        for line in whole.lines() {
+            reader.line(line)?;
+        }
+        reader.finish()
+    }
+}
+
+/// Reads results line by line, so that a file may be larger than memory would allow as text.
+#[derive(Debug, Default)]
+pub struct Reader {
+    /// The number of lines so far.
+    lines: u64,
+    results: Option<CampaignResults>,
+    /// The line in which the same campaign begins a second time.
+    restart: Option<u64>,
+}
+
+impl Reader {
+    /// Reads the next line. Ignores empty ones.
+    ///
+    /// # Errors
+    ///
+    /// If the line is invalid, the first line is not the campaign, another campaign begins, or two versions
+    /// of a chunk differ. The error names the line.
+    pub fn line(&mut self, line: &str) -> Result<(), ResultsError> {
+        self.lines += 1;
+        if line.trim().is_empty() {
+            return Ok(());
+        }
+
+        let number = self.lines;
+        let wrong = |why: String| ResultsError(format!("invalid campaign results: line {number}: {why}"));
+        // The first lines cannot be repeated.
+        let advice =
+            if self.results.is_some() { ". Delete the line, and `fuzz` runs its chunk again" } else { "" };
+
+        // Much faster than `parse_document`, which finds the position of an error.
+        let line: Line = serde_json::from_str(line)
+            .or_else(|_| parse_document(line))
+            .map_err(|error| wrong(within_line(&error) + advice))?;
+
+        match (line, &mut self.results) {
+            (Line::Campaign(campaign), None) => {
+                self.results = Some(CampaignResults::new(campaign, Some(0)));
+            }
+            // Several commands began the file at once, or files were concatenated.
+            (Line::Campaign(campaign), Some(results)) => {
+                let again = CampaignResults::new(campaign, Some(0));
+                results.merge(again).map_err(|error| {
+                    wrong(format!(
+                        "a second campaign begins: {error}. Give each campaign its own file with --results"
+                    ))
+                })?;
+                self.restart.get_or_insert(number);
+            }
+            (_, None) => return Err(wrong("expected the campaign".to_string())),
+            (Line::Bound(bound), Some(results)) => results.extend(bound),
+            (Line::Chunk(chunk), Some(results)) => {
+                if !chunk.is_plausible(results.campaign.runs_per_chunk()) {
+                    let what = format!("the numbers of chunk {} are inconsistent{advice}", chunk.number);
+                    return Err(wrong(what));
+                }
+                results.add(*chunk).map_err(|error| wrong(error.to_string()))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the line in which the same campaign begins a second time.
+    #[must_use]
+    pub const fn restart(&self) -> Option<u64> {
+        self.restart
+    }
+
+    /// Returns the results.
+    ///
+    /// # Errors
+    ///
+    /// If there was no line.
+    pub fn finish(self) -> Result<CampaignResults, ResultsError> {
+        self.results.ok_or_else(|| ResultsError("invalid campaign results: the file is empty".to_string()))
+    }
+}
+
+/// Describes an error in one line of the file, without the number that the parser gives to that line.
+fn within_line(error: &DocumentError) -> String {
+    if error.line == 1 { format!("{} (column {})", error.message, error.column) } else { error.to_string() }
+}

@@ -1,0 +1,53 @@
+//! Puts the result of a replay into words.
+
+use super::{Answer, Capsule};
+use seaworthy_text::escaped;
+
+impl Answer {
+    /// Describes what became of the failure in `capsule`. Further lines are indented.
+    #[must_use]
+    pub fn describe(&self, capsule: &Capsule) -> String {
+        match self {
+            Self::Reproduced => "reproduced: the digest is the same as in the capsule".to_string(),
+            Self::StillFails => "still fails in the same way, by nearest match".to_string(),
+            Self::FailsOtherwise { violation } => {
+                format!("fails in another way: {}: {}", violation.property, escaped(&violation.first_line()))
+            }
+            Self::Fixed => "fixed: every recorded event could be repeated, and nothing fails".to_string(),
+            Self::NotPossible { event, what } => {
+                format!("event {event} of the schedule can no longer be repeated: {}", escaped(what))
+            }
+            Self::OtherViolation => "the run is reproduced, but it or its minimal reproduction violates \
+                something other than the capsule says"
+                .to_string(),
+            Self::Edited { field } => format!(
+                "the run is reproduced, but `{field}` in the capsule does not match it: \
+                 the capsule was edited, or another build wrote it"
+            ),
+            Self::StoryDiffers { divergence } => {
+                format!("the run is reproduced, but its minimal reproduction is not: {divergence}")
+            }
+            Self::Differs { divergence, event } => {
+                format!("not reproduced: {divergence}\n  {}", difference(event.as_ref(), capsule))
+            }
+        }
+    }
+}
+
+/// Describes the first event that differs from the capsule.
+fn difference(event: Option<&(usize, String, String)>, capsule: &Capsule) -> String {
+    match event {
+        Some((number, there, here)) => format!(
+            "event {number} is the first that differs\n    in the capsule: {}\n    in this run:    {}",
+            escaped(there),
+            escaped(here)
+        ),
+        None if seaworthy_runner::build::abilities(&capsule.scenario).is_opaque => {
+            "the server, its client or its configuration has changed".to_string()
+        }
+        None if capsule.has_no_schedule() => {
+            "the capsule has no schedule to compare, because the run was too long".to_string()
+        }
+        None => "the events are the same, but the nodes reacted differently".to_string(),
+    }
+}

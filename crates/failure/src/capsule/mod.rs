@@ -1,0 +1,246 @@
+//! Capsules: JSON files that preserve a failure. A capsule has the scenario, every event up to the violation,
+//! and a minimal reproduction.
+//!
+//! Owns the document and how it is replayed. Must not know the command line. When the meaning of seeds
+//! changes, a seed no longer gives the same run. A capsule still works, because it has the drawn events: each
+//! delivery is named by sender, receiver, kind, term and number.
+
+mod describe;
+mod keep;
+mod nearby;
+mod read;
+mod regress;
+mod replay;
+mod schedule;
+#[cfg(all(test, feature = "mutations"))]
+mod tests;
+
+#[doc(hidden)]
+pub use crate::compat::in_capsule::*;
+#[cfg(feature = "campaigns")]
+#[doc(hidden)]
+pub use keep::target;
+pub use keep::{KeepError, keep};
+#[doc(hidden)]
+pub use keep::{replace, write};
+pub use nearby::{NEARBY_RUNS, Nearby, NearbySearch};
+pub use read::CapsuleError;
+pub use regress::{RegressError, Regression, Standing};
+pub use replay::{Answer, Replayed};
+pub use schedule::Schedule;
+
+use crate::SIM_VERSION;
+use crate::fingerprint::Fingerprint;
+use crate::shrink::{EVENTS_MAX, Progress, Shrunk, Size, shrink_within, stalling_functions};
+use seaworthy_checker::violation::{Signature, Violation};
+use seaworthy_runner::build::abilities;
+use seaworthy_runner::{Limits, Outcome, Unavailable};
+use seaworthy_scenario::{Origin, Scenario, Seed};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+
+/// The version of the document.
+pub const CAPSULE_VERSION: u32 = 1;
+
+/// A failure with everything that is needed to reproduce it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Capsule {
+    /// The version of this document.
+    pub capsule_version: u32,
+    /// The version of the program that wrote it.
+    pub tool_version: String,
+    /// The [`SIM_VERSION`] of the program that wrote it.
+    pub sim_version: u32,
+    /// The seed of the run.
+    pub seed: Seed,
+    /// The number of events after which the run counts as a livelock.
+    pub events_max: u64,
+    /// The scenario, with all options and steps.
+    pub scenario: Scenario,
+    /// Where the scenario comes from. [`Capsule::parse`] gives it to the scenario. Older capsules say it only
+    /// by the name of their scenario.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub origin: Option<Origin>,
+    /// Whether the run was checked with notes. Without this field, [`Capsule::parse`] makes the scenarios of
+    /// another Raft strict, as they were in versions without notes.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub lenient: bool,
+    /// The first violation.
+    pub violation: Violation,
+    /// The violation without the parts that differ between runs.
+    pub signature: Signature,
+    /// The digest of the run with its checkpoints, as `replay` takes it.
+    #[serde(with = "crate::fingerprint::as_text")]
+    pub digest: Fingerprint,
+    /// The size of the run.
+    pub size: Size,
+    /// Every delivery, timer, fault and command up to the violation.
+    pub schedule: Schedule,
+    /// The function of each line at which a thread stalls. An edit moves the lines.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub functions: BTreeMap<String, String>,
+    /// The minimal reproduction, or `None` if there was no search for one, or the search failed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub story: Option<MinimalReproduction>,
+}
+
+/// A minimal reproduction: the shortest scenario found that fails in the same way.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct MinimalReproduction {
+    /// An ordinary scenario that expects the violation. It includes the seed.
+    pub scenario: Scenario,
+    /// The violation in this scenario.
+    pub violation: Violation,
+    /// The digest of its run.
+    #[serde(with = "crate::fingerprint::as_text")]
+    pub digest: Fingerprint,
+    /// Its size.
+    pub size: Size,
+    /// The number of runs that the search took.
+    pub replays: u32,
+    /// Whether removing any single event was tried and made the violation disappear.
+    pub one_minimal: bool,
+}
+
+impl MinimalReproduction {
+    fn of(shrunk: Shrunk) -> Option<Self> {
+        let Shrunk { scenario, outcome, size, replays, is_minimal, .. } = shrunk;
+        let violation = outcome.violation()?.clone();
+        let digest = Fingerprint::of(&outcome);
+        Some(Self { scenario, violation, digest, size, replays, one_minimal: is_minimal })
+    }
+}
+
+impl Capsule {
+    /// Creates the capsule of a failed run, without a minimal reproduction; `None` without a violation.
+    ///
+    /// # Errors
+    ///
+    /// When the scenario names a node or an injected bug that this build does not have.
+    pub fn of(scenario: &Scenario, outcome: &Outcome, limits: Limits) -> Result<Option<Self>, Unavailable> {
+        let Some(violation) = outcome.violation() else { return Ok(None) };
+        let seed = outcome.seed;
+        let mut scenario = scenario.clone();
+        scenario.seed = Seed(seed);
+        let (schedule, size) = Schedule::of(&scenario, seed, limits)?;
+
+        Ok(Some(Self {
+            capsule_version: CAPSULE_VERSION,
+            tool_version: env!("CARGO_PKG_VERSION").to_string(),
+            sim_version: SIM_VERSION,
+            seed: Seed(seed),
+            events_max: limits.events_max,
+            origin: Some(Origin::clone(&scenario.origin)),
+            lenient: scenario.implementation.is_some() && !scenario.strict,
+            violation: violation.clone(),
+            signature: violation.signature(),
+            digest: Fingerprint::of(outcome),
+            size,
+            schedule,
+            functions: if abilities(&scenario).can_stall {
+                stalling_functions(&scenario, limits)?
+            } else {
+                BTreeMap::new()
+            },
+            scenario,
+            story: None,
+        }))
+    }
+
+    /// Creates the capsule of a failed run as [`Capsule::of`] does, and looks for a minimal reproduction.
+    ///
+    /// # Errors
+    ///
+    /// When the scenario names a node or an injected bug that this build does not have.
+    pub fn with_reproduction(
+        scenario: &Scenario,
+        outcome: &Outcome,
+        limits: Limits,
+    ) -> Result<Option<Self>, Unavailable> {
+        let mut capsule = Self::of(scenario, outcome, limits)?;
+        if let Some(capsule) = &mut capsule {
+            capsule.shrink()?;
+        }
+        Ok(capsule)
+    }
+
+    /// Returns the limits of a run.
+    #[must_use]
+    pub const fn limits(&self) -> Limits {
+        Limits { events_max: self.events_max }
+    }
+
+    /// Looks for a minimal reproduction. Returns whether there is one. If not, the capsule does not change.
+    ///
+    /// # Errors
+    ///
+    /// When the scenario names a node or an injected bug that this build does not have.
+    pub fn shrink(&mut self) -> Result<bool, Unavailable> {
+        self.shrink_with_progress(|_| {})
+    }
+
+    /// Shrinks as [`Capsule::shrink`] does, and calls `observer` after each candidate.
+    ///
+    /// # Errors
+    ///
+    /// When the scenario names a node or an injected bug that this build does not have.
+    pub fn shrink_with_progress(
+        &mut self,
+        observer: impl FnMut(Progress) + 'static,
+    ) -> Result<bool, Unavailable> {
+        self.shrink_within(EVENTS_MAX, observer)
+    }
+
+    /// Shrinks as [`Capsule::shrink_with_progress`] does, with a budget of at most `events`.
+    pub(crate) fn shrink_within(
+        &mut self,
+        events: u64,
+        observer: impl FnMut(Progress) + 'static,
+    ) -> Result<bool, Unavailable> {
+        self.shrink_until(Arc::default(), events, observer)
+    }
+
+    /// Shrinks as [`Capsule::shrink_within`] does. Once `stop` is set, it keeps the best result so far.
+    #[doc(hidden)]
+    pub fn shrink_until(
+        &mut self,
+        stop: Arc<AtomicBool>,
+        events: u64,
+        observer: impl FnMut(Progress) + 'static,
+    ) -> Result<bool, Unavailable> {
+        let shrunk = shrink_within(events, stop, &self.scenario, self.seed.0, self.limits(), observer)?;
+        let reproduction = shrunk.and_then(MinimalReproduction::of);
+        // This build may have a different failure.
+        let found = reproduction.filter(|found| self.is_same_failure(&found.violation));
+        let Some(found) = found else { return Ok(false) };
+
+        // Its stalls were drawn again, and may be at other lines than those of the whole run.
+        if abilities(&found.scenario).is_opaque {
+            self.functions.extend(stalling_functions(&found.scenario, self.limits())?);
+        }
+        self.story = Some(found);
+        Ok(true)
+    }
+
+    /// Returns the file name: the property and the digest of the run.
+    #[must_use]
+    pub fn file_name(&self) -> String {
+        format!("{}-{:016x}.json", self.violation.property, self.digest.digest)
+    }
+
+    /// Returns the capsule as JSON, which [`Capsule::parse`] reads.
+    ///
+    /// # Panics
+    ///
+    /// Never: every field has a JSON form.
+    #[must_use]
+    pub fn to_json(&self) -> String {
+        let mut text = serde_json::to_string_pretty(self).expect("text, numbers, lists and objects only");
+        text.push('\n');
+        text
+    }
+}

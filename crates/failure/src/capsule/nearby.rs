@@ -1,0 +1,272 @@
+//! Searches for the failure of a capsule near its run, after the program was edited.
+//!
+//! A program draws its own timeouts, so an edit can change its whole run, and a schedule that passes proves
+//! little. The first runs here are those of the capsule, with each stall in the same function instead of the
+//! same line. The others vary them.
+
+use super::Capsule;
+use crate::shrink::as_it_ran;
+use core::fmt;
+use seaworthy_checker::violation::Property;
+use seaworthy_runner::build::abilities;
+use seaworthy_runner::{Manner, Nearest, Outcome, Run, Unavailable};
+use seaworthy_scenario::{DeliverOne, End, Expect, Scenario, Seed, Sleep, Step};
+use seaworthy_text::escaped;
+use sim_core::{RandomStream, Span};
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+
+/// The usual number of runs in a search near a capsule.
+pub const NEARBY_RUNS: u64 = 1_000;
+
+/// The same for an opaque node, whose runs take about a second.
+const OPAQUE_NEARBY_RUNS: u64 = 100;
+
+/// What a run near a capsule shows.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Nearby {
+    /// No property is violated.
+    Passes,
+    /// The run has the failure of the capsule: its outcome, and its scenario if that also fails when it runs
+    /// to the letter.
+    StillFails(Box<(Outcome, Option<Scenario>)>),
+    /// Something else violates this property.
+    FailsOtherwise(Property),
+}
+
+/// The result of a search near a capsule.
+#[derive(Clone, Debug, Default)]
+pub struct NearbySearch {
+    /// The number of runs.
+    pub runs: u64,
+    /// The run that has the failure.
+    pub found: Option<Outcome>,
+    /// Its scenario, if that also fails when it runs to the letter.
+    pub scenario: Option<Scenario>,
+    /// Its capsule, if one was written.
+    pub capsule: Option<PathBuf>,
+    /// The number of runs that fail in another way.
+    pub other_failures: u64,
+    /// What those runs violate.
+    pub other_properties: BTreeSet<Property>,
+}
+
+impl NearbySearch {
+    /// Adds the next run.
+    #[doc(hidden)]
+    pub fn add(&mut self, run: Nearby) {
+        self.runs += 1;
+
+        match run {
+            Nearby::Passes => {}
+            Nearby::FailsOtherwise(property) => {
+                self.other_failures += 1;
+                self.other_properties.insert(property);
+            }
+            Nearby::StillFails(found) => {
+                let (outcome, scenario) = *found;
+                self.found = Some(outcome);
+                self.scenario = scenario;
+            }
+        }
+    }
+}
+
+impl fmt::Display for NearbySearch {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.found.is_some() {
+            write!(f, "still there, in nearby run {}", self.runs)?;
+            let Some(path) = &self.capsule else { return Ok(()) };
+            return write!(f, "; new capsule: {}", escaped(&path.to_string_lossy()));
+        }
+
+        let plural = if self.runs == 1 { "" } else { "s" };
+        write!(f, "not found in {} nearby run{plural}", self.runs)?;
+        if self.other_failures == 0 {
+            return Ok(());
+        }
+
+        let names: Vec<&str> = self.other_properties.iter().map(|property| property.name()).collect();
+        let names = names.join(", ");
+        write!(f, "; another failure in {} of them ({names}), which `fuzz` can find", self.other_failures)
+    }
+}
+
+impl Capsule {
+    /// Returns the usual number of runs in a search near this capsule.
+    #[doc(hidden)]
+    pub fn nearby_runs(&self) -> u64 {
+        if abilities(&self.scenario).is_opaque { OPAQUE_NEARBY_RUNS } else { NEARBY_RUNS }
+    }
+
+    /// Makes at most `runs` runs near the capsule, until one has its failure.
+    #[doc(hidden)]
+    pub fn search_nearby(&self, runs: u64) -> Result<NearbySearch, Unavailable> {
+        let mut search = NearbySearch::default();
+        while search.runs < runs && search.found.is_none() {
+            search.add(self.run_nearby(search.runs)?);
+        }
+
+        Ok(search)
+    }
+
+    /// Makes the run with this number near the capsule. The result depends only on the capsule, the program
+    /// and the number.
+    ///
+    /// # Errors
+    ///
+    /// When the scenario names a node or an injected bug that this build does not have.
+    pub fn run_nearby(&self, number: u64) -> Result<Nearby, Unavailable> {
+        let scenario = self.nearby(number);
+        let limits = self.limits();
+        let outcome =
+            Run::unchecked(&scenario).limits(limits).manner(Manner::AsNear(Nearest::Oldest)).run()?;
+        if !self.breaks(&outcome) {
+            // The expectations of a file need not hold in a varied run.
+            let other =
+                outcome.violation().filter(|found| !found.is_failed_step()).map(|found| found.property);
+            return Ok(other.map_or(Nearby::Passes, Nearby::FailsOtherwise));
+        }
+
+        // A capsule needs a scenario that fails when it runs to the letter.
+        for scenario in [Some(scenario.clone()), as_it_ran(&scenario, limits)?].into_iter().flatten() {
+            let outcome = Run::unchecked(&scenario).limits(limits).run()?;
+            if self.breaks(&outcome) {
+                return Ok(Nearby::StillFails(Box::new((outcome, Some(scenario)))));
+            }
+        }
+        Ok(Nearby::StillFails(Box::new((outcome, None))))
+    }
+
+    fn nearby(&self, number: u64) -> Scenario {
+        let scheduled = || self.schedule.scenario(&self.scenario, &self.violation);
+        let shortest = || self.patient_story().unwrap_or_else(scheduled);
+
+        // What a file expects may depend on its times.
+        let is_fixed = self.violation.is_failed_step();
+        let draws = &mut RandomStream::new(self.seed.0, "nearby", number);
+        let is_whole = number == 2
+            || (number > 2 && (is_fixed || draws.below(if self.story.is_some() { 4 } else { 2 }) == 0));
+        let mut scenario = match number {
+            _ if is_whole => self.scenario.clone(),
+            1 => scheduled(),
+            _ => shortest(),
+        };
+
+        scenario.expect = Expect::Pass;
+        scenario.check_steps &= is_fixed;
+        scenario.implementation = self.running_label().or(scenario.implementation);
+        for step in &mut scenario.steps {
+            let frames = match step {
+                Step::Stall(stall) => &mut stall.at,
+                Step::StallRandomly(stalls) => &mut stalls.at,
+                _ => continue,
+            };
+            for name in &mut frames.0 {
+                if let Some(function) = self.functions.get(name) {
+                    name.clone_from(function);
+                }
+            }
+        }
+
+        if number > 2 {
+            if is_whole || draws.below(8) > 0 {
+                scenario.seed = Seed(draws.bits());
+            }
+            if !is_whole {
+                self.vary(&mut scenario, draws);
+            }
+        }
+        scenario
+    }
+
+    /// Changes some times and stalls of a short run, and gives it more time at the end.
+    fn vary(&self, scenario: &mut Scenario, draws: &mut RandomStream) {
+        let node = seaworthy_runner::build::node_of(scenario);
+        let keeps_timers = node.is_some_and(|node| node.declaration().has_course_faults());
+        let rarity = *draws.pick(&[2, 6, 100]);
+        let forces_elections = draws.coin() && !keeps_timers;
+        let scaled = |span: Span, draws: &mut RandomStream, least| {
+            Span::from_nanos(span.nanos() / 100 * draws.between(least, 200) + 1)
+        };
+
+        for mut step in core::mem::take(&mut scenario.steps) {
+            match &mut step {
+                // The message exists only if its sender's timeout comes as early as it did.
+                Step::DeliverOne(DeliverOne { from, kind: Some(kind), .. })
+                    if kind.name() == "RequestVote" && forces_elections && draws.coin() =>
+                {
+                    scenario.steps.push(Step::Campaign(from.clone()));
+                }
+                _ if draws.below(rarity) > 0 => {}
+                Step::Sleep(Sleep::For(span)) => *span = scaled(*span, draws, 25),
+                // Its function may have several such calls.
+                Step::Stall(stall) if draws.coin() => {
+                    stall.nth = *draws.pick(&[1, 2, 3, stall.nth.saturating_add(1)])
+                }
+                Step::Stall(stall) => stall.span = scaled(stall.span, draws, 100),
+                _ => {}
+            }
+            scenario.steps.push(step);
+        }
+
+        if let End::Stop(_) = scenario.end {
+            scenario.steps.push(Step::Sleep(Sleep::For(scenario.raft.election_timeout.1.times(2))));
+        }
+    }
+
+    /// Returns the minimal reproduction. That of a node with its own timers gets its original time limit
+    /// back: shrinking may have set one that a correct cluster misses with other timeouts.
+    pub(super) fn patient_story(&self) -> Option<Scenario> {
+        let mut story = self.story.as_ref()?.scenario.clone();
+        if abilities(&story).owns_timers
+            && matches!((&story.end, &self.scenario.end), (End::Live(_), End::Live(_)))
+        {
+            story.end = self.scenario.end.clone();
+        }
+        Some(story)
+    }
+}
+
+#[cfg(feature = "campaigns")]
+impl Capsule {
+    /// Searches as [`Self::search_nearby`] does, on several threads. `on_progress` gets the count of runs.
+    #[doc(hidden)]
+    pub fn search_nearby_in_parallel(
+        &self,
+        runs: u64,
+        threads: usize,
+        mut on_progress: impl FnMut(u64),
+    ) -> Result<NearbySearch, Unavailable> {
+        use crate::parallel::{Flow, in_order};
+
+        let mut search = NearbySearch::default();
+        let mut failure = None;
+        let run = |number| Some(self.run_nearby(number));
+        in_order(runs, threads, run, |_, result| {
+            match result {
+                Ok(run) => search.add(run),
+                Err(error) => failure = Some(error),
+            }
+
+            on_progress(search.runs);
+            if search.found.is_some() || failure.is_some() { Flow::Stop } else { Flow::Continue }
+        });
+
+        failure.map_or(Ok(search), Err)
+    }
+
+    /// Returns the name for the new capsules of this failure. Each replaces the last, so that a suite does
+    /// not grow with every edit.
+    #[doc(hidden)]
+    pub fn nearby_file_name(&self) -> String {
+        let node = self.scenario.implementation.as_deref().and_then(|label| label.split('@').next());
+        let parts = [Some(self.signature.as_str()), node, self.scenario.mutation.as_deref()];
+
+        let mut digest = sim_core::Digest::new();
+        for part in parts.into_iter().flatten() {
+            digest.text(part);
+        }
+        format!("{}-nearby-{:08x}.json", self.violation.property, digest.value() >> 32)
+    }
+}

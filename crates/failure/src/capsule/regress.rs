@@ -1,0 +1,175 @@
+//! Checks a capsule as a regression test: a fixed bug must stay fixed, and an injected bug must still fail.
+
+use super::{Answer, Capsule, NearbySearch, Replayed};
+use core::fmt;
+use seaworthy_checker::violation::Property;
+use seaworthy_runner::Unavailable;
+use seaworthy_runner::build::abilities;
+use seaworthy_text::escaped;
+
+/// The result of a capsule as a regression test.
+#[derive(Clone, Debug)]
+pub struct Regression {
+    /// Whether the result is the expected one.
+    pub standing: Standing,
+    /// The reason in words, such as "fixed". Further lines are indented.
+    pub reason: String,
+    /// What became of the failure, and the run that shows it.
+    pub replayed: Replayed,
+    /// The search near the capsule. Only a whole program needs one.
+    pub search: Option<NearbySearch>,
+}
+
+/// Whether a capsule has its expected result.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Standing {
+    /// Its bug is fixed, or its injected bug is still found.
+    AsExpected,
+    /// Its bug is still there, its injected bug is no longer found, or something else fails.
+    Unexpected,
+    /// Its run cannot be repeated, so the result is unknown.
+    NotReproduced,
+}
+
+impl Standing {
+    /// Compares an answer with the expectation that the capsule fails, or that it passes.
+    #[doc(hidden)]
+    pub const fn of(answer: &Answer, must_fail: bool) -> Self {
+        match answer {
+            Answer::Reproduced | Answer::StillFails if must_fail => Self::AsExpected,
+            Answer::Fixed if !must_fail => Self::AsExpected,
+            Answer::Reproduced | Answer::StillFails | Answer::Fixed | Answer::FailsOtherwise { .. } => {
+                Self::Unexpected
+            }
+            Answer::Differs { .. }
+            | Answer::StoryDiffers { .. }
+            | Answer::OtherViolation
+            | Answer::Edited { .. }
+            | Answer::NotPossible { .. } => Self::NotReproduced,
+        }
+    }
+}
+
+/// Why a capsule cannot be checked.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum RegressError {
+    /// This build lacks its node or its injected bug.
+    Unavailable(Unavailable),
+    /// Its property is switched off for its program.
+    NotChecked(Property),
+}
+
+impl fmt::Display for RegressError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Unavailable(error) => error.fmt(f),
+            Self::NotChecked(property) => {
+                write!(f, "{property} is no longer checked for this program; `nodes` says why")
+            }
+        }
+    }
+}
+
+impl core::error::Error for RegressError {}
+
+impl From<Unavailable> for RegressError {
+    fn from(error: Unavailable) -> Self {
+        Self::Unavailable(error)
+    }
+}
+
+impl Capsule {
+    /// Checks the capsule as `seaworthy regress` does, in this thread and without writing a file.
+    ///
+    /// # Errors
+    ///
+    /// When this build lacks the node or the injected bug, or no longer checks the property.
+    pub fn regress(&self) -> Result<Regression, RegressError> {
+        self.regress_with(|| self.search_nearby(self.nearby_runs()))
+    }
+
+    /// Does the same, and calls `search` if the failure of a whole program must be looked for in nearby runs.
+    #[doc(hidden)]
+    pub fn regress_with(
+        &self,
+        search: impl FnOnce() -> Result<NearbySearch, Unavailable>,
+    ) -> Result<Regression, RegressError> {
+        if !self.is_still_checked() {
+            return Err(RegressError::NotChecked(self.violation.property));
+        }
+
+        let mut replayed = self.replay_after_changes()?;
+        let is_same_run = matches!(replayed.answer, Answer::Reproduced | Answer::OtherViolation);
+        let needs_search = abilities(&self.scenario).is_sensitive_to_edits && !is_same_run;
+        let search = needs_search.then(search).transpose()?;
+
+        match search.as_ref().map(|search| &search.found) {
+            Some(Some(outcome)) => {
+                replayed = Replayed { answer: Answer::StillFails, outcome: outcome.clone() }
+            }
+            // A fix is likely to make the schedule impossible.
+            Some(None) if matches!(replayed.answer, Answer::NotPossible { .. }) => {
+                replayed.answer = Answer::Fixed;
+            }
+            _ => {}
+        }
+
+        let standing = Standing::of(&replayed.answer, self.is_injected());
+        let mut reason = self.reason(&replayed.answer, search.as_ref());
+        if let Some(note) = self.version_note().filter(|_| standing != Standing::AsExpected) {
+            reason = format!("{reason} ({})", escaped(&note));
+        }
+
+        Ok(Regression { standing, reason, replayed, search })
+    }
+
+    const fn is_injected(&self) -> bool {
+        self.scenario.mutation.is_some()
+    }
+
+    /// Returns whether the violated property is checked for the node as it is now.
+    fn is_still_checked(&self) -> bool {
+        let node = self.scenario.implementation.as_deref().and_then(seaworthy_node::find);
+        node.is_none_or(|node| node.declaration().checks(self.violation.property))
+    }
+
+    /// Replays the seed, and then the recorded schedule if a fix may have given the seed another run.
+    fn replay_after_changes(&self) -> Result<Replayed, Unavailable> {
+        let exact = self.replay()?;
+        let is_sensitive_to_edits = abilities(&self.scenario).is_sensitive_to_edits;
+        let may_be_fixed = match exact.answer {
+            // An edit of a program also moves the lines in its capsule.
+            Answer::StoryDiffers { .. } | Answer::Edited { .. } => is_sensitive_to_edits,
+            Answer::Differs { .. } => is_sensitive_to_edits || !self.is_injected(),
+            _ => false,
+        };
+        if !may_be_fixed {
+            return Ok(exact);
+        }
+
+        let approximate = self.replay_approximately()?;
+        let is_possible = !matches!(approximate.answer, Answer::NotPossible { .. });
+        Ok(if is_sensitive_to_edits || is_possible { approximate } else { exact })
+    }
+
+    /// Puts the results of the replay and of the search into words.
+    fn reason(&self, answer: &Answer, search: Option<&NearbySearch>) -> String {
+        let result = match (answer, self.is_injected()) {
+            (Answer::Reproduced | Answer::StillFails, true) => "its injected bug is still found".to_string(),
+            (Answer::Fixed, true) => "its injected bug is no longer found".to_string(),
+            (Answer::Fixed, false) => "fixed".to_string(),
+            _ => answer.describe(self),
+        };
+
+        match (search, answer) {
+            (Some(search), Answer::FailsOtherwise { .. }) => format!("{search}; its schedule {result}"),
+            (Some(search), Answer::StillFails) if search.found.is_none() => format!("still there: {result}"),
+            (Some(search), _) if self.is_injected() => format!("{result}: {search}"),
+            (Some(search), _) => search.to_string(),
+            (None, Answer::Reproduced) if abilities(&self.scenario).is_sensitive_to_edits => {
+                format!("still there; {result}")
+            }
+            (None, _) => result,
+        }
+    }
+}

@@ -1,0 +1,279 @@
+//! Replays capsules.
+
+use super::Capsule;
+use super::schedule::Rerun;
+use crate::SIM_VERSION;
+use crate::fingerprint::Divergence;
+use crate::shrink::run_reproduction;
+use seaworthy_checker::record::{MessageFacts, Note, ProgramNote, Record};
+use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_runner::build::abilities;
+use seaworthy_runner::{How, Manner, Nearest, Outcome, Run, Unavailable};
+use seaworthy_scenario::{Expect, Origin, Scenario, Step, Target};
+use sim_core::{Interest, Observer, RecordKind, Span, Stamp};
+
+/// The result of a replay.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Replayed {
+    /// What became of the failure.
+    pub answer: Answer,
+    /// The run that shows it. If the digest was compared, this is the original scenario. Otherwise it is the
+    /// schedule, the minimal reproduction or the original scenario.
+    pub outcome: Outcome,
+}
+
+/// What became of the failure in a capsule.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Answer {
+    /// The run was reproduced exactly.
+    Reproduced,
+    /// The run differs, although this build has the same [`SIM_VERSION`].
+    Differs {
+        /// Where the digests differ.
+        divergence: Divergence,
+        /// The first different event: its number, the event in the capsule, and the event in this run. `None`
+        /// if all events up to the violation are equal, or if the run was too long to keep its schedule.
+        event: Option<(usize, String, String)>,
+    },
+    /// The run was reproduced, but its minimal reproduction gives a different run.
+    StoryDiffers {
+        /// Where the digests differ.
+        divergence: Divergence,
+    },
+    /// The run was reproduced, but it or its minimal reproduction has another violation than the capsule.
+    OtherViolation,
+    /// The run was reproduced, but another field of the capsule does not match it.
+    Edited {
+        /// The field that does not match.
+        field: &'static str,
+    },
+    /// By nearest match: the same failure occurs.
+    StillFails,
+    /// By nearest match: another violation occurs.
+    FailsOtherwise {
+        /// The new violation.
+        violation: Box<Violation>,
+    },
+    /// By nearest match: all events were possible, and no property is violated. Expectations of the file do
+    /// not count, because they depend on the original run.
+    Fixed,
+    /// By nearest match: the schedule is no longer possible from this event on, counted from 1.
+    NotPossible {
+        /// The number of the event.
+        event: usize,
+        /// The event.
+        what: String,
+    },
+}
+
+/// The node and the length of each stall of a run.
+#[derive(Default)]
+struct Stalls(Vec<(Target, Span)>);
+
+impl Observer<MessageFacts, Note> for Stalls {
+    fn interest(&self) -> Interest {
+        Interest::of(&[RecordKind::Noted])
+    }
+
+    fn observe(&mut self, _: Stamp, record: &Record) {
+        if let Record::Noted { process, note: Note::Program(note) } = record
+            && let ProgramNote::Stalled(stall) = &**note
+        {
+            self.0.push((Target::Node(process.0), stall.span));
+        }
+    }
+}
+
+impl Stalls {
+    /// Returns whether a step has asked for a stall that did not happen, perhaps because its line has moved.
+    fn lack(&self, step: &Step) -> bool {
+        matches!(step, Step::Stall(stall) if !self.0.contains(&(stall.nodes.clone(), stall.span)))
+    }
+}
+
+impl Capsule {
+    /// Replays the failure. If this build has the capsule's [`SIM_VERSION`] and version of the node, compares
+    /// digests. Otherwise replays by nearest match, as [`Capsule::replay_approximately`] does.
+    ///
+    /// # Errors
+    ///
+    /// When the scenario names a node or an injected bug that this build does not have.
+    pub fn replay(&self) -> Result<Replayed, Unavailable> {
+        if self.version_note().is_some() {
+            return self.replay_approximately();
+        }
+
+        let rerun = Rerun::of(&self.scenario, self.seed.0, self.limits())?;
+        let answer = match self.digest.check(&rerun.outcome) {
+            // The violation in the file was edited.
+            Ok(()) if !self.breaks(&rerun.outcome) => Answer::OtherViolation,
+            Ok(()) => match self.edited_field(&rerun) {
+                Some(field) => Answer::Edited { field },
+                None => self.replay_reproduction()?,
+            },
+            Err(divergence) => {
+                let has_one = !self.has_no_schedule();
+                let event = has_one.then(|| self.schedule.first_difference(&rerun.schedule)).flatten();
+                Answer::Differs { divergence, event }
+            }
+        };
+        Ok(Replayed { answer, outcome: rerun.outcome })
+    }
+
+    /// Returns a field that does not match the run, although the digest does.
+    fn edited_field(&self, rerun: &Rerun) -> Option<&'static str> {
+        let fields = [
+            (
+                "violation",
+                rerun.outcome.violation().is_some_and(|found| found.has_same_facts(&self.violation)),
+            ),
+            ("size", rerun.size == self.size),
+            ("schedule", rerun.schedule == self.schedule),
+        ];
+        fields.into_iter().find_map(|(field, is_own)| (!is_own).then_some(field))
+    }
+
+    /// Replays the minimal reproduction after the run itself was reproduced.
+    fn replay_reproduction(&self) -> Result<Answer, Unavailable> {
+        let Some(reproduction) = &self.story else { return Ok(Answer::Reproduced) };
+        let (outcome, size) = run_reproduction(&reproduction.scenario, self.limits())?;
+        let found = outcome.violation().filter(|found| found.has_same_facts(&reproduction.violation));
+        Ok(match reproduction.digest.check(&outcome) {
+            Ok(()) if !self.breaks(&outcome) => Answer::OtherViolation,
+            Ok(()) if found.is_none() => Answer::Edited { field: "story.violation" },
+            Ok(()) if size != reproduction.size => Answer::Edited { field: "story.size" },
+            Ok(()) => Answer::Reproduced,
+            Err(divergence) => Answer::StoryDiffers { divergence },
+        })
+    }
+
+    /// Replays by nearest match: runs the schedule, the minimal reproduction and the original scenario as
+    /// closely as possible, and returns the first that still fails.
+    ///
+    /// # Errors
+    ///
+    /// When the scenario names a node or an injected bug that this build does not have.
+    pub fn replay_approximately(&self) -> Result<Replayed, Unavailable> {
+        let scheduled = self.schedule.scenario(&self.scenario, &self.violation);
+        let (first, impossible) = self.follow(&scheduled)?;
+        if self.breaks(&first) {
+            return Ok(Replayed { answer: Answer::StillFails, outcome: first });
+        }
+
+        // Keep the limit of each run: the result of a run that exceeds it is unknown.
+        let bound = |scenario: &Scenario| self.limits().within(scenario).events_max;
+        let mut others = vec![(first, bound(&scheduled))];
+        if let Some(reproduction) = self.patient_story() {
+            let (outcome, _) = self.follow(&reproduction)?;
+            if self.breaks(&outcome) {
+                return Ok(Replayed { answer: Answer::StillFails, outcome });
+            }
+            others.push((outcome, bound(&reproduction)));
+        }
+
+        // Liveness violations and failed expectations may depend on more than the schedule.
+        let scenario = self.expecting_nothing(&self.scenario);
+        let whole = Run::unchecked(&scenario).seed(self.seed.0).limits(self.limits()).run()?;
+        if self.breaks(&whole) {
+            return Ok(Replayed { answer: Answer::StillFails, outcome: whole });
+        }
+        let events = whole.stats.events;
+        let events_max = bound(&self.scenario);
+        others.push((whole, events_max));
+
+        // Expectations of a file depend on the run that it was written for, so they count only if one of them
+        // was the failure.
+        let demands = self.violation.is_failed_step();
+        let fails_otherwise = |(outcome, events_max): &(Outcome, u64)| {
+            let counts = |found: &Violation| demands || !found.is_failed_step();
+            outcome.stats.events < *events_max && outcome.violation().is_some_and(counts)
+        };
+        if let Some(index) = others.iter().position(fails_otherwise) {
+            let (outcome, _) = others.swap_remove(index);
+            let violation = Box::new(outcome.violation().expect("it fails otherwise").clone());
+            return Ok(Replayed { answer: Answer::FailsOtherwise { violation }, outcome });
+        }
+
+        let (outcome, _) = others.swap_remove(0);
+        let answer = match impossible {
+            _ if abilities(&self.scenario).is_opaque && events < events_max => Answer::Fixed,
+            Some(event) => {
+                Answer::NotPossible { event, what: self.schedule.event(event).unwrap_or_default() }
+            }
+            None if self.has_no_schedule() => {
+                let what = "the run was too long to keep its schedule".to_string();
+                Answer::NotPossible { event: 1, what }
+            }
+            // The run was stopped, so its result is unknown.
+            None if events >= events_max => {
+                let what = format!("the run exceeds the {events_max} events of the capsule");
+                Answer::NotPossible { event: self.schedule.len(), what }
+            }
+            None => Answer::Fixed,
+        };
+        Ok(Replayed { answer, outcome })
+    }
+
+    /// Runs a scenario as closely as possible. Also returns the number of the first impossible event.
+    fn follow(&self, scenario: &Scenario) -> Result<(Outcome, Option<usize>), Unavailable> {
+        // Its steps are those of a failed run, and need not have an effect after a fix.
+        let scenario = Scenario { origin: Origin::Shrunk.into(), ..self.expecting_nothing(scenario) };
+        let manner = Manner::AsNear(Nearest::Oldest);
+        let mut done = Vec::new();
+        let mut stalls = Stalls::default();
+        let outcome = Run::unchecked(&scenario)
+            .limits(self.limits())
+            .manner(manner)
+            .log(&mut done)
+            .observer(&mut stalls)
+            .run()?;
+        let events = done.iter().filter(|done| !crate::shrink::is_set_up(&done.step));
+        let impossible =
+            events.enumerate().find(|(_, done)| done.how == How::Skipped || stalls.lack(&done.step));
+        Ok((outcome, impossible.map(|(index, _)| index + 1)))
+    }
+
+    /// Returns whether a violation is the failure of this capsule: its signature is equal. Another
+    /// [`SIM_VERSION`] may have other rules. Then the same property is enough, and for expectations the same
+    /// step.
+    #[must_use]
+    pub fn is_same_failure(&self, found: &Violation) -> bool {
+        if found.signature() == self.signature {
+            return true;
+        }
+        let is_older = self.sim_version != SIM_VERSION && found.property == self.violation.property;
+        is_older && (found.property != Property::Expectation || found.has_same_step(&self.violation))
+    }
+
+    /// Returns why the capsule is replayed by nearest match, if it has another [`SIM_VERSION`] or version of
+    /// the node.
+    #[must_use]
+    pub fn version_note(&self) -> Option<String> {
+        let own = self.sim_version;
+        if own != SIM_VERSION {
+            return Some(format!("the capsule has sim_version {own}, this program has {SIM_VERSION}"));
+        }
+        let recorded = self.scenario.implementation.as_deref().filter(|label| label.contains('@'))?;
+        let running = self.running_label()?;
+        (running != recorded).then(|| format!("the capsule has {recorded}, this program has {running}"))
+    }
+
+    /// Returns the name and the version that the capsule's node has in this program.
+    pub(super) fn running_label(&self) -> Option<String> {
+        Some(seaworthy_runner::build::node_of(&self.scenario)?.declaration().label())
+    }
+
+    /// Returns whether the run was too long to keep its schedule.
+    #[must_use]
+    pub fn has_no_schedule(&self) -> bool {
+        self.schedule.is_empty() && self.size.events() > 0
+    }
+
+    fn expecting_nothing(&self, scenario: &Scenario) -> Scenario {
+        Scenario { expect: Expect::Pass, ..scenario.clone() }
+    }
+
+    pub(super) fn breaks(&self, outcome: &Outcome) -> bool {
+        outcome.violation().is_some_and(|found| self.is_same_failure(found))
+    }
+}

@@ -1,0 +1,131 @@
+//! Searches on from a broken rule for its harm: wrong answers to clients, or nodes that apply different
+//! commands.
+//!
+//! A run ends at its first violation, when mostly nothing is lost yet. The runs of this search have
+//! `check_only`, so they go on. One counts if it first breaks the rule of the failure, has no fault outside
+//! the fault model, and then does harm. The result is an ordinary capsule.
+//!
+//! `search` has the order of the runs and their budget, `candidates` draws their scenarios, and `rounds` the
+//! steps that look for harm. None of them may know a bug, or the command line.
+
+mod candidates;
+mod rounds;
+mod search;
+
+use crate::capsule::Capsule;
+use crate::cost::Meter;
+use search::Search;
+use seaworthy_checker::violation::{Property, RuleId, Violation};
+use seaworthy_runner::{Outcome, Unavailable};
+
+/// The budget of the search, in events as `cost.rs` counts them. Shrinking its result may take as much again.
+pub const EVENTS_MAX: u64 = 1_500_000;
+
+/// Costly nodes and nodes in a child process get this part of the budget: all of it would last many seconds.
+const SLOW_NODE_DIVISOR: u64 = 4;
+
+/// What users of the cluster would suffer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Harm {
+    /// The cluster replaced an acknowledged write, and the answers to clients are not linearizable.
+    LostWrite,
+    /// The answers to clients are not linearizable for another reason, such as a stale read.
+    WrongAnswer,
+    /// Different commands were applied at one index, or led to different states: on two nodes, or on one that
+    /// has restarted.
+    TwoStates,
+}
+
+impl Harm {
+    /// Returns the harm that a violation of a run shows, if any.
+    #[must_use]
+    pub fn of(violation: &Violation, outcome: &Outcome) -> Option<Self> {
+        match violation.rule_id()? {
+            RuleId::NotLinearizable if outcome.lost_entry.is_some_and(|lost| lost.was_acknowledged) => {
+                Some(Self::LostWrite)
+            }
+            RuleId::NotLinearizable => Some(Self::WrongAnswer),
+            RuleId::AppliedOtherCommand | RuleId::StatesDiffer => Some(Self::TwoStates),
+            _ => None,
+        }
+    }
+
+    /// Returns the name in JSON.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::LostWrite => "lost_write",
+            Self::WrongAnswer => "wrong_answer",
+            Self::TwoStates => "two_states",
+        }
+    }
+
+    /// Returns the harm in words.
+    #[must_use]
+    pub const fn phrase(self) -> &'static str {
+        match self {
+            Self::LostWrite => "an acknowledged write was lost",
+            Self::WrongAnswer => "clients got answers that are not linearizable",
+            Self::TwoStates => "state machines diverged at one log index",
+        }
+    }
+}
+
+/// The result of a search.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Searched {
+    /// The number of runs, without those that shrank the result.
+    pub runs: u32,
+    /// The harm, and the capsule of the run that shows it.
+    pub found: Option<(Harm, Capsule)>,
+}
+
+/// Returns whether a search could add to a failure: not if it is harm already, or is not about safety.
+#[must_use]
+pub fn is_worth_a_search(capsule: &Capsule) -> bool {
+    let Violation { property, .. } = capsule.violation;
+    let is_harm = property == Property::Linearizability
+        || matches!(
+            capsule.violation.rule_id(),
+            Some(
+                RuleId::AppliedOtherCommand
+                    | RuleId::StatesDiffer
+                    | RuleId::StaleRead
+                    | RuleId::ExecutedTwice
+            )
+        );
+    is_about_safety(property) && !is_harm && capsule.scenario.check_only.is_empty()
+}
+
+fn is_about_safety(property: Property) -> bool {
+    !matches!(property, Property::NoPanic | Property::Convergence | Property::Expectation)
+        && !Property::SERVICE.contains(&property)
+        && !Property::OUTSIDE.contains(&property)
+}
+
+/// Searches for the harm of the rule that a capsule breaks, within a budget such as [`EVENTS_MAX`], and
+/// shrinks the run that it finds. Equal capsules give equal results, unless a node in a child process is so
+/// slow that time runs out.
+///
+/// # Errors
+///
+/// When the scenario names a node or an injected bug that this build does not have.
+pub fn search(capsule: &Capsule, events: u64) -> Result<Searched, Unavailable> {
+    let meter = Meter::of(&capsule.scenario);
+    let events = if matches!(meter, Meter::Cheap) { events } else { events / SLOW_NODE_DIVISOR };
+    let (runs, found) = Search::new(capsule, meter, events).run()?;
+    let Some(mut found) = found else { return Ok(Searched { runs, found: None }) };
+    found.shrink_within(events, |_| {})?;
+    Ok(Searched { runs, found: shown_by(&found)?.map(|harm| (harm, found)) })
+}
+
+/// Returns the harm in the minimal reproduction of a capsule, or in its run if it has none.
+///
+/// # Errors
+///
+/// When the scenario names a node or an injected bug that this build does not have.
+pub fn shown_by(capsule: &Capsule) -> Result<Option<Harm>, Unavailable> {
+    let scenario = capsule.story.as_ref().map_or(&capsule.scenario, |reproduction| &reproduction.scenario);
+    let outcome = seaworthy_runner::Run::unchecked(scenario).limits(capsule.limits()).run()?;
+    Ok(outcome.violation().and_then(|violation| Harm::of(violation, &outcome)))
+}

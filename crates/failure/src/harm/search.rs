@@ -1,0 +1,169 @@
+//! The order of the runs of a search for harm, their budget, and which of them count.
+//!
+//! A run that breaks the rule is continued in several ways. If one of them breaks more properties, it is
+//! nearer to harm, and the search goes on from there.
+
+use super::candidates::Candidates;
+use super::{Harm, is_about_safety};
+use crate::capsule::Capsule;
+use crate::cost::{Meter, SET_UP};
+use crate::shrink::{LeadUp, up_to};
+use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_runner::{Limits, Manner, Nearest, Outcome, Run, Unavailable};
+use seaworthy_scenario::Scenario;
+
+/// The limits of each run. A longer one would take too much of the budget.
+const LIMITS: Limits = Limits { events_max: 50_000 };
+
+/// How often the run of the capsule, and its minimal reproduction, are continued.
+const TRIES_OF_CAPSULE: u32 = 24;
+
+/// How often a drawn run is continued. Most breaches cannot do harm, so each gets only a few tries.
+const TRIES_OF_DRAWN: u32 = 3;
+
+/// How often a continuation that has broken more properties is continued.
+const TRIES_OF_NEARER: u32 = 10;
+
+/// After harm was found, this part of the budget may still go to a run with a better [`Rank`].
+const IMPROVING_DIVISOR: u64 = 2;
+
+/// A run with more records before its harm is too long to be shrunk within the budget.
+const RECORDS_SHORT: u64 = 1_000;
+
+/// How convincing a run with harm is. The lowest is the best.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    is_long: bool,
+    /// Whether no client has seen the harm yet.
+    is_hidden: bool,
+    records: u64,
+}
+
+impl Rank {
+    fn of(harm: &Violation) -> Self {
+        let is_hidden = harm.property != Property::Linearizability;
+        Self { is_long: harm.record > RECORDS_SHORT, is_hidden, records: harm.record }
+    }
+}
+
+/// A search in progress.
+pub(super) struct Search<'a> {
+    capsule: &'a Capsule,
+    candidates: Candidates<'a>,
+    /// What must come before the harm.
+    lead_up: LeadUp,
+    meter: Meter,
+    budget: u64,
+    /// The events that may still be spent.
+    left: u64,
+    runs: u32,
+    found: Option<(Rank, Capsule)>,
+}
+
+/// Returns the safety properties that a run broke without failing, in order.
+fn breaches(outcome: &Outcome) -> Vec<&Violation> {
+    outcome.tolerated.iter().filter(|found| is_about_safety(found.property)).collect()
+}
+
+impl<'a> Search<'a> {
+    pub(super) fn new(capsule: &'a Capsule, meter: Meter, budget: u64) -> Self {
+        let rule = Some(capsule.violation.signature());
+        let lead_up = LeadUp { rule, has_fault: false, has_equal_commands: false };
+        let candidates = Candidates::new(capsule);
+        Self { capsule, candidates, lead_up, meter, budget, left: budget, runs: 0, found: None }
+    }
+
+    /// Returns the number of runs, and the capsule of the most convincing harm, which is not shrunk.
+    pub(super) fn run(mut self) -> Result<(u32, Option<Capsule>), Unavailable> {
+        for scenario in self.candidates.of_capsule() {
+            self.follow(scenario, TRIES_OF_CAPSULE)?;
+        }
+        while self.left > 0 {
+            let scenario = self.candidates.drawn();
+            self.follow(scenario, TRIES_OF_DRAWN)?;
+        }
+        Ok((self.runs, self.found.map(|(_, capsule)| capsule)))
+    }
+
+    /// Runs a scenario. If it breaks the rule, continues it from its last breach.
+    fn follow(&mut self, scenario: Scenario, mut tries: u32) -> Result<(), Unavailable> {
+        let mut nearest = self.attempt(&scenario)?.map(|outcome| (scenario, outcome));
+        while let Some((scenario, outcome)) = nearest.take().filter(|_| self.left > 0) {
+            let broken = breaches(&outcome);
+            let Some(last) = broken.last() else { break };
+            let (start, again) = up_to(last, &scenario, LIMITS)?;
+            self.pay(&again);
+            for _ in 0..tries {
+                let next = self.candidates.continued(&start, last.node);
+                if let Some(outcome) = self.attempt(&next)?.filter(|it| breaches(it).len() > broken.len()) {
+                    nearest = Some((next, outcome));
+                    break;
+                }
+            }
+            tries = TRIES_OF_NEARER;
+        }
+        Ok(())
+    }
+
+    /// Runs a scenario as closely as possible, and keeps its harm. Returns the outcome if the run begins by
+    /// breaking the rule.
+    fn attempt(&mut self, scenario: &Scenario) -> Result<Option<Outcome>, Unavailable> {
+        if self.left == 0 {
+            return Ok(None);
+        }
+        if scenario.check().is_err() {
+            self.left = self.left.saturating_sub(SET_UP);
+            return Ok(None);
+        }
+
+        let outcome = self.play(scenario, Manner::AsNear(Nearest::Oldest))?;
+        if outcome.tolerated.first().is_none_or(|first| LeadUp::of(&outcome, first).rule != self.lead_up.rule)
+        {
+            return Ok(None);
+        }
+
+        for violation in outcome.violation().into_iter().chain(&outcome.tolerated) {
+            let rank = Rank::of(violation);
+            if self.counts(violation, &outcome) && self.found.as_ref().is_none_or(|(best, _)| rank < *best) {
+                self.keep(rank, violation, scenario)?;
+            }
+        }
+        Ok(outcome.causes.iter().all(|(cause, _)| !cause.is_fault()).then_some(outcome))
+    }
+
+    /// Returns whether a violation is harm that follows the rule.
+    fn counts(&self, violation: &Violation, outcome: &Outcome) -> bool {
+        Harm::of(violation, outcome).is_some() && LeadUp::of(outcome, violation) == self.lead_up
+    }
+
+    /// Keeps the capsule of a run with harm, if the harm recurs when its steps run to the letter.
+    fn keep(&mut self, rank: Rank, harm: &Violation, scenario: &Scenario) -> Result<(), Unavailable> {
+        let (ran, again) = up_to(harm, scenario, LIMITS)?;
+        self.pay(&again);
+        for scenario in [&ran, scenario].into_iter().filter(|scenario| scenario.check().is_ok()) {
+            let name = format!("harm_of_{}", self.capsule.violation.property);
+            let check_only = vec![harm.property];
+            let scenario =
+                Scenario { name, check_only, shows: String::new(), schema: None, ..scenario.clone() };
+            let outcome = self.play(&scenario, Manner::Strict)?;
+            if outcome.violation().is_some_and(|found| self.counts(found, &outcome)) {
+                self.found = Capsule::of(&scenario, &outcome, LIMITS)?.map(|capsule| (rank, capsule));
+                let is_enough = !rank.is_long && !rank.is_hidden;
+                self.left = if is_enough { 0 } else { self.left.min(self.budget / IMPROVING_DIVISOR) };
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    fn play(&mut self, scenario: &Scenario, manner: Manner) -> Result<Outcome, Unavailable> {
+        let outcome = Run::unchecked(scenario).limits(LIMITS).manner(manner).run()?;
+        self.pay(&outcome);
+        Ok(outcome)
+    }
+
+    fn pay(&mut self, outcome: &Outcome) {
+        self.runs += 1;
+        self.left = self.left.saturating_sub(SET_UP + self.meter.cost(outcome));
+    }
+}

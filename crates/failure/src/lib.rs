@@ -1,0 +1,39 @@
+//! Finds failures of Raft clusters, shrinks them, and keeps them.
+//!
+//! A campaign (`search`) runs drawn scenarios in chunks. A run that fails is minimized ([`shrink`]) and saved
+//! in a [`capsule`], from which it can be replayed.
+//!
+//! Owns what the commands and the tests of users do with a failure. Must not know the command line or a
+//! terminal. Only the feature `campaigns` uses threads, the wall clock and child processes.
+
+#[doc(hidden)]
+pub mod campaign_results;
+pub mod capsule;
+mod compat;
+mod cost;
+#[doc(hidden)]
+pub mod fingerprint;
+#[doc(hidden)]
+pub mod harm;
+#[cfg(feature = "campaigns")]
+#[doc(hidden)]
+pub mod parallel;
+#[doc(hidden)]
+pub mod point_of_no_return;
+#[cfg(feature = "campaigns")]
+#[doc(hidden)]
+pub mod replay;
+#[doc(hidden)]
+pub mod report;
+#[cfg(feature = "campaigns")]
+#[doc(hidden)]
+pub mod search;
+pub mod shrink;
+#[doc(hidden)]
+pub mod stored;
+#[doc(hidden)]
+pub mod words;
+
+/// The version of what a seed means. It rises whenever the digest of any run changes, so that seeds and
+/// digests of other versions are recognized.
+pub const SIM_VERSION: u32 = 31;

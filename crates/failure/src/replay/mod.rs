@@ -1,0 +1,101 @@
+//! A single run: makes it again, compares it with a digest, and records it.
+//!
+//! Must not know the command line. [`crate::capsule`] replays the schedule of a capsule.
+
+mod error;
+mod record;
+
+pub use error::{Nondeterminism, ReplayError};
+pub use record::RecordedRun;
+
+use crate::capsule::Capsule;
+use crate::fingerprint::Fingerprint;
+use crate::report::Replay;
+use seaworthy_checker::violation::Property;
+use seaworthy_fuzz::{self as fuzz, Strategy};
+use seaworthy_runner::{self as execute, Limits, Outcome, Unavailable};
+use seaworthy_scenario::Scenario;
+
+/// Changes to a scenario, which its replay line repeats.
+pub struct Overrides {
+    /// The bug to inject.
+    pub mutation: Option<String>,
+    /// Whether faults outside Raft's model are drawn.
+    pub beyond_model: bool,
+    /// Whether waived properties are checked too.
+    pub check_anyway: bool,
+    /// Whether to turn on the scenario's `check_steps`.
+    pub check_steps: bool,
+    /// Whether to turn on the scenario's `strict`.
+    pub strict: bool,
+}
+
+impl Overrides {
+    /// Changes a scenario as the options ask.
+    pub fn apply(&self, scenario: &mut Scenario) {
+        if self.mutation.is_some() {
+            scenario.mutation.clone_from(&self.mutation);
+        }
+        if self.check_anyway {
+            scenario.check_anyway = Property::ALL.to_vec();
+        }
+        scenario.strict |= self.strict;
+        scenario.check_steps |= self.check_steps;
+    }
+
+    /// Returns the changed scenario that a search draws from a seed, given the `drawn` one.
+    pub fn complete(&self, mut drawn: Scenario, strategy: Strategy, seed: u64) -> Scenario {
+        if !self.beyond_model {
+            drawn = fuzz::within_model(drawn);
+        }
+        // First, so that a strategy that explores the scenario meets the injected bug.
+        self.apply(&mut drawn);
+        fuzz::explored(strategy, seed, drawn)
+    }
+}
+
+/// A run that has not been made yet.
+pub struct Subject {
+    /// The scenario, with all overrides.
+    pub scenario: Scenario,
+    /// The seed of the run.
+    pub seed: u64,
+    /// The limits of the run.
+    pub limits: Limits,
+    /// What the replay line needs.
+    pub replay: Replay,
+    /// The capsule that holds the run, if any.
+    pub capsule: Option<Capsule>,
+}
+
+impl Subject {
+    /// Returns the minimal reproduction of a capsule; its original run if it has none, or if `whole` is set.
+    pub fn of_capsule(capsule: Capsule, replay: Replay, whole: bool) -> Self {
+        let scenario = match &capsule.story {
+            Some(reproduction) if !whole => reproduction.scenario.clone(),
+            _ => Scenario { seed: capsule.seed, ..capsule.scenario.clone() },
+        };
+
+        Self { seed: scenario.seed.0, limits: capsule.limits(), scenario, replay, capsule: Some(capsule) }
+    }
+
+    /// Makes the run.
+    pub fn run(&self) -> Result<Outcome, Unavailable> {
+        execute::Run::unchecked(&self.scenario).seed(self.seed).limits(self.limits).run()
+    }
+
+    /// Returns the command that replays the run.
+    pub fn replay_line(&self, outcome: &Outcome) -> String {
+        self.replay.line(outcome.seed, &Fingerprint::of(outcome))
+    }
+
+    /// Fails if the run does not have the expected digest. A second run shows whether the node is to blame.
+    pub fn compare(&self, outcome: &Outcome, expected: &Fingerprint) -> Result<(), ReplayError> {
+        let Err(divergence) = expected.check(outcome) else { return Ok(()) };
+
+        let again = self.run()?;
+        let node = self.scenario.implementation.as_deref();
+        let cause = node.and_then(|node| Nondeterminism::between(node, outcome, &again));
+        Err(ReplayError::OtherDigest { found: outcome.digest, expected: expected.digest, divergence, cause })
+    }
+}

@@ -1,0 +1,49 @@
+//! The caveats of a run or of many, in the shapes that reports need. The runner has their sentences.
+
+use seaworthy_runner::{CaveatKind, CaveatLine, Outcome};
+use seaworthy_scenario::Scenario;
+
+/// Returns the lines that go below the verdict of a run. A failure has only those that may explain it.
+///
+/// Those about the node are left to [`recognition`](super::text::recognition), which a report has once.
+pub fn below_verdict(scenario: &Scenario, outcome: &Outcome) -> Vec<CaveatLine> {
+    let has_passed = outcome.verdict.as_expected();
+    let mut lines = outcome.caveat_lines(Some(scenario));
+    lines.retain(|line| !line.kind.is_about_node() && (has_passed || line.kind.explains_failure()));
+    lines
+}
+
+/// Lines about caveats in the two lists that JSON, traces and pages have. They may contain text of the user.
+#[derive(Default)]
+pub struct Sentences {
+    /// The sentences that are warnings.
+    pub warnings: Vec<String>,
+    /// All the others.
+    pub caveats: Vec<String>,
+}
+
+impl Sentences {
+    /// Sorts the lines about one run.
+    pub fn of_run(lines: &[CaveatLine]) -> Self {
+        Self::of(lines, CaveatKind::is_warning)
+    }
+
+    /// Sorts the lines about many runs.
+    pub fn of_runs(lines: &[CaveatLine]) -> Self {
+        Self::of(lines, is_warning_of_runs)
+    }
+
+    fn of(lines: &[CaveatLine], is_warning: fn(CaveatKind) -> bool) -> Self {
+        let mut sentences = Self::default();
+        for line in lines {
+            let list = if is_warning(line.kind) { &mut sentences.warnings } else { &mut sentences.caveats };
+            list.push(line.to_string());
+        }
+        sentences
+    }
+}
+
+/// Returns whether a kind is among the `warnings` of many runs. Released documents have the notes there.
+pub fn is_warning_of_runs(kind: CaveatKind) -> bool {
+    kind.is_warning() || kind == CaveatKind::Note
+}

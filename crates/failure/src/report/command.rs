@@ -1,0 +1,123 @@
+//! The commands that repeat a run, quoted for a shell.
+
+use crate::fingerprint::Fingerprint;
+use seaworthy_fuzz::Strategy;
+use seaworthy_scenario::Seed;
+use seaworthy_text::escaped;
+use std::path::{Path, PathBuf};
+
+/// What it takes to replay a run.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Replay {
+    /// The program name.
+    pub program: String,
+    /// The scenario file; none if the scenario was drawn from the seed.
+    pub scenario: Option<PathBuf>,
+    /// The strategy that drew the scenario from the seed.
+    pub strategy: Strategy,
+    /// The injected bug from the command line.
+    pub mutation: Option<String>,
+    /// Whether the command line has `--beyond-model`.
+    pub beyond_model: bool,
+    /// Whether the command line has `--check-anyway`.
+    pub check_anyway: bool,
+    /// Whether the command line has `--check-steps`.
+    pub check_steps: bool,
+    /// Whether the command line has `--strict`.
+    pub strict: bool,
+    /// The arguments that choose the Raft implementation.
+    pub node: Vec<String>,
+    /// The capsule that holds the run. It replaces the seed and everything that selects a scenario.
+    pub capsule: Option<PathBuf>,
+}
+
+impl Replay {
+    /// Returns the command that replays the run.
+    #[must_use]
+    pub fn line(&self, seed: u64, digest: &Fingerprint) -> String {
+        if self.capsule.is_some() {
+            return self.command("replay", None);
+        }
+        let file = self.scenario.iter().flat_map(|path| ["--scenario".to_string(), argument(path)]);
+        let words: Vec<String> = [Seed(seed).to_string()].into_iter().chain(file).collect();
+        format!("{} --digest {digest}", self.with_options("replay", words))
+    }
+
+    /// Returns another command for the run, such as `explain`. Without a seed, it is for the file or the
+    /// search as a whole.
+    #[must_use]
+    pub fn command(&self, verb: &str, seed: Option<u64>) -> String {
+        let seed = seed.map(|seed| Seed(seed).to_string());
+        let words = match (&self.capsule, &self.scenario, seed) {
+            (Some(path), ..) | (None, Some(path), None) => vec![argument(path)],
+            (None, Some(path), Some(seed)) => vec![argument(path), "--seed".to_string(), seed],
+            (None, None, seed) => seed.into_iter().collect(),
+        };
+        self.with_options(verb, words)
+    }
+
+    fn with_options(&self, verb: &str, subject: Vec<String>) -> String {
+        let mut words = [vec![self.program.clone(), verb.to_string()], subject].concat();
+        if self.capsule.is_none() && self.strategy != Strategy::default() {
+            words.extend(["--strategy".to_string(), self.strategy.to_string()]);
+        }
+        words.extend(self.node.iter().cloned());
+        if self.capsule.is_none() {
+            words.extend(self.mutation.iter().flat_map(|bug| ["--mutation".to_string(), bug.clone()]));
+            words.extend(self.beyond_model.then(|| "--beyond-model".to_string()));
+            words.extend(self.check_anyway.then(|| "--check-anyway".to_string()));
+            words.extend(self.check_steps.then(|| "--check-steps".to_string()));
+            words.extend(self.strict.then(|| "--strict".to_string()));
+        }
+        words.iter().map(|word| quoted(word)).collect::<Vec<_>>().join(" ")
+    }
+}
+
+/// Returns a path that cannot be read as an option or a seed.
+pub fn argument(path: &Path) -> String {
+    let path = path.to_string_lossy();
+    let here = if path.starts_with('-') || !path.contains(['.', '/', ':']) { "./" } else { "" };
+    format!("{here}{path}")
+}
+
+/// Quotes a word for a shell, if it needs quotes. The result is one line that is safe to print.
+pub fn quoted(word: &str) -> String {
+    let plain = |c: char| c.is_ascii_alphanumeric() || "/._-+=:,@%".contains(c);
+    if !word.is_empty() && word.chars().all(plain) {
+        word.to_string()
+    } else if escaped(word) != word {
+        // Bash, zsh and ksh read the escapes of this form.
+        let spelled = |c: char| match c {
+            '\'' | '\\' => format!("\\{c}"),
+            c if c.is_ascii_graphic() || c == ' ' => c.to_string(),
+            c => {
+                let mut bytes = [0; 4];
+                c.encode_utf8(&mut bytes).bytes().map(|byte| format!("\\x{byte:02x}")).collect()
+            }
+        };
+        format!("$'{}'", word.chars().map(spelled).collect::<String>())
+    } else {
+        format!("'{}'", word.replace('\'', "'\\''"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::quoted;
+
+    #[test]
+    fn a_word_is_quoted_for_a_shell_and_safe_to_print() {
+        let cases = [
+            ("a/b-1.json", "a/b-1.json"),
+            ("", "''"),
+            ("two words", "'two words'"),
+            ("it's", "'it'\\''s'"),
+            ("naïve", "'naïve'"),
+            ("a\n\u{1b}[31m'\\", "$'a\\x0a\\x1b[31m\\'\\\\'"),
+            ("\u{202e}x", "$'\\xe2\\x80\\xaex'"),
+        ];
+        for (word, expected) in cases {
+            assert_eq!(quoted(word), expected, "{word:?}");
+        }
+    }
+}

@@ -1,0 +1,48 @@
+//! Reports of a run: a few lines of text, the commands that repeat it, JSON, and the heading of an HTML
+//! report.
+
+mod about;
+mod caveats;
+mod command;
+mod json;
+mod options;
+pub mod page;
+mod text;
+
+#[doc(hidden)]
+pub use crate::compat::in_report::*;
+pub use about::{Likelihood, about, about_scenario, point_of_no_return, verdict};
+
+pub use caveats::{Sentences, below_verdict, is_warning_of_runs};
+pub use command::Replay;
+pub use command::{argument, quoted};
+pub use json::{SCHEMA_VERSION, document, run_json};
+pub use json::{add_caveats, with_recognition};
+pub use text::text;
+pub use text::{clipped, finding, verdict_lines};
+pub use text::{idle_lines, location, note, recognition};
+
+use seaworthy_scenario::Scenario;
+
+/// Returns the name of a scenario, with its node unless that is the built-in one.
+#[must_use]
+pub fn title(scenario: &Scenario) -> String {
+    on_node(&scenario.name, scenario.implementation.as_deref())
+}
+
+/// Returns the node of a scenario, also if that is the built-in one.
+#[must_use]
+pub fn node(scenario: &Scenario) -> &str {
+    scenario.implementation.as_deref().unwrap_or(seaworthy_node::BUILTIN)
+}
+
+/// Returns the name of a scenario with its node, for the verdict of a search.
+#[must_use]
+pub fn search_title(scenario: &Scenario) -> String {
+    on_node(&scenario.name, Some(node(scenario)))
+}
+
+/// Returns "`what` on `node`", or only `what` for the built-in node.
+pub fn on_node(what: &str, node: Option<&str>) -> String {
+    node.map_or_else(|| what.to_string(), |node| format!("{what} on {node}"))
+}

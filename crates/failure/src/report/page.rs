@@ -1,0 +1,100 @@
+//! Records a run, and writes its HTML report to a file.
+
+use super::Likelihood;
+use crate::capsule::{self, Capsule, KeepError};
+use seaworthy_runner::build::disks::beginnings;
+use seaworthy_runner::{Limits, Outcome, Run, Unavailable};
+use seaworthy_scenario::{Expect, Scenario};
+use seaworthy_view::{About, Keeper, Kept};
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+
+/// The most records kept for drawing, to bound memory: the last ones, which lead up to a failure.
+pub const KEPT_MAX: usize = 1_000_000;
+
+/// A capsule whose run has more events than this gets no report.
+const EVENTS_MAX: u64 = 100_000;
+
+/// Returns an observer that keeps the records of a scenario.
+pub fn keeper(scenario: &Scenario) -> Keeper {
+    Keeper::new(scenario.nodes, &beginnings(scenario).collect::<Vec<_>>(), KEPT_MAX)
+}
+
+/// Runs a scenario and keeps its records.
+pub fn record(scenario: &Scenario, seed: u64, limits: Limits) -> Result<(Outcome, Kept), Unavailable> {
+    let mut keeper = keeper(scenario);
+    let outcome = Run::unchecked(scenario).seed(seed).limits(limits).observer(&mut keeper).run()?;
+    Ok((outcome, keeper.finish()))
+}
+
+/// Returns the run that explains a capsule: its minimal reproduction, or the whole run if there is none.
+pub fn shown_run(capsule: &Capsule) -> Scenario {
+    let shown = match &capsule.story {
+        Some(reproduction) => reproduction.scenario.clone(),
+        None => capsule.scenario.clone().seeded(capsule.seed),
+    };
+    // A minimal reproduction demands its violation, and would pass.
+    Scenario { expect: Expect::Pass, ..shown }
+}
+
+/// Writes the report of a capsule next to it, and returns its path; none if the run is too long to look at.
+pub fn next_to(
+    path: &Path,
+    capsule: &Capsule,
+    replay: String,
+    warning: Option<String>,
+) -> Result<Option<PathBuf>, KeepError> {
+    let page_path = path.with_extension("html");
+    let size = capsule.story.as_ref().map_or(capsule.size, |reproduction| reproduction.size);
+    if size.events() > EVENTS_MAX || page_path == path {
+        return Ok(None);
+    }
+
+    let unknown = |error: Unavailable| KeepError { path: page_path.clone(), error: io::Error::other(error) };
+    let shown = shown_run(capsule);
+    let (outcome, kept) = record(&shown, shown.seed.0, capsule.limits()).map_err(unknown)?;
+    // A campaign writes many reports, so it does not wait for the branches of a whole run.
+    let likelihood = Likelihood::of_steps(&shown, &outcome, capsule.limits()).map_err(unknown)?;
+
+    let mut about =
+        About { is_minimal: capsule.story.is_some(), ..likelihood.about(&shown, &outcome, replay) };
+    about.warnings.extend(warning);
+    write(page_path, &kept, &about).map(Some)
+}
+
+/// Writes a report, unless that would replace another kind of file. Returns its path.
+pub fn write(path: PathBuf, kept: &Kept, about: &About) -> Result<PathBuf, KeepError> {
+    let write = || {
+        if !is_ours(&path) {
+            return Err(io::Error::other(
+                "this file is not a report of seaworthy, so the capsule's report does not replace it",
+            ));
+        }
+
+        let mut text = Vec::new();
+        kept.records().page(about, &mut text)?;
+        path.parent().map_or(Ok(()), std::fs::create_dir_all)?;
+        capsule::replace(&path, str::from_utf8(&text).map_err(io::Error::other)?)
+    };
+
+    match write() {
+        Ok(()) => Ok(path),
+        Err(error) => Err(KeepError { path, error }),
+    }
+}
+
+/// Returns whether a file is a report of ours, or does not exist yet.
+fn is_ours(path: &Path) -> bool {
+    let mut begin = Vec::new();
+    match File::open(path) {
+        Ok(file) => {
+            let read = file.take(1_000).read_to_end(&mut begin);
+            read.is_ok() && String::from_utf8_lossy(&begin).contains(MARK)
+        }
+        Err(_) => true,
+    }
+}
+
+/// What every report has near its beginning.
+const MARK: &str = r#"<meta name="generator" content="seaworthy">"#;

@@ -1,0 +1,142 @@
+//! The verdict of a run as text.
+
+use super::caveats::below_verdict;
+use super::{on_node, title};
+use seaworthy_checker::record::DeathKind;
+use seaworthy_checker::record::Recognition;
+use seaworthy_checker::violation::Violation;
+use seaworthy_runner::build::abilities;
+use seaworthy_runner::{Outcome, Verdict};
+use seaworthy_scenario::{Origin, Scenario, Seed};
+use seaworthy_text::{escaped, time};
+use seaworthy_view::{self as view, Records};
+
+/// Returns the verdict of a run and its replay line as text.
+#[must_use]
+pub fn text(scenario: &Scenario, outcome: &Outcome, replay: &str) -> String {
+    let mut lines = verdict_lines(scenario, outcome);
+    lines.extend(recognition(outcome.recognition.as_ref()).iter().map(|line| format!("  {line}")));
+    format!("{}\nreplay: {replay}", lines.join("\n"))
+}
+
+/// Returns what was recognised in a whole program, and what is not checked. A report has these lines once.
+pub fn recognition(recognition: Option<&Recognition>) -> Vec<String> {
+    recognition.map(view::recognition).unwrap_or_default()
+}
+
+/// Returns indented lines with the stack, the blocked goroutines and the stalls of a program that has failed.
+fn gist(scenario: &Scenario, outcome: &Outcome, violation: &Violation) -> Vec<String> {
+    let gist =
+        Records::whole(scenario.nodes, &outcome.happened.evidence).gist(violation, outcome.happened.stalls);
+    gist.iter().map(|line| format!("  {}", clipped(line))).collect()
+}
+
+/// Returns the verdict, and below it what is wrong and what a pass does not show.
+pub fn verdict_lines(scenario: &Scenario, outcome: &Outcome) -> Vec<String> {
+    let name = if scenario.origin.is_drawn() {
+        on_node("a random scenario", scenario.implementation.as_deref())
+    } else {
+        title(scenario)
+    };
+    let name = escaped(&name);
+    let seed = Seed(outcome.seed);
+    let end = time(outcome.at.nanos());
+    let ended = |word: &str| format!("{word} {name}  seed {seed}  ended at {end}");
+
+    let mut lines = match (outcome.verdict, outcome.violation()) {
+        (Verdict::Passed, _) | (Verdict::Failed, None) => vec![ended(outcome.verdict.word())],
+        (Verdict::FailedAsExpected(property), _) => {
+            let found = outcome.violations.iter().find(|violation| violation.property == property);
+            let demand = format!("  the scenario demands a violation of {property}, and it happened:");
+            let found = found.into_iter().flat_map(|found| [finding(found), gist(scenario, outcome, found)]);
+            [ended("PASS"), demand].into_iter().chain(found.flatten()).collect()
+        }
+        (Verdict::FailedToFail(property), _) => {
+            vec![
+                ended("FAIL"),
+                format!("  the scenario demands a violation of {property}, but there was none"),
+            ]
+        }
+        (Verdict::Failed, Some(violation)) => failure(scenario, outcome, violation),
+    };
+
+    lines.extend(
+        below_verdict(scenario, outcome).iter().map(|line| format!("  {}", clipped(&line.to_string()))),
+    );
+    lines
+}
+
+/// Returns the file and the line of the step that found a violation.
+pub fn location(scenario: &Scenario, violation: &Violation) -> Option<String> {
+    scenario.location_of(violation.step.as_deref()?).map(|location| escaped(&location))
+}
+
+/// Returns a printable line for each step that did nothing.
+pub fn idle_lines(scenario: &Scenario, outcome: &Outcome) -> Vec<String> {
+    let mut lines = outcome.caveat_lines(Some(scenario));
+    lines.retain(|line| line.kind == seaworthy_runner::CaveatKind::IdleStep);
+    lines.iter().map(|line| clipped(&line.sentence)).collect()
+}
+
+/// Returns a note in one line, with its rule.
+pub fn note(note: &Violation) -> String {
+    use seaworthy_runner::{Caveat, CaveatFacts};
+    Caveat::new(CaveatFacts::Note { violation: note.clone().into() }, &[note.property]).to_string()
+}
+
+fn failure(scenario: &Scenario, outcome: &Outcome, violation: &Violation) -> Vec<String> {
+    let Violation { property, record, at, cause, .. } = violation;
+    let node = scenario.implementation.as_deref();
+    let seed = Seed(outcome.seed);
+    let subject = match (&*scenario.origin, node) {
+        // Its seed is not the one that the search printed.
+        (Origin::Shrunk, _) => on_node("in the minimal reproduction", node),
+        (Origin::Drawn(_), Some(node)) => format!("on {node}  seed {seed}"),
+        (Origin::Drawn(_), None) => format!("seed {seed}"),
+        _ => format!("in {}  seed {seed}", title(scenario)),
+    };
+
+    let mut lines =
+        vec![format!("FAIL {property}  {}  at {}, record {record}", escaped(&subject), time(at.nanos()))];
+    lines.extend(finding(violation));
+    lines.extend(gist(scenario, outcome, violation));
+    lines.extend(location(scenario, violation).map(|location| format!("  the step is at {location}")));
+    lines.extend(cause.as_ref().map(|cause| format!("  cause: {}", clipped(cause))));
+    if violation.death_kind() == Some(DeathKind::InvalidAction) && !abilities(scenario).has_inferred_records {
+        lines.push("  this is a mistake in the adapter: `seaworthy check-node` says what to change".into());
+    }
+
+    let others: Vec<&str> =
+        outcome.violations[1..].iter().take(4).map(|other| other.property.name()).collect();
+    if !others.is_empty() {
+        lines.push(format!("  also: {}", others.join(", ")));
+    }
+    lines
+}
+
+/// The most lines of a violation's text in a report.
+const DETAILS_MAX: usize = 9;
+
+/// Returns what is wrong as indented lines: the headline if it says more, and the details.
+pub fn finding(violation: &Violation) -> Vec<String> {
+    let headline = violation.headline();
+    let details = violation.details();
+    let mut lines: Vec<&str> = details.lines().map(str::trim_start).collect();
+    if lines.len() > DETAILS_MAX {
+        // Of a history, the last calls are those that contradict the others.
+        lines.splice(2..lines.len() + 3 - DETAILS_MAX, ["(`explain` prints all lines)"]);
+    }
+    let letters = |text: &str| text.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "");
+    let says_more = lines.first().is_some_and(|first| letters(first) != letters(&headline));
+    let headline = says_more.then(|| format!("  {}:", clipped(&headline)));
+    headline.into_iter().chain(lines.iter().map(|line| format!("  {}", clipped(line)))).collect()
+}
+
+/// Returns a text as one line of at most 400 characters that is safe to print.
+pub fn clipped(text: &str) -> String {
+    let clean = escaped(text.trim_end());
+    match clean.char_indices().nth(400) {
+        Some((end, _)) => format!("{}…", &clean[..end]),
+        None => clean,
+    }
+}

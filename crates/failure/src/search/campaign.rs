@@ -1,0 +1,359 @@
+//! Runs a campaign in chunks, on several threads.
+
+use crate::campaign_results::file::{FileError, ResultsFile};
+use crate::campaign_results::{Campaign, CampaignResults, Chunk, FailedRun};
+use crate::parallel::{Flow, in_order};
+use crate::replay::{Nondeterminism, Overrides, ReplayError};
+use crate::search::clock::Clock;
+use crate::search::failure::failed_run;
+use crate::search::shard::PendingChunks;
+use crate::search::{Accepted, Shard, StopFlag, Watch};
+use core::time::Duration;
+use seaworthy_fuzz::{Coverage, LIMITS, States, Strategy, Tally, draw_by, draw_for, limits_for, run_seed};
+use seaworthy_process::{Pipeline, Program};
+use seaworthy_runner::{self as execute, Limits, Unavailable};
+use seaworthy_scenario::{End, Scenario};
+use std::sync::Arc;
+
+/// The number of runs that are made twice, to see that another node is deterministic.
+const RUNS_TWICE: u64 = 4;
+
+/// Where the seeds of the runs come from.
+#[derive(Clone, Copy, Debug)]
+pub enum Seeds {
+    /// Each is derived from this seed of the campaign.
+    DerivedFrom(u64),
+    /// They count up from this one.
+    CountedFrom(u64),
+}
+
+/// The runs of a campaign, and how to make them.
+pub struct Plan<'a> {
+    /// The definition of the campaign.
+    pub campaign: &'a Campaign,
+    /// How scenarios are drawn.
+    pub strategy: Strategy,
+    /// The seeds of the runs.
+    pub seeds: Seeds,
+    /// The chunks that this process runs.
+    pub shard: Shard,
+    /// The number of runs; none if the campaign has a time limit instead.
+    pub bound: Option<u64>,
+    /// The wall-clock time after which it ends.
+    pub time_limit: Option<Duration>,
+    /// The number of new failures that ends the campaign.
+    pub failures_max: u64,
+    /// The failures that the project accepts.
+    pub accepted: &'a Accepted,
+    /// Whether to count the protocol states that the runs reach.
+    pub counts_states: bool,
+    /// The number of threads.
+    pub threads: usize,
+    /// The program that runs all nodes, if they are in a child process.
+    pub program: Option<&'a Arc<Program>>,
+    /// Ends the campaign when it is set.
+    pub stop: &'a StopFlag,
+}
+
+/// What one call of [`Plan::run`] has done.
+#[derive(Default)]
+pub struct Summary {
+    /// The number of chunks that it ran.
+    pub chunks: u64,
+    /// The protocol states that they reached, if those were counted.
+    pub states: States,
+    /// Why their results could not be written. That ends a campaign.
+    pub write_error: Option<FileError>,
+}
+
+/// How far a campaign has come.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Ending {
+    /// It has its verdict.
+    Complete,
+    /// It was asked to stop before its last run.
+    Interrupted,
+    /// The time limit came before the first run.
+    NoTime,
+    /// It has no chunk for this shard.
+    EmptyShard,
+    /// The results had every planned run already.
+    DoneEarlier,
+}
+
+/// What a chunk needs of one run.
+struct FinishedRun {
+    outcome: execute::Outcome,
+    ends_live: bool,
+    failed: Option<FailedRun>,
+    /// The states that it reached, if they are counted.
+    states: Option<States>,
+}
+
+impl Plan<'_> {
+    /// Runs the chunks that `results` lacks, and adds them to it and to the `file`.
+    ///
+    /// After each chunk, `on_progress` gets the numbers of runs and of new failures so far.
+    pub fn run(
+        &self,
+        results: &mut CampaignResults,
+        mut file: Option<ResultsFile>,
+        watch: &Watch,
+        on_progress: impl FnMut(u64, u64),
+    ) -> Result<Summary, Unavailable> {
+        let clock = Clock::new(watch, self.stop, self.time_limit);
+        let mut summary = self.run_chunks(results, &mut file, &clock, on_progress)?;
+
+        if let Some(file) = file
+            && summary.write_error.is_none()
+        {
+            summary.write_error = file.finish(results).err();
+        }
+        Ok(summary)
+    }
+
+    /// Runs the remaining chunks. Fails if this build does not have the injected bug.
+    fn run_chunks(
+        &self,
+        results: &mut CampaignResults,
+        file: &mut Option<ResultsFile>,
+        clock: &Clock<'_>,
+        mut on_progress: impl FnMut(u64, u64),
+    ) -> Result<Summary, Unavailable> {
+        let mut summary = Summary::default();
+        let mut failed = self.count_new(results.failed());
+        if failed >= self.failures_max {
+            return Ok(summary);
+        }
+
+        let (wanted, pending) = self.pending(results);
+        let work = |position: u64| {
+            let chunk = pending.chunk(position);
+            clock.may_begin(position).then(|| self.chunk(chunk, wanted.length(chunk), clock))
+        };
+
+        let mut runs = results.runs();
+        let mut unavailable = None;
+        let mut was_cut = false;
+        in_order(pending.count, self.threads, work, |_, result| {
+            let (chunk, reached) = match result {
+                Ok(done) => done,
+                Err(error) => {
+                    unavailable = Some(error);
+                    return Flow::Stop;
+                }
+            };
+            // Its first run was abandoned.
+            if chunk.runs == 0 {
+                return Flow::Stop;
+            }
+            // A chunk after one that was cut leaves a gap in the results. Only a new failure is worth that.
+            if was_cut && self.count_new(&chunk.failed) == 0 {
+                return Flow::Continue;
+            }
+
+            summary.states.add(&reached);
+            summary.chunks += 1;
+            // This may replace a chunk that an earlier command did not finish.
+            let before = results.chunk(chunk.number);
+            let (runs_before, failed_before) =
+                before.map_or((0, 0), |it| (it.runs, self.count_new(&it.failed)));
+            runs = runs - runs_before + chunk.runs.max(runs_before);
+            failed = failed - failed_before + self.count_new(&chunk.failed).max(failed_before);
+            on_progress(runs, failed);
+
+            was_cut |= chunk.runs < wanted.length(chunk.number);
+            // Cannot fail: the results do not have this chunk, or another part of it.
+            let _ = results.add(chunk.clone());
+            if let Some(file) = file {
+                summary.write_error = file.add(&chunk, results).err();
+            }
+
+            // An interrupted campaign is no pass, and a failure after the gap would end it too early when it
+            // is resumed.
+            let is_interrupted = was_cut && self.stop.is_set();
+            if failed >= self.failures_max || is_interrupted || summary.write_error.is_some() {
+                clock.finish();
+                return Flow::Stop;
+            }
+            Flow::Continue
+        });
+
+        unavailable.map_or(Ok(summary), Err)
+    }
+
+    fn seed_of(&self, run: u64) -> u64 {
+        match self.seeds {
+            Seeds::DerivedFrom(seed) => run_seed(seed, run),
+            Seeds::CountedFrom(first) => first + run,
+        }
+    }
+
+    /// Returns how many of these failures are not accepted.
+    fn count_new<'a>(&self, failed: impl IntoIterator<Item = &'a FailedRun>) -> u64 {
+        failed.into_iter().filter(|run| !self.accepted.accepts(run)).count() as u64
+    }
+
+    /// Returns the results with the planned number of runs of this command, and the chunks that are missing
+    /// there.
+    fn pending(&self, results: &CampaignResults) -> (CampaignResults, PendingChunks) {
+        // An earlier command may have had another bound.
+        let wanted = results.with_bound(self.bound);
+        let pending = PendingChunks::of(&wanted, self.shard);
+        (wanted, pending)
+    }
+
+    /// Makes `count` independent runs, and passes their results to `take` as [`in_order`] does. A program
+    /// that declares `pipelining` serves several at once. If it fails there, the remaining ones are made one
+    /// by one.
+    fn run_in_order<R: Send>(
+        &self,
+        count: u64,
+        run: impl Fn(u64) -> Option<R> + Sync,
+        mut take: impl FnMut(R) -> Flow,
+    ) {
+        let mut taken = 0;
+        let mut flow = Flow::Continue;
+
+        if let Some(pipeline) = self.program.and_then(|program| program.pipeline()) {
+            let shared = |index| pipeline.run(|| run(index)).flatten();
+            in_order(count, Pipeline::RUNS, shared, |_, result| {
+                taken += 1;
+                flow = take(result);
+                flow
+            });
+        }
+        if flow == Flow::Continue {
+            in_order(count - taken, 1, |index| run(taken + index), |_, result| take(result));
+        }
+    }
+
+    /// Returns how far the campaign came with a command that ran `chunks` chunks.
+    pub fn ending(&self, results: &CampaignResults, chunks: u64) -> Ending {
+        let left = self.pending(results).1.count;
+        if left > 0 && self.stop.is_set() {
+            return Ending::Interrupted;
+        }
+        // A campaign with failures has its verdict, even if an earlier command found them.
+        let failed = self.count_new(results.failed());
+        if chunks > 0 || failed >= self.failures_max || (failed > 0 && left == 0) {
+            return Ending::Complete;
+        }
+        if left > 0 {
+            return Ending::NoTime;
+        }
+        if self.bound.is_some_and(|bound| bound.div_ceil(self.campaign.runs_per_chunk()) <= self.shard.index)
+        {
+            return Ending::EmptyShard;
+        }
+        Ending::DoneEarlier
+    }
+
+    /// Makes the first runs on another node twice. If they differ, no failure could be replayed or shrunk.
+    pub fn check_determinism(&self) -> Result<(), ReplayError> {
+        let Some(node) = &self.campaign.implementation else { return Ok(()) };
+
+        let runs = if self.campaign.is_of_opaque_node() { 1 } else { RUNS_TWICE };
+        for seed in (0..self.bound.unwrap_or(u64::MAX).min(runs)).map(|run| self.seed_of(run)) {
+            let (scenario, limits) = scenario_of(self.campaign, self.strategy, seed);
+            let run = || {
+                self.stop.unless_abandoned(execute::Run::unchecked(&scenario).seed(seed).limits(limits).run())
+            };
+
+            let Some(first) = run()? else { break };
+            // A new failure is replayed anyway, before it is reported.
+            let is_new = !first.verdict.as_expected()
+                && !self.accepted.accepts(&failed_run(0, &scenario, limits, &first, false)?);
+            if is_new || self.stop.is_set() {
+                break;
+            }
+
+            let Some(second) = run()? else { break };
+            if let Some(cause) = Nondeterminism::between(node, &first, &second) {
+                return Err(ReplayError::NotDeterministic(cause));
+            }
+        }
+        Ok(())
+    }
+
+    /// Runs a chunk, until it has `failures_max` new failures or `clock` ends it.
+    fn chunk(&self, number: u64, length: u64, clock: &Clock<'_>) -> Result<(Chunk, States), Unavailable> {
+        let mut chunk = Chunk { number, runs: 0, tally: Tally::default(), failed: Vec::new() };
+        let mut states = States::default();
+        let mut new = 0;
+        let mut error = None;
+
+        let first = number * self.campaign.runs_per_chunk();
+        let run = |offset| {
+            let finished = (offset == 0 || !clock.is_urgent()).then(|| self.run_one(first + offset))?;
+            self.stop.unless_abandoned(finished).transpose()
+        };
+
+        self.run_in_order(length, run, |finished| {
+            let finished = match finished {
+                Ok(finished) => finished,
+                Err(unavailable) => {
+                    error = Some(unavailable);
+                    return Flow::Stop;
+                }
+            };
+
+            if let Some(reached) = &finished.states {
+                states.add(reached);
+            }
+            match finished.failed {
+                None => chunk.tally.add(&finished.outcome, finished.ends_live),
+                Some(found) => {
+                    new += self.count_new([&found]);
+                    chunk.failed.push(found);
+                }
+            }
+            chunk.runs += 1;
+            if new < self.failures_max { Flow::Continue } else { Flow::Stop }
+        });
+
+        error.map_or(Ok((chunk, states)), Err)
+    }
+
+    fn run_one(&self, run: u64) -> Result<FinishedRun, Unavailable> {
+        let seed = self.seed_of(run);
+        let (scenario, limits) = scenario_of(self.campaign, self.strategy, seed);
+        let plain = execute::Run::unchecked(&scenario).seed(seed).limits(limits);
+        let (outcome, states) = if self.counts_states {
+            let mut coverage = Coverage::new(scenario.nodes);
+            (plain.observer(&mut coverage).run()?, Some(coverage.states()))
+        } else {
+            (plain.run()?, None)
+        };
+        let failed = (!outcome.verdict.as_expected())
+            .then(|| failed_run(run, &scenario, limits, &outcome, self.campaign.mutation.is_some()))
+            .transpose()?;
+        Ok(FinishedRun { outcome, ends_live: matches!(scenario.end, End::Live(_)), failed, states })
+    }
+}
+
+/// Returns the scenario and the limits of one run of a campaign.
+pub fn scenario_of(campaign: &Campaign, strategy: Strategy, seed: u64) -> (Scenario, Limits) {
+    let node = campaign.implementation.as_deref().and_then(seaworthy_node::find);
+    let (mut scenario, limits) = match (&campaign.scenario, node) {
+        (Some(scenario), _) => ((**scenario).clone(), Limits::of(scenario)),
+        (None, Some(node)) => (draw_for(strategy, seed, node.declaration()), limits_for(node.declaration())),
+        // If this program lacks the node, the run reports it.
+        (None, None) => {
+            (Scenario { implementation: campaign.implementation.clone(), ..draw_by(strategy, seed) }, LIMITS)
+        }
+    };
+
+    let overrides = Overrides {
+        mutation: campaign.mutation.clone(),
+        beyond_model: campaign.is_beyond_model(),
+        check_anyway: campaign.check_anyway,
+        check_steps: campaign.check_steps,
+        strict: campaign.strict,
+    };
+    if campaign.scenario.is_none() {
+        return (overrides.complete(scenario, strategy, seed), limits);
+    }
+    overrides.apply(&mut scenario);
+    (scenario, limits)
+}

@@ -1,0 +1,194 @@
+//! Replays a failed run, and collects what led up to its first violation.
+
+use super::event::{Event, EventFinder};
+use crate::campaign_results::{Evidence, EvidenceKind};
+use seaworthy_checker::record::{Frame, MessageFacts, Note, ProgramNote, Record, Thread};
+use seaworthy_checker::violation::{RuleId, Violation};
+use seaworthy_runner::{Limits, Run, Unavailable, build};
+use seaworthy_scenario::{RaftOptions, Scenario, Step};
+use sim_core::{Interest, Observer, ProcessId, Stamp};
+use std::collections::BTreeMap;
+
+/// The options that an entry can demand. `mixed_` means on for some nodes and off for others.
+pub const OPTIONS: [&str; 8] = [
+    "mixed_pre_vote",
+    "mixed_check_quorum",
+    "pre_vote",
+    "check_quorum",
+    "lease_reads",
+    "priority",
+    "forward_proposals",
+    "transfer_on_shutdown",
+];
+
+/// The most printed lines to keep, and the most characters of each. Results hold them for every failure.
+const LINES_MAX: usize = 32;
+const CHARACTERS_MAX: usize = 160;
+
+/// Returns the evidence of the run that has this violation.
+pub fn collect(
+    scenario: &Scenario,
+    seed: u64,
+    limits: Limits,
+    violation: &Violation,
+) -> Result<Evidence, Unavailable> {
+    let mut collector = Collector {
+        violation,
+        evidence: Evidence::new(),
+        finder: EventFinder::default(),
+        events: BTreeMap::new(),
+        stalled: Vec::new(),
+    };
+    Run::unchecked(scenario).seed(seed).limits(limits).observer(&mut collector).run()?;
+
+    for ((node, event), age) in core::mem::take(&mut collector.events) {
+        collector.add(EvidenceKind::AfterAnywhere, event.name(), age);
+        if violation.node.is_none_or(|own| own == node) {
+            collector.add(EvidenceKind::After, event.name(), age);
+        }
+    }
+
+    let mut options: Vec<RaftOptions> = (0..scenario.nodes).map(|node| scenario.options_of(node)).collect();
+    let mut steps: Vec<&Step> = scenario.steps.iter().collect();
+    while let Some(step) = steps.pop() {
+        collector.add(EvidenceKind::Step, step.verb(), 0);
+        steps.extend(step.blocks().into_iter().flatten());
+        if let Step::RestartWith(restart) = step {
+            options.extend(restart.raft.iter().map(|change| scenario.raft.with(change)));
+        }
+    }
+    for name in options_in_use(&options) {
+        collector.add(EvidenceKind::Option, name, 0);
+    }
+
+    for setting in build::implementation(scenario)?.iter().flat_map(|node| node.declaration().settings()) {
+        if let Some(value) = scenario.program.settings.get(&setting.name).or_else(|| setting.values.first()) {
+            collector.add(EvidenceKind::Option, &format!("{}={value}", setting.name), 0);
+        }
+    }
+
+    // Never empty, unlike the evidence in older results.
+    collector.evidence.entry(EvidenceKind::After).or_default();
+    Ok(collector.evidence)
+}
+
+fn options_in_use(all: &[RaftOptions]) -> impl Iterator<Item = &'static str> {
+    let any = |is_on: fn(&RaftOptions) -> bool| all.iter().any(is_on);
+    let is_mixed = |is_on| any(is_on) && !all.iter().all(is_on);
+    let in_use: [bool; OPTIONS.len()] = [
+        is_mixed(|raft| raft.pre_vote),
+        is_mixed(|raft| raft.check_quorum),
+        any(|raft| raft.pre_vote),
+        any(|raft| raft.check_quorum),
+        any(|raft| raft.lease_reads),
+        any(|raft| raft.priority > 0),
+        any(|raft| raft.forward_proposals),
+        any(|raft| raft.transfer_on_shutdown),
+    ];
+    OPTIONS.into_iter().zip(in_use).filter_map(|(name, is_used)| is_used.then_some(name))
+}
+
+/// Returns the beginning of a printed line, with `#` for each number.
+pub fn without_numbers(line: &str) -> String {
+    let mut characters: Vec<char> = line.chars().map(|c| if c.is_ascii_digit() { '#' } else { c }).collect();
+    characters.dedup_by(|one, other| *one == '#' && *other == '#');
+    characters.into_iter().take(CHARACTERS_MAX).collect()
+}
+
+struct Collector<'a> {
+    violation: &'a Violation,
+    evidence: Evidence,
+    finder: EventFinder,
+    /// The age of the last event of each kind on each node.
+    events: BTreeMap<(ProcessId, Event), u64>,
+    /// The node and the innermost frame of each stall that has not ended.
+    stalled: Vec<(ProcessId, Frame)>,
+}
+
+impl Collector<'_> {
+    /// Returns whether a thread of a cluster that makes no progress hangs. On a node that was not healed, it
+    /// may only be stalled before its lock.
+    fn is_stuck(&self, node: ProcessId, thread: &Thread) -> bool {
+        matches!(thread.waits_in.as_str(), "Lock" | "RLock") && self.stall_at(node, &thread.frames).is_none()
+    }
+
+    fn stall_at(&self, node: ProcessId, frames: &[Frame]) -> Option<usize> {
+        self.stalled.iter().position(|(its, frame)| *its == node && frames.first() == Some(frame))
+    }
+
+    fn add(&mut self, kind: EvidenceKind, name: &str, age: u64) {
+        let names = self.evidence.entry(kind).or_default();
+        let least = names.entry(name.to_string()).or_insert(age);
+        *least = age.min(*least);
+
+        if kind == EvidenceKind::Printed && names.len() > LINES_MAX {
+            let oldest = names.iter().max_by_key(|(_, age)| **age).map(|(line, _)| line.clone());
+            names.remove(&oldest.expect("there are lines"));
+        }
+    }
+
+    fn add_frames(&mut self, kind: EvidenceKind, frames: &[Frame], age: u64) {
+        for frame in frames {
+            self.add(kind, &frame.function, age);
+        }
+    }
+
+    fn add_note(&mut self, node: ProcessId, note: &ProgramNote, age: u64) {
+        match note {
+            ProgramNote::Printed(line) => self.add(EvidenceKind::Printed, &without_numbers(line), age),
+            ProgramNote::Stalled(stall) => {
+                self.add_frames(EvidenceKind::Stall, &stall.site.frames, age);
+                self.stalled.extend(stall.site.frames.first().map(|frame| (node, frame.clone())));
+            }
+            ProgramNote::Continued(site) => {
+                self.add_frames(EvidenceKind::Stall, &site.frames, age);
+                if let Some(position) = self.stall_at(node, &site.frames) {
+                    self.stalled.remove(position);
+                }
+            }
+
+            // An earlier panic was excused.
+            ProgramNote::Stack(frames) if age == 0 && self.violation.node == Some(node) => {
+                self.add_frames(EvidenceKind::Stack, frames, age);
+            }
+            ProgramNote::Threads(threads) => {
+                let has_no_progress = self.violation.rule_id() == Some(RuleId::NoProgress);
+                for thread in threads {
+                    self.add_frames(EvidenceKind::Blocked, &thread.frames, age);
+                    let hangs = has_no_progress && self.is_stuck(node, thread);
+                    if let Some(frame) = thread.frames.first().filter(|_| hangs) {
+                        self.add(EvidenceKind::Stuck, &frame.function, age);
+                    }
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
+impl Observer<MessageFacts, Note> for Collector<'_> {
+    fn interest(&self) -> Interest {
+        Interest::ALL
+    }
+
+    fn observe(&mut self, stamp: Stamp, record: &Record) {
+        // Stacks and inferred records follow the violation, at the same time.
+        let Some(nanos) = self.violation.at.nanos().checked_sub(stamp.at.nanos()) else { return };
+        let age = nanos.div_ceil(1_000_000);
+
+        match record {
+            Record::Noted { process, note: Note::Program(note) } => self.add_note(*process, note, age),
+            Record::Booted { process, .. } => self.stalled.retain(|(node, _)| node != process),
+            // Only the last read can be the stale one.
+            Record::Noted { process, note: Note::ReadReady { .. } }
+                if stamp.number <= self.violation.record =>
+            {
+                self.events.remove(&(*process, Event::LeaseRead));
+            }
+            _ => {}
+        }
+        for event in self.finder.events(record) {
+            self.events.extend(record.process().map(|node| ((node, event), age)));
+        }
+    }
+}

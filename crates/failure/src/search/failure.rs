@@ -1,0 +1,111 @@
+//! A failed run of a search: describes it for the results, and makes it again from them.
+
+use crate::SIM_VERSION;
+use crate::campaign_results::{Campaign, Evidence, FailedRun};
+use crate::fingerprint::Fingerprint;
+use crate::replay::ReplayError;
+use crate::search::{StopFlag, evidence, scenario_of};
+use seaworthy_checker::violation::Violation;
+use seaworthy_fuzz::Strategy;
+use seaworthy_runner::{IdleSteps, Limits, Outcome, Run, Unavailable};
+use seaworthy_scenario::{Scenario, Seed};
+
+/// Describes a failed run. It repeats the run for the evidence, and with `has_bug` also without the
+/// injected bug.
+pub fn failed_run(
+    run: u64,
+    scenario: &Scenario,
+    limits: Limits,
+    outcome: &Outcome,
+    has_bug: bool,
+) -> Result<FailedRun, Unavailable> {
+    let signatures =
+        |outcome: &Outcome| outcome.violations.iter().map(Violation::signature).collect::<Vec<_>>();
+    let fails_without_bug = has_bug && {
+        let plain = Scenario { mutation: None, ..scenario.clone() };
+        let plain = Run::unchecked(&plain).seed(outcome.seed).limits(limits).run()?;
+        plain.verdict == outcome.verdict && signatures(&plain) == signatures(outcome)
+    };
+
+    let violation = outcome.violation();
+    let evidence = match violation.filter(|_| !has_bug || fails_without_bug) {
+        Some(violation) => evidence::collect(scenario, outcome.seed, limits, violation)?,
+        None => Evidence::new(),
+    };
+
+    let mut idle_steps = IdleSteps::default();
+    idle_steps.add(outcome);
+
+    let mut signatures = signatures(outcome).into_iter();
+    Ok(FailedRun {
+        run,
+        seed: Seed(outcome.seed),
+        property: violation.map(|violation| violation.property),
+        signature: signatures.next(),
+        other_signatures: signatures.collect(),
+        fails_without_bug,
+        evidence,
+        fails_check_steps: scenario.check_steps && !idle_steps.is_empty(),
+        idle_steps,
+        record: violation.map_or(outcome.records, |violation| violation.record),
+        digest: Fingerprint::of(outcome),
+    })
+}
+
+/// A failure of a campaign that was made again.
+pub struct ReplayedFailure {
+    /// The scenario of the run.
+    pub scenario: Scenario,
+    /// The limits of the run.
+    pub limits: Limits,
+    /// The result of the replay.
+    pub outcome: Outcome,
+}
+
+impl ReplayedFailure {
+    /// Makes a failed run again, which must be the same as before.
+    ///
+    /// Returns `None` if the run was abandoned, or if its seed had another meaning in the campaign's version.
+    pub fn of(
+        found: &FailedRun,
+        campaign: &Campaign,
+        strategy: Strategy,
+        stop: &StopFlag,
+    ) -> Result<Option<Self>, ReplayError> {
+        if campaign.sim_version != SIM_VERSION {
+            return Ok(None);
+        }
+
+        let (scenario, limits) = scenario_of(campaign, strategy, found.seed.0);
+        let outcome = Run::unchecked(&scenario).seed(found.seed.0).limits(limits).run();
+        let Some(outcome) = stop.unless_abandoned(outcome)? else { return Ok(None) };
+
+        if let Err(divergence) = found.digest.check(&outcome) {
+            let node = scenario.implementation;
+            return Err(ReplayError::OtherRun { run: found.run, seed: found.seed, node, divergence });
+        }
+        Ok(Some(Self { scenario, limits, outcome }))
+    }
+
+    /// Removes the injected bug if another node fails in the same way without it, and returns whether it did.
+    /// A regression suite expects a capsule with an injected bug to fail, so that capsule would hide a real
+    /// bug.
+    pub fn drop_needless_bug(&mut self) -> bool {
+        let signature = |outcome: &Outcome| outcome.violation().map(Violation::signature);
+        if self.scenario.implementation.is_none()
+            || self.scenario.mutation.is_none()
+            || self.outcome.violation().is_none()
+        {
+            return false;
+        }
+        let plain = Scenario { mutation: None, ..self.scenario.clone() };
+        match Run::unchecked(&plain).seed(self.outcome.seed).limits(self.limits).run() {
+            Ok(outcome) if signature(&outcome) == signature(&self.outcome) => {
+                self.scenario = plain;
+                self.outcome = outcome;
+                true
+            }
+            _ => false,
+        }
+    }
+}

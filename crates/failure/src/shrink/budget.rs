@@ -1,0 +1,74 @@
+//! The budget of a shrink. It counts runs and events, not time, so that every machine gives the same result.
+
+use crate::cost::{Meter, SET_UP};
+use seaworthy_runner::Outcome;
+use seaworthy_scenario::Scenario;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+/// The most runs of a shrink, besides a few that verify the results. A livelock may take twice as many.
+pub const REPLAYS_MAX: u32 = 7_000;
+
+/// The most events of all candidates after the first: some seconds. Setting up a run counts as 300 events.
+pub const EVENTS_MAX: u64 = 8_000_000;
+
+/// The events for work that may bring no result: a random search, or shrinking one more run.
+pub(super) const SHARE: u64 = EVENTS_MAX / 20;
+
+/// What a shrink has spent, and what its current pass may still spend.
+pub(super) struct Budget {
+    pub(super) runs: u32,
+    /// The events of all runs so far, as the meter counts them.
+    pub(super) events: u64,
+    /// The value of `events` at which the current pass ends.
+    until: u64,
+    meter: Meter,
+    /// Set when the user wants the best result so far.
+    pub(super) stop: Arc<AtomicBool>,
+}
+
+impl Budget {
+    /// Returns a full budget for the nodes of a scenario.
+    pub(super) fn of(scenario: &Scenario) -> Self {
+        Self { runs: 0, events: 0, until: EVENTS_MAX, meter: Meter::of(scenario), stop: Arc::default() }
+    }
+
+    /// Forgets what was spent.
+    pub(super) fn renew(&mut self, scenario: &Scenario) {
+        *self = Self { stop: Arc::clone(&self.stop), ..Self::of(scenario) };
+    }
+
+    pub(super) fn is_stopped(&self) -> bool {
+        self.stop.load(Ordering::Relaxed)
+    }
+
+    /// Gives up all of the budget except this many events.
+    pub(super) fn keep(&mut self, events: u64) {
+        self.events = self.events.max(EVENTS_MAX.saturating_sub(events));
+    }
+
+    /// Allows this many events from now on, or as many as remain.
+    pub(super) fn allow(&mut self, events: u64) {
+        self.until = EVENTS_MAX.min(self.events + events);
+    }
+
+    /// Counts the run that has just ended.
+    pub(super) fn pay(&mut self, outcome: &Outcome) {
+        self.runs += 1;
+        self.events += SET_UP + self.meter.cost(outcome);
+    }
+
+    /// Returns the events that are still allowed.
+    pub(super) const fn left(&self) -> u64 {
+        self.until.saturating_sub(self.events)
+    }
+
+    pub(super) fn is_spent(&self) -> bool {
+        self.runs >= REPLAYS_MAX || self.left() == 0 || self.is_stopped()
+    }
+
+    /// Returns whether the shrink was so cheap until now that it may try for a second result.
+    pub(super) const fn was_cheap(&self) -> bool {
+        self.events < EVENTS_MAX / 9
+    }
+}

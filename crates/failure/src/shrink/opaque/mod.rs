@@ -1,0 +1,219 @@
+//! Shrinks the run of a node that only its clients see, in about 200 runs.
+//!
+//! Its steps begin after a first write, and some of them wait, so they keep their written form. Any change
+//! draws the rest of the run again. The end is therefore cut off first, which leaves the rest as it was. Then
+//! large parts go. A candidate that passes may only have been unlucky, so each round tries again with all
+//! steps a little later. The seed stays, and with it the first leader.
+
+mod stalls;
+mod windows;
+
+use super::plan::{Plan, TimedStep};
+use super::reducer::Reducer;
+use super::{header, nodes};
+use core::cmp::Reverse;
+use seaworthy_runner::build::node_of;
+use seaworthy_scenario::{Sleep, Step};
+use sim_core::{ProcessId, Span};
+use std::collections::BTreeMap;
+
+/// The number of rounds in a row that remove nothing, after which the search ends.
+const IDLE_ROUNDS: u32 = 3;
+
+/// The most parts into which a round divides the steps.
+const PARTS_MAX: usize = 8;
+
+/// Simplifies a plan with the budget that is allowed now. `blamed` is the node of the violation.
+pub(super) fn shrink(reducer: &mut Reducer, plan: &mut Plan, blamed: Option<ProcessId>) {
+    let all = reducer.budget.left();
+    let end = reducer.budget.events + all;
+    let mut search = Search { reducer, plan, delay: Span::ZERO };
+
+    search.reducer.budget.allow(all / 5 * 4);
+    search.remove_in_rounds(blamed);
+
+    search.reducer.budget.allow(end.saturating_sub(search.reducer.budget.events));
+    search.delay = Span::ZERO;
+    search.polish();
+}
+
+struct Search<'a> {
+    reducer: &'a mut Reducer,
+    /// The shortest plan that fails.
+    plan: &'a mut Plan,
+    /// What each candidate adds to its first sleep.
+    delay: Span,
+}
+
+impl Search<'_> {
+    /// Keeps a change if the plan still fails with it.
+    fn attempt(&mut self, change: impl FnOnce(&mut Plan)) -> bool {
+        let mut candidate = self.plan.clone();
+        change(&mut candidate);
+        if candidate == *self.plan {
+            return false;
+        }
+
+        merge_sleeps(&mut candidate.events);
+        if let Some(first) = sleeps(&mut candidate).next() {
+            *first = first.plus(self.delay);
+        }
+        self.reducer.fails(&candidate).map(|done| *self.plan = done).is_some()
+    }
+
+    fn remove_in_rounds(&mut self, blamed: Option<ProcessId>) {
+        self.cut_end();
+
+        let mut idle = 0;
+        for round in 0.. {
+            let before = self.plan.actions();
+            self.delay = Span::from_millis(round);
+            self.remove_kinds();
+            if round == 0 {
+                windows::find(self.reducer, self.plan, blamed);
+            }
+            if stalls::write_out(self.reducer, self.plan) {
+                self.remove_kinds();
+            }
+            self.remove_parts(|step| !stalls::is_stall(step));
+            self.remove_parts(stalls::is_stall);
+            if round == 0 {
+                self.remove_nodes();
+            }
+
+            idle = if self.plan.actions() == before { idle + 1 } else { 0 };
+            if idle == IDLE_ROUNDS || self.reducer.budget.is_spent() {
+                return;
+            }
+        }
+    }
+
+    /// Keeps the fewest first steps after which the run fails, by bisection.
+    fn cut_end(&mut self) {
+        let mut least = 0;
+        while least < self.plan.events.len() {
+            let middle = least.midpoint(self.plan.events.len());
+            if !self.attempt(|plan| plan.events.truncate(middle)) {
+                least = middle + 1;
+            }
+        }
+    }
+
+    /// Removes all steps of one kind at once, the most frequent first.
+    fn remove_kinds(&mut self) {
+        let mut counts: BTreeMap<String, usize> = BTreeMap::new();
+        for event in self.plan.events.iter().filter(|event| event.is_action()) {
+            *counts.entry(kind_of(&event.step)).or_default() += 1;
+        }
+        let mut kinds = Vec::from_iter(counts);
+        kinds.sort_by_key(|(_, count)| Reverse(*count));
+
+        for (kind, _) in kinds {
+            self.attempt(|plan| plan.events.retain(|event| kind_of(&event.step) != kind));
+        }
+    }
+
+    /// Removes halves of the chosen steps, then quarters, then eighths. The other steps keep their times.
+    fn remove_parts(&mut self, is_chosen: fn(&Step) -> bool) {
+        let mut size = self.count(is_chosen).div_ceil(2);
+        while size > 0 && self.count(is_chosen) <= size * PARTS_MAX {
+            self.remove_each(size, is_chosen);
+            size = if size == 1 { 0 } else { size.div_ceil(2) };
+        }
+    }
+
+    fn count(&self, is_chosen: fn(&Step) -> bool) -> usize {
+        self.plan.events.iter().filter(|event| event.is_action() && is_chosen(&event.step)).count()
+    }
+
+    /// Tries to remove `size` of the chosen steps at a time, the earliest first. Returns whether any went.
+    fn remove_each(&mut self, size: usize, is_chosen: fn(&Step) -> bool) -> bool {
+        let before = self.plan.actions();
+        let mut kept = 0;
+        while kept < self.count(is_chosen) && !self.reducer.budget.is_spent() {
+            let mut stays = (0..).map(|index| !(kept..kept + size).contains(&index));
+            let keep = |event: &TimedStep| {
+                !event.is_action() || !is_chosen(&event.step) || stays.next() == Some(true)
+            };
+            if !self.attempt(|plan| plan.events.retain(keep)) {
+                kept += size;
+            }
+        }
+        self.plan.actions() < before
+    }
+
+    /// Tries the smaller clusters that the server forms. Another size might fail for its configuration.
+    fn remove_nodes(&mut self) {
+        let node = node_of(&self.plan.header);
+        let server = node.as_ref().and_then(|node| node.declaration().server());
+        for size in server.iter().flat_map(|server| &server.sizes) {
+            for gone in [*size, 0] {
+                self.attempt(|plan| {
+                    while plan.header.nodes > *size {
+                        *plan = nodes::without(plan, gone);
+                    }
+                });
+            }
+        }
+    }
+
+    /// Shortens the run, resets its settings, and removes the last single steps.
+    fn polish(&mut self) {
+        self.cut_end();
+        self.shorten_sleeps();
+        self.attempt(|plan| {
+            for span in sleeps(plan) {
+                *span = Span::from_millis(span.nanos().div_ceil(1_000_000));
+            }
+        });
+
+        self.attempt(|plan| {
+            if let Some(workload) = &mut plan.header.workload {
+                workload.clients = 1;
+            }
+        });
+        header::coarse(self.reducer, self.plan);
+        header::reset(self.reducer, self.plan);
+
+        while self.remove_each(1, |_| true) {}
+    }
+
+    /// Shortens the sleeps that last longer than a heartbeat.
+    fn shorten_sleeps(&mut self) {
+        let heartbeat = self.plan.header.raft.heartbeat;
+        for index in 0..sleeps(self.plan).count() {
+            for divisor in [4, 2] {
+                self.attempt(|plan| {
+                    if let Some(span) = sleeps(plan).nth(index).filter(|span| **span > heartbeat) {
+                        *span = Span::from_millis(span.nanos().div_ceil(divisor * 1_000_000));
+                    }
+                });
+            }
+        }
+    }
+}
+
+fn kind_of(step: &Step) -> String {
+    match step {
+        Step::Stall(stall) if stall.kill => "stall and kill".to_string(),
+        Step::Administer(administer) => format!("administer {}", administer.operation),
+        _ => step.verb().to_string(),
+    }
+}
+
+fn sleeps(plan: &mut Plan) -> impl Iterator<Item = &mut Span> {
+    plan.events.iter_mut().filter_map(|event| match &mut event.step {
+        Step::Sleep(Sleep::For(span)) => Some(span),
+        _ => None,
+    })
+}
+
+fn merge_sleeps(events: &mut Vec<TimedStep>) {
+    events.dedup_by(|next, first| match (&mut first.step, &next.step) {
+        (Step::Sleep(Sleep::For(first)), Step::Sleep(Sleep::For(next))) => {
+            *first = first.plus(*next);
+            true
+        }
+        _ => false,
+    });
+}

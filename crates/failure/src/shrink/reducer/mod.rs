@@ -1,0 +1,473 @@
+//! Runs candidates, removes events, and verifies the result as its reader will run it.
+
+use super::budget::Budget;
+use super::cause::Cause;
+use super::floor::Floor;
+use super::lead_up::LeadUp;
+use super::plan::{Form, Plan, since_begin};
+use super::{
+    Progress, Recorded, Size, clients, disks, groups, header, members, nodes, numbers, times, values,
+};
+use seaworthy_checker::record::{MessageFacts, Note};
+use seaworthy_checker::violation::{Property, RuleId, Signature, Violation};
+use seaworthy_node::{Abilities, Declaration};
+use seaworthy_runner::build::{abilities, node_of};
+use seaworthy_runner::{Done, Limits, Manner, Nearest, Outcome, Run, adapt_written};
+use seaworthy_scenario::{self as scenario, Expect, InitialMembers, RaftOptions, Scenario, Seed};
+use sim_core::{Digest, Observer, RandomStream, Span, Stamp};
+use std::collections::BTreeSet;
+
+/// Where removing events begins.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum End {
+    First,
+    Last,
+}
+
+/// The number of other seeds for a candidate whose failure is random.
+pub(super) const SEEDS: u64 = 12;
+
+/// A way to make a plan simpler. Returns whether it changed the plan.
+pub(super) type Simplify = fn(&mut Reducer, &mut Plan) -> bool;
+
+/// What is tried once, to remove large parts.
+const COARSE: &[Simplify] =
+    &[header::coarse, clients::as_steps, groups::fewer, nodes::fewer, members::fewer, Reducer::minimise];
+
+/// What is repeated until nothing changes. With fewer calls, replacing clients with steps works more often.
+const FINE: &[Simplify] = &[
+    header::fine,
+    disks::simpler,
+    clients::as_steps,
+    nodes::fewer,
+    members::fewer,
+    Reducer::minimise,
+    values::together,
+    values::simpler,
+    numbers::lower_counts,
+    times::shorter,
+];
+
+/// The nodes, the first configuration and the options of a cluster.
+#[derive(PartialEq, Eq)]
+struct Shape(u16, Option<InitialMembers>, RaftOptions);
+
+impl Shape {
+    fn of(scenario: &Scenario) -> Self {
+        Self(scenario.nodes, scenario.members.clone(), scenario.raft.clone())
+    }
+}
+
+/// Runs candidates within a budget.
+pub(super) struct Reducer {
+    /// The limits of each run.
+    pub(super) limits: Limits,
+    pub(super) property: Property,
+    pub(super) signature: Signature,
+    /// For a failed step: why it fails.
+    pub(super) cause: Option<Cause>,
+    /// With `check_only`: what came before the violation.
+    pub(super) lead_up: Option<LeadUp>,
+    /// For a livelock: whether its steps never end.
+    pub(super) is_endless: Option<bool>,
+    /// Whether the run passes without its injected bug. The reproduction must then pass too.
+    pub(super) needs_bug: bool,
+    /// The time for the liveness check of a candidate, if it is shorter than that of the run.
+    pub(super) patience: Option<Span>,
+    /// The node that every candidate must fit: see [`Reducer::may_run`].
+    node: Option<Declaration>,
+    /// For a broken invariant: the cluster that it was written for. It may well be false in another one.
+    cluster: Option<Shape>,
+    pub(super) abilities: Abilities,
+    floor: Floor,
+    /// For a node that owns its timers: how long a timed candidate runs after its end, because the violation
+    /// may come later.
+    slack: Span,
+    /// For a costly node: the digests of the candidates that do not fail in the same way.
+    passed: BTreeSet<u64>,
+    /// Whether each candidate gets a new seed.
+    pub(super) tries_luck: bool,
+    /// Whether the search for a last event to remove has run out of its own part of the budget.
+    pub(super) is_cut_short: bool,
+    pub(super) nearest: Nearest,
+    pub(super) from: End,
+    pub(super) budget: Budget,
+    /// Learns the progress after each candidate.
+    pub(super) observer: Box<dyn FnMut(Progress)>,
+    progress: Progress,
+}
+
+impl Reducer {
+    /// Returns a reducer with a full budget that looks for this violation.
+    pub(super) fn new(scenario: &Scenario, violation: &Violation, limits: Limits) -> Self {
+        let node = node_of(scenario);
+        let abilities = abilities(scenario);
+        Self {
+            limits,
+            property: violation.property,
+            signature: violation.signature(),
+            cause: None,
+            lead_up: None,
+            is_endless: None,
+            needs_bug: false,
+            patience: None,
+            // If the caller has not fitted the original run to its node, no candidate would fit either.
+            node: node.map(|node| node.declaration().clone()).filter(|node| fits(scenario, node)),
+            cluster: (violation.rule_id() == Some(RuleId::InvariantBroken)).then(|| Shape::of(scenario)),
+            abilities,
+            floor: Floor::of(scenario, abilities),
+            slack: if abilities.owns_timers { scenario.raft.election_timeout.1 } else { Span::ZERO },
+            passed: BTreeSet::new(),
+            tries_luck: false,
+            is_cut_short: false,
+            nearest: Nearest::Oldest,
+            from: End::Last,
+            budget: Budget::of(scenario),
+            observer: Box::new(|_| {}),
+            progress: Progress::default(),
+        }
+    }
+
+    /// Returns whether a candidate is a valid file, and uses only features that its node declares.
+    pub(super) fn may_run(&self, scenario: &Scenario) -> bool {
+        self.floor.is_kept_by(scenario)
+            && self.cluster.as_ref().is_none_or(|shape| *shape == Shape::of(scenario))
+            && scenario.check().is_ok()
+            && self.node.as_ref().is_none_or(|node| fits(scenario, node))
+    }
+
+    /// Runs a candidate. If it fails in the same way, returns the steps that really ran.
+    pub(super) fn fails(&mut self, plan: &Plan) -> Option<Plan> {
+        if !self.tries_luck {
+            return self.fails_within(plan, self.left());
+        }
+        let mut other = plan.clone();
+        other.header.seed =
+            Seed(RandomStream::new(plan.header.seed.0, "luck", self.budget.runs.into()).bits());
+        self.fails_within(&other, self.left())
+    }
+
+    /// Runs a candidate with its own seed and then with others; the result has the seed that failed. `limits`
+    /// bound each run. If the file sets a time for the liveness check, only its own seed counts: with other
+    /// seeds a correct cluster may take longer.
+    pub(super) fn fails_with_some_seed(&mut self, plan: &Plan, limits: Limits, seeds: u64) -> Option<Plan> {
+        let mut other = plan.clone();
+        let is_bounded = matches!(&plan.header.end, scenario::End::Live(live) if live.within.is_some());
+        let others = if is_bounded { 0 } else { seeds };
+        (0..=others).find_map(|number| {
+            if number > 0 {
+                other.header.seed = Seed(RandomStream::new(plan.header.seed.0, "luck", number).bits());
+            }
+            let events_max = self.left().events_max.min(limits.events_max);
+            let within = Limits { events_max };
+            self.fails_within(&other, within)
+        })
+    }
+
+    /// Runs a candidate within other limits than the rest of the budget.
+    pub(super) fn fails_within(&mut self, plan: &Plan, limits: Limits) -> Option<Plan> {
+        let has_slack = self.slack > Span::ZERO
+            && plan.form == Form::Timed
+            && matches!(plan.header.end, scenario::End::Stop(_));
+        let longer = has_slack.then(|| Plan { over: plan.over.plus(self.slack), ..plan.clone() });
+        let scenario = longer.as_ref().unwrap_or(plan).scenario();
+        if self.budget.is_spent() || !self.may_run(&scenario) {
+            return None;
+        }
+
+        let digest = self.abilities.is_costly.then(|| self.digest(&scenario, plan.form));
+        if digest.is_some_and(|digest| self.passed.contains(&digest)) {
+            return None;
+        }
+
+        let (outcome, done) = self.run_scenario(scenario, plan.form, limits, &mut ())?;
+        let Some(violation) = self.found(&outcome) else {
+            self.passed.extend(digest.filter(|_| outcome.stats.events < limits.events_max));
+            return None;
+        };
+
+        // A violation that is noticed only at the end would come later with each candidate.
+        if longer.is_some_and(|longer| since_begin(violation.at) >= longer.over) {
+            self.slack = Span::ZERO;
+            return self.fails_within(plan, limits);
+        }
+        // The budget stopped this run. With more events it might have ended well.
+        if outcome.stats.events >= limits.events_max && limits.events_max < self.limits.events_max {
+            return None;
+        }
+        if let Some(cause) = self.cause
+            && Cause::of(self, &plan.scenario(), violation) != Some(cause)
+        {
+            return None;
+        }
+
+        let broke = Stamp { number: violation.record, at: violation.at };
+        let done = plan.as_done(done, broke, outcome.ending);
+        self.progress.steps = self.progress.steps.into_iter().chain([done.actions()]).min();
+        Some(done)
+    }
+
+    /// Returns the digest of all that decides the run of a candidate.
+    fn digest(&self, scenario: &Scenario, form: Form) -> u64 {
+        let mut digest = Digest::new();
+        digest.text(&scenario.to_json());
+        let nearest = (form == Form::ByHand).then_some(self.nearest);
+        digest.text(&format!("{form:?} {nearest:?} {:?}", self.patience));
+        digest.value()
+    }
+
+    /// Returns the limits of the next run: its own, or the rest of the budget.
+    pub(super) fn left(&self) -> Limits {
+        Limits { events_max: self.limits.events_max.min(self.budget.left()) }
+    }
+
+    /// Runs a candidate with an observer.
+    pub(super) fn run_observed(
+        &mut self,
+        plan: &Plan,
+        limits: Limits,
+        observer: &mut dyn Observer<MessageFacts, Note>,
+    ) -> Option<(Outcome, Vec<Done>)> {
+        self.run_scenario(plan.scenario(), plan.form, limits, observer)
+    }
+
+    fn run_scenario(
+        &mut self,
+        mut scenario: Scenario,
+        form: Form,
+        limits: Limits,
+        observer: &mut dyn Observer<MessageFacts, Note>,
+    ) -> Option<(Outcome, Vec<Done>)> {
+        let manner = match form {
+            Form::ByHand | Form::Timed => Manner::AsNear(self.nearest),
+            Form::Written => Manner::Strict,
+        };
+        if let scenario::End::Live(live) = &mut scenario.end {
+            live.within = live.within.or(self.patience);
+        }
+
+        let mut done = Vec::new();
+        let outcome = Run::unchecked(&scenario)
+            .limits(limits)
+            .manner(manner)
+            .log(&mut done)
+            .observer(observer)
+            .run()
+            .ok()?;
+
+        self.budget.pay(&outcome);
+        self.progress.candidates += 1;
+        (self.observer)(self.progress);
+        Some((outcome, done))
+    }
+
+    /// Runs a scenario as it is.
+    pub(super) fn outcome(&mut self, scenario: &Scenario) -> Option<Outcome> {
+        self.run_scenario(scenario.clone(), Form::Written, self.limits, &mut ()).map(|(outcome, _)| outcome)
+    }
+
+    /// Runs a scenario as it is, with an observer.
+    pub(super) fn observe_run<W: Observer<MessageFacts, Note>>(
+        &mut self,
+        scenario: &Scenario,
+        mut observer: W,
+    ) -> Option<W> {
+        let outcome = Run::unchecked(scenario).limits(self.limits).observer(&mut observer).run().ok()?;
+        self.budget.pay(&outcome);
+        Some(observer)
+    }
+
+    /// Runs a scenario as it is and records it. Returns `None` if the run might exceed the budget.
+    pub(super) fn record(&mut self, scenario: &Scenario, limits: Limits) -> Option<Recorded> {
+        if self.budget.is_spent() || limits.events_max > self.budget.left() {
+            return None;
+        }
+        let run = Recorded::run(scenario, scenario.seed.0, limits).ok()?;
+        self.budget.pay(&run.outcome);
+        Some(run)
+    }
+
+    /// Returns the first violation if it is the one that is being shrunk. A livelock must also occur in the
+    /// same phase: either during the steps or during the liveness check.
+    pub(super) fn found<'a>(&self, outcome: &'a Outcome) -> Option<&'a Violation> {
+        let is_there = self.is_endless.is_none_or(|endless| endless == outcome.ending.is_none());
+        let found = outcome.violation().filter(|found| is_there && found.signature() == self.signature);
+        found.filter(|found| self.lead_up.as_ref().is_none_or(|own| *own == LeadUp::of(outcome, found)))
+    }
+
+    /// Returns whether the failure is a cluster that finishes its steps but makes no progress afterwards.
+    pub(super) fn makes_no_progress(&self) -> bool {
+        self.property == Property::Convergence && self.is_endless.is_none()
+    }
+
+    /// Removes events: many at once, then fewer, then single ones until none can go. The result is 1-minimal.
+    pub(super) fn minimise(&mut self, plan: &mut Plan) -> bool {
+        let before = plan.events.len();
+        let mut chunk = plan.events.len().div_ceil(2).max(1);
+        loop {
+            let mut tried = 0;
+            let mut went = false;
+            while tried < plan.events.len() {
+                let length = plan.events.len();
+                let (begin, end) = match self.from {
+                    End::Last => ((length - tried).saturating_sub(chunk), length - tried),
+                    End::First => (tried, (tried + chunk).min(length)),
+                };
+
+                let mut candidate = plan.clone();
+                candidate.events.drain(begin..end);
+                match self.fails(&candidate) {
+                    Some(done) if done.events.len() < length => {
+                        // When removing from the front, the next events have moved here.
+                        tried = if self.from == End::Last { length - begin - (end - begin) } else { begin };
+                        *plan = done;
+                        went = true;
+                    }
+                    _ => tried += end - begin,
+                }
+            }
+
+            if chunk > 1 {
+                chunk = chunk.div_ceil(2).min(plan.events.len().max(1));
+            } else if !went || self.budget.is_spent() {
+                return plan.events.len() < before;
+            }
+        }
+    }
+
+    /// Simplifies a plan until nothing changes any more.
+    pub(super) fn shrink(&mut self, plan: &mut Plan) {
+        self.try_each(COARSE, plan);
+        self.repeat(FINE, plan);
+        // Times come last, because `times::shorter` would round them up again.
+        self.try_each(&[numbers::lower_times, times::shortest], plan);
+        self.finish(plan);
+    }
+
+    /// Simplifies a plan in these ways until nothing changes any more.
+    pub(super) fn repeat(&mut self, ways: &[Simplify], plan: &mut Plan) {
+        while self.try_each(ways, plan) && !self.budget.is_spent() {}
+    }
+
+    /// Removes the last single events, and rounds the end.
+    pub(super) fn finish(&mut self, plan: &mut Plan) {
+        self.fewest(plan);
+        let over = Span::from_millis(plan.over.nanos().div_ceil(1_000_000));
+        let round = Plan { over, ..plan.clone() };
+        // With a rounded time, a cluster without progress may fail for another reason.
+        if self.fails(&round).is_some() {
+            *plan = round;
+        }
+    }
+
+    pub(super) fn try_each(&mut self, ways: &[Simplify], plan: &mut Plan) -> bool {
+        ways.iter().fold(false, |changed, simplify| simplify(self, plan) | changed)
+    }
+
+    /// Shortens the names of messages, which are logged in full. A short name can match another message, so
+    /// that one event more can go.
+    fn fewest(&mut self, plan: &mut Plan) {
+        loop {
+            values::shorter_names(self, plan);
+            if !self.without_one(plan) {
+                break;
+            }
+        }
+    }
+
+    /// Removes one event if possible, with either choice of replacement messages.
+    fn without_one(&mut self, plan: &mut Plan) -> bool {
+        let own = self.nearest;
+        let found = [Nearest::Oldest, Nearest::Newest].into_iter().find_map(|nearest| {
+            self.nearest = nearest;
+            (0..plan.events.len()).rev().find_map(|index| {
+                let mut candidate = plan.clone();
+                candidate.events.remove(index);
+                self.fails(&candidate)
+            })
+        });
+        self.nearest = own;
+        // A shutdown is logged as a pause and a crash: the result must not get longer.
+        let shorter = found.filter(|done| done.events.len() < plan.events.len());
+        shorter.map(|done| *plan = done).is_some()
+    }
+
+    /// Checks that the cluster makes no progress for the full time either, and that no event can go then.
+    /// Tries other seeds if needed, because the reason for the missing progress changes over time.
+    pub(super) fn with_full_check(&mut self, plan: Plan) -> Option<Plan> {
+        let Some(patience) = self.patience.take().filter(|_| !self.budget.is_stopped()) else {
+            return Some(plan);
+        };
+        let limits = self.limits;
+        let found = self.fails_with_some_seed(&plan, limits, SEEDS).map(|done| {
+            let mut plan = Plan { header: done.header, ..plan };
+            if self.without_one(&mut plan) {
+                self.fewest(&mut plan);
+            }
+            plan
+        });
+        self.patience = Some(patience);
+        found
+    }
+
+    /// Returns the plan as a scenario that expects the violation.
+    pub(super) fn reproduction(&self, plan: &Plan) -> Scenario {
+        let mut scenario = plan.scenario();
+        scenario.name = format!("shrunk_{}", self.property);
+        scenario.shows = String::new();
+        // The path of the schema is relative to the original file.
+        scenario.schema = None;
+        scenario.expect = Expect::Violation(self.property);
+        scenario
+    }
+
+    /// Checks the reproduction as its reader will run it: parsed from its file, strictly, twice with the same
+    /// outcome. Returns the outcome and the size.
+    pub(super) fn verified(&mut self, plan: &Plan) -> Option<(Outcome, Size)> {
+        let reproduction = self.reproduction(plan);
+        let read = Scenario::parse("the minimal reproduction", &reproduction.to_json())
+            .ok()
+            .filter(|read| *read == reproduction)?;
+        let read = Scenario { origin: reproduction.origin, attachments: reproduction.attachments, ..read };
+
+        let once = Recorded::run(&read, read.seed.0, self.limits).ok()?;
+        let again = Run::unchecked(&read).limits(self.limits).run().ok()?;
+        self.budget.runs += 2;
+        // The bug in the state machine of a test is often that it is not deterministic.
+        let is_repeated =
+            once.outcome == again || (!read.test_code.is_empty() && self.found(&once.outcome).is_some());
+        let same = is_repeated && self.found(&again).is_some();
+
+        if same && self.needs_bug {
+            self.budget.runs += 1;
+            if fails_without_bug(&read, self.limits, |outcome| self.found(outcome).is_some())? {
+                return None;
+            }
+        }
+        same.then(|| (again, once.size_as_reproduction()))
+    }
+}
+
+/// Returns whether fitting a scenario to a node would leave it as it is.
+fn fits(scenario: &Scenario, node: &Declaration) -> bool {
+    let mut fitted = scenario.clone();
+    adapt_written(&mut fitted, node);
+    fitted.implementation.clone_from(&scenario.implementation);
+    // A node without the option ignores it, so a reproduction need not name it.
+    fitted.raft.noop_on_election = scenario.raft.noop_on_election;
+    fitted == *scenario
+}
+
+/// Returns whether a scenario also fails without its injected bug, or `None` if this build lacks the bug.
+pub(super) fn fails_without_bug(
+    scenario: &Scenario,
+    limits: Limits,
+    fails: impl FnOnce(&Outcome) -> bool,
+) -> Option<bool> {
+    let correct = Scenario { mutation: None, expect: Expect::Pass, ..scenario.clone() };
+    let outcome = Run::unchecked(&correct).limits(limits).run().ok()?;
+    Some(fails(&outcome))
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,151 @@
+//! Stalls of threads as events: writes out those that a run has drawn, and simplifies them.
+
+use super::plan::{Plan, TimedStep, since_begin};
+use super::reducer::Reducer;
+use seaworthy_checker::record::{Frame, Stall, StallKind};
+use seaworthy_scenario::{Frames, StallThread, Step, Target};
+use sim_core::{Span, Stamp};
+
+/// A stall that has happened.
+#[derive(Clone, Debug)]
+pub(super) struct RecordedStall {
+    pub(super) stamp: Stamp,
+    pub(super) node: u16,
+    pub(super) stall: Stall,
+}
+
+impl RecordedStall {
+    /// Returns the step that asks for the stall, if it comes just before the stall's instant.
+    pub(super) fn step(&self) -> StallThread {
+        let Stall { site, nth, span, kind } = &self.stall;
+        StallThread {
+            nodes: Target::Node(self.node),
+            before: (!site.is_after).then(|| site.call.clone()),
+            after: site.is_after.then(|| site.call.clone()),
+            at: Frames(site.frames.iter().map(Frame::to_string).collect()),
+            nth: *nth,
+            span: *span,
+            kill: *kind == StallKind::Kill,
+        }
+    }
+}
+
+/// Replaces the steps that ask for stalls by one step for each stall up to `last`, so that the run stays the
+/// same. Stalls that are in progress at `ending` end there.
+pub(super) fn write_out(
+    events: &mut Vec<TimedStep>,
+    stalls: &[RecordedStall],
+    last: u64,
+    ending: Option<Stamp>,
+) {
+    events.retain(|event| !matches!(event.step, Step::Stall(_) | Step::StallRandomly(_)));
+
+    for one in stalls.iter().filter(|one| one.stamp.number <= last) {
+        let left = ending.map(|ending| ending.at.since(one.stamp.at).max(Span::from_nanos(1)));
+        let step = Step::Stall(match left.filter(|left| *left < one.stall.span) {
+            Some(span) => StallThread { span, kill: false, ..one.step() },
+            None => one.step(),
+        });
+
+        // `nth` counts the visits of one instant, so the step comes after all that is earlier.
+        let now = since_begin(one.stamp.at);
+        let at = Span::from_nanos(now.nanos().saturating_sub(1));
+        events.insert(events.partition_point(|event| event.at < now), TimedStep { at, step });
+    }
+}
+
+/// Asks for each stall at the beginning, or else with the event before it. It then needs no pause of its own,
+/// and still happens if its thread comes a little earlier.
+pub(super) fn earlier(reducer: &mut Reducer, plan: &mut Plan) -> bool {
+    let mut changed = false;
+    for index in 0..plan.events.len() {
+        let Some(TimedStep { at, step: Step::Stall(_) }) = plan.events.get(index).cloned() else { continue };
+        let before = plan.events[..index].last().map_or(Span::ZERO, |event| event.at);
+        for earlier in [Span::ZERO, before].into_iter().filter(|earlier| *earlier < at) {
+            let mut candidate = plan.clone();
+            candidate.events[index].at = earlier;
+            candidate.events.sort_by_key(|event| event.at);
+            if let Some(done) = reducer.fails(&candidate) {
+                *plan = done;
+                changed = true;
+                break;
+            }
+        }
+    }
+    changed
+}
+
+/// Returns a stall at the first match, and with rounder lengths.
+pub(super) fn simpler(stall: &StallThread) -> Vec<Step> {
+    let first = (stall.nth > 1).then(|| StallThread { nth: 1, ..stall.clone() });
+    let rounder =
+        super::times::rounder(stall.span).into_iter().map(|span| StallThread { span, ..stall.clone() });
+    first.into_iter().chain(rounder).map(Step::Stall).collect()
+}
+
+/// Names the frames of stalls by their functions where that is exact enough, because a fix moves the lines: a
+/// stall at a line that has moved never happens. Then leaves out the outer frames that are not needed.
+pub(super) fn shorter_names(reducer: &mut Reducer, plan: &mut Plan, stalls: &[RecordedStall]) {
+    let function = |name: &String| {
+        let mut frames = stalls.iter().flat_map(|one| &one.stall.site.frames);
+        frames.find(|frame| frame.to_string() == *name).map_or(name, |frame| &frame.function).clone()
+    };
+
+    for index in 0..plan.events.len() {
+        let Some(Step::Stall(stall)) = plan.events.get(index).map(|event| event.step.clone()) else {
+            continue;
+        };
+        let lines = &stall.at.0;
+        let functions: Vec<String> = lines.iter().map(function).collect();
+        let names =
+            [&functions, lines].into_iter().flat_map(|names| (1..=names.len()).map(|count| &names[..count]));
+
+        for names in names.take_while(|names| *names != &lines[..]) {
+            let mut candidate = plan.clone();
+            candidate.events[index].step =
+                Step::Stall(StallThread { at: Frames(names.to_vec()), ..stall.clone() });
+            if let Some(done) = reducer.fails(&candidate) {
+                *plan = done;
+                break;
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use seaworthy_checker::record::Site;
+    use seaworthy_scenario::document;
+    use sim_core::VirtualTime;
+
+    #[test]
+    fn a_recorded_stall_becomes_a_step_before_all_of_its_instant() {
+        let stamp = |number: u64, at: u64| Stamp { number, at: VirtualTime::from_nanos(at) };
+        let stalled = |number: u64, at: u64| {
+            let frames = vec![Frame { function: "run".into(), file: "a.go".into(), line: 7 }];
+            let site = Site { call: "Lock".into(), is_after: at > 0, frames };
+            RecordedStall {
+                stamp: stamp(number, at),
+                node: 2,
+                stall: Stall { site, nth: 3, span: Span::from_nanos(50), kind: StallKind::Plain },
+            }
+        };
+        let event =
+            |at: u64, step: &str| TimedStep { at: Span::from_nanos(at), step: document(step).unwrap() };
+        let stall = |at: u64, side: &str, span: &str| {
+            let fields =
+                format!(r#""nodes": 2, "{side}": "Lock", "at": "a.go:7", "nth": 3, "for": "{span}""#);
+            event(at, &format!(r#"{{ "stall": {{ {fields} }} }}"#))
+        };
+        let campaign = event(0, r#"{ "campaign": 2 }"#);
+        let heal = |at| event(at, r#""heal""#);
+        let random = event(0, r#"{ "stall_randomly": { "nodes": 2, "sites": "5%" } }"#);
+        let mut events = vec![random, campaign.clone(), heal(99), heal(100)];
+        write_out(&mut events, &[stalled(1, 0), stalled(5, 100), stalled(9, 100)], 8, Some(stamp(7, 120)));
+        assert_eq!(
+            events,
+            [stall(0, "before", "50ns"), campaign, heal(99), stall(99, "after", "20ns"), heal(100)]
+        );
+    }
+}

@@ -1,0 +1,74 @@
+//! Starts the command line, and gives it the files of this package.
+
+pub use seaworthy_cli::{
+    CodeBlock, CodeCoverage, Counting, Exit, Go, GoNode, Lab, Loaders, Progress, ServerError, ServerTable,
+    Template, limits,
+};
+
+use seaworthy_cli::{Bundle, Edition, Files, run};
+use std::process::ExitCode;
+
+/// Lists files of `templates/` with their texts.
+macro_rules! templates {
+    ($($path:literal),* $(,)?) => {
+        &[$(($path, include_str!(concat!("../templates/", $path)))),*]
+    };
+}
+
+/// The files that `init` writes.
+const TEMPLATES: Files = templates![
+    "accept.toml",
+    "first.jsonc",
+    "first_test.rs",
+    "nextest.toml",
+    "python/adapter.py",
+    "python/raft.py",
+    "python/seaworthy_node.py",
+    "rust/adapter.rs",
+    "rust/main.rs",
+    "rust/profile.toml",
+    "rust/raft.rs",
+    "server/client.go",
+    "server/seaworthy.toml",
+    "test_profile.toml"
+];
+
+/// The templates, and the example scenarios and the manual as `build.rs` has listed them.
+static BUNDLE: Bundle = include!(concat!(env!("OUT_DIR"), "/bundle.rs"));
+
+/// Runs the command line of `seaworthy` with your Raft implementations. The first one is the default;
+/// `--node` chooses another.
+///
+/// `templates/rust/main.rs` is a complete program.
+///
+/// # Panics
+///
+/// If two implementations have the same name.
+#[must_use]
+pub fn main_with(implementations: impl IntoIterator<Item = crate::node::Implementation>) -> ExitCode {
+    let mut names = std::collections::BTreeSet::new();
+    for implementation in implementations {
+        let name = implementation.declaration().name();
+        assert!(names.insert(name.to_string()), "two implementations are named `{name}`");
+        crate::node::register(implementation);
+    }
+    main()
+}
+
+/// Runs the program `seaworthy-go`.
+#[must_use]
+pub fn main_with_loaders(go: Go, loaders: Loaders) -> ExitCode {
+    run(Edition::Go(go, Some(loaders)), &BUNDLE)
+}
+
+/// Runs that program without whole servers and code coverage.
+#[must_use]
+pub fn main_with_go(go: Go) -> ExitCode {
+    run(Edition::Go(go, None), &BUNDLE)
+}
+
+/// Runs the program.
+#[must_use]
+pub fn main() -> ExitCode {
+    run(Edition::Plain, &BUNDLE)
+}
