@@ -120,13 +120,13 @@ fn the_tutorial_is_a_transcript_from_an_empty_directory_in_which_each_step_fits_
 #[test]
 fn the_first_screen_of_the_readme_has_the_whole_output_of_its_first_command() {
     let page = std::fs::read_to_string(root().join("README.md")).unwrap();
-    let arguments = page.lines().find_map(|line| line.strip_prefix("cargo run --release -- ")).unwrap();
+    let arguments = page.lines().find_map(|line| line.strip_prefix("cargo run -- ")).unwrap();
     let directory = directory_with("readme", &[]);
     let setup = format!(
-        "mkdir -p target/release; ln -s \"$(command -v seaworthy)\" target/release; ln -s '{}/scenarios' .",
+        "mkdir -p target/debug; ln -s \"$(command -v seaworthy)\" target/debug; ln -s '{}/scenarios' .",
         root().display()
     );
-    let line = format!("target/release/seaworthy {arguments} --width {}", SCREEN.0);
+    let line = format!("target/debug/seaworthy {arguments} --width {}", SCREEN.0);
     let printed = Example { line: &line, code: 0, lines: Vec::new() }.run(&setup, &directory);
     let (before, rest) = page.split_once("```text\n").unwrap();
     let screen = format!("{before}```text\n{printed}```");
