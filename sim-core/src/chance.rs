@@ -4,6 +4,7 @@
 //! numbers: as easy as 1, 2, 3", SC'11). Six rounds are enough to pass all tests of BigCrush. The counter
 //! identifies the decision, and the key follows from the seed and the domain.
 
+use crate::bits::upper;
 use crate::{MessageId, ProcessId, RandomStream, TimerId, VirtualTime};
 
 /// The subject of a draw. Draws of different domains are independent.
@@ -152,20 +153,6 @@ impl Chance {
 #[inline]
 const fn phase(epoch: u64, ordinal: u32) -> u64 {
     epoch.rotate_left(32) ^ ordinal as u64
-}
-
-/// Returns the upper 32 bits.
-#[inline]
-pub(crate) const fn upper(word: u64) -> u32 {
-    (word >> 32) as u32
-}
-
-/// Returns the lower 32 bits.
-#[inline]
-pub(crate) const fn lower(word: u64) -> u32 {
-    #[expect(clippy::cast_possible_truncation, reason = "only the lower half is wanted")]
-    let lower = word as u32;
-    lower
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ use crate::{
 };
 
 pub use crate::disk::{CrashKeeps as Kept, FsyncMode as Honesty};
-pub use crate::pending::{Due as When, EventKind as What, PendingEvent as Coming};
+pub use crate::inspect::{Due as When, EventKind as What, PendingEvent as Coming};
 pub use crate::plan::PlannedFault as Planned;
 pub use crate::stream::RandomStream as Stream;
 

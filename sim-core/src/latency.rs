@@ -1,5 +1,6 @@
 //! Distributions of latencies, and the properties of a link.
 
+use crate::bits::multiply_high;
 use crate::{Bandwidth, Digest, Encode, Ratio, Span};
 use core::fmt;
 
@@ -105,12 +106,6 @@ fn heavy_tail_1024ths(draw: u64) -> u64 {
         (TAIL[step], TAIL[step + 1], rest << 6)
     };
     low + multiply_high(fraction, high - low)
-}
-
-/// Returns the upper half of a product: `draw / 2^64 * bound`, which is below `bound`.
-#[inline]
-pub(crate) const fn multiply_high(draw: u64, bound: u64) -> u64 {
-    ((draw as u128 * bound as u128) >> 64) as u64
 }
 
 /// Returns the span at `draw / 2^64` of the way from `min` to `max`, both included.

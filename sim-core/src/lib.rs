@@ -1,4 +1,4 @@
-#![doc = include_str!("../README.md")]
+#![cfg_attr(any(doc, doctest), doc = include_str!("../README.md"))]
 //!
 //! # Where to start
 //!
@@ -19,67 +19,47 @@
 //! This makes it possible to shrink a failing run step by step.
 
 mod bandwidth;
+mod bits;
 mod chance;
 pub mod clock;
 mod compat;
 mod digest;
 pub mod disk;
-mod effects;
 mod fault;
-mod held;
 mod id;
-mod inject;
-pub mod inspect;
 mod latency;
-mod mark;
 pub mod network;
 mod notebook;
-mod observer;
-#[cfg(feature = "serde")]
-#[doc(hidden)]
-pub mod old_marks;
 mod ordinals;
 mod panics;
-mod pending;
 mod plan;
-mod process;
 mod queue;
 mod ratio;
 pub mod record;
-mod reseed;
-mod run;
 mod simulation;
 mod stats;
-mod storage;
 mod stream;
 pub mod tcp;
 #[cfg(feature = "serde")]
 #[doc(hidden)]
 pub mod text;
 mod time;
-mod timer_control;
-mod timers;
 #[cfg(feature = "serde")]
 pub mod trace;
-mod transmit;
-mod world;
 
 pub use bandwidth::Bandwidth;
 pub use digest::{Digest, Encode};
 #[doc(inline)]
 pub use disk::{DiskQuality, DiskView};
-pub use effects::Effects;
 pub use fault::{Fault, InFlight};
 pub use id::{FileId, MessageId, ProcessId, TimerId, WriteId, with_names};
-pub use inject::FaultError;
 pub use latency::{Latency, LinkQuality};
-pub use observer::Reply;
 pub use plan::{FaultMix, FaultPlan, PlannedFault};
-pub use process::{Label, Process};
 pub use ratio::Ratio;
+pub use record::observer::Reply;
 #[doc(inline)]
 pub use record::{Observer, Record, Stamp};
-pub use simulation::{Settings, Simulation, Step};
+pub use simulation::{Effects, FaultError, Label, Process, Settings, Simulation, Step, inspect};
 pub use stream::RandomStream;
 pub use time::{Span, VirtualTime};
 
@@ -96,6 +76,9 @@ pub use {
 };
 
 // These are rarely needed.
+#[cfg(feature = "serde")]
+#[doc(hidden)]
+pub use trace::old_marks;
 #[doc(hidden)]
 pub use {
     compat::*,

@@ -204,7 +204,7 @@ mod tests {
             if stream.below(5) < pushes {
                 let key = Key::new(
                     VirtualTime::from_nanos(stream.below(50)),
-                    crate::chance::upper(stream.bits()),
+                    crate::bits::upper(stream.bits()),
                     round,
                 );
                 queue.push(key);

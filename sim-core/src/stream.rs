@@ -1,6 +1,6 @@
 //! Random numbers for decisions that are made in advance, such as fault plans and workloads.
 
-use crate::latency::multiply_high;
+use crate::bits::multiply_high;
 use crate::{Ratio, Span};
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{Rng, SeedableRng};
@@ -55,7 +55,7 @@ impl RandomStream {
 
     /// Returns true with this probability.
     pub fn happens(&mut self, ratio: Ratio) -> bool {
-        ratio.happens(crate::chance::upper(self.bits()))
+        ratio.happens(crate::bits::upper(self.bits()))
     }
 
     /// Returns true in one of `count` draws, and always if `count` is 0.

@@ -4,8 +4,8 @@
 //! damage such as flipped bits becomes visible.
 
 use super::{CrashKeeps, Damage, DamageKind, Disk, DiskFaults, Durability, Operation, WriteKind};
-use crate::chance::{Chance, upper};
-use crate::latency::multiply_high;
+use crate::bits::{multiply_high, upper};
+use crate::chance::Chance;
 use crate::{CrashMode, FileId, FsyncMode, ProcessId, VirtualTime};
 use std::collections::VecDeque;
 

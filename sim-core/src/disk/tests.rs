@@ -1,8 +1,8 @@
 //! Compares the disk with a simple model that stores every operation and computes each image from scratch.
 
 use super::{Crash, CrashKeeps, CrashMode, Disk, DiskQuality, FsyncMode, Sync, SyncOutcome, Unsynced};
+use crate::bits::multiply_high;
 use crate::chance::Chance;
-use crate::latency::multiply_high;
 use crate::queue::Key;
 use crate::{FileId, ProcessId, RandomStream, Span, VirtualTime};
 

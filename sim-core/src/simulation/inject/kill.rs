@@ -2,7 +2,7 @@
 
 use crate::disk::{Crash, Losses};
 use crate::simulation::Simulation;
-use crate::world::Halt;
+use crate::simulation::world::Halt;
 use crate::{Fault, Observer, Process, ProcessId, Record};
 
 impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {

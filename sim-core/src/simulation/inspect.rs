@@ -1,14 +1,14 @@
 //! The state of a simulation: processes, links, disks, timers and pending events. Reading it is not recorded.
 
-pub use crate::pending::{Due, EventKind, PendingEvent};
+pub use crate::simulation::pending::{Due, EventKind, PendingEvent};
+pub use crate::simulation::timer_control::TimerControl;
 pub use crate::stats::{Stats, Traffic};
-pub use crate::timer_control::TimerControl;
 
 use crate::disk::{Sync, SyncOutcome};
-use crate::inject::{age, matching};
 use crate::queue::Key;
 use crate::simulation::Simulation;
-use crate::world::{Scheduled, Stage, World};
+use crate::simulation::inject::{age, matching};
+use crate::simulation::world::{Scheduled, Stage, World};
 use crate::{
     CrashMode, CrashPoint, DiskQuality, FileId, LinkQuality, LocalTime, MessageId, Observer, Process,
     ProcessId, TimerId, VirtualTime,

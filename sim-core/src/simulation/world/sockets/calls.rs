@@ -1,8 +1,8 @@
 //! What a process can do with sockets.
 
 use super::state::{Body, Phase, Socket};
-use super::{FIRST_ADDRESS, KeepAlive, SocketId};
-use crate::latency::multiply_high;
+use crate::bits::multiply_high;
+use crate::tcp::{FIRST_ADDRESS, KeepAlive, SocketId};
 use crate::{Effects, Process, ProcessId, Span};
 use core::net::SocketAddrV4;
 

@@ -11,14 +11,6 @@
 //! them after the process was killed. A machine without power is silent, and forgets its connections.
 //! If it later connects with the addresses of one of them, the other end resets that one first.
 
-mod arrival;
-mod calls;
-mod deadlines;
-mod sending;
-mod state;
-
-pub(crate) use state::Tcp;
-
 use crate::{ProcessId, Span};
 use core::net::{Ipv4Addr, SocketAddrV4};
 
@@ -30,7 +22,7 @@ pub const WINDOW: usize = 256 << 10;
 pub const RETRANSMISSION: Span = Span::from_millis(200);
 
 /// The address of process 0.
-const FIRST_ADDRESS: u32 = Ipv4Addr::new(10, 0, 0, 1).to_bits();
+pub(crate) const FIRST_ADDRESS: u32 = Ipv4Addr::new(10, 0, 0, 1).to_bits();
 
 /// Returns the address of a process's machine: 10.0.0.1 for process 0, and so on.
 #[must_use]
@@ -41,11 +33,11 @@ pub const fn address_of(process: ProcessId) -> Ipv4Addr {
 /// One end of a connection. No other socket of the run has the same ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct SocketId {
-    owner: ProcessId,
-    peer: ProcessId,
+    pub(crate) owner: ProcessId,
+    pub(crate) peer: ProcessId,
     /// The number of connections that the client has opened to the server before.
-    number: u64,
-    is_client: bool,
+    pub(crate) number: u64,
+    pub(crate) is_client: bool,
 }
 
 impl SocketId {

@@ -4,9 +4,9 @@
 //! power, and a probe.
 
 use super::state::{Arrival, Body, Phase, Socket};
-use super::{Failure, KeepAlive, RETRANSMISSION, SocketId};
 use crate::queue::Key;
-use crate::world::{DynObserver, SLAB, Scheduled, TAG, World};
+use crate::simulation::world::{DynObserver, SLAB, Scheduled, TAG, World};
+use crate::tcp::{Failure, KeepAlive, RETRANSMISSION, SocketId};
 use crate::{Observer, Process, ProcessId, Simulation, Span, VirtualTime};
 
 /// The seconds for which Linux tries to connect (`tcp_syn_retries`), and to send (`tcp_retries2`).

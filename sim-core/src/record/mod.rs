@@ -1,10 +1,13 @@
 //! The records of a run, and the observers that receive them.
 
-pub use crate::mark::{FaultKind, MarkKind};
+mod mark;
+pub(crate) mod observer;
+
 pub use crate::network::DropReason;
-pub use crate::observer::{Interest, Observer, RecordKind, Stamp};
 pub use crate::panics::{DeathKind, PanicReport};
 use crate::{Digest, DiskError, Encode, Fault, FileId, MessageId, ProcessId, TimerId, VirtualTime, WriteId};
+pub use mark::{FaultKind, MarkKind};
+pub use observer::{Interest, Observer, RecordKind, Stamp};
 
 /// Something that happened in a run.
 ///

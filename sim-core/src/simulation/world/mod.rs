@@ -1,22 +1,30 @@
 //! The state of a simulation without its processes: time, event queue, network, disks, timers and digest.
 
+mod process;
+mod sockets;
+pub(super) mod storage;
+pub(super) mod timers;
+mod transmit;
+
+pub use process::{Effects, Label, Process};
+
+use crate::bits::multiply_high;
 use crate::chance::Chance;
 use crate::clock::Clocks;
 use crate::disk::Disk;
-use crate::latency::multiply_high;
-use crate::mark::MarkKind;
 use crate::network::Network;
 use crate::notebook::Notebook;
 use crate::queue::Queue;
+use crate::record::MarkKind;
 use crate::record::{encode_message_record, encode_noted, encode_sent};
 use crate::simulation::Settings;
+use crate::simulation::world::timers::Timer;
 use crate::stats::Stats;
-use crate::tcp::Tcp;
-use crate::timers::Timer;
 use crate::{
-    Checkpoint, Checkpoints, Digest, DiskError, Encode, Interest, MessageId, Observer, Process, ProcessId,
-    Record, RecordKind, Stamp, VirtualTime, WriteId,
+    Checkpoint, Checkpoints, Digest, DiskError, Encode, Interest, MessageId, Observer, ProcessId, Record,
+    RecordKind, Stamp, VirtualTime, WriteId,
 };
+use sockets::Tcp;
 
 /// The observer of processes of type `P`. It is a trait object so that the simulator is compiled only once.
 pub(crate) type DynObserver<'a, P> = &'a mut dyn Observer<<P as Process>::Facts, <P as Process>::Note>;
@@ -26,6 +34,8 @@ pub(crate) const SLAB: u32 = 0;
 pub(crate) const TIMER: u32 = 1 << 30;
 pub(crate) const WRITE: u32 = 2 << 30;
 pub(crate) const TAG: u32 = 3 << 30;
+
+pub(crate) const MOUNTED: &str = "the process has mounted its tree";
 
 /// The largest backlog of a paused process. Further messages are dropped, as if a socket buffer were full.
 pub(crate) const BACKLOG_MAX: usize = 65_536;

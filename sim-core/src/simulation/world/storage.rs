@@ -1,11 +1,11 @@
 //! Storage operations of processes: appends, replacements and syncs.
 
+use crate::bits::multiply_high;
 use crate::disk::tree::{Change, Coverage, Inode};
 use crate::disk::{Crash, Disk, Losses, Sync, SyncOutcome, WriteKind};
-use crate::latency::multiply_high;
 use crate::queue::Key;
 use crate::simulation::Simulation;
-use crate::world::{DynObserver, Halt, SLAB, Scheduled, Status, TAG, WRITE, World};
+use crate::simulation::world::{DynObserver, Halt, MOUNTED, SLAB, Scheduled, Status, TAG, WRITE, World};
 use crate::{
     CrashPoint, DiskError, FileId, FsyncMode, Latency, Observer, Process, ProcessId, Record, Span,
     VirtualTime, WriteId,
@@ -14,8 +14,6 @@ use crate::{
 /// Kinds of damage, to keep their draws apart.
 pub(crate) const FLIP: u32 = 0;
 const MISDIRECTION: u32 = 1;
-
-pub(crate) const MOUNTED: &str = "the process has mounted its tree";
 
 /// What faults need to know of an operation that changes a file.
 struct Modification {
@@ -340,7 +338,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             let due = world.now.after(sync.notice);
             // Each notification has its own tie-break. Otherwise the slab index, which depends on unrelated
             // events, would order notifications that are due at the same time.
-            let tie = world.chance.tie(process, TAG | crate::chance::lower(write.0), due);
+            let tie = world.chance.tie(process, TAG | crate::bits::lower(write.0), due);
             world.queue.push(Key::new(due, tie, SLAB | slot));
         } else {
             world.push_backlog(process, SLAB | slot);

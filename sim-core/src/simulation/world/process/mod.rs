@@ -1,7 +1,11 @@
 //! The interface between a protocol and the simulator.
 
+mod effects;
+
+pub use effects::Effects;
+
 use crate::tcp::{Event, Header, SocketId};
-use crate::{DiskError, DiskView, Effects, Encode, ProcessId, TimerId, WriteId};
+use crate::{DiskError, DiskView, Encode, ProcessId, TimerId, WriteId};
 use core::fmt::Debug;
 
 /// What the simulator needs to know about a message: its kind, phase and size.

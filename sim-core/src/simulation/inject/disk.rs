@@ -1,7 +1,7 @@
 //! Faults of disks and clocks.
 
 use crate::simulation::Simulation;
-use crate::storage::FLIP;
+use crate::simulation::world::storage::FLIP;
 use crate::{ClockChange, CrashPoint, FileId, Observer, Process, ProcessId, TimerId};
 
 impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {

@@ -1,8 +1,8 @@
 //! Sends segments, keeps the lost ones, and ends sockets.
 
 use super::state::{Body, Phase, Segment};
-use super::{Event, Failure, RETRANSMISSION, SocketId};
-use crate::world::{DynObserver, World};
+use crate::simulation::world::{DynObserver, World};
+use crate::tcp::{Event, Failure, RETRANSMISSION, SocketId};
 use crate::{DropReason, MessageId, Process, ProcessId, Span};
 
 /// The time that a segment takes within one machine.

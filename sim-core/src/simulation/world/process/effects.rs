@@ -2,8 +2,7 @@
 
 use crate::disk::WriteKind;
 use crate::disk::tree::{Attributes, Change, Coverage, ErrorCursor, Inode, Tree};
-use crate::storage::MOUNTED;
-use crate::world::{DynObserver, World};
+use crate::simulation::world::{DynObserver, MOUNTED, World};
 use crate::{
     DiskError, FileId, Latency, LocalTime, Process, ProcessId, Reply, Span, TimerId, VirtualTime, WriteId,
 };

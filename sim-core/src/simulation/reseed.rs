@@ -2,7 +2,7 @@
 
 use crate::latency::between;
 use crate::simulation::Simulation;
-use crate::world::{SLAB, Scheduled, Stage, TAG, World};
+use crate::simulation::world::{SLAB, Scheduled, Stage, TAG, World};
 use crate::{MessageId, Observer, Process, Span, VirtualTime};
 use std::collections::{BTreeMap, BTreeSet};
 

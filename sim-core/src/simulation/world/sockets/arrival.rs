@@ -3,8 +3,8 @@
 //! A message is recorded as delivered when its turn has come, so records show what the process can know.
 
 use super::state::{Arrival, Body, Phase, Segment, Socket};
-use super::{Event, Failure, SocketId};
-use crate::world::{DynObserver, SLAB, Scheduled, World};
+use crate::simulation::world::{DynObserver, SLAB, Scheduled, World};
+use crate::tcp::{Event, Failure, SocketId};
 use crate::{DropReason, MessageId, Observer, Process, ProcessId, Simulation};
 
 impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {

@@ -4,7 +4,7 @@ use crate::disk::Losses;
 use crate::panics::{PanicReport, catch};
 use crate::queue::Key;
 use crate::simulation::Simulation;
-use crate::world::{Condition, Halt, SLAB, Scheduled, Stage, Status, TAG, TIMER, WRITE, World};
+use crate::simulation::world::{Condition, Halt, SLAB, Scheduled, Stage, Status, TAG, TIMER, WRITE, World};
 use crate::{DiskView, DropReason, Effects, Observer, Process, ProcessId, Record, Reply, TimerId};
 
 impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {

@@ -2,7 +2,7 @@
 
 use super::matching;
 use crate::simulation::Simulation;
-use crate::world::{Scheduled, Stage, World};
+use crate::simulation::world::{Scheduled, Stage, World};
 use crate::{Fault, FileId, Observer, Process, ProcessId};
 
 impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {

@@ -3,7 +3,7 @@
 use crate::latency::between;
 use crate::ordinals::Ordinals;
 use crate::queue::Key;
-use crate::world::{DynObserver, TIMER, World};
+use crate::simulation::world::{DynObserver, TIMER, World};
 use crate::{Process, ProcessId, Record, Span, TimerId, VirtualTime};
 use std::collections::VecDeque;
 

@@ -2,7 +2,7 @@
 
 use crate::queue::Key;
 use crate::simulation::Simulation;
-use crate::world::{Condition, SLAB, Scheduled, Stage, TAG, World};
+use crate::simulation::world::{Condition, SLAB, Scheduled, Stage, TAG, World};
 use crate::{DropReason, MessageId, Observer, Process, ProcessId, Record, VirtualTime};
 use std::collections::BTreeSet;
 

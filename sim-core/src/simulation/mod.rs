@@ -1,14 +1,26 @@
 //! The simulation: its settings, and the methods that set it up, drive it and read its results.
 
+mod held;
+mod inject;
+pub mod inspect;
+mod pending;
+mod reseed;
+mod run;
+mod timer_control;
+mod world;
+
+pub use inject::FaultError;
+pub use world::{Effects, Label, Process};
+
 use crate::chance::Chance;
 use crate::inspect::{DiskStatus, LinkStatus, PendingEvent, ProcessStatus, Stats, TimerControl};
-use crate::mark::MarkKind;
 use crate::panics::catch;
 use crate::queue::Key;
-use crate::world::{SLAB, Scheduled, TAG, World};
+use crate::record::MarkKind;
+use crate::simulation::world::{SLAB, Scheduled, TAG, World};
 use crate::{
-    Checkpoint, CrashMode, DiskQuality, Fault, FaultError, FileId, LinkQuality, MessagePin, Observer,
-    Process, ProcessId, Record, TimerId, VirtualTime,
+    Checkpoint, CrashMode, DiskQuality, Fault, FileId, LinkQuality, MessagePin, Observer, ProcessId, Record,
+    TimerId, VirtualTime,
 };
 
 /// The initial state of the network and the disks.

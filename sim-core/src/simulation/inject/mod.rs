@@ -12,7 +12,7 @@ pub(crate) use messages::{age, matching};
 use crate::disk::Disk;
 use crate::queue::Key;
 use crate::simulation::Simulation;
-use crate::world::{Halt, SLAB, Stage, TAG, TIMER, World};
+use crate::simulation::world::{Halt, SLAB, Stage, TAG, TIMER, World};
 use crate::{DropReason, Fault, InFlight, Observer, Process, ProcessId, Record, Span};
 
 impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {

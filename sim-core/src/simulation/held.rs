@@ -1,8 +1,8 @@
 //! Reads a simulation with held links and stalled disks, for a search that picks each event itself.
 
 use crate::simulation::Simulation;
-use crate::timers::Timer;
-use crate::world::{SLAB, Scheduled, TAG};
+use crate::simulation::world::timers::Timer;
+use crate::simulation::world::{SLAB, Scheduled, TAG};
 use crate::{MessageId, Observer, Process, ProcessId, VirtualTime};
 use core::hash::{Hash, Hasher};
 

@@ -1,6 +1,6 @@
 //! The sockets of all machines, and the segments between them.
 
-use super::{Event, Header, KeepAlive, SegmentKind, SocketId, WINDOW};
+use crate::tcp::{Event, Header, KeepAlive, SegmentKind, SocketId, WINDOW};
 use crate::{MessageId, ProcessId, Span, VirtualTime};
 use core::net::{Ipv4Addr, SocketAddrV4};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};

@@ -1,7 +1,7 @@
 //! The list of events that have yet to happen. Reading it changes nothing and is not recorded.
 
 use crate::queue::Key;
-use crate::world::{SLAB, Scheduled, TAG, TIMER, World};
+use crate::simulation::world::{SLAB, Scheduled, TAG, TIMER, World};
 use crate::{MessageId, Process, ProcessId, TimerId, VirtualTime, WriteId};
 
 /// An event that will happen unless something prevents it.

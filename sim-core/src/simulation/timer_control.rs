@@ -2,8 +2,8 @@
 
 use crate::panics::catch;
 use crate::simulation::Simulation;
-use crate::timers::Timer;
-use crate::world::{TIMER, World};
+use crate::simulation::world::timers::Timer;
+use crate::simulation::world::{TIMER, World};
 use crate::{Observer, Process, Span, VirtualTime};
 
 /// Control over one timer of one process. [`Simulation::timer`] returns it.

@@ -11,7 +11,10 @@
 //! the writer of the trace chooses. 64-bit hashes and seeds are hexadecimal strings, because many JSON
 //! readers round large numbers.
 
-use crate::old_marks::OldMarks;
+#[doc(hidden)]
+pub mod old_marks;
+
+use crate::trace::old_marks::OldMarks;
 use crate::{Observer, Process, Record, Stamp, VirtualTime};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};

@@ -1,10 +1,11 @@
 //! The way of a message from its sender into the event queue: loss, latency, duplication and holding.
 
-use crate::chance::{Block, Domain, lower, upper};
+use crate::bits::{lower, upper};
+use crate::chance::{Block, Domain};
 use crate::latency::between;
 use crate::network::Fate;
 use crate::queue::Key;
-use crate::world::{Condition, DynObserver, SLAB, Scheduled, Stage, World};
+use crate::simulation::world::{Condition, DynObserver, SLAB, Scheduled, Stage, World};
 use crate::{DropReason, Label, LinkQuality, MessageId, Process, ProcessId, Record, Span, VirtualTime};
 
 /// Fills a vacant entry. An assignment would first check what it must drop, and copy the event once more.
