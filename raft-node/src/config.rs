@@ -1,7 +1,7 @@
 //! The settings of a node.
 
+use crate::catalogue::Mutation;
 use crate::membership::Configuration;
-use crate::mutations::Mutation;
 use crate::types::NodeId;
 
 /// How a node behaves.

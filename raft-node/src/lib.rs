@@ -117,6 +117,7 @@
 #[macro_use]
 mod mutations;
 
+mod catalogue;
 mod compat;
 mod config;
 mod durability;
@@ -127,13 +128,13 @@ mod message;
 mod node;
 mod payload;
 mod progress;
-mod quorum;
 mod role;
 mod step;
 mod storage;
 mod types;
 pub mod wal;
 
+pub use catalogue::{Mutation, UnknownMutation};
 pub use config::{Config, Options};
 pub use entry::{Entries, Entry, EntryKind};
 pub use membership::{
@@ -142,7 +143,6 @@ pub use membership::{
 pub use message::{
     AppendResult, Conflict, Message, MessageKind, NO_ROUND, STUCK, SUCCESSION, WITHOUT_QUORUM,
 };
-pub use mutations::{Mutation, UnknownMutation};
 pub use node::{NodeView, PeerProgress, RaftNode};
 pub use payload::Payload;
 pub use step::{Event, Input, Output, Outputs, ReadMode, ReadRefusal, Refusal, TimeoutRange, Timer};

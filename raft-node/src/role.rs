@@ -3,8 +3,8 @@
 use std::collections::VecDeque;
 
 use crate::membership::MemberIndex;
+use crate::membership::quorum::{Tally, VoteOutcome, VoterSet};
 use crate::progress::Progress;
-use crate::quorum::{Tally, VoteOutcome, VoterSet};
 use crate::types::{LocalTime, LogIndex, NodeId, PersistId, ReadId, RoleKind};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

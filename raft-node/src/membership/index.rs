@@ -1,7 +1,7 @@
 //! The members of a configuration by position, and their majorities.
 
 use super::Configuration;
-use crate::quorum::{Tally, VoteOutcome, majority_value, vote_outcome};
+use crate::membership::quorum::{Tally, VoteOutcome, majority_value, vote_outcome};
 use crate::types::NodeId;
 
 /// The members of a configuration in ascending order. A member's position is its place in this order, so that
@@ -114,7 +114,7 @@ impl MemberIndex {
 mod tests {
     use super::MemberIndex;
     use crate::membership::Configuration;
-    use crate::quorum::{Tally, VoteOutcome};
+    use crate::membership::quorum::{Tally, VoteOutcome};
     use crate::types::NodeId;
 
     fn ids(ids: &[u16]) -> Vec<NodeId> {

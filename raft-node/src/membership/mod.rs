@@ -3,6 +3,7 @@
 mod change;
 mod history;
 mod index;
+pub(crate) mod quorum;
 
 pub use change::{BadChange, Change, ChangeRequest, Transition};
 pub(crate) use history::ConfigurationHistory;

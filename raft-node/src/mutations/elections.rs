@@ -2,9 +2,9 @@
 
 use super::Mutation;
 use super::helpers::correctly;
+use crate::membership::quorum::VoterSet;
 use crate::message::Message;
 use crate::node::RaftNode;
-use crate::quorum::VoterSet;
 use crate::role::Role;
 use crate::step::{Event, Output, Outputs};
 use crate::types::{LogIndex, NodeId, Term};

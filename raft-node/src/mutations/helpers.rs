@@ -1,8 +1,8 @@
 //! Functions that several injected bugs use.
 
+use crate::membership::quorum::majority;
 use crate::node::RaftNode;
 use crate::progress::Progress;
-use crate::quorum::majority;
 use crate::role::Role;
 use crate::types::NodeId;
 

@@ -2,10 +2,10 @@
 
 use super::Mutation;
 use super::helpers::values;
+use crate::membership::quorum::majority;
 use crate::node::RaftNode;
 use crate::node::replicate::{Content, Sender};
 use crate::progress::{InFlightMax, Progress, ProgressState};
-use crate::quorum::majority;
 use crate::role::Role;
 use crate::step::Outputs;
 

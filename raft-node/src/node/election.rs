@@ -2,8 +2,8 @@
 //! (thesis §4.2.3).
 
 use super::RaftNode;
+use crate::membership::quorum::VoteOutcome;
 use crate::message::Message;
-use crate::quorum::VoteOutcome;
 use crate::role::{Candidate, Poll, Role};
 use crate::step::{Outputs, ReadRefusal};
 use crate::types::{LocalTime, LogIndex, NodeId, Term};

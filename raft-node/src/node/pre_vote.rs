@@ -5,8 +5,8 @@
 //! never be elected (etcd #8243, #8501; openraft #1796).
 
 use super::RaftNode;
+use crate::membership::quorum::VoteOutcome;
 use crate::message::Message;
-use crate::quorum::VoteOutcome;
 use crate::role::{Follower, Poll, Role};
 use crate::step::{Output, Outputs};
 use crate::types::{LogIndex, NodeId, Term};

@@ -18,7 +18,6 @@ use std::sync::Arc;
 
 use super::File;
 use super::bytes::{Reader, put_counted};
-use super::snapshot::SnapshotRef;
 use crate::entry::{Entries, Entry, EntryKind};
 use crate::membership::Configuration;
 use crate::payload::Payload;
@@ -37,6 +36,20 @@ const NUMBERS_BYTES: usize = 24;
 pub(super) const SEQ_MAX: u64 = u64::MAX / 2;
 /// The size of an entry without its content: term, kind and length.
 const ENTRY_BYTES_MIN: usize = 13;
+
+/// How a frame refers to a snapshot.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct SnapshotRef {
+    pub(super) index: LogIndex,
+    pub(super) term: Term,
+    pub(super) checksum: u32,
+}
+
+impl SnapshotRef {
+    pub(super) fn read(reader: &mut Reader<'_>) -> Option<Self> {
+        Some(Self { index: LogIndex(reader.u64()?), term: Term(reader.u64()?), checksum: reader.u32()? })
+    }
+}
 
 const HAS_HARD: u8 = 1;
 const HAS_SNAPSHOT: u8 = 2;

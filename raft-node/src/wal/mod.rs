@@ -56,8 +56,8 @@ use crate::entry::Entry;
 use crate::node::NodeView;
 use crate::storage::{Durable, HardState, Snapshot, Write};
 use crate::types::{LogIndex, PersistId, Term};
+use frame::SnapshotRef;
 use frame::{Body, CompleteState, Frame};
-use snapshot::SnapshotRef;
 
 /// The files of a write-ahead log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

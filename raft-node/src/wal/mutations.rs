@@ -2,7 +2,7 @@
 
 use super::frame::{DecodedFrame, HEADER_BYTES, read_header};
 use super::{Corrupt, File, Recovered, Wal};
-use crate::mutations::Mutation;
+use crate::catalogue::Mutation;
 use crate::storage::{Durable, LogWrite, Snapshot};
 use crate::types::LogIndex;
 use std::borrow::Cow;

@@ -8,8 +8,8 @@ use core::fmt;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use super::frame::SnapshotRef;
 use super::frame::{DecodedFrame, HEADER_BYTES, SEQ_MAX, claimed_position, header, read_header};
-use super::snapshot::SnapshotRef;
 use super::{File, Wal, snapshot};
 use crate::storage::{Durable, HardState, Write};
 use crate::types::LogIndex;

@@ -11,27 +11,13 @@ use std::sync::Arc;
 
 use super::File;
 use super::bytes::{Reader, put_counted};
-use super::frame::{HEADER_BYTES, header, put_hard, read_hard, read_header};
+use super::frame::{HEADER_BYTES, SnapshotRef, header, put_hard, read_hard, read_header};
 use crate::membership::Configuration;
 use crate::storage::{HardState, Snapshot};
 use crate::types::{LogIndex, Term};
 
 /// The size of the file without the configuration and the data.
 const FIXED_BYTES: usize = HEADER_BYTES + 35;
-
-/// How a frame refers to a snapshot.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) struct SnapshotRef {
-    pub(super) index: LogIndex,
-    pub(super) term: Term,
-    pub(super) checksum: u32,
-}
-
-impl SnapshotRef {
-    pub(super) fn read(reader: &mut Reader<'_>) -> Option<Self> {
-        Some(Self { index: LogIndex(reader.u64()?), term: Term(reader.u64()?), checksum: reader.u32()? })
-    }
-}
 
 /// Returns the content of the file, and the reference for frames.
 pub(super) fn encode(snapshot: &Snapshot, hard: HardState) -> (Vec<u8>, SnapshotRef) {
