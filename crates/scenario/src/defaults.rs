@@ -1,8 +1,10 @@
 //! Default values that several fields share, and the tests whether a value is the default.
 
-use crate::steps::WITHIN_DEFAULT;
 use crate::target::Target;
 use sim_core::Span;
+
+/// How long `until` waits by default.
+pub const WITHIN_DEFAULT: Span = Span::from_secs(5);
 
 pub(super) fn leader() -> Target {
     Target::Leader

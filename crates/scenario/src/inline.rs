@@ -3,8 +3,8 @@
 //! `{"committed": "x", "within": "2s"}` stands for `{"that": {"committed": "x"}, "within": "2s"}`. The
 //! derived reader of the struct sees only the second form. Nothing is buffered, so errors keep their places.
 
-use crate::read::nearest_word;
 use crate::shorthand::KnownVariant;
+use crate::words;
 use serde::de::value::StrDeserializer;
 use serde::de::{DeserializeSeed, Error, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, forward_to_deserialize_any};
@@ -109,7 +109,7 @@ impl<'de> DeserializeSeed<'de> for Keys {
         let key = String::deserialize(deserializer)?;
         let InlineField { name, variants, what } = self.inline;
         let Some(&known) = self.fields.iter().chain(variants).find(|known| **known == key) else {
-            let is_like = |words| nearest_word(&key, words).is_some();
+            let is_like = |words| words::best(&key, words).is_some();
             let is_field = self.has_inline || (is_like(self.fields) && !is_like(variants));
             return Err(if is_field {
                 D::Error::unknown_field(&key, self.fields)

@@ -27,7 +27,6 @@
 
 mod answer;
 mod bounds;
-mod check;
 mod clocks;
 mod compat;
 mod defaults;
@@ -41,16 +40,11 @@ mod message_kind;
 mod name;
 mod network;
 mod node_key;
-mod origin;
-mod past;
 mod path;
-mod predicate;
-mod preset;
 mod program;
 mod raft;
 mod read;
 mod reference;
-mod round;
 mod schema;
 mod seed;
 mod shortest;
@@ -61,15 +55,15 @@ mod storage;
 mod target;
 mod test_code;
 mod unused;
+mod words;
 mod write;
 
 pub use answer::Answer;
 pub use bounds::{Count, IndexRef, TermRef};
-#[doc(hidden)]
-pub use check::{Finding, STEPS_MAX, Validator};
-pub use check::{InvalidScenario, SPAN_MAX};
 pub use clocks::{ClockOptions, Periodic, SetClock};
-pub use document::{EVENTS_MAX, Expect, NODES_MAX, Scenario};
+#[doc(hidden)]
+pub use document::Validator;
+pub use document::{EVENTS_MAX, Expect, InvalidScenario, Origin, Past, Scenario, Unsaved};
 pub use drill::Drill;
 pub use end::{Connectivity, Core, End, Live, Quorum};
 pub use initial::{InitialEntry, InitialMembers, InitialSnapshot, InitialState};
@@ -77,14 +71,6 @@ pub use message_kind::MessageKind;
 pub use name::{Name, RESERVED};
 pub use network::{LinkRule, NetworkOptions};
 pub use node_key::NodeKey;
-pub use origin::{Origin, Unsaved};
-pub use past::Past;
-pub use predicate::{
-    Among, Amount, BuiltinOnly, Calls, ClientsDone, Committed, CommittedAt, CountOf, DiskBytes, Elapsed,
-    Entries, InConfig, Index, IndexIs, LastEntry, LeadersElected, MembersAre, Membership, MessageBytes,
-    Messages, NotCommitted, Of, Predicate, PredicateError, Reads, RoleIs, SingleLeader, TermIs, ValueIs,
-    VoteIs, Which, WithoutService,
-};
 pub use program::ProgramOptions;
 pub use raft::{RaftChange, RaftOptions};
 #[doc(hidden)]
@@ -94,9 +80,18 @@ pub use read::{
     DocumentError, ExtraCheck, Spelling, document, index_of_step, line_of_step, parse_document, without_mark,
 };
 pub use reference::{LibraryFile, reference};
-pub use round::InRounds;
 pub use schema::schema;
 pub use seaworthy_text::diagnostics::{FileError as ScenarioError, Problem};
+#[doc(hidden)]
+pub use steps::checker::Finding;
+pub use steps::checker::SPAN_MAX;
+pub use steps::predicate::{
+    Among, Amount, BuiltinOnly, Calls, ClientsDone, Committed, CommittedAt, CountOf, DiskBytes, Elapsed,
+    Entries, InConfig, Index, IndexIs, LastEntry, LeadersElected, MembersAre, Membership, MessageBytes,
+    Messages, NotCommitted, Of, Predicate, PredicateError, Reads, RoleIs, SingleLeader, TermIs, ValueIs,
+    VoteIs, Which, WithoutService,
+};
+pub use steps::round::InRounds;
 
 #[doc(hidden)]
 pub use compat::*;
@@ -106,7 +101,7 @@ pub use shortest::shortest;
 pub use signed::{Drift, Jump};
 pub use steps::*;
 pub use storage::{DiskOptions, Journal, Keep, StorageOptions};
-pub use target::{Client, Target};
+pub use target::{Client, NODES_MAX, Target};
 pub use test_code::TestCode;
 #[doc(hidden)]
 pub use test_code::{Attachments, Summarized};

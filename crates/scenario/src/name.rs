@@ -1,7 +1,7 @@
 //! Names for nodes and moments.
 
 use crate::form::{as_text, schema};
-use crate::read::in_one_line;
+use crate::words::in_one_line;
 use core::fmt;
 use core::str::FromStr;
 
@@ -80,7 +80,7 @@ impl FromStr for Name {
 
 /// Returns whether `text` is `[a-z][a-z0-9_]*`, perhaps with `{round}` in it.
 pub(crate) fn is_identifier(text: &str) -> bool {
-    text.starts_with(|c: char| c.is_ascii_lowercase()) && crate::round::is_plain(text)
+    text.starts_with(|c: char| c.is_ascii_lowercase()) && is_plain(text)
 }
 
 as_text!(Name, "a name, such as \"old\"");
@@ -94,6 +94,14 @@ schema!(Name, {
         reserved.",
     "not": { "enum": RESERVED },
 });
+
+/// The part of a key or a name that a `repeat` replaces with the number of the round.
+pub(crate) const ROUND: &str = "{round}";
+
+/// Returns whether a text has only lower-case letters, digits, `_` and `{round}`.
+fn is_plain(text: &str) -> bool {
+    text.split(ROUND).flat_map(str::bytes).all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'_')
+}
 
 #[cfg(test)]
 mod tests {

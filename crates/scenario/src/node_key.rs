@@ -1,7 +1,7 @@
 //! Node numbers as keys of objects.
 
 use crate::form::{as_text, text_form};
-use crate::read::in_one_line;
+use crate::words::in_one_line;
 use schemars::JsonSchema;
 
 /// A node number as the key of an object: `"2"`.

@@ -1,7 +1,7 @@
 //! The seed of a run.
 
 use crate::form::{read_forms, schema, text_form};
-use crate::read::in_one_line;
+use crate::words::in_one_line;
 use core::fmt;
 use core::str::FromStr;
 use serde::de::Error;

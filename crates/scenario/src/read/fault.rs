@@ -1,19 +1,14 @@
 //! Errors of serde, in the words of the format.
 
 use crate::path::{Path, Segment};
-use crate::read::{Clue, advice};
+use crate::read::Clue;
+use crate::words::{self, in_one_line};
 use core::fmt;
 use jsonc_parser::common::Range;
-use seaworthy_text::short;
 use serde::de::{Error, Expected, Unexpected};
 
 /// How the message about an unknown field begins.
 pub(crate) const UNKNOWN_FIELD: &str = "unknown field";
-
-/// Returns the start of a text from the file for a message, in which a line break would begin the help.
-pub(crate) fn in_one_line(text: &str) -> String {
-    short(text).replace('\n', "\\n")
-}
 
 /// The first value that does not fit, and where it is.
 #[derive(Debug)]
@@ -41,18 +36,6 @@ impl Fault {
 
     pub(crate) fn path(&self) -> Path {
         Path(self.reversed.iter().rev().cloned().collect())
-    }
-
-    /// Returns "`a`, `b` or `c`".
-    pub(crate) fn one_of(words: &[&str]) -> String {
-        match words {
-            [] => "nothing".to_owned(),
-            [only] => format!("`{only}`"),
-            [first @ .., last] => {
-                let first: Vec<String> = first.iter().map(|word| format!("`{word}`")).collect();
-                format!("{} or `{last}`", first.join(", "))
-            }
-        }
     }
 
     /// Translates Rust names in messages of derived code into words of JSON.
@@ -151,7 +134,7 @@ impl Error for Fault {
 
 impl Fault {
     fn unknown(what: &str, word: &str, expected: &'static [&'static str]) -> Self {
-        let listed = advice::listed(what, advice::best(word, expected), expected);
+        let listed = words::listed(what, words::best(word, expected), expected);
         let fault = Self::custom(format!("unknown {what} `{}`: expected {listed}", in_one_line(word)));
         Self { clue: Clue::Words(expected), ..fault }
     }

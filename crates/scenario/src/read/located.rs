@@ -2,8 +2,9 @@
 
 use crate::path::Segment;
 use crate::read::Clue;
-use crate::read::fault::{Fault, in_one_line};
+use crate::read::fault::Fault;
 use crate::shorthand::{Single, Word};
+use crate::words::{in_one_line, one_of};
 use jsonc_parser::ast::{Array, Object, ObjectProp, Value};
 use jsonc_parser::common::Ranged;
 use seaworthy_text::short;
@@ -73,7 +74,7 @@ impl<'de> Deserializer<'de> for Located<'_, '_> {
             Value::Object(object) => visitor.visit_enum(Single::new(Entries::new(object), "one key")),
             Value::NumberLit(_) | Value::BooleanLit(_) | Value::Array(_) | Value::NullKeyword(_) => {
                 let mut fault =
-                    Fault::custom(format!("found {}: expected {}", found(self.0), Fault::one_of(variants)));
+                    Fault::custom(format!("found {}: expected {}", found(self.0), one_of(variants)));
                 fault.clue = Clue::Words(variants);
                 Err(fault)
             }

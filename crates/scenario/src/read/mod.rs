@@ -8,14 +8,12 @@ mod nulls;
 mod step_line;
 mod syntax;
 
-pub(crate) use advice::best as nearest_word;
-pub(crate) use fault::in_one_line;
 pub use nulls::NullField;
 pub use step_line::{index_of_step, line_of_step};
 
-use crate::check;
-use crate::document::Scenario;
+use crate::document::{Scenario, check};
 use crate::read::advice::{Advisor, Help, Respelt};
+use crate::steps::checker::Finding;
 use crate::{Predicate, ScenarioError, Step};
 use core::fmt;
 use core::ops::Range;
@@ -228,8 +226,8 @@ impl Scenario {
     /// Returns the problems of [`Scenario::check`] as data.
     #[doc(hidden)]
     #[must_use]
-    pub fn findings(&self) -> Vec<check::Finding> {
-        check::check(self).0
+    pub fn findings(&self) -> Vec<Finding> {
+        check(self).0
     }
 }
 
@@ -251,8 +249,8 @@ fn read_once(text: &str, extra: ExtraCheck) -> Reading {
     let mut scenario: Scenario = typed(&tree).map_err(|flaw| (vec![flaw], 0))?;
     one_session_each(&mut scenario, &tree);
     scenario.remember_nulls(&tree);
-    let (mut findings, omitted) = check::check(&scenario);
-    findings.extend(extra(&scenario).map(|(field, message)| check::Finding::of_field(field, message)));
+    let (mut findings, omitted) = check(&scenario);
+    findings.extend(extra(&scenario).map(|(field, message)| Finding::of_field(field, message)));
     let flaws: Vec<Flaw> = findings.iter().map(|finding| located_flaw(finding, &tree)).collect();
     if flaws.is_empty() { Ok(scenario) } else { Err((flaws, omitted)) }
 }
@@ -348,7 +346,7 @@ fn typed<T: DeserializeOwned>(tree: &Value<'_>) -> Result<T, Flaw> {
     })
 }
 
-fn located_flaw(finding: &check::Finding, tree: &Value<'_>) -> Flaw {
+fn located_flaw(finding: &Finding, tree: &Value<'_>) -> Flaw {
     let (range, written) = finding.path.locate(tree, finding.at_key);
     let flaw = Flaw::new(range.start..range.end, finding.message.clone()).label(written.to_string());
     flaw.at(Stage::Sense).expecting(if finding.is_undefined { Clue::Undefined } else { Clue::None })

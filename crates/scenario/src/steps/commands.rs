@@ -1,10 +1,10 @@
 //! The step that proposes commands.
 
 use crate::answer::Answer;
-use crate::check::Checker;
 use crate::defaults::{is_leader, leader};
 use crate::name::Name;
 use crate::shorthand::{or, shorthand};
+use crate::steps::Checker;
 use crate::steps::StepValue;
 use crate::target::Target;
 use schemars::JsonSchema;

@@ -1,8 +1,8 @@
 //! Steps that cut, hold and slow down links.
 
-use crate::check::Checker;
 use crate::form::given;
 use crate::shorthand::{or, shorthand};
+use crate::steps::Checker;
 use crate::steps::{StepValue, on_nodes};
 use crate::target::Target;
 use schemars::JsonSchema;

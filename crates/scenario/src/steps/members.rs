@@ -1,10 +1,10 @@
 //! Steps that change the configuration, move leadership and fire timers.
 
 use crate::answer::Answer;
-use crate::check::Checker;
 use crate::defaults::{is_leader, leader};
 use crate::form::{read_forms, read_text, schema, text_form};
 use crate::shorthand::{or, shorthand};
+use crate::steps::Checker;
 use crate::steps::links::or_target;
 use crate::steps::{StepValue, on_nodes};
 use crate::target::Target;

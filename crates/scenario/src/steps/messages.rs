@@ -1,9 +1,9 @@
 //! Steps that deliver, drop, duplicate and reorder messages in flight.
 
-use crate::check::Checker;
 use crate::form::{read_forms, schema};
 use crate::message_kind::MessageKind;
 use crate::shorthand::shorthand;
+use crate::steps::Checker;
 use crate::steps::StepValue;
 use crate::steps::links::or_target;
 use crate::target::Target;

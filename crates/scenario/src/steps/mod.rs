@@ -3,29 +3,35 @@
 //! To add a step, write a row of [`steps`], its value with a [`StepValue`] in the module for its kind, and
 //! its arm in `steps/execute.rs` of the runner. The schema and the reference follow from them.
 
+pub(crate) mod checker;
 mod clients;
 mod commands;
 mod disks;
 mod flow;
+mod key;
 mod links;
 mod members;
 mod messages;
 mod operations;
 mod parts;
 mod pins;
+pub(crate) mod predicate;
 mod processes;
 mod provoke;
 mod reads;
+pub(crate) mod round;
 mod sleep;
 mod snapshots;
 mod stalls;
 mod value;
 mod verb;
 
+pub(crate) use checker::Checker;
 pub use clients::*;
 pub use commands::Propose;
 pub use disks::*;
 pub use flow::*;
+pub use key::Key;
 pub use links::*;
 pub use members::*;
 pub use messages::*;
@@ -40,11 +46,11 @@ pub use stalls::*;
 pub(crate) use value::{StepValue, on_nodes};
 pub use verb::Verb;
 
-use crate::check::Checker;
+pub use crate::defaults::WITHIN_DEFAULT;
+
 use crate::clocks::SetClock;
 use crate::name::Name;
 use crate::network::LinkRule;
-use crate::read::document;
 use crate::shorthand::{or_word, shorthand, tagged};
 use crate::target::Target;
 use schemars::JsonSchema;
@@ -413,7 +419,7 @@ impl Step {
 /// Adds the verbs that may be written as a bare word: all their options have defaults.
 fn bare_verbs(schema: &mut schemars::Schema) {
     let alone: Vec<&str> =
-        Step::verbs().filter(|verb| document::<Step>(&format!("\"{verb}\"")).is_ok()).collect();
+        Step::verbs().filter(|verb| serde_json::from_value::<Step>((*verb).into()).is_ok()).collect();
     or_word(schema, &alone);
     // `heal` has no options, and may be written with an empty object too.
     let nothing = serde_json::json!({ "type": "object", "additionalProperties": false });

@@ -1,11 +1,11 @@
 //! An operator's steps: restarts with other options or versions, hand-overs, replacements and redirects.
 
 use crate::answer::Answer;
-use crate::check::Checker;
 use crate::defaults::{is_leader, is_within_default, is_yes, leader, within_default, yes};
 use crate::name::Name;
 use crate::raft::RaftChange;
 use crate::shorthand::shorthand;
+use crate::steps::Checker;
 use crate::steps::links::or_target;
 use crate::steps::{StepValue, on_nodes};
 use crate::target::Target;

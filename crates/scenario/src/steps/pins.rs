@@ -1,8 +1,8 @@
 //! Pins: random draws with a fixed result.
 
-use crate::check::Checker;
 use crate::form::given;
 use crate::message_kind::MessageKind;
+use crate::steps::Checker;
 use crate::steps::StepValue;
 use crate::target::Target;
 use schemars::JsonSchema;
@@ -133,6 +133,34 @@ impl StepValue for Pin {
         match self {
             Self::Message(pin) => vec![&mut pin.from, &mut pin.to],
             Self::ElectionTimeout(_) => Vec::new(),
+        }
+    }
+}
+
+impl Checker {
+    pub(crate) fn pin(&mut self, pin: &Pin) {
+        match pin {
+            Pin::ElectionTimeout(pin) => self.under("election_timeout", |c| {
+                c.under("node", |c| c.node(pin.node));
+                c.under("delays", |c| {
+                    c.wrong_if(pin.delays.is_empty(), || {
+                        "no delays: expected at least one duration".to_owned()
+                    });
+                    c.each(&pin.delays, |c, delay| c.time(*delay));
+                });
+            }),
+
+            Pin::Message(pin) => self.under("message", |c| {
+                c.two_ends(&pin.from, "from", &pin.to, "to");
+                c.under("with_entries", |c| {
+                    c.wrong_if(pin.with_entries && pin.kind.name() != "AppendEntries", || {
+                        format!("{} has no entries: expected the kind `AppendEntries`", pin.kind.name())
+                    });
+                });
+                if let Fate::Latency(span) = pin.fate {
+                    c.under("latency", |c| c.longest(span));
+                }
+            }),
         }
     }
 }

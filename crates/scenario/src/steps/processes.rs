@@ -1,9 +1,9 @@
 //! Steps that crash nodes and set clocks.
 
-use crate::check::Checker;
 use crate::clocks::SetClock;
 use crate::form::{read_forms, schema};
 use crate::shorthand::shorthand;
+use crate::steps::Checker;
 use crate::steps::links::or_target;
 use crate::steps::on_nodes;
 use crate::storage::{Journal, Keep};

@@ -1,6 +1,6 @@
 //! The step that injects faults in reaction to the protocol.
 
-use crate::check::Checker;
+use crate::steps::Checker;
 use crate::steps::StepValue;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

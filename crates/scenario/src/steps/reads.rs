@@ -1,9 +1,9 @@
 //! The step that reads without the log.
 
-use crate::check::Checker;
 use crate::defaults::{is_leader, is_within_default, leader, within_default};
 use crate::name::Name;
 use crate::shorthand::{or, shorthand};
+use crate::steps::Checker;
 use crate::steps::{Key, StepValue, WITHIN_DEFAULT};
 use crate::target::Target;
 use schemars::JsonSchema;

@@ -1,8 +1,8 @@
 //! Steps that compact logs and send snapshots.
 
-use crate::check::Checker;
 use crate::defaults::{is_leader, leader};
 use crate::shorthand::shorthand;
+use crate::steps::Checker;
 use crate::steps::links::or_target;
 use crate::steps::{StepValue, on_nodes};
 use crate::target::Target;

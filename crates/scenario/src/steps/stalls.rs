@@ -1,7 +1,7 @@
 //! Steps that stall threads of a node that is a whole program.
 
-use crate::check::Checker;
 use crate::form::{read_forms, schema};
+use crate::steps::Checker;
 use crate::steps::on_nodes;
 use crate::target::Target;
 use schemars::JsonSchema;

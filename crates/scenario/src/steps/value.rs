@@ -1,6 +1,6 @@
 //! What the value of every step implements.
 
-use crate::check::Checker;
+use crate::steps::Checker;
 use crate::target::Target;
 
 /// The value of a step.
@@ -19,7 +19,7 @@ pub(crate) trait StepValue {
 macro_rules! on_nodes {
     ($type:ty, $field:ident $(, |$value:ident, $checker:ident| $check:expr)?) => {
         impl crate::steps::StepValue for $type {
-            fn check(&self, checker: &mut crate::check::Checker) {
+            fn check(&self, checker: &mut crate::steps::Checker) {
                 checker.target_at(stringify!($field), &self.$field);
                 $(
                     let $value = self;

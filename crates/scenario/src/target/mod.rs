@@ -11,6 +11,9 @@ use serde::de::Error;
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::{Value, json};
 
+/// The most nodes a cluster may have.
+pub const NODES_MAX: u16 = 255;
+
 /// A set of nodes or clients, resolved each time it is used. See [`Target::GRAMMAR`] for its forms.
 #[derive(Clone, Debug, PartialEq, Eq, schemars::JsonSchema)]
 #[schemars(

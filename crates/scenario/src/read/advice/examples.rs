@@ -1,6 +1,6 @@
 //! An example of each step, predicate and field, for errors that no fix repairs.
 
-use super::site::written;
+use super::json::written;
 use jsonc_parser::ast::Value;
 
 /// The step with its value, as in a list of steps.

@@ -2,10 +2,12 @@
 //!
 //! A fix may change the notation of a value, or move it. It must not change what the value means.
 
-use super::site::{Site, entry, object, parse, quoted, written};
-use super::{Edit, examples, spelling, syntax, text, words};
+use super::json::{entry, object, quoted, written};
+use super::site::{Site, parse};
+use super::{Edit, examples, spelling, syntax, text};
 use crate::Predicate;
 use crate::read::{Clue, Flaw, Stage};
+use crate::words;
 use jsonc_parser::ast::{Object, ObjectProp, Value};
 use jsonc_parser::common::Ranged;
 

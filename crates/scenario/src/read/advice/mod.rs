@@ -7,17 +7,15 @@
 
 mod examples;
 mod fixes;
+mod json;
 mod recovery;
 mod site;
 mod spelling;
 mod syntax;
 mod text;
-mod words;
 
 pub(super) use recovery::read_all;
 pub(super) use spelling::Respelt;
-pub(crate) use words::best;
-pub(super) use words::listed;
 
 use crate::read::{Clue, Flaw, Stage};
 use core::fmt;
@@ -113,7 +111,7 @@ impl Edited {
         match next.clue {
             Clue::Missing(_) => true,
             Clue::Words(expected) if is_key => {
-                best(self.text[next.range.clone()].trim_matches('"'), expected).is_some()
+                crate::words::best(self.text[next.range.clone()].trim_matches('"'), expected).is_some()
             }
             _ => next.range != self.edit.new_range(),
         }

@@ -2,9 +2,11 @@
 //!
 //! A spelling is replaced only where the reader rejects it: in a note, `"10 ms"` must stay as it is.
 
-use super::site::{Site, parse, quoted, written};
-use super::{Advisor, Edit, text, words};
+use super::json::{quoted, written};
+use super::site::{Site, parse};
+use super::{Advisor, Edit, text};
 use crate::read::{ExtraCheck, Flaw, Reading, Stage, read_once};
+use crate::words;
 use core::ops::Range;
 use jsonc_parser::ast::Value;
 

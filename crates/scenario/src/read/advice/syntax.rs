@@ -1,7 +1,8 @@
 //! Fixes for texts that are not JSON at all, and the recognition of Markdown, YAML and TOML.
 
 use super::Edit;
-use super::site::{line_around, parse, quoted, written};
+use super::json::{quoted, written};
+use super::site::{line_around, parse};
 use crate::read::{Flaw, Stage};
 
 /// Returns the line of a flaw as JSON, if it is close to it: with other quotes, or without a comma.

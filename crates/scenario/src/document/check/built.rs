@@ -1,10 +1,10 @@
 //! Checks scenarios that a program has built, as a whole or step by step.
 
-use super::{Checker, Finding};
 use crate::document::{Scenario, callers};
 use crate::name::Name;
 use crate::path::Segment;
 use crate::steps::Step;
+use crate::steps::checker::{Checker, Finding};
 use core::fmt;
 use core::panic::Location;
 

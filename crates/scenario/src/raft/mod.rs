@@ -1,5 +1,7 @@
 //! Options of Raft nodes.
 
+mod preset;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::{Latency, Ratio, Span};
@@ -7,7 +9,7 @@ use sim_core::{Latency, Ratio, Span};
 /// Options of all Raft nodes. Extensions of the basic algorithm are off by default.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "Self", default, deny_unknown_fields)]
-#[schemars(rename = "RaftOptions", transform = crate::preset::describe)]
+#[schemars(rename = "RaftOptions", transform = preset::describe)]
 pub struct RaftOptions {
     /// How often a leader sends AppendEntries to an idle follower.
     /// Default 50ms; must be below the shortest election timeout.

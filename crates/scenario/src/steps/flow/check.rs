@@ -1,10 +1,10 @@
 //! Checks of nested steps: which names are bound after them, and the total number of steps.
 
-use super::{Binding, Checker};
 use crate::Target;
 use crate::name::Name;
-use crate::predicate::Predicate;
-use crate::round::InRounds;
+use crate::steps::checker::{Binding, Checker};
+use crate::steps::predicate::Predicate;
+use crate::steps::round::{InRounds, ROUNDS_MAX};
 use crate::steps::{Branch, If, Repeat, Step};
 use std::collections::BTreeSet;
 
@@ -33,7 +33,7 @@ impl Checker {
     }
 
     /// Adds steps to those that were counted, and checks the total.
-    pub(super) fn count_steps(&mut self, steps: &[Step]) {
+    pub(crate) fn count_steps(&mut self, steps: &[Step]) {
         self.step_count = self.step_count.saturating_add(expanded(steps));
         let total = self.step_count;
         self.wrong_if(total > STEPS_MAX, || {
@@ -52,7 +52,7 @@ impl Checker {
         self.each(steps, Self::step);
     }
 
-    pub(super) fn step(&mut self, step: &Step) {
+    pub(crate) fn step(&mut self, step: &Step) {
         step.check(self);
         if let Step::ForceNewCluster(founder) = step {
             self.under("force_new_cluster", |c| c.only_one(&founder.nodes));
@@ -60,7 +60,7 @@ impl Checker {
     }
 
     pub(crate) fn repeat(&mut self, repeat: &Repeat) {
-        self.under("times", |c| c.between(u64::from(repeat.times), 1, u64::from(Repeat::TIMES_MAX)));
+        self.under("times", |c| c.between(u64::from(repeat.times), 1, u64::from(ROUNDS_MAX)));
         self.under("steps", |c| {
             c.wrong_if(repeat.steps.is_empty(), || {
                 "nothing to repeat: expected at least one step".to_owned()

@@ -1,15 +1,11 @@
 //! `{round}` in keys and names: a `repeat` replaces it with the number of the round.
 
-use crate::name::Name;
-use crate::steps::{Key, Repeat, Step};
+use crate::name::{Name, ROUND};
+use crate::steps::{Key, Step};
 use std::collections::BTreeSet;
 
-const ROUND: &str = "{round}";
-
-/// Returns whether a text has only lower-case letters, digits, `_` and `{round}`.
-pub(crate) fn is_plain(text: &str) -> bool {
-    text.split(ROUND).flat_map(str::bytes).all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'_')
-}
+/// The most rounds of a `repeat`.
+pub(crate) const ROUNDS_MAX: u32 = 1_000;
 
 /// A key or a name.
 pub trait InRounds: Clone + Ord {
@@ -22,7 +18,7 @@ pub trait InRounds: Clone + Ord {
 
     /// Returns what it stands for in a `repeat` of this many rounds; only itself if it is the same in all.
     fn in_rounds(&self, times: u32) -> impl Iterator<Item = Self> {
-        let times = if self.has_round() { times.min(Repeat::TIMES_MAX) } else { 1 };
+        let times = if self.has_round() { times.min(ROUNDS_MAX) } else { 1 };
         (1..=times).map(|round| self.in_round(round))
     }
 

@@ -1,11 +1,16 @@
 //! Steps that wait, check, name nodes, and contain other steps.
 
-use crate::check::Checker;
-use crate::defaults::{is_one, is_within_default, one, within_default};
+mod check;
+
+#[doc(hidden)]
+pub use check::STEPS_MAX;
+
+use crate::defaults::{WITHIN_DEFAULT, is_one, is_within_default, one, within_default};
 use crate::inline::with_inline_field;
 use crate::name::Name;
-use crate::predicate::{Predicate, THAT};
 use crate::shorthand::{or, shorthand, written_in_full};
+use crate::steps::Checker;
+use crate::steps::predicate::{Predicate, THAT};
 use crate::steps::{Sleep, Step, StepValue};
 use crate::target::Target;
 use schemars::JsonSchema;
@@ -57,10 +62,6 @@ pub struct Repeat {
     pub steps: Vec<Step>,
 }
 
-impl Repeat {
-    pub(crate) const TIMES_MAX: u32 = 1_000;
-}
-
 /// One branch of a `choose`: a list of steps, or an object with `steps`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "Self", deny_unknown_fields)]
@@ -100,9 +101,6 @@ pub struct If {
 
 written_in_full!(If);
 with_inline_field!(If, THAT, "an object with a predicate and `then`");
-
-/// How long `until` waits by default.
-pub const WITHIN_DEFAULT: Span = Span::from_secs(5);
 
 /// Waits until a predicate holds. The scenario fails if it does not in time. Takes the predicate, or an
 /// object.

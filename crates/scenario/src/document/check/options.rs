@@ -1,13 +1,11 @@
 //! Checks of options of nodes, the network and disks, and of pins.
 
-use super::{Checker, SPAN_MAX};
 use crate::document::Scenario;
 use crate::network::LinkRule;
-use crate::node_key::NodeKey;
-use crate::steps::{Fate, Pin};
+use crate::steps::Pin;
+use crate::steps::checker::Checker;
 use crate::storage::StorageOptions;
 use crate::target::Target;
-use sim_core::{Latency, Span};
 
 impl Checker {
     pub(crate) fn options(&mut self, scenario: &Scenario) {
@@ -85,53 +83,6 @@ impl Checker {
         });
     }
 
-    pub(crate) fn some_latency(&mut self, key: &str, latency: Option<&Latency>) {
-        if let Some(latency) = latency {
-            self.under(key, |c| c.latency(latency));
-        }
-    }
-
-    pub(crate) fn node_key(&mut self, key: NodeKey) {
-        if key.0 >= self.nodes {
-            let message = self.no_such_node(key.0);
-            self.wrong_key(message);
-        }
-    }
-
-    /// Returns whether `least` to `most` is a range, and reports it if not.
-    pub(crate) fn ordered(&mut self, least: Span, most: Span) -> bool {
-        self.wrong_if(least > most, || {
-            format!("the range is reversed, {least} to {most}: expected the shorter duration first")
-        });
-        least <= most
-    }
-
-    pub(crate) fn latency(&mut self, latency: &Latency) {
-        match *latency {
-            Latency::Constant(span) => self.under("constant", |c| c.longest(span)),
-            Latency::Uniform(least, most) => self.under("uniform", |c| c.range(least, most)),
-            Latency::HeavyTail { min, typical, max } => self.under("heavy_tail", |c| {
-                c.wrong_if(min > typical || typical > max, || {
-                    format!(
-                        "min {min}, typical {typical}, max {max} are out of order: expected min <= typical \
-                         <= max"
-                    )
-                });
-                c.under("max", |c| c.longest(max));
-            }),
-            Latency::Bimodal { fast, slow, .. } => self.under("bimodal", |c| {
-                c.under("fast", |c| c.range(fast.0, fast.1));
-                c.under("slow", |c| c.range(slow.0, slow.1));
-            }),
-        }
-    }
-
-    pub(crate) fn range(&mut self, least: Span, most: Span) {
-        if self.ordered(least, most) {
-            self.wrong_if(most > SPAN_MAX, || format!("{most} is too long: expected at most {SPAN_MAX}"));
-        }
-    }
-
     fn initial_link(&mut self, rule: &LinkRule) {
         self.known_ends(&rule.from, &rule.to);
         self.link_rule(rule);
@@ -154,45 +105,6 @@ impl Checker {
                     )
                 });
             });
-        }
-    }
-
-    pub(crate) fn link_rule(&mut self, rule: &LinkRule) {
-        self.wrong_if(rule.is_empty(), || {
-            "this changes nothing: expected `latency`, `loss`, `duplicate`, `reorder`, `reorder_by`, \
-             `corrupt`, `fifo` or `bandwidth`"
-                .to_owned()
-        });
-        self.two_ends(&rule.from, "from", &rule.to, "to");
-        self.some_latency("latency", rule.latency.as_ref());
-        if let Some(span) = rule.reorder_by {
-            self.under("reorder_by", |c| c.longest(span));
-        }
-    }
-
-    pub(crate) fn pin(&mut self, pin: &Pin) {
-        match pin {
-            Pin::ElectionTimeout(pin) => self.under("election_timeout", |c| {
-                c.under("node", |c| c.node(pin.node));
-                c.under("delays", |c| {
-                    c.wrong_if(pin.delays.is_empty(), || {
-                        "no delays: expected at least one duration".to_owned()
-                    });
-                    c.each(&pin.delays, |c, delay| c.time(*delay));
-                });
-            }),
-
-            Pin::Message(pin) => self.under("message", |c| {
-                c.two_ends(&pin.from, "from", &pin.to, "to");
-                c.under("with_entries", |c| {
-                    c.wrong_if(pin.with_entries && pin.kind.name() != "AppendEntries", || {
-                        format!("{} has no entries: expected the kind `AppendEntries`", pin.kind.name())
-                    });
-                });
-                if let Fate::Latency(span) = pin.fate {
-                    c.under("latency", |c| c.longest(span));
-                }
-            }),
         }
     }
 }

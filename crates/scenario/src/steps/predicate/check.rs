@@ -1,12 +1,13 @@
 //! Checks of predicates: that what they name exists, and that they can hold.
 
-use super::Checker;
 use crate::bounds::{Count, IndexRef, TermRef};
 use crate::name::Name;
-use crate::predicate::{
-    Amount, Calls, CountOf, DiskBytes, Elapsed, Entries, Index, IndexIs, LastEntry, MessageBytes, Messages,
-    Predicate, Reads, SingleLeader, TermIs, ValueIs, WithoutService,
+use crate::steps::checker::Checker;
+use crate::steps::predicate::{
+    Amount, Calls, CountOf, DiskBytes, Elapsed, Entries, InConfig, Index, IndexIs, LastEntry, MembersAre,
+    MessageBytes, Messages, Predicate, Reads, SingleLeader, TermIs, ValueIs, WithoutService,
 };
+use crate::target::Target;
 use core::fmt::Display;
 use seaworthy_checker::record::{MESSAGE_KINDS, Role};
 use sim_core::Span;
@@ -298,13 +299,36 @@ impl Checker {
         }
     }
 
-    pub(crate) fn command(&mut self, command: &str) {
-        self.wrong_if(command.is_empty(), || "an empty command: expected at least one character".to_owned());
-        self.wrong_if(command.len() > 1_000, || {
-            format!(
-                "a command of {} bytes: expected at most 1000\n`bytes` pads short commands",
-                command.len()
-            )
+    pub(crate) fn members_are(&mut self, members: &MembersAre) {
+        self.target_at("of", &members.of);
+        let lists =
+            [("voters", &members.voters), ("outgoing", &members.outgoing), ("learners", &members.learners)];
+        for (key, list) in lists {
+            if let Some(list) = list {
+                self.under(key, |c| c.target_or_empty(list));
+            }
+        }
+
+        let asked = lists.iter().any(|(_, list)| list.is_some());
+        self.wrong_if(!asked && !members.absent, || {
+            "nothing to check: expected `voters`, `outgoing`, `learners` or `absent`".to_owned()
         });
+        self.wrong_if(asked && members.absent, || {
+            "an absent configuration has no members: expected `absent` alone, or members".to_owned()
+        });
+        self.wrong_if(members.absent && members.at.is_none(), || {
+            "a node always has a configuration in effect: expected `at` with `absent`".to_owned()
+        });
+
+        self.under("at", |c| c.log_index(members.at));
+        let no_voters = matches!(&members.voters, Some(Target::List(items)) if items.is_empty());
+        self.under("voters", |c| {
+            c.wrong_if(no_voters, || "a configuration without voters: expected at least one".to_owned());
+        });
+    }
+
+    pub(crate) fn in_config(&mut self, config: &InConfig) {
+        self.target_at("nodes", &config.nodes);
+        self.some_target("of", config.of.as_ref());
     }
 }

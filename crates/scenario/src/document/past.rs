@@ -1,8 +1,8 @@
 //! The past of an old cluster, in a few numbers.
 
-use crate::check::Checker;
 use crate::document::Scenario;
 use crate::node_key::NodeKey;
+use crate::steps::Checker;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -89,7 +89,7 @@ impl Past {
             return;
         }
 
-        c.count_past(self);
+        c.count_past(self.bytes.into(), u64::from(self.entries) + u64::from(self.sessions));
 
         let least = self.commands() + u64::from(self.entries);
         c.wrong_if(self.index < least, || {

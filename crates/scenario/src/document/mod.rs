@@ -1,19 +1,27 @@
 //! The scenario as a whole.
 
+mod check;
+mod origin;
+mod past;
+
+pub(crate) use check::check;
+pub use check::{InvalidScenario, Validator};
+pub use origin::{Origin, Unsaved};
+pub use past::Past;
+
 use crate::clocks::ClockOptions;
 use crate::end::End;
 use crate::initial::{InitialMembers, InitialState};
 use crate::name::Name;
 use crate::network::NetworkOptions;
 use crate::node_key::NodeKey;
-use crate::origin::{Origin, Unsaved};
-use crate::past::Past;
 use crate::program::ProgramOptions;
 use crate::raft::{RaftChange, RaftOptions};
-use crate::round::InRounds;
 use crate::seed::Seed;
+use crate::steps::round::InRounds;
 use crate::steps::{Pin, Step, Verb};
 use crate::storage::StorageOptions;
+use crate::target::NODES_MAX;
 use crate::test_code::{Attachments, Summarized, TestCode};
 use core::fmt;
 use schemars::JsonSchema;
@@ -318,9 +326,6 @@ fn node_count<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<u16, 
 pub(crate) fn nodes_message(number: u64) -> String {
     format!("a cluster of {number} nodes: expected 1 to {NODES_MAX}")
 }
-
-/// The most nodes a cluster may have.
-pub const NODES_MAX: u16 = 255;
 
 /// The most events that a file may allow: about a month of computing.
 pub const EVENTS_MAX: u64 = 1_000_000_000_000;

@@ -1,9 +1,9 @@
 //! Checks of the end of a scenario and its expected result.
 
-use super::Checker;
 use crate::Step;
 use crate::document::{Expect, Scenario};
 use crate::end::End;
+use crate::steps::checker::Checker;
 use seaworthy_checker::violation::Property;
 
 impl Checker {

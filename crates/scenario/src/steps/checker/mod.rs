@@ -1,25 +1,19 @@
-//! Checks what the types of a scenario cannot express, and collects all findings.
+//! The state of a check while it walks through a scenario: its position, the bound names, and the findings.
+//!
+//! This module has the checks that many values share. A check of one kind of value is next to that value.
 
-mod built;
 mod clients;
 mod data;
-mod ending;
-mod flow;
-mod initial;
-mod members;
-mod options;
-mod predicates;
 mod raft;
 mod targets;
+mod values;
 
-pub use built::{InvalidScenario, Validator};
-pub use flow::STEPS_MAX;
+pub(crate) use data::StoredData;
 
-use crate::document::{EVENTS_MAX, NODES_MAX, Scenario, nodes_message};
 use crate::name::Name;
 use crate::path::{Path, Segment};
 use crate::raft::RaftOptions;
-use crate::round::InRounds;
+use crate::steps::round::InRounds;
 use core::fmt;
 use seaworthy_text::diagnostics::nearest;
 use sim_core::Span;
@@ -64,13 +58,13 @@ pub(crate) enum Binding {
 }
 
 impl Binding {
-    const fn name(&self) -> &Name {
+    pub(crate) const fn name(&self) -> &Name {
         let (Self::Nodes(name) | Self::Moment(name)) = self;
         name
     }
 
     /// Returns what it stands for in a `repeat` of this many rounds.
-    fn in_rounds(&self, times: u32) -> impl Iterator<Item = Self> {
+    pub(crate) fn in_rounds(&self, times: u32) -> impl Iterator<Item = Self> {
         self.name().in_rounds(times).map(if matches!(self, Self::Nodes(_)) {
             Self::Nodes
         } else {
@@ -84,52 +78,31 @@ impl Binding {
 pub(crate) struct Checker {
     pub(crate) nodes: u16,
     /// The number of clients of the workload.
-    clients: u16,
+    pub(crate) clients: u16,
     /// Whether there is a workload.
-    has_workload: bool,
+    pub(crate) has_workload: bool,
     /// Whether the nodes run the state machine of a Rust test.
-    has_machine: bool,
+    pub(crate) has_machine: bool,
     /// The options of each node at the beginning, if they are valid.
     pub(crate) options: Vec<RaftOptions>,
     /// The clients that make calls.
-    callers: BTreeSet<Name>,
-    path: Path,
+    pub(crate) callers: BTreeSet<Name>,
+    pub(crate) path: Path,
     /// The number of rounds of the innermost `repeat` around here.
-    times: Option<u32>,
+    pub(crate) times: Option<u32>,
     /// The names that are bound on every path to here.
-    known: BTreeSet<Binding>,
+    pub(crate) known: BTreeSet<Binding>,
     /// The same names in the order of their first binding, so that a branch can be undone.
-    given: Vec<Binding>,
+    pub(crate) given: Vec<Binding>,
     /// The number of steps so far, with every repetition.
-    step_count: u64,
-    data: data::StoredData,
-    findings: Vec<Finding>,
+    pub(crate) step_count: u64,
+    pub(crate) data: StoredData,
+    pub(crate) findings: Vec<Finding>,
     /// The number of findings beyond [`SHOWN_MAX`].
-    omitted: usize,
-}
-
-/// Returns the problems of `scenario`, and the number of further ones that are not reported.
-pub(crate) fn check(scenario: &Scenario) -> (Vec<Finding>, usize) {
-    let checker = Checker::after(scenario);
-    (checker.findings, checker.omitted)
+    pub(crate) omitted: usize,
 }
 
 impl Checker {
-    /// Returns a checker that has seen the whole scenario.
-    fn after(scenario: &Scenario) -> Self {
-        let mut checker = Self {
-            nodes: scenario.nodes,
-            clients: scenario.workload.as_ref().map_or(0, |workload| workload.clients),
-            has_workload: scenario.workload.is_some(),
-            has_machine: scenario.test_code.machine,
-            callers: scenario.callers().into_iter().collect(),
-            data: data::StoredData::new(scenario),
-            ..Self::default()
-        };
-        checker.document(scenario);
-        checker
-    }
-
     /// Checks what stands under `key`.
     pub(crate) fn under(&mut self, key: &str, check: impl FnOnce(&mut Self)) {
         self.path.0.push(Segment::Key(key.to_owned()));
@@ -232,77 +205,12 @@ impl Checker {
         }
     }
 
-    pub(crate) fn document(&mut self, scenario: &Scenario) {
-        self.under("name", |c| c.scenario_name(&scenario.name));
-        self.under("shows", |c| c.line(&scenario.shows, 200));
-        if let Some(why) = &scenario.builtin_only {
-            self.under("builtin_only", |c| c.reason(why));
-        }
-        self.under("nodes", |c| {
-            let nodes = scenario.nodes;
-            c.wrong_if(nodes == 0 || nodes > NODES_MAX, || nodes_message(u64::from(nodes)));
-        });
-
-        self.beginning(scenario);
-        self.options(scenario);
-        self.under("retry_after", |c| c.some_time(scenario.retry_after));
-        self.under("steps", |c| {
-            c.room_for_callers();
-            c.all_steps(&scenario.steps);
-        });
-        self.ending(scenario);
-
-        if let Some(events) = scenario.events_max {
-            let is_bound = (1..=EVENTS_MAX).contains(&events);
-            self.under("events_max", |c| {
-                c.wrong_if(!is_bound, || format!("a limit of {events} events: expected 1 to {EVENTS_MAX}"));
-            });
-        }
-
-        if let Some(label) = &scenario.implementation {
-            let is_word = |word: &str| {
-                (1..=64).contains(&word.len())
-                    && word.chars().all(|c| c.is_ascii_alphanumeric() || "._+-".contains(c))
-            };
-            self.under("implementation", |c| {
-                c.wrong_if(!label.splitn(2, '@').all(is_word), || {
-                    "not the name of a node: expected `name` or `name@version`, as `seaworthy nodes` lists \
-                     them"
-                        .to_owned()
-                });
-            });
-        }
-
-        if let Some(mutation) = &scenario.mutation {
-            self.under("mutation", |c| {
-                let is_name = !mutation.is_empty()
-                    && mutation.len() <= 80
-                    && mutation.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'_');
-                c.wrong_if(!is_name, || {
-                    "not the name of an injected bug: expected lower-case letters, digits and `_`".to_owned()
-                });
-            });
-        }
-    }
-
     /// Checks the reason of `builtin_only`.
     pub(crate) fn reason(&mut self, why: &str) {
         self.wrong_if(why.trim().is_empty(), || {
             "no reason: expected why another correct Raft may differ".to_owned()
         });
         self.line(why, 200);
-    }
-
-    pub(crate) fn scenario_name(&mut self, name: &str) {
-        let length = name.chars().count();
-        let is_name = name.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'_');
-        if name.is_empty() {
-            self.wrong("an empty name: expected lower-case letters, digits and `_`");
-        } else if !is_name {
-            self.wrong("not a name for a scenario: expected lower-case letters, digits and `_`");
-        } else if length > 80 {
-            self.wrong(format!("a name of {length} characters: expected at most 80"));
-        }
     }
 
     pub(crate) fn line(&mut self, text: &str, most: usize) {

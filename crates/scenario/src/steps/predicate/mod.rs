@@ -1,5 +1,6 @@
 //! Predicates: conditions on the cluster at one moment.
 
+mod check;
 mod counts;
 mod error;
 mod leaders;

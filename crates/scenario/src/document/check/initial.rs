@@ -1,12 +1,10 @@
 //! Checks of the initial configuration, disks and clocks.
 
-use super::Checker;
-use crate::clocks::{ClockOptions, Periodic, SetClock};
+use crate::clocks::ClockOptions;
 use crate::document::Scenario;
 use crate::initial::{InitialMembers, InitialSnapshot, InitialState};
 use crate::node_key::NodeKey;
-use crate::signed::Drift;
-use sim_core::Ratio;
+use crate::steps::checker::Checker;
 use std::collections::BTreeMap;
 
 /// The most entries of an initial log.
@@ -15,9 +13,6 @@ const LOG_MAX: usize = 10_000;
 /// The highest initial index and term: JSON represents numbers exactly up to here, and no run gets near 64
 /// bits from there.
 const NUMBER_MAX: u64 = 1 << 53;
-
-/// The largest drift of a clock, as in `sim-core`.
-const DRIFT_MAX: Ratio = Ratio::from_percent(50);
 
 impl Checker {
     pub(crate) fn beginning(&mut self, scenario: &Scenario) {
@@ -253,40 +248,6 @@ impl Checker {
         self.rates(clock.drift, clock.periodic);
         if let Some(offset) = clock.offset {
             self.under("offset", |c| c.longest(offset));
-        }
-    }
-
-    pub(crate) fn clock_change(&mut self, set: &SetClock) {
-        let nothing = set.drift.is_none() && set.periodic.is_none() && set.step.is_none();
-        self.wrong_if(nothing, || "this changes nothing: expected `drift`, `periodic` or `step`".to_owned());
-        self.rates(set.drift, set.periodic);
-        if let Some(step) = set.step {
-            self.under("step", |c| c.longest(step.span()));
-        }
-    }
-
-    fn rates(&mut self, drift: Option<Drift>, periodic: Option<Periodic>) {
-        self.wrong_if(drift.is_some() && periodic.is_some(), || {
-            "a clock has one rate: expected `drift` or `periodic`".to_owned()
-        });
-
-        if let Some(drift) = drift {
-            self.under("drift", |c| {
-                c.wrong_if(drift.ppm().unsigned_abs() > DRIFT_MAX.ppm(), || {
-                    format!("{drift} is out of range: expected -{DRIFT_MAX} to {DRIFT_MAX}")
-                });
-            });
-        }
-
-        if let Some(Periodic { amplitude, period }) = periodic {
-            self.under("periodic", |c| {
-                c.under("amplitude", |c| {
-                    c.wrong_if(amplitude > DRIFT_MAX, || {
-                        format!("{amplitude} is out of range: expected at most {DRIFT_MAX}")
-                    });
-                });
-                c.under("period", |c| c.time(period));
-            });
         }
     }
 }

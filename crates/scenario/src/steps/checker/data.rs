@@ -1,8 +1,6 @@
 //! The limit on the data that the nodes of a scenario store. Each simulated disk is in memory.
 
 use super::Checker;
-use crate::document::Scenario;
-use crate::past::Past;
 use crate::steps::Step;
 
 const MIB: u64 = 1 << 20;
@@ -19,7 +17,7 @@ const PER_ENTRY: u64 = 64;
 /// An estimate of what one node stores, in bytes. It assumes that commands are accepted and snapshots
 /// succeed.
 #[derive(Default)]
-pub(super) struct StoredData {
+pub(crate) struct StoredData {
     /// False if the scenario chooses the size of its disks, or the excess is reported already.
     is_checked: bool,
     past: u64,
@@ -32,8 +30,8 @@ pub(super) struct StoredData {
 }
 
 impl StoredData {
-    pub(super) fn new(scenario: &Scenario) -> Self {
-        Self { is_checked: scenario.storage.capacity.is_none(), ..Self::default() }
+    pub(crate) fn new(disk_capacity: Option<u64>) -> Self {
+        Self { is_checked: disk_capacity.is_none(), ..Self::default() }
     }
 
     fn add(&mut self, steps: &[Step]) {
@@ -85,13 +83,13 @@ impl StoredData {
 }
 
 impl Checker {
-    pub(crate) fn count_past(&mut self, past: &Past) {
-        let items = u64::from(past.entries) + u64::from(past.sessions);
-        self.data.past = u64::from(past.bytes) + PER_ENTRY * items;
+    /// Counts what a node stores before the run: a value of `bytes`, and `items` entries and sessions.
+    pub(crate) fn count_past(&mut self, bytes: u64, items: u64) {
+        self.data.past = bytes + PER_ENTRY * items;
         self.room_for_data();
     }
 
-    pub(super) fn count_commands(&mut self, steps: &[Step]) {
+    pub(crate) fn count_commands(&mut self, steps: &[Step]) {
         self.data.add(steps);
         self.room_for_data();
     }

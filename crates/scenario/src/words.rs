@@ -1,6 +1,9 @@
-//! Synonyms of our words, and their names in other tools (Jepsen, turmoil, madsim, TigerBeetle, etcd).
+//! Words in errors: what a wrong word stands for, and lists of the right ones.
+//!
+//! The synonyms include the names that other tools use (Jepsen, turmoil, madsim, TigerBeetle, etcd).
 
 use seaworthy_text::diagnostics::nearest;
+use seaworthy_text::short;
 
 /// Our words, each with others for it. They are compared without case and punctuation.
 const OTHERS: &[(&str, &str)] = &[
@@ -169,7 +172,7 @@ fn comparable(word: &str) -> Option<String> {
 }
 
 /// Returns the word of `expected` that differs from `word` only in case and punctuation.
-pub(super) fn same<'e>(word: &str, expected: &[&'e str]) -> Option<&'e str> {
+pub(crate) fn same<'e>(word: &str, expected: &[&'e str]) -> Option<&'e str> {
     let plain = comparable(word)?;
     expected.iter().copied().find(|one| squeezed(one) == plain)
 }
@@ -206,8 +209,7 @@ const LISTED_MAX: usize = 11;
 
 /// Returns what was expected instead of an unknown word: all words if they are few, else `best` or two of
 /// them as examples. After the first line comes where to find the others.
-pub(in crate::read) fn listed(what: &str, best: Option<&str>, expected: &[&str]) -> String {
-    let one_of = crate::read::fault::Fault::one_of;
+pub(crate) fn listed(what: &str, best: Option<&str>, expected: &[&str]) -> String {
     if expected.len() <= LISTED_MAX {
         return one_of(expected);
     }
@@ -219,6 +221,23 @@ pub(in crate::read) fn listed(what: &str, best: Option<&str>, expected: &[&str])
             one_of(&usual[..2])
         ),
     }
+}
+
+/// Returns "`a`, `b` or `c`".
+pub(crate) fn one_of(words: &[&str]) -> String {
+    match words {
+        [] => "nothing".to_owned(),
+        [only] => format!("`{only}`"),
+        [first @ .., last] => {
+            let first: Vec<String> = first.iter().map(|word| format!("`{word}`")).collect();
+            format!("{} or `{last}`", first.join(", "))
+        }
+    }
+}
+
+/// Returns the start of a text from the file for a message, in which a line break would begin the help.
+pub(crate) fn in_one_line(text: &str) -> String {
+    short(text).replace('\n', "\\n")
 }
 
 #[cfg(test)]
