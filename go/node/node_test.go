@@ -66,7 +66,7 @@ func TestHelloGetsTheDeclaration(t *testing.T) {
 
 func TestEveryNameThatSeaworthyDeclaresHasAConstant(t *testing.T) {
 	ours := read(t, "declaration.go")
-	tables := read(t, "../../crates/node/src/declaration.rs")
+	tables := read(t, "../../crates/node/src/declaration/mod.rs")
 	rows := regexp.MustCompile(`(?m)^ +[A-Z]\w+ ("\w+") "`).FindAllStringSubmatch(tables, -1)
 	if len(rows) < 40 {
 		t.Fatalf("found only %d names", len(rows))

@@ -44,8 +44,6 @@ mod draws;
 mod effect;
 mod machine;
 mod model;
-#[cfg(feature = "mutations")]
-mod mutations;
 mod response;
 mod script;
 mod session;
@@ -63,16 +61,18 @@ pub use client::{LastSeen, choose};
 pub use command::{Command, Key, Operation, SessionId};
 pub use draws::{Decision, Draws, Purpose};
 pub use effect::{Applied, Effect};
+#[cfg(feature = "mutations")]
+pub use machine::MachineBug;
 pub use machine::{Application, Config, ConfigError, Machine, SESSIONS_MAX_DEFAULT, SESSIONS_MAX_LIMIT};
 #[doc(hidden)]
 pub use model::{Mismatch, Model};
-#[cfg(feature = "mutations")]
-pub use mutations::MachineBug;
 pub use response::Response;
-pub use script::{Finished, Outcome, Script, ScriptOptions};
+pub use script::{Finished, Outcome, ScriptOptions};
 pub use snapshot::RestoreError;
 pub use value::Value;
-pub use wire::{Answer, Asked, Body, ClientTimer, Input, Output, ReadKind, Request, RequestId, Returned};
+pub use wire::{
+    Answer, Asked, Body, ClientTimer, Input, Output, ReadKind, Request, RequestId, Returned, Script,
+};
 pub use workload::{Mix, ReadMix, Workload, Wrong};
 
 /// Compiles the program in the README.

@@ -1,22 +1,9 @@
-//! Scripts: single operations that a host gives to a client, and their outcomes.
+//! The settings of a client that performs [scripts](crate::Script), and their outcomes.
 //!
 //! Must not know how a client performs them.
 
-use crate::wire::{Asked, Returned};
+use crate::wire::Returned;
 use sim_core::Span;
-
-/// One operation for a client to perform.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Script {
-    /// The operation. A write must have a key: clients open and close their sessions themselves.
-    pub asked: Asked,
-    /// The only server to ask, repeatedly until it answers; `None` for any server.
-    pub to: Option<u16>,
-    /// The time limit for an answer, from the call on.
-    pub within: Span,
-    /// The name of the key, for the host's records. The client does not use it.
-    pub key_name: Option<Box<str>>,
-}
 
 /// Settings of a client that performs scripts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -4,7 +4,6 @@
 
 use crate::command::{Command, Key, Operation};
 use crate::response::Response;
-use crate::script::Script;
 use crate::value::Value;
 use sim_core::Span;
 
@@ -69,6 +68,19 @@ impl Asked {
     pub(crate) const fn is_logged(&self) -> bool {
         matches!(self.by(), ReadKind::Log)
     }
+}
+
+/// One operation for a client to perform.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Script {
+    /// The operation. A write must have a key: clients open and close their sessions themselves.
+    pub asked: Asked,
+    /// The only server to ask, repeatedly until it answers; `None` for any server.
+    pub to: Option<u16>,
+    /// The time limit for an answer, from the call on.
+    pub within: Span,
+    /// The name of the key, for the host's records. The client does not use it.
+    pub key_name: Option<Box<str>>,
 }
 
 /// Identifies a request among those of one client.

@@ -59,7 +59,6 @@
 //! | [`Actions`] | a host that only records, for unit tests and for async code |
 
 mod abilities;
-mod actions;
 mod builtin;
 mod compat;
 mod declaration;
@@ -68,21 +67,17 @@ mod guest;
 mod host;
 mod implementation;
 mod node;
-mod program;
 mod registry;
 mod server;
 mod tampering;
 #[doc(hidden)]
 pub mod transcript;
 
-pub use actions::{Action, Actions};
-pub use builtin::BUILTIN;
-pub use declaration::{Convention, Declaration, Feature};
+pub use declaration::{BUILTIN, Convention, Declaration, Feature, Program, Recognition, Setting};
 pub use event::{Event, Start, Ticks};
-pub use host::Host;
+pub use host::{Action, Actions, Host};
 pub use implementation::Implementation;
 pub use node::Node;
-pub use program::{Program, Recognition, Setting};
 pub use registry::{find, register, registered};
 #[doc(hidden)]
 pub use server::{ClientOperation, ServerOffer};

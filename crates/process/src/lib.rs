@@ -9,13 +9,10 @@ mod compat;
 mod console;
 mod group;
 mod loss;
-mod node;
-mod pipeline;
 mod pipes;
 mod program;
 mod wire;
 
 pub use child::stop_waiting_when;
 pub use loss::Loss;
-pub use pipeline::Pipeline;
-pub use program::Program;
+pub use program::{Pipeline, Program};

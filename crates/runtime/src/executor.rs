@@ -1,7 +1,7 @@
 //! Owns the tasks and runs them.
 
+use crate::context::task::{JoinHandle, Ready, Task, spawn_on};
 use crate::context::{EnterGuard, Shared, lock};
-use crate::task::{JoinHandle, Ready, Task, spawn_on};
 use core::fmt;
 use std::pin::pin;
 use std::sync::Arc;

@@ -49,13 +49,11 @@
 
 mod context;
 mod executor;
-mod task;
-mod time;
 
 pub use context::random;
+pub use context::task::{JoinHandle, spawn};
+pub use context::time::{Elapsed, Sleep, Timeout, now, sleep, sleep_until, timeout, timeout_at};
 pub use executor::Runtime;
-pub use task::{JoinHandle, spawn};
-pub use time::{Elapsed, Sleep, Timeout, now, sleep, sleep_until, timeout, timeout_at};
 
 #[cfg(test)]
 mod tests;

@@ -2,8 +2,7 @@
 //!
 //! Must not know how answers are handled.
 
-use crate::script::Script;
-use crate::wire::RequestId;
+use crate::wire::{RequestId, Script};
 
 /// The request in progress.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -6,8 +6,8 @@ use crate::client::exchange::{Exchange, Phase, Stage};
 use crate::client::{Client, HINTS_MAX, Source};
 use crate::draws::Draws;
 use crate::response::Response;
-use crate::script::{Finished, Outcome, Script};
-use crate::wire::{Answer, Asked, ClientTimer, Output, RequestId, Returned};
+use crate::script::{Finished, Outcome};
+use crate::wire::{Answer, Asked, ClientTimer, Output, RequestId, Returned, Script};
 use sim_core::Span;
 
 impl Client {

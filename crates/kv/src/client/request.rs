@@ -6,8 +6,7 @@ use crate::client::exchange::{Exchange, Phase, Stage};
 use crate::client::{Client, below};
 use crate::command::{Command, Operation, SessionId};
 use crate::draws::{Draws, Purpose};
-use crate::script::Script;
-use crate::wire::{Asked, Body, ClientTimer, Output, ReadKind, Request, RequestId};
+use crate::wire::{Asked, Body, ClientTimer, Output, ReadKind, Request, RequestId, Script};
 use sim_core::Span;
 
 impl Client {

@@ -3,7 +3,7 @@
 //! Must not know how operations are performed.
 
 use crate::client::last_seen::LastSeen;
-use crate::script::Script;
+use crate::wire::Script;
 use crate::workload::Workload;
 use std::collections::{BTreeSet, VecDeque};
 

@@ -3,13 +3,10 @@
 mod facts;
 
 use crate::{
-    Configuration, Declaration, Durable, Entry, Event, Feature, Host, Implementation, LogIndex, MessageFacts,
-    Node, NodeId, Report, Start, Term,
+    BUILTIN, Configuration, Declaration, Durable, Entry, Event, Feature, Host, Implementation, LogIndex,
+    MessageFacts, Node, NodeId, Report, Start, Term,
 };
 use raft_node::{AppendResult, Config, Entries, EntryKind, Input, Message, Output, Outputs, RaftNode, Write};
-
-/// The name of Seaworthy's own node.
-pub const BUILTIN: &str = "builtin";
 
 /// Seaworthy's own node.
 #[derive(Clone, Debug)]

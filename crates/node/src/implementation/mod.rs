@@ -3,7 +3,7 @@
 
 mod copies;
 
-use crate::actions::Converting;
+use crate::host::Converting;
 use crate::{Actions, Convention, Declaration, Event, MessageFacts, Node, NodeId, Start, Term};
 use core::any::{Any, TypeId};
 use core::fmt;

@@ -8,7 +8,7 @@ use crate::affinity;
 use crate::child::{Child, Fault};
 use crate::console::details;
 use crate::loss::{Death, LOSSES_MAX};
-use crate::pipeline::Pipeline;
+use crate::program::pipeline::Pipeline;
 use crate::program::{Problem, Program, Worker, lock};
 use crate::wire::{self, Answer, Message, excerpt};
 use seaworthy_node::{Event, Host, MessageFacts, Node, NodeId, Start, Term};

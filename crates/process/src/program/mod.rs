@@ -1,11 +1,15 @@
 //! A command and its processes: one for each thread that runs nodes.
 
+mod node;
+mod pipeline;
+
+pub use pipeline::Pipeline;
+
 use crate::child::{Child, Fault};
 use crate::console::{Console, details};
 use crate::loss::Death;
-use crate::node::ProcessNode;
-use crate::pipeline::Pipeline;
 use crate::wire::{self, Greeting};
+use node::ProcessNode;
 use seaworthy_node::Implementation;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

@@ -3,6 +3,12 @@
 //! Must not know how the log is replicated. The sessions are those of Ongaro, "Consensus: bridging theory and
 //! practice", §6.3.
 
+#[cfg(feature = "mutations")]
+mod mutations;
+
+#[cfg(feature = "mutations")]
+pub use mutations::MachineBug;
+
 use crate::command::{Command, Key, Operation, SessionId};
 use crate::effect::{Applied, Effect};
 use crate::response::Response;
@@ -87,7 +93,7 @@ pub struct Machine {
     pub(crate) executes_stale: bool,
     /// The injected bug of [`Self::with_bug`].
     #[cfg(feature = "mutations")]
-    pub(crate) bug: Option<crate::MachineBug>,
+    pub(crate) bug: Option<MachineBug>,
 }
 
 /// Injected bugs.

@@ -1,13 +1,20 @@
 //! What an implementation says about itself: its name, its features and conventions, and how it differs from
 //! the Raft paper.
 
-use crate::{Abilities, BUILTIN, Program, Recognition, Setting, TimeoutRange, Transition};
+mod program;
+
+pub use program::{Program, Recognition, Setting};
+
+use crate::{Abilities, TimeoutRange, Transition};
 #[cfg(doc)]
 use crate::{Event, Host, Options, Start};
 use seaworthy_checker::cluster_state::Difference;
 use seaworthy_checker::named_enum;
 use seaworthy_checker::violation::Property;
 use seaworthy_text::escaped;
+
+/// The name of Seaworthy's own node.
+pub const BUILTIN: &str = "builtin";
 
 named_enum! {
     /// Something that a node can do besides elections and log replication.

@@ -1,11 +1,16 @@
 //! What a node can do.
 
-use crate::{
-    Action, Entry, LocalTime, LogIndex, NodeId, Payload, PersistId, ReadId, Refusal, Report, Snapshot, Term,
-    TimeoutRange, Timer, Write,
-};
+mod actions;
+
+pub(crate) use actions::Converting;
+pub use actions::{Action, Actions};
+
 #[cfg(doc)]
 use crate::{Convention, Event, Start};
+use crate::{
+    Entry, LocalTime, LogIndex, NodeId, Payload, PersistId, ReadId, Refusal, Report, Snapshot, Term,
+    TimeoutRange, Timer, Write,
+};
 use std::sync::Arc;
 
 /// The server around a node. `M` is the type of the node's messages.

@@ -1,12 +1,15 @@
 //! The state that a runtime shares with its tasks, and how a task finds it.
 
-use crate::task::Ready;
-use crate::time::Clock;
+pub(crate) mod task;
+pub(crate) mod time;
+
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{Rng, SeedableRng};
 use std::cell::Cell;
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use task::Ready;
+use time::Clock;
 
 /// One thread uses this at a time. It has locks because wakers must be `Sync`.
 pub(crate) struct Shared {
