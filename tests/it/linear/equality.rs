@@ -148,6 +148,30 @@ fn json_has_types_only_if_it_names_its_operations_as_jepsen_does() {
 }
 
 #[test]
+fn a_token_that_only_begins_like_a_number_is_a_word_in_columns() {
+    let mut seen = BTreeSet::from([read("8")]);
+    for word in ["08", "-08", "019", "1.2.3", "5e1f", "1/0", "0xg", "[08 1 2 3]"] {
+        for prefix in ["", "INFO  jepsen.util - "] {
+            let history = parsed(&format!("{prefix}0 :invoke :write {word}"));
+            let Action::Put(value) = &history.operations()[0].action else { panic!("{word}") };
+            assert_eq!(value.to_string(), word);
+            assert_eq!(history.value_named(word), *value);
+            assert_eq!(seen.insert(Some(value.clone())), prefix.is_empty(), "{word}");
+        }
+
+        let edn = format!("{{:process 0, :type :invoke, :f :write, :value {word}}}");
+        let error = History::parse("history", edn.as_bytes(), &Model::kv()).expect_err("it is no EDN");
+        assert!(error.message().contains("expected a number"), "{error}");
+    }
+
+    let history = |read: &str| {
+        format!("0 :invoke :write 08\n0 :ok :write 08\n0 :invoke :read nil\n0 :ok :read {read}\n")
+    };
+    reports(&[], history("08").as_bytes(), 0);
+    reports(&[], history("8").as_bytes(), 1);
+}
+
+#[test]
 fn a_write_of_nil_empties_the_register() {
     let history = |read: &str| {
         let writes = "0 :invoke :write 1\n0 :ok :write 1\n0 :invoke :write nil\n0 :ok :write nil\n";

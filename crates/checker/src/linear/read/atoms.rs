@@ -18,10 +18,7 @@ pub(super) fn canonical(word: &str) -> Result<String, &'static str> {
     if let Some(name) = word.strip_prefix('\\') {
         return character(name).ok_or("a character such as \\a, \\newline or \\u00e9");
     }
-    let unsigned = word.strip_prefix(['+', '-']).unwrap_or(word);
-    if !unsigned.starts_with(|c: char| c.is_ascii_digit()) {
-        return Ok(word.to_string());
-    }
+    let Some(unsigned) = unsigned(word) else { return Ok(word.to_string()) };
 
     let size = number(unsigned).ok_or(NUMBER)?;
     let is_zero = ["0", "0.0", "0M"].contains(&size.as_str());
@@ -30,6 +27,17 @@ pub(super) fn canonical(word: &str) -> Result<String, &'static str> {
         "##Inf" => "##-Inf".to_string(),
         _ => format!("-{size}"),
     })
+}
+
+/// Returns whether a word begins like a number, but is none: `08`, `1.2.3` or `5e1f`.
+pub(super) fn is_false_number(word: &str) -> bool {
+    unsigned(word).is_some_and(|unsigned| number(unsigned).is_none())
+}
+
+/// Returns a word without its sign, if it begins like a number.
+fn unsigned(word: &str) -> Option<&str> {
+    let unsigned = word.strip_prefix(['+', '-']).unwrap_or(word);
+    unsigned.starts_with(|c: char| c.is_ascii_digit()).then_some(unsigned)
 }
 
 fn is_digits(text: &str) -> bool {

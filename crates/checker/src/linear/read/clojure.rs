@@ -19,6 +19,9 @@ const NESTING_MAX: usize = 64;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Notation {
     Edn,
+    /// EDN in the columns of `history.txt` or `jepsen.log`. Jepsen prints strings there without quotes, so a
+    /// token such as `08` or `1.2.3`, which only begins like a number, is a word.
+    Columns,
     /// Objects are maps whose keys are strings.
     Json,
 }
@@ -108,7 +111,10 @@ impl<'t> Parser<'t> {
                 self.scanner.skip_form()?;
                 let range = start..self.scanner.at;
                 match (&self.text[range.clone()], self.notation) {
-                    ("nil", Notation::Edn) | ("null", Notation::Json) => Ok(Form::Nil),
+                    ("nil", Notation::Edn | Notation::Columns) | ("null", Notation::Json) => Ok(Form::Nil),
+                    (word, Notation::Columns) if atoms::is_false_number(word) => {
+                        Ok(Form::Literal(word.to_string()))
+                    }
                     (word, _) => atoms::canonical(word).map(Form::Literal).map_err(|expected| {
                         Flaw::new(range, format!("found `{}`: expected {expected}", short(word)))
                     }),
@@ -119,7 +125,7 @@ impl<'t> Parser<'t> {
 
     fn string(&mut self) -> Result<Cow<'t, str>, Flaw> {
         match self.notation {
-            Notation::Edn => self.scanner.string(),
+            Notation::Edn | Notation::Columns => self.scanner.string(),
             Notation::Json => {
                 let mut json =
                     crate::json::Scanner::new(self.text, self.scanner.at..self.text.len(), Within::Line);

@@ -306,13 +306,15 @@ fn values_that_cannot_be_compared_are_refused() {
         ("#{7 7N}", "found `7` twice in a map or set"),
         ("{:a}", "found a map with a key that has no value"),
         ("#\"a+\"", "found a regular expression"),
-        ("1/0", "found `1/0`: expected a number"),
-        ("08", "found `08`: expected a number"),
         ("\\nope", "found `\\nope`: expected a character"),
         (&deep, "nested too deeply"),
     ] {
         let error = refused(&format!("0 :invoke :write {value}"));
         assert!(error.contains(message), "{error}");
+    }
+    for value in ["1/0", "08"] {
+        let error = refused(&format!("{{:process 0, :type :invoke, :f :write, :value {value}}}"));
+        assert!(error.contains(&format!("found `{value}`: expected a number")), "{error}");
     }
     let set = "0 :invoke :append 1\n0 :ok :append 1\n0 :invoke :read nil\n0 :ok :read #{1}\n";
     assert!(refused(set).contains("found a set: expected text or a list, because calls append"));

@@ -140,7 +140,8 @@ impl<'t> Events<'t> {
     pub(super) const fn notation(&self) -> Notation {
         match self.format {
             Format::Lines | Format::Json => Notation::Json,
-            Format::Edn | Format::Columns | Format::Log => Notation::Edn,
+            Format::Edn => Notation::Edn,
+            Format::Columns | Format::Log => Notation::Columns,
         }
     }
 

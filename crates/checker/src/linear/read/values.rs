@@ -100,12 +100,14 @@ impl History {
         if !self.has_types() {
             return Value::from(text);
         }
-        let Ok(Some(value)) = clojure::value(text, 0..text.len(), Notation::Edn) else {
-            return Value::text(text);
+        let read = |notation| clojure::value(text, 0..text.len(), notation).ok().flatten();
+        let values = || self.operations().iter().flat_map(values_of).flatten();
+        let is_known = |value: &Value| values().any(|known| known == value);
+        let Some(value) = read(Notation::Edn) else {
+            return read(Notation::Columns).filter(is_known).unwrap_or_else(|| Value::text(text));
         };
 
-        let values = || self.operations().iter().flat_map(values_of).flatten();
-        if value.is_text() || values().any(|known| *known == value) {
+        if value.is_text() || is_known(&value) {
             return value;
         }
         let is_word = text.starts_with(char::is_alphabetic) && !["true", "false"].contains(&text);
