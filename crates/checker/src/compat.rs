@@ -30,24 +30,7 @@ pub(crate) mod cluster_state {
 
 /// Old names in `external`.
 pub(crate) mod external {
-    use crate::external::{EventKind, Header, Leaders};
     pub use crate::external::{Leaders as Reigns, Leadership as Reign};
-
-    #[doc(hidden)]
-    impl Header {
-        #[must_use]
-        pub fn tells(&self, kind: EventKind) -> bool {
-            self.records(kind)
-        }
-    }
-
-    #[doc(hidden)]
-    impl Leaders {
-        #[must_use]
-        pub fn story(&self, header: &Header) -> String {
-            self.summary(header)
-        }
-    }
 }
 
 /// Old names in `oracles`.
@@ -86,13 +69,6 @@ pub(crate) mod oracles {
 }
 
 /// Old names in `oracles::testing`.
-#[cfg(any(test, feature = "testing"))]
 pub(crate) mod testing {
     pub use crate::oracles::testing::run as story;
-}
-
-/// Finds the kind of a death from its message. `death_phrase` takes the kind.
-#[must_use]
-pub fn death(message: &str, tense: crate::record::wording::Tense) -> String {
-    crate::record::wording::death_phrase(None, message, tense)
 }

@@ -51,11 +51,14 @@ pub mod cluster_state;
 mod compat;
 pub mod external;
 pub mod inference;
-mod json;
 pub mod linear;
 pub mod oracles;
-pub mod record;
 pub mod violation;
+
+#[doc(inline)]
+pub use seaworthy_record::record;
 
 #[doc(hidden)]
 pub use compat::root::*;
+#[doc(hidden)]
+pub use seaworthy_record::named_enum;

@@ -2,24 +2,11 @@
 //!
 //! Owns the order in which writes take effect. Must not know why a node writes.
 
-use super::log::{LogCell, LogState};
+use super::{DiskState, LogCell, LogState};
 use crate::record::{Hash64, SnapshotFacts};
 use sim_core::{ProcessId, WriteId};
 use std::collections::VecDeque;
 use std::sync::Arc;
-
-/// The state on a node's disk, which survives a crash.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct DiskState {
-    /// The term.
-    pub term: u64,
-    /// The vote in that term.
-    pub vote: Option<ProcessId>,
-    /// The log.
-    pub log: LogState,
-    /// The snapshot.
-    pub snapshot: Option<Arc<SnapshotFacts>>,
-}
 
 /// How the state that a node found on its disk compares with what was durable there.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -306,7 +293,7 @@ impl PendingWrites {
     }
 
     /// Returns the disk after the oldest `count` writes.
-    #[cfg(any(test, feature = "testing"))]
+    #[inline]
     pub(super) fn stored(&self, count: usize, durable: &DiskState) -> DiskState {
         let mut disk = durable.clone();
         let mut start = 0;

@@ -7,19 +7,14 @@
 //! It is on the hot path. Nodes are indexed by id, a record that changes nothing costs one branch, and only
 //! growing logs allocate.
 
-mod cells;
-mod differences;
 mod disk;
-mod log;
-mod named_enum;
 mod node;
 #[cfg(test)]
 mod tests;
 
-pub use differences::{Difference, Differences};
-pub use disk::{DiskState, Finding};
-pub use log::{LogCell, LogState};
+pub use disk::Finding;
 pub use node::NodeState;
+pub use seaworthy_record::raft::{Difference, Differences, DiskState, LogCell, LogState};
 
 #[doc(hidden)]
 pub use crate::compat::cluster_state::*;

@@ -1,8 +1,7 @@
 //! The state of one node: its memory, its disk, and its pending writes.
 
-use super::Differences;
-use super::disk::{DiskState, Finding, FoundState, PendingWrites, Survival};
-use super::log::LogState;
+use super::disk::{Finding, FoundState, PendingWrites, Survival};
+use super::{Differences, DiskState, LogState};
 use crate::record::{Hash64, Members, Note, ProgramNote, Role, SnapshotFacts};
 use sim_core::{ProcessId, WriteId};
 use std::sync::Arc;
@@ -266,7 +265,7 @@ impl NodeState {
     }
 
     /// Returns the disk as it would be if the oldest `count` pending writes had reached it.
-    #[cfg(any(test, feature = "testing"))]
+    #[inline]
     pub(crate) fn disk_after(&self, count: usize) -> DiskState {
         self.pending.stored(count, &self.durable)
     }

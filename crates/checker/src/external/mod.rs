@@ -1,72 +1,24 @@
 //! Runs of other Raft implementations: a file of events that any implementation can write. The same oracles
 //! and views work for it as for a run of the simulator.
 //!
-//! Owns the file format (docs/check-events.md), the conclusions that events allow, and the decision which
-//! properties a file has enough events for. The others are reported as not checked. Must not depend on the
-//! simulation: no node runs here. `import/` converts logs into events files.
+//! Owns the conclusions that events allow, and the verdict. Properties that a file has too few events for are
+//! reported as not checked. Must not depend on the simulation: no node runs here. The file format is in
+//! docs/check-events.md, and [`import`] converts logs into it.
 
 mod ahead;
 mod converter;
-mod coverage;
-mod event;
-mod fields;
-mod header;
-pub mod import;
-mod initial_state;
-mod kind;
-mod leaders;
-mod message;
-mod message_matching;
-mod reader;
 #[cfg(test)]
 mod tests;
 mod undeclared;
 mod verdict;
 
-pub use coverage::{Checked, How};
-pub use event::{Covered, Event, FoundOnDisk, What};
-pub use fields::NUMBER_MAX;
-pub use header::{FORMAT, Header, NAME_MAX, Unit, VERSION};
-pub use kind::EventKind;
-pub use leaders::{Leaders, Leadership};
-pub use reader::{EVENTS_MAX, EventReader, Events, LINE_MAX};
+pub use seaworthy_import::events::{
+    Checked, Covered, EVENTS_MAX, Event, EventError, EventKind, EventReader, Events, FORMAT, FoundOnDisk,
+    Header, How, LINE_MAX, Leaders, Leadership, NAME_MAX, NUMBER_MAX, Unit, VERSION, What, inert_name,
+};
+pub use seaworthy_import::test_logs as import;
 pub use undeclared::Undeclared;
 pub use verdict::{Cause, Judged, judge, judge_while_reading};
 
 #[doc(hidden)]
 pub use crate::compat::external::*;
-
-use core::fmt;
-use seaworthy_text::escaped;
-
-/// An error in an events file, with its position.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct EventError {
-    /// The line, from 1; 0 if the message names the position, or the error is about the whole file.
-    pub line: u64,
-    /// The column in characters, from 1.
-    pub column: usize,
-    /// What was found and what was expected, without control characters.
-    pub message: String,
-}
-
-impl fmt::Display for EventError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.line == 0 {
-            return f.write_str(&self.message);
-        }
-        write!(f, "line {}, column {}: {}", self.line, self.column, self.message)
-    }
-}
-
-impl core::error::Error for EventError {}
-
-/// Returns a name from outside in quotation marks, shortened and without control characters.
-#[must_use]
-pub fn inert_name(name: &str) -> String {
-    let mut some: String = name.chars().take(NAME_MAX).collect();
-    if some.len() < name.len() {
-        some.push('…');
-    }
-    format!("\"{}\"", escaped(&some.replace('\\', "\\\\").replace('"', "\\\"")))
-}

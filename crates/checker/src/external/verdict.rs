@@ -3,14 +3,14 @@
 use crate::cluster_state::Differences;
 use crate::external::ahead::Lookahead;
 use crate::external::converter::Converter;
-use crate::external::initial_state::{InitialDisks, disk_without_log, has_log};
-use crate::external::reader::{EventReader, Events};
 use crate::external::{
-    Checked, Event, EventError, EventKind, Header, How, Leaders, What, coverage, inert_name,
+    Checked, Event, EventError, EventKind, EventReader, Events, Header, How, Leaders, What, inert_name,
 };
 use crate::oracles::Judge;
 use crate::record::{MessageFacts, Note};
 use crate::violation::Violation;
+use seaworthy_import::events::coverage;
+use seaworthy_import::events::initial_state::{InitialDisks, disk_without_log, has_log};
 use sim_core::{Observer, VirtualTime};
 use std::io::BufRead;
 

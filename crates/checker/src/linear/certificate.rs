@@ -5,11 +5,10 @@
 //! If it is invalid, the history may still be linearizable in another order. Costs O(n log n) for sorting, or
 //! O(n) if the operations are in order already.
 
-use crate::linear::explain::held;
-use crate::linear::history::{Action, History, Operation, OperationId, Outcome};
-use crate::linear::model::{Kind, Model, step};
-use crate::linear::value::Value;
+use crate::linear::model::step;
+use crate::linear::{Action, History, Model, Operation, OperationId, Outcome, Value};
 use core::fmt;
+use seaworthy_import::history::held;
 use std::collections::BTreeMap;
 
 /// By operation: where it took effect. For a put, append, delete or cas, this is the log index at which it
@@ -162,12 +161,13 @@ fn carry_out(
             latest = Some((operation.call.number, number));
         }
 
-        let cell = match model.kind {
-            Kind::Register if !history.is_by_key() => 0,
-            Kind::Register | Kind::Kv => *cell_of.entry(&operation.key).or_insert(cells.len()),
+        let cell = if history.separates_keys(model) {
+            *cell_of.entry(&operation.key).or_insert(cells.len())
+        } else {
+            0
         };
         if cell == cells.len() {
-            cells.push(history.initial_of(&operation.key).or(model.initial.as_ref()).cloned());
+            cells.push(history.initial_of(&operation.key).or(model.initial()).cloned());
         }
         let cell = &mut cells[cell];
         if !step(cell, &operation.action, &operation.outcome) {

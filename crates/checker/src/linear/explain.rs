@@ -1,8 +1,8 @@
 //! Explains why a history is not linearizable, by a few conflicting operations.
 
-use crate::linear::history::{Action, History, Moment, Operation, OperationId, Outcome};
 use crate::linear::part::Item;
-use crate::linear::value::Value;
+use crate::linear::{Action, History, Moment, Operation, OperationId, Outcome, Value};
+use seaworthy_import::history::{asked, held};
 use seaworthy_text::{pad, time, width};
 use sim_core::VirtualTime;
 use std::collections::{BTreeMap, BTreeSet};
@@ -140,18 +140,6 @@ fn row(operation: &Operation, keys: bool, timed: bool) -> [String; 5] {
     ]
 }
 
-/// Describes an action.
-#[must_use]
-pub(crate) fn asked(action: &Action) -> String {
-    match action {
-        Action::Get => "get".to_string(),
-        Action::Put(value) => format!("put {value}"),
-        Action::Cas { expected, new } => format!("cas {} to {new}", held(expected.as_ref())),
-        Action::Append(value) => format!("append {value}"),
-        Action::Delete => "delete".to_string(),
-    }
-}
-
 fn answered(outcome: &Outcome) -> String {
     match outcome {
         Outcome::Unknown => "outcome unknown".to_string(),
@@ -160,11 +148,6 @@ fn answered(outcome: &Outcome) -> String {
         Outcome::Mismatch(seen) => format!("mismatch, saw {}", held(seen.as_ref())),
         Outcome::Failed => "failed".to_string(),
     }
-}
-
-/// Describes the value of a key.
-pub(crate) fn held(value: Option<&Value>) -> String {
-    value.map_or_else(|| "nothing".to_string(), ToString::to_string)
 }
 
 /// Names an operation by its action, its call and the value that it writes: `put #3 of "a"`.

@@ -5,12 +5,10 @@
 //! linearizable, no longer one is, so a bisection finds that return.
 
 use crate::linear::explain::{self, Explanation};
-use crate::linear::history::OperationId;
-use crate::linear::model::Model;
 use crate::linear::part::{Item, NEVER, Part, until};
 use crate::linear::search::{Progress, Search, relevant, shrink};
-use crate::linear::value::Value;
 use crate::linear::zones::{self, Conflict, Zones};
+use crate::linear::{Model, OperationId, Value};
 
 /// One key may take this fraction of the remaining budget, however many keys follow.
 const SHARES_MAX: u64 = 16;

@@ -22,33 +22,28 @@
 //! # Ok::<(), seaworthy_checker::linear::Misfit>(())
 //! ```
 
-mod assumed;
 mod certificate;
 mod explain;
-mod history;
 mod initial;
+#[cfg(test)]
+mod jepsen_tests;
 mod locate;
 mod model;
 mod order;
 mod part;
-mod read;
 mod search;
 #[cfg(test)]
 mod testing;
-mod times;
-mod value;
 mod zones;
 
-pub use assumed::Assumed;
 pub use certificate::{Inconsistency, Positions, certify};
 pub use explain::Explanation;
-pub use history::{Action, History, Misfit, Moment, Operation, OperationId, Outcome};
 pub use initial::{OtherInitial, other_initial};
-pub use model::Model;
 pub use order::{Order, OrderEnd, orders};
-pub use read::{HistoryError, LINE_MAX, SIZE_MAX};
-pub use times::Disorder;
-pub use value::Value;
+pub use seaworthy_import::history::{
+    Action, Assumed, Disorder, History, HistoryError, LINE_MAX, Misfit, Model, Moment, Operation,
+    OperationId, Outcome, SIZE_MAX, Value,
+};
 
 use part::{Null, Part};
 use search::Decision;
@@ -127,7 +122,7 @@ pub fn check(history: &History, model: &Model, budget: u64) -> Checked {
         Some(initial) => model.clone().starting_with(initial.clone()),
         None => model.clone(),
     };
-    let decided = Decided::of(history, &model, assumed.null(), budget);
+    let decided = Decided::of(history, &model, Null::under(&assumed), budget);
     Checked { assumed, ..decided.explained(&model, budget) }
 }
 
@@ -202,7 +197,7 @@ impl<'h> Decided<'h> {
 
     fn search(&mut self, indexes: &[usize], model: &Model, budget: u64) {
         let parts: Vec<&Part<'_>> = indexes.iter().map(|index| &self.parts[*index]).collect();
-        let (decision, steps) = search::search(&parts, model.initial.as_ref(), budget);
+        let (decision, steps) = search::search(&parts, model.initial(), budget);
         self.searched = parts.len();
         self.steps = steps;
         self.found = match decision {

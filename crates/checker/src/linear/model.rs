@@ -2,50 +2,7 @@
 //!
 //! Must not share code with a replicated state machine, which is checked against it.
 
-use crate::linear::history::{Action, Outcome};
-use crate::linear::value::Value;
-
-/// The object that clients use.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Model {
-    pub(crate) kind: Kind,
-    pub(crate) initial: Option<Value>,
-}
-
-/// Whether operations have keys.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Kind {
-    Register,
-    Kv,
-}
-
-impl Model {
-    /// A single register. Keys are ignored.
-    #[must_use]
-    pub const fn register() -> Self {
-        Self { kind: Kind::Register, initial: None }
-    }
-
-    /// A key-value store.
-    /// Keys are independent, so each is checked separately (Herlihy and Wing 1990, locality).
-    #[must_use]
-    pub const fn kv() -> Self {
-        Self { kind: Kind::Kv, initial: None }
-    }
-
-    /// Sets the initial value of every key. Without it, keys are absent.
-    #[must_use]
-    pub fn starting_with(mut self, initial: Value) -> Self {
-        self.initial = Some(initial);
-        self
-    }
-
-    /// Returns the initial value of every key, if there is one.
-    #[must_use]
-    pub const fn initial(&self) -> Option<&Value> {
-        self.initial.as_ref()
-    }
-}
+use crate::linear::{Action, Outcome, Value};
 
 /// Executes `action` on a cell.
 /// Returns whether the cell can answer with `outcome`; if not, the cell is unchanged.

@@ -1,11 +1,9 @@
 //! The longest valid order of the calls on a key, for pictures. A verdict does not need it.
 
-use crate::linear::history::{History, OperationId};
-use crate::linear::model::{Model, step};
-use crate::linear::part::{Part, parts};
+use crate::linear::model::step;
+use crate::linear::part::{Null, Part, parts};
 use crate::linear::search::{Progress, Search, relevant};
-use crate::linear::value::Value;
-use crate::linear::{Checked, Verdict};
+use crate::linear::{Checked, History, Model, OperationId, Value, Verdict};
 
 /// The valid order of the calls on one key that gets furthest in time.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,7 +41,7 @@ pub fn orders(history: &History, model: &Model, checked: &Checked, keys: usize, 
         Verdict::Undecided { keys, .. } => part.key.is_none_or(|key| keys.contains(key)),
     };
 
-    let initial = checked.assumed.initial.as_ref().or(model.initial.as_ref());
+    let initial = checked.assumed.initial.as_ref().or(model.initial());
     let order = |part: &Part<'_>| {
         let initial = part.initial.or(initial);
         let items = relevant(&part.items);
@@ -63,7 +61,12 @@ pub fn orders(history: &History, model: &Model, checked: &Checked, keys: usize, 
         }
     };
 
-    parts(history, model, checked.assumed.null()).iter().filter(is_named).take(keys).map(order).collect()
+    parts(history, model, Null::under(&checked.assumed))
+        .iter()
+        .filter(is_named)
+        .take(keys)
+        .map(order)
+        .collect()
 }
 
 impl Order {

@@ -1,8 +1,6 @@
 //! Splits a history by keys.
 
-use crate::linear::history::{Action, History, Outcome};
-use crate::linear::model::{Kind, Model};
-use crate::linear::value::Value;
+use crate::linear::{Action, Assumed, History, Model, Outcome, Value};
 use std::collections::BTreeMap;
 
 /// The return of an operation that never returned.
@@ -69,7 +67,7 @@ pub(crate) struct Part<'h> {
 impl Part<'_> {
     /// Returns the value of the key before the first call.
     pub(crate) fn initial_in<'a>(&'a self, model: &'a Model) -> Option<&'a Value> {
-        self.initial.or(model.initial.as_ref())
+        self.initial.or(model.initial())
     }
 }
 
@@ -80,6 +78,13 @@ pub(crate) enum Null {
     Absent,
     /// The value is not known.
     Unknown,
+}
+
+impl Null {
+    /// Returns what a read of null means under these assumptions.
+    pub(crate) const fn under(assumed: &Assumed) -> Self {
+        if assumed.nulls > 0 { Self::Unknown } else { Self::Absent }
+    }
 }
 
 /// Splits a history into parts, in the order of their keys.
@@ -98,10 +103,7 @@ pub(crate) fn parts<'h>(history: &'h History, model: &Model, null: Null) -> Vec<
             continue;
         }
 
-        let key = match model.kind {
-            Kind::Register if !history.is_by_key() => None,
-            Kind::Register | Kind::Kv => Some(&operation.key),
-        };
+        let key = history.separates_keys(model).then_some(&operation.key);
         let part = match key {
             None => 0,
             Some(key) => *part_of.entry(key).or_insert(parts.len()),

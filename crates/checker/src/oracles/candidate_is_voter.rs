@@ -12,7 +12,6 @@
 //! Cost: one comparison per change of role, and a search in the configuration per election.
 
 use super::{Moment, Needs, Oracle, Seen, Violations};
-use crate::external::EventKind;
 use crate::record::{Note, Record, Role};
 use crate::violation::{Facts, Property};
 use sim_core::{Interest, RecordKind, Stamp};
@@ -29,8 +28,7 @@ impl CandidateIsVoter {
 
 impl Oracle for CandidateIsVoter {
     const PROPERTY: Property = Property::CandidateIsVoter;
-    const NEEDS: Needs =
-        Needs::all(&[EventKind::Role, EventKind::Append, EventKind::Commit, EventKind::Config]);
+    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeRole];
 

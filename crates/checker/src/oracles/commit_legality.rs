@@ -20,7 +20,6 @@
 
 use super::{Moment, Needs, Oracle, Seen, Violations};
 use crate::cluster_state::{LogState, NodeState};
-use crate::external::EventKind;
 use crate::record::{Hash64, Note, Record};
 use crate::violation::{Facts, Mismatch, Property, Quorum};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
@@ -37,7 +36,7 @@ impl CommitLegality {
 
 impl Oracle for CommitLegality {
     const PROPERTY: Property = Property::CommitLegality;
-    const NEEDS: Needs = Needs::all(&[EventKind::Role, EventKind::Append, EventKind::Commit]);
+    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeCommit];
     const RUNS_LAST: bool = true;

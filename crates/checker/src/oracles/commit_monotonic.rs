@@ -7,7 +7,6 @@
 //! Cost: one comparison per `Commit`.
 
 use super::{Moment, Needs, Oracle, Seen, Violations};
-use crate::external::EventKind;
 use crate::record::{Note, Record};
 use crate::violation::{Facts, Property};
 use sim_core::{Interest, RecordKind, Stamp};
@@ -24,7 +23,7 @@ impl CommitMonotonic {
 
 impl Oracle for CommitMonotonic {
     const PROPERTY: Property = Property::CommitMonotonic;
-    const NEEDS: Needs = Needs::all(&[EventKind::Commit]);
+    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeCommit];
 

@@ -28,7 +28,6 @@
 
 use super::{Moment, Needs, Oracle, Seen, Violations, late_truncation};
 use crate::cluster_state::{DiskState, Finding};
-use crate::external::EventKind;
 use crate::record::{Note, Record};
 use crate::violation::{Facts, Mismatch, Property, Quorum};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
@@ -156,7 +155,7 @@ fn difference(note: &Note, durable: &DiskState) -> Facts {
 
 impl Oracle for Durability {
     const PROPERTY: Property = Property::Durability;
-    const NEEDS: Needs = Needs::all(&[EventKind::Boot, EventKind::Term, EventKind::Vote, EventKind::Append]);
+    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest =
         Interest::of(&[RecordKind::Noted, RecordKind::Crashed, RecordKind::WriteDurable, RecordKind::Sent]);
     const MOMENTS: &[Moment] = &[

@@ -24,7 +24,6 @@
 
 use super::{Moment, Needs, Oracle, Seen, Violations};
 use crate::cluster_state::{ClusterState, NodeState};
-use crate::external::EventKind;
 use crate::record::{MessageFacts, Note, Record, Role};
 use crate::violation::{DiskVote, Facts, Property};
 use sim_core::{Interest, MessageId, ProcessId, RecordKind, Stamp};
@@ -206,7 +205,7 @@ pub(super) fn asks_with_durable_log(node: &NodeState, facts: &MessageFacts) -> b
 
 impl Oracle for DurableVote {
     const PROPERTY: Property = Property::DurableVote;
-    const NEEDS: Needs = Needs::all(&[EventKind::Vote]);
+    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Sent, RecordKind::WriteDurable, RecordKind::Noted]);
     const MOMENTS: &[Moment] =
         &[Moment::VoteSent, Moment::AfterVote, Moment::AfterWrite, Moment::AfterRecovery];

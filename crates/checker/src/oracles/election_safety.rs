@@ -18,7 +18,6 @@
 
 use super::{Moment, Needs, Oracle, Seen, Violations, late_truncation};
 use crate::cluster_state::{ClusterState, NodeState};
-use crate::external::EventKind;
 use crate::record::{Members, Note, Record, Role};
 use crate::violation::{Facts, Property, Quorum, SecondLeader};
 use core::hash::{Hash, Hasher};
@@ -51,7 +50,7 @@ impl ElectionSafety {
 
 impl Oracle for ElectionSafety {
     const PROPERTY: Property = Property::ElectionSafety;
-    const NEEDS: Needs = Needs::all(&[EventKind::Role]);
+    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeRole, Moment::BeforeVote, Moment::AfterRecovery];
 

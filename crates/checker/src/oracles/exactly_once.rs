@@ -14,7 +14,6 @@
 //! commands above the floor are remembered, and the last 8,192 below it.
 
 use super::{Check, Moment, Needs, Oracle, Seen, Violations};
-use crate::external::EventKind;
 use crate::record::{Effect, Hash64, Note, Record};
 use crate::violation::{Facts, Property};
 use sim_core::{Interest, RecordKind, Stamp};
@@ -61,7 +60,7 @@ impl ExactlyOnce {
 
 impl Oracle for ExactlyOnce {
     const PROPERTY: Property = Property::ExactlyOnce;
-    const NEEDS: Needs = Needs::all(&[EventKind::Apply]);
+    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeApply];
 

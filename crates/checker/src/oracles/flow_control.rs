@@ -11,11 +11,11 @@
 //! A response counts from the moment it is sent, even if it never arrives, so every doubt favours the leader.
 //! Only the leader of the latest term that a follower has been sent, or has answered in, is checked.
 
-use super::Violations;
+use super::{MessageLimits, SendLimits, Violations};
 use crate::cluster_state::ClusterState;
 use crate::record::MessageFacts;
 use crate::violation::{Data, Facts, Limit, Property};
-use sim_core::{MessageId, ProcessId, Span, Stamp, VirtualTime};
+use sim_core::{MessageId, ProcessId, Stamp, VirtualTime};
 use std::collections::VecDeque;
 
 /// How often in a term a leader may repeat data to a follower without a reason.
@@ -24,71 +24,28 @@ const FREE_REPEATS: u64 = 3;
 /// The bytes of a message, and of each entry in it, that count as framing and not as commands.
 const FRAMING: (u64, u64) = (64, 32);
 
-/// What a node may send to one follower while it leads.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
-pub struct SendLimits {
-    /// The most unacknowledged messages with entries.
-    #[serde(with = "limit")]
-    pub messages: u64,
-    /// The number of unacknowledged bytes of commands at which it must stop.
-    #[serde(with = "limit")]
-    pub bytes: u64,
-    /// After how long it may repeat data without another reason.
-    pub overdue: Span,
-    /// The limits of one message, if they are checked.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub message: Option<MessageLimits>,
-}
-
-/// The most that one message may carry.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
-pub struct MessageLimits {
-    /// Entries.
-    pub entries: u32,
-    /// Bytes of commands, unless there is only one.
-    #[serde(with = "limit")]
-    pub bytes: u64,
-    /// Bytes of a snapshot.
-    pub chunk: u32,
-}
-
-impl MessageLimits {
-    /// Returns the limit that a message of `size` bytes exceeds, and its value.
-    #[inline]
-    fn excess(self, facts: &MessageFacts, size: u32) -> Option<(Limit, u64)> {
-        match *facts {
-            MessageFacts::AppendEntries { entries, .. } if entries > self.entries => {
-                Some((Limit::EntriesPerAppend, self.entries.into()))
-            }
-            MessageFacts::AppendEntries { entries: entries @ 2.., .. }
-                if command_bytes(size, entries) > self.bytes =>
-            {
-                Some((Limit::BytesPerAppend, self.bytes))
-            }
-            MessageFacts::InstallSnapshot { bytes, .. } if bytes > self.chunk => {
-                Some((Limit::SnapshotChunk, self.chunk.into()))
-            }
-            _ => None,
+/// Returns the limit that a message of `size` bytes exceeds, and its value.
+#[inline]
+fn excess(limits: MessageLimits, facts: &MessageFacts, size: u32) -> Option<(Limit, u64)> {
+    match *facts {
+        MessageFacts::AppendEntries { entries, .. } if entries > limits.entries => {
+            Some((Limit::EntriesPerAppend, limits.entries.into()))
         }
+        MessageFacts::AppendEntries { entries: entries @ 2.., .. }
+            if command_bytes(size, entries) > limits.bytes =>
+        {
+            Some((Limit::BytesPerAppend, limits.bytes))
+        }
+        MessageFacts::InstallSnapshot { bytes, .. } if bytes > limits.chunk => {
+            Some((Limit::SnapshotChunk, limits.chunk.into()))
+        }
+        _ => None,
     }
 }
 
 /// Returns how many bytes of a message are commands, at least.
 fn command_bytes(size: u32, entries: u32) -> u64 {
     u64::from(size).saturating_sub(FRAMING.0 + FRAMING.1 * u64::from(entries))
-}
-
-/// Writes `u64::MAX`, which means no limit, as `null`: many JSON readers round large numbers.
-mod limit {
-    use serde::{Deserialize, Deserializer, Serialize, Serializer};
-
-    pub(super) fn serialize<S: Serializer>(limit: &u64, to: S) -> Result<S::Ok, S::Error> {
-        (*limit != u64::MAX).then_some(limit).serialize(to)
-    }
-
-    pub(super) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<u64, D::Error> {
-        Ok(Option::deserialize(from)?.unwrap_or(u64::MAX))
-    }
 }
 
 /// The oracle for [`Property::ResendLimit`] and [`Property::InFlightLimit`].
@@ -202,7 +159,7 @@ impl FlowControl {
             return;
         };
 
-        if let Some((limit, max)) = limits.message.and_then(|most| most.excess(facts, size)) {
+        if let Some((limit, max)) = limits.message.and_then(|most| excess(most, facts, size)) {
             violations.add(Property::InFlightLimit, stamp, from, || Facts::MessageTooLarge {
                 to,
                 limit,

@@ -12,7 +12,6 @@
 //! Cost: two comparisons per `Truncate` and `Append`.
 
 use super::{Moment, Needs, Oracle, Seen, Violations, late_truncation};
-use crate::external::EventKind;
 use crate::record::{Note, Record};
 use crate::violation::{Facts, LogChange, Property};
 use sim_core::{Interest, RecordKind, Stamp};
@@ -29,7 +28,7 @@ impl LeaderAppendOnly {
 
 impl Oracle for LeaderAppendOnly {
     const PROPERTY: Property = Property::LeaderAppendOnly;
-    const NEEDS: Needs = Needs::all(&[EventKind::Role, EventKind::Append]);
+    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeOverwrite, Moment::BeforeTruncate, Moment::BeforeSnapshot];
 

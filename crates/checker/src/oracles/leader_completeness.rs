@@ -12,7 +12,6 @@
 //! Cost: one hash comparison per election.
 
 use super::{Moment, Needs, Oracle, Seen, Violations};
-use crate::external::EventKind;
 use crate::record::{Note, Record, Role};
 use crate::violation::{Facts, Property};
 use sim_core::{Interest, RecordKind, Stamp};
@@ -29,7 +28,7 @@ impl LeaderCompleteness {
 
 impl Oracle for LeaderCompleteness {
     const PROPERTY: Property = Property::LeaderCompleteness;
-    const NEEDS: Needs = Needs::all(&[EventKind::Role, EventKind::Append, EventKind::Commit]);
+    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeRole];
 

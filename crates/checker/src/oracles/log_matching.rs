@@ -20,7 +20,6 @@
 use super::log_window::LogWindow;
 use super::{Check, Moment, Needs, Oracle, Seen, Violations};
 use crate::cluster_state::{ClusterState, LogCell, NodeState};
-use crate::external::EventKind;
 use crate::record::{Hash64, Note, Record, Role};
 use crate::violation::{Facts, Mismatch, Property};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
@@ -203,7 +202,7 @@ fn differs(
 
 impl Oracle for LogMatching {
     const PROPERTY: Property = Property::LogMatching;
-    const NEEDS: Needs = Needs::all(&[EventKind::Append]);
+    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::AfterRole, Moment::AfterSnapshot, Moment::AfterRecovery];
 

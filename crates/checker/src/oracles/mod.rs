@@ -55,6 +55,7 @@ mod log_matching;
 mod log_window;
 mod message_sanity;
 mod monotonic_durable_term;
+#[cfg(test)]
 mod needs;
 mod no_panic;
 mod no_truncation_below_commit;
@@ -62,127 +63,68 @@ mod outside;
 #[cfg(test)]
 mod random_history;
 mod read_safety;
-#[doc(hidden)]
-pub mod reference;
 mod snapshot_consistency;
 mod state_machine_safety;
 mod state_order;
-#[cfg(any(test, feature = "testing"))]
 #[doc(hidden)]
 pub mod testing;
 mod violations;
 
 pub use committed_log::{Applied, Committed, CommittedLog};
-pub use flow_control::{MessageLimits, SendLimits};
 pub use judge::{Judge, LostEntry};
 pub use linearizability::Linearizability;
-pub use needs::{Lack, Needs, Reports};
+pub use seaworthy_record::raft::{MessageLimits, SendLimits};
+pub use seaworthy_record::{Lack, Needs, Reports};
 pub use violations::Violations;
 
 #[doc(hidden)]
 pub use crate::compat::oracles::*;
+#[doc(hidden)]
+pub use seaworthy_record::reference;
 
 use crate::cluster_state::ClusterState;
 use crate::record::Record;
 use crate::violation::Property;
 use sim_core::{Interest, Stamp};
 use violations::Check;
-
-/// The table of properties: name in Rust, name in files, the oracle's module if it has one, and the rule.
+/// The table of oracles: each property with its module, in the order of [`Property::ALL`].
 ///
 /// To add an oracle, write its file in this directory (start from `commit_monotonic.rs`), declare the module
-/// above, and add a row here. The property, its field in [`Judge`], its calls, its counter and its order in
-/// reports follow from the row. If the file lacks something, the compiler says what. Its rules go into
-/// `violation/facts.rs`. Its slow version in `reference` and its illegal moves in `random_history` are what
-/// the tests ask for next.
-///
-/// The order of the rows is that of the properties in reports and in saved results: add new rows at the end.
-macro_rules! properties {
+/// above, and add a row here. Its field in [`Judge`], its calls and its counter follow from the row. If the
+/// file lacks something, the compiler says what.
+macro_rules! each_oracle {
     ($then:ident) => {
         $then! {
-            ElectionSafety, "election_safety", [election_safety],
-                "Each term has at most one leader, elected by a quorum (Raft §5.2).";
-            DurableVote, "durable_vote", [durable_vote],
-                "A node votes at most once in a term, and its vote is durable before it is sent (Raft §5.2, \
-Figure 2).";
-            LeaderAppendOnly, "leader_append_only", [leader_append_only],
-                "A leader never overwrites or removes entries of its own log (Raft §5.3).";
-            LogMatching, "log_matching", [log_matching],
-                "If two logs have an entry with the same index and term, they are identical up to that entry \
-(Raft §5.3).";
-            LeaderCompleteness, "leader_completeness", [leader_completeness],
-                "A leader's log holds every entry that was committed in an earlier term (Raft §5.4).";
-            StateMachineSafety, "state_machine_safety", [state_machine_safety],
-                "No two nodes apply different commands at the same index (Raft §5.4.3).";
-            CommitLegality, "commit_legality", [commit_legality],
-                "A leader commits up to an entry of its own term, once that entry is durable on a quorum \
-(Raft §5.4.2).";
-            MonotonicDurableTerm, "monotonic_durable_term", [monotonic_durable_term],
-                "The term on a node's disk never decreases, and the vote in a term never changes.";
-            CommitMonotonic, "commit_monotonic", [commit_monotonic],
-                "A node's commit index never decreases until the node restarts.";
-            NoTruncationBelowCommit, "no_truncation_below_commit", [no_truncation_below_commit],
-                "A node never removes an entry that it knows to be committed.";
-            MessageSanity, "message_sanity", [message_sanity],
-                "A message claims nothing that its sender's state and disk do not support.";
-            ConfigSafety, "config_safety", [config_safety],
-                "Configurations change one at a time, and the quorums of consecutive ones overlap (Raft §6, \
-thesis §4.1).";
-            SnapshotConsistency, "snapshot_consistency", [snapshot_consistency],
-                "A snapshot matches the committed log up to its index (Raft §7).";
-            StateOrder, "state_order", [state_order],
-                "Compacted ≤ snapshot ≤ applied ≤ committed ≤ last index, and no disk is compacted beyond \
-its snapshot.";
-            ExactlyOnce, "exactly_once", [exactly_once],
-                "A client's command takes effect once, even if the log holds it several times (Raft §8, \
-thesis §6.3).";
-            ReadSafety, "read_safety", [read_safety],
-                "A read that bypasses the log sees everything that was committed when it was requested \
-(thesis §6.4).";
-            Durability, "durability", [durability],
-                "A disk returns what was durable on it, and committed entries stay on the disks of a quorum.";
-            Linearizability, "linearizability", [],
-                "To clients, the cluster behaves like one machine that executes one operation at a time \
-(Herlihy and Wing 1990).";
-            NoPanic, "no_panic", [no_panic],
-                "No process panics.";
-            Convergence, "convergence", [],
-                "Once a quorum is healed, the cluster elects a leader, commits, and agrees.";
-            Expectation, "expectation", [],
-                "The scenario's assertions hold.";
-            CandidateIsVoter, "candidate_is_voter", [candidate_is_voter],
-                "A node that knows it has no vote does not start an election (thesis §4.2.2).";
-            Availability, "availability", [],
-                "A connected quorum serves writes and every kind of read within a few round trips.";
-            LeaderStability, "leader_stability", [],
-                "A leader that a quorum can reach is not deposed (thesis §9.6).";
-            CatchUp, "catch_up", [],
-                "A connected follower catches up, even while clients write.";
-            PlannedChange, "planned_change", [],
-                "A transfer, or the removal or shutdown of the leader, costs less than an election timeout \
-(thesis §3.10).";
-            BoundedState, "bounded_state", [],
-                "Logs, queues and sessions stay within the limits that the options set.";
-            ResendLimit, "resend_limit", [],
-                "A leader sends entries or snapshot chunks again only after a rejection or a timeout.";
-            InFlightLimit, "in_flight_limit", [],
-                "A leader keeps its limits for unacknowledged messages and bytes.";
-            StreamConsistency, "stream_consistency", [],
-                "The clients of a server see one sequence of revisions or log entries, without loss, gaps or \
-steps back.";
-            ReplicaConsistency, "replica_consistency", [],
-                "The replicas of a server are equal once the cluster is quiet.";
+            ElectionSafety in election_safety;
+            DurableVote in durable_vote;
+            LeaderAppendOnly in leader_append_only;
+            LogMatching in log_matching;
+            LeaderCompleteness in leader_completeness;
+            StateMachineSafety in state_machine_safety;
+            CommitLegality in commit_legality;
+            MonotonicDurableTerm in monotonic_durable_term;
+            CommitMonotonic in commit_monotonic;
+            NoTruncationBelowCommit in no_truncation_below_commit;
+            MessageSanity in message_sanity;
+            ConfigSafety in config_safety;
+            SnapshotConsistency in snapshot_consistency;
+            StateOrder in state_order;
+            ExactlyOnce in exactly_once;
+            ReadSafety in read_safety;
+            Durability in durability;
+            NoPanic in no_panic;
+            CandidateIsVoter in candidate_is_voter;
         }
     };
 }
-pub(crate) use properties;
+use each_oracle;
 
 macro_rules! export {
-    ($($property:ident, $name:literal, [$($module:ident)?], $rule:literal;)*) => {
-        $($(pub use $module::$property;)?)*
+    ($($property:ident in $module:ident;)*) => {
+        $(pub use $module::$property;)*
     };
 }
-properties!(export);
+each_oracle!(export);
 
 /// What an oracle reads besides the record.
 // The names of the fields are older than those of their types.
@@ -221,6 +163,14 @@ pub trait Oracle {
     /// The property.
     const PROPERTY: Property;
     /// What a node must report for this check, whether it is simulated or wrote an event file.
+    ///
+    /// ```
+    /// use seaworthy_checker::{external::EventKind, oracles::Reports, violation::Property};
+    ///
+    /// let reported = Reports::ALL.without(&[EventKind::Role, EventKind::Commit]);
+    /// assert_eq!(Property::CommitLegality.lacks(reported).unwrap().to_string(), "role, commit");
+    /// assert_eq!(Property::LogMatching.lacks(reported), None);
+    /// ```
     const NEEDS: Needs = Needs::all(&[]);
     /// The kinds of record that can break the property, or that the oracle must remember.
     const INTEREST: Interest;

@@ -11,7 +11,6 @@
 
 use super::durable_vote::may_move;
 use super::{Moment, Needs, Oracle, Seen, Violations};
-use crate::external::EventKind;
 use crate::record::{Note, Record};
 use crate::violation::{Facts, Property};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
@@ -36,7 +35,7 @@ impl MonotonicDurableTerm {
 
 impl Oracle for MonotonicDurableTerm {
     const PROPERTY: Property = Property::MonotonicDurableTerm;
-    const NEEDS: Needs = Needs::all(&[EventKind::Term, EventKind::Vote]);
+    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::WriteDurable, RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::AfterWrite, Moment::AfterRecovery];
 

@@ -10,7 +10,6 @@
 //! Cost: nothing until a process starts or panics.
 
 use super::{Moment, Needs, Oracle, Seen, Violations};
-use crate::external::EventKind;
 use crate::record::Record;
 use crate::violation::{Facts, Property};
 use sim_core::{Interest, RecordKind, Stamp};
@@ -27,7 +26,7 @@ impl NoPanic {
 
 impl Oracle for NoPanic {
     const PROPERTY: Property = Property::NoPanic;
-    const NEEDS: Needs = Needs::all(&[EventKind::Panic]);
+    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Booted, RecordKind::Panicked]);
     const MOMENTS: &[Moment] = &[Moment::Panicked, Moment::Booted];
 

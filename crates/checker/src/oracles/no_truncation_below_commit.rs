@@ -14,7 +14,6 @@
 //! Cost: one comparison per `Truncate` and `Append`.
 
 use super::{Moment, Needs, Oracle, Seen, Violations};
-use crate::external::EventKind;
 use crate::record::{Note, Record};
 use crate::violation::{Facts, Property};
 use sim_core::{Interest, RecordKind, Stamp};
@@ -31,7 +30,7 @@ impl NoTruncationBelowCommit {
 
 impl Oracle for NoTruncationBelowCommit {
     const PROPERTY: Property = Property::NoTruncationBelowCommit;
-    const NEEDS: Needs = Needs::all(&[EventKind::Append, EventKind::Commit]);
+    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeOverwrite, Moment::BeforeTruncate, Moment::BeforeSnapshot];
 

@@ -15,7 +15,6 @@
 //! Cost: a few comparisons per snapshot.
 
 use super::{Applied, Check, Moment, Needs, Oracle, Seen, Violations};
-use crate::external::EventKind;
 use crate::record::{Note, Record, SnapshotFacts};
 use crate::violation::{Facts, Mismatch, Property, SnapshotSource};
 use sim_core::{Interest, RecordKind, Stamp};
@@ -63,8 +62,7 @@ fn check(source: SnapshotSource, facts: &SnapshotFacts, seen: Seen<'_>) -> Check
 
 impl Oracle for SnapshotConsistency {
     const PROPERTY: Property = Property::SnapshotConsistency;
-    const NEEDS: Needs = Needs::all(&[EventKind::Append, EventKind::Commit])
-        .and_one_of(&[EventKind::Snapshot, EventKind::Install]);
+    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeSnapshot];
 

@@ -15,7 +15,6 @@
 //! The committed log holds the states, and forgets those below the floor.
 
 use super::{Moment, Needs, Oracle, Seen, Violations};
-use crate::external::EventKind;
 use crate::record::{Note, Record};
 use crate::violation::{Facts, Property};
 use sim_core::{Interest, RecordKind, Stamp};
@@ -32,7 +31,7 @@ impl StateMachineSafety {
 
 impl Oracle for StateMachineSafety {
     const PROPERTY: Property = Property::StateMachineSafety;
-    const NEEDS: Needs = Needs::all(&[EventKind::Apply]);
+    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeApply];
 

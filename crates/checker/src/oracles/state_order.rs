@@ -18,7 +18,6 @@
 
 use super::{Moment, Needs, Oracle, Seen, Violations};
 use crate::cluster_state::{DiskState, NodeState};
-use crate::external::EventKind;
 use crate::record::{Note, Record};
 use crate::violation::{Facts, Mark, Property};
 use sim_core::{Interest, RecordKind, Stamp};
@@ -51,8 +50,7 @@ fn covered(durable: &DiskState) -> u64 {
 impl Oracle for StateOrder {
     const PROPERTY: Property = Property::StateOrder;
     // Without snapshots, every compaction would seem to have none.
-    const NEEDS: Needs =
-        Needs::all(&[EventKind::Append, EventKind::Commit, EventKind::Apply, EventKind::Snapshot]);
+    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted, RecordKind::WriteDurable]);
     const MOMENTS: &[Moment] = &[Moment::AfterCompaction, Moment::AfterSnapshot, Moment::AfterRecovery];
     const RUNS_LAST: bool = true;

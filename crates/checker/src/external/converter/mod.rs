@@ -14,13 +14,13 @@ mod batches;
 mod restarts;
 
 use crate::cluster_state::{DiskState, LogState, NodeState};
-use crate::external::initial_state::{InitialDisks, Prefixes, facts_of, hash};
-use crate::external::message_matching::{MessageMatcher, Received};
 use crate::external::{Covered, Event, EventKind, FoundOnDisk, Header, What, inert_name};
 use crate::inference::{Evidence, Inferred, Known, LogSource, Rules};
 use crate::oracles::Judge;
 use crate::record::{MessageFacts, Note, Record, SnapshotFacts};
 use core::ops::Range;
+use seaworthy_import::events::initial_state::{InitialDisks, Prefixes, facts_of, hash};
+use seaworthy_import::events::message_matching::{MessageMatcher, Received};
 use sim_core::{
     Digest, Encode, Fault, InFlight, Observer, PanicReport, ProcessId, Stamp, VirtualTime, WriteId,
 };

@@ -2,9 +2,9 @@
 
 use super::Converter;
 use crate::cluster_state::DiskState;
-use crate::external::initial_state::{facts_of, initial, unknown_log};
 use crate::external::{EventKind, FoundOnDisk};
 use crate::record::{MessageFacts, Note, Record, SnapshotFacts};
+use seaworthy_import::events::initial_state::{facts_of, initial, unknown_log};
 use sim_core::{Observer, ProcessId, VirtualTime};
 use std::sync::Arc;
 

@@ -3,9 +3,8 @@
 //! Each of them doubles the work of a search. If no operation can have observed its value, it may be left out
 //! of any order, so removing it does not change the verdict.
 
-use crate::linear::history::Action;
 use crate::linear::part::{Item, NEVER};
-use crate::linear::value::Value;
+use crate::linear::{Action, Value};
 use std::collections::BTreeSet;
 
 /// The maximum number of bytes that are searched for appended values. Keeping a write that could be removed

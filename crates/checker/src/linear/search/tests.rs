@@ -1,9 +1,7 @@
 //! Tests of histories that only the search can decide, of its budget, and of its explanations.
 
-use crate::linear::history::{Action, History, Outcome};
-use crate::linear::model::Model;
 use crate::linear::testing::{Script, script};
-use crate::linear::{Verdict, check, check_by_search};
+use crate::linear::{Action, History, Model, Outcome, Verdict, check, check_by_search};
 use sim_core::VirtualTime;
 
 #[test]

@@ -1,8 +1,7 @@
 //! Replaces values by small numbers.
 
-use crate::linear::history::{Action, Outcome};
 use crate::linear::part::Item;
-use crate::linear::value::Value;
+use crate::linear::{Action, Outcome, Value};
 
 /// The number of a value, in the order of the bytes.
 pub(super) type ValueId = u32;

@@ -17,8 +17,8 @@ mod origin;
 #[cfg(test)]
 mod tests;
 
+use crate::linear::Value;
 use crate::linear::part::Item;
-use crate::linear::value::Value;
 
 /// The result for a part.
 #[derive(Clone, Debug, PartialEq, Eq)]

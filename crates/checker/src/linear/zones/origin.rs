@@ -1,11 +1,10 @@
 //! Finds the write that each observation comes from, and the write directly before each write.
 
-use crate::linear::explain::held;
-use crate::linear::history::{Action, Outcome};
 use crate::linear::part::{Item, NEVER};
-use crate::linear::value::Value;
 use crate::linear::zones::Stop;
 use crate::linear::zones::intern::{ABSENT, Table, ValueId, Writer, at};
+use crate::linear::{Action, Outcome, Value};
+use seaworthy_import::history::held;
 
 /// A state of the key, named by the item that wrote it. The number of items stands for the initial value.
 /// Every state that matters occurs once.

@@ -33,7 +33,6 @@ pub(super) use quorums::keeps_quorums;
 
 use super::{Check, CommittedLog, Moment, Needs, Oracle, Seen, Violations, late_truncation};
 use crate::cluster_state::NodeState;
-use crate::external::EventKind;
 use crate::record::{Members, Note, Record, Role};
 use crate::violation::{Facts, Mismatch, NodeAction, Property};
 use quorums::{has_same_voters, overlap, overlap_anyway};
@@ -224,8 +223,7 @@ fn check_change(
 
 impl Oracle for ConfigSafety {
     const PROPERTY: Property = Property::ConfigSafety;
-    const NEEDS: Needs =
-        Needs::all(&[EventKind::Role, EventKind::Append, EventKind::Commit, EventKind::Config]);
+    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[
         Moment::BeforeRole,

@@ -1,7 +1,7 @@
 //! All oracles, and the calls to them.
 //! Generated from the table in `oracles/mod.rs`, so that every call is static.
 
-use crate::oracles::{Oracle, Seen, Violations, properties};
+use crate::oracles::{Oracle, Seen, Violations, each_oracle};
 use crate::record::Record;
 use crate::violation::Property;
 use sim_core::{Interest, Stamp};
@@ -19,25 +19,25 @@ const fn is_called<O: Oracle>(moment: u8, last: bool) -> bool {
 }
 
 macro_rules! oracles {
-    ($($property:ident, $name:literal, [$($module:ident)?], $rule:literal;)*) => {
+    ($($property:ident in $module:ident;)*) => {
         /// Every oracle, in a field named like its module.
         #[derive(Clone, Debug, Hash)]
         pub(super) struct Oracles {
-            $($(pub(super) $module: crate::oracles::$module::$property,)?)*
+            $(pub(super) $module: crate::oracles::$module::$property,)*
         }
 
         impl Oracles {
             /// The properties that have an oracle, in the order of [`Property::ALL`].
-            pub(super) const PROPERTIES: [Property; [$($(stringify!($module),)?)*].len()] = [
-                $($(crate::oracles::$module::$property::PROPERTY,)?)*
+            pub(super) const PROPERTIES: [Property; [$(stringify!($module),)*].len()] = [
+                $(crate::oracles::$module::$property::PROPERTY,)*
             ];
 
             /// The kinds of record that any oracle needs.
             pub(super) const INTEREST: Interest =
-                Interest::of(&[])$($(.union(crate::oracles::$module::$property::INTEREST))?)*;
+                Interest::of(&[])$(.union(crate::oracles::$module::$property::INTEREST))*;
 
             pub(super) fn new(nodes: u16) -> Self {
-                $($(const {
+                $(const {
                     type This = crate::oracles::$module::$property;
                     assert!(
                         This::PROPERTY as u8 == Property::$property as u8,
@@ -47,8 +47,8 @@ macro_rules! oracles {
                         !This::MOMENTS.is_empty(),
                         "MOMENTS is empty, so the judge would never call this oracle"
                     );
-                })?)*
-                Self { $($($module: crate::oracles::$module::$property::new(nodes),)?)* }
+                })*
+                Self { $($module: crate::oracles::$module::$property::new(nodes),)* }
             }
 
             /// Shows a record to the oracles that asked for this moment.
@@ -61,25 +61,25 @@ macro_rules! oracles {
                 seen: Seen<'_>,
                 violations: &mut Violations,
             ) {
-                $($(if const { is_called::<crate::oracles::$module::$property>(MOMENT, false) } {
+                $(if const { is_called::<crate::oracles::$module::$property>(MOMENT, false) } {
                     self.$module.observe(stamp, record, seen, violations);
-                })?)*
-                $($(if const { is_called::<crate::oracles::$module::$property>(MOMENT, true) } {
+                })*
+                $(if const { is_called::<crate::oracles::$module::$property>(MOMENT, true) } {
                     self.$module.observe(stamp, record, seen, violations);
-                })?)*
+                })*
             }
 
             /// Counts a passed check for each oracle that asked for this moment.
             #[inline(always)]
             pub(super) fn pass<const MOMENT: u8>(violations: &mut Violations) {
-                $($(if const {
+                $(if const {
                     type This = crate::oracles::$module::$property;
                     is_called::<This>(MOMENT, false) || is_called::<This>(MOMENT, true)
                 } {
                     violations.count_check(Property::$property);
-                })?)*
+                })*
             }
         }
     };
 }
-properties!(oracles);
+each_oracle!(oracles);

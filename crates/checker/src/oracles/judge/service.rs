@@ -1,7 +1,7 @@
 //! The part of the judge that concerns [`Property::SERVICE`].
 
 use super::Judge;
-use crate::oracles::flow_control::SendLimits;
+use crate::oracles::SendLimits;
 use crate::violation::Property;
 use sim_core::ProcessId;
 

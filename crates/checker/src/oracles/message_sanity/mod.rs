@@ -29,7 +29,6 @@
 use super::durable_vote::asks_with_durable_log;
 use super::{Moment, Needs, Oracle, Seen, Violations};
 use crate::cluster_state::NodeState;
-use crate::external::EventKind;
 use crate::record::{MESSAGE_KINDS, MessageFacts, Note, Record, Reply, Role};
 use crate::violation::{Facts, Property};
 use sim_core::{Interest, MessageId, ProcessId, RecordKind, Stamp};
@@ -243,13 +242,7 @@ impl MessageSanity {
 
 impl Oracle for MessageSanity {
     const PROPERTY: Property = Property::MessageSanity;
-    const NEEDS: Needs = Needs::all(&[
-        EventKind::Role,
-        EventKind::Term,
-        EventKind::Append,
-        EventKind::Commit,
-        EventKind::Send,
-    ]);
+    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Sent, RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::Sent, Moment::BeforeRole];
 

@@ -1,8 +1,8 @@
 //! Random histories of a correct server must pass, and those of a faulty one must fail where the slow
 //! reference says.
 
+use super::reference::first_breach;
 use super::tests::{bytes, entry, servers, signature};
-use crate::oracles::reference::stream::first_breach;
 use crate::oracles::testing::Run;
 use crate::record::{
     Action, Answer, Bytes, Call, ClientNote, Note, Outcome, ReadKind, Request, Return, Stream, StreamEntry,

@@ -4,6 +4,8 @@
 
 #[cfg(test)]
 mod agreement;
+#[cfg(test)]
+mod reference;
 mod replicas;
 mod stream;
 #[cfg(test)]

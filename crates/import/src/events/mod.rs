@@ -1,0 +1,62 @@
+//! Event files: what the nodes of any Raft implementation did, one JSON object a line.
+//!
+//! Owns the file format (docs/check-events.md), and the decision which properties a file has enough events
+//! for. Must not check an event against a property.
+
+#[doc(hidden)]
+pub mod coverage;
+mod event;
+mod fields;
+mod header;
+#[doc(hidden)]
+pub mod initial_state;
+mod leaders;
+mod message;
+#[doc(hidden)]
+pub mod message_matching;
+mod reader;
+
+#[doc(inline)]
+pub use coverage::{Checked, How};
+pub use event::{Covered, Event, FoundOnDisk, What};
+pub use fields::NUMBER_MAX;
+pub use header::{FORMAT, Header, NAME_MAX, Unit, VERSION};
+pub use leaders::{Leaders, Leadership};
+pub(crate) use reader::Lines;
+pub use reader::{EVENTS_MAX, EventReader, Events, LINE_MAX};
+pub use seaworthy_record::raft::EventKind;
+
+use core::fmt;
+use seaworthy_text::escaped;
+
+/// An error in an events file, with its position.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct EventError {
+    /// The line, from 1; 0 if the message names the position, or the error is about the whole file.
+    pub line: u64,
+    /// The column in characters, from 1.
+    pub column: usize,
+    /// What was found and what was expected, without control characters.
+    pub message: String,
+}
+
+impl fmt::Display for EventError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.line == 0 {
+            return f.write_str(&self.message);
+        }
+        write!(f, "line {}, column {}: {}", self.line, self.column, self.message)
+    }
+}
+
+impl core::error::Error for EventError {}
+
+/// Returns a name from outside in quotation marks, shortened and without control characters.
+#[must_use]
+pub fn inert_name(name: &str) -> String {
+    let mut some: String = name.chars().take(NAME_MAX).collect();
+    if some.len() < name.len() {
+        some.push('…');
+    }
+    format!("\"{}\"", escaped(&some.replace('\\', "\\\\").replace('"', "\\\"")))
+}

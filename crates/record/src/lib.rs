@@ -1,0 +1,15 @@
+//! What a Raft run consists of: its records, the properties that it must keep, and their violations.
+//!
+//! Programs use these types through `seaworthy-checker`, which re-exports them. This crate owns their
+//! formats in files and their sentences. It must not know how a property is checked, or where records come
+//! from.
+
+mod compat;
+mod named_enum;
+pub mod raft;
+pub mod record;
+#[doc(hidden)]
+pub mod reference;
+pub mod violation;
+
+pub use violation::needs::{Lack, Needs, Reports};

@@ -1,0 +1,70 @@
+//! What a Raft node reports about itself, in terms that fit any implementation.
+//!
+//! Oracles and views read only these records. So they work for our own node, for another node in the same
+//! simulator, and for a trace from elsewhere.
+
+mod client;
+mod directive;
+mod facts;
+mod kind_name;
+mod log_line;
+mod note;
+mod outside;
+mod program;
+mod step_result;
+pub mod timers;
+pub mod wording;
+
+pub use crate::raft::{Effect, Hash64, Members, ReadKind, Refusal, Role, SnapshotFacts, Stream};
+pub use client::{Action, Bytes, Call, Outcome, Return};
+pub use directive::{Cause, Damage, Directive, InitialDisk, NodeRules};
+pub use facts::{MESSAGE_KINDS, MessageFacts, Reply, STANDARD_KINDS};
+pub use kind_name::KindName;
+pub use log_line::LogLine;
+pub use note::Note;
+pub use outside::{Answer, ClientNote, Request, StreamEntry};
+pub use program::{
+    FileAction, FileOperation, Frame, ProgramNote, Recognition, Site, Stall, StallKind, StateTexts, Thread,
+    Unsynced, UnsyncedOperation,
+};
+pub use sim_core::DeathKind;
+pub use step_result::{StepRefusal, StepResult};
+
+use sim_core::{ProcessId, RecordKind};
+
+/// One record of a Raft run.
+pub type Record = sim_core::Record<MessageFacts, Note>;
+
+/// Parses a line of a trace that holds a record.
+///
+/// # Errors
+///
+/// If the text is no such line.
+pub fn parse_line(text: &[u8]) -> serde_json::Result<sim_core::trace::Line<Record>> {
+    serde_json::from_slice(text)
+}
+
+/// The kinds of record that begin an event which was not caused from outside.
+pub const BEGINNINGS: [RecordKind; 3] =
+    [RecordKind::Delivered, RecordKind::TimerFired, RecordKind::WriteDurable];
+
+impl Directive {
+    /// Returns the directive in a record, if it has one.
+    #[must_use]
+    pub fn of(record: &Record) -> Option<&Self> {
+        match record {
+            Record::Declared { note: Note::Directive(directive) } => Some(directive),
+            _ => None,
+        }
+    }
+}
+
+impl ClientNote {
+    /// Returns the note in a record, with its process.
+    #[must_use]
+    pub fn of(record: &Record) -> Option<(ProcessId, &Self)> {
+        let Record::Noted { process, note: Note::Program(note) } = record else { return None };
+        let ProgramNote::Client(note) = &**note else { return None };
+        Some((*process, note))
+    }
+}

@@ -1,0 +1,150 @@
+//! The records of a node that is a whole program, with its own threads and storage.
+
+use crate::raft::Hash64;
+use crate::record::ClientNote;
+use crate::violation::{BrokenRule, Property};
+pub use seaworthy_program::{
+    FileAction, FileOperation, Frame, Site, Stall, StallKind, Thread, Unsynced, UnsyncedOperation,
+};
+use serde::{Deserialize, Serialize};
+use sim_core::disk::tree::Survival;
+use sim_core::{Digest, Encode, ProcessId};
+
+/// What only a program notes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ProgramNote {
+    /// The term, vote, log and snapshot that the node has reported so far outlast a crash.
+    /// A program reports no single writes.
+    Kept,
+    /// The node took its state machine back to this index, without a change of its log.
+    Rewound {
+        /// The last index that the state covers.
+        index: u64,
+        /// The hash of the state.
+        state: Hash64,
+    },
+    /// The node printed a line.
+    Printed(Box<str>),
+    /// A thread stalled. The others go on.
+    Stalled(Stall),
+    /// The thread that stalled at this site goes on.
+    Continued(Site),
+    /// The stack of the thread that ends the program, innermost frame first. `Panicked` follows.
+    Stack(Vec<Frame>),
+    /// What the threads of a node do when the run fails.
+    Threads(Vec<Thread>),
+    /// The node begins to change or to sync a file.
+    File(FileOperation),
+    /// Such an operation returns an error of the disk.
+    FileFailed(FileOperation),
+    /// The node starts, and its crash has lost or torn some of these operations.
+    Unsynced(Vec<UnsyncedOperation>),
+    /// The program exits with this message, as it may after SIGTERM or its removal. `Crashed` follows.
+    Exited(Box<str>),
+    /// What a client of an opaque server does or sees.
+    Client(ClientNote),
+    /// The program does not do what it has declared.
+    Broke(BrokenRule),
+    /// These calls, innermost first, cause what the node does until its next such note or the end of the
+    /// instant. Empty if that is unknown.
+    Origin(Vec<Frame>),
+    /// The program's own state machine differs from that of another node after the same commands.
+    States(StateTexts),
+}
+
+/// Two states as a program writes them, without their middle if they are long.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StateTexts {
+    /// The state of the node.
+    pub own: String,
+    /// The node that got there first.
+    pub other: ProcessId,
+    /// Its state.
+    pub of_other: String,
+}
+
+/// What is known about a program before a run.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Recognition {
+    /// What was recognised, and where: one phrase for each method or store.
+    pub recognised: Vec<String>,
+    /// The properties that are not checked, each group with its reason.
+    pub unchecked: Vec<(Vec<Property>, String)>,
+}
+
+impl Recognition {
+    /// What is not checked in a server that only its clients see.
+    pub const OPAQUE: &str = "Raft's inner properties were not checked: only clients see the servers";
+
+    /// Returns the sentence about one group of [`Self::unchecked`].
+    #[must_use]
+    pub fn sentence(properties: &[Property], because: &str) -> String {
+        if properties.contains(&Property::ElectionSafety) {
+            return Self::OPAQUE.to_string();
+        }
+        let names: Vec<&str> = properties.iter().map(|property| property.name()).collect();
+        format!("not checked, because {because}: {}", names.join(", "))
+    }
+
+    /// Describes a server that only its clients see. `recognised` says what the client offers.
+    #[must_use]
+    pub fn opaque(recognised: Vec<String>) -> Self {
+        let inner = Property::ALL.iter().copied().filter(|property| property.is_inner()).collect();
+        Self { recognised, unchecked: vec![(inner, "only clients see the servers".to_string())] }
+    }
+
+    /// Returns whether only clients see the program, so that not even its elections are checked.
+    #[must_use]
+    pub fn is_opaque(&self) -> bool {
+        self.unchecked.iter().any(|(properties, _)| properties.contains(&Property::ElectionSafety))
+    }
+}
+
+/// Leaves out positions in the source code, which change with every edit.
+impl Encode for ProgramNote {
+    fn encode(&self, digest: &mut Digest) {
+        match self {
+            Self::Kept => digest.word(0),
+            Self::Rewound { index, state } => digest.pair(1 | index << 8, state.0),
+            Self::Printed(text) => {
+                digest.word(2);
+                digest.text(text);
+            }
+
+            Self::Stalled(stall) => digest.pair(3, stall.span.nanos()),
+            Self::Continued(_) => digest.word(4),
+            Self::Stack(_) => digest.word(5),
+            Self::Threads(_) => digest.word(6),
+            Self::Exited(_) => digest.word(21),
+            Self::Origin(_) => digest.word(23),
+            Self::States(_) => digest.word(24),
+            Self::Broke(broken) => {
+                digest.word(22);
+                digest.text(broken.0.rule_id().name());
+            }
+            Self::Client(note) => {
+                digest.word(20);
+                note.encode(digest);
+            }
+
+            Self::File(operation) => {
+                digest.pair(7, operation.number);
+                digest.text(&operation.path);
+            }
+            Self::FileFailed(operation) => digest.pair(9, operation.number),
+            Self::Unsynced(all) => {
+                digest.word(8);
+                for UnsyncedOperation { operation, survival, .. } in all {
+                    let left = match *survival {
+                        Survival::Lost => 0,
+                        Survival::Kept => 1,
+                        Survival::Torn { bytes, is_padded } => 2 + 2 * bytes + u64::from(is_padded),
+                        Survival::Sectors { bytes } => !bytes,
+                    };
+                    digest.pair(operation.number, left);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,46 @@
+//! The words for the death of a process.
+
+use super::old_texts;
+use sim_core::DeathKind;
+
+/// The tense of a verb.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Tense {
+    /// "panics"
+    Present,
+    /// "panicked"
+    Past,
+}
+
+/// Returns the label that begins the message of a death, and the words that replace it in each [`Tense`].
+/// `None` if reports call such a death a panic.
+const fn death_words(kind: DeathKind) -> Option<(&'static str, [&'static str; 2])> {
+    Some(match kind {
+        DeathKind::Fatal => ("fatal error: ", ["dies of a fatal error: ", "died of a fatal error: "]),
+        DeathKind::Exit => ("exit with status ", ["exits with status ", "exited with status "]),
+        DeathKind::Hang => (
+            "endless or busy loop: ",
+            ["hangs in an endless or busy loop: ", "hung in an endless or busy loop: "],
+        ),
+        DeathKind::OutOfMemory => ("out of memory: ", ["runs out of memory: ", "ran out of memory: "]),
+        DeathKind::FailedTester => {
+            ("panic: the tester ", ["fails the lab's tester, which ", "failed the lab's tester, which "])
+        }
+        _ => return None,
+    })
+}
+
+/// Returns whether reports call such a death a panic.
+pub(super) const fn is_panic(kind: DeathKind) -> bool {
+    death_words(kind).is_none()
+}
+
+/// Says how a process dies, after its name. `kind` is `None` for a death in an older file.
+#[must_use]
+pub fn death_phrase(kind: Option<DeathKind>, message: &str, tense: Tense) -> String {
+    let kind = kind.unwrap_or_else(|| old_texts::death_kind(message));
+    let (label, verbs) = death_words(kind).unwrap_or(("panic: ", ["panics: ", "panicked: "]));
+    let detail = message.strip_prefix(label).unwrap_or(message);
+
+    [verbs[tense as usize], detail].concat()
+}

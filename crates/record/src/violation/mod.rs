@@ -1,0 +1,233 @@
+//! The properties that are checked, and the violations that are reported.
+//!
+//! A violation is data. Its [`Facts`] name one rule of a [`Property`] by a stable [`RuleId`], and hold the
+//! nodes, terms and indexes. All else is made from them, so code must never search [`Violation::what`].
+//!
+//! To add a rule, add its row to `facts.rs`; the compiler and the tests then ask for the rest:
+//!
+//! | file | decides | may change |
+//! |---|---|---|
+//! | `facts.rs`, `parts.rs` | ids, properties and fields | no: files store them |
+//! | `necessity.rs` | the cases in which a correct Raft may break a rule | yes |
+//! | `explanations.rs` | which facts a replay ignores | yes |
+//! | `signature.rs` | which facts separate failures | no: files store signatures |
+//! | `headline.rs` | the headline and the rule in words | yes |
+//! | `sentence.rs`, `outside.rs`, `promises.rs`, `phrases.rs` | [`Violation::what`] and [`Violation::cause`] | yes |
+//! | `old_texts.rs` | the rule of a violation that has only a text | no: it describes existing files |
+//!
+//! A digest must therefore take the signature of a violation, not its sentence.
+
+mod as_value;
+pub(crate) mod death;
+mod details;
+mod explanations;
+mod facts;
+mod headline;
+mod necessity;
+pub(crate) mod needs;
+mod old_texts;
+mod outside;
+mod parts;
+mod phrases;
+mod promises;
+mod property;
+mod sentence;
+mod signature;
+mod table;
+#[cfg(test)]
+mod tests;
+
+pub use facts::{BrokenRule, Facts, RuleId};
+pub use necessity::Necessity;
+pub use outside::Sighting;
+pub use parts::{
+    Data, Detail, DiskVote, Goal, Kept, Limit, LogChange, Mark, Mismatch, NodeAction, Quorum, Response,
+    SecondLeader, SnapshotSource,
+};
+pub use phrases::{configuration, duration, node_list};
+pub use property::Property;
+pub use signature::Signature;
+
+use serde::{Deserialize, Serialize};
+use signature::Kind;
+use sim_core::{DeathKind, ProcessId, Stamp, VirtualTime};
+
+/// A violation of a property.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Violation {
+    /// The property.
+    pub property: Property,
+    /// The number of the record that broke it.
+    pub record: u64,
+    /// The time of that record, in nanoseconds.
+    pub at: VirtualTime,
+    /// The node that broke it, if it was a single node.
+    pub node: Option<ProcessId>,
+    /// What is wrong, in a sentence: "term 7 has two leaders: node 1 (since 3990.000ms) and node 3".
+    pub what: String,
+    /// The cause, in a sentence, if the checker knows it: "node 3 voted twice in term 7".
+    pub cause: Option<String>,
+    /// The path of the scenario's step that found it: `steps[3].then[0]`, `end` or `drill idle`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub step: Option<Box<str>>,
+    /// The rule and what broke it.
+    /// `None` if only the text is known: in older files, and after [`Violation::new`].
+    #[serde(default, skip_serializing_if = "Option::is_none", serialize_with = "as_value::serialize")]
+    pub facts: Option<Box<Facts>>,
+}
+
+impl Violation {
+    /// Creates a violation at `stamp`. `node` is the node that the facts are about, if there is one.
+    #[cold]
+    #[must_use]
+    pub fn of(facts: Facts, stamp: Stamp, node: Option<ProcessId>) -> Self {
+        let text = Self::new(facts.rule_id().property(), stamp, node, facts.sentence(node));
+        Self { cause: facts.cause(), facts: Some(Box::new(facts)), ..text }
+    }
+
+    /// Creates a violation that has only a text, for checks of your own.
+    /// Prefer [`Violation::of`] if a rule fits.
+    #[must_use]
+    pub fn new(property: Property, stamp: Stamp, node: Option<ProcessId>, what: String) -> Self {
+        let record = stamp.number;
+        let at = stamp.at;
+        Self { property, record, at, node, what, cause: None, step: None, facts: None }
+    }
+
+    /// Sets the step that found the violation, and starts the sentence with it.
+    /// An empty path changes nothing.
+    #[must_use]
+    pub fn in_step(self, path: &str) -> Self {
+        if path.is_empty() {
+            return self;
+        }
+        Self { what: format!("{path}: {}", self.what_without_step()), step: Some(path.into()), ..self }
+    }
+
+    /// Returns [`Self::what`] without the path of the step.
+    #[must_use]
+    pub fn what_without_step(&self) -> &str {
+        let rest = self.step_path().and_then(|path| self.what.strip_prefix(path)?.strip_prefix(": "));
+        rest.unwrap_or(&self.what)
+    }
+
+    /// Returns the rule that was broken, or `None` if there is only a text that no check of this crate wrote.
+    #[must_use]
+    pub fn rule_id(&self) -> Option<RuleId> {
+        self.kind().map(|kind| kind.rule)
+    }
+
+    /// Returns the violation without the details that differ between runs.
+    #[must_use]
+    pub fn signature(&self) -> Signature {
+        self.kind().map_or_else(|| Signature::new(old_texts::signature(self)), |kind| kind.signature())
+    }
+
+    /// Returns how the node died, if the violation is its death.
+    #[must_use]
+    pub fn death_kind(&self) -> Option<DeathKind> {
+        let Facts::Panicked { message, death, .. } = self.facts.as_deref()? else { return None };
+        Some(death.unwrap_or_else(|| old_texts::death_kind(message)))
+    }
+
+    /// Returns whether a step did not get what it expects.
+    /// Such a failure depends on the steps as they are written.
+    #[must_use]
+    pub fn is_failed_step(&self) -> bool {
+        self.property == Property::Expectation
+            && !matches!(
+                self.own_facts(),
+                Some(Facts::InvariantBroken { .. } | Facts::ClientAssertion { .. })
+            )
+    }
+
+    /// Returns whether the commands that a test's state machine got can be the whole cause.
+    #[must_use]
+    pub fn may_come_from_test_machine(&self) -> bool {
+        use RuleId::*;
+        matches!(
+            self.rule_id(),
+            Some(
+                ReplicasDiffer
+                    | AnswersDiffer
+                    | WrongAnswer
+                    | RestoredOtherState
+                    | RestoreFailed
+                    | InvariantBroken
+                    | Panicked
+            )
+        )
+    }
+
+    /// Returns whether the same step found both: one at the same path, or one that asks for the same.
+    #[must_use]
+    pub fn has_same_step(&self, other: &Self) -> bool {
+        let demand = |violation: &Self| violation.kind().map(Kind::demand);
+        self.step_path() == other.step_path() || demand(self).is_some_and(|own| Some(own) == demand(other))
+    }
+
+    /// Returns whether two violations are equal except for their wording.
+    #[must_use]
+    pub fn has_same_facts(&self, other: &Self) -> bool {
+        let origin = |it: &Self| (it.property, it.record, it.at, it.node);
+        let facts = self.facts.as_ref().zip(other.facts.as_ref());
+        origin(self) == origin(other)
+            && self.step_path() == other.step_path()
+            && self.signature() == other.signature()
+            && facts.is_none_or(|(own, other)| own.without_prose() == other.without_prose())
+    }
+
+    /// Returns the records of the calls whose results contradict each other, if that is the violation.
+    #[must_use]
+    pub fn conflicting_calls(&self) -> Vec<u64> {
+        match self.own_facts() {
+            Some(Facts::NotLinearizable { calls, .. } | Facts::QuietReplicasDiffer { calls, .. }) => {
+                calls.clone()
+            }
+            Some(facts) => facts.sightings().iter().map(|sighting| sighting.record).collect(),
+            None if self.property == Property::Linearizability => old_texts::calls(&self.what),
+            None => Vec::new(),
+        }
+    }
+
+    /// Returns the first line of the text, without control characters.
+    #[must_use]
+    pub fn first_line(&self) -> String {
+        first_line(&self.what)
+    }
+
+    /// Returns the facts, unless a caller has changed the property since.
+    fn own_facts(&self) -> Option<&Facts> {
+        self.facts.as_deref().filter(|facts| facts.rule_id().property() == self.property)
+    }
+
+    fn step_path(&self) -> Option<&str> {
+        match self.own_facts() {
+            Some(_) => self.step.as_deref(),
+            None => old_texts::split_step(self.property, &self.what).0,
+        }
+    }
+
+    fn kind(&self) -> Option<Kind> {
+        match self.own_facts() {
+            Some(facts) => Some(Kind::of(facts, self.step.as_deref())),
+            None => old_texts::kind_of_violation(self),
+        }
+    }
+}
+
+impl core::fmt::Display for Violation {
+    /// Writes the property, the time and what is wrong.
+    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+        let lines: Vec<String> = self.what.lines().map(seaworthy_text::escaped).collect();
+        write!(f, "{} at {}: {}", self.property, seaworthy_text::time(self.at.nanos()), lines.join("\n"))
+    }
+}
+
+impl core::error::Error for Violation {}
+
+fn first_line(text: &str) -> String {
+    let line = text.lines().next().unwrap_or_default();
+    line.chars().map(|c| if c.is_control() { ' ' } else { c }).collect()
+}

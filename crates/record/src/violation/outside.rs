@@ -1,0 +1,117 @@
+//! The facts and sentences of the checks from outside.
+
+use super::{Facts, duration};
+use crate::raft::Stream;
+use seaworthy_text::time;
+use serde::{Deserialize, Serialize};
+use sim_core::{ProcessId, VirtualTime};
+
+/// A position of a stream, as a client saw it.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Sighting {
+    /// The record that begins the call, or that of the watch.
+    pub record: u64,
+    /// When the client saw it.
+    pub at: VirtualTime,
+    /// The node that the client asked.
+    pub node: Option<ProcessId>,
+    /// The position. 0 if the server names none.
+    pub position: u64,
+    /// The entry there, if the client wrote or saw it.
+    pub content: Option<String>,
+}
+
+impl Sighting {
+    /// Returns `position 3 ("a")`.
+    fn entry(&self, stream: Stream) -> String {
+        let content = self.content.as_ref().map(|content| format!(" ({content})")).unwrap_or_default();
+        format!("{} {}{content}", stream.unit(), self.position)
+    }
+
+    /// Returns `node 1 had returned position 3 ("a") at 5.000ms`.
+    fn earlier(&self, stream: Stream) -> String {
+        format!("{} had returned {} at {}", named(self.node), self.entry(stream), time(self.at.nanos()))
+    }
+}
+
+fn named(node: Option<ProcessId>) -> String {
+    node.map_or_else(|| "the cluster".to_string(), |node| format!("node {node}"))
+}
+
+impl Facts {
+    /// Returns what clients saw of a stream that is not consistent. The wrong answer is the last.
+    #[must_use]
+    pub fn sightings(&self) -> Vec<&Sighting> {
+        match self {
+            Self::EntryLost { entry: first, read: second, .. }
+            | Self::PositionReused { first, second, .. }
+            | Self::PositionWentBack { first, second, .. }
+            | Self::LogOutOfOrder { first, second }
+            | Self::EntryRepeated { first, second }
+            | Self::WriteRepeated { first, second }
+            | Self::WatchWentBack { first, second, .. } => vec![first, second],
+            Self::WatchGap { first, second, skipped, .. } => {
+                skipped.as_deref().into_iter().chain([first, second]).collect()
+            }
+            Self::EntryInvented { entry, .. } | Self::ValueInvented { read: entry } => vec![entry],
+            _ => Vec::new(),
+        }
+    }
+
+    /// Returns the sentence of a rule that only opaque servers can break.
+    #[rustfmt::skip]
+    pub(super) fn outside_sentence(&self, subject: Option<ProcessId>) -> String {
+        let node = named(subject);
+        let last = |error: &str| if error.is_empty() { String::new() } else { format!(": {error}") };
+        let line = |state: &str| if state.is_empty() { "(nothing more)" } else { state }.to_string();
+
+        match self {
+            Self::EntryLost { entry, count, .. } => format!(
+                "{}, but the log that {node} returns lacks it{}",
+                entry.earlier(Stream::Log),
+                if *count > 1 { format!("; {count} entries are lost") } else { String::new() }),
+            Self::PositionReused { stream, first, second } =>
+                format!("{node} returned {}, but {}", second.entry(*stream), first.earlier(*stream)),
+            Self::PositionWentBack { stream, first, second } => format!(
+                "{node} returned {} to a call that began after {}",
+                second.entry(*stream), first.earlier(*stream)),
+            Self::EntryInvented { stream, entry } =>
+                format!("{node} returned {}, which no client has written", entry.entry(*stream)),
+            Self::ValueInvented { read } => format!(
+                "{node} returned {}, which no client has written",
+                read.content.as_deref().unwrap_or("a value")),
+            Self::EntryRepeated { first, second } =>
+                format!("{node} returned {}, but {}", second.entry(Stream::Log), first.earlier(Stream::Log)),
+            Self::WriteRepeated { first, second } => format!(
+                "{node} returned {}, but {}", second.entry(Stream::Keys), first.earlier(Stream::Keys)),
+            Self::LogOutOfOrder { first, second } => format!(
+                "{node} returned a log with {} after {}",
+                second.entry(Stream::Log), first.entry(Stream::Log)),
+
+            Self::WatchWentBack { stream, first, second } => format!(
+                "{node} sent {} to a watch that had reached {}", second.entry(*stream), first.entry(*stream)),
+            Self::WatchGap { stream, first, second, skipped } => format!(
+                "{node} sent {} to a watch that had only reached {}{}",
+                second.entry(*stream), first.entry(*stream),
+                String::from_iter(skipped.iter().map(|it| format!(", and skipped {}", it.entry(*stream))))),
+            Self::QuietReplicasDiffer { state, other, other_state, .. } => format!(
+                "the states of {node} and node {other} still differ in the quiet cluster, first here:\n\
+                 {node}: {}\nnode {other}: {}",
+                line(state), line(other_state)),
+
+            Self::NoFirstWrite { within, error } =>
+                format!("{node} served no first write within {}{}", duration(*within), last(error)),
+            Self::NoService { within, error } =>
+                format!("after healing, {node} did not serve within {}{}", duration(*within), last(error)),
+            Self::NotRestarted { within, error } =>
+                format!("{node} restarted, but did not serve within {}{}", duration(*within), last(error)),
+            Self::WatchSilent { within, error } => format!(
+                "after healing, a watch on {node} reported no new write within {}{}",
+                duration(*within), last(error)),
+            Self::ClientAssertion { name, details } =>
+                format!("the assertion \"{name}\" failed{}", last(details)),
+            _ => unreachable!("`sentence` words the other rules"),
+        }
+    }
+}

@@ -1,0 +1,266 @@
+//! The types of the fields of [`Facts`](super::Facts).
+//! Files and signatures store the names of their variants.
+
+use crate::raft::{Hash64, LogState, Members, SnapshotFacts};
+use serde::{Deserialize, Serialize};
+use sim_core::ProcessId;
+use std::collections::BTreeSet;
+
+/// Declares enums that files store by the names of their variants.
+macro_rules! stored {
+    ($($item:item)*) => {$(
+        #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+        #[serde(rename_all = "snake_case", deny_unknown_fields)]
+        $item
+    )*};
+}
+
+stored! {
+    /// The voters that have done something, among all voters of a configuration.
+    pub struct Quorum {
+        /// The voters that have done it, in ascending order.
+        pub nodes: Vec<ProcessId>,
+        /// The number of all voters.
+        pub voters: usize,
+        /// Whether the configuration is joint.
+        pub joint: bool,
+    }
+
+    /// Why a term has a second leader.
+    pub enum SecondLeader {
+        /// A node voted for both.
+        VotedTwice {
+            /// That node.
+            voter: ProcessId,
+            /// The candidates, in the order of its votes.
+            candidates: [ProcessId; 2],
+            /// Whether it restarted in between.
+            restarted: bool,
+        },
+        /// These leaders had only these votes.
+        TooFewVotes(Vec<(ProcessId, Quorum)>),
+    }
+
+    /// How a log, a snapshot or a configuration differs from another one. `own` is that of the node.
+    #[expect(missing_docs, reason = "the sentence of each variant explains its fields")]
+    pub enum Mismatch {
+        /// One log continues the other. They end at these indexes.
+        Lengths { own: u64, other: u64 },
+        /// The entries at `index` have these terms.
+        Terms { index: u64, own: u64, other: u64 },
+        /// The entries at `index` have the same term, but different commands.
+        Commands { index: u64 },
+        /// Entries differ of which only a hash is left.
+        Entries,
+        /// The state machines have these hashes.
+        States { own: Hash64, other: Hash64 },
+        /// These are the configurations.
+        Configurations { own: Box<Members>, other: Box<Members> },
+        /// Only one of two joint configurations is left automatically.
+        AutoLeave,
+    }
+
+    /// What is known about a failed predicate besides its reason, which is fixed: signatures quote it.
+    #[derive(Default)]
+    pub struct Detail {
+        /// A better wording of the reason.
+        pub text: Option<String>,
+        /// Whether a number was above its bounds.
+        pub is_too_high: bool,
+    }
+
+    /// What a disk held in place of a vote.
+    pub enum DiskVote {
+        /// A vote for this node in that term.
+        OtherVote(ProcessId),
+        /// No vote in that term.
+        NoVote,
+        /// This lower term.
+        OlderTerm(u64),
+    }
+
+    /// How a node dropped entries.
+    pub enum LogChange {
+        /// It truncated its log.
+        Truncate,
+        /// It appended in the middle of its log.
+        Overwrite,
+        /// It installed a snapshot.
+        Install,
+    }
+
+    /// What a node did with a configuration.
+    pub enum NodeAction {
+        /// It became a candidate or leader.
+        Election,
+        /// It committed as leader.
+        Commit,
+    }
+
+    /// Where a node has a snapshot from.
+    pub enum SnapshotSource {
+        /// It took it.
+        Taken,
+        /// It installed the leader's.
+        Installed,
+    }
+
+    /// The indexes of a node, in the order that they must have.
+    pub enum Mark {
+        /// The last compacted index.
+        Compacted,
+        /// The index of the snapshot.
+        Snapshot,
+        /// The last applied index.
+        Applied,
+        /// The commit index.
+        Committed,
+        /// The last index of the log.
+        Last,
+    }
+
+    /// What the liveness check waits for.
+    pub enum Goal {
+        /// A leader that all nodes follow.
+        Elect,
+        /// The leader appends a command.
+        Accept,
+        /// The command is committed, all nodes agree, and all clients have answers.
+        Commit,
+        /// One leader stays.
+        KeepLeader,
+        /// The nodes send only heartbeats.
+        Idle,
+        /// A follower that is a program goes on after it has installed a snapshot.
+        Install,
+        /// It does so although its log was in conflict with the snapshot.
+        Discard,
+    }
+
+    /// What an idle node keeps.
+    pub enum Kept {
+        /// Entries in memory after a snapshot.
+        EntriesInMemory,
+        /// Entries on disk after a snapshot.
+        EntriesOnDisk,
+        /// Unanswered reads.
+        Reads,
+        /// Client sessions.
+        Sessions,
+        /// Bytes in memory besides the log, the snapshot and the state machine.
+        BytesInMemory,
+        /// Bytes in the log file.
+        BytesInLog,
+        /// Bytes in the second copy of the newest writes.
+        BytesInTail,
+        /// Bytes in the snapshot file.
+        BytesInSnapshot,
+        /// Applied entries that no snapshot covers.
+        EntriesSinceSnapshot,
+        /// Requests of clients that wait for their command.
+        Requests,
+        /// Committed entries that wait for the state machine.
+        EntriesToApply,
+    }
+
+    /// What a leader sends to a follower.
+    pub enum Data {
+        /// Log entries.
+        Entries,
+        /// A chunk of a snapshot.
+        Chunk,
+    }
+
+    /// A limit of flow control.
+    pub enum Limit {
+        /// The option `in_flight_messages`.
+        Messages,
+        /// The option `in_flight_bytes`.
+        Bytes,
+        /// The option `entries_per_append`.
+        EntriesPerAppend,
+        /// The option `bytes_per_append`.
+        BytesPerAppend,
+        /// The option `snapshot_chunk`.
+        SnapshotChunk,
+    }
+
+    /// How a node responded to the request of a step.
+    pub enum Response {
+        /// It is down.
+        Down,
+        /// It is paused.
+        Paused,
+        /// It did not reply at once.
+        Silent,
+        /// It accepted the request.
+        Accepted,
+        /// It forwarded the request.
+        Forwarded,
+        /// It refused the request, for this reason.
+        Refused(String),
+    }
+}
+
+impl Quorum {
+    /// Collects the voters for which `holds` is true.
+    #[cold]
+    #[must_use]
+    pub fn of(members: &Members, holds: impl Fn(ProcessId) -> bool) -> Self {
+        let voters: BTreeSet<ProcessId> = members.voters.iter().chain(&members.outgoing).copied().collect();
+        let nodes = voters.iter().copied().filter(|voter| holds(*voter)).collect();
+        Self { nodes, voters: voters.len(), joint: members.is_joint() }
+    }
+}
+
+impl Mismatch {
+    /// Returns the first difference between two logs, or `None` if they are equal.
+    #[cold]
+    #[must_use]
+    pub fn of_logs(own: &LogState, other: &LogState) -> Option<Self> {
+        let mut shared = own.base().max(other.base())..=own.last_index().min(other.last_index());
+        let Some(index) = shared.find(|index| own.prefix_at(*index) != other.prefix_at(*index)) else {
+            let own = own.last_index();
+            let other = other.last_index();
+            return (own != other).then_some(Self::Lengths { own, other });
+        };
+        Some(Self::of_entries(index, own, other.get(index).map(|cell| (cell.term, cell.command))))
+    }
+
+    /// Compares the entry at `index` with the term and the command of another one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn of_entries(index: u64, own: &LogState, other: Option<(u64, Hash64)>) -> Self {
+        match own.get(index).zip(other) {
+            Some((own, (other, _))) if own.term != other => Self::Terms { index, own: own.term, other },
+            Some((own, (_, command))) if own.command != command => Self::Commands { index },
+            _ => Self::Entries,
+        }
+    }
+
+    /// Returns the first difference between two snapshots at the same index, or `None` if there is none.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn of_snapshots(own: &SnapshotFacts, other: &SnapshotFacts) -> Option<Self> {
+        if own.index != other.index || own == other {
+            None
+        } else if own.term != other.term {
+            Some(Self::Terms { index: own.index, own: own.term, other: other.term })
+        } else if own.members != other.members {
+            Some(Self::of_configurations(&own.members, &other.members))
+        } else if own.joint_entry != other.joint_entry {
+            Some(Self::AutoLeave)
+        } else if own.state != other.state {
+            Some(Self::States { own: own.state, other: other.state })
+        } else {
+            Some(Self::Entries)
+        }
+    }
+
+    #[cold]
+    #[doc(hidden)]
+    #[must_use]
+    pub fn of_configurations(own: &Members, other: &Members) -> Self {
+        Self::Configurations { own: Box::new(own.clone()), other: Box::new(other.clone()) }
+    }
+}
