@@ -3,6 +3,9 @@
 //! Programs use these types through `seaworthy-checker`, which re-exports them. This crate owns their
 //! formats in files and their sentences. It must not know how a property is checked, or where records come
 //! from.
+//!
+//! A development build does not optimise this crate. So a function that runs for every event is `#[inline]`,
+//! and so is each function that it calls: the optimised caller then compiles it.
 
 mod compat;
 mod named_enum;

@@ -128,12 +128,14 @@ impl core::error::Error for Misfit {}
 impl History {
     /// Creates an empty history whose keys begin with these values.
     #[doc(hidden)]
+    #[inline]
     pub fn starting_with(initial: BTreeMap<Value, Value>) -> Self {
         Self { initial, ..Self::default() }
     }
 
     /// Returns the initial value of a key, if it has one of its own.
     #[doc(hidden)]
+    #[inline]
     pub fn initial_of(&self, key: &Value) -> Option<&Value> {
         self.initial.get(key)
     }
@@ -156,6 +158,7 @@ impl History {
     }
 
     /// Returns whether there is a register for each key, although the model may be a single register.
+    #[inline]
     #[must_use]
     pub const fn is_by_key(&self) -> bool {
         self.is_by_key
@@ -163,6 +166,7 @@ impl History {
 
     /// Returns whether a check with `model` treats each key separately.
     #[doc(hidden)]
+    #[inline]
     #[must_use]
     pub const fn separates_keys(&self, model: &Model) -> bool {
         self.is_by_key || matches!(model.kind, model::Kind::Kv)
@@ -242,6 +246,7 @@ impl History {
     }
 
     /// Returns the operations in the order of their calls.
+    #[inline]
     #[must_use]
     pub fn operations(&self) -> &[Operation] {
         &self.operations
@@ -262,11 +267,13 @@ impl History {
     }
 
     /// Sets the minimum number of the next event. Numbers only increase.
+    #[inline]
     pub fn number_next(&mut self, number: u64) {
         self.last = self.last.max(number.saturating_sub(1));
     }
 
     /// Returns the open call of `process`, unless the process gave it up.
+    #[inline]
     #[must_use]
     pub fn open_call(&self, process: u64) -> Option<(OperationId, &Operation)> {
         let called = self.processes.get(&process).filter(|called| called.state == CallState::Open)?;
@@ -279,6 +286,7 @@ impl History {
     ///
     /// If the last call of the process has not returned.
     /// A client that gave up a call continues under a new process id.
+    #[inline]
     pub fn call(
         &mut self,
         process: u64,
@@ -313,6 +321,7 @@ impl History {
     /// # Errors
     ///
     /// If the process has no open call, or if the outcome does not fit the call.
+    #[inline]
     pub fn end(&mut self, process: u64, outcome: Outcome, at: VirtualTime) -> Result<OperationId, Misfit> {
         let Some(called) = self.processes.get_mut(&process) else {
             return Err(Misfit::NotCalled { process });

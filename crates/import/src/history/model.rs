@@ -18,6 +18,7 @@ pub(crate) enum Kind {
 
 impl Model {
     /// A single register. Keys are ignored.
+    #[inline]
     #[must_use]
     pub const fn register() -> Self {
         Self { kind: Kind::Register, initial: None }
@@ -25,12 +26,14 @@ impl Model {
 
     /// A key-value store.
     /// Keys are independent, so each is checked separately (Herlihy and Wing 1990, locality).
+    #[inline]
     #[must_use]
     pub const fn kv() -> Self {
         Self { kind: Kind::Kv, initial: None }
     }
 
     /// Sets the initial value of every key. Without it, keys are absent.
+    #[inline]
     #[must_use]
     pub fn starting_with(mut self, initial: Value) -> Self {
         self.initial = Some(initial);
@@ -38,6 +41,7 @@ impl Model {
     }
 
     /// Returns the initial value of every key, if there is one.
+    #[inline]
     #[must_use]
     pub const fn initial(&self) -> Option<&Value> {
         self.initial.as_ref()

@@ -25,6 +25,7 @@ pub enum Action {
 
 impl Action {
     /// Returns the name in history files.
+    #[inline]
     #[must_use]
     pub const fn name(&self) -> &'static str {
         match self {

@@ -50,6 +50,7 @@ enum Type {
 
 impl Type {
     /// Returns the type that decides equality.
+    #[inline]
     fn resolved(self, bytes: &[u8]) -> Self {
         let digits = bytes.strip_prefix(b"-").unwrap_or(bytes);
         match self {
@@ -78,6 +79,7 @@ impl Value {
     }
 
     /// Appends `more`. The result has the type of `more`.
+    #[inline]
     pub fn append(&mut self, more: &Self) {
         match &mut self.0 {
             Storage::Heap { kind, bytes } => {
@@ -122,12 +124,14 @@ impl Value {
     }
 
     #[doc(hidden)]
+    #[inline]
     pub fn has_type_of(&self, other: &Self) -> bool {
         self.kind() == other.kind()
     }
 
     /// Returns whether this value equals its own bytes after an append of a value like `more`.
     #[doc(hidden)]
+    #[inline]
     pub fn could_result_from(&self, more: &Self) -> bool {
         self.has_type_of(more) || self.resolved() == more.kind().resolved(self.bytes())
     }
@@ -175,6 +179,7 @@ impl Value {
         *kind
     }
 
+    #[inline]
     fn resolved(&self) -> Type {
         self.kind().resolved(self.bytes())
     }
@@ -214,6 +219,7 @@ fn elements(text: &str) -> Vec<&str> {
 }
 
 impl From<Vec<u8>> for Value {
+    #[inline]
     fn from(bytes: Vec<u8>) -> Self {
         if bytes.len() <= Self::INLINE_MAX {
             return Self::from(&bytes[..]);
@@ -230,6 +236,7 @@ impl From<&[u8]> for Value {
 }
 
 impl From<&str> for Value {
+    #[inline]
     fn from(text: &str) -> Self {
         Self::from(text.as_bytes())
     }
@@ -237,6 +244,7 @@ impl From<&str> for Value {
 
 impl From<u64> for Value {
     /// Converts a number into its decimal digits.
+    #[inline]
     fn from(number: u64) -> Self {
         let mut digits = [0; 20];
         let mut begin = 20;
@@ -253,6 +261,7 @@ impl From<u64> for Value {
 }
 
 impl Default for Value {
+    #[inline]
     fn default() -> Self {
         Self::from(&[][..])
     }
@@ -278,6 +287,7 @@ impl PartialEq for Value {
 impl Eq for Value {}
 
 impl PartialOrd for Value {
+    #[inline]
     fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
         Some(self.cmp(other))
     }

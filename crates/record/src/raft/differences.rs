@@ -54,6 +54,7 @@ pub struct Differences {
 
 impl Differences {
     /// Returns what the oracles allow a node that has the differences for which `differs` returns true.
+    #[inline]
     #[must_use]
     pub fn of(differs: impl Fn(Difference) -> bool) -> Self {
         Self {

@@ -14,6 +14,7 @@ macro_rules! kinds {
             pub const ALL: &[Self] = &[$(Self::$kind,)*];
 
             /// Returns the name in files.
+            #[inline]
             #[must_use]
             pub const fn name(self) -> &'static str {
                 match self {

@@ -22,24 +22,28 @@ pub struct Members {
 
 impl Members {
     /// Returns a configuration of the first `count` processes as voters.
+    #[inline]
     #[must_use]
     pub fn voters(count: u16) -> Self {
         Self { voters: ProcessId::all(count).collect(), ..Self::default() }
     }
 
     /// Returns whether the configuration is joint, so that it needs two majorities.
+    #[inline]
     #[must_use]
     pub const fn is_joint(&self) -> bool {
         !self.outgoing.is_empty()
     }
 
     /// Returns whether the process's vote counts.
+    #[inline]
     #[must_use]
     pub fn is_voter(&self, process: ProcessId) -> bool {
         self.voters.contains(&process) || self.outgoing.contains(&process)
     }
 
     /// Returns whether the process receives the log.
+    #[inline]
     #[must_use]
     pub fn contains(&self, process: ProcessId) -> bool {
         self.is_voter(process) || self.learners.contains(&process)
@@ -57,6 +61,7 @@ impl Members {
 }
 
 impl Encode for Members {
+    #[inline]
     fn encode(&self, digest: &mut Digest) {
         for list in [&self.voters, &self.outgoing, &self.learners, &self.learners_next] {
             digest.word(list.len() as u64);

@@ -30,6 +30,7 @@ impl Role {
     }
 
     /// Returns the role in lower case.
+    #[inline]
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {

@@ -59,6 +59,7 @@ pub enum ReadKind {
 
 impl ReadKind {
     /// Returns the name in records.
+    #[inline]
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {

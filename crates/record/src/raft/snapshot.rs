@@ -24,6 +24,7 @@ pub struct SnapshotFacts {
 }
 
 impl Encode for SnapshotFacts {
+    #[inline]
     fn encode(&self, digest: &mut Digest) {
         digest.pair(self.index, self.term);
         digest.pair(self.log.0, self.state.0);

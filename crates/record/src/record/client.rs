@@ -159,12 +159,14 @@ pub enum Outcome {
     },
 }
 
+#[inline]
 pub(super) fn value(bytes: Option<&Bytes>, digest: &mut Digest) {
     digest.word(u64::from(bytes.is_some()));
     digest.bytes(bytes.map_or(&[], |bytes| &bytes.0));
 }
 
 impl Encode for Call {
+    #[inline]
     fn encode(&self, digest: &mut Digest) {
         digest.pair(self.client, self.number);
         digest.pair(self.key, self.read as u64);
@@ -198,6 +200,7 @@ impl Encode for Call {
 }
 
 impl Encode for Return {
+    #[inline]
     fn encode(&self, digest: &mut Digest) {
         digest.pair(self.client, self.number);
         digest.pair(u64::from(self.index.is_some()), self.index.unwrap_or(0));

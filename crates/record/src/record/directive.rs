@@ -163,6 +163,7 @@ impl Cause {
     }
 
     /// Returns whether the cause breaks only leases.
+    #[inline]
     #[must_use]
     pub const fn is_of_leases(self) -> bool {
         matches!(self, Self::Leases | Self::LeaseOptions | Self::UnevenLeases)
@@ -170,6 +171,7 @@ impl Cause {
 
     /// Returns whether the cause is a disk that has lost durable data.
     #[doc(hidden)]
+    #[inline]
     #[must_use]
     pub const fn is_of_disks(self) -> bool {
         matches!(
@@ -179,6 +181,7 @@ impl Cause {
     }
 
     /// Returns whether the cause is a fault that Raft need not survive.
+    #[inline]
     #[must_use]
     pub const fn is_fault(self) -> bool {
         !matches!(self, Self::MissingReports | Self::CheckOnly)
@@ -234,6 +237,7 @@ pub enum Damage {
 
 impl Directive {
     /// Returns what is known about the nodes, if these are the rules of whole programs.
+    #[inline]
     #[must_use]
     pub fn recognition(&self) -> Option<&Recognition> {
         let Self::Rules(nodes) = self else { return None };
@@ -242,6 +246,7 @@ impl Directive {
 }
 
 impl From<&InitialDisk> for DiskState {
+    #[inline]
     fn from(InitialDisk { term, vote, snapshot, log: entries }: &InitialDisk) -> Self {
         let mut log = LogState::default();
         if let Some(facts) = snapshot {
@@ -256,6 +261,7 @@ impl From<&InitialDisk> for DiskState {
 
 /// Leaves out all sentences, so that rewording one changes no digest.
 impl Encode for Directive {
+    #[inline]
     fn encode(&self, digest: &mut Digest) {
         let some = |node: Option<ProcessId>| node.map_or(0, |node| u64::from(node.0) + 1);
         let bits = |properties: &[Property]| properties.iter().fold(0, |bits, one| bits | 1 << *one as u32);
@@ -347,6 +353,7 @@ impl Encode for Directive {
 /// Leaves out `is_lenient`, so that a run without a note has the same digest when it is checked strictly.
 /// Leaves out `bootstraps`, which the digests of stored runs lack.
 impl Encode for NodeRules {
+    #[inline]
     fn encode(&self, digest: &mut Digest) {
         let Differences { configuration_on_apply, late_sends, inherited_commit_index, bootstraps: _ } =
             self.differences;

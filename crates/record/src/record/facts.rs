@@ -193,12 +193,14 @@ pub const STANDARD_KINDS: usize = 14;
 impl MessageFacts {
     /// Describes a message of the node's own kind.
     /// Views show its name, and no check reads it. `term` is 0 if it has none.
+    #[inline]
     #[must_use]
     pub fn other(kind: &str, term: u64) -> Self {
         Self::Other { kind: KindName::new(kind), term }
     }
 
     /// Returns the kind, an index into [`MESSAGE_KINDS`].
+    #[inline]
     #[must_use]
     pub const fn kind(&self) -> u8 {
         match self {
@@ -221,6 +223,7 @@ impl MessageFacts {
     }
 
     /// Returns the term in the message, or 0 if it has none.
+    #[inline]
     #[must_use]
     pub const fn term(&self) -> u64 {
         match *self {
@@ -265,7 +268,7 @@ impl Encode for MessageFacts {
 }
 
 impl MessageFacts {
-    #[inline(never)]
+    #[inline]
     fn encode_rare(self, digest: &mut Digest) {
         match self {
             Self::RequestVote { term, last_index, last_term, transfer } => {

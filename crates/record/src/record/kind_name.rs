@@ -11,6 +11,7 @@ pub struct KindName([u8; 24]);
 
 impl KindName {
     /// Creates a name. Other characters become `_`, and a longer name is cut.
+    #[inline]
     #[must_use]
     pub fn new(name: &str) -> Self {
         let mut bytes = [0; 24];
@@ -22,6 +23,7 @@ impl KindName {
     }
 
     /// Returns the name.
+    #[inline]
     #[must_use]
     pub fn as_str(&self) -> &str {
         str::from_utf8(&self.0).expect("a name is ASCII").trim_end_matches('\0')
@@ -29,12 +31,14 @@ impl KindName {
 }
 
 impl From<String> for KindName {
+    #[inline]
     fn from(name: String) -> Self {
         Self::new(&name)
     }
 }
 
 impl From<KindName> for String {
+    #[inline]
     fn from(name: KindName) -> Self {
         name.as_str().into()
     }

@@ -50,6 +50,7 @@ pub const BEGINNINGS: [RecordKind; 3] =
 
 impl Directive {
     /// Returns the directive in a record, if it has one.
+    #[inline]
     #[must_use]
     pub fn of(record: &Record) -> Option<&Self> {
         match record {
@@ -61,6 +62,7 @@ impl Directive {
 
 impl ClientNote {
     /// Returns the note in a record, with its process.
+    #[inline]
     #[must_use]
     pub fn of(record: &Record) -> Option<(ProcessId, &Self)> {
         let Record::Noted { process, note: Note::Program(note) } = record else { return None };

@@ -231,18 +231,21 @@ pub enum Note {
 }
 
 impl From<Directive> for Note {
+    #[inline]
     fn from(directive: Directive) -> Self {
         Self::Directive(Box::new(directive))
     }
 }
 
 impl From<ClientNote> for Note {
+    #[inline]
     fn from(note: ClientNote) -> Self {
         ProgramNote::Client(note).into()
     }
 }
 
 impl From<ProgramNote> for Note {
+    #[inline]
     fn from(note: ProgramNote) -> Self {
         Self::Program(Box::new(note))
     }
@@ -347,7 +350,7 @@ impl Note {
 
     /// Encodes the rare notes outside the hot path. The numbers continue those of `encode`.
     #[cold]
-    #[inline(never)]
+    #[inline]
     fn encode_rare(&self, digest: &mut Digest) {
         match self {
             Self::Recovered { term, vote, last_index, last_hash, snapshot } => {

@@ -84,6 +84,7 @@ pub enum Answer {
 
 impl Answer {
     /// Returns whether the server has done what was asked.
+    #[inline]
     #[must_use]
     pub const fn is_served(&self) -> bool {
         !matches!(self, Self::Unknown | Self::Refused)
@@ -103,6 +104,7 @@ pub struct StreamEntry {
 
 /// Leaves out the texts of errors and assertions, which may be ours or name a line of the source code.
 impl Encode for ClientNote {
+    #[inline]
     fn encode(&self, digest: &mut Digest) {
         match self {
             Self::Asks(node) => digest.pair(0, node.0.into()),
@@ -131,6 +133,7 @@ impl Encode for ClientNote {
 }
 
 impl Encode for Request {
+    #[inline]
     fn encode(&self, digest: &mut Digest) {
         match self {
             Self::Append(value) => {
@@ -149,6 +152,7 @@ impl Encode for Request {
 }
 
 impl Encode for Answer {
+    #[inline]
     fn encode(&self, digest: &mut Digest) {
         match self {
             Self::Done => digest.word(0),
@@ -171,6 +175,7 @@ impl Encode for Answer {
 }
 
 impl Encode for StreamEntry {
+    #[inline]
     fn encode(&self, digest: &mut Digest) {
         digest.word(self.position);
         digest.bytes(&self.key.0);

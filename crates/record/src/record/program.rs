@@ -95,6 +95,7 @@ impl Recognition {
     }
 
     /// Returns whether only clients see the program, so that not even its elections are checked.
+    #[inline]
     #[must_use]
     pub fn is_opaque(&self) -> bool {
         self.unchecked.iter().any(|(properties, _)| properties.contains(&Property::ElectionSafety))
@@ -103,6 +104,7 @@ impl Recognition {
 
 /// Leaves out positions in the source code, which change with every edit.
 impl Encode for ProgramNote {
+    #[inline]
     fn encode(&self, digest: &mut Digest) {
         match self {
             Self::Kept => digest.word(0),

@@ -38,6 +38,7 @@ pub enum StepRefusal {
 }
 
 impl Encode for StepResult {
+    #[inline]
     fn encode(&self, digest: &mut Digest) {
         match *self {
             Self::Done => digest.word(0),

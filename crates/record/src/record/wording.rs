@@ -280,6 +280,7 @@ impl Answer {
 
 impl Call {
     /// Returns the key as a scenario writes it: `x`, or `k7` for a key of the workload.
+    #[inline]
     #[must_use]
     pub fn key_text(&self) -> String {
         self.key_name.as_deref().map_or_else(|| format!("k{}", self.key), ToString::to_string)

@@ -13,6 +13,7 @@ impl Reports {
     pub const ALL: Self = Self::of(EventKind::ALL);
 
     /// Returns the set of these kinds.
+    #[inline]
     #[must_use]
     pub const fn of(kinds: &[EventKind]) -> Self {
         match kinds {
@@ -22,18 +23,21 @@ impl Reports {
     }
 
     /// Returns whether the set has this kind.
+    #[inline]
     #[must_use]
     pub const fn contains(self, kind: EventKind) -> bool {
         self.0 & Self::of(&[kind]).0 != 0
     }
 
     /// Returns the set without these kinds.
+    #[inline]
     #[must_use]
     pub const fn without(self, kinds: &[EventKind]) -> Self {
         Self(self.0 & !Self::of(kinds).0)
     }
 
     /// Returns the kinds that both sets have: what a cluster of two kinds of node reports.
+    #[inline]
     #[must_use]
     pub const fn intersection(self, other: Self) -> Self {
         Self(self.0 & other.0)
@@ -55,12 +59,14 @@ pub struct Needs {
 
 impl Needs {
     /// Needs each of these kinds.
+    #[inline]
     #[must_use]
     pub const fn all(kinds: &'static [EventKind]) -> Self {
         Self { all: kinds, one_of: &[] }
     }
 
     /// Also needs at least one of these kinds.
+    #[inline]
     #[must_use]
     pub const fn and_one_of(self, kinds: &'static [EventKind]) -> Self {
         Self { one_of: kinds, ..self }
@@ -88,6 +94,7 @@ impl fmt::Display for Lack {
 impl Property {
     /// Returns the reports that the property's oracle needs.
     #[doc(hidden)]
+    #[inline]
     #[must_use]
     pub const fn needs(self) -> Needs {
         use EventKind::*;
@@ -117,6 +124,7 @@ impl Property {
 
     /// Returns what the property's oracle needs besides `reported`, or `None` if it can check such nodes. A
     /// property that no oracle checks lacks nothing.
+    #[inline]
     #[must_use]
     pub fn lacks(self, reported: Reports) -> Option<Lack> {
         let Needs { all, one_of } = self.needs();

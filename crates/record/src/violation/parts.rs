@@ -216,6 +216,7 @@ impl Quorum {
 impl Mismatch {
     /// Returns the first difference between two logs, or `None` if they are equal.
     #[cold]
+    #[inline]
     #[must_use]
     pub fn of_logs(own: &LogState, other: &LogState) -> Option<Self> {
         let mut shared = own.base().max(other.base())..=own.last_index().min(other.last_index());
@@ -229,6 +230,7 @@ impl Mismatch {
 
     /// Compares the entry at `index` with the term and the command of another one.
     #[doc(hidden)]
+    #[inline]
     #[must_use]
     pub fn of_entries(index: u64, own: &LogState, other: Option<(u64, Hash64)>) -> Self {
         match own.get(index).zip(other) {
@@ -240,6 +242,7 @@ impl Mismatch {
 
     /// Returns the first difference between two snapshots at the same index, or `None` if there is none.
     #[doc(hidden)]
+    #[inline]
     #[must_use]
     pub fn of_snapshots(own: &SnapshotFacts, other: &SnapshotFacts) -> Option<Self> {
         if own.index != other.index || own == other {

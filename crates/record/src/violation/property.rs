@@ -29,6 +29,7 @@ macro_rules! properties {
             }
 
             /// Returns the name in scenario files, traces and reports.
+            #[inline]
             #[must_use]
             pub const fn name(self) -> &'static str {
                 match self {
@@ -131,6 +132,7 @@ impl Property {
     pub const OUTSIDE: [Self; 2] = [Self::StreamConsistency, Self::ReplicaConsistency];
 
     /// Returns whether the check needs to see roles, terms, logs or messages.
+    #[inline]
     #[must_use]
     pub fn is_inner(self) -> bool {
         !Self::OUTSIDE.contains(&self)
@@ -138,6 +140,7 @@ impl Property {
     }
 
     /// Returns whether the liveness check or a drill checks the property, after the last step of a scenario.
+    #[inline]
     #[must_use]
     pub const fn needs_live_end(self) -> bool {
         matches!(

@@ -26,6 +26,7 @@ macro_rules! rules {
             pub const ALL: &[Self] = &[$($(Self::$rule,)*)*];
 
             /// Returns the id in files and signatures. It is unique among all properties.
+            #[inline]
             #[must_use]
             pub const fn name(self) -> &'static str {
                 match self {
@@ -34,6 +35,7 @@ macro_rules! rules {
             }
 
             /// Returns whether every Raft must keep the rule.
+            #[inline]
             #[must_use]
             pub const fn necessity(self) -> Necessity {
                 use super::necessity::{*, Necessity::*};
@@ -43,6 +45,7 @@ macro_rules! rules {
             }
 
             /// Returns the property that the rule belongs to.
+            #[inline]
             #[must_use]
             pub const fn property(self) -> Property {
                 match self {
@@ -53,6 +56,7 @@ macro_rules! rules {
 
         impl Facts {
             /// Returns the rule that was broken.
+            #[inline]
             #[must_use]
             pub const fn rule_id(&self) -> RuleId {
                 match self {

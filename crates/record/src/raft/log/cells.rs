@@ -25,12 +25,14 @@ pub(super) struct Cells {
 }
 
 /// Returns the number of the chunk that holds an index.
+#[inline]
 const fn number(index: u64) -> u64 {
     (index - 1) / CHUNK
 }
 
 /// Returns the position of an index in its chunk.
 /// A chunk that lost its beginning still ends at the end of its range.
+#[inline]
 fn offset(index: u64, chunk: &[LogCell]) -> Option<usize> {
     let behind = CHUNK - 1 - (index - 1) % CHUNK;
     chunk.len().checked_sub(1)?.checked_sub(usize::try_from(behind).ok()?)
@@ -47,6 +49,7 @@ impl Hash for Cells {
 
 impl Cells {
     /// Creates an empty list that begins after `base`.
+    #[inline]
     pub(super) fn after(base: u64) -> Self {
         Self { base, full: base, ..Self::default() }
     }
@@ -84,11 +87,13 @@ impl Cells {
         chunk.get(offset(index, chunk)?)
     }
 
+    #[inline]
     fn chunk(&self, number: u64) -> Option<&Arc<[LogCell]>> {
         self.chunks.get(usize::try_from(number.checked_sub(self.base / CHUNK)?).ok()?)
     }
 
     /// Iterates over the entries from `first` on. Yields nothing if `first` does not exist.
+    #[inline]
     pub(super) fn iter_from(&self, first: u64) -> impl Iterator<Item = &LogCell> {
         (first..=u64::MAX).map_while(|index| self.get(index))
     }
@@ -101,6 +106,7 @@ impl Cells {
         Some(&rest[..usize::try_from(count).unwrap_or(usize::MAX).min(rest.len())])
     }
 
+    #[inline]
     pub(super) fn iter(&self) -> impl Iterator<Item = &LogCell> {
         self.iter_from(self.base.saturating_add(1))
     }
@@ -119,6 +125,7 @@ impl Cells {
 
     /// Turns the tail into a full chunk.
     #[cold]
+    #[inline]
     fn fill(&mut self) {
         self.full = self.last_index();
         self.chunks.push(Arc::from(&self.tail[..]));
@@ -126,6 +133,7 @@ impl Cells {
     }
 
     /// Removes all entries after `last`.
+    #[inline]
     pub(super) fn truncate(&mut self, last: u64) {
         if last < self.full {
             self.open(last);
@@ -136,6 +144,7 @@ impl Cells {
 
     /// Replaces the full chunk that holds the entry after `last` by a tail that ends at `last`.
     #[cold]
+    #[inline]
     fn open(&mut self, last: u64) {
         let last = last.max(self.base);
         let number = number(last + 1);
@@ -148,6 +157,7 @@ impl Cells {
     }
 
     /// Drops all entries up to `base`, which must exist.
+    #[inline]
     pub(super) fn compact(&mut self, base: u64) {
         let over = usize::try_from(base / CHUNK - self.base / CHUNK).unwrap_or(usize::MAX);
         self.chunks.drain(..over.min(self.chunks.len()));
@@ -159,6 +169,7 @@ impl Cells {
     }
 
     /// Becomes equal to `other`, reusing its own memory.
+    #[inline]
     pub(super) fn copy_from(&mut self, other: &Self) {
         self.base = other.base;
         self.full = other.full;
@@ -170,6 +181,7 @@ impl Cells {
     /// already or differs. Returns whether the last chunk is shared now.
     ///
     /// Each entry carries the hash of all entries before it, so chunks with equal last entries are equal.
+    #[inline]
     pub(super) fn share(&mut self, other: &Self) -> bool {
         let mut shared = false;
         // A full chunk ends at a multiple of its size.
@@ -190,6 +202,7 @@ impl Cells {
 }
 
 impl PartialEq for Cells {
+    #[inline]
     fn eq(&self, other: &Self) -> bool {
         let all = |cells: &Self| (cells.base, cells.last_index());
         all(self) == all(other) && self.iter().eq(other.iter())

@@ -42,6 +42,7 @@ impl LogState {
     }
 
     /// Returns the term of the last entry, or 0 if the log has always been empty.
+    #[inline]
     #[must_use]
     pub fn last_term(&self) -> u64 {
         self.cells.last().map_or(self.base_term, |cell| cell.term)
@@ -76,6 +77,7 @@ impl LogState {
     }
 
     /// Iterates over at most `count` entries from `first` on.
+    #[inline]
     pub fn run(&self, first: u64, count: u64) -> impl Iterator<Item = &LogCell> {
         self.cells.iter_from(first).take(usize::try_from(count).unwrap_or(usize::MAX))
     }
@@ -88,6 +90,7 @@ impl LogState {
     }
 
     /// Iterates over the entries in order.
+    #[inline]
     pub fn cells(&self) -> impl Iterator<Item = &LogCell> {
         self.cells.iter()
     }
@@ -101,6 +104,7 @@ impl LogState {
 
     /// Shares the entries that `other` has too. Returns whether it shares the last full chunk now.
     #[doc(hidden)]
+    #[inline]
     pub fn share(&mut self, other: &Self) -> bool {
         self.cells.share(&other.cells)
     }
@@ -113,12 +117,14 @@ impl LogState {
     }
 
     /// Removes the entry at `from` and all later ones.
+    #[inline]
     pub fn truncate_from(&mut self, from: u64) {
         // Entries below the base are gone already.
         self.cells.truncate(from.saturating_sub(1).max(self.base()));
     }
 
     /// Drops the entries up to `base`. Does nothing if `base` is not in the log.
+    #[inline]
     pub fn compact(&mut self, base: u64) {
         // There is nothing to drop after the end.
         let Some(cell) = self.get(base).copied() else { return };
@@ -129,6 +135,7 @@ impl LogState {
 
     /// Begins the log after a snapshot.
     /// Entries after the snapshot are kept if the log holds the snapshot's last entry.
+    #[inline]
     pub fn install(&mut self, facts: &SnapshotFacts) {
         if self.term_at(facts.index) == Some(facts.term) {
             self.compact(facts.index);
@@ -141,6 +148,7 @@ impl LogState {
 
     /// Makes the log end at `index` with this hash, without any entries.
     #[doc(hidden)]
+    #[inline]
     pub fn end_at(&mut self, index: u64, prefix: Hash64) {
         self.cells = Cells::after(index);
         self.base_term = 0;
@@ -148,11 +156,13 @@ impl LogState {
     }
 
     /// Removes everything.
+    #[inline]
     pub fn clear(&mut self) {
         *self = Self::default();
     }
 
     /// Becomes equal to `other`, reusing its own memory.
+    #[inline]
     pub fn copy_from(&mut self, other: &Self) {
         self.base_term = other.base_term;
         self.base_prefix = other.base_prefix;
