@@ -1,8 +1,8 @@
 //! Tests of what nodes must report for each oracle.
 
-use crate::external::EventKind;
 use crate::oracles::{Judge, Reports};
 use crate::violation::Property;
+use seaworthy_record::raft::EventKind;
 
 #[test]
 fn every_oracle_declares_what_it_needs() {

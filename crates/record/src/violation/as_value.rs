@@ -2,51 +2,26 @@
 //!
 //! The reader is not derived: serde would generate a visitor for each rule, which takes long to optimise.
 
+use super::fields::{Fields, TAG};
 use super::{BrokenRule, Facts, RuleId};
-use serde::de::{DeserializeOwned, Error};
+use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::{Map, Value};
 
-/// The field that holds the id of the rule.
-const TAG: &str = "rule";
-
-/// The fields of one rule, as a file has them.
-pub(super) struct Fields<'a>(&'a Map<String, Value>);
-
-impl Fields<'_> {
-    fn rule(&self) -> serde_json::Result<RuleId> {
-        let name: String = self.get(TAG)?;
-        // The usual error would list every rule.
-        name.parse().map_err(|_| {
-            let name = seaworthy_text::short(&name);
-            Error::custom(format!("unknown rule `{name}`: a later version may have written this file"))
-        })
-    }
-
-    /// Refuses all fields except the tag and `names`.
-    #[inline(never)]
-    pub(super) fn allow_only(&self, names: &'static [&'static str]) -> serde_json::Result<()> {
-        match self.0.keys().find(|key| *key != TAG && !names.contains(&key.as_str())) {
-            Some(unknown) => Err(Error::unknown_field(unknown, names)),
-            None => Ok(()),
-        }
-    }
-
-    /// Reads a field. Only an `Option` may be missing.
-    // Compiled once for each type, not for each field.
-    #[inline(never)]
-    pub(super) fn get<T: DeserializeOwned>(&self, name: &'static str) -> serde_json::Result<T> {
-        let value = self.0.get(name);
-        T::deserialize(value.unwrap_or(&Value::Null))
-            .map_err(|error| if value.is_some() { error } else { Error::missing_field(name) })
-    }
+fn rule(fields: &Fields<'_>) -> serde_json::Result<RuleId> {
+    let name: String = fields.get(TAG)?;
+    // The usual error would list every rule.
+    name.parse().map_err(|_| {
+        let name = seaworthy_text::short(&name);
+        Error::custom(format!("unknown rule `{name}`: a later version may have written this file"))
+    })
 }
 
 impl<'de> Deserialize<'de> for Facts {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
         let object = Map::deserialize(from)?;
         let fields = Fields(&object);
-        fields.rule().and_then(|rule| Self::from_fields(rule, &fields)).map_err(Error::custom)
+        rule(&fields).and_then(|rule| Self::from_fields(rule, &fields)).map_err(Error::custom)
     }
 }
 

@@ -1,6 +1,6 @@
 //! The fields of [`Facts`] that only explain a violation, and do not identify it.
 
-use super::signature::without_numbers;
+use super::kind::without_numbers;
 use super::{Detail, Facts};
 
 impl Facts {

@@ -4,7 +4,7 @@
 //!
 //! A field that only explains is an `Option`, because older files lack it, and `without_prose` removes it.
 
-use super::as_value::Fields;
+use super::fields::Fields;
 use super::table::rules;
 use super::{
     Data, Detail, DiskVote, Goal, Kept, Limit, LogChange, Mark, Mismatch, Necessity, NodeAction, Property,

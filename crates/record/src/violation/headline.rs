@@ -1,7 +1,7 @@
 //! A violation for a first reader: a headline without numbers, and the one rule that the node broke.
 
 use super::death::{Tense, death_phrase, is_panic};
-use super::signature::{Kind, word};
+use super::kind::{Kind, word};
 use super::{Facts, Goal, Mark, RuleId, Violation, first_line};
 use crate::raft::Stream;
 

@@ -10,7 +10,7 @@
 //! | `facts.rs`, `parts.rs` | ids, properties and fields | no: files store them |
 //! | `necessity.rs` | the cases in which a correct Raft may break a rule | yes |
 //! | `explanations.rs` | which facts a replay ignores | yes |
-//! | `signature.rs` | which facts separate failures | no: files store signatures |
+//! | `kind.rs`, `signature.rs` | which facts separate failures | no: files store signatures |
 //! | `headline.rs` | the headline and the rule in words | yes |
 //! | `sentence.rs`, `outside.rs`, `promises.rs`, `phrases.rs` | [`Violation::what`] and [`Violation::cause`] | yes |
 //! | `old_texts.rs` | the rule of a violation that has only a text | no: it describes existing files |
@@ -22,7 +22,9 @@ pub(crate) mod death;
 mod details;
 mod explanations;
 mod facts;
+mod fields;
 mod headline;
+mod kind;
 mod necessity;
 pub(crate) mod needs;
 mod old_texts;
@@ -39,17 +41,16 @@ mod tests;
 
 pub use facts::{BrokenRule, Facts, RuleId};
 pub use necessity::Necessity;
-pub use outside::Sighting;
 pub use parts::{
     Data, Detail, DiskVote, Goal, Kept, Limit, LogChange, Mark, Mismatch, NodeAction, Quorum, Response,
-    SecondLeader, SnapshotSource,
+    SecondLeader, Sighting, SnapshotSource,
 };
 pub use phrases::{configuration, duration, node_list};
 pub use property::Property;
 pub use signature::Signature;
 
+use kind::Kind;
 use serde::{Deserialize, Serialize};
-use signature::Kind;
 use sim_core::{DeathKind, ProcessId, Stamp, VirtualTime};
 
 /// A violation of a property.

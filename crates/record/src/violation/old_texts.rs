@@ -3,7 +3,7 @@
 //! No other code matches the wording of violations. The table describes texts that exist, so it does not
 //! follow `sentence.rs`, and a new rule needs no row.
 
-use super::signature::{Kind, without_numbers};
+use super::kind::{Kind, without_numbers};
 use super::{Property, RuleId, Violation};
 use sim_core::DeathKind;
 

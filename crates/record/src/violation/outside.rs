@@ -1,26 +1,9 @@
-//! The facts and sentences of the checks from outside.
+//! The sentences of the checks from outside.
 
-use super::{Facts, duration};
+use super::{Facts, Sighting, duration};
 use crate::raft::Stream;
 use seaworthy_text::time;
-use serde::{Deserialize, Serialize};
-use sim_core::{ProcessId, VirtualTime};
-
-/// A position of a stream, as a client saw it.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Sighting {
-    /// The record that begins the call, or that of the watch.
-    pub record: u64,
-    /// When the client saw it.
-    pub at: VirtualTime,
-    /// The node that the client asked.
-    pub node: Option<ProcessId>,
-    /// The position. 0 if the server names none.
-    pub position: u64,
-    /// The entry there, if the client wrote or saw it.
-    pub content: Option<String>,
-}
+use sim_core::ProcessId;
 
 impl Sighting {
     /// Returns `position 3 ("a")`.

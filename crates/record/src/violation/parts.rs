@@ -3,7 +3,7 @@
 
 use crate::raft::{Hash64, LogState, Members, SnapshotFacts};
 use serde::{Deserialize, Serialize};
-use sim_core::ProcessId;
+use sim_core::{ProcessId, VirtualTime};
 use std::collections::BTreeSet;
 
 /// Declares enums that files store by the names of their variants.
@@ -200,6 +200,22 @@ stored! {
         /// It refused the request, for this reason.
         Refused(String),
     }
+}
+
+/// A position of a stream, as a client saw it.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Sighting {
+    /// The record that begins the call, or that of the watch.
+    pub record: u64,
+    /// When the client saw it.
+    pub at: VirtualTime,
+    /// The node that the client asked.
+    pub node: Option<ProcessId>,
+    /// The position. 0 if the server names none.
+    pub position: u64,
+    /// The entry there, if the client wrote or saw it.
+    pub content: Option<String>,
 }
 
 impl Quorum {

@@ -2,11 +2,11 @@
 
 use super::Judge;
 use crate::cluster_state::DiskState;
-use crate::external::EventKind;
 use crate::oracles::Reports;
 use crate::record::{Cause, Damage, Directive, NodeRules};
 use crate::violation::{Property, Violation};
 use core::hash::{Hash, Hasher};
+use seaworthy_record::raft::EventKind;
 use sim_core::{ProcessId, Stamp};
 
 /// What directives have said that only reports need.

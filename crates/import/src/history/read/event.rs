@@ -1,7 +1,7 @@
 //! The fields of an event, and what they mean.
 
 use crate::history::read::source::RawEvent;
-use crate::history::read::values::Values;
+use crate::history::read::values::{Values, expected};
 use crate::history::{Action, Operation, Outcome, Value, asked};
 use crate::json::{Field, Flaw, Json, Spanned};
 use core::ops::Range;
@@ -160,10 +160,6 @@ pub(super) fn read<'t>(
 /// Removes the leading colon of a Clojure keyword.
 fn plain(word: &str) -> &str {
     word.strip_prefix(':').unwrap_or(word)
-}
-
-pub(super) fn expected<T>(found: &Spanned<'_>, expected: &str) -> Result<T, Flaw> {
-    Err(Flaw::new(found.range.clone(), format!("found {}: expected {expected}", found.value.found())))
 }
 
 fn whole(found: &Spanned<'_>, what: &str) -> Result<u64, Flaw> {

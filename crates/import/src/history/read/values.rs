@@ -1,7 +1,6 @@
 //! Reads the keys and values of events. Our own format has no types; Jepsen's have those of Clojure.
 
 use crate::history::read::clojure::{self, Notation};
-use crate::history::read::event::expected;
 use crate::history::{Action, History, Operation, Outcome, Value};
 use crate::json::{Flaw, Json, Spanned};
 
@@ -57,6 +56,11 @@ impl Values<'_> {
         let [old, new] = items.as_slice() else { return expected(found, "a list of two, [expected, new]") };
         Ok(Action::Cas { expected: self.read(old)?, new: self.present(new)? })
     }
+}
+
+/// Refuses a value, and says what was expected in its place.
+pub(super) fn expected<T>(found: &Spanned<'_>, expected: &str) -> Result<T, Flaw> {
+    Err(Flaw::new(found.range.clone(), format!("found {}: expected {expected}", found.value.found())))
 }
 
 /// Reads a value of our own format, in which a number equals the text of its digits.
