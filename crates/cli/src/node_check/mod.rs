@@ -3,7 +3,6 @@
 //! Must not know the command line.
 
 mod advice;
-mod declared;
 mod determinism;
 mod diagnosis;
 mod evidence;

@@ -1,6 +1,6 @@
 //! The results, as they are saved and compared.
 
-use super::{Figures, Situation};
+use super::{Figures, Heading, Situation};
 use core::ops::Range;
 use seaworthy_failure::report::SCHEMA_VERSION;
 use seaworthy_scenario::Seed;
@@ -18,15 +18,6 @@ pub struct Scorecard {
     pub situations: Vec<Heading>,
     /// The contenders, in order.
     pub contenders: Vec<Contender>,
-}
-
-/// Identifies a situation.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Heading {
-    /// The name of its scenario.
-    pub name: String,
-    /// The digest of its file, without comments and layout.
-    pub digest: String,
 }
 
 /// A node with a set of options, and its results.

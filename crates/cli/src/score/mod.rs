@@ -13,11 +13,11 @@ mod table;
 mod trial;
 mod variant;
 
-pub use card::{Contender, Heading, Score, Scorecard};
+pub use card::{Contender, Score, Scorecard};
 pub use chart::chart;
 pub use figures::Figures;
 pub use meter::Sample;
-pub use situation::Situation;
+pub use situation::{Heading, Situation};
 pub use table::table;
 pub use trial::Trial;
 pub use variant::Variant;

@@ -1,7 +1,8 @@
 //! The scenarios that are scored.
 
-use super::{Heading, Variant};
+use super::Variant;
 use seaworthy_scenario::{Expect, Scenario, document};
+use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use sim_core::Digest;
 
@@ -22,6 +23,15 @@ const STANDARD: [&str; 9] = [
 pub struct Situation {
     pub(super) heading: Heading,
     fields: Map<String, Value>,
+}
+
+/// Identifies a situation.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Heading {
+    /// The name of its scenario.
+    pub name: String,
+    /// The digest of its file, without comments and layout.
+    pub digest: String,
 }
 
 fn parse(text: &str) -> Result<Scenario, String> {

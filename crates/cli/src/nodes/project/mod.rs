@@ -9,6 +9,7 @@ mod search;
 mod server;
 #[cfg(test)]
 mod tests;
+mod values;
 
 use crate::server::{ServerTable, Template};
 use crate::terminal::output::Output;

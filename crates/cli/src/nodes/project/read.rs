@@ -1,8 +1,8 @@
 //! Reads a project file. An error has the line and the column.
 
+use super::values::{SpannedError, Text, Value, expected, fields, parsed, string, strings, table};
 use super::{NamedNode, Project, Source, server};
 use crate::args;
-use core::ops::Range;
 use seaworthy_checker::violation::{Property, RuleId, Signature};
 use seaworthy_failure::campaign_results::EvidenceKind;
 use seaworthy_failure::search::Rate;
@@ -15,8 +15,7 @@ use seaworthy_text::diagnostics::{Excerpt, FileError, Problem, did_you_mean};
 use seaworthy_text::short;
 use std::path::Path;
 use std::sync::Arc;
-use toml::Spanned;
-use toml::de::{DeTable, DeValue};
+use toml::de::DeTable;
 
 /// The most findings in a file. An entry has one for each node, scenario, and rule or signature.
 const FINDINGS_MAX: usize = 10_000;
@@ -26,14 +25,6 @@ const EVIDENCE: [EvidenceKind; 8] = {
     use EvidenceKind::*;
     [Stack, Blocked, Stall, Printed, After, AfterAnywhere, Option, Step]
 };
-
-/// What is wrong, and at which bytes.
-pub(super) type SpannedError = (Range<usize>, String);
-
-pub(super) type Value<'a> = Spanned<DeValue<'a>>;
-
-/// A string, and its bytes in the file.
-pub(super) type Text<'a> = (Range<usize>, &'a str);
 
 /// Reads the text of the file at `path`.
 pub(super) fn project(path: &Path, text: &str) -> Result<Project, FileError> {
@@ -75,47 +66,6 @@ fn contents(text: &str) -> Result<(Vec<NamedNode>, Vec<Finding>), SpannedError> 
         }
     }
     Ok((named, findings))
-}
-
-pub(super) fn expected(value: &Value<'_>, what: &str) -> SpannedError {
-    (value.span(), format!("expected {what}; this is a TOML {}", value.get_ref().type_str()))
-}
-
-pub(super) fn table<'a>(value: &'a Value<'a>, what: &str) -> Result<&'a DeTable<'a>, SpannedError> {
-    value.get_ref().as_table().ok_or_else(|| expected(value, what))
-}
-
-/// Returns the values of these keys. The table must have no others.
-pub(super) fn fields<'a, const N: usize>(
-    table: &'a DeTable<'a>,
-    keys: [&str; N],
-) -> Result<[Option<&'a Value<'a>>; N], SpannedError> {
-    let mut values = [None; N];
-    for (key, value) in table {
-        let name: &str = key.get_ref();
-        let Some(index) = keys.iter().position(|known| *known == name) else {
-            let all = keys.join("`, `");
-            let advice = did_you_mean(name, keys);
-            let message = format!("unknown key `{}`: expected one of `{all}`{advice}", short(name));
-            return Err((key.span(), message));
-        };
-        values[index] = Some(value);
-    }
-    Ok(values)
-}
-
-pub(super) fn string<'a>(value: &'a Value<'a>) -> Result<Text<'a>, SpannedError> {
-    Ok((value.span(), value.get_ref().as_str().ok_or_else(|| expected(value, "a string"))?))
-}
-
-/// Reads a string or a list of them. An empty list is an error: it would only look like a restriction.
-fn strings<'a>(value: Option<&'a Value<'a>>) -> Result<Vec<Text<'a>>, SpannedError> {
-    let Some(value) = value else { return Ok(Vec::new()) };
-    match value.get_ref().as_array() {
-        Some(list) if list.is_empty() => Err((value.span(), "expected at least one string".to_string())),
-        Some(list) => list.iter().map(string).collect(),
-        None => Ok(vec![string(value)?]),
-    }
 }
 
 fn node_name((span, name): Text<'_>) -> Result<String, SpannedError> {
@@ -213,11 +163,6 @@ fn add_findings(entry: &Value<'_>, line: usize, findings: &mut Vec<Finding>) -> 
         }
     }
     Ok(())
-}
-
-pub(super) fn parsed<T: core::str::FromStr<Err: ToString>>(value: &Value<'_>) -> Result<T, SpannedError> {
-    let (span, text) = string(value)?;
-    text.parse::<T>().map_err(|error| (span, error.to_string()))
 }
 
 /// Reads the evidence of an entry from the values of [`EVIDENCE`] and of `within`.

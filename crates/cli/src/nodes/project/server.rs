@@ -1,7 +1,7 @@
 //! Reads the `[node.NAME]` table of a whole server.
 
 use super::Source;
-use super::read::{SpannedError, Text, Value, expected, fields, parsed, string, table};
+use super::values::{SpannedError, Text, Value, expected, fields, parsed, string, table};
 use crate::args;
 use crate::server::{ServerTable, Template};
 use seaworthy_node::{Declaration, Setting};

@@ -4,6 +4,8 @@
 //! leader that accepts proposals at once. Links keep their order: the search for bugs in the Raft itself is
 //! left to `fuzz`.
 
+mod declared;
+
 use super::advice::Mistake;
 use super::evidence::{Evidence, Finding};
 use super::inspections;
@@ -125,7 +127,7 @@ impl Step {
 
 /// Returns all steps in their order.
 pub(super) fn all() -> impl Iterator<Item = &'static Step> {
-    BASIC.iter().chain(super::declared::STEPS)
+    BASIC.iter().chain(declared::STEPS)
 }
 
 /// The step in which a node gets no event.

@@ -1,9 +1,9 @@
-//! The steps for the conventions and features that a node declares. `steps.rs` has their rules and
+//! The steps for the conventions and features that a node declares. `mod.rs` has their rules and
 //! abbreviations.
 
-use super::advice::Mistake;
-use super::inspections;
-use super::steps::{Step, Subject};
+use super::{Step, Subject};
+use crate::node_check::advice::Mistake;
+use crate::node_check::inspections;
 use seaworthy_node::{Convention, Feature};
 
 const fn convention(convention: Convention, shows: &'static str) -> Step {

@@ -1,0 +1,61 @@
+//! Reads TOML values of an expected type, and keeps their positions for errors.
+
+use core::ops::Range;
+use seaworthy_text::diagnostics::did_you_mean;
+use seaworthy_text::short;
+use toml::Spanned;
+use toml::de::{DeTable, DeValue};
+
+/// What is wrong, and at which bytes.
+pub(super) type SpannedError = (Range<usize>, String);
+
+pub(super) type Value<'a> = Spanned<DeValue<'a>>;
+
+/// A string, and its bytes in the file.
+pub(super) type Text<'a> = (Range<usize>, &'a str);
+
+pub(super) fn expected(value: &Value<'_>, what: &str) -> SpannedError {
+    (value.span(), format!("expected {what}; this is a TOML {}", value.get_ref().type_str()))
+}
+
+pub(super) fn table<'a>(value: &'a Value<'a>, what: &str) -> Result<&'a DeTable<'a>, SpannedError> {
+    value.get_ref().as_table().ok_or_else(|| expected(value, what))
+}
+
+/// Returns the values of these keys. The table must have no others.
+pub(super) fn fields<'a, const N: usize>(
+    table: &'a DeTable<'a>,
+    keys: [&str; N],
+) -> Result<[Option<&'a Value<'a>>; N], SpannedError> {
+    let mut values = [None; N];
+    for (key, value) in table {
+        let name: &str = key.get_ref();
+        let Some(index) = keys.iter().position(|known| *known == name) else {
+            let all = keys.join("`, `");
+            let advice = did_you_mean(name, keys);
+            let message = format!("unknown key `{}`: expected one of `{all}`{advice}", short(name));
+            return Err((key.span(), message));
+        };
+        values[index] = Some(value);
+    }
+    Ok(values)
+}
+
+pub(super) fn string<'a>(value: &'a Value<'a>) -> Result<Text<'a>, SpannedError> {
+    Ok((value.span(), value.get_ref().as_str().ok_or_else(|| expected(value, "a string"))?))
+}
+
+/// Reads a string or a list of them. An empty list is an error: it would only look like a restriction.
+pub(super) fn strings<'a>(value: Option<&'a Value<'a>>) -> Result<Vec<Text<'a>>, SpannedError> {
+    let Some(value) = value else { return Ok(Vec::new()) };
+    match value.get_ref().as_array() {
+        Some(list) if list.is_empty() => Err((value.span(), "expected at least one string".to_string())),
+        Some(list) => list.iter().map(string).collect(),
+        None => Ok(vec![string(value)?]),
+    }
+}
+
+pub(super) fn parsed<T: core::str::FromStr<Err: ToString>>(value: &Value<'_>) -> Result<T, SpannedError> {
+    let (span, text) = string(value)?;
+    text.parse::<T>().map_err(|error| (span, error.to_string()))
+}
