@@ -3,7 +3,7 @@
 use crate::args::{CheckNode, Format};
 use crate::context::Context;
 use crate::edition::program;
-use crate::node_check::{self, Report, Step, Verdict};
+use crate::node_check::{Check, Report, Step, Verdict};
 use crate::nodes::Nodes;
 use crate::nodes::implied::Implied;
 use crate::terminal::output::{Output, print_result};
@@ -82,7 +82,7 @@ pub(crate) fn check_node(args: &CheckNode, context: &Context, output: &mut Outpu
     let arguments = nodes.arguments(node.label_in_files().as_deref());
     let replay = Replay { program: program(), node: arguments, ..Replay::default() };
 
-    if node.abilities().has_inferred_records && !node.abilities().is_opaque {
+    let Some(check) = Check::of(&implementation) else {
         let message = format!(
             "check-node checks what an adapter reports, and {} is a Go program, which reports nothing\n\
              see what is recognised in it: {}\nthen search for failures: {}",
@@ -91,9 +91,9 @@ pub(crate) fn check_node(args: &CheckNode, context: &Context, output: &mut Outpu
             replay.command("fuzz", None)
         );
         return Err(Failure::new(Exit::NothingSelected, message));
-    }
+    };
 
-    let steps = node_check::steps_of(node);
+    let steps = check.steps();
     let width = steps.iter().map(|step| step.name.len()).max().unwrap_or(0);
     let programs: Vec<_> = context.programs().collect();
     let mut rows = Vec::new();
@@ -106,7 +106,7 @@ pub(crate) fn check_node(args: &CheckNode, context: &Context, output: &mut Outpu
         let mut verdict = if is_skipped {
             Verdict::Skipped("left out by --skip".into())
         } else {
-            node_check::take(step, &implementation, &replay, &programs)?
+            check.take(step, &replay, &programs)?
         };
         if let Verdict::Passed(notes) = &mut verdict {
             notes.retain(|note| noted.insert(note.rule_id()));

@@ -26,11 +26,11 @@ use std::path::Path;
 /// The duration of a campaign without `--time`, `--runs` or `--seeds`.
 const TIME_DEFAULT: Span = Span::from_secs(30);
 
-/// The same for an opaque node, whose runs take about a second.
-const OPAQUE_TIME_DEFAULT: Span = Span::from_secs(120);
+/// The same for a whole server, whose runs take about a second.
+const SERVER_TIME_DEFAULT: Span = Span::from_secs(120);
 
 /// The runs in a chunk for such a node: threads, shards, progress and results all go by chunks.
-const OPAQUE_CHUNK: Option<NonZeroU8> = NonZeroU8::new(4);
+const SERVER_CHUNK: Option<NonZeroU8> = NonZeroU8::new(4);
 
 pub(crate) fn fuzz(args: &Fuzz, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
     run_campaign(args, context, output)
@@ -56,6 +56,8 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     let seed = args.seed.or(of_file).map_or_else(Watch::new_seed, |seed| seed.0);
 
     let mut campaign = define(args, seed, scenario, &nodes)?;
+    let usual_time = set_pace(&mut campaign, args)?;
+    check_first_run(&campaign, args.strategy, seed)?;
     if code_coverage.is_some_and(|coverage| !coverage.is_declared()) {
         return Err(Failure::new(Exit::Usage, "--cover-profile needs a Go package or a whole server"));
     }
@@ -69,7 +71,6 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     let earlier_runs = results.runs();
     announce(args, &campaign, earlier_runs, output);
 
-    let usual_time = if campaign.is_of_opaque_node() { OPAQUE_TIME_DEFAULT } else { TIME_DEFAULT };
     let plan = Plan {
         campaign: &campaign,
         strategy: args.strategy,
@@ -188,32 +189,42 @@ fn define(
         Some(scenario) => scenario.implementation.clone(),
         None => nodes.declaration()?.label_in_files(),
     };
-    let mut campaign = Campaign {
+    Ok(Campaign {
         implementation,
         within_model: scenario.is_none() && !args.overrides.beyond_model,
         check_anyway: args.overrides.check_anyway,
         check_steps: args.overrides.check_steps,
         strict: args.overrides.strict,
         ..Campaign::new(seeds, args.strategy.to_string(), scenario, args.overrides.mutation.clone())
-    };
+    })
+}
 
-    if campaign.is_of_opaque_node() {
-        campaign.chunk_runs = OPAQUE_CHUNK;
-        check_bound(args, campaign.runs_per_chunk())?;
-        if args.strategy != Strategy::Portfolio || args.overrides.beyond_model || args.coverage {
-            let message = "--strategy, --beyond-model and --coverage need a node that shows its Raft: leave \
-                           them out for a whole server";
-            return Err(Failure::new(Exit::Usage, message));
-        }
+/// Sets the size of a campaign's chunks for its kind of cluster, and returns its usual duration. Fails if an
+/// option does not apply to that kind.
+fn set_pace(campaign: &mut Campaign, args: &Fuzz) -> Result<Span, Failure> {
+    if !campaign.is_of_opaque_node() {
+        return Ok(TIME_DEFAULT);
     }
 
-    let first = scenario_of(&campaign, args.strategy, seed).0;
+    campaign.chunk_runs = SERVER_CHUNK;
+    check_bound(args, campaign.runs_per_chunk())?;
+    if args.strategy != Strategy::Portfolio || args.overrides.beyond_model || args.coverage {
+        let message = "--strategy, --beyond-model and --coverage need a node that shows its Raft: leave \
+                       them out for a whole server";
+        return Err(Failure::new(Exit::Usage, message));
+    }
+    Ok(SERVER_TIME_DEFAULT)
+}
+
+/// Checks that the node has the injected bug, and allows the strategy.
+fn check_first_run(campaign: &Campaign, strategy: Strategy, seed: u64) -> Result<(), Failure> {
+    let (first, _) = scenario_of(campaign, strategy, seed);
     build::mutation(&first)?;
-    if args.strategy == Strategy::Explore && !build::abilities(&first).can_be_explored() {
+    if strategy == Strategy::Explore && !build::abilities(&first).can_be_explored() {
         let message = "--strategy explore cannot hold the timers of a Go program: leave the option out";
         return Err(Failure::new(Exit::Usage, message));
     }
-    Ok(campaign)
+    Ok(())
 }
 
 /// Begins or resumes a campaign in its results file.

@@ -37,6 +37,20 @@ fn declared_rows(node: &Declaration) -> Vec<(&'static str, String)> {
     rows.into_iter().map(|(label, text)| (label, escaped(&text))).collect()
 }
 
+/// Returns the rows with the features that a node has and lacks, and with its differences.
+fn feature_rows(node: &Declaration) -> Vec<(&'static str, String)> {
+    let features = |has: bool| {
+        let features = Feature::ALL.iter().filter(|feature| node.has(**feature) == has);
+        features.map(|feature| feature.name()).collect::<Vec<_>>().join(", ")
+    };
+
+    let mut rows = vec![("supports", features(true)), ("lacks", features(false))];
+    for difference in Difference::ALL.iter().filter(|difference| node.differs(**difference)) {
+        rows.push(("differs", format!("{}: {difference}", difference.name())));
+    }
+    rows
+}
+
 pub(crate) fn nodes(args: &NodeArgs, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
     const LABEL: usize = 12;
 
@@ -45,17 +59,10 @@ pub(crate) fn nodes(args: &NodeArgs, context: &Context, output: &mut Output) -> 
         let node = node.declaration();
         output.line(&format!("{}{}", node.label(), if is_default { "  (default)" } else { "" }))?;
 
-        let features = |has: bool| {
-            let features = Feature::ALL.iter().filter(|feature| node.has(**feature) == has);
-            features.map(|feature| feature.name()).collect::<Vec<_>>().join(", ")
-        };
-        let differences = Difference::ALL.iter().filter(|difference| node.differs(**difference));
-        let differences =
-            differences.map(|difference| ("differs", format!("{}: {difference}", difference.name())));
-        let rows = [("supports", features(true)), ("lacks", features(false))].into_iter().chain(differences);
-        // The Raft of an opaque node may have any feature.
-        let rows = rows.filter(|_| !node.abilities().is_opaque);
-        let rows: Vec<_> = rows.chain(declared_rows(node)).filter(|(_, text)| !text.is_empty()).collect();
+        // The Raft of a whole server may have any feature.
+        let mut rows = if node.server().is_some() { Vec::new() } else { feature_rows(node) };
+        rows.extend(declared_rows(node));
+        rows.retain(|(_, text)| !text.is_empty());
 
         let indent = rows.iter().map(|(label, _)| label.len() + 4).fold(LABEL, usize::max);
         for (mut label, text) in rows {

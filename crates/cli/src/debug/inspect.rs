@@ -1,13 +1,15 @@
 //! Shows one thing as it is after an event: a node, its log, its disk, a link, or pending events.
 
+use super::cell::{Cell, DIM, PLAIN, WRONG};
+use super::perspective::{self, Listing};
 use super::recording::Recording;
-use super::render::{BOLD, Cell, DIM, PLAIN, Renderer, WRONG};
+use super::render::Renderer;
 use super::snapshots::World;
 use seaworthy_checker::record::{MessageFacts, Record};
 use seaworthy_checker::violation::node_list;
-use seaworthy_runner::adapter::{AnyProcess, LOG, SNAPSHOT, TAIL};
+use seaworthy_runner::adapter::AnyProcess;
 use seaworthy_text::time;
-use seaworthy_view::{configuration, timer_name};
+use seaworthy_view::timer_name;
 use sim_core::{Due, EventKind, LinkQuality, MessageId, PendingEvent, ProcessId};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -36,51 +38,18 @@ impl Inspector<'_> {
 
     pub(super) fn node(self, node: ProcessId, world: &World) -> String {
         let picture = self.recording.picture(self.event);
-        let node_state = &picture.mirror.nodes[node.index()];
-        let last = |log: &seaworthy_checker::cluster_state::LogState| {
-            format!(
-                "last index {} (term {}), starts after index {}",
-                log.last_index(),
-                log.last_term(),
-                log.base()
-            )
-        };
-        let vote =
-            |vote: Option<ProcessId>| vote.map_or_else(|| "none".to_string(), |vote| format!("node {vote}"));
+        let perspective = perspective::of(&picture);
         let others = ProcessId::all(self.recording.scenario.nodes).filter(|other| *other != node);
         let cut = |from, to| !world.is_open(from, to);
         let cuts: Vec<ProcessId> = others.filter(|other| cut(node, *other) || cut(*other, node)).collect();
-        let snapshot = node_state.snapshot.as_ref();
-        let snapshot = snapshot
-            .map_or_else(|| "none".to_string(), |it| format!("up to index {} (term {})", it.index, it.term));
-        let on_disk =
-            |text: String| if picture.shows_disks { format!(", on disk {text}") } else { String::new() };
-        let mut facts = vec![
-            ("role", picture.cluster.mark(node).standing.name().to_string()),
-            ("restarts", node_state.life.saturating_sub(1).to_string()),
-            ("term", format!("{}{}", node_state.term, on_disk(node_state.durable.term.to_string()))),
-            ("vote", vote(node_state.vote) + &on_disk(vote(node_state.durable.vote))),
-            ("log", last(&node_state.log)),
-        ];
-        if picture.shows_disks {
-            facts.push(("on disk", last(&node_state.durable.log)));
-        }
-        facts.extend([
-            ("commit", format!("index {}, applied up to index {}", node_state.commit, node_state.applied)),
-            ("snapshot", snapshot),
-            (
-                "configuration",
-                format!("{} (since index {})", configuration(&node_state.members), node_state.members_index),
-            ),
-            ("clock", time(world.clock(node).0)),
-            ("cut off from", node_list(&cuts)),
-        ]);
 
-        if picture.mirror.is_opaque() {
-            // Nothing from the term to the configuration is known.
-            facts.drain(2..facts.len() - 2);
-            facts[0].0 = "state";
-        }
+        let mut facts = vec![
+            (perspective.standing_label(), picture.cluster.mark(node).standing.name().to_string()),
+            ("restarts", picture.mirror.nodes[node.index()].life.saturating_sub(1).to_string()),
+        ];
+        facts.extend(perspective.raft_facts(&picture, node));
+        facts.push(("clock", time(world.clock(node).0)));
+        facts.push(("cut off from", node_list(&cuts)));
         self.facts(&facts)
     }
 
@@ -96,99 +65,23 @@ impl Inspector<'_> {
         }
     }
 
-    /// Shows the last `count` entries of a log and whether each is durable, committed or applied.
+    /// Shows the last `count` entries of a node's log, or the last lines that a whole server has printed.
     pub(super) fn log(self, node: ProcessId, count: u64) -> String {
         let picture = self.recording.picture(self.event);
-        if picture.mirror.is_opaque() {
-            return self.output(node, count);
-        }
-
-        let node_state = &picture.mirror.nodes[node.index()];
-        let first = node_state.log.base() + 1;
-        let last = node_state.log.last_index();
-        if first > last {
-            return format!("  the log of node {node} is empty after index {}\n", node_state.log.base());
-        }
-
-        let from = first.max(last.saturating_sub(count.saturating_sub(1)));
-        let title = |text: &str| (DIM, text.to_string());
-        let mut rows = vec![vec![title("index"), title("term"), title("command"), title("state")]];
-        for (index, cell) in (from..).zip(node_state.log.run(from, u64::MAX)) {
-            let is_durable = node_state.durable.log.prefix_at(index) == Some(cell.prefix)
-                || index <= node_state.durable.log.base();
-            let is = match () {
-                () if index <= node_state.applied => "applied",
-                () if index <= node_state.commit => "committed",
-                () if !picture.shows_disks => "shown in a call",
-                () if is_durable => "on disk",
-                () => "in memory",
-            };
-            let command = seaworthy_text::escaped(&self.recording.narrator.command(cell.command));
-            rows.push(vec![
-                (PLAIN, index.to_string()),
-                (PLAIN, cell.term.to_string()),
-                (PLAIN, command),
-                (if index <= node_state.commit { BOLD } else { PLAIN }, is.to_string()),
-            ]);
-        }
+        let Listing { rows, remark } = perspective::of(&picture).log(self.recording, self.event, node, count);
 
         let mut out = self.renderer.wrapped(&rows);
-        if from > first {
-            let _ = writeln!(out, "  {} earlier entries: `log {node} {}`", from - first, last - first + 1);
+        if let Some(remark) = remark {
+            let _ = writeln!(out, "  {remark}");
         }
         out
     }
 
-    /// Shows the last `count` lines that a node has printed.
-    fn output(self, node: ProcessId, count: u64) -> String {
-        let last = self.recording.records(self.event).last().map_or(0, |(stamp, _)| stamp.number);
-        let lines =
-            self.recording.kept().printed_by(node, last).take(usize::try_from(count).unwrap_or(usize::MAX));
-        let mut rows: Vec<Vec<Cell>> = lines
-            .map(|(stamp, line)| {
-                vec![(DIM, time(stamp.at.nanos())), (PLAIN, seaworthy_text::escaped(&line.text()))]
-            })
-            .collect();
-        rows.reverse();
-
-        if rows.is_empty() {
-            format!("  node {node} has printed nothing\n")
-        } else {
-            self.renderer.wrapped(&rows)
-        }
-    }
-
     pub(super) fn disk(self, node: ProcessId, world: &World) -> String {
         let picture = self.recording.picture(self.event);
-        let node_state = &picture.mirror.nodes[node.index()].durable;
-        let file = |file| {
-            let all = world.file(node, file).len();
-            let durable = world.durable_file(node, file).len();
-            if all == durable { format!("{all} bytes") } else { format!("{all} bytes, {durable} durable") }
-        };
-        let vote = node_state.vote.map_or_else(|| "none".to_string(), |vote| format!("node {vote}"));
-
-        let mut facts = vec![
-            ("term", format!("{}, vote for {vote}", node_state.term)),
-            (
-                "log",
-                format!("last index {} (term {})", node_state.log.last_index(), node_state.log.last_term()),
-            ),
-            ("log file", file(LOG)),
-            ("tail file", file(TAIL)),
-            ("snapshot", file(SNAPSHOT)),
-            ("operations", world.storage_operations(node).to_string()),
-            ("syncs", format!("{} in progress", world.syncs_under_way(node))),
-        ];
-        if self.recording.abilities.owns_storage() {
-            // All that a program stores is in one file, and only some programs say what it means.
-            facts.splice(2..5, [("storage", file(LOG))]);
-            facts.drain(..if picture.shows_disks { 0 } else { 2 });
-        }
-        if picture.mirror.is_opaque() {
-            // A server has only files of its own.
-            facts.remove(0);
-        }
+        let mut facts = perspective::of(&picture).stored(self.recording, &picture, world, node);
+        facts.push(("operations", world.storage_operations(node).to_string()));
+        facts.push(("syncs", format!("{} in progress", world.syncs_under_way(node))));
 
         if world.is_stalled(node) {
             facts.push(("stalled", format!("{} syncs waiting", world.syncs_stalled(node))));

@@ -1,7 +1,7 @@
 //! Shows several events: the neighbours of an event as a list or as a table, and its causes.
 
+use super::cell::{BOLD, Cell, DIM, PLAIN, WRONG};
 use super::inspect::Inspector;
-use super::render::{BOLD, Cell, DIM, PLAIN, WRONG};
 use seaworthy_scenario::Seed;
 use seaworthy_text::{escaped, time};
 use seaworthy_view::diff::{Difference, diff, text, words};

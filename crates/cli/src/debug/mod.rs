@@ -10,6 +10,7 @@
 
 mod branch;
 mod causes;
+mod cell;
 mod commands;
 mod edit;
 mod find;
@@ -17,6 +18,7 @@ mod help;
 mod inspect;
 mod lists;
 mod parse;
+mod perspective;
 mod recording;
 mod render;
 mod snapshots;
@@ -113,8 +115,9 @@ impl Debugger {
         if let Some(left_out) = recording.left_out() {
             out.push_str(&format!("{left_out}; `goto` a record or a time to see them\n"));
         }
-        let opaque = recording.outcome.recognition.as_ref().filter(|program| program.is_opaque());
-        out.extend(opaque.into_iter().flat_map(seaworthy_view::recognition).map(|line| line + "\n"));
+        for line in perspective::of(&recording.picture(recording.last())).introduction(recording) {
+            out.push_str(&format!("{line}\n"));
+        }
 
         if recording.outcome.violation().is_some() {
             out.push_str("`continue` goes to the violation, ");

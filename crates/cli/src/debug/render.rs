@@ -1,7 +1,9 @@
 //! Formats the screen after each move: the event in words, and a line for each node.
 
+use super::cell::{BOLD, Cell, DIM, NEW, PLAIN, WRONG};
+use super::perspective;
 use super::recording::{NodeStates, Recording};
-use anstyle::{AnsiColor, Color, Style};
+use anstyle::Style;
 use seaworthy_text::{escaped, pad, time, width, wrap};
 use seaworthy_view::{Mark, Reach, Standing, style_of};
 use sim_core::ProcessId;
@@ -19,17 +21,8 @@ pub struct Renderer {
     pub ascii: bool,
 }
 
-pub(super) const PLAIN: Style = Style::new();
-pub(super) const DIM: Style = Style::new().dimmed();
-pub(super) const BOLD: Style = Style::new().bold();
-pub(super) const WRONG: Style = Style::new().bold().fg_color(Some(Color::Ansi(AnsiColor::Red)));
-const NEW: Style = Style::new().bold().fg_color(Some(Color::Ansi(AnsiColor::Yellow)));
-
 /// The most nodes that are all listed after a move. In a larger cluster only leaders and changed nodes are.
 const NODES_MAX: usize = 9;
-
-/// A text and its style.
-pub(super) type Cell = (Style, String);
 
 impl Renderer {
     pub(super) fn ink(self, style: Style, text: &str) -> String {
@@ -126,12 +119,7 @@ fn widths(rows: &[Vec<Cell>]) -> Vec<usize> {
 
 /// Returns the state of a node as cells.
 fn row(picture: &NodeStates, node: ProcessId) -> Vec<Cell> {
-    let mirror = &picture.mirror.nodes[node.index()];
     let mark = picture.cluster.mark(node);
-    let last = |log: &seaworthy_checker::cluster_state::LogState| log.last_index().to_string();
-    let is_up = !matches!(mark.standing, Standing::Absent | Standing::Down);
-    let alive = |text: String| if is_up { text } else { "-".to_string() };
-    let vote = mirror.vote.map_or_else(|| "-".to_string(), |vote| vote.to_string());
     let reach = match mark.reach {
         Reach::Everybody => String::new(),
         Reach::Side(side) => format!("side {}", char::from(b'a' + side.min(25))),
@@ -139,25 +127,10 @@ fn row(picture: &NodeStates, node: ProcessId) -> Vec<Cell> {
         Reach::Isolated => "cut off".to_string(),
     };
 
-    let texts = [
-        node.to_string(),
-        mark.standing.name().to_string(),
-        alive(mirror.term.to_string()),
-        alive(vote),
-        alive(mirror.commit.to_string()),
-        alive(mirror.applied.to_string()),
-        alive(last(&mirror.log)),
-        alive(mirror.log.last_term().to_string()),
-        if picture.shows_disks { last(&mirror.durable.log) } else { "?".to_string() },
-        reach,
-    ];
-
-    let mut cells: Vec<Cell> = texts.into_iter().map(|text| (PLAIN, text)).collect();
-    cells[1].0 = plain(mark);
-    if picture.mirror.is_opaque() {
-        // Only the node, its state and its links are known.
-        cells.drain(2..cells.len() - 1);
-    }
+    let mut cells = vec![(PLAIN, node.to_string()), (plain(mark), mark.standing.name().to_string())];
+    let columns = perspective::of(picture).columns(picture, node);
+    cells.extend(columns.into_iter().map(|text| (PLAIN, text)));
+    cells.push((PLAIN, reach));
     cells
 }
 
@@ -170,21 +143,12 @@ fn plain(mark: Mark) -> Style {
     }
 }
 
-/// The headings of the table of nodes, in two lines.
-const HEADINGS: [[&str; 10]; 2] = [
-    ["", "", "", "voted", "commit", "applied", "last", "last", "index", ""],
-    ["node", "role", "term", "for", "index", "index", "index", "term", "on disk", ""],
-];
-
 impl Renderer {
     /// Lists the nodes. Marks what has changed since `before`.
     pub(super) fn nodes(self, now: &NodeStates, before: Option<&NodeStates>, all: bool) -> String {
         let nodes = 0..u16::try_from(now.mirror.nodes.len()).unwrap_or(u16::MAX);
-        let mut rows: Vec<Vec<Cell>> =
-            HEADINGS.map(|line| line.map(|word| (DIM, word.to_string())).into()).into();
-        if now.mirror.is_opaque() {
-            rows = vec![["node", "state", ""].map(|word| (DIM, word.to_string())).into()];
-        }
+        let heading = |line: &&[&str]| line.iter().map(|word| (DIM, word.to_string())).collect();
+        let mut rows: Vec<Vec<Cell>> = perspective::of(now).headings().iter().map(heading).collect();
 
         let mut others = 0;
         let is_many = !all && nodes.len() > NODES_MAX;

@@ -1,9 +1,9 @@
 //! The commands that add what-if runs to a session, and compare them.
 
 use super::branch::{Branch, FirstDifference};
+use super::cell::PLAIN;
 use super::commands::Answer;
 use super::inspect::Inspector;
-use super::render::PLAIN;
 use super::{Debugger, Run, parse};
 use seaworthy_checker::record::Record;
 use seaworthy_checker::record::wording::{Fields, named_kind};

@@ -20,9 +20,9 @@ use evidence::{Evidence, Finding};
 use remedy::Remedy;
 use seaworthy_checker::violation::{RuleId, Violation};
 use seaworthy_failure::report::Replay;
-use seaworthy_node::{Declaration, Implementation};
+use seaworthy_node::{Declaration, Implementation, ServerOffer};
 use seaworthy_process::Program;
-use seaworthy_runner::{Unavailable, skip_reason};
+use seaworthy_runner::{Unavailable, fit};
 use steps::DETERMINISM;
 
 /// The group of examples that holds the scenarios of the steps. `example:all` leaves it out.
@@ -31,12 +31,46 @@ const GROUP: &str = "check-node/";
 /// A run with more records is shown without its heartbeats, timers and writes.
 const RECORDS_IN_FULL: u64 = 300;
 
-/// Returns the steps that a node takes, in their order.
-pub(crate) fn steps_of(node: &Declaration) -> Vec<&'static Step> {
-    if node.abilities().is_opaque {
-        return server::STEPS.iter().collect();
+/// The check of one node.
+#[derive(Clone, Copy)]
+pub(crate) enum Check<'a> {
+    /// Checks what its adapter reports.
+    Adapter(&'a Implementation),
+    /// Checks the table and the client of a whole server.
+    Server(&'a Declaration, &'a ServerOffer),
+}
+
+impl<'a> Check<'a> {
+    /// Returns the check for a node. A Go program reports nothing and has no client, so it has none.
+    pub(crate) fn of(implementation: &'a Implementation) -> Option<Self> {
+        let node = implementation.declaration();
+        match node.server() {
+            Some(offer) => Some(Self::Server(node, offer)),
+            None if node.abilities().has_inferred_records => None,
+            None => Some(Self::Adapter(implementation)),
+        }
     }
-    steps::all().filter(|step| step.applies_to(node)).collect()
+
+    /// Returns the steps that the node takes, in their order.
+    pub(crate) fn steps(self) -> Vec<&'static Step> {
+        match self {
+            Self::Adapter(node) => steps::all().filter(|step| step.applies_to(node.declaration())).collect(),
+            Self::Server(..) => server::STEPS.iter().collect(),
+        }
+    }
+
+    /// Takes the node through one step. `programs` run the node, if it is in a child process.
+    pub(crate) fn take(
+        self,
+        step: &Step,
+        replay: &Replay,
+        programs: &[&Program],
+    ) -> Result<Verdict, Unavailable> {
+        match self {
+            Self::Adapter(implementation) => take(step, implementation, replay, programs),
+            Self::Server(node, offer) => server::take(step, node, offer, replay),
+        }
+    }
 }
 
 /// Returns the steps of all kinds of node.
@@ -69,24 +103,22 @@ pub(crate) struct Report {
     pub(crate) command: String,
 }
 
-/// Takes a node through one step. `programs` run the node, if it is in a child process.
-pub(crate) fn take(
+/// Takes a node with an adapter through one step.
+fn take(
     step: &Step,
     implementation: &Implementation,
     replay: &Replay,
     programs: &[&Program],
 ) -> Result<Verdict, Unavailable> {
     let node = implementation.declaration();
-    if let Some(offer) = node.server() {
-        return server::take(step, node, offer, replay);
-    }
 
     // A feature may be of no use without another one.
-    if let Some(reason) = skip_reason(&step.scenario(), node) {
-        return Ok(Verdict::Skipped(reason));
-    }
+    let scenario = match fit(&step.scenario(), node) {
+        Ok(scenario) => scenario,
+        Err(reason) => return Ok(Verdict::Skipped(reason)),
+    };
 
-    let evidence = Evidence::gather(&step.fitted(node), implementation)?;
+    let evidence = Evidence::gather(&scenario, implementation)?;
     let finding = diagnosis::diagnose(step, &evidence);
     if finding.is_none() && step.name != DETERMINISM {
         return Ok(Verdict::Passed(evidence.outcome.notes));
