@@ -108,7 +108,7 @@ impl Context {
 
     /// Returns the same, unless the node has a previous version: a pipeline knows only one program.
     pub(crate) fn sole_program(&self) -> Option<&Arc<Program>> {
-        self.node_program().filter(|_| self.previous.get().is_none())
+        if self.previous.get().is_some() { None } else { self.node_program() }
     }
 
     /// Returns the hash of the first Go package that was built.

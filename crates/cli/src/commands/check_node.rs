@@ -132,8 +132,8 @@ pub(crate) fn check_node(args: &CheckNode, context: &Context, output: &mut Outpu
             output.warn(&warning);
         }
         if !output.quiet {
-            let skipped = Some(rows.len() - passed).filter(|count| *count > 0);
-            let skipped = skipped.map(|count| format!("; {count} skipped")).unwrap_or_default();
+            let skipped = rows.len() - passed;
+            let skipped = if skipped > 0 { format!("; {skipped} skipped") } else { String::new() };
             output.line(&format!("\n{} passed {}{skipped}", node.label(), counted(passed, "step")))?;
         }
         if node.name() == BUILTIN && !args.node.is_used() {

@@ -44,7 +44,7 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     let shard = shard(args)?;
     check_bound(args, CHUNK)?;
     let bound = bound(args);
-    let code_coverage = args.cover_profile.as_ref().map(|_| context.count_code());
+    let code_coverage = args.cover_profile.is_some().then(|| context.count_code());
     let nodes = Nodes::new(&args.node, context, output)?;
     let scenario = scenario(args, &nodes, output)?;
 

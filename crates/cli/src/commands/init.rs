@@ -185,21 +185,23 @@ fn server(folder: &Path, main: &str, output: &mut Output) -> Result<Exit, Failur
 
     // The client is one directory below the project file.
     let names = main.split('/').filter(|name| !matches!(*name, "" | "."));
-    let from_client: Vec<&str> = is_local.then_some("..").into_iter().chain(names).collect();
+    let mut from_client = if is_local { vec![".."] } else { Vec::new() };
+    from_client.extend(names);
     let table =
         template("server/seaworthy.toml").replace("\"PACKAGE\"", &toml_string(&from_client.join("/")));
-    let files = [
-        (folder.join("seaworthy.toml"), table),
-        (folder.join("seaworthy/client.go"), template("server/client.go")),
-    ];
-    let (project, table) = &files[0];
+    let project = folder.join("seaworthy.toml");
     let has_project = project.is_file();
-    let new = &files[usize::from(has_project)..];
-    check_new(new)?;
-    write_all(new, output)?;
+
+    let mut new = Vec::new();
+    if !has_project {
+        new.push((project.clone(), table.clone()));
+    }
+    new.push((folder.join("seaworthy/client.go"), template("server/client.go")));
+    check_new(&new)?;
+    write_all(&new, output)?;
 
     if has_project {
-        output.line(&format!("add this to {}:\n", shown(project)))?;
+        output.line(&format!("add this to {}:\n", shown(&project)))?;
         output.raw(format!("{table}\n").as_bytes())?;
     }
     if !output.quiet {

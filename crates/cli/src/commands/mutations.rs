@@ -105,7 +105,9 @@ mod listing {
                 let about =
                     ours.map_or_else(|| description.to_string(), |bug| format!("breaks {}", bug.breaks()));
                 output.line(&escaped(&format!("  {name:<42} {about}")))?;
-                if let Some(bug) = ours.filter(|_| output.verbose) {
+                if output.verbose
+                    && let Some(bug) = ours
+                {
                     output.line(&format!("      {description}\n      source: {}", bug.source()))?;
                 }
             }

@@ -76,7 +76,8 @@ pub(crate) fn nodes(args: &NodeArgs, context: &Context, output: &mut Output) -> 
         }
     }
 
-    for NamedNode { name, source } in nodes.project.nodes.iter().filter(|_| !args.is_used()) {
+    let not_started = if args.is_used() { &[] } else { nodes.project.nodes.as_slice() };
+    for NamedNode { name, source } in not_started {
         let (label, text) = match source {
             Source::Command { command, .. } => ("  command", command),
             Source::Go(package) => ("  go", package),

@@ -168,7 +168,7 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
         });
         report::add_caveats(&mut document, None, &replayed.outcome);
         context.print_json(document, output)?;
-    } else if let Some(played) = played.filter(|_| is_drawn) {
+    } else if is_drawn && let Some(played) = played {
         play.print(&played, &[what], None, context, output)?;
         capsules::print_entry(entry, &accepted, output)?;
         next.map_or(Ok(()), |command| output.next(&command))?;

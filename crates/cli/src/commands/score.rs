@@ -180,7 +180,10 @@ fn add_contenders(
     // All options are checked before the first run.
     let mut planned = Vec::new();
     for (position, node) in nodes.iter().map(Implementation::declaration).enumerate() {
-        let name = args.label.as_deref().filter(|_| position == 0).unwrap_or_else(|| node.name());
+        let name = match &args.label {
+            Some(label) if position == 0 => label,
+            _ => node.name(),
+        };
         for variant in [&Variant::default()].into_iter().chain(&args.with) {
             let with = variant.to_string();
             let trials: Result<Vec<Trial>, String> =

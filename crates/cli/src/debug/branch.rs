@@ -85,10 +85,10 @@ impl Recording {
             Vec::new()
         });
 
-        match steps.filter(|_| is_alone) {
-            Some(steps) => self.branch(Scenario { steps, ..self.scenario.clone() }),
-            None => Err("the message is held and released together with others: expected one that the \
-                         network or `deliver_one` delivers"
+        match steps {
+            Some(steps) if is_alone => self.branch(Scenario { steps, ..self.scenario.clone() }),
+            _ => Err("the message is held and released together with others: expected one that the \
+                      network or `deliver_one` delivers"
                 .to_string()),
         }
     }
@@ -191,10 +191,10 @@ impl Recording {
             // Stop if the original violation occurs again: leaving out more steps could hide it.
             let signature = |recording: &Self| recording.outcome.violation().map(Violation::signature);
             let may_go_on = may_go_on && signature(&recording) != signature(self);
-            let Some(steps) = recording.without_impossible(&mut left_out).filter(|_| may_go_on) else {
-                return Ok(Branch { tape: recording, left_out });
-            };
-            scenario.steps = steps;
+            match recording.without_impossible(&mut left_out) {
+                Some(steps) if may_go_on => scenario.steps = steps,
+                _ => return Ok(Branch { tape: recording, left_out }),
+            }
         }
     }
 

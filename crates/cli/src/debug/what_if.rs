@@ -132,7 +132,8 @@ impl Debugger {
         match outcome.violation() {
             Some(found) => {
                 // An event is named by its first record, which is where `continue` stops.
-                let event = recording.index_of(found.record).map(|_| recording.event_of(found.record));
+                let event =
+                    recording.index_of(found.record).is_some().then(|| recording.event_of(found.record));
                 let head = event.map(|event| recording.head(event));
                 let (record, at) = head.map_or((found.record, found.at), |head| (head.number, head.at));
                 format!("{} violated at #{record}, {}", found.property, time(at.nanos()))

@@ -15,7 +15,10 @@ pub(crate) const ALL: &str = "example:all";
 
 /// Returns the name after [`PREFIX`], unless a file has that path.
 fn name_in(path: &Path) -> Option<&str> {
-    let name = path.to_str()?.strip_prefix(PREFIX).filter(|_| path.symlink_metadata().is_err())?;
+    let name = path.to_str()?.strip_prefix(PREFIX)?;
+    if path.symlink_metadata().is_ok() {
+        return None;
+    }
     Some(name.trim_end_matches('/').trim_end_matches(".json"))
 }
 

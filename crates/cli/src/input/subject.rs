@@ -88,8 +88,8 @@ impl SubjectArgs {
     }
 
     fn read(&self, path: &Path, nodes: &Nodes<'_>, output: &Output) -> Result<Subject, Failure> {
-        if let Some(seed) =
-            path.to_str().and_then(|text| text.parse::<Seed>().ok()).filter(|_| !path.exists())
+        if let Some(seed) = path.to_str().and_then(|text| text.parse::<Seed>().ok())
+            && !path.exists()
         {
             return Err(Failure::file(path, format!("there is no such file; for the seed, write {seed}")));
         }
@@ -159,7 +159,10 @@ pub(crate) fn of_line(
     open: impl Fn(&OverrideArgs) -> Result<Subject, Failure>,
 ) -> Result<Subject, Failure> {
     let subject = open(overrides)?;
-    let Some(digest) = digest.filter(|_| subject.replay.scenario.is_none()) else { return Ok(subject) };
+    let Some(digest) = digest else { return Ok(subject) };
+    if subject.replay.scenario.is_some() {
+        return Ok(subject);
+    }
 
     let beyond = open(&OverrideArgs { beyond_model: true, ..overrides.clone() })?;
     let is_meant = beyond.scenario != subject.scenario

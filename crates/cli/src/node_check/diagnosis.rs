@@ -10,20 +10,22 @@ use seaworthy_node::{Action, Convention, EntryKind, Envelope, Event, MessageFact
 
 /// Returns the first mistake that the run of a step shows.
 pub(super) fn diagnose(step: &Step, evidence: &Evidence) -> Option<Finding> {
-    let Some(violation) = evidence.outcome.violation() else {
-        return inspections::always(evidence).or_else(|| (step.inspect)(evidence));
-    };
-    let what = violation.what_without_step().lines().next().unwrap_or_default();
+    if let Some(finding) = inspections::always(evidence) {
+        return Some(finding);
+    }
+    let Some(violation) = evidence.outcome.violation() else { return (step.inspect)(evidence) };
+
     let is_stuck = matches!(violation.property, Property::Expectation | Property::Convergence);
-    let life = violation.node.and_then(|node| evidence.life_of(node));
-    inspections::always(evidence).or_else(|| stall(step, evidence).filter(|_| is_stuck)).or_else(|| {
-        let mistake = match life {
-            _ if is_stuck || Property::SERVICE.contains(&violation.property) => step.suspect,
-            Some(life) => Suspect { evidence, life }.mistake(violation),
-            None => Mistake::Unsafe,
-        };
-        Some(mistake.because(what))
-    })
+    if is_stuck && let Some(finding) = stall(step, evidence) {
+        return Some(finding);
+    }
+
+    let mistake = match violation.node.and_then(|node| evidence.life_of(node)) {
+        _ if is_stuck || Property::SERVICE.contains(&violation.property) => step.suspect,
+        Some(life) => Suspect { evidence, life }.mistake(violation),
+        None => Mistake::Unsafe,
+    };
+    Some(mistake.because(violation.what_without_step().lines().next().unwrap_or_default()))
 }
 
 /// Looks for the reason why a cluster does not do what a step waits for.

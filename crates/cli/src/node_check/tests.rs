@@ -99,6 +99,7 @@ fn a_rust_node_gets_advice_in_the_words_of_the_trait() {
         _ => None,
     });
     let (step, report) = failure.unwrap();
-    assert_eq!((step, report.mistake), ("timer", Mistake::NoElection));
+    assert_eq!(step, "timer");
+    assert_eq!(report.mistake, Mistake::NoElection);
     assert!(report.advice[0].starts_with("Start an election when `Timer::Election` fires"));
 }

@@ -105,7 +105,10 @@ impl Implied {
         let mut choices = choices.into_iter();
         let mut lines = vec![format!("cannot tell which Raft to test: {why}\nuse one of:")];
         lines.extend(choices.by_ref().take(CHOICES_MAX));
-        lines.extend(Some(choices.count()).filter(|more| *more > 0).map(|more| format!("({more} more)")));
+        let more = choices.count();
+        if more > 0 {
+            lines.push(format!("({more} more)"));
+        }
         lines.push(format!("--node {BUILTIN}, for Seaworthy's own node"));
         Self::Unclear(lines.join("\n  "))
     }

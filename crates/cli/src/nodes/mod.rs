@@ -97,7 +97,9 @@ impl<'a> Nodes<'a> {
         let mut project = Project::open(args.project.as_deref(), output)?;
         let mut file = args.project.clone();
         let mut server_name = None;
-        if let Some(directory) = args.go.as_deref().filter(|_| args.lab.is_none()) {
+        if args.lab.is_none()
+            && let Some(directory) = args.go.as_deref()
+        {
             if file.is_none()
                 && let Some(own) = server::own_project(&project, directory, output)?
             {
@@ -130,7 +132,7 @@ impl<'a> Nodes<'a> {
         let started = if let Some(command) = &args.node_command {
             Some((start(command, timeout)?, "--node-command", command.clone()))
         } else if server_name.is_none()
-            && let Some(directory) = args.go.clone().or_else(|| args.lab.map(|_| ".".into()))
+            && let Some(directory) = args.go.clone().or_else(|| args.lab.is_some().then(|| ".".into()))
         {
             let started = start_go(&directory, args.lab, context, output)?;
             nodes.go_name = started.node.declaration().name().to_string().into();
@@ -285,8 +287,10 @@ impl<'a> Nodes<'a> {
         has_bug: bool,
     ) -> Accepted {
         let declared = name(implementation.unwrap_or(BUILTIN));
-        let short_name = self.short_name.get().filter(|_| declared != BUILTIN);
-        let names: Vec<&str> = [declared].into_iter().chain(short_name.map(String::as_str)).collect();
+        let mut names = vec![declared];
+        if declared != BUILTIN {
+            names.extend(self.short_name.get().map(String::as_str));
+        }
         self.project.accepted(&names, scenario, has_bug)
     }
 
@@ -306,7 +310,11 @@ impl<'a> Nodes<'a> {
             }
         }
 
-        let Some(label) = label.filter(|_| !self.project.nodes.is_empty()) else { return Ok(()) };
+        if self.project.nodes.is_empty() {
+            return Ok(());
+        }
+
+        let Some(label) = label else { return Ok(()) };
         let Err(error) = build::named_implementation(label) else { return Ok(()) };
         let message = match self.project.node(label) {
             Some(NamedNode { name, source }) => format!(
@@ -331,8 +339,11 @@ impl<'a> Nodes<'a> {
         context: &'a Context,
         output: &mut Output,
     ) -> Result<Self, Failure> {
-        let nodes = Self::new(args, context, output)?;
-        Ok(Self { chosen: nodes.chosen.filter(|_| args.node.is_some()), ..nodes })
+        let mut nodes = Self::new(args, context, output)?;
+        if args.node.is_none() {
+            nodes.chosen = None;
+        }
+        Ok(nodes)
     }
 
     /// Returns the node of the command line, or else all nodes, each with whether it is the default.
@@ -411,8 +422,10 @@ impl<'a> Nodes<'a> {
     pub(crate) fn arguments(&self, implementation: Option<&str>) -> Vec<String> {
         let Some(implementation) = implementation else {
             let is_plain = self.chosen.is_none() && !self.context.has_own_raft();
-            let named = ["--node", BUILTIN].map(String::from).into_iter().filter(|_| !is_plain);
-            return named.chain(self.project_arguments.clone()).collect();
+            let mut arguments =
+                if is_plain { Vec::new() } else { vec!["--node".to_string(), BUILTIN.to_string()] };
+            arguments.extend_from_slice(&self.project_arguments);
+            return arguments;
         };
         if self.short_name.get().is_some() {
             return self.context.node_arguments();

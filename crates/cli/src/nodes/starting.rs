@@ -45,8 +45,10 @@ pub(crate) fn start_named(
     context: &Context,
     output: &mut Output,
 ) -> Result<Option<Started>, Failure> {
-    let named = project.node(label).filter(|_| seaworthy_node::find(label).is_none());
-    named.map(|node| start_entry(project, node, timeout, context, output)).transpose()
+    if seaworthy_node::find(label).is_some() {
+        return Ok(None);
+    }
+    project.node(label).map(|node| start_entry(project, node, timeout, context, output)).transpose()
 }
 
 /// Starts a node of the project file.

@@ -99,11 +99,11 @@ impl<'a> Paths<'a> {
             }
             Command::Import(args) => paths.input(Some(&args.log)).output("--output", args.out.as_ref()),
             Command::Regress(args) => {
-                let inputs = args
-                    .junit
-                    .as_ref()
-                    .and_then(|_| files::find_capsules(&args.files).ok())
-                    .unwrap_or_default();
+                let inputs = if args.junit.is_some() {
+                    files::find_capsules(&args.files).unwrap_or_default()
+                } else {
+                    Vec::new()
+                };
                 Self { inputs, ..paths }.junit(args.junit.as_ref(), Package::Regress)
             }
             Command::Explain(args) => paths.input(Some(&args.file)),
@@ -212,8 +212,12 @@ fn none<T>() -> io::Result<T> {
 /// Returns the full path of a file that does not exist yet.
 fn absent(path: &Path) -> Option<PathBuf> {
     let is_absent = path.metadata().is_err_and(|error| error.kind() == ErrorKind::NotFound);
+    if !is_absent {
+        return None;
+    }
+
     let path = capsule::target(path);
-    let folder = directory_of(&path).canonicalize().ok().filter(|_| is_absent)?;
+    let folder = directory_of(&path).canonicalize().ok()?;
     Some(folder.join(path.file_name()?))
 }
 

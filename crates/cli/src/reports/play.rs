@@ -83,8 +83,10 @@ pub(crate) fn next_command(subject: &Subject, outcome: &Outcome) -> Option<Strin
         Some(replay.command("explain", seed))
     } else if !outcome.tolerated.is_empty() && replay.capsule.is_none() {
         Some(Replay { check_anyway: true, ..replay.clone() }.command("explain", seed))
+    } else if replay.scenario.is_some() {
+        Some(format!("{} --runs 1000", replay.command("fuzz", None)))
     } else {
-        replay.scenario.as_ref().map(|_| format!("{} --runs 1000", replay.command("fuzz", None)))
+        None
     }
 }
 
@@ -95,7 +97,11 @@ pub(crate) fn focus(
     violation: Option<u64>,
     output: &mut Output,
 ) -> Option<RangeInclusive<u64>> {
-    let at = violation.filter(|_| records > DRAWN_MAX && view == View::Table)?;
+    if records <= DRAWN_MAX || view != View::Table {
+        return None;
+    }
+
+    let at = violation?;
     let window = at.saturating_sub(AROUND).max(1)..=records.min(at + AROUND);
     let first = window.start();
     let last = window.end();
@@ -175,10 +181,9 @@ impl Play<'_> {
         output: &mut Output,
     ) -> Result<(), Failure> {
         let violation = outcome.violation().map(seaworthy_view::record_to_mark);
-        let around = self.around.zip(violation).filter(|_| self.view != View::Auto);
-        let window = match around {
-            Some((around, at)) => Some(at.saturating_sub(around)..=at + around),
-            None => focus(self.view, outcome.records, violation, output),
+        let window = match self.around.zip(violation) {
+            Some((around, at)) if self.view != View::Auto => Some(at.saturating_sub(around)..=at + around),
+            _ => focus(self.view, outcome.records, violation, output),
         };
 
         let heading = Heading {

@@ -81,7 +81,7 @@ impl Canvas {
         self.y += 8;
         for (line, class) in ["head", "soft"].into_iter().enumerate() {
             for (index, title) in titles.iter().enumerate() {
-                self.text((LEFT + index * PANEL, self.width), class, title[line]);
+                self.text(LEFT + index * PANEL, self.width, class, title[line]);
             }
             self.y += LINE;
         }
@@ -96,7 +96,7 @@ impl Canvas {
     }
 
     /// Writes a text, cut to about the width that is left before `right`.
-    fn text(&mut self, (x, right): (usize, usize), class: &str, text: &str) {
+    fn text(&mut self, x: usize, right: usize, class: &str, text: &str) {
         let lines = lines(text, right - x);
         let text = lines.first().map_or("", String::as_str);
         let more = if lines.len() > 1 { "…" } else { "" };
@@ -119,7 +119,7 @@ impl Canvas {
     fn situation(&mut self, card: &Scorecard, name: &str, scales: [u64; TITLES.len()], shown: Range<usize>) {
         self.body += &format!("<path d=\"M{MARGIN} {}H{}\"/>\n", self.y - 7, self.width - MARGIN);
         self.y += 10;
-        self.text((MARGIN, LEFT), "head", name);
+        self.text(MARGIN, LEFT, "head", name);
 
         for (contender, colour) in card.contenders.iter().zip(COLOURS.iter().cycle()) {
             match contender.figures(name) {
@@ -138,10 +138,10 @@ impl Canvas {
 
                         let x = LEFT + (index - shown.start) * PANEL;
                         self.bar(x, length, colour);
-                        self.text((x + length + 4, self.width), class, &cell.text());
+                        self.text(x + length + 4, self.width, class, &cell.text());
                     }
                 }
-                Err(why) => self.text((LEFT, self.width), "bad", &format!("{}: {why}", contender.label)),
+                Err(why) => self.text(LEFT, self.width, "bad", &format!("{}: {why}", contender.label)),
             }
             self.y += LINE;
         }

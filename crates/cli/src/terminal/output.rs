@@ -27,9 +27,11 @@ pub(crate) struct Output {
     pub(crate) error_color: bool,
     /// The width of tables in columns.
     pub(crate) width: usize,
-    /// Whether text on standard output, and on standard error, is wrapped to that width. Without `--width`,
-    /// pipes and files get whole lines for `grep`.
-    wraps: (bool, bool),
+    /// Whether text on standard output is wrapped to that width. Without `--width`, pipes and files get whole
+    /// lines for `grep`.
+    wraps: bool,
+    /// The same for standard error.
+    wraps_errors: bool,
     pub(crate) ascii: bool,
 }
 
@@ -57,9 +59,8 @@ impl Output {
             color: wants(anstream::AutoStream::choice(&io::stdout())),
             error_color: wants(anstream::AutoStream::choice(&io::stderr())),
             width,
-            wraps: [io::stdout().is_terminal(), io::stderr().is_terminal()]
-                .map(|is| is || common.width.is_some())
-                .into(),
+            wraps: io::stdout().is_terminal() || common.width.is_some(),
+            wraps_errors: io::stderr().is_terminal() || common.width.is_some(),
             ascii: common.ascii,
         }
     }
@@ -86,7 +87,7 @@ impl Output {
 
     /// Does the same for a text that has its last line break.
     pub(crate) fn lines(&mut self, text: &str) -> io::Result<()> {
-        self.raw(self.fitted(text, self.wraps.0).as_bytes())
+        self.raw(self.fitted(text, self.wraps).as_bytes())
     }
 
     /// Prints the command to try next, unless `--quiet` is set.
@@ -96,13 +97,14 @@ impl Output {
 
     /// Returns how many rows of the screen a text takes.
     pub(crate) fn rows(&self, text: &str) -> usize {
-        self.fitted(text, self.wraps.0).lines().map(|line| width(line).div_ceil(self.width).max(1)).sum()
+        self.fitted(text, self.wraps).lines().map(|line| width(line).div_ceil(self.width).max(1)).sum()
     }
 
     /// Returns the digest for a replay line that people read: its checkpoints are long, and come only with
     /// `--verbose`.
     pub(crate) fn digest(&self, whole: &Fingerprint) -> Fingerprint {
-        Fingerprint { digest: whole.digest, checkpoints: whole.checkpoints.clone().filter(|_| self.verbose) }
+        let checkpoints = if self.verbose { whole.checkpoints.clone() } else { None };
+        Fingerprint { digest: whole.digest, checkpoints }
     }
 
     /// Prints a JSON document.
@@ -156,7 +158,7 @@ impl Output {
     /// Prints a line to standard error.
     pub(crate) fn warn(&mut self, text: &str) {
         // An error here could only be reported to the same stream.
-        let _ = writeln!(io::stderr().lock(), "{}", self.fitted(text, self.wraps.1));
+        let _ = writeln!(io::stderr().lock(), "{}", self.fitted(text, self.wraps_errors));
     }
 
     /// Prints an error.

@@ -78,7 +78,7 @@ fn fields(line: &str) -> Box<dyn Iterator<Item = Word<'_>> + '_> {
 /// left.
 fn hanging(line: &str, width: usize) -> usize {
     let indent = line.len() - line.trim_start_matches(' ').len();
-    let left = line.get(indent..width / 3).filter(|_| indent > 0);
+    let left = if indent > 0 { line.get(indent..width / 3) } else { None };
     left.and_then(|left| left.rfind("  ")).map_or(indent + 2, |gap| indent + gap + 2).min(width / 3)
 }
 

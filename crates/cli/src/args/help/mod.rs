@@ -8,8 +8,7 @@ use crate::edition::Edition;
 use clap::{Command, CommandFactory};
 
 /// The commands that `-h` lists.
-const USUAL: (&str, &[&str]) =
-    ("Usual commands", &["init", "run", "fuzz", "explain", "replay", "regress", "manual"]);
+const USUAL: &[&str] = &["init", "run", "fuzz", "explain", "replay", "regress", "manual"];
 
 /// The commands as `--help` groups them.
 const GROUPS: [(&str, &[&str]); 4] = [
@@ -101,13 +100,15 @@ fn laid_out(command: Command, edition: Edition) -> Command {
 }
 
 /// Returns a heading and some commands of the program, as a part of its help.
-fn listed(program: &Command, (heading, names): (&str, &[&str])) -> String {
+fn listed(program: &Command, heading: &str, names: &[&str]) -> String {
     let header = program.get_styles().get_header();
     let literal = program.get_styles().get_literal();
 
     let mut text = format!("{header}{heading}:{header:#}\n");
     for command in names.iter().filter_map(|name| program.find_subcommand(name)) {
-        if let Some(about) = command.get_about().filter(|_| !command.is_hide_set()) {
+        if !command.is_hide_set()
+            && let Some(about) = command.get_about()
+        {
             text += &format!("  {literal}{:<14}{literal:#} {about}\n", command.get_name());
         }
     }
@@ -123,9 +124,10 @@ pub(crate) fn command(edition: Edition) -> Command {
     let examples = examples("", edition);
 
     let more = "`seaworthy COMMAND -h` has the usual options, and `--help` all commands.";
-    let short = format!("{}\n{examples}\n\n{}", listed(&program, USUAL), edition.with_name(more));
+    let usual = listed(&program, "Usual commands", USUAL);
+    let short = format!("{usual}\n{examples}\n\n{}", edition.with_name(more));
 
-    let groups = GROUPS.map(|group| listed(&program, group)).join("\n");
+    let groups = GROUPS.map(|(heading, names)| listed(&program, heading, names)).join("\n");
     let more = "`seaworthy COMMAND --help` lists options; `--version` prints the version.";
     let long =
         format!("{groups}\n{examples}\n\n{}\n{ENVIRONMENT}\n\n{}", edition.with_name(more), Exit::TABLE);

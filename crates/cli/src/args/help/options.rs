@@ -50,8 +50,11 @@ const ABOUT_GO: [&str; 6] = [
 
 /// Returns a text as this program shows it.
 pub(super) fn text(text: &str, edition: Edition) -> String {
-    let left_out = ABOUT_GO.iter().filter(|_| !edition.has_go());
-    left_out.fold(edition.with_name(text), |text, part| text.replace(part, ""))
+    let text = edition.with_name(text);
+    if edition.has_go() {
+        return text;
+    }
+    ABOUT_GO.iter().fold(text, |text, part| text.replace(part, ""))
 }
 
 /// Returns whether this program can follow an option.

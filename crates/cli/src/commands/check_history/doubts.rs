@@ -25,7 +25,7 @@ const DEPENDS: &str = "the verdict depends on the initial value";
 impl<'a> Doubts<'a> {
     pub(super) fn of(history: &'a History, model: &Model, checked: &'a Checked, budget: u64) -> Self {
         let disorder = history.disorder();
-        let sorted = disorder.and_then(|_| history.sorted_by_time());
+        let sorted = if disorder.is_some() { history.sorted_by_time() } else { None };
         let passes_by_time = sorted.and_then(|sorted| match check(&sorted, model, budget).verdict {
             Verdict::Linearizable => Some(true),
             Verdict::Violation(_) => Some(false),

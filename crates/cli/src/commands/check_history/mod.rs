@@ -99,7 +99,7 @@ pub(crate) fn check_history(args: &CheckHistory, output: &mut Output) -> Result<
 
 /// Returns why a linearizable history shows nothing, if that is so.
 fn idle(history: &History, checked: &Checked) -> Option<&'static str> {
-    history.nothing_to_check(&checked.assumed).filter(|_| checked.verdict == Verdict::Linearizable)
+    if checked.verdict == Verdict::Linearizable { history.nothing_to_check(&checked.assumed) } else { None }
 }
 
 fn is_pass(history: &History, checked: &Checked) -> bool {

@@ -160,12 +160,15 @@ fn run_files(
     }
 
     if totals.ran == 0 {
-        // Otherwise each scenario has its line.
+        // Without --quiet, each scenario has its line.
         let first =
             subjects.iter().find_map(|(subject, reason)| Some((&subject.scenario.name, reason.as_ref()?)));
-        let why =
-            first.filter(|_| output.quiet).map(|(name, reason)| format!("\n{}: {reason}", escaped(name)));
-        let message = format!("nothing was run: every scenario was skipped{}", why.unwrap_or_default());
+        let mut message = "nothing was run: every scenario was skipped".to_string();
+        if output.quiet
+            && let Some((name, reason)) = first
+        {
+            message += &format!("\n{}: {reason}", escaped(name));
+        }
         return Err(Failure::new(Exit::NothingSelected, message));
     }
     Ok(if totals.failed == 0 { Exit::Clean } else { Exit::Violation })
@@ -201,9 +204,10 @@ fn run_one(
 
         let is_known = sweep.known.runs > 0;
         if !(is_brief || (is_known && output.quiet)) {
-            let next = next_command(subject, &played.outcome).filter(|_| !is_list && !is_known);
+            let next = if is_list || is_known { None } else { next_command(subject, &played.outcome) };
             let is_wanted = !is_list && !output.quiet && args.format == Format::Text;
-            let mut notes = report::recognition(sweep.recognition.as_ref().filter(|_| is_wanted));
+            let mut notes =
+                if is_wanted { report::recognition(sweep.recognition.as_ref()) } else { Vec::new() };
             if played.outcome.violation().is_some() {
                 // A failure is the last thing on the screen.
                 for line in notes.drain(..) {
@@ -231,10 +235,11 @@ fn run_one(
                 output.line(&format!("  {}", report::clipped(&line.to_string())))?;
             }
         }
-        let first = sweep.failures.first().filter(|_| totals.verdicts.len() < SHOWN_MAX);
-        totals
-            .verdicts
-            .extend(first.map(|outcome| verdict(&subject.scenario, &subject.replay, outcome, &[], output)));
+        if totals.verdicts.len() < SHOWN_MAX
+            && let Some(first) = sweep.failures.first()
+        {
+            totals.verdicts.push(verdict(&subject.scenario, &subject.replay, first, &[], output));
+        }
     }
 
     if totals.next.is_none() {
@@ -286,7 +291,8 @@ impl Totals {
             output,
         )?;
 
-        let recognition = report::recognition(self.recognition.as_ref().filter(|_| !output.quiet));
+        let recognition =
+            if output.quiet { Vec::new() } else { report::recognition(self.recognition.as_ref()) };
         let caveats = if output.quiet { Vec::new() } else { self.caveats.lines("scenario") };
         let notes = self.not_occurred.iter().chain(&self.entry_warnings).chain(&lost);
         for note in notes.chain(&caveats).chain(&recognition) {
@@ -309,7 +315,7 @@ fn open(
 ) -> Result<(Subject, Option<String>), Failure> {
     let is_alone = args.files == [path];
     let overrides = &args.overrides;
-    let seed = seed_in(path).filter(|_| is_alone);
+    let seed = if is_alone { seed_in(path) } else { None };
     let is_capsule = is_alone && FileKind::of(path) == Some(FileKind::Capsule);
     if (is_capsule || seed.is_some()) && (args.seed.is_some() || args.seeds.is_some()) {
         return Err(Failure::new(Exit::Usage, "--seed and --seeds need a scenario, not a capsule or a seed"));

@@ -95,7 +95,7 @@ pub(super) fn print(
     output: &mut Output,
 ) -> std::io::Result<()> {
     let Subject { scenario, replay, .. } = sweep.subject;
-    let lost = context.loss_warning().filter(|_| is_last);
+    let lost = if is_last { context.loss_warning() } else { None };
     if output.quiet && !sweep.needs_attention() && lost.is_none() {
         return Ok(());
     }
@@ -112,13 +112,18 @@ pub(super) fn print(
     let caveats = sweep.caveat_lines().into_iter().filter(|line| !line.kind.is_about_node());
     let caveats = caveats.map(|line| report::clipped(&line.to_string()));
     let digest = output.verbose.then(|| format!("digest of all runs: {:016x}", sweep.digest.value()));
-    let recognition = report::recognition(sweep.recognition.as_ref().filter(|_| is_last && !output.quiet));
+    let recognition =
+        if is_last && !output.quiet { report::recognition(sweep.recognition.as_ref()) } else { Vec::new() };
     let accepted = sweep.known.occurred().into_iter().map(|(_, line)| line);
     let notes = accepted.chain(caveats).chain(lost).chain(recognition).chain(digest);
     let text = notes.fold(summary(sweep), |text, note| format!("{text}\n  {note}"));
     print_result(&text, !sweep.has_passed(), output)?;
 
+    if !is_last {
+        return Ok(());
+    }
+
     let of_failure = sweep.failures.first().and_then(|outcome| next_command(sweep.subject, outcome));
     let next = of_failure.or_else(|| look_at_warning(&sweep.caveats, replay));
-    next.filter(|_| is_last).map_or(Ok(()), |command| output.next(&command))
+    next.map_or(Ok(()), |command| output.next(&command))
 }

@@ -134,7 +134,9 @@ fn draw(
 
     let kept = keeper.finish();
     let records = kept.records();
-    if let Some(left_out) = kept.left_out().filter(|_| window.is_none()) {
+    if window.is_none()
+        && let Some(left_out) = kept.left_out()
+    {
         output.info(&format!("{left_out}; --from and --to select others"));
     }
 

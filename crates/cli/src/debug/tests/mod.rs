@@ -87,7 +87,8 @@ fn a_part_of_a_run_shows_what_the_whole_run_shows() {
         assert!(part.count() > 20);
         for event in 1..part.last() {
             let same = whole.event_of(part.head(event).number);
-            assert_eq!((part.records(event), part.seen(event)), (whole.records(same), whole.seen(same)));
+            assert_eq!(part.records(event), whole.records(same));
+            assert_eq!(part.seen(event), whole.seen(same));
             assert_eq!(part.describe(event), whole.describe(same));
             assert_eq!(part.under(event).0.place, whole.under(same).0.place);
             if event % 16 == 0 {

@@ -83,7 +83,7 @@ pub(super) fn take(
     // What the client gets is the subject of the next step.
     let belongs_here = |violation: &&Violation| step.name != START || violation.property == Property::NoPanic;
     let violation = outcome.violation().filter(belongs_here);
-    let failing = transcript.failing_operation().filter(|_| step.name == CLIENTS);
+    let failing = if step.name == CLIENTS { transcript.failing_operation() } else { None };
     let (mistake, what) = match (violation, failing) {
         (_, Some(what)) if violation.is_none_or(|one| one.property == Property::Convergence) => {
             (Mistake::FailingOperation, what)

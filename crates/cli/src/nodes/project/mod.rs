@@ -185,8 +185,8 @@ impl Project {
         message: &str,
         output: &Output,
     ) -> Failure {
-        let error = (template.locate(part, &self.text), message.to_string());
-        failure(self.path(), &read::located(self.path(), &self.text, error), output)
+        let span = template.locate(part, &self.text);
+        failure(self.path(), &read::located(self.path(), &self.text, span, message), output)
     }
 
     /// Returns the path of the file, or its usual name if there is none.
@@ -221,8 +221,10 @@ impl Project {
 
     /// Returns the node of the first entry, unless an entry is for the built-in node.
     pub(super) fn other_subject(&self) -> Option<&str> {
-        let has_builtin = self.findings.iter().any(|finding| finding.node == BUILTIN);
-        self.findings.first().filter(|_| !has_builtin).map(|finding| finding.node.as_str())
+        if self.findings.iter().any(|finding| finding.node == BUILTIN) {
+            return None;
+        }
+        self.findings.first().map(|finding| finding.node.as_str())
     }
 
     /// Returns whether entries name this scenario, and all of them are for the built-in node.

@@ -3,6 +3,7 @@
 use super::values::{SpannedError, Text, Value, expected, fields, parsed, string, strings, table};
 use super::{NamedNode, Project, Source, server};
 use crate::args;
+use core::ops::Range;
 use seaworthy_checker::violation::{Property, RuleId, Signature};
 use seaworthy_failure::campaign_results::EvidenceKind;
 use seaworthy_failure::search::Rate;
@@ -28,14 +29,14 @@ const EVIDENCE: [EvidenceKind; 8] = {
 
 /// Reads the text of the file at `path`.
 pub(super) fn project(path: &Path, text: &str) -> Result<Project, FileError> {
-    let (nodes, findings) = contents(text).map_err(|error| located(path, text, error))?;
+    let (nodes, findings) = contents(text).map_err(|(span, message)| located(path, text, span, &message))?;
     Ok(Project { path: Some(path.into()), text: text.into(), nodes, findings, unread: None })
 }
 
 /// Gives an error its line and its column.
-pub(super) fn located(path: &Path, text: &str, (span, message): SpannedError) -> FileError {
+pub(super) fn located(path: &Path, text: &str, span: Range<usize>, message: &str) -> FileError {
     let excerpt = Excerpt::new(&shown(path), text, span.start, span.end);
-    FileError::new(vec![Problem::new(&message, "", excerpt)], 0)
+    FileError::new(vec![Problem::new(message, "", excerpt)], 0)
 }
 
 /// Returns whether a file has the table of a server, even if it has errors.
@@ -52,7 +53,7 @@ fn contents(text: &str) -> Result<(Vec<NamedNode>, Vec<Finding>), SpannedError> 
     let mut named = Vec::new();
     if let Some(nodes) = nodes.map(|nodes| table(nodes, "`[node.NAME]`")).transpose()? {
         for (name, value) in nodes {
-            named.push(node((name.span(), name.get_ref()), value, nodes)?);
+            named.push(node(Text { span: name.span(), text: name.get_ref() }, value, nodes)?);
         }
     }
 
@@ -68,7 +69,7 @@ fn contents(text: &str) -> Result<(Vec<NamedNode>, Vec<Finding>), SpannedError> 
     Ok((named, findings))
 }
 
-fn node_name((span, name): Text<'_>) -> Result<String, SpannedError> {
+fn node_name(Text { span, text: name }: Text<'_>) -> Result<String, SpannedError> {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_.+".contains(c);
     if name.is_empty() || name.starts_with('-') || !name.chars().all(is_plain) {
         let what = "expected the name of a node without its version: letters, digits and `-_.+`";
@@ -79,8 +80,8 @@ fn node_name((span, name): Text<'_>) -> Result<String, SpannedError> {
 
 fn node(name: Text<'_>, value: &Value<'_>, nodes: &DeTable<'_>) -> Result<NamedNode, SpannedError> {
     let own = table(value, "`[node.NAME]`")?;
-    if name.1 == BUILTIN {
-        return Err((name.0, format!("the name `{BUILTIN}` belongs to Seaworthy's own node")));
+    if name.text == BUILTIN {
+        return Err((name.span, format!("the name `{BUILTIN}` belongs to Seaworthy's own node")));
     }
     if server::is_server(own) {
         return Ok(NamedNode { name: node_name(name.clone())?, source: server::read(name, own, nodes)? });
@@ -95,14 +96,17 @@ fn node(name: Text<'_>, value: &Value<'_>, nodes: &DeTable<'_>) -> Result<NamedN
         (Some(_), Some(other)) => {
             return Err((other.span(), "a Go package has no `command` and no `timeout`".to_string()));
         }
-        (Some((span, "")), None) => return Err((span, "expected a directory, such as \".\"".to_string())),
-        (Some((_, directory)), None) => Source::Go(directory.to_string()),
+        (Some(Text { span, text: "" }), None) => {
+            return Err((span, "expected a directory, such as \".\"".to_string()));
+        }
+        (Some(Text { text: directory, .. }), None) => Source::Go(directory.to_string()),
         (None, _) => {
-            let missing = || (name.0.clone(), "this node has no `command` and no `go`".to_string());
-            let (span, command) = string(command.ok_or_else(missing)?)?;
+            let missing = || (name.span.clone(), "this node has no `command` and no `go`".to_string());
+            let Text { span, text: command } = string(command.ok_or_else(missing)?)?;
             let command = args::node::command(command).map_err(|why| (span, why.to_string()))?;
             let timeout = timeout.map(string).transpose()?;
-            let timeout = timeout.map(|(span, text)| args::node::timeout(text).map_err(|why| (span, why)));
+            let timeout =
+                timeout.map(|Text { span, text }| args::node::timeout(text).map_err(|why| (span, why)));
             Source::Command { command, timeout: timeout.transpose()? }
         }
     };
@@ -124,7 +128,7 @@ fn add_findings(entry: &Value<'_>, line: usize, findings: &mut Vec<Finding>) -> 
     }
 
     let mut scenarios: Vec<Option<&str>> =
-        strings(scenarios)?.into_iter().map(|(_, name)| Some(name)).collect();
+        strings(scenarios)?.into_iter().map(|name| Some(name.text)).collect();
     let rules = strings(rules)?.into_iter().map(|text| rule(text, !scenarios.is_empty()));
     let mut patterns: Vec<Pattern> =
         rules.chain(strings(signatures)?.into_iter().map(signature)).collect::<Result<_, _>>()?;
@@ -138,7 +142,7 @@ fn add_findings(entry: &Value<'_>, line: usize, findings: &mut Vec<Finding>) -> 
     let demands = Arc::new(demands(names, within)?);
     let rate: Option<Rate> = rate.map(parsed).transpose()?;
 
-    let (span, reason) = string(reason.ok_or_else(|| lacks("`reason`"))?)?;
+    let Text { span, text: reason } = string(reason.ok_or_else(|| lacks("`reason`"))?)?;
     let reason: Arc<str> = reason.split_whitespace().collect::<Vec<_>>().join(" ").into();
     if reason.is_empty() {
         return Err((span, "the reason is empty: say why this failure is accepted".to_string()));
@@ -173,13 +177,13 @@ fn demands(
     use EvidenceKind::{After, AfterAnywhere, Printed, Stall};
     let mut names = Vec::new();
     for (kind, value) in EVIDENCE.into_iter().zip(values) {
-        for (span, name) in strings(value)? {
+        for Text { span, text: name } in strings(value)? {
             names.push((kind, evidence_name(kind, name).map_err(|why| (span, why))?));
         }
     }
 
     let has_time = names.iter().any(|(kind, _)| matches!(kind, After | AfterAnywhere | Printed | Stall));
-    if let Some(within) = within.filter(|_| !has_time) {
+    if !has_time && let Some(within) = within {
         return Err((
             within.span(),
             "`within` needs `after`, `after_anywhere`, `stall` or `printed`".to_string(),
@@ -215,7 +219,7 @@ fn evidence_name(kind: EvidenceKind, name: &str) -> Result<String, String> {
     ))
 }
 
-fn rule_id((span, name): Text<'_>) -> Result<RuleId, SpannedError> {
+fn rule_id(Text { span, text: name }: Text<'_>) -> Result<RuleId, SpannedError> {
     name.parse().map_err(|_| {
         let Ok(property) = name.parse::<Property>() else {
             let advice = did_you_mean(name, RuleId::ALL.iter().map(|rule| rule.name()));
@@ -234,16 +238,16 @@ fn rule(text: Text<'_>, has_scenario: bool) -> Result<Pattern, SpannedError> {
         matches!(rule, RuleId::Panicked | RuleId::CannotStart) || rule.property() == Property::Expectation;
     if rule.property() == Property::Linearizability {
         let advice = "write `signature = \"linearizability\"`";
-        Err((text.0, format!("the rules of linearizability cannot be accepted separately\n{advice}")))
+        Err((text.span, format!("the rules of linearizability cannot be accepted separately\n{advice}")))
     } else if quotes && !has_scenario {
         let advice = "accept the `signature` that `fuzz` prints, or name a `scenario`";
-        Err((text.0, format!("the rule `{rule}` is too wide: it would hide unrelated failures\n{advice}")))
+        Err((text.span, format!("the rule `{rule}` is too wide: it would hide unrelated failures\n{advice}")))
     } else {
         Ok(Pattern::Rule(rule))
     }
 }
 
-fn signature((span, text): Text<'_>) -> Result<Pattern, SpannedError> {
+fn signature(Text { span, text }: Text<'_>) -> Result<Pattern, SpannedError> {
     let signature = Signature::from(text.to_string());
     if signature.rule_id().is_some() || text == Property::Linearizability.name() {
         return Ok(Pattern::Signature(signature));
@@ -253,6 +257,7 @@ fn signature((span, text): Text<'_>) -> Result<Pattern, SpannedError> {
             "expected a signature such as `read_safety: stale_read`\n`fuzz` prints that of a new failure";
         return Err((span, what.to_string()));
     };
-    let rule = rule_id((span.clone(), rest.split([' ', ':']).next().unwrap_or_default()))?;
+    let name = rest.split([' ', ':']).next().unwrap_or_default();
+    let rule = rule_id(Text { span: span.clone(), text: name })?;
     Err((span, format!("a signature of the rule `{rule}` begins with `{}: `", rule.property())))
 }

@@ -40,7 +40,7 @@ pub(super) fn is_server(node: &DeTable<'_>) -> bool {
 
 /// Reads the table `own`, which is one of `nodes`.
 pub(super) fn read<'a>(
-    (span, name): Text<'a>,
+    Text { span, text: name }: Text<'a>,
     own: &'a DeTable<'a>,
     nodes: &'a DeTable<'a>,
 ) -> Result<Source, SpannedError> {
@@ -53,15 +53,17 @@ pub(super) fn read<'a>(
     let package = package(get("server").ok_or_else(missing)?)?;
     let directory = match get("go").map(string).transpose()? {
         None => return Err((span, "this node has no `go`: name the directory of its client".to_string())),
-        Some((span, "")) => return Err((span, "expected a directory, such as \".\"".to_string())),
-        Some((_, directory)) => directory.to_string(),
+        Some(Text { span, text: "" }) => {
+            return Err((span, "expected a directory, such as \".\"".to_string()));
+        }
+        Some(Text { text: directory, .. }) => directory.to_string(),
     };
 
     let election_timeout_ns = election_timeout(get("election_timeout"))?;
     let arguments = get("arguments").map(|value| list(value, "a list of strings")).transpose()?;
     let server = ServerTable {
         name: base.map_or(name, |(name, _)| name).to_string(),
-        variant: base.map(|_| name.to_string()),
+        variant: base.is_some().then(|| name.to_string()),
         version: own.get("version").map(version).transpose()?,
         package,
         arguments: arguments.into_iter().flatten().map(template).collect::<Result<_, _>>()?,
@@ -69,7 +71,7 @@ pub(super) fn read<'a>(
         files: files(get("files"))?,
         sizes: get("sizes").map_or_else(|| Ok(vec![SIZE_DEFAULT]), |sizes| alternatives(sizes, size))?,
         settings: settings(get("settings"))?,
-        bugs: entries(get("bugs"), check_name, |text| Ok(string(text)?.1.to_string()))?,
+        bugs: entries(get("bugs"), check_name, |text| Ok(string(text)?.text.to_string()))?,
         heartbeat_ns: heartbeat(get("heartbeat"), election_timeout_ns[0])?,
         election_timeout_ns,
         start_interval: Span::from_nanos(get("start_interval").map_or(Ok(0), interval_ns)?),
@@ -79,7 +81,7 @@ pub(super) fn read<'a>(
 
 /// Returns the name and the table that `like` refers to.
 fn base<'a>(like: &'a Value<'a>, nodes: &'a DeTable<'a>) -> Result<(&'a str, &'a DeTable<'a>), SpannedError> {
-    let (span, name) = string(like)?;
+    let Text { span, text: name } = string(like)?;
     let Some(node) = nodes.get(name) else {
         let advice = did_you_mean(name, nodes.keys().map(|key| &**key.get_ref()));
         return Err((span, format!("this file has no node `{}`{advice}", short(name))));
@@ -93,18 +95,18 @@ fn base<'a>(like: &'a Value<'a>, nodes: &'a DeTable<'a>) -> Result<(&'a str, &'a
 }
 
 fn package(value: &Value<'_>) -> Result<String, SpannedError> {
-    let (span, package) = string(value)?;
+    let Text { span, text: package } = string(value)?;
     args::node::main_package(package).map_err(|why| (span, why))
 }
 
 fn version(value: &Value<'_>) -> Result<String, SpannedError> {
-    let (span, version) = string(value)?;
+    let Text { span, text: version } = string(value)?;
     Declaration::try_new("server", version).map_err(|why| (span, why))?;
     Ok(version.to_string())
 }
 
 fn template(value: &Value<'_>) -> Result<Template, SpannedError> {
-    let (span, text) = string(value)?;
+    let Text { span, text } = string(value)?;
     Ok(Template { text: text.to_string(), span })
 }
 
@@ -199,7 +201,7 @@ fn size(value: &Value<'_>) -> Result<u16, SpannedError> {
 
 fn settings(value: Option<&Value<'_>>) -> Result<Vec<Setting>, SpannedError> {
     let all =
-        entries(value, check_name, |values| alternatives(values, |one| Ok(string(one)?.1.to_string())))?;
+        entries(value, check_name, |values| alternatives(values, |one| Ok(string(one)?.text.to_string())))?;
     Ok(all.into_iter().map(|(name, values)| Setting { name, values }).collect())
 }
 

@@ -12,7 +12,11 @@ pub(super) type SpannedError = (Range<usize>, String);
 pub(super) type Value<'a> = Spanned<DeValue<'a>>;
 
 /// A string, and its bytes in the file.
-pub(super) type Text<'a> = (Range<usize>, &'a str);
+#[derive(Clone)]
+pub(super) struct Text<'a> {
+    pub(super) span: Range<usize>,
+    pub(super) text: &'a str,
+}
 
 pub(super) fn expected(value: &Value<'_>, what: &str) -> SpannedError {
     (value.span(), format!("expected {what}; this is a TOML {}", value.get_ref().type_str()))
@@ -42,7 +46,8 @@ pub(super) fn fields<'a, const N: usize>(
 }
 
 pub(super) fn string<'a>(value: &'a Value<'a>) -> Result<Text<'a>, SpannedError> {
-    Ok((value.span(), value.get_ref().as_str().ok_or_else(|| expected(value, "a string"))?))
+    let text = value.get_ref().as_str().ok_or_else(|| expected(value, "a string"))?;
+    Ok(Text { span: value.span(), text })
 }
 
 /// Reads a string or a list of them. An empty list is an error: it would only look like a restriction.
@@ -56,6 +61,6 @@ pub(super) fn strings<'a>(value: Option<&'a Value<'a>>) -> Result<Vec<Text<'a>>,
 }
 
 pub(super) fn parsed<T: core::str::FromStr<Err: ToString>>(value: &Value<'_>) -> Result<T, SpannedError> {
-    let (span, text) = string(value)?;
+    let Text { span, text } = string(value)?;
     text.parse::<T>().map_err(|error| (span, error.to_string()))
 }

@@ -139,14 +139,15 @@ pub(crate) fn print_report(
             output.detail(&format!("in the {} that passed:\n{}", counted(tally.runs, "run"), tally.text()));
         }
 
-        let accepted = known.occurred().into_iter().map(|(_, line)| line).chain(known.warnings());
-        let accepted = accepted.filter(|_| !output.quiet);
-        let notes: Vec<String> = accepted
-            .chain(printed_caveats(&tally, &known, input, output))
-            .chain(input.nodes.context.loss_warning())
-            .collect();
-        let recognition = report::recognition(recognition(results).as_ref().filter(|_| !output.quiet));
-        for note in recognition.into_iter().chain(notes) {
+        let mut notes = Vec::new();
+        if !output.quiet {
+            notes.extend(report::recognition(recognition(results).as_ref()));
+            notes.extend(known.occurred().into_iter().map(|(_, line)| line));
+            notes.extend(known.warnings());
+        }
+        notes.extend(printed_caveats(&tally, &known, input, output));
+        notes.extend(input.nodes.context.loss_warning());
+        for note in notes {
             output.line(&note)?;
         }
 
@@ -268,14 +269,15 @@ fn recognition(results: &CampaignResults) -> Option<Recognition> {
     let campaign = results.campaign();
     let node = campaign.implementation.as_deref().and_then(seaworthy_node::find);
     let declared = || node.as_ref()?.declaration().recognition().cloned();
-    let drawn_parts = node.as_ref().and_then(|node| node.declaration().drawn_parts());
-    let Some(parts) = drawn_parts.filter(|_| campaign.scenario.is_none()) else {
-        return results.tally().recognition.or_else(declared);
-    };
 
-    let mut recognition = declared()?;
-    recognition.recognised.insert(0, parts);
-    Some(recognition)
+    if campaign.scenario.is_none()
+        && let Some(parts) = node.as_ref().and_then(|node| node.declaration().drawn_parts())
+    {
+        let mut recognition = declared()?;
+        recognition.recognised.insert(0, parts);
+        return Some(recognition);
+    }
+    results.tally().recognition.or_else(declared)
 }
 
 fn replay_command(campaign: &Campaign, input: &ReportInput<'_>) -> Replay {

@@ -177,8 +177,11 @@ fn add_reach(page: &mut Document, tally: &Tally) {
     page.heading("Checks");
     let count = |property: &Property| {
         let count = tally.judged.get(property.name())?;
-        let text =
-            tally.why_unchecked(*property).map_or_else(|| count.to_string(), |_| "not checked".to_string());
+        let text = if tally.why_unchecked(*property).is_some() {
+            "not checked".to_string()
+        } else {
+            count.to_string()
+        };
         Some((property.name().to_string(), Content::Text(text)))
     };
     page.table(["property", "times checked"], &Property::ALL.iter().filter_map(count).collect::<Vec<_>>());
