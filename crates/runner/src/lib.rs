@@ -107,6 +107,10 @@ pub use compat::root::*;
 use driver::{BoundNodes, Driver, Halt, MarkedState, Memory, all_nodes, state_of};
 use executor::Executor;
 
+/// Whether this crate was compiled with optimisation. Without it, runs are many times slower.
+#[doc(hidden)]
+pub const IS_OPTIMISED: bool = option_env!("SEAWORTHY_UNOPTIMISED").is_none();
+
 /// Compiles the program in the README.
 #[cfg(doctest)]
 #[doc = include_str!("../README.md")]

@@ -18,7 +18,7 @@ use seaworthy_failure::campaign_results::{CHUNK, CHUNKS_MAX, Campaign, CampaignR
 use seaworthy_failure::search::{Ending, Plan, Seeds, Shard, Watch, scenario_of};
 use seaworthy_failure::words::{counted, shown};
 use seaworthy_fuzz::Strategy;
-use seaworthy_runner::build;
+use seaworthy_runner::{IS_OPTIMISED, build};
 use seaworthy_scenario::{Scenario, Seed};
 use sim_core::Span;
 use std::path::Path;
@@ -254,8 +254,10 @@ fn announce(args: &Fuzz, campaign: &Campaign, earlier_runs: u64, output: &mut Ou
     if earlier_runs > 0 {
         output.info(&format!("resuming after {}", counted(earlier_runs, "run")));
     }
-    if cfg!(debug_assertions) {
-        output.info("this is a debug build; a release build is many times faster");
+    if !IS_OPTIMISED {
+        output.info(
+            "this is a debug build of the simulator; build with --release to make it many times faster",
+        );
     }
 }
 
