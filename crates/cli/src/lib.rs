@@ -1,6 +1,12 @@
 //! The command-line program `seaworthy`.
 //!
-//! Results go to standard output, progress and diagnostics to standard error. [`Exit`] lists the exit codes.
+//! Owns the commands, their options and their output. Must not know the package `seaworthy`, which calls
+//! [`run`] with its files, or the Go engine, which comes as an [`Edition`]. Results go to standard output,
+//! progress and diagnostics to standard error. [`Exit`] lists the exit codes.
+//!
+//! For example, `seaworthy run a.json` parses its options in `args`, checks its output paths in `reports`,
+//! and enters `commands/run/`. That chooses the Raft in `nodes`, reads the file in `input`, and runs and
+//! prints it in `reports/play.rs`.
 //!
 //! A module imports only those below it:
 //!
@@ -22,6 +28,17 @@
 //! | [`debug`] | a session of the debugger, without a terminal |
 //! | `node_check` | the steps that check an adapter, and their advice |
 //! | [`score`] | the scorecard and its `situations/` |
+//!
+//! # To add X, edit these files
+//!
+//! | to add | edit |
+//! |---|---|
+//! | a flag | `args/`, and the module in `commands/`. `args/help/options.rs` says whether `-h` shows it |
+//! | a command | the same, its arm in `commands/mod.rs`, and its group and an example in `args/help/mod.rs` |
+//! | an option that names an output file | also `reports/output_paths.rs` |
+//! | a key of the project file | `nodes/project/read.rs`; for a server, `server.rs` there and here |
+//! | a step of `check-node` for a feature or convention | `node_check/steps/declared.rs` |
+//! | a file that `init` writes | `commands/init.rs`, and its path in `src/cli.rs` of the root package |
 
 mod args;
 mod bundle;

@@ -1,4 +1,4 @@
-//! `seaworthy score`.
+//! `seaworthy score`: measures how well nodes serve their clients in a set of situations.
 
 use crate::args::{Format, ScoreArgs};
 use crate::context::{Context, Started};

@@ -1,4 +1,7 @@
 //! The example scenarios, which are inside the program.
+//!
+//! `example:disk/wiped` and `example:wiped` name the same scenario, `example:disk` names its group, and
+//! `example:all` names every example. A file with such a path comes first.
 
 use crate::bundle::Bundle;
 use crate::edition::program;

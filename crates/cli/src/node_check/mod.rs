@@ -1,5 +1,10 @@
 //! Takes a node through small steps, finds the mistakes in its adapter, and says what to change.
 //!
+//! Each step is a scenario that every correct Raft passes, and needs little more than the steps before it. So
+//! the first step that fails points to one mistake: a node that passes `start` and fails `timer` does not ask
+//! for votes. `diagnosis` names the mistake, `remedy` looks for a declaration with which the step passes, and
+//! `advice` has the words. A whole server has no adapter, and takes the steps in `server`.
+//!
 //! Must not know the command line.
 
 mod advice;

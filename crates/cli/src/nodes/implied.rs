@@ -1,4 +1,9 @@
 //! Finds the node that a command line without one means. It starts and builds nothing.
+//!
+//! A program that has registered its own Raft means that one. Otherwise the candidates are, in this order: a
+//! server of the project file for this directory, a Go Raft in this directory, the only node of the project
+//! file, and any Go package here. If the user has a Raft and none of these applies, the answer is an error
+//! with the choices, so that a pass of the built-in node is never taken for a pass of theirs.
 
 use super::project::{NamedNode, Project, main_node, projects_below};
 use super::{go, server};

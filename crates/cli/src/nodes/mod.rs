@@ -1,4 +1,11 @@
 //! Chooses the Raft implementation that a command runs.
+//!
+//! The command line decides first: `--node`, `--node-command` or `--go`. Without those, a file runs on the
+//! node that it names. A run that names none gets the [`implied`] node, such as the only node of the project
+//! file.
+//!
+//! A file names a node, never a command, and a program starts only when a run needs it. If a capsule names
+//! `other` and the project file has several nodes, `replay` asks for `--node other` instead of starting it.
 
 pub(crate) mod go;
 pub(crate) mod implied;

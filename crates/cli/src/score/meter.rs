@@ -1,4 +1,8 @@
 //! Measures one run from its records. Captions of the scenario (`note`) say when.
+//!
+//! The meter counts from `score: start` to `score: end`, or else from the beginning to the end of the run. At
+//! `score: catch up` it notes the commit index. A running node has caught up when it applies a later entry,
+//! and the slowest node gives the figure.
 
 use seaworthy_checker::record::{Members, MessageFacts, Note, ProgramNote, Record, Role};
 use seaworthy_runner::{CallMeter, ServiceFigures};
