@@ -20,7 +20,7 @@ use core::fmt;
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::record::{Directive, Hash64};
 use seaworthy_checker::violation::{Facts, Violation};
-use seaworthy_scenario::{Key, Name, Scenario};
+use seaworthy_scenario::{BoundNodes, Key, Name, Scenario, Step};
 use sim_core::record::MarkKind;
 use sim_core::{Digest, Fault, ProcessId, RandomStream, Stamp, TimerId, Traffic, VirtualTime};
 use std::borrow::Cow;
@@ -29,11 +29,10 @@ use std::collections::BTreeMap;
 /// The Raft timers, which steps can hold and fire.
 const TIMERS: [TimerId; 2] = [ELECTION, HEARTBEAT];
 
-/// Returns the hash of the text of a step, by which its draws are counted.
-pub fn hash_of(step: &impl serde::Serialize) -> u64 {
-    let text = serde_json::to_string(step).expect("a step can be written as JSON");
+/// Returns the hash of the JSON of a step, by which its draws are counted.
+pub fn hash_of(json: &str) -> u64 {
     let mut digest = Digest::new();
-    digest.text(&text);
+    digest.text(json);
     digest.value()
 }
 
@@ -46,14 +45,6 @@ pub fn all_nodes(sim: &Cluster<'_>) -> impl Iterator<Item = ProcessId> + Clone +
 /// Returns what the records say about a node.
 pub fn state_of<'a>(sim: &'a Cluster<'_>, node: ProcessId) -> &'a NodeState {
     &sim.observer().judge.cluster().nodes[node.index()]
-}
-
-/// The nodes that a name stands for.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct BoundNodes {
-    pub(crate) nodes: Vec<ProcessId>,
-    /// The highest term of these nodes when the name was bound.
-    pub(crate) term: u64,
 }
 
 /// The state of the cluster when a mark was set.
@@ -246,8 +237,17 @@ impl<'s> Driver<'s> {
 
     /// Returns the random draws of a step. They depend on the seed, on the text of the step and on how often
     /// it was reached, so that they stay the same when another step is removed from the scenario.
-    pub(crate) fn draws(&mut self, step: &impl serde::Serialize) -> RandomStream {
-        let which = hash_of(step);
+    pub(crate) fn draws(&mut self, step: &Step) -> RandomStream {
+        self.draws_of_json(&step.to_json())
+    }
+
+    /// Returns the random draws of a part of a step, or of a name such as `"drill"`, as [`Self::draws`] does.
+    pub(crate) fn draws_for(&mut self, part: &impl serde::Serialize) -> RandomStream {
+        self.draws_of_json(&serde_json::to_string(part).expect("a step can be written as JSON"))
+    }
+
+    fn draws_of_json(&mut self, json: &str) -> RandomStream {
+        let which = hash_of(json);
         let times = self.drawn.entry(which).or_default();
         *times += 1;
         RandomStream::new(self.seed ^ times.rotate_left(32), "steps", which)

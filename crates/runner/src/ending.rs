@@ -6,10 +6,11 @@ use crate::liveness::{Deviations, Liveness};
 use crate::step_path::StepPath;
 use crate::{
     Caveat, CaveatFacts, Cluster, Done, Driver, Executor, Halt, IdleStep, Observers, Outcome, Unavailable,
-    Verdict, all_nodes, caveat,
+    Verdict, all_nodes,
 };
 use seaworthy_checker::record::Directive;
 use seaworthy_checker::violation::Property;
+use seaworthy_outcome::gather;
 use seaworthy_scenario::{End, Expect, Live, Scenario};
 use seaworthy_text::escaped;
 use sim_core::record::MarkKind;
@@ -150,7 +151,7 @@ impl Ending {
 
     /// Takes the caveats of the steps and of what followed them.
     fn take_caveats(&mut self) -> Vec<Caveat> {
-        let mut caveats = caveat::of_steps(core::mem::take(&mut self.idle_steps), self.stopped_at.as_deref());
+        let mut caveats = gather::of_steps(core::mem::take(&mut self.idle_steps), self.stopped_at.as_deref());
         let skipped = self.liveness.excused.take().map(|why| CaveatFacts::LivenessSkipped { why });
         let healed = self.liveness.healed_instead.take().map(|what| CaveatFacts::HealedInstead { what });
         for facts in skipped.into_iter().chain(healed) {
@@ -186,15 +187,15 @@ impl Ending {
         };
 
         let happened = collector.conclude(&judge, misdirected, at);
-        let mut caveats = caveat::of_checks(&judge, recognition);
+        let mut caveats = gather::of_checks(&judge, recognition);
         caveats.extend(self.take_caveats());
         caveats.extend(program_caveats);
         caveats.append(&mut self.open_calls);
-        caveats.extend(caveat::of_recognition(recognition));
+        caveats.extend(gather::of_recognition(recognition));
         // A violation ends a run before the clients and the options have had their turn.
         if violations.is_empty() {
-            caveats.extend(caveat::of_clients(whole, &happened, &judge));
-            caveats.extend(caveat::of_options(whole));
+            caveats.extend(gather::of_clients(whole, &happened, &judge));
+            caveats.extend(gather::of_options(whole));
         }
 
         Outcome {

@@ -107,17 +107,17 @@ impl<'s> Executor<'s> {
             // Their inner steps get here one by one, and those of a `repeat` have rounds of their own.
             Step::Repeat(_) | Step::Choose(_) => None,
             Step::If(condition) => {
-                let that = Predicate::from_json(&self.numbered(&condition.that)?).expect(STILL_VALID);
+                let that =
+                    Predicate::from_json(&self.numbered(&condition.that.to_json())?).expect(STILL_VALID);
                 Some(Step::If(If { that, ..condition.clone() }))
             }
-            step => Some(Step::from_json(&self.numbered(step)?).expect(STILL_VALID)),
+            step => Some(Step::from_json(&self.numbered(&step.to_json())?).expect(STILL_VALID)),
         }
     }
 
-    /// Returns the value as JSON with the number of the round, if it contains `{round}`.
-    fn numbered(&self, value: &impl serde::Serialize) -> Option<String> {
-        let text = serde_json::to_string(value).ok().filter(|text| text.contains("{round}"))?;
-        Some(text.replace("{round}", &self.round.to_string()))
+    /// Returns JSON with the number of the round, if it contains `{round}`.
+    fn numbered(&self, json: &str) -> Option<String> {
+        json.contains("{round}").then(|| json.replace("{round}", &self.round.to_string()))
     }
 
     pub(crate) fn repeat(&mut self, times: u32, steps: &[Step]) -> Result<(), Halt> {

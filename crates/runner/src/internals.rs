@@ -10,4 +10,3 @@ pub use crate::fault_model::NEEDS_LEASES;
 pub use crate::kind::{Files, Kinds, NodeKind, Recovered, RunningNode, running};
 pub use crate::open_calls::OpenCalls;
 pub use crate::operated::Operated;
-pub use crate::targets::is_random;

@@ -37,7 +37,6 @@ pub mod adapter;
 mod advance;
 #[doc(hidden)]
 pub mod build;
-mod caveat;
 mod compat;
 mod damage;
 mod drills;
@@ -54,12 +53,12 @@ mod inspector;
 #[doc(hidden)]
 pub mod internals;
 mod kind;
+mod limits;
 mod liveness;
 mod notebook;
 mod observers;
 mod open_calls;
 mod operated;
-mod outcome;
 mod predicates;
 mod provoke;
 mod recorder;
@@ -75,16 +74,18 @@ mod steps;
 mod targets;
 mod user_code;
 
-pub use build::{Unavailable, resolved, unknown_name};
-pub use caveat::{
-    Caveat, CaveatFacts, CaveatKind, CaveatLine, Caveats, IdleSteps, Runs, Warnings, some_names,
-};
+pub use build::{Unavailable, unknown_name};
 pub use fit::{adapt, adapt_written, fit, skip_reason};
-pub use idle::{IdleReason, IdleStep};
-pub use outcome::{Limits, Outcome, Verdict};
+pub use limits::Limits;
 pub use run::{Reseed, Run};
-pub use run_stats::{DISK_FAULTS, Estimate, Latencies, RunStats, ServiceFigures, Situations};
 pub use schedule::{Done, How, Manner, Nearest};
+#[doc(inline)]
+pub use seaworthy_outcome::{
+    Caveat, CaveatFacts, CaveatKind, CaveatLine, Caveats, DISK_FAULTS, Estimate, IdleReason, IdleStep,
+    IdleSteps, Latencies, Outcome, RunStats, Runs, ServiceFigures, Situations, Verdict, Warnings, some_names,
+};
+#[doc(inline)]
+pub use seaworthy_scenario::resolved;
 
 // For the other crates of the workspace.
 #[doc(hidden)]
@@ -104,7 +105,7 @@ pub use {
 #[doc(hidden)]
 pub use compat::root::*;
 
-use driver::{BoundNodes, Driver, Halt, MarkedState, Memory, all_nodes, state_of};
+use driver::{Driver, Halt, MarkedState, Memory, all_nodes, state_of};
 use executor::Executor;
 
 /// Whether this crate was compiled with optimisation. Without it, runs are many times slower.

@@ -1,12 +1,11 @@
 //! Follows the replies of nodes to the requests of steps that expect a certain answer.
 
 use crate::adapter::Request;
-use crate::idle::IdleReason;
 use crate::step_path::without_rounds;
-use crate::steps::reason;
 use crate::{Driver, Halt};
 use seaworthy_checker::record::{Hash64, Note, Refusal};
 use seaworthy_checker::violation::{Facts, Response};
+use seaworthy_outcome::{IdleReason, refusal_reason};
 use seaworthy_scenario::Answer;
 use sim_core::{ProcessId, Reply};
 use std::collections::BTreeMap;
@@ -54,7 +53,7 @@ impl From<NodeReply> for Response {
         match reply {
             NodeReply::Accepted => Self::Accepted,
             NodeReply::Forwarded => Self::Forwarded,
-            NodeReply::Refused(why) => Self::Refused(reason(why).to_string()),
+            NodeReply::Refused(why) => Self::Refused(refusal_reason(why).to_string()),
         }
     }
 }

@@ -5,7 +5,6 @@
 //! and the log then says what happened instead.
 
 use crate::driver::hash_of;
-use crate::targets::is_random;
 use crate::{Driver, Executor, Halt};
 use seaworthy_checker::violation::Property;
 use seaworthy_scenario::{Crash, Family, MessageKind, Nodes, Step, Target};
@@ -143,9 +142,10 @@ impl Executor<'_> {
     fn concrete(&mut self, step: &Step) -> Result<Step, Halt> {
         let mut concrete = step.clone();
         // Only the draws of this step are counted below.
-        let is_random = concrete.targets_mut().into_iter().any(|target| is_random(target));
-        let drawn =
-            is_random.then(|| hash_of(step)).map(|which| (which, self.driver.drawn.get(&which).copied()));
+        let is_random = concrete.targets_mut().into_iter().any(|target| target.is_random());
+        let drawn = is_random
+            .then(|| hash_of(&step.to_json()))
+            .map(|which| (which, self.driver.drawn.get(&which).copied()));
 
         let result = self.driver.result;
         let mut resolve = || {

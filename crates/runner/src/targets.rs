@@ -4,7 +4,7 @@ use crate::Executor;
 use crate::all_nodes;
 use crate::predicates::{Evaluator, Unmet};
 use seaworthy_checker::record::Role;
-use seaworthy_scenario::{PredicateError, Target};
+use seaworthy_scenario::{PredicateError, Step, Target};
 use sim_core::{ProcessId, RandomStream};
 
 impl Evaluator<'_> {
@@ -169,12 +169,8 @@ impl Evaluator<'_> {
 
 impl Executor<'_> {
     /// Returns the nodes that the target of a step means now. The draws belong to the step.
-    pub(crate) fn nodes(
-        &mut self,
-        step: &impl serde::Serialize,
-        target: &Target,
-    ) -> Result<Vec<ProcessId>, crate::Halt> {
-        let mut draws = if is_random(target) { Some(self.driver.draws(step)) } else { None };
+    pub(crate) fn nodes(&mut self, step: &Step, target: &Target) -> Result<Vec<ProcessId>, crate::Halt> {
+        let mut draws = if target.is_random() { Some(self.driver.draws(step)) } else { None };
         let resolved = self.driver.evaluator().resolve(target, draws.as_mut());
         let nodes = resolved.map_err(|why| self.driver.impossible(format!("`{target}`: {why}")))?;
 
@@ -185,11 +181,7 @@ impl Executor<'_> {
     }
 
     /// Returns the only node that the target of a step means now.
-    pub(crate) fn one(
-        &mut self,
-        step: &impl serde::Serialize,
-        target: &Target,
-    ) -> Result<ProcessId, crate::Halt> {
+    pub(crate) fn one(&mut self, step: &Step, target: &Target) -> Result<ProcessId, crate::Halt> {
         match self.nodes(step, target)?.as_slice() {
             [node] => Ok(*node),
             nodes => Err(self
@@ -201,31 +193,4 @@ impl Executor<'_> {
 
 fn no_leader() -> Unmet {
     Unmet::for_now("there is no leader now")
-}
-
-/// Whether any part of the target is random.
-pub fn is_random(target: &Target) -> bool {
-    match target {
-        Target::Minority { .. } | Target::Majority { .. } | Target::Random => true,
-        Target::List(items) => items.iter().any(is_random),
-        Target::AllBut(other) => is_random(other),
-        Target::Node(_)
-        | Target::Leader
-        | Target::LeaderOfTerm(_)
-        | Target::Follower(_)
-        | Target::Followers
-        | Target::Candidates
-        | Target::All
-        | Target::Up
-        | Target::Crashed
-        | Target::Connected
-        | Target::Isolated
-        | Target::Voters
-        | Target::Learners
-        | Target::Members
-        | Target::Halted
-        | Target::Clients
-        | Target::Client(_)
-        | Target::Named(_) => false,
-    }
 }

@@ -45,6 +45,7 @@ mod program;
 mod raft;
 mod read;
 mod reference;
+mod resolved;
 mod schema;
 mod seed;
 mod shortest;
@@ -54,6 +55,7 @@ mod steps;
 mod storage;
 mod target;
 mod test_code;
+mod texts;
 mod unused;
 mod words;
 mod write;
@@ -80,6 +82,7 @@ pub use read::{
     DocumentError, ExtraCheck, Spelling, document, index_of_step, line_of_step, parse_document, without_mark,
 };
 pub use reference::{LibraryFile, reference};
+pub use resolved::resolved;
 pub use schema::schema;
 pub use seaworthy_text::diagnostics::{FileError as ScenarioError, Problem};
 #[doc(hidden)]
@@ -91,6 +94,8 @@ pub use steps::predicate::{
     Messages, NotCommitted, Of, Predicate, PredicateError, Reads, RoleIs, SingleLeader, TermIs, ValueIs,
     VoteIs, Which, WithoutService,
 };
+#[doc(hidden)]
+pub use steps::predicate::{BoundNodes, PredicateWords};
 pub use steps::round::InRounds;
 
 #[doc(hidden)]
@@ -105,3 +110,5 @@ pub use target::{Client, NODES_MAX, Target};
 pub use test_code::TestCode;
 #[doc(hidden)]
 pub use test_code::{Attachments, Summarized};
+#[doc(hidden)]
+pub use texts::Texts;

@@ -7,7 +7,6 @@ pub(crate) mod keys;
 mod kinds;
 mod names;
 mod past;
-mod resolved;
 
 #[doc(hidden)]
 pub use crate::compat::build::*;
@@ -16,7 +15,6 @@ pub use names::{
     Unavailable, abilities, implementation, injected_bug, mutation, named_implementation, node_of,
     unknown_name,
 };
-pub use resolved::resolved;
 
 use crate::adapter::{
     Config, Configuration, ELECTION, NodeConfig, NodeId, NodeOptions, ProcessConfig, ServiceOptions,

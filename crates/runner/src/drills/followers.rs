@@ -36,7 +36,7 @@ impl HealthyCluster<'_, '_> {
         let node = self.follower(Self::can_spare, SPARE)?;
         require(!self.executor.driver.kinds[node].abilities().owns_storage(), "files that can be copied")?;
         self.require_quiet_restarts()?;
-        let is_wiped = self.executor.driver.draws(&"drill").coin();
+        let is_wiped = self.executor.driver.draws_for(&"drill").coin();
         if !is_wiped {
             self.on(node, Step::Backup)?;
         }

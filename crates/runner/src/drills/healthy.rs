@@ -225,7 +225,7 @@ impl<'r, 's> HealthyCluster<'r, 's> {
     pub(super) fn any_follower(&mut self, suits: impl Fn(&Self, ProcessId) -> bool) -> Option<ProcessId> {
         let mut followers = self.followers();
         followers.retain(|node| suits(self, *node));
-        (!followers.is_empty()).then(|| *self.executor.driver.draws(&"drill").pick(&followers))
+        (!followers.is_empty()).then(|| *self.executor.driver.draws_for(&"drill").pick(&followers))
     }
 
     /// Executes a step on one node.

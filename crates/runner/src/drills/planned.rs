@@ -116,7 +116,7 @@ impl HealthyCluster<'_, '_> {
         self.settle()?;
         let rest_suffices =
             self.state(old).members.is_quorum(|it| it != old && it != node && self.members.contains(&it));
-        let holds_disk = rest_suffices && self.executor.driver.draws(&"drill").coin();
+        let holds_disk = rest_suffices && self.executor.driver.draws_for(&"drill").coin();
         self.on(node, if holds_disk { Step::HoldWrites } else { Step::HoldApplies })?;
         self.shut_down(old)?;
 

@@ -1,11 +1,10 @@
 //! The moments of a run, and for each of them a scenario that ends there.
 
 use super::danger::{Danger, Dangers};
-use crate::targets::is_random;
 use crate::{Driver, DynObserver, Executor, Halt, Limits, Unavailable, build};
 use seaworthy_checker::violation::Violation;
 use seaworthy_scenario::{
-    Call, End, Expect, If, Predicate, Provoke, Read, ReadAnswer, Scenario, Seed, Sleep, Step,
+    Call, End, Expect, If, Predicate, Provoke, Read, ReadAnswer, Scenario, Seed, Sleep, Step, Target,
 };
 use sim_core::{ProcessId, RandomStream, Span, Stamp, VirtualTime};
 use std::borrow::Cow;
@@ -222,10 +221,10 @@ impl<'s> Course<'s> {
                 Some(vec![Step::Provoke(Provoke { stop_after: Some(past), ..provoke.clone() })])
             }
             // A random target depends on the text of its step.
-            Step::Call(call) if !call.to.as_ref().is_some_and(is_random) => {
+            Step::Call(call) if !call.to.as_ref().is_some_and(Target::is_random) => {
                 Some(vec![Step::Call(Call { wait: false, expect: None, bind: None, ..call.clone() }), sleep])
             }
-            Step::Read(read) if !is_random(&read.at) => {
+            Step::Read(read) if !read.at.is_random() => {
                 let expect = ReadAnswer::Any;
                 Some(vec![Step::Read(Read {
                     within: past,

@@ -1,21 +1,16 @@
 //! Finds the steps of a written scenario that did nothing, so that a pass says what it has not tested.
 //!
 //! `tracker` follows the steps of a run, `trigger` the effects that come later, `answers` the requests to
-//! nodes, and `proposals` their commands. `doubts` finds the predicates that hold by accident, and `written`
-//! what the file alone shows. Must not add a record or change the run.
+//! nodes, and `proposals` their commands. `doubts` finds the predicates that hold by accident.
+//! [`IdleStep::written`] adds what the file alone shows. Must not add a record or change the run.
 
 mod answers;
-mod constants;
 mod doubts;
 mod proposals;
-mod report;
-mod texts;
 mod tracker;
 mod trigger;
-mod written;
 
 pub(crate) use doubts::Doubts;
-pub use report::{IdleReason, IdleStep};
 pub use tracker::IdleTracker;
 pub(crate) use trigger::Trigger;
 
@@ -23,6 +18,7 @@ use crate::Driver;
 use crate::adapter::Request;
 use seaworthy_checker::violation::{Facts, Property, Violation};
 use seaworthy_node::Convention;
+use seaworthy_outcome::{IdleReason, IdleStep};
 use seaworthy_scenario::{Expect, Predicate, Scenario};
 use sim_core::ProcessId;
 
@@ -92,8 +88,7 @@ impl Driver<'_> {
             let failed = self.path.in_file();
             steps.retain(|step| step.step != failed || !matches!(step.reason, IdleReason::NotEvaluated(_)));
         }
-        steps.sort_by_cached_key(IdleStep::position);
-        steps.dedup_by(|later, first| later.step == first.step);
+        IdleStep::sort_and_dedup(&mut steps);
         steps
     }
 

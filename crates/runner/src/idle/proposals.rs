@@ -1,11 +1,9 @@
 //! Follows the commands that predicates name, and tells their latest proposal from earlier ones.
 
-use super::texts::Texts;
-use crate::fit::predicate_of;
 use crate::{Driver, all_nodes, state_of};
 use seaworthy_checker::cluster_state::LogState;
 use seaworthy_checker::record::Hash64;
-use seaworthy_scenario::{Scenario, Step};
+use seaworthy_scenario::{Scenario, Step, Texts};
 use std::collections::BTreeMap;
 
 /// The entries that a command had when it was proposed again.
@@ -59,7 +57,7 @@ impl Proposals {
 
 fn add_named(steps: &[Step], rounds: u32, named: &mut Texts) {
     for step in steps {
-        if let Some(predicate) = predicate_of(step) {
+        if let Some(predicate) = step.predicate() {
             predicate.for_each(&mut |part| named.extend(part.commands().iter().cloned(), rounds));
         }
         match step {

@@ -66,7 +66,7 @@ impl Liveness<'_, '_> {
         let outside: Vec<ProcessId> = nodes.iter().copied().filter(|node| !core.contains(*node)).collect();
         let in_flight = InFlight::Drop;
 
-        let mut draws = self.driver.draws(&"the end");
+        let mut draws = self.driver.draws_for(&"the end");
         for node in outside {
             if draws.coin() {
                 self.driver.inject(&Fault::Crash { process: node })?;

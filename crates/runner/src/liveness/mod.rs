@@ -171,7 +171,7 @@ impl<'r, 's> Liveness<'r, 's> {
                 // Nodes that were paused have now processed their input, or are about to.
                 self.crash_nodes_with_failed_syncs()?;
 
-                let mut draws = self.driver.draws(self.live);
+                let mut draws = self.driver.draws_for(self.live);
                 let core = self.survey().draw(quorum.connectivity, &mut draws);
                 let shape = shape(core.connectivity);
                 self.deviations.healed_instead = healed_instead(&core, quorum.connectivity);

@@ -2,7 +2,6 @@
 
 use super::{Evaluator, Unmet};
 use crate::fit;
-use crate::targets::is_random;
 use seaworthy_scenario::{Assert, Predicate, PredicateError, Step, Target};
 
 impl Evaluator<'_> {
@@ -27,7 +26,7 @@ impl Evaluator<'_> {
         }
 
         for target in predicate.targets() {
-            if is_random(target) {
+            if target.is_random() {
                 return Err(PredicateError::RandomTarget(target.clone()));
             }
             self.check_names(target)?;

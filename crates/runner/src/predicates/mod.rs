@@ -195,7 +195,7 @@ impl<'a> Evaluator<'a> {
             Predicate::Any(parts) => self.any(parts, explain),
             Predicate::Not(inner) => {
                 if self.truth(inner)? {
-                    no!(explain, "this holds: {}", serde_json::to_string(inner).unwrap_or_default());
+                    no!(explain, "this holds: {}", inner.to_json());
                 }
                 Ok(None)
             }

@@ -64,7 +64,7 @@ pub(crate) fn execute(executor: &mut Executor<'_>, provoke: &Provoke) -> Result<
 impl<'r, 's> Chain<'r, 's> {
     fn new(executor: &'r mut Executor<'s>, provoke: &'r Provoke) -> Self {
         // Not keyed by the text of the step, so that `stop_after` leaves the chain as it is.
-        let mut draws = executor.driver.draws(&"provoke");
+        let mut draws = executor.driver.draws_for(&"provoke");
 
         let scenario = &executor.driver.scenario;
         let timeout = scenario.raft.election_timeout.1;
@@ -254,7 +254,7 @@ impl<'r, 's> Chain<'r, 's> {
     /// Draws the rest of the chain anew if the run has switched to another seed.
     fn follow_seed(&mut self) {
         if core::mem::replace(&mut self.seed, self.executor.driver.seed) != self.seed {
-            self.draws = self.executor.driver.draws(&"provoke");
+            self.draws = self.executor.driver.draws_for(&"provoke");
         }
     }
 

@@ -17,9 +17,10 @@ impl Past {
     pub(super) fn extend(&mut self, executor: &Executor<'_>) {
         let sim = &executor.driver.sim;
         let stats = sim.stats();
+        let last_call = serde_json::to_string(&executor.last_call).expect("a result can be written as JSON");
 
         let mut digest = Digest::new();
-        digest.pair(self.0, hash_of(&executor.last_call));
+        digest.pair(self.0, hash_of(&last_call));
         digest.pair(sim.now().nanos(), stats.events);
         digest.pair(stats.delivered, stats.dropped);
         digest.word(stats.writes);

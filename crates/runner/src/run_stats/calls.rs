@@ -1,38 +1,10 @@
 //! Measures how well clients are served, from their calls and returns.
 
-use super::Latencies;
 use seaworthy_checker::record::{Note, Outcome};
+use seaworthy_outcome::ServiceFigures;
 use seaworthy_scenario::Name;
 use sim_core::{ProcessId, Span, VirtualTime};
 use std::collections::BTreeMap;
-
-/// How well clients were served.
-///
-/// A *gap* lasts from one answer to the next answer to any client. Only time in which a client waits for an
-/// answer or a session counts. A client that is refused or gives up has no answer, so it does not end the
-/// gap.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ServiceFigures {
-    /// The longest gap.
-    pub longest_gap: Span,
-    /// The sum of the gaps of at least [`OUTAGE_MIN`](Self::OUTAGE_MIN).
-    pub outages: Span,
-    /// How long the answered calls took, with their retries.
-    pub latencies: Latencies,
-}
-
-impl ServiceFigures {
-    /// The shortest gap that counts as an outage: above a commit, and below the default election timeout. It
-    /// does not depend on options, so that runs with different options can be compared.
-    pub const OUTAGE_MIN: Span = Span::from_millis(100);
-
-    fn add_gap(&mut self, gap: Span) {
-        self.longest_gap = self.longest_gap.max(gap);
-        if gap >= Self::OUTAGE_MIN {
-            self.outages = self.outages.plus(gap);
-        }
-    }
-}
 
 /// Collects [`ServiceFigures`].
 #[derive(Clone, Debug, Default)]

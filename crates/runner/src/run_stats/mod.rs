@@ -7,16 +7,11 @@
 mod calls;
 mod disks;
 mod disruptions;
-mod latencies;
 mod links;
-mod situations;
 
-pub use calls::{CallMeter, ServiceFigures};
-pub use disks::DISK_FAULTS;
+pub use calls::CallMeter;
 pub(crate) use disruptions::Disruptions;
-pub use latencies::Latencies;
 pub(crate) use links::{LinkTraffic, MessageGroup};
-pub use situations::{Estimate, Situations};
 
 use disks::Disks;
 use seaworthy_checker::oracles::Judge;
@@ -24,48 +19,12 @@ use seaworthy_checker::record::{
     ClientNote, Members, MessageFacts, Note, Outcome, ProgramNote, Record, Role,
 };
 use seaworthy_checker::violation::Property;
+use seaworthy_outcome::{RunStats, Situations};
 use sim_core::{CrashMode, DiskQuality, Interest, Observer, ProcessId, RecordKind, Stamp, VirtualTime};
 use std::collections::BTreeMap;
 
 /// The most records in [`RunStats::evidence`].
 const EVIDENCE_MAX: usize = 256;
-
-/// Statistics of a run.
-#[derive(Clone, Debug, PartialEq, Eq, Default)]
-pub struct RunStats {
-    /// The highest committed index when the steps were done. The liveness check commits more.
-    pub committed: u64,
-    /// The number of times that a node became leader.
-    pub elections: u64,
-    /// The number of times that a node installed a snapshot from its leader.
-    pub installed: u64,
-    /// The number of committed configuration changes.
-    pub changes: u64,
-    /// The number of crashes at a storage operation.
-    pub operation_crashes: u64,
-    /// How often each of [`DISK_FAULTS`] took effect before the liveness check. A fault counts only if it
-    /// affected an operation, for example by making a sync slower. A misdirected write counts once its bytes
-    /// are on the disk.
-    pub disk_faults: [u64; DISK_FAULTS.len()],
-    /// The number of operations that clients called.
-    pub calls: u64,
-    /// The number of these that returned an answer.
-    pub answers: u64,
-    /// How often each property was checked, in the order of [`Judge::SAFETY`].
-    pub judged: [u64; Judge::SAFETY.len()],
-    /// The number of client operations in the linearizability check.
-    pub operations_judged: u64,
-    /// The highest committed index at the end of the run, after the liveness check.
-    pub committed_at_end: u64,
-    /// How well clients were served in the whole run.
-    pub service: ServiceFigures,
-    /// The situations that occurred.
-    pub situations: Situations,
-    /// The number of times that a goroutine stalled.
-    pub stalls: u64,
-    /// The last records of programs that a short report needs: stalls with their ends, stacks and goroutines.
-    pub evidence: Vec<(Stamp, Record)>,
-}
 
 /// Collects the statistics during a run.
 #[derive(Clone, Debug, Default)]

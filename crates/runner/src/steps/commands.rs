@@ -1,11 +1,11 @@
 //! Steps that propose commands.
 
 use crate::adapter::Request;
-use crate::idle::IdleReason;
 use crate::replies::NodeReply;
 use crate::steps::Response;
 use crate::{Executor, Halt};
 use seaworthy_checker::record::Hash64;
+use seaworthy_outcome::IdleReason;
 use seaworthy_scenario::{Answer, Propose, Step, Target};
 use seaworthy_text::literal;
 use sim_core::ProcessId;

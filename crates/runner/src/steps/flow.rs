@@ -1,15 +1,16 @@
 //! Steps that wait, check, remember or contain other steps.
 
-use crate::idle::{Doubts, IdleReason};
+use crate::idle::Doubts;
 use crate::predicates::{Reason, Unmet, index_of};
 use crate::steps::Lazy;
-use crate::steps::predicate_words::PredicateWords;
-use crate::{BoundNodes, Executor, Halt, MarkedState, all_nodes};
+use crate::{Executor, Halt, MarkedState, all_nodes};
 use core::fmt::Display;
 use seaworthy_checker::record::MESSAGE_KINDS;
 use seaworthy_checker::violation::Facts;
+use seaworthy_outcome::IdleReason;
 use seaworthy_scenario::{
-    Always, Assert, Branch, If, Name, Pick, Predicate, PredicateError, Sleep, Step, Stop, Until, Which,
+    Always, Assert, BoundNodes, Branch, If, Name, Pick, Predicate, PredicateError, PredicateWords, Sleep,
+    Step, Stop, Until, Which,
 };
 use sim_core::ProcessId;
 use sim_core::record::MarkKind;
@@ -177,7 +178,7 @@ impl Executor<'_> {
             let why = format!("{} nodes match `{}` now, not enough to pick {count}", nodes.len(), pick.from);
             return Err(self.driver.impossible(why));
         }
-        self.driver.draws(pick).shuffle(&mut nodes);
+        self.driver.draws_for(pick).shuffle(&mut nodes);
         nodes.truncate(count);
         nodes.sort_unstable();
         self.driver
@@ -225,7 +226,7 @@ impl Executor<'_> {
 
 /// Returns a predicate as the facts of a violation quote it. It is a part of their signature.
 fn text(predicate: &Predicate) -> String {
-    let json = serde_json::to_string(predicate).unwrap_or_default().replace('"', "").replace(":{}", "");
+    let json = predicate.to_json().replace('"', "").replace(":{}", "");
     // Without the outermost braces, which add nothing.
     json.strip_prefix('{').and_then(|text| text.strip_suffix('}')).unwrap_or(&json).to_string()
 }

@@ -14,7 +14,6 @@ mod marks;
 mod members;
 mod messages;
 mod operations;
-mod predicate_words;
 mod processes;
 mod reads;
 pub(super) mod replace;
@@ -25,7 +24,6 @@ mod stalls;
 pub(super) use reads::read_kind;
 
 use crate::adapter::Request;
-use crate::idle::IdleReason;
 use crate::kind::{RunningNode, running};
 use crate::replies::{AssumedRefusal, NodeReply};
 use crate::{Cluster, Driver, Executor, Halt};
@@ -34,6 +32,7 @@ use seaworthy_checker::record::wording::named_processes;
 use seaworthy_checker::record::{Directive, Refusal, StepRefusal};
 use seaworthy_checker::violation::{self, Facts};
 use seaworthy_node::Difference;
+use seaworthy_outcome::IdleReason;
 use seaworthy_scenario::{Answer, Nodes, Step, Target};
 use sim_core::{Fault, ProcessId, Span};
 
@@ -303,21 +302,6 @@ impl<'s> Executor<'s> {
             self.driver.idle().meet_expectation();
         }
         Ok(())
-    }
-}
-
-/// Describes a refusal.
-pub(crate) const fn reason(why: Refusal) -> &'static str {
-    match why {
-        Refusal::NotLeader => "it does not lead",
-        Refusal::Transferring => "it is transferring its leadership",
-        Refusal::TooMuchUncommitted => "too much is uncommitted",
-        Refusal::TooMuchUnapplied => "too much is unapplied",
-        Refusal::Busy => "it is busy",
-        Refusal::ChangePending => "another change is in progress",
-        Refusal::NoCommitInTerm => "it has not committed an entry in its term",
-        Refusal::BadChange => "the change is not possible",
-        Refusal::Impossible => "the node or the snapshot that it needs is not available",
     }
 }
 

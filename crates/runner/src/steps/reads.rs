@@ -1,11 +1,11 @@
 //! Steps that read without a log entry.
 
 use crate::adapter::{Reading, Request};
-use crate::idle::IdleReason;
 use crate::request_tracker::ReadResult;
 use crate::{Cluster, Executor, Halt};
 use seaworthy_checker::record::{self, StepRefusal};
 use seaworthy_checker::violation::Facts;
+use seaworthy_outcome::IdleReason;
 use seaworthy_scenario::{Read, ReadAnswer, ReadKind, Step};
 use sim_core::record::MarkKind;
 use sim_core::{ProcessId, Span};

@@ -3,8 +3,9 @@
 use crate::adapter::Request;
 use crate::kind::running;
 use crate::replies::NodeReply;
-use crate::steps::{Response, reason};
+use crate::steps::Response;
 use crate::{Executor, Halt};
+use seaworthy_outcome::refusal_reason;
 use seaworthy_scenario::{Nodes, SendSnapshot, Step, Target};
 
 impl Executor<'_> {
@@ -18,7 +19,7 @@ impl Executor<'_> {
                 self.driver.result.add_effect(true);
                 self.driver.idle().begin_round();
                 let why = match self.ask(node, Request::SendSnapshot { to }) {
-                    Response::Replied(NodeReply::Refused(why)) => reason(why),
+                    Response::Replied(NodeReply::Refused(why)) => refusal_reason(why),
                     Response::Down => "it is down",
                     Response::Paused => "it is paused",
                     Response::Silent

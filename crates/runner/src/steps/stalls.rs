@@ -75,7 +75,7 @@ impl Executor<'_> {
         let mut draws = if stall.drag {
             RandomStream::new(self.driver.seed, "drags", 0)
         } else {
-            self.driver.draws(&step.verb())
+            self.driver.draws_for(&step.verb())
         };
         let sites_seed = draws.below(u64::MAX);
         let first = draws.below(u64::MAX);

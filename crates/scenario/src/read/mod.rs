@@ -321,12 +321,20 @@ pub fn parse_document<T: DeserializeOwned>(text: &str) -> Result<T, DocumentErro
     }
 }
 
-// An optimised crate that called `document` itself would compile the readers of all types again.
+// An optimised crate that called `document` or serde itself would compile the readers and writers of all
+// types again.
 impl Step {
     /// Does the same as [`document`].
     #[doc(hidden)]
     pub fn from_json(text: &str) -> Result<Self, String> {
         document(text)
+    }
+
+    /// Returns the JSON that `Serialize` writes, on one line.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn to_json(&self) -> String {
+        serde_json::to_string(self).expect("scenarios hold text, numbers, lists and objects only")
     }
 }
 
@@ -335,6 +343,13 @@ impl Predicate {
     #[doc(hidden)]
     pub fn from_json(text: &str) -> Result<Self, String> {
         document(text)
+    }
+
+    /// Returns the JSON that `Serialize` writes, on one line.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn to_json(&self) -> String {
+        serde_json::to_string(self).expect("scenarios hold text, numbers, lists and objects only")
     }
 }
 

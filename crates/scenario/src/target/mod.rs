@@ -126,6 +126,34 @@ impl Target {
         Self::AllBut(Box::new(other))
     }
 
+    /// Returns whether any part of the target is random.
+    #[must_use]
+    pub fn is_random(&self) -> bool {
+        match self {
+            Self::Minority { .. } | Self::Majority { .. } | Self::Random => true,
+            Self::List(items) => items.iter().any(Self::is_random),
+            Self::AllBut(other) => other.is_random(),
+            Self::Node(_)
+            | Self::Leader
+            | Self::LeaderOfTerm(_)
+            | Self::Follower(_)
+            | Self::Followers
+            | Self::Candidates
+            | Self::All
+            | Self::Up
+            | Self::Crashed
+            | Self::Connected
+            | Self::Isolated
+            | Self::Voters
+            | Self::Learners
+            | Self::Members
+            | Self::Halted
+            | Self::Clients
+            | Self::Client(_)
+            | Self::Named(_) => false,
+        }
+    }
+
     /// Returns the node numbers if they are the same in every state: for numbers and lists of them.
     #[must_use]
     pub fn literal(&self) -> Option<Vec<u16>> {

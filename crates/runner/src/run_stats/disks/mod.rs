@@ -3,26 +3,12 @@
 //! Owns what each fault must do to count. Must not depend on where faults come from.
 
 use seaworthy_checker::record::Record;
+use seaworthy_outcome::DISK_FAULTS;
 use sim_core::{
     CrashMode, CrashPoint, DiskError, DiskQuality, Fault, FsyncMode, Interest, ProcessId, RecordKind,
     VirtualTime, WriteId,
 };
 use std::collections::VecDeque;
-
-/// The disk faults that are counted, by the verbs of the steps that inject them.
-pub const DISK_FAULTS: [&str; 11] = [
-    "slow_disk",
-    "hold_writes",
-    "fail_write append",
-    "fail_write fsync",
-    "fill_disk",
-    "rot",
-    "misdirect_write",
-    "crash_at",
-    "set_crash_mode",
-    "lie_about_fsync",
-    "wipe",
-];
 
 /// What is counted for each of [`DISK_FAULTS`], in the same order.
 #[derive(Clone, Copy)]

@@ -8,6 +8,7 @@ mod logs;
 mod machines;
 mod members;
 mod references;
+mod words;
 
 pub use counts::{Calls, CountOf, Elapsed, LeadersElected, MessageBytes, Messages, Reads, WithoutService};
 pub use error::PredicateError;
@@ -17,6 +18,7 @@ pub use logs::{
 };
 pub use machines::{ClientsDone, ValueIs};
 pub use members::{InConfig, MembersAre, Membership};
+pub use words::{BoundNodes, PredicateWords};
 
 use crate::bounds::Count;
 use crate::inline::{InlineField, with_inline_field};

@@ -1,6 +1,8 @@
 //! Lists the effective options of a run.
 
-use seaworthy_scenario::{ProgramOptions, RaftOptions, Scenario};
+use crate::document::Scenario;
+use crate::program::ProgramOptions;
+use crate::raft::RaftOptions;
 use serde_json::Value;
 use sim_core::Bandwidth;
 

@@ -8,7 +8,7 @@ use seaworthy_checker::violation::Property;
 use seaworthy_scenario::Scenario;
 
 /// Returns the waivers, what went wrong after them, and the notes.
-pub(crate) fn of_checks(judge: &Judge, recognition: Option<&Recognition>) -> Vec<Caveat> {
+pub fn of_checks(judge: &Judge, recognition: Option<&Recognition>) -> Vec<Caveat> {
     let mut caveats = Vec::new();
     if let Some(lost) = judge.lost_entry() {
         let index = lost.index;
@@ -48,7 +48,7 @@ pub(crate) fn of_checks(judge: &Judge, recognition: Option<&Recognition>) -> Vec
 }
 
 /// Returns the properties that are not checked in a whole program.
-pub(crate) fn of_recognition(recognition: Option<&Recognition>) -> impl Iterator<Item = Caveat> {
+pub fn of_recognition(recognition: Option<&Recognition>) -> impl Iterator<Item = Caveat> {
     recognition.into_iter().flat_map(|it| &it.unchecked).map(|(properties, because)| {
         Caveat::new(CaveatFacts::NotChecked { because: because.clone() }, properties)
     })
@@ -57,7 +57,7 @@ pub(crate) fn of_recognition(recognition: Option<&Recognition>) -> impl Iterator
 /// Returns the idle steps, and the `stop` that has ended the run.
 ///
 /// If a step follows that `stop`, the caveat of this step stands for both.
-pub(crate) fn of_steps(idle_steps: Vec<IdleStep>, mut stopped_at: Option<&str>) -> Vec<Caveat> {
+pub fn of_steps(idle_steps: Vec<IdleStep>, mut stopped_at: Option<&str>) -> Vec<Caveat> {
     let mut caveats = Vec::new();
     for idle in idle_steps {
         let is_cut_off = idle.reason == IdleReason::Unreachable
@@ -85,7 +85,7 @@ fn follows(step: &str, earlier: &str) -> bool {
 }
 
 /// Returns what the calls of a run that has passed do not show.
-pub(crate) fn of_clients(scenario: &Scenario, happened: &RunStats, judge: &Judge) -> Vec<Caveat> {
+pub fn of_clients(scenario: &Scenario, happened: &RunStats, judge: &Judge) -> Vec<Caveat> {
     let workload = scenario.workload.as_ref();
     let was_waived = judge.waivers().iter().any(|(property, _)| *property == Property::Linearizability);
 
@@ -106,7 +106,7 @@ pub(crate) fn of_clients(scenario: &Scenario, happened: &RunStats, judge: &Judge
 }
 
 /// Returns the options that a user has set without effect.
-pub(crate) fn of_options(scenario: &Scenario) -> Vec<Caveat> {
+pub fn of_options(scenario: &Scenario) -> Vec<Caveat> {
     if !scenario.origin.is_written() {
         return Vec::new();
     }

@@ -6,7 +6,7 @@
 //! `kind` lists the kinds, `gather` finds the caveats of a run, `sum` adds runs, and `print` has the
 //! sentences. `older` converts to and from the sums that released programs and files have.
 
-mod gather;
+pub mod gather;
 mod kind;
 mod older;
 mod print;
@@ -14,7 +14,6 @@ mod sum;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use gather::{of_checks, of_clients, of_options, of_recognition, of_steps};
 pub use kind::{Caveat, CaveatFacts, CaveatKind};
 pub use older::{IdleSteps, Warnings};
 pub use print::{CaveatLine, some_names};

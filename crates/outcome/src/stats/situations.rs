@@ -45,8 +45,9 @@ pub struct Situations {
 
 impl Situations {
     /// Notes an action in a single run. `cluster` already includes its effect.
+    #[doc(hidden)]
     #[inline]
-    pub(crate) fn observe(&mut self, cluster: &ClusterState, process: ProcessId, note: &Note) {
+    pub fn observe(&mut self, cluster: &ClusterState, process: ProcessId, note: &Note) {
         let action = match note {
             Note::Role { role: Role::Candidate, .. } => 0,
             Note::Role { role: Role::Leader, .. } => 1,
@@ -61,6 +62,7 @@ impl Situations {
         self.observe_action(cluster, process, action);
     }
 
+    #[inline]
     fn observe_action(&mut self, cluster: &ClusterState, process: ProcessId, action: usize) {
         let Some(node) = cluster.node(process) else { return };
         let holding: [bool; CIRCUMSTANCES.len()] = [
@@ -76,6 +78,7 @@ impl Situations {
         self.set(holding.into_iter().rev().fold(action, |bits, holds| bits << 1 | usize::from(holds)), 1);
     }
 
+    #[inline]
     fn set(&mut self, situation: usize, runs: usize) {
         for level in 0..runs {
             self.words.resize(COUNT / 64, [0; 3]);
@@ -93,6 +96,7 @@ impl Situations {
     }
 
     /// Adds the situations of other runs.
+    #[inline]
     pub fn add(&mut self, other: &Self) {
         self.words.resize(self.words.len().max(other.words.len()), [0; 3]);
         for ([one, two, three], added) in self.words.iter_mut().zip(&other.words) {

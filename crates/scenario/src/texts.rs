@@ -1,20 +1,19 @@
 //! A set of commands or keys, some of which have `{round}` in them.
 
+use crate::name::ROUND;
 use std::collections::BTreeSet;
 
 /// Texts of steps, without a copy for each round.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Texts {
+pub struct Texts {
     exact: BTreeSet<String>,
     /// The texts with `{round}`, each with its number of rounds.
     numbered: Vec<(String, u32)>,
 }
 
-const ROUND: &str = "{round}";
-
 impl Texts {
     /// Adds the texts of a step in a loop of this many rounds, or 0 outside of loops.
-    pub(super) fn extend(&mut self, texts: impl IntoIterator<Item = String>, rounds: u32) {
+    pub fn extend(&mut self, texts: impl IntoIterator<Item = String>, rounds: u32) {
         for text in texts {
             if rounds > 0 && text.contains(ROUND) {
                 self.numbered.push((text.clone(), rounds));
@@ -24,7 +23,13 @@ impl Texts {
     }
 
     /// Returns whether a step has this text. If the text has `{round}`, the first round counts.
-    pub(super) fn contains(&self, text: &str) -> bool {
+    #[must_use]
+    pub fn contains(&self, text: &str) -> bool {
+        // Most drawn scenarios name no command, and ask for each one that they propose.
+        if self.exact.is_empty() {
+            return false;
+        }
+
         let first = text.replace(ROUND, "1");
         self.exact.contains(text)
             || self.exact.contains(&first)

@@ -206,12 +206,35 @@ impl IdleStep {
             (Refusal::Impossible, "send_snapshot") => {
                 "it has no snapshot, or the receiver is no other member"
             }
-            _ => crate::steps::reason(why),
+            _ => refusal_reason(why),
         }
     }
 
+    /// Sorts steps by their paths, and keeps only the first reason of each.
+    #[doc(hidden)]
+    pub fn sort_and_dedup(steps: &mut Vec<Self>) {
+        steps.sort_by_cached_key(Self::position);
+        steps.dedup_by(|later, first| later.step == first.step);
+    }
+
     /// Returns a key that sorts steps by their indexes.
-    pub(super) fn position(&self) -> (Vec<usize>, String) {
+    fn position(&self) -> (Vec<usize>, String) {
         (self.step.split(['[', ']']).filter_map(|part| part.parse().ok()).collect(), self.step.clone())
+    }
+}
+
+/// Describes a refusal.
+#[must_use]
+pub const fn refusal_reason(why: Refusal) -> &'static str {
+    match why {
+        Refusal::NotLeader => "it does not lead",
+        Refusal::Transferring => "it is transferring its leadership",
+        Refusal::TooMuchUncommitted => "too much is uncommitted",
+        Refusal::TooMuchUnapplied => "too much is unapplied",
+        Refusal::Busy => "it is busy",
+        Refusal::ChangePending => "another change is in progress",
+        Refusal::NoCommitInTerm => "it has not committed an entry in its term",
+        Refusal::BadChange => "the change is not possible",
+        Refusal::Impossible => "the node or the snapshot that it needs is not available",
     }
 }

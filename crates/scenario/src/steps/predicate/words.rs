@@ -1,28 +1,40 @@
 //! Puts predicates into words, for the captions of `until`, `assert` and `always`.
 
-use crate::BoundNodes;
+use super::{
+    Amount, Calls, Entries, InConfig, Index, IndexIs, MembersAre, MessageBytes, Messages, Predicate, Reads,
+    SingleLeader, TermIs, Which,
+};
+use crate::bounds::{IndexRef, TermRef};
+use crate::name::Name;
+use crate::target::Target;
 use core::fmt::Display;
 use seaworthy_checker::record::MESSAGE_KINDS;
 use seaworthy_checker::record::wording::{joined, named_processes};
-use seaworthy_scenario::{
-    Amount, Calls, Entries, InConfig, Index, IndexIs, IndexRef, MembersAre, MessageBytes, Messages, Name,
-    Predicate, Reads, SingleLeader, Target, TermIs, TermRef, Which,
-};
 use seaworthy_text::literal;
 use serde::Serialize;
 use sim_core::ProcessId;
 use std::collections::BTreeMap;
 
+/// The nodes that a name stands for.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct BoundNodes {
+    /// The nodes.
+    pub nodes: Vec<ProcessId>,
+    /// The highest term of these nodes when the name was bound.
+    pub term: u64,
+}
+
 /// What the names in a predicate stand for.
 #[derive(Clone, Copy)]
-pub(super) struct PredicateWords<'a> {
-    pub(super) names: &'a BTreeMap<Name, BoundNodes>,
+pub struct PredicateWords<'a> {
+    /// The nodes that steps have bound to names.
+    pub names: &'a BTreeMap<Name, BoundNodes>,
     /// The number of nodes.
-    pub(super) count: u16,
+    pub count: u16,
     /// The leader that the predicate has found.
-    pub(super) leader: Option<ProcessId>,
+    pub leader: Option<ProcessId>,
     /// Whether every node is the built-in one.
-    pub(super) is_builtin: bool,
+    pub is_builtin: bool,
 }
 
 /// Returns "at least 2 and at most 4", or "3".
@@ -48,7 +60,8 @@ fn since(mark: Option<&Name>) -> String {
 
 impl PredicateWords<'_> {
     /// Returns a predicate as a clause, such as "node 2 is leader".
-    pub(super) fn clause(self, predicate: &Predicate) -> String {
+    #[must_use]
+    pub fn clause(self, predicate: &Predicate) -> String {
         let among = |target: &Option<Target>| self.among(target.as_ref(), "all connected nodes");
         let is = |target: &Target, what: &str| format!("{} {what}", self.subject(target, ["is", "are"]));
         let has = |target: &Target, what: &str| format!("{} {what}", self.subject(target, ["has", "have"]));

@@ -14,6 +14,7 @@ pub struct Latencies {
 
 impl Latencies {
     /// Adds a duration.
+    #[inline]
     pub fn record(&mut self, span: Span) {
         let micros = span.nanos().div_ceil(1_000);
         let shift = (micros | 1).ilog2().saturating_sub(PRECISION);

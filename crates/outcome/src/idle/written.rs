@@ -1,11 +1,10 @@
 //! Finds the steps that do not do what they say, whatever happens in the run.
 
 use super::constants::why_constant;
-use super::texts::Texts;
 use super::{IdleReason, IdleStep};
-use crate::fit::predicate_of;
-use crate::targets::is_random;
-use seaworthy_scenario::{Call, Key, NullField, Predicate, PredicateError, ReadKind, Scenario, Step, Target};
+use seaworthy_scenario::{
+    Call, Key, NullField, Predicate, PredicateError, ReadKind, Scenario, Step, Target, Texts,
+};
 use std::collections::{BTreeMap, BTreeSet};
 
 impl IdleStep {
@@ -29,7 +28,9 @@ impl IdleStep {
     }
 
     /// Returns whether `may_do_nothing` covers the step. It covers no error and no misspelling.
-    pub(super) fn is_allowed(&self, scenario: &Scenario) -> bool {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_allowed(&self, scenario: &Scenario) -> bool {
         let is_misspelt = matches!(self.reason, IdleReason::UnknownCommand(_) | IdleReason::UnknownKey(_));
         let is_listed = scenario.may_do_nothing.iter().any(|verb| verb.as_str() == self.verb);
         is_listed && !is_misspelt && !self.reason.is_error()
@@ -112,9 +113,9 @@ impl Finder<'_> {
 
     fn errors(&self, step: &Step, path: &str) -> Vec<IdleReason> {
         let mut errors = Vec::new();
-        if let Some(predicate) = predicate_of(step) {
+        if let Some(predicate) = step.predicate() {
             predicate.for_each(&mut |part| {
-                for target in part.targets().filter(|target| is_random(target)) {
+                for target in part.targets().filter(|target| target.is_random()) {
                     let error = PredicateError::RandomTarget(target.clone());
                     errors.push(IdleReason::NotEvaluated(error.to_string()));
                 }
@@ -136,7 +137,7 @@ impl Finder<'_> {
             _ => {}
         }
 
-        let Some(predicate) = predicate_of(step) else { return };
+        let Some(predicate) = step.predicate() else { return };
         predicate.for_each(&mut |part| {
             let unknown = part.commands().iter().filter(|command| !self.commands.contains(command));
             reasons.extend(unknown.cloned().map(IdleReason::UnknownCommand));

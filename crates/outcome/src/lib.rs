@@ -1,0 +1,26 @@
+//! The result of a run: its verdict, its statistics, and what a pass does not show.
+//!
+//! `seaworthy-runner` fills these types and re-exports them. They are data and sentences that are made once
+//! for each run, so this crate is not optimised. It must not know the simulation or a node.
+//!
+//! | module | contents |
+//! |---|---|
+//! | `outcome.rs` | [`Outcome`] and its [`Verdict`] |
+//! | `caveat/` | what a pass does not show, its sum over runs, and its sentences |
+//! | `idle/` | steps that did not do what they say, and those that the file alone shows |
+//! | `stats/` | what happened in a run; the runner's `run_stats/` counts it |
+//!
+//! To add a kind of caveat, add its row in `caveat/kind.rs`, its key in `caveat/sum.rs` and its sentence in
+//! `caveat/print.rs`. Then add an example in `tests/it/caveats/forms.rs`, and its row in `docs/checks.md`.
+
+mod caveat;
+mod idle;
+mod outcome;
+mod stats;
+
+pub use caveat::{
+    Caveat, CaveatFacts, CaveatKind, CaveatLine, Caveats, IdleSteps, Runs, Warnings, gather, some_names,
+};
+pub use idle::{IdleReason, IdleStep, refusal_reason};
+pub use outcome::{Outcome, Verdict};
+pub use stats::{DISK_FAULTS, Estimate, Latencies, RunStats, ServiceFigures, Situations};
