@@ -53,6 +53,7 @@ pub mod external;
 pub mod inference;
 pub mod linear;
 pub mod oracles;
+mod small_map;
 pub mod violation;
 
 #[doc(inline)]

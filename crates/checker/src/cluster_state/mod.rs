@@ -20,9 +20,9 @@ pub use seaworthy_record::raft::{Difference, Differences, DiskState, LogCell, Lo
 pub use crate::compat::cluster_state::*;
 
 use crate::record::{Directive, Members, Note, Recognition, Record, Role};
+use crate::small_map::SmallMap;
 use core::hash::{Hash, Hasher};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The state of a cluster, derived from its records.
@@ -31,7 +31,7 @@ pub struct ClusterState {
     /// The nodes, in the order of their ids. Other processes, such as clients, are ignored.
     pub nodes: Vec<NodeState>,
     /// The first leader of each of the highest terms that had one.
-    winners: BTreeMap<u64, ProcessId>,
+    winners: SmallMap<u64, ProcessId>,
     /// The state at the last [`Directive::Backup`].
     backup: Option<Arc<Self>>,
     version: u64,
@@ -69,7 +69,7 @@ impl ClusterState {
         let members = Arc::new(Members::voters(count));
         Self {
             nodes: vec![NodeState::new(members); usize::from(count)],
-            winners: BTreeMap::new(),
+            winners: SmallMap::default(),
             backup: None,
             version: 0,
             is_opaque: false,
@@ -136,7 +136,7 @@ impl ClusterState {
 
     /// Iterates over the terms above `term` that had a leader, each with its [winner](Self::winner).
     pub(crate) fn winners_after(&self, term: u64) -> impl Iterator<Item = (u64, ProcessId)> {
-        self.winners.range(term..).map(|(term, node)| (*term, *node)).filter(move |(later, _)| *later > term)
+        self.winners.after(&term).map(|(term, node)| (*term, *node))
     }
 
     /// Returns whether the entry of `term` at `index` is a founding entry of a node that
@@ -264,7 +264,7 @@ impl ClusterState {
 
     #[cold]
     fn add_winner(&mut self, term: u64, process: ProcessId) {
-        self.winners.entry(term).or_insert(process);
+        self.winners.get_or_insert(term, process);
         if self.winners.len() > Self::WINNERS_MAX {
             self.winners.pop_first();
         }

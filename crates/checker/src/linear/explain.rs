@@ -2,10 +2,10 @@
 
 use crate::linear::part::Item;
 use crate::linear::{Action, History, Moment, Operation, OperationId, Outcome, Value};
+use crate::small_map::SmallMap;
 use seaworthy_import::history::{asked, held};
 use seaworthy_text::{pad, time, width};
 use sim_core::VirtualTime;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// Operations that cannot be ordered.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -59,20 +59,22 @@ impl Explanation {
     }
 
     /// Returns the operations to list: the call that fits nowhere, those before it, and the last ones.
-    fn shown(&self, history: &History) -> BTreeSet<OperationId> {
+    fn shown(&self, history: &History) -> Vec<OperationId> {
         let began = history.operations()[self.fits_nowhere.0].call.number;
         let with_end = |id: &OperationId| Some((history.operations()[id.0].end?.number, *id));
         let mut earlier: Vec<(u64, OperationId)> = self.operations.iter().filter_map(with_end).collect();
         earlier.retain(|(end, _)| *end < began);
         earlier.sort_unstable();
 
-        let mut shown = BTreeSet::from([self.fits_nowhere]);
+        let mut shown = vec![self.fits_nowhere];
         shown.extend(earlier.iter().rev().take(SHOWN_BEFORE).map(|(_, id)| *id));
         for id in self.operations.iter().rev() {
             if shown.len() == SHOWN_MAX {
                 break;
             }
-            shown.insert(*id);
+            if !shown.contains(id) {
+                shown.push(*id);
+            }
         }
         shown
     }
@@ -80,11 +82,13 @@ impl Explanation {
     /// Formats the operations and the reason.
     pub(crate) fn table(&self, history: &History) -> String {
         let timed = history.operations().iter().any(|operation| operation.call.at != VirtualTime::ZERO);
-        let row = |id: OperationId| (id, row(&history.operations()[id.0], self.key.is_none(), timed));
-        let rows: BTreeMap<OperationId, [String; 5]> = self.shown(history).into_iter().map(row).collect();
+        let mut rows = SmallMap::default();
+        for id in self.shown(history) {
+            rows.insert(id, row(&history.operations()[id.0], self.key.is_none(), timed));
+        }
 
         let mut widths = [0; 4];
-        for row in rows.values() {
+        for (_, row) in rows.iter() {
             for (most, cell) in widths.iter_mut().zip(row) {
                 *most = (*most).max(width(cell));
             }

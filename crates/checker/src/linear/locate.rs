@@ -127,10 +127,10 @@ fn explain_return(part: &Part<'_>, end: u64, model: &Model, budget: u64) -> Expl
     let initial = part.initial_in(model);
     let blamed = part.items.iter().find(|item| item.end == end).expect("the event is a return on this key");
     let explanation = |items: &[Item<'_>], why: String, reduced: bool| {
-        let mut operations: Vec<OperationId> =
-            items.iter().chain([blamed]).map(|item| OperationId(item.index)).collect();
-        operations.sort_unstable();
-        operations.dedup();
+        let mut indexes: Vec<usize> = items.iter().chain([blamed]).map(|item| item.index).collect();
+        indexes.sort_unstable();
+        indexes.dedup();
+        let operations = indexes.into_iter().map(OperationId).collect();
         let fits_nowhere = OperationId(blamed.index);
         Explanation { key: part.key.cloned(), operations, why, reduced, fits_nowhere, is_first: true }
     };

@@ -117,6 +117,6 @@ pub(crate) fn parts<'h>(history: &'h History, model: &Model, null: Null) -> Vec<
         parts[part].items.push(item);
     }
 
-    parts.sort_by_key(|part| part.key);
+    parts.sort_unstable_by_key(|part| part.key);
     parts
 }

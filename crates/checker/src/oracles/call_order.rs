@@ -9,6 +9,7 @@
 //! Cost: O(log n) for each call.
 
 use crate::record::{Action, Call, Hash64, Outcome, Return};
+use crate::small_map::SmallMap;
 use crate::violation::Facts;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -32,7 +33,7 @@ type Position = (u64, bool);
 #[derive(Clone, Debug, Default, Hash)]
 pub(super) struct CallOrder {
     /// By client: its open call.
-    open: BTreeMap<u64, RecordedCall>,
+    open: SmallMap<u64, RecordedCall>,
     /// The first call that has returned with each position.
     returned: BTreeMap<Position, RecordedCall>,
     /// The commands that were sent and have not taken effect.

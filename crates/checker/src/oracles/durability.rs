@@ -29,19 +29,19 @@
 use super::{Moment, Needs, Oracle, Seen, Violations, late_truncation};
 use crate::cluster_state::{DiskState, Finding};
 use crate::record::{Note, Record};
+use crate::small_map::{SmallMap, SmallSet};
 use crate::violation::{Facts, Mismatch, Property, Quorum};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
-use std::collections::{BTreeMap, BTreeSet};
 
 /// The oracle for [`Property::Durability`].
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Durability {
     /// The nodes whose disks may hold something that they did not write.
-    damaged: BTreeSet<ProcessId>,
+    damaged: SmallSet<ProcessId>,
     /// The nodes whose disks have lost durable data since they last started.
-    incomplete: BTreeSet<ProcessId>,
+    incomplete: SmallSet<ProcessId>,
     /// The committed entries that each node has just removed. The node may append them again before it acts.
-    removed: BTreeMap<ProcessId, Removal>,
+    removed: SmallMap<ProcessId, Removal>,
     /// Whether a truncation may be only the first part of a write that restores the entries.
     pub(super) has_split_writes: bool,
     /// Whether commits are inferred, so that the configuration under which one happened is unknown.
@@ -100,7 +100,7 @@ impl Durability {
             .find(|index| conflicts || late_truncation::may_be_gone(process, *index, seen))
             .unwrap_or(u64::MAX);
 
-        let removal = self.removed.entry(process).or_insert(Removal { first, last, harmless_from });
+        let removal = self.removed.get_or_insert(process, Removal { first, last, harmless_from });
         removal.first = removal.first.min(first);
         removal.last = removal.last.max(last);
         removal.harmless_from = removal.harmless_from.min(harmless_from);

@@ -19,16 +19,16 @@
 use super::{Moment, Needs, Oracle, Seen, Violations, late_truncation};
 use crate::cluster_state::{ClusterState, NodeState};
 use crate::record::{Members, Note, Record, Role};
+use crate::small_map::SmallMap;
 use crate::violation::{Facts, Property, Quorum, SecondLeader};
 use core::hash::{Hash, Hasher};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp, VirtualTime};
-use std::collections::BTreeMap;
 
 /// The oracle for [`Property::ElectionSafety`].
 #[derive(Clone, Debug, Default, Hash)]
 pub struct ElectionSafety {
     /// By term: the leader, and since when it leads.
-    leaders: BTreeMap<u64, (ProcessId, VirtualTime)>,
+    leaders: SmallMap<u64, (ProcessId, VirtualTime)>,
     votes: Votes,
     /// Whether the run does not record votes, so that they cannot be counted.
     ignores_votes: bool,
@@ -74,7 +74,7 @@ impl Oracle for ElectionSafety {
             }
             Note::Role { role: Role::Leader, term } => {
                 violations.count_check(Self::PROPERTY);
-                let (first, since) = *self.leaders.entry(term).or_insert((*process, stamp.at));
+                let (first, since) = *self.leaders.get_or_insert(term, (*process, stamp.at));
                 if self.leaders.len() > Self::TERMS_MAX {
                     self.leaders.pop_first();
                 }
@@ -125,7 +125,7 @@ struct Vote {
 /// The votes of the highest terms, by term.
 #[derive(Clone, Debug, Default)]
 struct Votes {
-    terms: BTreeMap<u64, Vec<Vote>>,
+    terms: SmallMap<u64, Vec<Vote>>,
     /// The highest term whose votes are forgotten.
     forgotten: Option<u64>,
 }
@@ -135,7 +135,7 @@ impl Hash for Votes {
     fn hash<H: Hasher>(&self, state: &mut H) {
         let Self { terms, forgotten } = self;
         (terms.len(), forgotten).hash(state);
-        for (term, votes) in terms {
+        for (term, votes) in terms.iter() {
             let mut votes: Vec<_> =
                 votes.iter().map(|Vote { voter, candidate, life: _ }| (voter, candidate)).collect();
             votes.sort_unstable();
@@ -151,7 +151,7 @@ impl Votes {
         if self.forgotten.is_some_and(|forgotten| term <= forgotten) {
             return;
         }
-        let votes = self.terms.entry(term).or_default();
+        let votes = self.terms.get_or_insert(term, Vec::new());
         if !votes.iter().any(|known| (known.voter, known.candidate) == (vote.voter, vote.candidate)) {
             votes.push(vote);
         }
@@ -184,13 +184,14 @@ impl Votes {
     /// Returns the votes for a candidate that do not count in `term`, with their terms: those of nodes that
     /// are no voters, and the last earlier one of each voter that has not voted for it in `term`.
     fn not_counting(&self, term: u64, candidate: ProcessId, members: &Members) -> Vec<(ProcessId, u64)> {
-        let mut last = BTreeMap::new();
-        for (then, votes) in self.terms.range(..=term) {
-            last.extend(
-                votes.iter().filter(|vote| vote.candidate == candidate).map(|vote| (vote.voter, *then)),
-            );
+        let mut last = SmallMap::default();
+        for (then, votes) in self.terms.iter().take_while(|(then, _)| **then <= term) {
+            for vote in votes.iter().filter(|vote| vote.candidate == candidate) {
+                last.insert(vote.voter, *then);
+            }
         }
-        last.into_iter().filter(|(voter, then)| members.is_voter(*voter) != (*then == term)).collect()
+        let last = last.iter().map(|(voter, then)| (*voter, *then));
+        last.filter(|(voter, then)| members.is_voter(*voter) != (*then == term)).collect()
     }
 
     fn has_voted(&self, term: u64, voter: ProcessId, candidate: ProcessId) -> bool {
@@ -339,6 +340,6 @@ mod tests {
         for (stamp, record) in &run.history {
             oracle.observe(*stamp, record, seen, &mut found);
         }
-        assert!(oracle.leaders.keys().copied().eq(2..=terms));
+        assert!(oracle.leaders.iter().map(|(term, _)| *term).eq(2..=terms));
     }
 }

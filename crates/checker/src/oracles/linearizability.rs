@@ -21,10 +21,11 @@ use super::Violations;
 use super::call_order::CallOrder;
 use crate::linear::{self, BUDGET_DEFAULT, History, Model, Verdict, check_with_certificate};
 use crate::record::{Action, Bytes, Directive, Effect, Hash64, Note, Outcome, ReadKind, Recognition, Record};
+use crate::small_map::SmallSet;
 use crate::violation::{Facts, Property};
 use core::hash::{Hash, Hasher};
 use sim_core::Stamp;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// Collects what clients saw, and checks [`Property::Linearizability`] at the end of a run.
@@ -36,7 +37,7 @@ pub struct Linearizability {
     /// By command: its operation, until it has taken effect.
     commands: BTreeMap<Hash64, usize>,
     /// The clients whose open call is a local read, which may be stale.
-    local_readers: BTreeSet<u64>,
+    local_readers: SmallSet<u64>,
     /// Why the calls and returns form no valid history. The simulator's own clients never cause this.
     invalid_history: Option<String>,
     /// The calls to the state machine of a Rust test, which are not in `history`.

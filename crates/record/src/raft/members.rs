@@ -42,6 +42,14 @@ impl Members {
         self.voters.contains(&process) || self.outgoing.contains(&process)
     }
 
+    /// Returns the processes whose votes count, in ascending order.
+    pub(crate) fn all_voters(&self) -> Vec<ProcessId> {
+        let mut all = [&self.voters[..], &self.outgoing].concat();
+        all.sort_unstable();
+        all.dedup();
+        all
+    }
+
     /// Returns whether the process receives the log.
     #[inline]
     #[must_use]

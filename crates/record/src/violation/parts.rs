@@ -4,7 +4,6 @@
 use crate::raft::{Hash64, LogState, Members, SnapshotFacts};
 use serde::{Deserialize, Serialize};
 use sim_core::{ProcessId, VirtualTime};
-use std::collections::BTreeSet;
 
 /// Declares enums that files store by the names of their variants.
 macro_rules! stored {
@@ -223,7 +222,7 @@ impl Quorum {
     #[cold]
     #[must_use]
     pub fn of(members: &Members, holds: impl Fn(ProcessId) -> bool) -> Self {
-        let voters: BTreeSet<ProcessId> = members.voters.iter().chain(&members.outgoing).copied().collect();
+        let voters = members.all_voters();
         let nodes = voters.iter().copied().filter(|voter| holds(*voter)).collect();
         Self { nodes, voters: voters.len(), joint: members.is_joint() }
     }

@@ -5,7 +5,6 @@
 
 use crate::linear::part::{Item, NEVER};
 use crate::linear::{Action, Value};
-use std::collections::BTreeSet;
 
 /// The maximum number of bytes that are searched for appended values. Keeping a write that could be removed
 /// does not change the verdict either.
@@ -16,7 +15,10 @@ pub(crate) fn relevant<'h>(items: &[Item<'h>]) -> Vec<Item<'h>> {
     let mut items: Vec<Item<'h>> = items.to_vec();
     // A cas that never returned observes only if it is kept, so this repeats until nothing more is removed.
     while items.iter().any(|item| item.end == NEVER) {
-        let observed: BTreeSet<Option<&Value>> = items.iter().filter_map(Item::observed).collect();
+        let mut observed: Vec<Option<&Value>> = items.iter().filter_map(Item::observed).collect();
+        observed.sort_unstable();
+        observed.dedup();
+
         let appends = items.iter().any(|item| matches!(item.action, Action::Append(_)));
         let before = items.len();
         let unknown = items.iter().filter(|item| item.end == NEVER).count();
@@ -33,17 +35,18 @@ pub(crate) fn relevant<'h>(items: &[Item<'h>]) -> Vec<Item<'h>> {
 }
 
 /// Returns whether an operation may have observed what the item wrote, alone or as part of a longer value.
-fn is_observed(item: &Item<'_>, observed: &BTreeSet<Option<&Value>>, appends: bool) -> bool {
+/// `observed` is sorted.
+fn is_observed(item: &Item<'_>, observed: &[Option<&Value>], appends: bool) -> bool {
     match item.action {
         Action::Get => false,
         // An append after a delete starts from nothing, and does not show the old value.
-        Action::Delete => appends || observed.contains(&None),
+        Action::Delete => appends || observed.binary_search(&None).is_ok(),
         Action::Put(value) | Action::Append(value) | Action::Cas { new: value, .. } => {
             if appends {
                 let inside = |whole: &&Value| contains(whole.bytes(), value.bytes());
                 observed.iter().flatten().any(inside)
             } else {
-                observed.contains(&Some(value))
+                observed.binary_search(&Some(value)).is_ok()
             }
         }
     }

@@ -185,7 +185,11 @@ impl Explainer<'_, '_> {
         };
         let mut reasons: Vec<_> = [(two, one), (one, two)].into_iter().filter_map(forced).collect();
         // The last call is the one that a reader takes for wrong.
-        reasons.sort_by_key(|(late, _)| core::cmp::Reverse(late.call));
+        if let [(first, _), (second, _)] = reasons[..]
+            && first.call < second.call
+        {
+            reasons.reverse();
+        }
         let reasons: Vec<String> =
             (0..).zip(reasons).map(|(at, (late, early))| began_after(late, early, at == 0)).collect();
         let marks = [one.first_return.1, one.last_call.1, two.first_return.1, two.last_call.1];

@@ -5,9 +5,9 @@ use super::Judge;
 use super::directives::Until;
 use crate::cluster_state::{Finding, LogState};
 use crate::record::{Cause, Hash64};
+use crate::small_map::SmallMap;
 use crate::violation::{Facts, Property, Quorum};
 use sim_core::{ProcessId, Stamp};
-use std::collections::BTreeMap;
 
 /// The properties whose oracles read single entries of a log, and not only its hash.
 const NEEDS_ENTRIES: [Property; 7] = [
@@ -38,18 +38,18 @@ pub(super) struct Losses {
     /// the earlier ones.
     pub(super) compares_commits: bool,
     /// The nodes whose disks have lost data since they last ran, and whether they have lost everything.
-    pub(super) lost_disks: BTreeMap<ProcessId, bool>,
+    pub(super) lost_disks: SmallMap<ProcessId, bool>,
     /// The logs on the disks of nodes that are about to start, where those may have lost data.
-    pub(super) contents: BTreeMap<ProcessId, LogState>,
+    pub(super) contents: SmallMap<ProcessId, LogState>,
     /// The nodes whose disks are damaged in a way that they may not detect.
-    pub(super) damaged_disks: BTreeMap<ProcessId, UndetectableDamage>,
+    pub(super) damaged_disks: SmallMap<ProcessId, UndetectableDamage>,
     /// Those that lost data because of it, since [`Judge::take_data_losses`] was last called.
     pub(super) unreported: Vec<ProcessId>,
     /// The nodes that refused their disks at their last start, with the error.
-    pub(super) refusals: BTreeMap<ProcessId, String>,
+    pub(super) refusals: SmallMap<ProcessId, String>,
     /// For each node, the highest index of a configuration in any log when it last stopped.
     /// Nodes with 0 are left out.
-    pub(super) configuration_at_stop: BTreeMap<ProcessId, u64>,
+    pub(super) configuration_at_stop: SmallMap<ProcessId, u64>,
     pub(super) lost_entry: Option<LostEntry>,
 }
 
@@ -123,7 +123,7 @@ impl Judge {
     }
 
     pub(super) fn lose_data(&mut self, node: ProcessId, is_wiped: bool) {
-        *self.losses.lost_disks.entry(node).or_default() |= is_wiped;
+        *self.losses.lost_disks.get_or_insert(node, false) |= is_wiped;
         self.oracles.durability.set_incomplete(node, true);
     }
 

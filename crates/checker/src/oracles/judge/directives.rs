@@ -234,9 +234,11 @@ impl Judge {
     /// records: [`Judge::violations`], and the failure in [`Directive::End`].
     #[must_use]
     pub fn verdict(&self) -> Vec<Violation> {
-        let mut all: Vec<Violation> =
-            self.violations().iter().chain(&self.findings.failure).cloned().collect();
-        all.sort_by_key(|violation| violation.record);
+        let mut all: Vec<Violation> = Vec::new();
+        for violation in self.violations().iter().chain(&self.findings.failure) {
+            let position = all.partition_point(|earlier| earlier.record <= violation.record);
+            all.insert(position, violation.clone());
+        }
         all
     }
 }

@@ -16,10 +16,10 @@ use crate::record::{
     Action, Answer, Bytes, ClientNote, LogLine, Note, Outcome, ProgramNote, ReadKind, Request, Return,
     Stream, StreamEntry,
 };
+use crate::small_map::SmallMap;
 use crate::violation::{Facts, Property, Sighting};
 use replicas::Replicas;
 use sim_core::{DeathKind, PanicReport, ProcessId, Stamp, VirtualTime};
-use std::collections::BTreeMap;
 use stream::{Content, StreamState, Watch};
 
 /// Checks [`Property::OUTSIDE`] and the assertions of clients.
@@ -29,10 +29,10 @@ pub(super) struct Outside {
     log: StreamState,
     pub(super) replicas: Replicas,
     /// By process: the node that it asks next.
-    asked: BTreeMap<ProcessId, ProcessId>,
-    open: BTreeMap<ProcessId, OpenCall>,
-    watches: BTreeMap<ProcessId, Watch>,
-    last_lines: BTreeMap<ProcessId, (VirtualTime, Box<str>)>,
+    asked: SmallMap<ProcessId, ProcessId>,
+    open: SmallMap<ProcessId, OpenCall>,
+    watches: SmallMap<ProcessId, Watch>,
+    last_lines: SmallMap<ProcessId, (VirtualTime, Box<str>)>,
 }
 
 /// A call or request that has not ended.
@@ -71,10 +71,10 @@ impl Outside {
             keys: StreamState::new(Stream::Keys),
             log: StreamState::new(Stream::Log),
             replicas: Replicas::default(),
-            asked: BTreeMap::new(),
-            open: BTreeMap::new(),
-            watches: BTreeMap::new(),
-            last_lines: BTreeMap::new(),
+            asked: SmallMap::default(),
+            open: SmallMap::default(),
+            watches: SmallMap::default(),
+            last_lines: SmallMap::default(),
         }
     }
 

@@ -6,16 +6,16 @@
 
 use crate::oracles::Violations;
 use crate::record::{Answer, Bytes};
+use crate::small_map::SmallMap;
 use crate::violation::{Facts, Property};
 use sim_core::{ProcessId, Stamp};
-use std::collections::BTreeMap;
 
 /// The most bytes that a violation quotes on each side of the first difference.
 const CONTEXT: usize = 60;
 
 /// The last state of each node, with the record that asked for it.
 #[derive(Clone, Debug, Default, Hash)]
-pub(in crate::oracles) struct Replicas(BTreeMap<ProcessId, (u64, Bytes)>);
+pub(in crate::oracles) struct Replicas(SmallMap<ProcessId, (u64, Bytes)>);
 
 impl Replicas {
     pub(super) fn answered(&mut self, node: Option<ProcessId>, record: u64, answer: &Answer) {
