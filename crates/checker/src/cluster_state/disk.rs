@@ -231,7 +231,7 @@ impl PendingWrites {
             if first <= durable.log.last_index() {
                 durable.log.truncate_from(first);
             }
-            let before = pending.before.filter(|_| covered == 0);
+            let before = if covered == 0 { pending.before } else { None };
             durable.log.extend(before, self.cells.range(start + skip..start + pending.count).copied());
         }
 
@@ -284,7 +284,7 @@ impl PendingWrites {
             (disk, kept, cells) = nearest.unwrap_or_else(|| (durable.clone(), 0, 0));
         }
 
-        self.repair = repair.filter(|_| finding == Finding::Expected).map(|write| (write, kept));
+        self.repair = if finding == Finding::Expected { repair.map(|write| (write, kept)) } else { None };
         let (kept, cells) = if self.repair.is_some() { (kept, cells) } else { (0, 0) };
         self.writes.truncate(kept);
         self.cells.truncate(cells);

@@ -67,12 +67,12 @@ fn candidates(header: &Header) -> BTreeSet<Difference> {
 }
 
 /// Returns the line of the first violation or error, if the header also declared `added`.
-fn first_failure<R: BufRead>(reader: EventReader<R>, added: &BTreeSet<Difference>) -> u64 {
+fn first_failure<R: BufRead>(mut reader: EventReader<R>, added: &BTreeSet<Difference>) -> u64 {
     let mut header = reader.header().clone();
     header.differences.extend(added);
 
     let violated = Cell::new(NO_FAILURE);
-    let events = reader.take_while(|_| violated.get() == NO_FAILURE);
+    let events = core::iter::from_fn(|| if violated.get() == NO_FAILURE { reader.next() } else { None });
     let broke = |_, line: u64| violated.set(line.min(violated.get()));
     match verdict::check(&header, events, (), |_| {}, broke) {
         // An error in the encoding has no line, and comes after all events that were read.

@@ -158,7 +158,8 @@ impl Rules {
             }
             Evidence::HardState { term, vote } => {
                 let is_new = term > known.term || (term == known.term && vote != known.vote);
-                let vote = vote.filter(|_| is_new).map(|candidate| Inferred::Vote { term, candidate });
+                let vote =
+                    if is_new { vote.map(|candidate| Inferred::Vote { term, candidate }) } else { None };
                 ((term > known.term).then_some(Inferred::Term(term)), vote)
             }
             Evidence::Candidate { node, term } => {

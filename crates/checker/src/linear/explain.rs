@@ -170,11 +170,14 @@ pub(crate) fn began_after(late: &Item<'_>, early: &Item<'_>, is_wrong: bool) -> 
         let verb = if matches!(item.action, Action::Get) { "returned" } else { "found" };
         item.observed().map(|seen| format!("{verb} {}", held(seen)))
     };
-    let had = saw(early).filter(|_| early.reads()).unwrap_or_else(|| "completed".to_string());
+    let had = match saw(early) {
+        Some(saw) if early.reads() => saw,
+        _ => "completed".to_string(),
+    };
     let after = format!("began after {} had {had}", named(early));
-    match saw(late).filter(|_| is_wrong) {
-        Some(saw) => format!("{} {saw}, although it {after}", named(late)),
-        None => format!("{} {after}", named(late)),
+    match saw(late) {
+        Some(saw) if is_wrong => format!("{} {saw}, although it {after}", named(late)),
+        _ => format!("{} {after}", named(late)),
     }
 }
 

@@ -113,7 +113,10 @@ impl CallOrder {
             return Some((text, vec![earlier.record, made.record]));
         }
 
-        let rival = self.returned.get(&position).filter(|_| made.is_command)?;
+        if !made.is_command {
+            return None;
+        }
+        let rival = self.returned.get(&position)?;
         let text =
             format!("{} and {} were both answered as command number {}", rival.text, made.text, position.0);
         Some((text, vec![rival.record, made.record]))

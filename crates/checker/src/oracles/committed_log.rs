@@ -277,9 +277,10 @@ impl CommittedLog {
         // The configuration of a snapshot is in some entry below the snapshot's end. Which one is unknown,
         // even if the log reaches further back.
         let covered = node.snapshot.as_ref().map_or(0, |snapshot| snapshot.index).max(node.log.base());
-        let Some(&LogCell { prefix, command, .. }) = node.log.get(index).filter(|_| index > covered) else {
+        if index <= covered {
             return;
-        };
+        }
+        let Some(&LogCell { prefix, command, .. }) = node.log.get(index) else { return };
         if self.configuration(index, prefix).is_none() {
             let position = self.configurations.partition_point(|c| c.index <= index);
             self.configurations

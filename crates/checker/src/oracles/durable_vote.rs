@@ -103,9 +103,13 @@ impl DurableVote {
         cluster: &ClusterState,
         is_lenient: bool,
     ) -> Option<Breach> {
-        let life = cluster.node(voter).filter(|_| !self.is_forgotten(voter, term))?.life;
+        let life = cluster.node(voter)?.life;
+        if self.is_forgotten(voter, term) {
+            return None;
+        }
+
         let ballot = self.ballot(voter, term);
-        let in_this_life = ballot.noted.filter(|_| ballot.noted_life == life);
+        let in_this_life = if ballot.noted_life == life { ballot.noted } else { None };
         ballot.noted = Some(second);
         ballot.noted_life = life;
 
@@ -131,7 +135,11 @@ impl DurableVote {
         let voter = id.from;
         let term = facts.term();
         let candidate = if matches!(facts, MessageFacts::RequestVote { .. }) { voter } else { id.to };
-        let node = cluster.node(voter).filter(|_| !self.is_forgotten(voter, term))?;
+        let node = cluster.node(voter)?;
+        if self.is_forgotten(voter, term) {
+            return None;
+        }
+
         let winner = cluster.winner(term);
         let ballot = self.ballot(voter, term);
 

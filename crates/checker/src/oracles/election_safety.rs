@@ -83,8 +83,11 @@ impl Oracle for ElectionSafety {
                 let ignores_votes = self.ignores_votes;
                 if first != *process {
                     violations.add(Self::PROPERTY, stamp, *process, || {
-                        let why =
-                            votes.explain(term, [first, *process], seen.cluster()).filter(|_| !ignores_votes);
+                        let why = if ignores_votes {
+                            None
+                        } else {
+                            votes.explain(term, [first, *process], seen.cluster())
+                        };
                         Facts::TwoLeaders { term, first, since, why }
                     });
                 } else if !ignores_votes

@@ -82,9 +82,10 @@ impl LogMatching {
         cluster: &ClusterState,
         violations: &mut Violations,
     ) -> Check {
-        let Some(cell) = node.log.get(index).filter(|_| index == node.log.last_index()) else {
+        let last = node.log.last_index();
+        let appended = if index == last { node.log.get(index) } else { None };
+        let Some(cell) = appended else {
             let base = node.log.base();
-            let last = node.log.last_index();
             if (1..=base).contains(&index) {
                 return Err(Facts::AppendBelowSnapshot { index, base }.into());
             }

@@ -65,7 +65,8 @@ impl Oracle for ReadSafety {
 
             Record::Noted { process, note: Note::ReadAsked { read, kind } } => {
                 self.take(*process, *read);
-                if let Some(asked) = self.asked.get_mut(process.index()).filter(|_| *kind != ReadKind::Local)
+                if *kind != ReadKind::Local
+                    && let Some(asked) = self.asked.get_mut(process.index())
                 {
                     if asked.len() == Self::READS_MAX {
                         asked.pop_front();

@@ -175,8 +175,11 @@ impl<R: BufRead> EventReader<R> {
     /// Adds the column to an error about a field of the last event.
     #[doc(hidden)]
     pub fn located(&self, error: EventError) -> EventError {
+        if error.line != self.lines.number {
+            return error;
+        }
         let field = error.message.strip_prefix('`').and_then(|message| message.split_once('`'));
-        let text = core::str::from_utf8(&self.lines.bytes).ok().filter(|_| error.line == self.lines.number);
+        let text = core::str::from_utf8(&self.lines.bytes).ok();
         match (field, text) {
             (Some((field, _)), Some(text)) => {
                 EventError { column: column_of(text, field).unwrap_or(error.column), ..error }

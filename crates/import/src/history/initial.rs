@@ -41,7 +41,10 @@ impl History {
                 operations.iter().copied().filter(|write| may_write(write)).collect();
             let changed = writes.iter().map(|write| end(write)).min().unwrap_or(NEVER);
             for read in operations.iter().take_while(|read| read.call.number < changed) {
-                let Some(value) = found(read).filter(|_| read.end.is_some()) else { continue };
+                if read.end.is_none() {
+                    continue;
+                }
+                let Some(value) = found(read) else { continue };
                 let mut begun = writes.iter().take_while(|write| write.call.number < end(read));
                 if !begun.any(|write| write.call != read.call && can_leave(&write.action, value)) {
                     shown.insert(value);

@@ -46,11 +46,10 @@ impl FromStr for Hash64 {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        u64::from_str_radix(text, 16)
-            .ok()
-            .filter(|_| text.len() == 16 && !text.starts_with('+'))
-            .map(Self)
-            .ok_or_else(|| format!("`{text}` is not a hash: expected 16 hexadecimal digits"))
+        match u64::from_str_radix(text, 16) {
+            Ok(hash) if text.len() == 16 && !text.starts_with('+') => Ok(Self(hash)),
+            _ => Err(format!("`{text}` is not a hash: expected 16 hexadecimal digits")),
+        }
     }
 }
 

@@ -25,8 +25,10 @@ fn expected_members(world: &World, node: &Node) -> Option<(u64, Members)> {
 }
 
 fn uses_other_members(world: &World, node: &Node) -> bool {
-    let reported = node.reported.as_ref().filter(|_| node.has_reported);
-    reported.is_some_and(|(_, reported)| {
+    if !node.has_reported {
+        return false;
+    }
+    node.reported.as_ref().is_some_and(|(_, reported)| {
         expected_members(world, node).is_some_and(|(_, expected)| expected != *reported)
     })
 }
@@ -36,7 +38,7 @@ fn is_bad_report(world: &World, node: &Node, index: u64, members: &Members) -> b
         return true;
     }
     let covered = node.snapshot_members.as_ref().map_or(0, |(index, _)| *index);
-    let here = node.log.hash_at(index).filter(|_| index > covered);
+    let here = if index > covered { node.log.hash_at(index) } else { None };
     let is_new = here.is_some_and(|hash| world.configuration(index, hash).is_none());
     let Some((last, before)) = expected_members(world, node) else { return false };
     if is_new && index > last {

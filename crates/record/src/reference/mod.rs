@@ -261,9 +261,11 @@ impl Moment<'_> {
             return true;
         }
         // Appending below the end of a snapshot appends nothing.
-        let Some(below) = after.log.term_at(index - 1).filter(|_| after.log.length() == index) else {
+        if after.log.length() != index {
             return true;
-        };
+        }
+        let Some(below) = after.log.term_at(index - 1) else { return true };
+
         let is_new =
             index > self.before.floor && !self.past.places.iter().any(|(i, t, _)| (*i, *t) == (index, term));
         term < below

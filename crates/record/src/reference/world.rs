@@ -351,7 +351,8 @@ impl World {
                     self.committed_under = members.clone();
                 }
             }
-        } else if let Some(hash) = node.log.hash_at(index).filter(|_| index > node.covered())
+        } else if index > node.covered()
+            && let Some(hash) = node.log.hash_at(index)
             && self.configuration(index, hash).is_none()
         {
             self.configurations.push((index, hash, members.clone()));
@@ -376,7 +377,7 @@ impl World {
 
     /// Returns the hash of the committed log up to `index`, unless it is forgotten.
     pub(super) fn hash_at(&self, index: u64) -> Option<Hash64> {
-        self.committed.hash_at(index).filter(|_| index >= self.floor)
+        if index >= self.floor { self.committed.hash_at(index) } else { None }
     }
 
     /// Returns whether a log equals the committed log up to `index`, as far as both are known.

@@ -189,7 +189,10 @@ pub(super) fn kind_of_signature(signature: &str) -> Option<Kind> {
             rule,
             RuleId::StepImpossible | RuleId::ClientsNotDone | RuleId::CannotStart | RuleId::Panicked
         );
-        let subject = quoted.split_once(": ").filter(|_| has_reason).map_or(&*quoted, |(first, _)| first);
+        let subject = match quoted.split_once(": ") {
+            Some((first, _)) if has_reason => first,
+            _ => &quoted,
+        };
         Some(Kind {
             rule: *rule,
             words: words.collect(),

@@ -333,7 +333,7 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
 
         let own = &self.node(node).log;
         let committed = self.judge.committed_log();
-        let own = own.prefix_at(covered.index).filter(|_| !installs);
+        let own = if installs { None } else { own.prefix_at(covered.index) };
         let known = self.prefixes.get(&(covered.index, covered.term)).copied();
         // If the event has no configuration, the current one applies.
         let members = committed.members_at(covered.index).unwrap_or(&self.node(node).members).clone();

@@ -64,7 +64,10 @@ impl<O: Observer<MessageFacts, Note>> Converter<'_, O> {
         let snapshot = snapshot.or_else(|| durable.snapshot.as_deref().cloned()).map(Box::new);
 
         // A node reports the log that it found at its first boot by appending it.
-        let last_index = found.last_index.filter(|_| life > 1).unwrap_or_else(|| durable.log.last_index());
+        let last_index = match found.last_index {
+            Some(index) if life > 1 => index,
+            _ => durable.log.last_index(),
+        };
         let last_hash = match found.last_term {
             Some(term) if life > 1 && durable.log.term_at(last_index) != Some(term) => self
                 .prefixes

@@ -150,9 +150,10 @@ impl NodeInference<'_> {
 
     /// The node has a snapshot of what it had applied at `index`. It is checked when a node restores it.
     pub fn took_snapshot(&mut self, index: u64) {
-        let Some(state) = self.all.states.get(&index).copied().filter(|_| index > self.covered()) else {
+        if index <= self.covered() {
             return;
-        };
+        }
+        let Some(state) = self.all.states.get(&index).copied() else { return };
         self.note(Note::Snapshot(self.snapshot_facts(index, state)));
 
         let floor = self.all.cluster.floor().saturating_sub(OLD_ENTRIES);

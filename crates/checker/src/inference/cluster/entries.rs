@@ -78,7 +78,10 @@ impl SentEntries {
 
     /// Returns the term that an entry has in the records.
     pub(super) fn recorded_term(&self, (index, term): Position) -> u64 {
-        let group = self.first_entries.range(index..).next().filter(|_| index > 0);
+        if index == 0 {
+            return term;
+        }
+        let group = self.first_entries.range(index..).next();
         group.map_or(term, |(_, assumed)| term.max(*assumed))
     }
 

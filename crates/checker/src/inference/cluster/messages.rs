@@ -64,7 +64,8 @@ impl NodeInference<'_> {
         // Some Rafts accept a heartbeat without a look at their logs.
         if let MessageFacts::AppendEntries { prev_index, prev_term, .. } = call.facts
             && let MessageFacts::AppendEntriesAccepted { term, match_index } = reply
-            && let Some((last_term, _)) = call.entries.last().filter(|_| self.reads_entries())
+            && let Some((last_term, _)) = call.entries.last()
+            && self.reads_entries()
         {
             self.all.sent.add_first_entries((prev_index, prev_term));
             self.all.sent.accept(term, (match_index, *last_term));

@@ -233,7 +233,8 @@ impl NodeInference<'_> {
     /// The node starts. `written` is the number of the last write on its disk.
     pub fn boot(&mut self, life: u32, is_wiped: bool, written: u64) {
         if is_wiped {
-            self.all.cluster.nodes[self.id.index()] = ClusterState::new(1).nodes.remove(0);
+            self.all.cluster.nodes[self.id.index()] =
+                ClusterState::new(1).nodes.pop().expect("the cluster has one node");
         }
         let stamp = Stamp { number: 0, at: VirtualTime::ZERO };
         self.all.cluster.apply(stamp, &Record::Booted { process: self.id, life });
@@ -349,10 +350,13 @@ impl NodeInference<'_> {
         if index <= own.base() {
             return true;
         }
+        if index > committed.last_index() {
+            return false;
+        }
 
         let shared = (own.base().max(committed.base())..=index.min(own.last_index()))
             .rfind(|index| own.prefix_at(*index) == committed.prefix_at(*index));
-        let Some(shared) = shared.filter(|_| index <= committed.last_index()) else { return false };
+        let Some(shared) = shared else { return false };
 
         let cells: Vec<_> = committed.run(shared + 1, index - shared).copied().collect();
         for (index, cell) in (shared + 1..).zip(cells) {

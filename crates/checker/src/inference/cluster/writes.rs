@@ -76,7 +76,7 @@ impl NodeInference<'_> {
         self.uses_term(status.term);
         // A leader that steps down may write its new term before it changes its role.
         let won = &mut self.history().won;
-        *won = won.or(Some(status.term)).filter(|_| status.leads);
+        *won = if status.leads { won.or(Some(status.term)) } else { None };
         let status =
             Status { leads: status.leads && (*won == Some(status.term) || self.shows.stores), ..status };
         self.history().campaigns = status.campaigns;

@@ -128,7 +128,7 @@ impl ConfigSafety {
             return Err(Facts::ConfigBeyondLog { index, last: node.log.last_index() }.into());
         }
 
-        let prefix = node.log.prefix_at(index).filter(|_| index > start.covered);
+        let prefix = if index > start.covered { node.log.prefix_at(index) } else { None };
         let known = prefix.and_then(|prefix| committed.configuration(index, prefix));
         let Some((last, before)) = start.expected(node, committed) else { return Ok(()) };
         let is_earlier = || Some(members) == if index > start.covered { known } else { start.members() };

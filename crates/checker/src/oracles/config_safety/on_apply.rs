@@ -38,7 +38,10 @@ pub(super) fn check_report(
     }
 
     // Snapshot consistency checks the configuration of a snapshot.
-    let Some(prefix) = node.log.prefix_at(index).filter(|_| index > covered) else { return Ok(()) };
+    if index <= covered {
+        return Ok(());
+    }
+    let Some(prefix) = node.log.prefix_at(index) else { return Ok(()) };
     let is_founding = |index| seen.cluster().is_founding_entry(node, index, committed.term_at(index));
     if is_founding(index + 1) {
         return Ok(());

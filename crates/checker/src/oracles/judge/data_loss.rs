@@ -218,7 +218,11 @@ impl Judge {
 
     /// Reports a committed entry that no node has at the end of a run.
     pub(super) fn look_for_missing_entries(&mut self, stamp: Stamp) {
-        let Some(index) = self.missing_entry().filter(|_| self.losses.lost_entry.is_none()) else { return };
+        if self.losses.lost_entry.is_some() {
+            return;
+        }
+        let Some(index) = self.missing_entry() else { return };
+
         self.note_lost(index);
         let disks = Quorum::of(self.committed.committed_under(), |_| false);
         self.violations

@@ -49,7 +49,10 @@ impl Judge {
         let settled = (removal.max(committed.base())..=last).find(is_final).unwrap_or(last);
         let lacks_removal = |other: ProcessId| {
             let is_lost = other == node || self.losses.lost_disks.contains_key(&other);
-            self.cluster.node(other).filter(|_| !absent.contains(&other)).is_some_and(|state| {
+            if absent.contains(&other) {
+                return false;
+            }
+            self.cluster.node(other).is_some_and(|state| {
                 is_lost || state.members_index < removal || !committed.agrees(&state.durable.log, settled)
             })
         };

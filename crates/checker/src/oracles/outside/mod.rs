@@ -266,8 +266,11 @@ impl Outside {
         report: &PanicReport,
         violations: &mut Violations,
     ) {
+        if report.kind != Some(DeathKind::Exit) {
+            return;
+        }
         let last_line = self.last_lines.get(&process).filter(|(at, _)| *at == stamp.at);
-        let Some((_, line)) = last_line.filter(|_| report.kind == Some(DeathKind::Exit)) else { return };
+        let Some((_, line)) = last_line else { return };
 
         // The message may quote a line in JSON, of which a signature would keep only the punctuation.
         let status = report.message.split(": ").next().unwrap_or_default();

@@ -37,9 +37,13 @@ impl Replicas {
     /// Compares those of the nodes that have answered, and blames one whose state is not the most common.
     pub(in crate::oracles) fn compare(&self, nodes: &[ProcessId], stamp: Stamp, violations: &mut Violations) {
         let all = Vec::from_iter(self.0.iter().filter(|(node, _)| nodes.contains(node)));
+        if all.len() < 2 {
+            return;
+        }
+
         let copies = |state: &Bytes| all.iter().filter(|(_, (_, other))| other == state).count();
         let common = all.iter().rev().max_by_key(|(_, (_, state))| copies(state));
-        let Some(&(other, (other_call, other_state))) = common.filter(|_| all.len() > 1) else { return };
+        let Some(&(other, (other_call, other_state))) = common else { return };
 
         violations.count_check(Property::ReplicaConsistency);
         if let Some(&(node, (call, state))) = all.iter().find(|(_, (_, state))| state != other_state) {

@@ -132,7 +132,10 @@ impl StreamState {
     /// Notes that such a call has had no effect, and checks that no client has seen one.
     pub(super) fn withdraw(&mut self, content: &Content) -> Check {
         self.written.insert(content.clone(), self.writers(content).saturating_sub(1));
-        match self.copies.get(content).filter(|_| !self.is_written(content)) {
+        if self.is_written(content) {
+            return Ok(());
+        }
+        match self.copies.get(content) {
             Some(all) => Err(Facts::EntryInvented { stream: self.stream, entry: all[0].clone() }.into()),
             None => Ok(()),
         }

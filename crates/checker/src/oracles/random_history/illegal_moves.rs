@@ -161,7 +161,10 @@ pub(super) fn go(run: Run, kind: IllegalMove, a: u16, b: u16, x: u64, y: u64) ->
             let (term, name) =
                 cell.map_or_else(|| (term, command("rogue")), |cell| (cell.term, cell.command));
             let name = if y == 0 { command("rogue") } else { name };
-            let state = cell.filter(|_| y > 1).map_or(Hash64(y), |cell| cell.prefix);
+            let state = match cell {
+                Some(cell) if y > 1 => cell.prefix,
+                _ => Hash64(y),
+            };
             run.note(
                 a,
                 Note::Apply {
@@ -187,7 +190,10 @@ pub(super) fn go(run: Run, kind: IllegalMove, a: u16, b: u16, x: u64, y: u64) ->
         IllegalMove::Recover => {
             let durable = &node.durable.log;
             let last = durable.last_index().saturating_sub(x / 2);
-            let hash = durable.prefix_at(last).filter(|_| y > 0).unwrap_or(Hash64(y));
+            let hash = match durable.prefix_at(last) {
+                Some(prefix) if y > 0 => prefix,
+                _ => Hash64(y),
+            };
             run.crash(a).boot_with(a, last, hash)
         }
 

@@ -112,7 +112,7 @@ pub(super) fn read<'t>(
     }
 
     // Jepsen's tests add any fields. Elsewhere, one that is almost known is misspelled.
-    if let Some((name, name_range)) = unknown.filter(|_| !is_jepsen) {
+    if !is_jepsen && let Some((name, name_range)) = unknown {
         let hint = did_you_mean(&name, FIELDS);
         let name = short(&name);
         let message =

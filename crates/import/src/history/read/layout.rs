@@ -74,7 +74,10 @@ impl Layout {
 
 /// Returns whether the value of a call has a version, which no call knows: `[nil value]`.
 fn with_versions(event: &HistoryEvent<'_>) -> Option<[bool; 2]> {
-    let (name, _) = event.op.as_ref().filter(|_| event.kind == Kind::Invoke)?;
+    if event.kind != Kind::Invoke {
+        return None;
+    }
+    let (name, _) = event.op.as_ref()?;
     let value = event.value.as_ref().filter(|value| value.value != Json::Null)?;
     let is_null = |placed: &Spanned<'_>| placed.value == Json::Null;
     let has = |placed: &Spanned<'_>| match &placed.value {
@@ -97,7 +100,7 @@ fn shown(event: &HistoryEvent<'_>) -> KeyEvidence {
     if event.key.is_some() {
         return KeyEvidence::Apart;
     }
-    let Some(value) = event.value.as_ref().filter(|_| matches!(event.kind, Kind::Invoke | Kind::Ok)) else {
+    let (Kind::Invoke | Kind::Ok, Some(value)) = (event.kind, &event.value) else {
         return KeyEvidence::Nothing;
     };
 
