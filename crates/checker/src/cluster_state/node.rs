@@ -306,13 +306,18 @@ impl NodeState {
     /// Takes the state that the node has just found for that of its disk, which has lost data. Returns
     /// whether the entries of its log are known: they are if it is the log in `contents`, or a prefix of the
     /// one that was durable.
-    pub(crate) fn accept_found(&mut self, last: (u64, Hash64), contents: Option<LogState>) -> bool {
+    pub(crate) fn accept_found(
+        &mut self,
+        last_index: u64,
+        last_hash: Hash64,
+        contents: Option<LogState>,
+    ) -> bool {
         let covered = self.snapshot.as_ref().map_or(0, |facts| facts.index);
-        let is_found = |log: &LogState| (log.last_index(), log.last_prefix()) == last;
+        let is_found = |log: &LogState| log.last_index() == last_index && log.last_prefix() == last_hash;
         match contents.filter(is_found) {
             Some(log) => self.log = log,
             None if is_found(&self.log) => {}
-            None => self.log.end_at(last.0, last.1),
+            None => self.log.end_at(last_index, last_hash),
         }
         let log = self.log.clone();
         let snapshot = self.snapshot.clone();

@@ -291,7 +291,7 @@ fn writes_after_a_failed_one_are_not_durable_until_a_restart() {
 fn a_node_may_report_a_log_that_ends_below_its_base() {
     let run = settled().commit(0, 2).apply(0).snapshot(0).save_snapshot(0).durable(0).compact(0, 1);
     assert_eq!(run.node(0).durable.log.base(), 1);
-    let emptied = run.crash(0).boot_finding(0, 3, None, (0, Hash64(0)), None);
+    let emptied = run.crash(0).boot_finding(0, 3, None, 0, Hash64(0), None);
     assert_eq!(emptied.node(0).found, Finding::Older);
     assert_eq!(emptied.node(0).log.last_index(), 0);
     assert_eq!(terms(&emptied.append(0, 4, "d").node(0).log), [4]);
@@ -315,7 +315,8 @@ fn recovered_state_may_be_older_or_unknown() {
         (3, Some(0), last, Some(at(1)), Finding::Impossible),
     ];
     for (term, vote, last, snapshot, finding) in rows {
-        let run = run.clone().boot_finding(0, term, vote.map(ProcessId), last, snapshot);
+        let (last_index, last_hash) = last;
+        let run = run.clone().boot_finding(0, term, vote.map(ProcessId), last_index, last_hash, snapshot);
         assert_eq!(run.node(0).found, finding, "term {term}, vote {vote:?}, {last:?}");
     }
 }

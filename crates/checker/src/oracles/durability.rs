@@ -284,7 +284,7 @@ mod tests {
     fn recovering_a_write_without_an_earlier_one_is_a_violation() {
         let run = one_committed().append(0, 1, "c").persist_log(0, 3).term(0, 2).persist_hard(0).crash(0);
         let held = run.node(0).durable.clone();
-        let found = run.boot_finding(0, 2, None, (held.log.last_index(), held.log.last_prefix()), None);
+        let found = run.boot_finding(0, 2, None, held.log.last_index(), held.log.last_prefix(), None);
         assert_eq!(found.breaks_only(Durability).what, "node 0 recovered term 2, but its disk held term 1");
     }
 
@@ -338,7 +338,7 @@ mod tests {
         );
         let run = one_committed().crash(1);
         let log = run.node(1).durable.log.clone();
-        let run = run.boot_finding(1, 1, None, (log.last_index(), log.last_prefix()), None);
+        let run = run.boot_finding(1, 1, None, log.last_index(), log.last_prefix(), None);
         let violation = run.breaks(Durability);
         assert_eq!(violation.what, "node 1 recovered no vote, but its disk held a vote for node 0");
     }
@@ -350,7 +350,7 @@ mod tests {
         let run = run.durable(0).crash(0);
         run.clone().boot(0).holds();
         let log = run.node(0).durable.log.clone();
-        let run = run.boot_finding(0, 1, Some(ProcessId(0)), (log.last_index(), log.last_prefix()), None);
+        let run = run.boot_finding(0, 1, Some(ProcessId(0)), log.last_index(), log.last_prefix(), None);
         let violation = run.breaks(Durability);
         assert_eq!(
             violation.what,
@@ -425,7 +425,7 @@ mod tests {
         let run = one_committed().apply(0).snapshot(0);
         let facts = run.facts(0);
         let run = run.term(2, 1).persist_hard(2).install(2, facts.clone()).crash(2);
-        let finds = |term| run.clone().boot_finding(2, term, None, (1, facts.log), Some(facts.clone()));
+        let finds = |term| run.clone().boot_finding(2, term, None, 1, facts.log, Some(facts.clone()));
         finds(1).holds();
         assert_eq!(
             finds(0).breaks_only(Durability).what,

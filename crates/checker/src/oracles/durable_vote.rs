@@ -120,7 +120,7 @@ impl DurableVote {
         ];
         let others = earlier.into_iter().flatten().filter(|(first, _)| *first != second);
         worst(
-            others.map(|(first, facts)| (facts, may_move(voter, term, (first, Some(second)), cluster))),
+            others.map(|(first, facts)| (facts, may_move(voter, term, first, Some(second), cluster))),
             is_lenient,
         )
     }
@@ -196,7 +196,8 @@ fn worst(breaches: impl Iterator<Item = Breach>, is_lenient: bool) -> Option<Bre
 pub(super) fn may_move(
     voter: ProcessId,
     term: u64,
-    (first, second): (ProcessId, Option<ProcessId>),
+    first: ProcessId,
+    second: Option<ProcessId>,
     cluster: &ClusterState,
 ) -> bool {
     let winner = cluster.winner(term);

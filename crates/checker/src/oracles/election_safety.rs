@@ -314,7 +314,7 @@ mod tests {
 
     #[test]
     fn a_vote_that_was_found_on_a_disk_counts() {
-        let found = run(3).boot(0).boot(2).boot_finding(1, 3, Some(ProcessId(0)), (0, Hash64(0)), None);
+        let found = run(3).boot(0).boot(2).boot_finding(1, 3, Some(ProcessId(0)), 0, Hash64(0), None);
         let run = found.candidate(0, 3);
         assert_eq!(run.node(1).vote, Some(ProcessId(0)));
         run.clone().role(0, Leader, 3).keeps(ElectionSafety);

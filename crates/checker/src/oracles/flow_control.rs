@@ -106,17 +106,17 @@ impl FlowControl {
     pub(super) fn observe(
         &mut self,
         stamp: Stamp,
-        sent: (&MessageId, &MessageFacts, u32),
+        id: &MessageId,
+        facts: &MessageFacts,
+        size: u32,
         cluster: &ClusterState,
         violations: &mut Violations,
     ) {
-        let (id, facts, _) = sent;
-
         match *facts {
             MessageFacts::AppendEntries { entries: 1.., .. } | MessageFacts::InstallSnapshot { .. }
                 if !self.limits.is_empty() =>
             {
-                self.check(stamp, sent, cluster, violations);
+                self.check(stamp, id, facts, size, cluster, violations);
             }
             MessageFacts::AppendEntriesAccepted { term, match_index } => {
                 if let Some(stream) = self.stream(id.from, term) {
@@ -147,7 +147,9 @@ impl FlowControl {
     fn check(
         &mut self,
         stamp: Stamp,
-        (id, facts, size): (&MessageId, &MessageFacts, u32),
+        id: &MessageId,
+        facts: &MessageFacts,
+        size: u32,
         cluster: &ClusterState,
         violations: &mut Violations,
     ) {
@@ -285,7 +287,7 @@ mod tests {
                 epoch: 1,
             };
             let stamp = Stamp { number, at: VirtualTime::ZERO.after(Span::from_millis(gap * number)) };
-            oracle.observe(stamp, (&id, facts, size), &ClusterState::new(2), &mut violations);
+            oracle.observe(stamp, &id, facts, size, &ClusterState::new(2), &mut violations);
         }
         violations.violations().iter().map(|violation| violation.property).collect()
     }

@@ -77,7 +77,8 @@ impl LogMatching {
     fn append(
         &mut self,
         stamp: Stamp,
-        (process, node): (ProcessId, &NodeState),
+        process: ProcessId,
+        node: &NodeState,
         index: u64,
         cluster: &ClusterState,
         violations: &mut Violations,
@@ -108,7 +109,7 @@ impl LogMatching {
 
         match known {
             Some(known) if known.prefix != prefix => {
-                let facts = differs(process, (index, term), known, cluster);
+                let facts = differs(process, index, term, known, cluster);
                 let is_own = known.node == process && node.life > 1 && node.leader_of == Some(term);
                 if !is_own || is_held(index, known, cluster) {
                     return Err(facts);
@@ -141,7 +142,7 @@ impl LogMatching {
         violations: &mut Violations,
     ) {
         if let Some(node) = cluster.node(process) {
-            let verdict = self.append(stamp, (process, node), index, cluster, violations);
+            let verdict = self.append(stamp, process, node, index, cluster, violations);
             violations.record_check(Self::PROPERTY, stamp, process, verdict);
         }
     }
@@ -150,12 +151,13 @@ impl LogMatching {
     fn check_last_entry(
         &mut self,
         process: ProcessId,
-        (index, term): (u64, u64),
+        index: u64,
+        term: u64,
         prefix: Hash64,
         cluster: &ClusterState,
     ) -> Check {
         match self.first_seen(index, term, FirstSeen { prefix, node: process }) {
-            Some(known) if known.prefix != prefix => Err(differs(process, (index, term), known, cluster)),
+            Some(known) if known.prefix != prefix => Err(differs(process, index, term, known, cluster)),
             Some(_) | None => Ok(()),
         }
     }
@@ -185,7 +187,8 @@ fn is_held(index: u64, entry: FirstSeen, cluster: &ClusterState) -> bool {
 #[cold]
 fn differs(
     process: ProcessId,
-    (index, term): (u64, u64),
+    index: u64,
+    term: u64,
     known: FirstSeen,
     cluster: &ClusterState,
 ) -> Box<Facts> {
@@ -221,13 +224,13 @@ impl Oracle for LogMatching {
             Note::Recovered { last_index, .. } => {
                 match (node.log.term_at(last_index), node.log.prefix_at(last_index)) {
                     (Some(term), Some(prefix)) => {
-                        self.check_last_entry(*process, (last_index, term), prefix, seen.cluster())
+                        self.check_last_entry(*process, last_index, term, prefix, seen.cluster())
                     }
                     _ => Ok(()),
                 }
             }
             Note::Installed(ref facts) => {
-                self.check_last_entry(*process, (facts.index, facts.term), facts.log, seen.cluster())
+                self.check_last_entry(*process, facts.index, facts.term, facts.log, seen.cluster())
             }
             Note::Role { role: Role::Leader, .. } => Ok(()),
             _ => return,
@@ -427,7 +430,7 @@ mod tests {
     fn recovered_logs_without_entries_are_compared_at_their_ends() {
         let run = two_equal_logs().commit(0, 2).receive(0, 1, 2).commit(1, 2).replicate(0, 2, 1);
         let run = [0, 1].into_iter().fold(run, |run, node| run.cover(node).compact(node, 2).crash(node));
-        let finds = |run: Run, node, hash| run.boot_finding(node, 1, None, (1, Hash64(hash)), None);
+        let finds = |run: Run, node, hash| run.boot_finding(node, 1, None, 1, Hash64(hash), None);
         let run = finds(run, 0, 7).keeps(LogMatching);
         finds(run.clone(), 1, 7).keeps(LogMatching);
         let violation = finds(run, 1, 8).breaks(LogMatching);
@@ -446,7 +449,7 @@ mod tests {
         let facts =
             SnapshotFacts { index: 2, term: 1, log, state, members: voters(&[0, 1, 2]), joint_entry: None };
         let first = run.node(0).log.prefix_at(1).unwrap();
-        run.boot_finding(2, 1, None, (1, first), Some(facts)).keeps(LogMatching);
+        run.boot_finding(2, 1, None, 1, first, Some(facts)).keeps(LogMatching);
     }
 
     #[test]

@@ -65,7 +65,7 @@ impl Oracle for MonotonicDurableTerm {
         {
             let (term, after) = now;
             // The log of every candidate of the term is older than one with an entry of that term.
-            let is_harmless = may_move(*process, term, (vote, after), seen.cluster())
+            let is_harmless = may_move(*process, term, vote, after, seen.cluster())
                 || (after.is_none() && durable.log.last_term() == term);
             let facts = Facts::DurableVoteChanged { term, before: vote, after };
             violations.add_case(stamp, *process, facts, is_harmless);

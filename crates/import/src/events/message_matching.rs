@@ -65,7 +65,8 @@ impl MessageMatcher {
     /// Adds a sent message.
     pub fn send(
         &mut self,
-        (from, to): (ProcessId, ProcessId),
+        from: ProcessId,
+        to: ProcessId,
         number: Option<u64>,
         facts: &MessageFacts,
     ) -> Result<MessageId, String> {
@@ -101,7 +102,8 @@ impl MessageMatcher {
     /// Finds the sent message. A message without a number that was never sent gets its own id.
     pub fn receive(
         &mut self,
-        (from, to): (ProcessId, ProcessId),
+        from: ProcessId,
+        to: ProcessId,
         number: Option<u64>,
         facts: &MessageFacts,
     ) -> Result<Received, String> {

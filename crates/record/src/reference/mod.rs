@@ -75,9 +75,8 @@ impl Moment<'_> {
             Record::Sent { facts, .. } => match property {
                 Property::MessageSanity => self.is_bad_message(process, before, facts),
                 Property::Durability => has_dropped,
-                Property::DurableVote => {
-                    vote_of(self.record).is_some_and(|vote| self.is_bad_grant(after, vote))
-                }
+                Property::DurableVote => vote_of(self.record)
+                    .is_some_and(|(voter, term, candidate)| self.is_bad_grant(after, voter, term, candidate)),
                 _ => false,
             },
             Record::WriteDurable { .. } => match property {
@@ -240,14 +239,13 @@ impl Moment<'_> {
             || index >= world.floor && self.past.notes().any(|(_, note)| is_other_state(note))
     }
 
-    fn is_bad_grant(&self, node: &Node, vote: (ProcessId, u64, ProcessId)) -> bool {
-        let (voter, term, candidate) = vote;
+    fn is_bad_grant(&self, node: &Node, voter: ProcessId, term: u64, candidate: ProcessId) -> bool {
         let was_durable = node.disk.term >= term && self.past.durable_vote(voter, term) == Some(candidate);
-        self.past.voted_for_another(vote) || !was_durable
+        self.past.voted_for_another(voter, term, candidate) || !was_durable
     }
 
     fn is_bad_decision(&self, voter: ProcessId, life: u32, term: u64, candidate: ProcessId) -> bool {
-        self.past.voted_for_another((voter, term, candidate))
+        self.past.voted_for_another(voter, term, candidate)
             || self.past.durable_vote(voter, term).is_some_and(|vote| vote != candidate)
             || self
                 .past

@@ -141,7 +141,7 @@ impl Past {
         })
     }
 
-    pub(super) fn voted_for_another(&self, (voter, term, candidate): (ProcessId, u64, ProcessId)) -> bool {
+    pub(super) fn voted_for_another(&self, voter: ProcessId, term: u64, candidate: ProcessId) -> bool {
         self.records.iter().filter_map(vote_of).any(|(v, t, c)| (v, t) == (voter, term) && c != candidate)
     }
 

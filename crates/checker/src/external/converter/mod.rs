@@ -237,8 +237,8 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
                 self.snapshot(at, node, covered, matches!(what, What::Install(_)));
             }
             What::Compact { index } => self.compact(at, node, *index),
-            What::Send { to, id, facts } => self.send(at, (node, *to), *id, facts)?,
-            What::Receive { from, id, facts } => self.receive(at, (*from, node), *id, facts)?,
+            What::Send { to, id, facts } => self.send(at, node, *to, *id, facts)?,
+            What::Receive { from, id, facts } => self.receive(at, *from, node, *id, facts)?,
             What::ReadAsked { read, kind } => {
                 self.note(at, node, Note::ReadAsked { read: *read, kind: *kind })
             }
@@ -341,7 +341,7 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
         let index = facts.index;
         let prefix = facts.log;
         self.prefixes.entry((covered.index, covered.term)).or_insert(prefix);
-        self.keep_end((covered.index, covered.term));
+        self.keep_end(covered.index, covered.term);
         self.note(at, node, if installs { Note::Installed(facts) } else { Note::Snapshot(facts) });
         self.write_with(at, node, None, None, &|write| Note::PersistSnapshot { write, index });
     }
@@ -349,7 +349,7 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
     fn compact(&mut self, at: VirtualTime, node: ProcessId, base: u64) {
         self.skip_unseen_entries(node, base);
         if let Some(term) = self.node(node).log.term_at(base) {
-            self.keep_end((base, term));
+            self.keep_end(base, term);
         }
         self.note(at, node, Note::Compacted { base });
         self.write_with(at, node, None, None, &|write| Note::PersistCompacted { write, base });
@@ -368,8 +368,8 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
         self.infer(at, node, Evidence::Deleted { from, to }, None)
     }
 
-    fn keep_end(&mut self, end: (u64, u64)) {
-        self.ends.insert(end);
+    fn keep_end(&mut self, index: u64, term: u64) {
+        self.ends.insert((index, term));
         if self.ends.len() > ENDS_MAX {
             self.ends.pop_first();
         }
@@ -387,12 +387,13 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
     fn send(
         &mut self,
         at: VirtualTime,
-        link: (ProcessId, ProcessId),
+        from: ProcessId,
+        to: ProcessId,
         number: Option<u64>,
         facts: &MessageFacts,
     ) -> Result<(), String> {
-        let id = self.mail.send(link, number, facts)?;
-        self.before_send(at, id.from, id.to, facts)?;
+        let id = self.mail.send(from, to, number, facts)?;
+        self.before_send(at, from, to, facts)?;
         self.emit(at, &Record::Sent { id, facts: *facts, bytes: 0 });
         Ok(())
     }
@@ -400,11 +401,12 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
     fn receive(
         &mut self,
         at: VirtualTime,
-        link: (ProcessId, ProcessId),
+        from: ProcessId,
+        to: ProcessId,
         number: Option<u64>,
         facts: &MessageFacts,
     ) -> Result<(), String> {
-        let Received { id, is_copy } = self.mail.receive(link, number, facts)?;
+        let Received { id, is_copy } = self.mail.receive(from, to, number, facts)?;
         if is_copy {
             self.emit(at, &Record::Duplicated { id });
         }

@@ -35,7 +35,7 @@ impl NodeInference<'_> {
         }
     }
 
-    fn note_apply(&mut self, index: u64, (term, command): (u64, Hash64), state: Hash64, effect: Effect) {
+    fn note_apply(&mut self, index: u64, term: u64, command: Hash64, state: Hash64, effect: Effect) {
         self.commit(index.min(self.node().log.last_index()));
         self.note(Note::Apply { index, term, command, state, effect });
         self.all.states.entry(index).or_insert(state);
@@ -57,7 +57,7 @@ impl NodeInference<'_> {
                 return;
             }
             self.history().has_state = true;
-            self.note_apply(index, (term, command), state, Effect::Carried);
+            self.note_apply(index, term, command, state, Effect::Carried);
             assert_eq!(self.node().applied, index, "each round applies an entry, so the loop ends");
         }
     }
@@ -85,7 +85,7 @@ impl NodeInference<'_> {
         self.apply_empty_entries(last_empty, states.0);
         if command != Hash64::NOOP || index > self.node().applied {
             let term = self.entry(index).map_or_else(|| self.node().term, |(term, _)| term);
-            self.note_apply(index, (term, command), states.1, effect);
+            self.note_apply(index, term, command, states.1, effect);
         }
         if self.shows.stores {
             self.apply_empty_entries(self.node().commit, states.1);
@@ -107,7 +107,7 @@ impl NodeInference<'_> {
         let is_new = index > last || (differs && self.follows_calls());
 
         if is_new && let Some(term) = self.all.sent.term_of(index, command) {
-            self.adopt_applied_entry((index, term), command);
+            self.adopt_applied_entry(index, term, command);
         } else if index <= last {
             self.adopt_committed(index);
         } else if index - last < OLD_ENTRIES {

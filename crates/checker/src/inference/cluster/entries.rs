@@ -41,7 +41,8 @@ impl SentEntries {
         self.has_text && !self.has_commands
     }
 
-    pub(super) fn add(&mut self, (index, mut previous_term): Position, call: &ObservedCall) {
+    /// Adds the entries of a call, which follow the entry of `previous_term` at `index`.
+    pub(super) fn add(&mut self, index: u64, mut previous_term: u64, call: &ObservedCall) {
         self.has_text |= call.has_text;
         for (index, &(term, command)) in (index + 1..).zip(&call.entries) {
             self.all.entry((index, term)).or_insert(Entry { command, previous_term });
@@ -54,10 +55,10 @@ impl SentEntries {
         self.first_election = Some(self.first_election.map_or(term, |first| first.min(term)));
     }
 
-    /// A log has the entry at a position. If that is older than every election, the log began with it and
+    /// A log has the entry of `term` at `last`. If that is older than every election, the log began with it and
     /// with those before it. They have no command, and no call need ever carry them. Their terms are
     /// unknown, so they count as entries of its term.
-    pub(super) fn add_first_entries(&mut self, (last, term): Position) {
+    pub(super) fn add_first_entries(&mut self, last: u64, term: u64) {
         let is_before_elections = self.first_election.is_some_and(|first| term < first);
         let (known, known_term) =
             self.first_entries.last_key_value().map_or((0, 0), |(index, term)| (*index, *term));
@@ -77,7 +78,7 @@ impl SentEntries {
     }
 
     /// Returns the term that an entry has in the records.
-    pub(super) fn recorded_term(&self, (index, term): Position) -> u64 {
+    pub(super) fn recorded_term(&self, index: u64, term: u64) -> u64 {
         if index == 0 {
             return term;
         }
@@ -94,10 +95,10 @@ impl SentEntries {
 
         let mut call = call.clone();
         if let MessageFacts::AppendEntries { prev_term, .. } = &mut call.facts {
-            *prev_term = self.recorded_term((prev_index, *prev_term));
+            *prev_term = self.recorded_term(prev_index, *prev_term);
         }
         for (index, (term, _)) in (prev_index + 1..).zip(&mut call.entries) {
-            *term = self.recorded_term((index, *term));
+            *term = self.recorded_term(index, *term);
         }
         Cow::Owned(call)
     }
@@ -190,8 +191,8 @@ impl NodeInference<'_> {
         is_known
     }
 
-    /// The log has the sent entry at `position`, whose command is the one that the node applies.
-    pub(super) fn adopt_applied_entry(&mut self, (index, term): Position, command: Hash64) {
+    /// The log has the sent entry of `term` at `index`, whose command is the one that the node applies.
+    pub(super) fn adopt_applied_entry(&mut self, index: u64, term: u64, command: Hash64) {
         let sent = self.all.sent.all.get(&(index, term)).expect("the position is that of a sent entry");
         if self.adopt_entry((index - 1, sent.previous_term)) {
             self.put(index, term, command);

@@ -67,7 +67,7 @@ impl NodeInference<'_> {
             && let Some((last_term, _)) = call.entries.last()
             && self.reads_entries()
         {
-            self.all.sent.add_first_entries((prev_index, prev_term));
+            self.all.sent.add_first_entries(prev_index, prev_term);
             self.all.sent.accept(term, (match_index, *last_term));
             if term == self.node().term && self.follows_calls() {
                 self.adopt_entries((prev_index, prev_term), &call.entries);
@@ -126,8 +126,8 @@ impl NodeInference<'_> {
 
         self.all.sent.note_election(term);
         // With term 0, the node may only have counted the placeholder before its first entry.
-        if let Some(last @ (_, 1..)) = last {
-            self.all.sent.add_first_entries(last);
+        if let Some((last_index, last_term @ 1..)) = last {
+            self.all.sent.add_first_entries(last_index, last_term);
         }
 
         // A request that has stalled says nothing about the node as it is now.
@@ -137,9 +137,9 @@ impl NodeInference<'_> {
         }
         self.history().asked_in = term;
 
-        if let Some(last) = last
+        if let Some((last_index, last_term)) = last
             && self.follows_calls()
-            && self.adopt_last_entry((last.0, self.all.sent.recorded_term(last)))
+            && self.adopt_last_entry((last_index, self.all.sent.recorded_term(last_index, last_term)))
         {
             self.history().exact_in = term;
         }
@@ -157,7 +157,8 @@ impl NodeInference<'_> {
     }
 
     fn sends_entries(&mut self, term: u64, before: Position, call: &ObservedCall) {
-        self.all.sent.add(before, call);
+        let (prev_index, prev_term) = before;
+        self.all.sent.add(prev_index, prev_term, call);
         if !self.node().leads() || self.node().term != term {
             return;
         }
@@ -170,7 +171,7 @@ impl NodeInference<'_> {
         if !is_known && !call.entries.is_empty() {
             // The call has overtaken the one with the entries before it, so the known log is at best right up
             // to there.
-            self.end_log_at(before.0);
+            self.end_log_at(prev_index);
         }
     }
 

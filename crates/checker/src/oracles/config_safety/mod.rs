@@ -98,7 +98,8 @@ impl ConfigSafety {
         &mut self,
         process: ProcessId,
         node: &NodeState,
-        (index, members): (u64, &Members),
+        index: u64,
+        members: &Members,
         seen: Seen<'_>,
         report: Report<'_>,
     ) -> Check {
@@ -116,7 +117,7 @@ impl ConfigSafety {
         }
 
         if node.differences.configuration_on_apply {
-            return on_apply::check_report(node, (index, members), start.covered, seen, report);
+            return on_apply::check_report(node, index, members, start.covered, seen, report);
         }
 
         let committed = seen.committed_log();
@@ -134,7 +135,7 @@ impl ConfigSafety {
         let is_earlier = || Some(members) == if index > start.covered { known } else { start.members() };
         if prefix.is_some() && known.is_none() && index > last {
             if node.leads() && node.log.term_at(index) == Some(node.term) {
-                check_change(node, (last, before), (index, members), committed, report);
+                check_change(node, last, before, index, members, committed, report);
             }
         } else if before != members {
             let mismatch = Some(Mismatch::of_configurations(members, before));
@@ -194,8 +195,10 @@ type Report<'a> = &'a mut dyn FnMut(Facts, bool);
 /// Checks whether a leader may replace one configuration by another.
 fn check_change(
     node: &NodeState,
-    (last, before): (u64, &Members),
-    (index, members): (u64, &Members),
+    last: u64,
+    before: &Members,
+    index: u64,
+    members: &Members,
     committed: &CommittedLog,
     report: Report<'_>,
 ) {
@@ -247,7 +250,7 @@ impl Oracle for ConfigSafety {
         let report = &mut |facts, is_harmless| violations.add_case(stamp, *process, facts, is_harmless);
         let verdict = match note {
             Note::Members { index, members } => {
-                self.check_report(*process, node, (*index, members), seen, report)
+                self.check_report(*process, node, *index, members, seen, report)
             }
             Note::Role { role: Role::Candidate | Role::Leader, .. }
                 if start.is_known(node, seen.committed_log()) =>

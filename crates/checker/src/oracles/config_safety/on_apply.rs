@@ -20,7 +20,8 @@ use crate::violation::{Facts, Mismatch, NodeAction};
 
 pub(super) fn check_report(
     node: &NodeState,
-    (index, members): (u64, &Members),
+    index: u64,
+    members: &Members,
     covered: u64,
     seen: Seen<'_>,
     report: Report<'_>,

@@ -139,10 +139,9 @@ impl Judge {
     }
 
     /// Takes the state that a node has just found for the state of its disk, if the disk may have lost data.
-    /// That loss is the fault itself, so only what follows from it is a violation. `last` is the last index
-    /// and the hash of the log.
+    /// That loss is the fault itself, so only what follows from it is a violation.
     #[cold]
-    pub(super) fn accept_loss(&mut self, node: ProcessId, last: (u64, Hash64)) {
+    pub(super) fn accept_loss(&mut self, node: ProcessId, last_index: u64, last_hash: Hash64) {
         let Some(found) = self.cluster.node(node).map(|state| state.found) else { return };
         let contents = self.losses.contents.remove(&node);
         self.losses.refusals.remove(&node);
@@ -165,7 +164,7 @@ impl Judge {
         }
 
         self.oracles.monotonic_durable_term.forget(node);
-        if !self.cluster.nodes[node.index()].accept_found(last, contents) {
+        if !self.cluster.nodes[node.index()].accept_found(last_index, last_hash, contents) {
             let because = format!("the checks do not know the entries that node {node} restarted with");
             self.add_waivers(&NEEDS_ENTRIES, Cause::MissingReports, &because, Until::Recovery);
             for property in NEEDS_ENTRIES {

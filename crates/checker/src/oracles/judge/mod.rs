@@ -171,7 +171,7 @@ impl Judge {
 
     // Frequent notes first, as `if`s: they predict better than a jump table.
     #[inline(always)]
-    fn note(&mut self, stamp: Stamp, record: &Record, (process, note): (ProcessId, &Note)) {
+    fn note(&mut self, stamp: Stamp, record: &Record, process: ProcessId, note: &Note) {
         if let Note::Append { index, .. } = note {
             if self.cluster.node(process).is_some_and(|node| *index > node.log.last_index()) {
                 // The append removes nothing, so there is nothing to check.
@@ -197,14 +197,14 @@ impl Judge {
         } else if let Note::Persist { .. } = note {
             self.cluster.noted(process, note);
         } else if let Note::Commit { index } = note {
-            self.commit(stamp, record, (process, note), *index);
+            self.commit(stamp, record, process, note, *index);
         } else {
-            self.note_rare(stamp, record, (process, note));
+            self.note_rare(stamp, record, process, note);
         }
     }
 
     #[inline(never)]
-    fn note_rare(&mut self, stamp: Stamp, record: &Record, (process, note): (ProcessId, &Note)) {
+    fn note_rare(&mut self, stamp: Stamp, record: &Record, process: ProcessId, note: &Note) {
         if let Some(outside) = &mut self.outside {
             outside.note(stamp, process, note, &mut self.violations);
         }
@@ -236,7 +236,7 @@ impl Judge {
             }
             Note::Recovered { last_index, last_hash, .. } => {
                 self.cluster.apply(stamp, record);
-                self.accept_loss(process, (*last_index, *last_hash));
+                self.accept_loss(process, *last_index, *last_hash);
                 show!(self, stamp, record, AfterRecovery);
                 self.forget();
             }
@@ -345,7 +345,7 @@ impl Judge {
         }
     }
 
-    fn commit(&mut self, stamp: Stamp, record: &Record, (process, note): (ProcessId, &Note), index: u64) {
+    fn commit(&mut self, stamp: Stamp, record: &Record, process: ProcessId, note: &Note, index: u64) {
         show!(self, stamp, record, BeforeCommit);
         // What a node has committed stays committed, even if it may lower its index.
         if self.cluster.node(process).is_some_and(|node| index < node.commit) && self.is_lenient(process) {

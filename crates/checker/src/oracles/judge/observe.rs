@@ -12,7 +12,7 @@ impl Observer<MessageFacts, Note> for Judge {
     #[inline]
     fn observe(&mut self, stamp: Stamp, record: &Record) {
         if let Record::Noted { process, note } = record {
-            self.note(stamp, record, (*process, note));
+            self.note(stamp, record, *process, note);
         } else if let Record::Sent { id, facts, bytes } = record {
             if let MessageFacts::AppendEntries { commit: index, .. }
             | MessageFacts::ReadIndexResponse { index: Some(index), .. } = *facts
@@ -24,7 +24,7 @@ impl Observer<MessageFacts, Note> for Judge {
             if matches!(facts, MessageFacts::RequestVote { .. } | MessageFacts::RequestVoteResponse { .. }) {
                 show!(self, stamp, record, VoteSent);
             }
-            self.flow_control.observe(stamp, (id, facts, *bytes), &self.cluster, &mut self.violations);
+            self.flow_control.observe(stamp, id, facts, *bytes, &self.cluster, &mut self.violations);
         } else if let Record::WriteDurable { process, .. } = record {
             self.durable(stamp, record, *process);
         } else {

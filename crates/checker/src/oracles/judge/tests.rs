@@ -143,14 +143,14 @@ fn doubting(run: &Run, is_over: bool) -> Judge {
 #[test]
 fn a_doubted_node_may_find_an_older_state_until_it_is_trusted_again() {
     let begun = run(3).boot_all().term(0, 2).vote(0, 2, 1).persist_hard(0).durable(0).crash(0);
-    let older = begun.clone().boot_finding(0, 1, None, (0, Hash64(0)), None);
+    let older = begun.clone().boot_finding(0, 1, None, 0, Hash64(0), None);
     let broken = |judge: &Judge| judge.violations().iter().any(|it| it.property == Property::Durability);
     let mut judge = doubting(&older, false);
     assert!(!broken(&judge));
     assert_eq!(judge.take_data_losses(), [ProcessId(0)]);
     assert_eq!(judge.take_data_losses(), []);
     // A node cannot find what its disk never held.
-    let other = begun.boot_finding(0, 2, Some(ProcessId(2)), (0, Hash64(0)), None);
+    let other = begun.boot_finding(0, 2, Some(ProcessId(2)), 0, Hash64(0), None);
     assert!(broken(&doubting(&other, false)));
     assert!(broken(&doubting(&older, true)));
 }
@@ -158,10 +158,10 @@ fn a_doubted_node_may_find_an_older_state_until_it_is_trusted_again() {
 #[test]
 fn damage_is_excused_until_the_node_has_reported_what_it_found() {
     let begun = run(3).boot_all().term(0, 2).vote(0, 2, 1).persist_hard(0).durable(0).crash(0);
-    let older = |run: Run| run.crash(0).boot_finding(0, 1, None, (0, Hash64(0)), None);
+    let older = |run: Run| run.crash(0).boot_finding(0, 1, None, 0, Hash64(0), None);
     let life = begun.node(0).life + 1;
     let unreported = begun.record(Record::Booted { process: ProcessId(0), life });
-    let reported = unreported.clone().boot_finding(0, 2, Some(ProcessId(1)), (0, Hash64(0)), None);
+    let reported = unreported.clone().boot_finding(0, 2, Some(ProcessId(1)), 0, Hash64(0), None);
     for (begun, is_broken) in [(unreported, false), (reported, true)] {
         let mut judge = begun.judge();
         judge.allow_data_loss(ProcessId(0), &[Property::Durability]);
@@ -182,7 +182,7 @@ fn initial_disks_are_found_and_their_snapshots_are_committed() {
         SnapshotFacts { index: 4, term: 2, log: Hash64(7), state: Hash64(8), members, joint_entry: None };
     let mut disk = DiskState { term: 2, snapshot: Some(Arc::new(facts.clone())), ..Default::default() };
     disk.log.install(&facts);
-    let finds = |run: Run, node| run.boot_finding(node, 2, None, (4, Hash64(7)), Some(facts.clone()));
+    let finds = |run: Run, node| run.boot_finding(node, 2, None, 4, Hash64(7), Some(facts.clone()));
     let cluster = finds(finds(run(3), 0), 1).boot(2);
     let mut judge = Judge::new(3);
     judge.begin_with(ProcessId(0), disk.clone());

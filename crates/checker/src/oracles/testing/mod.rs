@@ -162,14 +162,14 @@ impl Run {
         let snapshot = disk.snapshot.as_deref().cloned();
         let base = disk.log.base();
         let run = if base > 0 { self.note(node, Note::RecoveredBase { base }) } else { self };
-        run.find(node, disk.term, disk.vote, (last, hash), snapshot).tell_members(node)
+        run.find(node, disk.term, disk.vote, last, hash, snapshot).tell_members(node)
     }
 
     #[inline]
     pub fn boot_with(self, node: u16, last_index: u64, last_hash: Hash64) -> Self {
         let disk = self.node(node).durable.clone();
         let snapshot = disk.snapshot.as_deref().cloned();
-        self.boot_finding(node, disk.term, disk.vote, (last_index, last_hash), snapshot)
+        self.boot_finding(node, disk.term, disk.vote, last_index, last_hash, snapshot)
     }
 
     /// Starts a node that reports this state.
@@ -179,12 +179,13 @@ impl Run {
         node: u16,
         term: u64,
         vote: Option<ProcessId>,
-        last: (u64, Hash64),
+        last_index: u64,
+        last_hash: Hash64,
         snapshot: Option<SnapshotFacts>,
     ) -> Self {
         let life = self.node(node).life + 1;
         let run = self.record(Record::Booted { process: ProcessId(node), life });
-        run.find(node, term, vote, last, snapshot)
+        run.find(node, term, vote, last_index, last_hash, snapshot)
     }
 
     #[inline]
@@ -193,7 +194,8 @@ impl Run {
         node: u16,
         term: u64,
         vote: Option<ProcessId>,
-        (last_index, last_hash): (u64, Hash64),
+        last_index: u64,
+        last_hash: Hash64,
         snapshot: Option<SnapshotFacts>,
     ) -> Self {
         let snapshot = snapshot.map(Box::new);
