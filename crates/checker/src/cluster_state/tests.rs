@@ -20,8 +20,13 @@ fn a_first_boot_finds_nothing() {
     let run = run(2).boot(1);
     let down = run.node(0);
     let up = run.node(1);
-    assert_eq!((down.up, down.life), (false, 0));
-    assert_eq!((up.up, up.life, up.term, up.vote, up.role), (true, 1, 0, None, Role::Follower));
+    assert!(!down.up);
+    assert_eq!(down.life, 0);
+    assert!(up.up);
+    assert_eq!(up.life, 1);
+    assert_eq!(up.term, 0);
+    assert_eq!(up.vote, None);
+    assert_eq!(up.role, Role::Follower);
     assert_eq!(up.log.last_index(), 0);
 }
 
@@ -30,12 +35,17 @@ fn a_crash_leaves_what_is_durable_and_nothing_else() {
     let run =
         settled().append(0, 3, "c").persist_log(0, 3).role(0, Role::Leader, 3).commit(0, 2).apply(0).crash(0);
     let node = run.node(0);
-    assert_eq!(
-        (node.up, node.role, node.leader_of, node.term, node.vote),
-        (false, Role::Follower, None, 0, None)
-    );
-    assert_eq!((node.commit, node.applied, node.state, node.log.last_index()), (0, 0, Hash64(0), 0));
-    assert_eq!((node.durable.term, node.durable.vote), (3, Some(ProcessId(0))));
+    assert!(!node.up);
+    assert_eq!(node.role, Role::Follower);
+    assert_eq!(node.leader_of, None);
+    assert_eq!(node.term, 0);
+    assert_eq!(node.vote, None);
+    assert_eq!(node.commit, 0);
+    assert_eq!(node.applied, 0);
+    assert_eq!(node.state, Hash64(0));
+    assert_eq!(node.log.last_index(), 0);
+    assert_eq!(node.durable.term, 3);
+    assert_eq!(node.durable.vote, Some(ProcessId(0)));
     assert_eq!(terms(&node.durable.log), [1, 3]);
 }
 
@@ -50,7 +60,10 @@ fn a_panic_is_a_crash() {
 fn a_restarted_node_has_the_durable_state_without_pending_writes() {
     let run = settled().append(0, 3, "c").persist_log(0, 3).restart(0);
     let node = run.node(0);
-    assert_eq!((node.up, node.life, node.term, node.vote), (true, 2, 3, Some(ProcessId(0))));
+    assert!(node.up);
+    assert_eq!(node.life, 2);
+    assert_eq!(node.term, 3);
+    assert_eq!(node.vote, Some(ProcessId(0)));
     assert_eq!(node.log, node.durable.log);
     // The lost write was the third. Completing it now changes nothing.
     let late = run.record(Record::WriteDurable { process: ProcessId(0), write: WriteId(3) });
@@ -113,9 +126,11 @@ fn an_append_in_the_middle_replaces_the_rest() {
 #[test]
 fn a_new_term_clears_the_vote() {
     let run = settled().term(0, 4);
-    assert_eq!((run.node(0).term, run.node(0).vote), (4, None));
+    assert_eq!(run.node(0).term, 4);
+    assert_eq!(run.node(0).vote, None);
     let run = run.vote(0, 4, 0).role(0, Role::Candidate, 5);
-    assert_eq!((run.node(0).term, run.node(0).vote), (5, None));
+    assert_eq!(run.node(0).term, 5);
+    assert_eq!(run.node(0).vote, None);
 }
 
 #[test]
@@ -123,7 +138,8 @@ fn a_leader_leads_until_it_knows_of_a_higher_term() {
     let run = settled().role(0, Role::Leader, 3);
     assert!(run.node(0).leads());
     let run = run.term(0, 4);
-    assert_eq!((run.node(0).leads(), run.node(0).leader_of), (false, Some(3)));
+    assert!(!run.node(0).leads());
+    assert_eq!(run.node(0).leader_of, Some(3));
     assert_eq!(run.role(0, Role::Follower, 4).node(0).leader_of, None);
 }
 
@@ -150,7 +166,8 @@ fn messages_do_not_change_the_version() {
 fn a_paused_node_is_marked() {
     let process = ProcessId(0);
     let run = settled().record(Record::Paused { process });
-    assert_eq!((run.node(0).up, run.node(0).paused), (true, true));
+    assert!(run.node(0).up);
+    assert!(run.node(0).paused);
     assert!(!run.clone().record(Record::Resumed { process }).node(0).paused);
     assert!(!run.restart(0).node(0).paused);
 }
@@ -168,13 +185,18 @@ fn processes_that_are_no_nodes_are_ignored() {
 fn a_snapshot_write_takes_effect_when_it_is_durable_and_a_compaction_with_it() {
     let run = settled().commit(0, 2).apply(0).snapshot(0).save_snapshot(0).compacts(0, 1);
     let run = run.save_compaction(0, 1);
-    assert_eq!((run.node(0).log.base(), run.node(0).durable.log.base()), (1, 0));
+    assert_eq!(run.node(0).log.base(), 1);
+    assert_eq!(run.node(0).durable.log.base(), 0);
     let run = run.durable(0);
     assert_eq!(run.node(0).durable.snapshot.as_ref().map(|facts| facts.index), Some(1));
     let run = run.durable(0);
-    assert_eq!((run.node(0).durable.log.base(), terms(&run.node(0).durable.log)), (1, vec![3]));
+    assert_eq!(run.node(0).durable.log.base(), 1);
+    assert_eq!(terms(&run.node(0).durable.log), vec![3]);
     let node = run.restart(0).node(0).clone();
-    assert_eq!((node.applied, node.commit, node.log.base(), node.log.last_index()), (1, 1, 1, 2));
+    assert_eq!(node.applied, 1);
+    assert_eq!(node.commit, 1);
+    assert_eq!(node.log.base(), 1);
+    assert_eq!(node.log.last_index(), 2);
     assert_eq!(node.state, node.snapshot.map(|facts| facts.state).unwrap_or_default());
 }
 
@@ -200,7 +222,9 @@ fn a_base_that_no_write_explains_is_ignored() {
     let found = Note::Recovered { term: 1, vote: Some(ProcessId(0)), last_index: 2, last_hash, snapshot };
     let run = run.note(0, Note::RecoveredBase { base: 1 }).note(0, found).holds();
     let node = run.node(0);
-    assert_eq!((node.found, node.log.base(), node.durable.log.last_index()), (Finding::Expected, 0, 2));
+    assert_eq!(node.found, Finding::Expected);
+    assert_eq!(node.log.base(), 0);
+    assert_eq!(node.durable.log.last_index(), 2);
 }
 
 #[test]
@@ -209,7 +233,10 @@ fn an_installed_snapshot_replaces_the_log_on_disk_when_it_is_durable() {
         SnapshotFacts { index: 9, term: 2, log: Hash64(7), state: Hash64(8), ..SnapshotFacts::default() };
     let run = settled().install(0, facts);
     let node = run.node(0);
-    assert_eq!((node.applied, node.commit, node.state, node.log.last_index()), (9, 9, Hash64(8), 9));
+    assert_eq!(node.applied, 9);
+    assert_eq!(node.commit, 9);
+    assert_eq!(node.state, Hash64(8));
+    assert_eq!(node.log.last_index(), 9);
     assert_eq!(terms(&node.durable.log), [1, 3]);
     let run = run.append(0, 3, "j").persist_log(0, 10);
     // Three cases: nothing is on the disk yet, the snapshot is, or the next entry is too.
@@ -235,7 +262,9 @@ fn the_highest_index_is_allowed() {
         let expected = if below == 0 { vec![] } else { vec![4] };
         let node = run.node(0);
         for log in [&node.log, &node.durable.log] {
-            assert_eq!((log.base(), log.last_index(), terms(log)), (index, u64::MAX, expected.clone()));
+            assert_eq!(log.base(), index);
+            assert_eq!(log.last_index(), u64::MAX);
+            assert_eq!(terms(log), expected.clone());
             assert_eq!(log.run(u64::MAX, 9).count(), expected.len());
         }
         let run = run.truncate(0, u64::MAX);
@@ -258,7 +287,8 @@ fn repaired_state_is_durable_after_the_repair() {
     let run = run.crash(0).boot_mending(0, 1);
     let node = run.node(0);
     assert_eq!(node.found, Finding::Expected);
-    assert_eq!((terms(&node.log), terms(&node.durable.log)), (vec![1, 3, 3], vec![1, 3]));
+    assert_eq!(terms(&node.log), vec![1, 3, 3]);
+    assert_eq!(terms(&node.durable.log), vec![1, 3]);
     let repaired = run.clone().durable(0);
     assert_eq!(terms(&repaired.node(0).durable.log), [1, 3, 3]);
     // After another crash, the state that was found may be there again or not. What was not found is lost.
@@ -326,7 +356,8 @@ fn all_nodes_are_voters_until_a_configuration_is_reported() {
     let run = run(3).boot_all();
     assert_eq!(*run.node(0).members, Members::voters(3));
     let run = run.begin(&[0, 1]);
-    assert_eq!((run.node(2).members_index, &*run.node(2).members), (0, &Members::voters(2)));
+    assert_eq!(run.node(2).members_index, 0);
+    assert_eq!(&*run.node(2).members, &Members::voters(2));
     assert_eq!(*run.restart(2).node(2).members, Members::voters(2));
 }
 

@@ -194,7 +194,8 @@ fn a_durable_state_machine_continues_after_a_restart() {
     let anew = [&lines[..], &[boot, r#"b commit "index":2"#, &second]].concat();
     breaks(&kinds, &anew, Property::StateMachineSafety, "\"b\" applied index 2, but index 1 was next");
     let error = judged(&kinds, &[r#"a boot "applied":1"#]).expect_err("it is the first");
-    assert_eq!((error.line, error.message.starts_with("`applied`")), (2, true), "{error}");
+    assert_eq!(error.line, 2, "{error}");
+    assert!(error.message.starts_with("`applied`"), "{error}");
 }
 
 #[test]
@@ -328,8 +329,10 @@ fn events_are_checked_while_they_are_read() {
     let at_once = judge(&events, ()).expect("it can be checked");
     let mut reader = EventReader::new(file.as_bytes()).expect("it has a header");
     let streamed = judge_while_reading(&mut reader, (), |_| {}).expect("it can be checked");
-    assert_eq!((at_once.digest, at_once.records), (streamed.digest, streamed.records));
-    assert_eq!((streamed.violations.len(), streamed.events), (0, events.list.len() as u64));
+    assert_eq!(at_once.digest, streamed.digest);
+    assert_eq!(at_once.records, streamed.records);
+    assert_eq!(streamed.violations.len(), 0);
+    assert_eq!(streamed.events, events.list.len() as u64);
 }
 
 #[test]

@@ -212,7 +212,8 @@ mod tests {
             "get #5 cannot have returned this at index 2, where \"x\" held \"b\""
         );
         let checked = check_with_certificate(&script.history, &script.model, &positions, 100);
-        assert_eq!((checked.verdict, checked.refused), (Verdict::Linearizable, Some(wrong)));
+        assert_eq!(checked.verdict, Verdict::Linearizable);
+        assert_eq!(checked.refused, Some(wrong));
     }
 
     #[test]
@@ -243,6 +244,8 @@ mod tests {
     fn a_valid_certificate_is_enough() {
         let script = overlapping();
         let checked = check_with_certificate(&script.history, &script.model, &[Some(2), Some(1), Some(2)], 0);
-        assert_eq!((checked.verdict, checked.parts, checked.refused), (Verdict::Linearizable, 0, None));
+        assert_eq!(checked.verdict, Verdict::Linearizable);
+        assert_eq!(checked.parts, 0);
+        assert_eq!(checked.refused, None);
     }
 }

@@ -43,7 +43,8 @@ fn the_initial_value_may_be_unstated() {
     let text = "0 :invoke :read nil\n0 :ok :read 0\n0 :invoke :write 1\n0 :ok :write 1\n0 :invoke :read nil\n\
         0 :ok :read 1\n";
     let checked = check(&read(text), &Model::register(), 1_000);
-    assert_eq!((checked.verdict, checked.assumed.initial), (Verdict::Linearizable, Some("0".into())));
+    assert_eq!(checked.verdict, Verdict::Linearizable);
+    assert_eq!(checked.assumed.initial, Some("0".into()));
     // What was appended to the first value is part of it.
     let event = |process: u64, kind: &str, rest: &str| {
         format!("{{:process {process} :type :{kind} :key 1 {rest}}}\n")
@@ -53,7 +54,8 @@ fn the_initial_value_may_be_unstated() {
         + &event(2, "invoke", ":f :get");
     let text = calls + &event(1, "ok", ":f :get :value \"a\"") + &event(2, "ok", ":f :get :value \"ab\"");
     let checked = check(&read_kv(&text), &Model::kv(), 1_000);
-    assert_eq!((checked.verdict, checked.assumed.initial), (Verdict::Linearizable, Some("a".into())));
+    assert_eq!(checked.verdict, Verdict::Linearizable);
+    assert_eq!(checked.assumed.initial, Some("a".into()));
     // Read after the register had changed, the value did not come from the beginning.
     let text = "0 :invoke :write 1\n0 :ok :write 1\n0 :invoke :read nil\n0 :ok :read 0\n";
     let checked = check(&read(text), &Model::register(), 1_000);

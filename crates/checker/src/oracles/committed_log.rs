@@ -431,27 +431,27 @@ mod tests {
 
         let mut committed = CommittedLog::new(5);
         committed.begin_behind(&facts(4, &[]), ProcessId(4));
-        assert_eq!((committed.members_at(4), committed.committed_under().voters.len()), (None, 5));
+        assert_eq!(committed.members_at(4), None);
+        assert_eq!(committed.committed_under().voters.len(), 5);
 
         committed.begin_behind(&facts(7, &[0, 1, 2]), ProcessId(1));
         committed.begin_behind(&facts(5, &[0, 1]), ProcessId(2));
         committed.begin_behind(&facts(7, &[0]), ProcessId(3));
-        assert_eq!((committed.base(), committed.last_index(), committed.get(7)), (7, 7, None));
-        assert_eq!(
-            (committed.term_at(7), committed.prefix_at(7), committed.prefix_at(6)),
-            (Some(3), Some(Hash64(7)), None)
-        );
-        assert_eq!((committed.members_at(7), committed.members_at(8)), (Some(&voters(&[0, 1, 2])), None));
+        assert_eq!(committed.base(), 7);
+        assert_eq!(committed.last_index(), 7);
+        assert_eq!(committed.get(7), None);
+        assert_eq!(committed.term_at(7), Some(3));
+        assert_eq!(committed.prefix_at(7), Some(Hash64(7)));
+        assert_eq!(committed.prefix_at(6), None);
+        assert_eq!(committed.members_at(7), Some(&voters(&[0, 1, 2])));
+        assert_eq!(committed.members_at(8), None);
         assert_eq!(committed.committed_under(), &voters(&[0, 1, 2]));
         let applied = Applied { state: Hash64(70), effect: Effect::Carried, by: ProcessId(1) };
-        assert_eq!(
-            (committed.applied(6), committed.applied(7), committed.applied(8)),
-            (None, Some(&applied), None)
-        );
-        assert_eq!(
-            (committed.last_index_committed_below(3), committed.last_index_committed_below(4)),
-            (0, 7)
-        );
+        assert_eq!(committed.applied(6), None);
+        assert_eq!(committed.applied(7), Some(&applied));
+        assert_eq!(committed.applied(8), None);
+        assert_eq!(committed.last_index_committed_below(3), 0);
+        assert_eq!(committed.last_index_committed_below(4), 7);
     }
 
     #[test]

@@ -271,7 +271,8 @@ mod tests {
         let run = one_committed().lead(0, "c").receive(0, 1, 3).crash(1).boot_mending(1, 1).holds();
         let old = run.node(1).durable.log.last_index();
         let hash = run.node(1).durable.log.last_prefix();
-        assert_eq!((run.node(1).log.last_index(), old), (3, 2));
+        assert_eq!(run.node(1).log.last_index(), 3);
+        assert_eq!(old, 2);
         run.clone().crash(1).boot_with(1, old, hash).holds();
         let violation = run.durable(1).crash(1).boot_with(1, old, hash).breaks_only(Durability);
         assert_eq!(
@@ -452,7 +453,8 @@ mod tests {
         let run =
             one_committed().cover(0).append(0, 1, "c").persist_log(0, 1).compacts(0, 1).save_compaction(0, 1);
         let run = run.durable_youngest(0).durable(0).restart(0).holds();
-        assert_eq!((run.node(0).log.base(), run.node(0).log.last_index()), (1, 3));
+        assert_eq!(run.node(0).log.base(), 1);
+        assert_eq!(run.node(0).log.last_index(), 3);
     }
 
     #[test]

@@ -329,7 +329,8 @@ mod tests {
             let later = (2..2 + terms).fold(run.clone(), |run, term| run.candidate(1, term));
             later.role(0, Leader, 1).judge().violations().len()
         };
-        assert_eq!((with_later(255), with_later(256)), (1, 0));
+        assert_eq!(with_later(255), 1);
+        assert_eq!(with_later(256), 0);
     }
 
     #[test]

@@ -153,7 +153,8 @@ mod tests {
             assert_eq!(oracle.finish(index, Hash64(index)), Ok(()));
             oracle.forget(index);
         }
-        assert_eq!((oracle.done.len(), oracle.order.len()), (Oracle::DONE_MAX, Oracle::DONE_MAX));
+        assert_eq!(oracle.done.len(), Oracle::DONE_MAX);
+        assert_eq!(oracle.order.len(), Oracle::DONE_MAX);
         let old = Hash64(count - 1_000);
         assert!(oracle.finish(count + 1, old).is_err());
     }

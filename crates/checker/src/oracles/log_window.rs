@@ -160,21 +160,26 @@ mod tests {
         above.forget(1);
         above.forget(0);
         assert_eq!([1, 2, 4].map(|index| above.get(index).copied()), [None, Some(20), Some(40)]);
-        assert_eq!((above.base(), above.last_index(), above.items()), (1, 4, [20, 30, 40].as_slice()));
+        assert_eq!(above.base(), 1);
+        assert_eq!(above.last_index(), 4);
+        assert_eq!(above.items(), [20, 30, 40].as_slice());
         above.insert(1, 0);
         above.insert(2, 0);
         above.insert(4, 0);
         assert!(above.after_gap.is_empty());
         above.insert(5, 50);
         above.forget(3);
-        assert_eq!((above.get(3), above.items()), (None, [40, 50].as_slice()));
+        assert_eq!(above.get(3), None);
+        assert_eq!(above.items(), [40, 50].as_slice());
     }
 
     #[test]
     fn forgetting_beyond_the_end_leaves_an_empty_window() {
         let mut above = of(&[1, 2, 3]);
         above.forget(7);
-        assert_eq!((above.base(), above.last_index(), above.get(3)), (7, 7, None));
+        assert_eq!(above.base(), 7);
+        assert_eq!(above.last_index(), 7);
+        assert_eq!(above.get(3), None);
         above.insert(8, 80);
         assert_eq!(above.get(8), Some(&80));
     }
@@ -182,12 +187,16 @@ mod tests {
     #[test]
     fn items_after_a_gap_join_when_the_gap_closes() {
         let mut above = of(&[1, 4, 5, 9]);
-        assert_eq!((above.last_index(), above.get(4), above.get(9)), (1, Some(&40), Some(&90)));
+        assert_eq!(above.last_index(), 1);
+        assert_eq!(above.get(4), Some(&40));
+        assert_eq!(above.get(9), Some(&90));
         above.insert(2, 20);
         above.insert(3, 30);
-        assert_eq!((above.last_index(), above.get(5)), (5, Some(&50)));
+        assert_eq!(above.last_index(), 5);
+        assert_eq!(above.get(5), Some(&50));
         above.forget(8);
-        assert_eq!((above.last_index(), above.get(9)), (9, Some(&90)));
+        assert_eq!(above.last_index(), 9);
+        assert_eq!(above.get(9), Some(&90));
     }
 
     #[test]
@@ -204,27 +213,36 @@ mod tests {
     #[test]
     fn a_window_may_begin_after_a_base() {
         let mut above = LogWindow::after(5);
-        assert_eq!((above.base(), above.last_index()), (5, 5));
+        assert_eq!(above.base(), 5);
+        assert_eq!(above.last_index(), 5);
         above.insert(5, 50);
         above.insert(6, 60);
-        assert_eq!((above.get(5), above.get(6), above.items()), (None, Some(&60), [60].as_slice()));
+        assert_eq!(above.get(5), None);
+        assert_eq!(above.get(6), Some(&60));
+        assert_eq!(above.items(), [60].as_slice());
     }
 
     #[test]
     fn appended_items_replace_items_after_a_gap() {
         let mut above = of(&[1, 3, 5, 6, 9]);
         above.extend([21, 31, 41, 51].into_iter());
-        assert_eq!((above.last_index(), above.items()), (6, [10, 21, 31, 41, 51, 60].as_slice()));
-        assert_eq!((above.get(9), above.after_gap.len()), (Some(&90), 1));
+        assert_eq!(above.last_index(), 6);
+        assert_eq!(above.items(), [10, 21, 31, 41, 51, 60].as_slice());
+        assert_eq!(above.get(9), Some(&90));
+        assert_eq!(above.after_gap.len(), 1);
     }
 
     #[test]
     fn items_after_a_gap_are_forgotten_too() {
         let mut above = of(&[1, 4, 5, 9]);
         above.forget(5);
-        assert_eq!((above.get(5), above.get(9), above.after_gap.len()), (None, Some(&90), 1));
+        assert_eq!(above.get(5), None);
+        assert_eq!(above.get(9), Some(&90));
+        assert_eq!(above.after_gap.len(), 1);
         above.forget(9);
-        assert_eq!((above.get(9), above.after_gap.len(), above.last_index()), (None, 0, 9));
+        assert_eq!(above.get(9), None);
+        assert_eq!(above.after_gap.len(), 0);
+        assert_eq!(above.last_index(), 9);
     }
 
     #[test]
@@ -235,7 +253,8 @@ mod tests {
         }
         let room = above.room();
         above.forget(768);
-        assert_eq!((above.items().len(), above.room()), (256, room));
+        assert_eq!(above.items().len(), 256);
+        assert_eq!(above.room(), room);
         above.forget(1_000);
         assert!((48..=64).contains(&above.room()), "{}", above.room());
         assert_eq!(above.items().first(), Some(&1_001));
@@ -244,6 +263,7 @@ mod tests {
         let room = small.room();
         small.insert(1, 1);
         small.forget(1);
-        assert_eq!((small.items().len(), small.room()), (0, room));
+        assert_eq!(small.items().len(), 0);
+        assert_eq!(small.room(), room);
     }
 }

@@ -407,6 +407,7 @@ mod tests {
         history.number_next(3);
         history.end(1, Outcome::Read(None), T).unwrap();
         let operation = &history.operations()[0];
-        assert_eq!((operation.call.number, operation.end.map(|end| end.number)), (7, Some(8)));
+        assert_eq!(operation.call.number, 7);
+        assert_eq!(operation.end.map(|end| end.number), Some(8));
     }
 }

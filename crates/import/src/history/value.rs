@@ -365,7 +365,8 @@ mod tests {
             let bytes = vec![b'a' + u8::try_from(all.len() % 26).unwrap(); len];
             let long = Value::from(&bytes[..]);
             let short = Value::from(bytes.clone());
-            assert_eq!((long.bytes(), short.bytes()), (&bytes[..], &bytes[..]));
+            assert_eq!(long.bytes(), &bytes[..]);
+            assert_eq!(short.bytes(), &bytes[..]);
             all.extend_from_slice(&bytes);
             grown.append(&long);
             assert_eq!(grown.bytes(), all);

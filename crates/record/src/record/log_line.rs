@@ -110,7 +110,8 @@ mod tests {
             ("", "", false),
         ] {
             let read = LogLine::parse(line);
-            assert_eq!((read.text().as_str(), read.is_problem()), (text, is_problem));
+            assert_eq!(read.text().as_str(), text);
+            assert_eq!(read.is_problem(), is_problem);
         }
     }
 }

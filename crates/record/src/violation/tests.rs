@@ -124,7 +124,8 @@ fn signatures_separate_the_same_failures_as_the_old_ones() {
         examples.iter().filter_map(|it| Some((it.old_signature.as_ref()?, it.violation().signature())));
     let pairs: BTreeSet<_> = pairs.collect();
     let (old, new): (BTreeSet<_>, BTreeSet<_>) = pairs.iter().cloned().unzip();
-    assert_eq!((old.len(), new.len()), (pairs.len(), pairs.len()));
+    assert_eq!(old.len(), pairs.len());
+    assert_eq!(new.len(), pairs.len());
 }
 
 /// The file has one failure per signature that `fuzz --mutation` reported in the last version without facts.
@@ -278,7 +279,8 @@ fn the_process_of_a_history_is_replaced_by_its_client_or_left_out() {
 fn an_unknown_text_is_its_own_headline_and_signature() {
     let unknown = text(Property::CommitLegality, Some(1), "1 did \u{1b}something\nelse");
     assert_eq!(unknown.headline(), "Node 1 did  something");
-    assert_eq!((unknown.rule_id(), unknown.rule()), (None, Property::CommitLegality.rule()));
+    assert_eq!(unknown.rule_id(), None);
+    assert_eq!(unknown.rule(), Property::CommitLegality.rule());
     assert_eq!(unknown.signature().as_str(), "commit_legality: # did \u{1b}something\nelse");
     assert_eq!(stored(unknown.signature().as_str()), unknown.signature());
     assert_eq!(text(Property::Expectation, Some(1), "12 entries").headline(), "12 entries");

@@ -92,5 +92,6 @@ fn a_received_snapshot_covers_the_log_even_if_the_node_applies_its_entries_first
     node.finish();
 
     let log = &cluster.node(NODES[0]).log;
-    assert_eq!((log.base(), log.last_index()), (1, 1));
+    assert_eq!(log.base(), 1);
+    assert_eq!(log.last_index(), 1);
 }

@@ -75,7 +75,9 @@ fn a_search_that_runs_out_of_steps_says_so_and_names_the_keys() {
     let Verdict::Undecided { steps, keys } = checked.verdict else { panic!("{:?}", checked.verdict) };
     assert_eq!(keys, ["x".into(), "y".into()]);
     assert!((50_000..60_000).contains(&steps), "{steps}");
-    assert_eq!((checked.parts, checked.searched, checked.steps), (2, 2, steps));
+    assert_eq!(checked.parts, 2);
+    assert_eq!(checked.searched, 2);
+    assert_eq!(checked.steps, steps);
     // The zones decide this easily.
     assert!(matches!(check(&history, &Model::kv(), 50_000).verdict, Verdict::Violation(_)));
 }

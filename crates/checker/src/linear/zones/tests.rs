@@ -86,7 +86,8 @@ fn a_failed_cas_is_a_get() {
     script().puts(1, "a").cas(1, "z", "b").saw(1, "a").holds();
     script().puts(1, "a").puts(1, "c").cas(1, "z", "b").saw(1, "a").breaks();
     let (calls, why) = script().puts(1, "a").cas(1, "a", "b").saw(1, "a").breaks();
-    assert_eq!((calls, why.as_str()), (vec![3], "#3 failed, though it saw what it expected"));
+    assert_eq!(calls, vec![3]);
+    assert_eq!(why.as_str(), "#3 failed, though it saw what it expected");
 }
 
 #[test]

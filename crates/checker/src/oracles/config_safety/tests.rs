@@ -101,7 +101,8 @@ fn configurations_overlap_by_the_rules_for_changes() {
 fn removing_a_configuration_restores_the_previous_one() {
     let run = ready().configure(0, voters(&[0, 1, 2, 3])).elect(1, 2, &[2]).lead(1, "b");
     let rolled_back = run.clone().receive(1, 0, 2);
-    assert_eq!((rolled_back.node(0).members_index, rolled_back.node(0).members.voters.len()), (0, 3));
+    assert_eq!(rolled_back.node(0).members_index, 0);
+    assert_eq!(rolled_back.node(0).members.voters.len(), 3);
     rolled_back.settle(0).candidate(0, 3).holds();
     // It keeps the removed configuration.
     let run = run.follows(0, 2).truncate(0, 2).candidacy(0, 3);
@@ -139,7 +140,8 @@ fn entries_covered_by_a_snapshot_hold_no_configuration() {
     let run = ready().lead(0, "b").replicate(0, 1, 2).replicate(0, 2, 2).commit(0, 2).apply(0).apply(0);
     // 0 reports its configuration with the snapshot's index 2, where the log holds "b".
     let run = run.snapshot(0).save_snapshot(0).durable(0).restart(0).holds();
-    assert_eq!((run.node(0).members_index, run.node(0).log.base()), (2, 0));
+    assert_eq!(run.node(0).members_index, 2);
+    assert_eq!(run.node(0).log.base(), 0);
     run.restart(1).candidate(1, 3).holds();
 }
 

@@ -42,7 +42,8 @@ fn clones_are_independent() {
     let run = run(3).boot_all().elect(0, 1, &[1]).role(1, Role::Leader, 1);
     let (stamp, record) = run.history.last().expect("the run has records");
     after.observe(*stamp, record);
-    assert_eq!((before.violations().len(), after.violations().len()), (0, 1));
+    assert_eq!(before.violations().len(), 0);
+    assert_eq!(after.violations().len(), 1);
 }
 
 #[test]
@@ -191,5 +192,6 @@ fn initial_disks_are_found_and_their_snapshots_are_committed() {
         judge.observe(*stamp, record);
     }
     assert_eq!(judge.violations(), []);
-    assert_eq!((judge.committed_log().last_index(), judge.committed_log().term_at(4)), (4, Some(2)));
+    assert_eq!(judge.committed_log().last_index(), 4);
+    assert_eq!(judge.committed_log().term_at(4), Some(2));
 }

@@ -200,6 +200,7 @@ fn linearizability_is_decided_from_calls_alone_although_many_time_out() {
         }
 
         let stale = run.calls(Action::Get, Outcome::Read(Some(bytes("old"))), None).verdict().unwrap();
-        assert_eq!((stale.rule_id(), stale.cause), (Some(RuleId::NotLinearizable), None), "{seed}");
+        assert_eq!(stale.rule_id(), Some(RuleId::NotLinearizable), "{seed}");
+        assert_eq!(stale.cause, None, "{seed}");
     }
 }

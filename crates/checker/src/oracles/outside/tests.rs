@@ -134,7 +134,8 @@ fn a_read_may_lack_an_entry_that_becomes_known_while_it_runs() {
 fn a_loss_names_both_calls_and_is_the_same_from_a_stored_trace() {
     let mut run = three_appends().reads_log(true, &[]);
     let found = run.verdict().unwrap();
-    assert_eq!((found.node, found.conflicting_calls()), (Some(ProcessId(1)), vec![3, 12]));
+    assert_eq!(found.node, Some(ProcessId(1)));
+    assert_eq!(found.conflicting_calls(), vec![3, 12]);
     assert!(found.what.starts_with(r#"node 0 had returned position 1 ("a") at 4.000ms"#), "{found}");
     assert!(found.what.ends_with("2 entries are lost"), "{found}");
 

@@ -46,7 +46,8 @@ fn history_edn_is_read_as_jepsen_writes_it() {
     let history = read(edn);
     assert_eq!(summary(&history), ["\"\" put 3: Done", "\"\" cas 3 4: Failed", "\"\" get: 3"]);
     let put = &history.operations()[0];
-    assert_eq!((put.call.number, put.end.map(|end| (end.number, end.at.nanos()))), (3, Some((4, 7))));
+    assert_eq!(put.call.number, 3);
+    assert_eq!(put.end.map(|end| (end.number, end.at.nanos())), Some((4, 7)));
 }
 
 #[test]
@@ -106,10 +107,8 @@ fn arrays_are_read_and_events_on_one_line_are_counted() {
     let array = r#"[{"process": 4, "type": "info", "f": "x"}, {"process": 0, "type": "invoke", "f": "write", "value": 1},
         {"process": 0, "type": "ok", "f": "write", "value": 1, "links": [[]]}]"#;
     let history = read(&array.replace("\"process\": 4", "\"process\": \"nemesis\""));
-    assert_eq!(
-        (history.operations()[0].call.number, history.operations()[0].end.map(|end| end.number)),
-        (2, Some(3))
-    );
+    assert_eq!(history.operations()[0].call.number, 2);
+    assert_eq!(history.operations()[0].end.map(|end| end.number), Some(3));
     let pretty = "[\n  {\n    \"process\": 0,\n    \"type\": \"invoke\",\n    \"f\": \"write\",\n    \
         \"value\": 1\n  }\n]\n";
     assert_eq!(read(pretty).operations()[0].call.number, 2);

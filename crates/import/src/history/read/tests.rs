@@ -10,7 +10,9 @@ fn read(lines: &[&str]) -> History {
 #[track_caller]
 fn wrong(model: &Model, lines: &[&str], position: (usize, usize), message: &str) {
     let error = History::parse("test", lines.join("\n").as_bytes(), model).expect_err("it is wrong");
-    assert_eq!((error.line(), error.column(), error.message()), (position.0, position.1, message));
+    assert_eq!(error.line(), position.0);
+    assert_eq!(error.column(), position.1);
+    assert_eq!(error.message(), message);
     assert!(error.render(false, 100).contains(&format!(" test:{}:{}\n", position.0, position.1)));
 }
 
@@ -55,7 +57,9 @@ fn every_action_and_outcome_can_be_written() {
     );
 
     let get = &history.operations()[4];
-    assert_eq!((get.key.clone(), get.call.number, get.call.at.nanos()), ("7".into(), 11, 5));
+    assert_eq!(get.key.clone(), "7".into());
+    assert_eq!(get.call.number, 11);
+    assert_eq!(get.call.at.nanos(), 5);
     assert_eq!(get.end.map(|end| (end.number, end.at.nanos())), Some((12, 6)));
     assert_eq!(history.operations()[5].action, Action::Append("é".into()));
 }

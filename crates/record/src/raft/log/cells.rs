@@ -262,7 +262,8 @@ mod tests {
                 }
 
                 let last = base + list.len() as u64;
-                assert_eq!((cells.base(), cells.last_index()), (base, last), "seed {seed}");
+                assert_eq!(cells.base(), base, "seed {seed}");
+                assert_eq!(cells.last_index(), last, "seed {seed}");
                 assert_eq!(cells.last(), list.last(), "seed {seed}");
                 assert!(cells.iter().eq(&list), "seed {seed}");
                 for index in [0, base, last + 1] {
@@ -313,7 +314,8 @@ mod tests {
     #[test]
     fn the_highest_index_can_be_stored() {
         let mut cells = filled(u64::MAX - 2, u64::MAX);
-        assert_eq!((cells.last_index(), cells.get(u64::MAX)), (u64::MAX, Some(&cell(1, u64::MAX))));
+        assert_eq!(cells.last_index(), u64::MAX);
+        assert_eq!(cells.get(u64::MAX), Some(&cell(1, u64::MAX)));
         assert_eq!(cells.iter().count(), 2);
         cells.truncate(u64::MAX - 1);
         assert_eq!(cells.last_index(), u64::MAX - 1);

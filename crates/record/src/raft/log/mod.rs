@@ -202,7 +202,8 @@ mod tests {
     #[test]
     fn indices_start_at_one_and_the_empty_log_hashes_to_zero() {
         let log = log(&[1, 1, 2]);
-        assert_eq!((log.last_index(), log.last_term()), (3, 2));
+        assert_eq!(log.last_index(), 3);
+        assert_eq!(log.last_term(), 2);
         assert_eq!(log.get(0), None);
         assert_eq!(log.get(1).map(|cell| cell.term), Some(1));
         assert_eq!(log.get(4), None);
@@ -243,9 +244,14 @@ mod tests {
         rest.compact(2);
         rest.compact(1);
         rest.compact(9);
-        assert_eq!((rest.base(), rest.last_index(), rest.last_term()), (2, 4, 3));
-        assert_eq!((rest.get(2), rest.term_at(2), rest.term_at(1)), (None, Some(1), None));
-        assert_eq!((rest.prefix_at(1), rest.prefix_at(2)), (None, whole.prefix_at(2)));
+        assert_eq!(rest.base(), 2);
+        assert_eq!(rest.last_index(), 4);
+        assert_eq!(rest.last_term(), 3);
+        assert_eq!(rest.get(2), None);
+        assert_eq!(rest.term_at(2), Some(1));
+        assert_eq!(rest.term_at(1), None);
+        assert_eq!(rest.prefix_at(1), None);
+        assert_eq!(rest.prefix_at(2), whole.prefix_at(2));
         assert_eq!(rest.run(2, 9).next(), None);
         rest.push(3, Hash64(30));
         rest.truncate_from(4);
@@ -253,22 +259,24 @@ mod tests {
         assert_eq!(rest.last_prefix(), whole.last_prefix());
         rest.compact(4);
         rest.truncate_from(1);
-        assert_eq!((rest.last_index(), rest.last_term()), (4, 3), "the base stays");
+        assert_eq!(rest.last_index(), 4, "the base stays");
+        assert_eq!(rest.last_term(), 3, "the base stays");
     }
 
     #[test]
     fn an_installed_snapshot_keeps_what_follows_its_last_entry_and_nothing_else() {
         let mut kept = log(&[1, 1, 2, 3]);
         kept.install(&facts(2, 1));
-        assert_eq!(
-            (kept.base(), kept.last_index(), kept.last_prefix()),
-            (2, 4, log(&[1, 1, 2, 3]).last_prefix())
-        );
+        assert_eq!(kept.base(), 2);
+        assert_eq!(kept.last_index(), 4);
+        assert_eq!(kept.last_prefix(), log(&[1, 1, 2, 3]).last_prefix());
         for other in [facts(2, 2), facts(5, 3)] {
             let mut replaced = log(&[1, 1, 2, 3]);
             replaced.install(&other);
-            assert_eq!((replaced.base(), replaced.last_index()), (other.index, other.index));
-            assert_eq!((replaced.last_term(), replaced.last_prefix()), (other.term, Hash64(7)));
+            assert_eq!(replaced.base(), other.index);
+            assert_eq!(replaced.last_index(), other.index);
+            assert_eq!(replaced.last_term(), other.term);
+            assert_eq!(replaced.last_prefix(), Hash64(7));
         }
     }
 
