@@ -35,13 +35,30 @@ pub struct ClusterState {
     /// The state at the last [`Directive::Backup`].
     backup: Option<Arc<Self>>,
     version: u64,
-    is_opaque: bool,
+    kind: ClusterKind,
+}
+
+/// How a cluster is seen. The rules of a run decide that, in its first record.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum ClusterKind {
+    /// The nodes report their roles, terms and logs, or these are inferred.
+    #[default]
+    Inside,
+    /// Only clients see the nodes.
+    Outside,
+}
+
+impl ClusterKind {
+    /// Returns the kind that a [`Directive::Rules`] describes.
+    pub(crate) fn of(rules: &Directive) -> Self {
+        if rules.recognition().is_some_and(Recognition::is_opaque) { Self::Outside } else { Self::Inside }
+    }
 }
 
 /// Leaves out the version, which only counts changes.
 impl Hash for ClusterState {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        let Self { nodes, winners, backup, version: _, is_opaque: _ } = self;
+        let Self { nodes, winners, backup, version: _, kind: _ } = self;
         (nodes, winners, backup).hash(state);
     }
 }
@@ -72,7 +89,7 @@ impl ClusterState {
             winners: SmallMap::default(),
             backup: None,
             version: 0,
-            is_opaque: false,
+            kind: ClusterKind::Inside,
         }
     }
 
@@ -166,12 +183,12 @@ impl ClusterState {
     /// Returns whether only clients see the nodes. Their roles, terms and logs here then mean nothing.
     #[must_use]
     pub const fn is_opaque(&self) -> bool {
-        self.is_opaque
+        matches!(self.kind, ClusterKind::Outside)
     }
 
     #[cold]
     pub(crate) fn learn_rules(&mut self, rules: &Directive) {
-        self.is_opaque = rules.recognition().is_some_and(Recognition::is_opaque);
+        self.kind = ClusterKind::of(rules);
     }
 
     /// Returns a number that grows whenever the state changes. While it stays the same, so does every answer.

@@ -19,8 +19,9 @@
 
 use super::Violations;
 use super::call_order::CallOrder;
+use crate::cluster_state::ClusterKind;
 use crate::linear::{self, BUDGET_DEFAULT, History, Model, Verdict, check_with_certificate};
-use crate::record::{Action, Bytes, Directive, Effect, Hash64, Note, Outcome, ReadKind, Recognition, Record};
+use crate::record::{Action, Bytes, Directive, Effect, Hash64, Note, Outcome, ReadKind, Record};
 use crate::small_map::SmallSet;
 use crate::violation::{Facts, Property};
 use core::hash::{Hash, Hasher};
@@ -46,8 +47,17 @@ pub struct Linearizability {
     backup: Option<Arc<Self>>,
     /// The number of calls that recoveries have removed from the history.
     earlier_calls: u64,
-    /// Whether the nodes are opaque, so that `positions` are at best a guess at the order.
-    is_opaque: bool,
+    source: Source,
+}
+
+/// Where the positions of the operations come from.
+#[derive(Clone, Copy, Debug, Default)]
+enum Source {
+    /// The nodes report where they apply each command, so an order that does not fit is a finding.
+    #[default]
+    Applied,
+    /// The answers name revisions, which are at best a guess at the order.
+    Revisions,
 }
 
 fn value(bytes: &Bytes) -> linear::Value {
@@ -93,7 +103,7 @@ impl Hash for Linearizability {
             order,
             backup,
             earlier_calls: _,
-            is_opaque: _,
+            source: _,
         } = self;
         (positions, commands, local_readers, invalid_history, order, backup).hash(state);
 
@@ -175,7 +185,10 @@ impl Linearizability {
     pub(super) fn follow(&mut self, directive: &Directive) {
         match directive {
             Directive::Rules(_) => {
-                self.is_opaque = directive.recognition().is_some_and(Recognition::is_opaque)
+                self.source = match ClusterKind::of(directive) {
+                    ClusterKind::Inside => Source::Applied,
+                    ClusterKind::Outside => Source::Revisions,
+                };
             }
             Directive::Backup => {
                 self.backup = None;
@@ -208,7 +221,7 @@ impl Linearizability {
         self.earlier_calls = old.calls().saturating_sub(self.calls());
         self.local_readers = old.local_readers;
         self.backup = old.backup;
-        self.is_opaque = old.is_opaque;
+        self.source = old.source;
     }
 
     /// Returns the highest index up to `end` of a write that its client knows to be done, or 0.
@@ -232,8 +245,10 @@ impl Linearizability {
         }
 
         let checked = check_with_certificate(&self.history, &Model::kv(), &self.positions, BUDGET_DEFAULT);
-        let refused = checked.refused.filter(|_| !self.is_opaque);
-        let applied = refused.map(|refused| refused.render(&self.history, &self.positions));
+        let applied = match self.source {
+            Source::Applied => checked.refused.map(|refused| refused.render(&self.history, &self.positions)),
+            Source::Revisions => None,
+        };
         let facts = match checked.verdict {
             Verdict::Linearizable => return,
             Verdict::Violation(explanation) => {

@@ -1,8 +1,9 @@
 //! The part of the judge that concerns [`Property::OUTSIDE`].
 
 use super::Judge;
+use crate::cluster_state::ClusterKind;
 use crate::oracles::outside::Outside;
-use crate::record::{Directive, Recognition};
+use crate::record::Directive;
 use crate::violation::Property;
 use sim_core::{ProcessId, Stamp};
 
@@ -21,7 +22,7 @@ impl Judge {
 
     pub(super) fn follow_outside(&mut self, stamp: Stamp, directive: &Directive) {
         match (directive, &mut self.outside) {
-            (Directive::Rules(_), None) if directive.recognition().is_some_and(Recognition::is_opaque) => {
+            (Directive::Rules(_), None) if ClusterKind::of(directive) == ClusterKind::Outside => {
                 self.cluster.learn_rules(directive);
                 self.outside = Some(Box::new(Outside::new()));
             }
