@@ -16,9 +16,9 @@ fn observe_anything(node: &mut NodeInference<'_>, number: u32, stream: &mut Rand
     let term = stream.below(4);
     let entry_term = stream.below(3);
     let index = stream.below(6);
-    let command = if stream.below(3) == 0 { Hash64::NOOP } else { Hash64(stream.below(2) + 7) };
+    let command = if stream.one_in(3) { Hash64::NOOP } else { Hash64(stream.below(2) + 7) };
     let state = Hash64(stream.below(2));
-    let flag = stream.below(2) == 0;
+    let flag = stream.one_in(2);
 
     let call = |facts, entries| ObservedCall { facts, has_position: true, entries, has_text: flag };
     let vote = MessageFacts::RequestVote { term, last_index: index, last_term: entry_term, transfer: false };

@@ -57,10 +57,10 @@ fn log_history(seed: u64, is_faulty: bool) -> Run {
     let mut open: [Option<(Request, Option<Answer>)>; 4] = Default::default();
 
     for step in 0..70 {
-        if is_faulty && !log.is_empty() && rng.below(15) == 0 {
+        if is_faulty && !log.is_empty() && rng.one_in(15) {
             damage(&mut log, rng);
         }
-        if watched < log.len() && rng.below(6) == 0 {
+        if watched < log.len() && rng.one_in(6) {
             run = run.sees(log[watched].clone());
             watched += 1;
         }
@@ -68,7 +68,7 @@ fn log_history(seed: u64, is_faulty: bool) -> Run {
         let client = index_below(rng, CLIENTS.len());
         let note = match open[client].take() {
             None => {
-                let read = Request::ReadLog { from: rng.below(5), is_complete: rng.below(2) == 0 };
+                let read = Request::ReadLog { from: rng.below(5), is_complete: rng.one_in(2) };
                 let request = match rng.below(8) {
                     0 | 1 => read,
                     2 => Request::ReadEntry(rng.below(8)),
@@ -77,8 +77,8 @@ fn log_history(seed: u64, is_faulty: bool) -> Run {
                 open[client] = Some((request.clone(), None));
                 ClientNote::Request(request)
             }
-            Some(_) if rng.below(8) == 0 => ClientNote::Answer(Answer::Unknown),
-            Some((_, answer)) if (is_faulty || answer.is_none()) && rng.below(20) == 0 => {
+            Some(_) if rng.one_in(8) => ClientNote::Answer(Answer::Unknown),
+            Some((_, answer)) if (is_faulty || answer.is_none()) && rng.one_in(20) => {
                 ClientNote::Answer(Answer::Refused)
             }
             Some((_, Some(answer))) => ClientNote::Answer(answer),
@@ -152,7 +152,7 @@ fn store_history(seed: u64, has_revisions: bool) -> Run {
     let mut late = Vec::new();
 
     for step in 1_000..1_800 {
-        if !late.is_empty() && rng.below(30) == 0 {
+        if !late.is_empty() && rng.one_in(30) {
             register.execute(late.swap_remove(index_below(rng, late.len())));
         }
 
@@ -173,7 +173,7 @@ fn store_history(seed: u64, has_revisions: bool) -> Run {
         };
 
         let (outcome, index) = match results[process].take() {
-            result if rng.below(5) == 0 => {
+            result if rng.one_in(5) => {
                 late.extend(result.is_none().then_some(action));
                 (Outcome::Unknown, None)
             }
