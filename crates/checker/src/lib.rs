@@ -44,8 +44,12 @@
 //! | records while a run happens | [`oracles::Judge`], an observer of [`record::Record`]s |
 //!
 //! [`violation::Property`] lists the properties with their sources. [`cluster_state::ClusterState`] is the
-//! state of a cluster after the records so far. [`inference`] derives the reports that a node leaves out. To
-//! add a check, see the table in `oracles/mod.rs`.
+//! state of a cluster after the records so far. [`inference`] derives the reports that a node leaves out.
+//! [`oracles`] says how to add a check.
+//!
+//! This crate holds the checks, which run for every event, so optimise it in every profile. The types that
+//! they read come from two crates that need no optimisation: `seaworthy-record` has records and violations,
+//! and `seaworthy-import` reads files. Both are re-exported here.
 
 pub mod cluster_state;
 mod compat;

@@ -5,6 +5,13 @@
 //!
 //! A development build does not optimise this crate. The simulator adds each call of a client to a
 //! [`history::History`], and the search compares [`history::Value`]s, so those functions are `#[inline]`.
+//!
+//! | module | contents |
+//! |---|---|
+//! | [`history`] | histories of client calls, their values, and the readers of our format and of Jepsen's |
+//! | [`events`] | event files of any Raft implementation |
+//! | [`test_logs`] | the logs of Go's Raft tests, converted into events |
+//! | `json` | the scanner that histories and event files share |
 
 mod compat;
 pub mod events;

@@ -6,6 +6,13 @@
 //!
 //! A development build does not optimise this crate. So a function that runs for every event is `#[inline]`,
 //! and so is each function that it calls: the optimised caller then compiles it.
+//!
+//! | module | contents |
+//! |---|---|
+//! | [`raft`] | the values that both others hold: hashes, roles, configurations, logs, disks, differences |
+//! | [`violation`] | properties, rules, whether every Raft needs them, facts, and the texts made from them |
+//! | [`record`] | what nodes report and what the runner directs, in terms that fit any Raft |
+//! | `reference` | slow, obvious versions of the oracles, which share only the records with them |
 
 mod compat;
 mod named_enum;

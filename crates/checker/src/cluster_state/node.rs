@@ -1,4 +1,9 @@
 //! The state of one node: its memory, its disk, and its pending writes.
+//!
+//! A note changes the memory at once. It reaches the disk in two steps: `Persist` copies a part of the memory
+//! into a pending write, and `WriteDurable` applies that write to the disk. A crash clears the memory. A
+//! pending write may still have reached the disk, so it stays until the node reports what it found at its
+//! next start.
 
 use super::disk::{Finding, FoundState, PendingWrites, Survival};
 use super::{Differences, DiskState, LogState};

@@ -1,4 +1,8 @@
 //! Checks an events file.
+//!
+//! The header says which kinds of event the file records, and so which oracles can run. Each event becomes
+//! records, which the judge checks as it checks those of a simulation. A violation names the line of the
+//! event that caused it.
 
 use crate::cluster_state::Differences;
 use crate::external::ahead::Lookahead;

@@ -1,4 +1,8 @@
 //! Splits a history by keys.
+//!
+//! A history is linearizable if and only if the operations on each key are (Herlihy and Wing 1990, locality).
+//! A part leaves out the operations that restrict no order: calls that failed, and reads without a known
+//! result.
 
 use crate::linear::{Action, Assumed, History, Model, Outcome, Value};
 use std::collections::BTreeMap;

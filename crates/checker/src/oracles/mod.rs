@@ -32,6 +32,18 @@
 //!   configuration still holds what it committed after a newer configuration has committed more.
 //! - A granted PreVote is followed by a vote, or binds the voter.
 //! - A snapshot on disk never reaches beyond the log on the same disk.
+//!
+//! # Adding an oracle
+//!
+//! 1. In `seaworthy-record`, add the property to `violation/property.rs`, the reports that it needs to
+//!    `violation/needs.rs`, and its rules to `violation/facts.rs`.
+//! 2. Write its file in this directory, starting from `commit_monotonic.rs`, and add its row to the table in
+//!    `mod.rs`. If no [`Moment`] covers its record, add one, and its `show!` in `judge/`.
+//! 3. Add its slow version to `reference/` of `seaworthy-record`, and moves that break it to
+//!    `random_history/illegal_moves.rs`.
+//! 4. If a loss of data can break it, list it in the runner's `NEEDS_DISKS`. If the late records of a Go
+//!    program can, list it in `connect.rs` of `seaworthy-go-host`.
+//! 5. Add its rows to `docs/check-events.md` and `docs/go-reference.md`.
 
 #[cfg(test)]
 mod agreement;
@@ -89,9 +101,8 @@ use sim_core::{Interest, Stamp};
 use violations::Check;
 /// The table of oracles: each property with its module, in the order of [`Property::ALL`].
 ///
-/// To add an oracle, write its file in this directory (start from `commit_monotonic.rs`), declare the module
-/// above, and add a row here. Its field in [`Judge`], its calls and its counter follow from the row. If the
-/// file lacks something, the compiler says what.
+/// An oracle's field in [`Judge`], its calls and its counter follow from its row. If its file lacks
+/// something, the compiler says what.
 macro_rules! each_oracle {
     ($then:ident) => {
         $then! {

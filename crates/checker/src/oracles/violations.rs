@@ -1,4 +1,12 @@
 //! The violations that were found, the first of each property, and the notes, the first of each rule.
+//!
+//! A report about a property goes to one of four places:
+//!
+//! - Nowhere, if the property is disabled or has a violation already. Later ones are usually consequences.
+//! - To the notes, if the breach is harmless and its node is lenient. The property stays open. While it is
+//!   waived, notes are dropped.
+//! - To the tolerated violations, if the property is waived. These fail no run.
+//! - To the violations, otherwise.
 
 use crate::violation::{Facts, Necessity, Property, RuleId, Violation};
 use core::hash::{Hash, Hasher};

@@ -1,4 +1,7 @@
 //! What a history shows about the value that its keys held at first.
+//!
+//! Jepsen's histories do not state that value. If a read returns 0 before any write has returned, and no
+//! write that had begun can have left 0, then the key began with 0.
 
 use crate::history::{Action, History, Operation, Outcome, Value};
 use std::collections::{BTreeMap, BTreeSet};
@@ -64,6 +67,7 @@ fn found(operation: &Operation) -> Option<Option<&Value>> {
     }
 }
 
+/// Returns the number of the return of an operation, or `NEVER`.
 fn end(operation: &Operation) -> u64 {
     operation.end.map_or(NEVER, |end| end.number)
 }

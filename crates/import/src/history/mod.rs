@@ -1,6 +1,11 @@
 //! Histories: the operations of clients, with their times and results.
 //!
-//! Owns the rules for valid histories. Must not know where histories come from.
+//! Owns the rules for valid histories. A process has one open call at a time, and a result must fit its call.
+//! A call whose outcome is unknown never ends, so its client continues as a new process. The numbers of the
+//! events decide their order, and times do not.
+//!
+//! `read/` reads a history from a file, and the simulator builds one call by call. Must not know how a
+//! history is checked.
 
 mod assumed;
 mod initial;

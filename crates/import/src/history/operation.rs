@@ -80,7 +80,7 @@ pub struct Operation {
     pub outcome: Outcome,
 }
 
-/// The position of an operation in [`History::operations`].
+/// The position of an operation in [`History::operations`](super::History::operations).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct OperationId(pub usize);
 

@@ -1,4 +1,8 @@
 //! The legal differences from the Raft paper. Nodes and event files declare them from this one table.
+//!
+//! To add one, add its row below, its row in `docs/node-protocol.md`, and its constant in `go/node/`. Its
+//! effect belongs in an oracle or in `seaworthy-fit`. If it cannot apply to an event file, refuse it in
+//! `events/header.rs` of `seaworthy-import`.
 
 use crate::named_enum;
 

@@ -1,7 +1,6 @@
 //! The properties that are checked, and the violations that are reported.
 //!
-//! A violation is data. Its [`Facts`] name one rule of a [`Property`] by a stable [`RuleId`], and hold the
-//! nodes, terms and indexes. All else is made from them, so code must never search [`Violation::what`].
+//! A [`Violation`] holds [`Facts`], and its sentence, headline and signature are made from them.
 //!
 //! To add a rule, add its row to `facts.rs`; the compiler and the tests then ask for the rest:
 //!
@@ -16,6 +15,10 @@
 //! | `old_texts.rs` | the rule of a violation that has only a text | no: it describes existing files |
 //!
 //! A digest must therefore take the signature of a violation, not its sentence.
+//!
+//! A new rule also needs an example in `tests/rules.ndjson`. If a correct Raft may break it, it needs a
+//! reason in `necessity.rs`, and a case in the checker's `oracles/judge/notes.rs`. The built-in node must
+//! keep every rule, so run `fuzz` afterwards.
 
 mod as_value;
 pub(crate) mod death;

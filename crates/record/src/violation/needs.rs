@@ -1,4 +1,8 @@
-//! What nodes must report for a property to be checked. Otherwise it counts as not checked.
+//! What nodes must report for a property to be checked.
+//!
+//! A property is checked only if the nodes report every kind of event that its oracle reads. For example, a
+//! file without `commit` events says nothing about `commit_legality`, so that counts as not checked, and
+//! never as passed.
 
 use super::Property;
 use crate::raft::EventKind;

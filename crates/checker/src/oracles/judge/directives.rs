@@ -1,4 +1,9 @@
 //! Follows the directives of a run, and gives its verdict.
+//!
+//! A directive says what no node can report: the rules for each node, the disks at the start, damage, and the
+//! end. A waiver takes a property out of the verdict after a fault that Raft need not survive. A waiver for
+//! lost data, as after a wiped disk, ends when the cluster is recovered. One for clocks or options lasts to
+//! the end.
 
 use super::Judge;
 use crate::cluster_state::DiskState;

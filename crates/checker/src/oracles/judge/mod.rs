@@ -1,4 +1,9 @@
 //! All oracles at once.
+//!
+//! The judge owns the cluster state, the committed log and the oracles. For each record it calls the oracles
+//! that asked for the moment before, applies the record to the cluster state, and calls those that asked for
+//! the moment after. For example, the oracles of `BeforeTruncate` still see the entries that a node is about
+//! to remove.
 
 use super::config_safety::keeps_quorums;
 use super::flow_control::FlowControl;

@@ -1,4 +1,7 @@
 //! The log of a node: its entries, each with the hash of the log up to it.
+//!
+//! So one comparison tells whether two logs are equal up to an index, even if one of them has compacted the
+//! entries before it.
 
 mod cells;
 
