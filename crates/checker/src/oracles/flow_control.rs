@@ -118,6 +118,7 @@ impl FlowControl {
             {
                 self.check(stamp, id, facts, size, cluster, violations);
             }
+
             MessageFacts::AppendEntriesAccepted { term, match_index } => {
                 if let Some(stream) = self.stream(id.from, term) {
                     stream.acknowledged = stream.acknowledged.max(match_index);

@@ -29,8 +29,8 @@ impl History {
         })
     }
 
-    /// Returns the values that can only be initial ones: a call found them before any write to its key returned,
-    /// and no write that had begun can have left them. More than one contradict each other.
+    /// Returns the values that can only be initial ones: a call found them before any write to its key
+    /// returned, and no write that had begun can have left them. More than one contradict each other.
     #[doc(hidden)]
     #[must_use]
     pub fn shown_initials(&self) -> Vec<Option<&Value>> {

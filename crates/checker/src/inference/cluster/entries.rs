@@ -55,8 +55,8 @@ impl SentEntries {
         self.first_election = Some(self.first_election.map_or(term, |first| first.min(term)));
     }
 
-    /// A log has the entry of `term` at `last`. If that is older than every election, the log began with it and
-    /// with those before it. They have no command, and no call need ever carry them. Their terms are
+    /// A log has the entry of `term` at `last`. If that is older than every election, the log began with it
+    /// and with those before it. They have no command, and no call need ever carry them. Their terms are
     /// unknown, so they count as entries of its term.
     pub(super) fn add_first_entries(&mut self, last: u64, term: u64) {
         let is_before_elections = self.first_election.is_some_and(|first| term < first);
