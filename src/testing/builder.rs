@@ -61,8 +61,22 @@ impl Settings {
     }
 }
 
+impl Cluster {
+    /// Starts a cluster of built-in nodes with the default options and seed 0.
+    #[must_use]
+    #[track_caller]
+    pub fn new(nodes: u16) -> Self {
+        Self::builder().nodes(nodes).start()
+    }
+
+    /// Returns a builder for options, seeds, and code of yours.
+    pub fn builder() -> Builder {
+        Builder::new()
+    }
+}
+
 impl Builder {
-    pub(super) fn new() -> Self {
+    fn new() -> Self {
         Self { settings: Settings::default(), machine: PhantomData }
     }
 

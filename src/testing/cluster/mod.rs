@@ -11,7 +11,6 @@ mod waits;
 pub use calls::CallError;
 
 use super::arguments::{IntoNodes, IntoStep};
-use super::builder::Builder;
 use super::failure::{FOLDER, Failure};
 use super::machine::Store;
 use super::used_seeds::Registration;
@@ -72,20 +71,6 @@ pub struct Finished {
 }
 
 const IS_OVER: &str = "the run of this cluster is over: it has failed, or a step has ended it";
-
-impl Cluster {
-    /// Starts a cluster of built-in nodes with the default options and seed 0.
-    #[must_use]
-    #[track_caller]
-    pub fn new(nodes: u16) -> Self {
-        Self::builder().nodes(nodes).start()
-    }
-
-    /// Returns a builder for options, seeds, and code of yours.
-    pub fn builder() -> Builder {
-        Builder::new()
-    }
-}
 
 impl<M> Cluster<M> {
     #[track_caller]

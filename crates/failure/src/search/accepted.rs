@@ -4,6 +4,7 @@
 //! the project file changes.
 
 use super::evidence::{self, Demands, Mismatch};
+use super::toml::toml_line;
 use super::{Rate, failed_run};
 use crate::campaign_results::{CampaignResults, FailedRun};
 use crate::capsule::Capsule;
@@ -13,6 +14,8 @@ use seaworthy_runner::{Run, Unavailable};
 use seaworthy_text::escaped;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+
+pub use super::toml::toml_string;
 
 /// The fewest failures from which a rate is proposed.
 const RATE_FAILURES_MIN: u64 = 10;
@@ -293,24 +296,4 @@ fn lacks_evidence(run: &FailedRun) -> bool {
 /// Returns whether rates apply to a campaign. A single strategy finds some failures far more often.
 fn has_usual_rates(results: &CampaignResults) -> bool {
     results.campaign().strategy == Strategy::default().name()
-}
-
-/// Returns a line of TOML that gives a key one text or a list of them; none without a text.
-pub(super) fn toml_line<'a>(key: &str, texts: impl Iterator<Item = &'a str>) -> Option<String> {
-    match &texts.map(toml_string).collect::<Vec<_>>()[..] {
-        [] => None,
-        [one] => Some(format!("{key} = {one}")),
-        all => Some(format!("{key} = [{}]", all.join(", "))),
-    }
-}
-
-/// Returns a text as a string of TOML that is safe to print.
-pub fn toml_string(text: &str) -> String {
-    let spell = |c: char| match c {
-        '"' | '\\' => format!("\\{c}"),
-        '\n' => "\\n".to_string(),
-        c if c.is_control() || escaped(&c.to_string()) != c.to_string() => format!("\\U{:08X}", u32::from(c)),
-        c => c.to_string(),
-    };
-    format!("\"{}\"", text.chars().map(spell).collect::<String>())
 }

@@ -3,16 +3,16 @@
 use crate::campaign_results::file::{FileError, ResultsFile};
 use crate::campaign_results::{Campaign, CampaignResults, Chunk, FailedRun};
 use crate::parallel::{Flow, in_order};
-use crate::replay::{Nondeterminism, Overrides, ReplayError};
+use crate::replay::{Nondeterminism, ReplayError};
 use crate::search::clock::Clock;
 use crate::search::failure::failed_run;
 use crate::search::shard::PendingChunks;
-use crate::search::{Accepted, Shard, StopFlag, Watch};
+use crate::search::{Accepted, Shard, StopFlag, Watch, scenario_of};
 use core::time::Duration;
-use seaworthy_fuzz::{Coverage, LIMITS, States, Strategy, Tally, draw_by, draw_for, limits_for, run_seed};
+use seaworthy_fuzz::{Coverage, States, Strategy, Tally, run_seed};
 use seaworthy_process::{Pipeline, Program};
-use seaworthy_runner::{self as execute, Limits, Unavailable};
-use seaworthy_scenario::{End, Scenario};
+use seaworthy_runner::{self as execute, Unavailable};
+use seaworthy_scenario::End;
 use std::sync::Arc;
 
 /// The number of runs that are made twice, to see that another node is deterministic.
@@ -330,30 +330,4 @@ impl Plan<'_> {
             .transpose()?;
         Ok(FinishedRun { outcome, ends_live: matches!(scenario.end, End::Live(_)), failed, states })
     }
-}
-
-/// Returns the scenario and the limits of one run of a campaign.
-pub fn scenario_of(campaign: &Campaign, strategy: Strategy, seed: u64) -> (Scenario, Limits) {
-    let node = campaign.implementation.as_deref().and_then(seaworthy_node::find);
-    let (mut scenario, limits) = match (&campaign.scenario, node) {
-        (Some(scenario), _) => ((**scenario).clone(), Limits::of(scenario)),
-        (None, Some(node)) => (draw_for(strategy, seed, node.declaration()), limits_for(node.declaration())),
-        // If this program lacks the node, the run reports it.
-        (None, None) => {
-            (Scenario { implementation: campaign.implementation.clone(), ..draw_by(strategy, seed) }, LIMITS)
-        }
-    };
-
-    let overrides = Overrides {
-        mutation: campaign.mutation.clone(),
-        beyond_model: campaign.is_beyond_model(),
-        check_anyway: campaign.check_anyway,
-        check_steps: campaign.check_steps,
-        strict: campaign.strict,
-    };
-    if campaign.scenario.is_none() {
-        return (overrides.complete(scenario, strategy, seed), limits);
-    }
-    overrides.apply(&mut scenario);
-    (scenario, limits)
 }

@@ -1,7 +1,7 @@
 //! Searches for failures with many runs: a campaign in chunks, or one scenario with a range of seeds.
 //!
-//! Owns which runs are made, when a search ends, and which failures are accepted. [`seaworthy_fuzz`] draws the
-//! scenarios, and [`crate::campaign_results`] holds the results. Must not know the command line.
+//! Owns which runs are made, when a search ends, and which failures are accepted. [`seaworthy_fuzz`] draws
+//! the scenarios, and [`crate::campaign_results`] holds the results. Must not know the command line.
 
 pub mod accepted;
 mod campaign;
@@ -10,14 +10,17 @@ pub mod evidence;
 mod failure;
 mod known;
 mod rate;
+mod runs;
 mod shard;
 mod sweep;
+mod toml;
 
 pub use accepted::Accepted;
-pub use campaign::{Ending, Plan, Seeds, scenario_of};
+pub use campaign::{Ending, Plan, Seeds};
 pub use clock::{StopFlag, Watch};
 pub use failure::{ReplayedFailure, failed_run};
 pub use known::AcceptedRuns;
 pub use rate::Rate;
+pub use runs::scenario_of;
 pub use shard::Shard;
 pub use sweep::{SHOWN_MAX, Sweep};

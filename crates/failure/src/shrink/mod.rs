@@ -14,17 +14,8 @@
 //! not know its callers, or capsules.
 
 mod budget;
-mod cause;
-mod clients;
-mod disks;
 mod floor;
-mod groups;
-mod header;
 mod lead_up;
-mod members;
-mod network;
-mod nodes;
-mod numbers;
 mod opaque;
 mod passes;
 mod phases;
@@ -33,23 +24,19 @@ mod recorded;
 mod reducer;
 mod resample;
 mod sequential;
+mod simplify;
 mod small_clusters;
-mod stalls;
-mod times;
-mod values;
 
 pub use budget::{EVENTS_MAX, REPLAYS_MAX};
 pub(crate) use lead_up::LeadUp;
+pub(crate) use plan::is_set_up;
 pub use recorded::Size;
-pub(crate) use recorded::{
-    ByHand, as_it_ran, by_hand, is_set_up, run_reproduction, stalling_functions, up_to,
-};
+pub(crate) use recorded::{ByHand, as_it_ran, by_hand, run_reproduction, stalling_functions, up_to};
 
-use cause::Cause;
 use passes::Reproduction;
 use plan::Plan;
 use recorded::Recorded;
-use reducer::Reducer;
+use reducer::{Cause, Reducer};
 use seaworthy_checker::violation::Property;
 use seaworthy_runner::{Limits, Outcome, Run, Unavailable};
 use seaworthy_scenario::{End, Expect, Origin, Scenario, Seed};

@@ -3,7 +3,8 @@
 use super::budget::{EVENTS_MAX, SHARE};
 use super::plan::{self, Form, Plan};
 use super::reducer::{End, Reducer, SEEDS};
-use super::{LIVELOCK_EVENTS, Recorded, Size, disks, opaque, phases, resample, sequential, small_clusters};
+use super::simplify::disks;
+use super::{LIVELOCK_EVENTS, Recorded, Size, opaque, phases, resample, sequential, small_clusters};
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_runner::{Limits, Nearest, Outcome};
 use seaworthy_scenario::Scenario;

@@ -6,10 +6,9 @@
 //! are tried again with other seeds. What a bad network has done then becomes steps too, and is reduced in
 //! the same way.
 
-use super::plan::{Form, Plan};
-use super::reducer::{Reducer, Simplify};
-use super::stalls::{self, RecordedStall};
-use super::{clients, groups, header, network, nodes, numbers, times, values};
+use super::plan::{Form, Plan, RecordedStall};
+use super::reducer::Reducer;
+use super::simplify::{Simplify, clients, groups, header, network, nodes, numbers, stalls, times, values};
 use seaworthy_scenario::{End, Scenario};
 
 /// The most events of a reproduction in which every delivery is a step. A longer one is harder to read than

@@ -1,11 +1,9 @@
 //! A recorded run with everything that a plan needs, and its size.
 
-use super::disks;
-use super::plan::{self, FailedRun, Form, Plan, Recorder, TimedStep};
-use super::stalls::RecordedStall;
+use super::plan::{self, FailedRun, Form, Plan, RecordedStall, Recorder, TimedStep};
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_runner::{Done, Limits, Manner, Nearest, Outcome, Run, Unavailable};
-use seaworthy_scenario::{Scenario, Step};
+use seaworthy_scenario::{InitialState, Scenario, Step};
 use sim_core::{Span, Stamp};
 use std::collections::BTreeMap;
 
@@ -49,7 +47,7 @@ impl Recorded {
         let mut done = Vec::new();
         let run = Run::unchecked(scenario).seed(seed).limits(limits).manner(manner);
         let outcome = run.log(&mut done).observer(&mut recorder).run()?;
-        let begins_with = disks::size(scenario);
+        let begins_with = initial_size(scenario);
         Ok(Self { outcome, recorder, done, begins_with })
     }
 
@@ -165,17 +163,10 @@ pub(crate) fn run_reproduction(scenario: &Scenario, limits: Limits) -> Result<(O
     Ok((run.outcome, size))
 }
 
-/// Returns whether a step only prepares a plan in which every delivery is a step.
-pub(crate) const fn is_set_up(step: &Step) -> bool {
-    matches!(step, Step::Hold(_) | Step::HoldTimers(_))
-}
-
-impl FailedRun<'_> {
-    /// Returns whether the run is too long to be written out. Events of the liveness check do not matter.
-    pub(super) fn is_cut(&self) -> bool {
-        let asked = self.ending.filter(|_| self.property.needs_live_end());
-        self.recorder.is_cut(asked.unwrap_or(self.broke).number)
-    }
+/// Counts the entries and snapshots on the initial disks.
+pub(super) fn initial_size(scenario: &Scenario) -> u64 {
+    let of = |state: &InitialState| state.log.len() as u64 + u64::from(state.snapshot.is_some());
+    scenario.initial.values().map(of).sum()
 }
 
 /// Returns whether a step counts by itself. Steps that deliver messages, fire timers or ask for stalls count

@@ -3,7 +3,8 @@
 
 use super::plan::Plan;
 use super::reducer::Reducer;
-use super::{Recorded, Size, header, nodes, plan};
+use super::simplify::{header, nodes};
+use super::{Recorded, Size, plan};
 use seaworthy_checker::violation::Property;
 use seaworthy_runner::Limits;
 use seaworthy_scenario::{Scenario, Seed};

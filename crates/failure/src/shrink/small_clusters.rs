@@ -2,8 +2,9 @@
 //! reduced further, but two nodes with one term on disk may show the same failure with less.
 
 use super::plan::Plan;
+use super::recorded::initial_size;
 use super::reducer::Reducer;
-use super::{disks, members, nodes};
+use super::simplify::{members, nodes};
 use seaworthy_runner::Limits;
 use seaworthy_scenario::{Core, End, InitialEntry, InitialSnapshot, InitialState, NodeKey, Quorum, Seed};
 use sim_core::RandomStream;
@@ -36,7 +37,7 @@ pub(super) fn cluster(reducer: &mut Reducer, plan: &Plan, limits: Limits) -> Opt
 
 /// Counts the events, and the entries and snapshots on the initial disks.
 fn size(plan: &Plan) -> u64 {
-    plan.events.len() as u64 + disks::size(&plan.header)
+    plan.events.len() as u64 + initial_size(&plan.header)
 }
 
 /// Draws a plan with fewer nodes, voters and events, other disks, or another liveness check.

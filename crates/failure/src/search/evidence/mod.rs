@@ -7,7 +7,7 @@ pub use collect::{OPTIONS, collect, without_numbers};
 pub use event::Event;
 
 use crate::campaign_results::{Evidence, EvidenceKind};
-use crate::search::accepted::toml_line;
+use crate::search::toml::toml_line;
 use seaworthy_checker::record::Frame;
 use sim_core::Span;
 

@@ -10,7 +10,7 @@ mod windows;
 
 use super::plan::{Plan, TimedStep};
 use super::reducer::Reducer;
-use super::{header, nodes};
+use super::simplify::{header, nodes};
 use core::cmp::Reverse;
 use seaworthy_runner::build::node_of;
 use seaworthy_scenario::{Sleep, Step};

@@ -1,8 +1,7 @@
 //! Replaces random stalls by steps with source lines: one for each long stall and each site of drags.
 
-use crate::shrink::plan::{self, Plan};
+use crate::shrink::plan::{self, Plan, RecordedStall};
 use crate::shrink::reducer::Reducer;
-use crate::shrink::stalls::RecordedStall;
 use seaworthy_checker::record::{MessageFacts, Note, ProgramNote, Record, StallKind};
 use seaworthy_fuzz::Timeline;
 use seaworthy_scenario::{Frames, Scenario, Sleep, StallRandomly, Step};

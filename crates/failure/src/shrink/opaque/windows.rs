@@ -3,9 +3,8 @@
 //! A drag lets a crash fall into a window of the code by luck, and almost any change of the run ends that
 //! luck. A long stall in the window needs none. The sites that dragged just before a crash are the suspects.
 
-use crate::shrink::plan::{self, Plan};
+use crate::shrink::plan::{self, Plan, RecordedStall};
 use crate::shrink::reducer::Reducer;
-use crate::shrink::stalls::RecordedStall;
 use seaworthy_checker::record::{MessageFacts, Note, ProgramNote, Record, StallKind};
 use seaworthy_scenario::{Scenario, Sleep, StallThread, Step, Target};
 use sim_core::{Interest, Observer, ProcessId, RecordKind, Span, Stamp};

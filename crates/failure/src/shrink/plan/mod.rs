@@ -1,6 +1,9 @@
 //! The scenario that is being shrunk, as events with times, in one of three forms.
 
-use super::stalls::{self, RecordedStall};
+mod stalls;
+
+pub(super) use stalls::RecordedStall;
+
 use seaworthy_checker::record::{MessageFacts, Note, ProgramNote, Record};
 use seaworthy_checker::violation::Property;
 use seaworthy_fuzz::Timeline;
@@ -83,10 +86,10 @@ impl Plan {
         }
         // The liveness check adds its own steps.
         let last = ending.map_or(broke.number, |ending| ending.number.min(broke.number));
-        let is_set_up = |step: &Step| self.form == Form::ByHand && super::is_set_up(step);
+        let prepares = |step: &Step| self.form == Form::ByHand && is_set_up(step);
         let done = done.into_iter().filter(|done| done.how != How::Skipped && done.after.number < last);
         let events = done
-            .filter(|done| !is_set_up(&done.step))
+            .filter(|done| !prepares(&done.step))
             .map(|done| TimedStep { at: since_begin(done.after.at), step: done.step })
             .collect();
         Self { events, over: self.over_at(broke.at), ..self.clone() }
@@ -109,6 +112,11 @@ impl Plan {
             End::Stop(_) => since_begin(broke),
         }
     }
+}
+
+/// Returns whether a step only prepares a plan in which every delivery is a step.
+pub(crate) const fn is_set_up(step: &Step) -> bool {
+    matches!(step, Step::Hold(_) | Step::HoldTimers(_))
 }
 
 pub(super) const fn since_begin(at: VirtualTime) -> Span {
@@ -193,6 +201,14 @@ pub(super) struct FailedRun<'a> {
     pub(super) broke: Stamp,
     /// When the liveness check began.
     pub(super) ending: Option<Stamp>,
+}
+
+impl FailedRun<'_> {
+    /// Returns whether the run is too long to be written out. Events of the liveness check do not matter.
+    pub(super) fn is_cut(&self) -> bool {
+        let asked = self.ending.filter(|_| self.property.needs_live_end());
+        self.recorder.is_cut(asked.unwrap_or(self.broke).number)
+    }
 }
 
 /// Writes a run out up to the violation, with every delivery and timer as a step. This already includes the

@@ -5,8 +5,8 @@
 //! once. If the cluster still makes no progress, only the disks are at fault, and the scenario is as short as
 //! it can be.
 
-use super::plan::{Form, Plan};
-use super::reducer::{Reducer, SEEDS};
+use crate::shrink::plan::{Form, Plan};
+use crate::shrink::reducer::{Reducer, SEEDS};
 use seaworthy_checker::cluster_state::{ClusterState, LogState, NodeState};
 use seaworthy_checker::record::{Hash64, MessageFacts, Note, Record};
 use seaworthy_runner::Limits;
@@ -35,7 +35,7 @@ impl Observer<MessageFacts, Note> for ClusterBefore {
 
 /// Returns a plan that begins with the state of the nodes at `ending`, when the liveness check began, and has
 /// no events. Returns `None` if the cluster then makes progress. `limits` bound each run.
-pub(super) fn as_initial_state(
+pub(crate) fn as_initial_state(
     reducer: &mut Reducer,
     scenario: &Scenario,
     ending: Stamp,
@@ -142,17 +142,11 @@ fn members(nodes: &[NodeState]) -> Option<InitialMembers> {
         .then(|| InitialMembers { voters: numbers(&members.voters), learners: numbers(&members.learners) })
 }
 
-/// Counts the entries and snapshots on the initial disks.
-pub(super) fn size(scenario: &Scenario) -> u64 {
-    let of = |state: &InitialState| state.log.len() as u64 + u64::from(state.snapshot.is_some());
-    scenario.initial.values().map(of).sum()
-}
-
 /// The initial disks.
 type States = BTreeMap<NodeKey, InitialState>;
 
 /// Simplifies the initial disks: fewer entries on all disks and on each, lower terms, no commands.
-pub(super) fn simpler(reducer: &mut Reducer, plan: &mut Plan) -> bool {
+pub(crate) fn simpler(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     if plan.header.initial.is_empty() {
         return false;
     }

@@ -1,8 +1,8 @@
 //! Resets the settings of a scenario to their defaults: whole groups first, then single settings.
 
 use super::numbers;
-use super::plan::Plan;
-use super::reducer::Reducer;
+use crate::shrink::plan::Plan;
+use crate::shrink::reducer::Reducer;
 use seaworthy_node::Program;
 use seaworthy_scenario::{
     Core, DiskOptions, Drill, End, NetworkOptions, RaftOptions, Scenario, StorageOptions, document,
@@ -80,7 +80,7 @@ fn change_work(file: &mut Scenario, change: impl FnOnce(&mut seaworthy_kv::Workl
 }
 
 /// Resets whole groups of settings.
-pub(super) fn coarse(reducer: &mut Reducer, plan: &mut Plan) -> bool {
+pub(crate) fn coarse(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     several(reducer, plan, &COARSE)
 }
 
@@ -99,7 +99,7 @@ fn several(reducer: &mut Reducer, plan: &mut Plan, ways: &[impl Fn(&mut Scenario
 }
 
 /// Resets whole groups again, then single settings.
-pub(super) fn fine(reducer: &mut Reducer, plan: &mut Plan) -> bool {
+pub(crate) fn fine(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     let mut changed = coarse(reducer, plan);
     for simplify in FINE {
         changed |= attempt(reducer, plan, simplify);
@@ -119,7 +119,7 @@ pub(super) fn fine(reducer: &mut Reducer, plan: &mut Plan) -> bool {
 }
 
 /// Resets single settings, and lowers none.
-pub(super) fn reset(reducer: &mut Reducer, plan: &mut Plan) -> bool {
+pub(crate) fn reset(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     reset_own_settings(reducer, plan)
         | reset_options(reducer, plan, |file| &mut file.raft, &[])
         | reset_storage(reducer, plan)
@@ -194,7 +194,7 @@ fn reset_options<O: Serialize + DeserializeOwned + Default>(
 }
 
 /// Resets a random part of the settings.
-pub(super) fn some(file: &mut Scenario, draws: &mut RandomStream) {
+pub(crate) fn some(file: &mut Scenario, draws: &mut RandomStream) {
     for simplify in COARSE.into_iter().chain(FINE) {
         if draws.below(6) == 0 {
             apply_if_valid(file, simplify);

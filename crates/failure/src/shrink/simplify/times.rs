@@ -1,8 +1,8 @@
 //! Makes times short and round.
 
 use super::numbers;
-use super::plan::{Form, Plan, TimedStep};
-use super::reducer::Reducer;
+use crate::shrink::plan::{Form, Plan, TimedStep};
+use crate::shrink::reducer::Reducer;
 use seaworthy_scenario::End;
 use sim_core::Span;
 
@@ -10,7 +10,7 @@ use sim_core::Span;
 const ROUND: [u64; 13] = [0, 1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000];
 
 /// Shortens and rounds the pauses between events.
-pub(super) fn shorter(reducer: &mut Reducer, plan: &mut Plan) -> bool {
+pub(crate) fn shorter(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     if plan.form == Form::Written {
         return false;
     }
@@ -59,7 +59,7 @@ pub(super) fn shorter(reducer: &mut Reducer, plan: &mut Plan) -> bool {
 }
 
 /// Lowers each pause to the fewest milliseconds that fail.
-pub(super) fn shortest(reducer: &mut Reducer, plan: &mut Plan) -> bool {
+pub(crate) fn shortest(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     let mut changed = false;
     let mut index = 0;
     while let Some(pause) = pauses(plan).get(index).copied() {
@@ -75,7 +75,7 @@ pub(super) fn shortest(reducer: &mut Reducer, plan: &mut Plan) -> bool {
 
 /// Removes or rounds each pause, with few attempts for each: first with all later events moved too, and then
 /// without them.
-pub(super) fn rounded(reducer: &mut Reducer, plan: &mut Plan) -> bool {
+pub(crate) fn rounded(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     let mut changed = false;
     let mut index = 0;
     while let Some(pause) = pauses(plan).get(index).copied().filter(|_| plan.form != Form::Written) {
@@ -96,7 +96,7 @@ pub(super) fn rounded(reducer: &mut Reducer, plan: &mut Plan) -> bool {
 }
 
 /// Returns the nearest spans with one, two and three significant digits, as far as `span` has more.
-pub(super) fn rounder(span: Span) -> Vec<Span> {
+pub(crate) fn rounder(span: Span) -> Vec<Span> {
     let nanos = span.nanos();
     let digits = span.nanos().checked_ilog10().unwrap_or(0);
     let units = (0..3).filter_map(|more| digits.checked_sub(more)).map(|exponent| 10_u64.pow(exponent));

@@ -1,12 +1,12 @@
 //! Removes nodes and renumbers those after them.
 
-use super::plan::{Form, Plan, TimedStep};
-use super::reducer::Reducer;
+use crate::shrink::plan::{Form, Plan, TimedStep};
+use crate::shrink::reducer::Reducer;
 use seaworthy_scenario::{NodeKey, Pin, Scenario, Step, Target};
 use std::collections::BTreeMap;
 
 /// Removes every node that the failure does not need.
-pub(super) fn fewer(reducer: &mut Reducer, plan: &mut Plan) -> bool {
+pub(crate) fn fewer(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     // Names and predicates may depend on any node.
     if plan.form == Form::Written {
         return false;
@@ -61,7 +61,7 @@ fn with_successor(plan: &Plan, gone: u16, successor: u16) -> Plan {
 }
 
 /// Returns the plan without a node.
-pub(super) fn without(plan: &Plan, gone: u16) -> Plan {
+pub(crate) fn without(plan: &Plan, gone: u16) -> Plan {
     let header = header_without(&plan.header, gone);
     let events = plan.events.iter().filter_map(|event| {
         let step = step_without(&event.step, gone)?;

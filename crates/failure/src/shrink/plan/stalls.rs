@@ -1,22 +1,21 @@
-//! Stalls of threads as events: writes out those that a run has drawn, and simplifies them.
+//! Writes out the stalls of threads that a run has drawn, as one step each.
 
-use super::plan::{Plan, TimedStep, since_begin};
-use super::reducer::Reducer;
+use super::{TimedStep, since_begin};
 use seaworthy_checker::record::{Frame, Stall, StallKind};
 use seaworthy_scenario::{Frames, StallThread, Step, Target};
 use sim_core::{Span, Stamp};
 
 /// A stall that has happened.
 #[derive(Clone, Debug)]
-pub(super) struct RecordedStall {
-    pub(super) stamp: Stamp,
-    pub(super) node: u16,
-    pub(super) stall: Stall,
+pub(crate) struct RecordedStall {
+    pub(crate) stamp: Stamp,
+    pub(crate) node: u16,
+    pub(crate) stall: Stall,
 }
 
 impl RecordedStall {
     /// Returns the step that asks for the stall, if it comes just before the stall's instant.
-    pub(super) fn step(&self) -> StallThread {
+    pub(crate) fn step(&self) -> StallThread {
         let Stall { site, nth, span, kind } = &self.stall;
         StallThread {
             nodes: Target::Node(self.node),
@@ -51,64 +50,6 @@ pub(super) fn write_out(
         let now = since_begin(one.stamp.at);
         let at = Span::from_nanos(now.nanos().saturating_sub(1));
         events.insert(events.partition_point(|event| event.at < now), TimedStep { at, step });
-    }
-}
-
-/// Asks for each stall at the beginning, or else with the event before it. It then needs no pause of its own,
-/// and still happens if its thread comes a little earlier.
-pub(super) fn earlier(reducer: &mut Reducer, plan: &mut Plan) -> bool {
-    let mut changed = false;
-    for index in 0..plan.events.len() {
-        let Some(TimedStep { at, step: Step::Stall(_) }) = plan.events.get(index).cloned() else { continue };
-        let before = plan.events[..index].last().map_or(Span::ZERO, |event| event.at);
-        for earlier in [Span::ZERO, before].into_iter().filter(|earlier| *earlier < at) {
-            let mut candidate = plan.clone();
-            candidate.events[index].at = earlier;
-            candidate.events.sort_by_key(|event| event.at);
-            if let Some(done) = reducer.fails(&candidate) {
-                *plan = done;
-                changed = true;
-                break;
-            }
-        }
-    }
-    changed
-}
-
-/// Returns a stall at the first match, and with rounder lengths.
-pub(super) fn simpler(stall: &StallThread) -> Vec<Step> {
-    let first = (stall.nth > 1).then(|| StallThread { nth: 1, ..stall.clone() });
-    let rounder =
-        super::times::rounder(stall.span).into_iter().map(|span| StallThread { span, ..stall.clone() });
-    first.into_iter().chain(rounder).map(Step::Stall).collect()
-}
-
-/// Names the frames of stalls by their functions where that is exact enough, because a fix moves the lines: a
-/// stall at a line that has moved never happens. Then leaves out the outer frames that are not needed.
-pub(super) fn shorter_names(reducer: &mut Reducer, plan: &mut Plan, stalls: &[RecordedStall]) {
-    let function = |name: &String| {
-        let mut frames = stalls.iter().flat_map(|one| &one.stall.site.frames);
-        frames.find(|frame| frame.to_string() == *name).map_or(name, |frame| &frame.function).clone()
-    };
-
-    for index in 0..plan.events.len() {
-        let Some(Step::Stall(stall)) = plan.events.get(index).map(|event| event.step.clone()) else {
-            continue;
-        };
-        let lines = &stall.at.0;
-        let functions: Vec<String> = lines.iter().map(function).collect();
-        let names =
-            [&functions, lines].into_iter().flat_map(|names| (1..=names.len()).map(|count| &names[..count]));
-
-        for names in names.take_while(|names| *names != &lines[..]) {
-            let mut candidate = plan.clone();
-            candidate.events[index].step =
-                Step::Stall(StallThread { at: Frames(names.to_vec()), ..stall.clone() });
-            if let Some(done) = reducer.fails(&candidate) {
-                *plan = done;
-                break;
-            }
-        }
     }
 }
 

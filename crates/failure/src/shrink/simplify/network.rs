@@ -1,9 +1,9 @@
 //! Turns the messages that a bad network has lost or delayed into events, so that the result names the few
 //! that matter.
 
-use super::plan::{Plan, TimedStep, delivery_of};
-use super::reducer::Reducer;
 use super::times;
+use crate::shrink::plan::{Plan, TimedStep, delivery_of};
+use crate::shrink::reducer::Reducer;
 use seaworthy_checker::record::{MessageFacts, Note, Record};
 use seaworthy_runner::build::clients::Clients;
 use seaworthy_scenario::{DeliverOne, Fate, MessagePin, NetworkOptions, Pin, Step};
@@ -41,7 +41,7 @@ impl Observer<MessageFacts, Note> for Journeys {
 /// Returns the plan on a network that loses nothing and is never slow, with a pin for each message that it
 /// was bad to. All other messages keep their latency. Returns `None` if the network is that good already, or
 /// if the failure does not remain.
-pub(super) fn with_pins(reducer: &mut Reducer, plan: &Plan) -> Option<Plan> {
+pub(crate) fn with_pins(reducer: &mut Reducer, plan: &Plan) -> Option<Plan> {
     let mut network = NetworkOptions { loss: Ratio::ZERO, ..plan.header.network.clone() };
     let mut usual = network.latency.longest();
     if let Latency::Bimodal { fast, slow_share, .. } = &mut network.latency {
@@ -86,7 +86,7 @@ const fn pinned(pin: MessagePin) -> Step {
 
 /// Replaces all pins of one kind of message on one link by the first of them, which then means every such
 /// message of its term.
-pub(super) fn fewer_pins(reducer: &mut Reducer, plan: &mut Plan) -> bool {
+pub(crate) fn fewer_pins(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     let before = plan.events.len();
     let mut index = 0;
     while let Some(event) = plan.events.get(index) {
@@ -114,7 +114,7 @@ pub(super) fn fewer_pins(reducer: &mut Reducer, plan: &mut Plan) -> bool {
 }
 
 /// Drops a message instead of delaying it, or else rounds its delay.
-pub(super) fn simpler_pins(reducer: &mut Reducer, plan: &mut Plan) -> bool {
+pub(crate) fn simpler_pins(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     let mut changed = false;
     for index in 0..plan.events.len() {
         let Some(Step::Pin(Pin::Message(pin))) = plan.events.get(index).map(|event| event.step.clone())

@@ -4,8 +4,8 @@
 //!
 //! Two failures have the same cause if the same repairs make the step pass.
 
-use super::plan;
-use super::reducer::Reducer;
+use super::Reducer;
+use crate::shrink::plan;
 use seaworthy_checker::violation::{Facts, Property, Violation};
 use seaworthy_scenario::{Family, Scenario, Sleep, Step, document, index_of_step};
 
@@ -21,7 +21,7 @@ const DROPPED_MAX: usize = 8;
 
 /// Why a step of the scenario fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Cause {
+pub(crate) struct Cause {
     /// Whether a number is above its bounds, and not below them.
     is_too_high: bool,
     /// Whether the step passes if it comes later.
@@ -35,7 +35,7 @@ pub(super) struct Cause {
 impl Cause {
     /// Tries the repairs on a scenario that has this violation. Returns `None` unless a step of the scenario
     /// has failed.
-    pub(super) fn of(reducer: &mut Reducer, scenario: &Scenario, violation: &Violation) -> Option<Self> {
+    pub(crate) fn of(reducer: &mut Reducer, scenario: &Scenario, violation: &Violation) -> Option<Self> {
         let (before, rest) = scenario.steps.split_at_checked(failed_step(violation)?)?;
         let failed = rest.first()?;
         let wait = [Step::Sleep(Sleep::For(scenario.raft.election_timeout.1.times(TIMEOUTS)))];

@@ -1,11 +1,11 @@
 //! Simplifies single steps.
 
-use super::plan::{Plan, TimedStep};
-use super::reducer::Reducer;
+use crate::shrink::plan::{Plan, TimedStep};
+use crate::shrink::reducer::Reducer;
 use seaworthy_scenario::{Crash, CrashAt, DeliverOne, MemberChanges, Nodes, Propose, Step, Target};
 
 /// Replaces each step with a simpler one if the scenario still fails.
-pub(super) fn simpler(reducer: &mut Reducer, plan: &mut Plan) -> bool {
+pub(crate) fn simpler(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     let mut changed = false;
     let mut index = 0;
     while index < plan.events.len() {
@@ -28,7 +28,7 @@ pub(super) fn simpler(reducer: &mut Reducer, plan: &mut Plan) -> bool {
 }
 
 /// Merges consecutive proposals to the same node.
-pub(super) fn together(reducer: &mut Reducer, plan: &mut Plan) -> bool {
+pub(crate) fn together(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     let mut changed = false;
     let mut index = 0;
     while index < plan.events.len() {
@@ -64,7 +64,7 @@ fn at_once(events: &[TimedStep]) -> (usize, Option<Propose>) {
 }
 
 /// Removes terms and numbers from deliveries that do not need them.
-pub(super) fn shorter_names(reducer: &mut Reducer, plan: &mut Plan) {
+pub(crate) fn shorter_names(reducer: &mut Reducer, plan: &mut Plan) {
     for index in 0..plan.events.len() {
         let Some(Step::DeliverOne(one)) = plan.events.get(index).map(|event| event.step.clone()) else {
             continue;

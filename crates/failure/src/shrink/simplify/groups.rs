@@ -1,8 +1,8 @@
 //! Removes all similar events at once: of one kind, on one link, at one node or line. This is cheap when
 //! there are many events.
 
-use super::plan::Plan;
-use super::reducer::Reducer;
+use crate::shrink::plan::Plan;
+use crate::shrink::reducer::Reducer;
 use core::cmp::Reverse;
 use seaworthy_scenario::Step;
 use std::collections::BTreeMap;
@@ -35,7 +35,7 @@ fn receiver(step: &Step) -> Option<String> {
 }
 
 /// Removes whole groups as long as the scenario still fails, the largest first.
-pub(super) fn fewer(reducer: &mut Reducer, plan: &mut Plan) -> bool {
+pub(crate) fn fewer(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     let before = plan.events.len();
     for group_of in GROUPINGS {
         let mut groups: BTreeMap<String, usize> = BTreeMap::new();

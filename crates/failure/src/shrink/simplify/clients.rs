@@ -3,8 +3,8 @@
 //! First tries proposals and reads at the nodes themselves. If only a client can see the violation, tries
 //! calls of named clients.
 
-use super::plan::{Form, Plan, TimedStep, delivery_of, since_begin};
-use super::reducer::Reducer;
+use crate::shrink::plan::{Form, Plan, TimedStep, delivery_of, is_set_up, since_begin};
+use crate::shrink::reducer::Reducer;
 use seaworthy_checker::record::{self, Action, MessageFacts, Note, Record};
 use seaworthy_runner::build::clients::Clients;
 use seaworthy_runner::{Done, How, Outcome};
@@ -52,7 +52,7 @@ impl Observer<MessageFacts, Note> for ClientLog {
 }
 
 /// Replaces the workload with steps. Returns whether the scenario still fails.
-pub(super) fn as_steps(reducer: &mut Reducer, plan: &mut Plan) -> bool {
+pub(crate) fn as_steps(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     let is_timed = plan.form == Form::Timed && reducer.abilities.owns_timers && !reducer.budget.is_spent();
     if !(plan.form == Form::ByHand || is_timed) || plan.header.workload.is_none() {
         return false;
@@ -142,7 +142,7 @@ fn of_clients(
     let mut events: Vec<(u64, TimedStep)> = Vec::new();
     for done in done.iter().filter(|done| done.how != How::Skipped && done.after.number < broke) {
         let mut step = done.step.clone();
-        if super::is_set_up(&step) || matches!(step, Step::StartClients(_) | Step::StopClients(_)) {
+        if is_set_up(&step) || matches!(step, Step::StartClients(_) | Step::StopClients(_)) {
             continue;
         }
         for target in step.targets_mut() {

@@ -1,11 +1,11 @@
 //! Reduces the initial configuration: a single voter wins elections and commits without messages.
 
-use super::plan::{Form, Plan};
-use super::reducer::Reducer;
+use crate::shrink::plan::{Form, Plan};
+use crate::shrink::reducer::Reducer;
 use seaworthy_scenario::{InitialMembers, Scenario};
 
 /// Removes voters from the initial configuration, or makes them learners, where that also removes events.
-pub(super) fn fewer(reducer: &mut Reducer, plan: &mut Plan) -> bool {
+pub(crate) fn fewer(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     // Predicates may depend on the configuration.
     if plan.form == Form::Written {
         return false;
@@ -30,7 +30,7 @@ pub(super) fn fewer(reducer: &mut Reducer, plan: &mut Plan) -> bool {
 }
 
 /// Returns smaller configurations, those with one voter first. The other nodes leave, or become learners.
-pub(super) fn smaller(header: &Scenario) -> Vec<InitialMembers> {
+pub(crate) fn smaller(header: &Scenario) -> Vec<InitialMembers> {
     let own = header.members.clone();
     let own = own.unwrap_or_else(|| InitialMembers { voters: (0..header.nodes).collect(), learners: vec![] });
     let only = |kept: &dyn Fn(u16) -> bool, are_learners: bool| {

@@ -2,8 +2,8 @@
 //!
 //! Timeouts, capacities and the bounds of predicates stay: with lower ones, a correct cluster fails too.
 
-use super::plan::Plan;
-use super::reducer::Reducer;
+use crate::shrink::plan::Plan;
+use crate::shrink::reducer::Reducer;
 use seaworthy_scenario::{Past, Sleep, Step};
 use sim_core::{Latency, Span};
 
@@ -34,12 +34,12 @@ impl Number<'_> {
 }
 
 /// Returns a span in milliseconds, rounded up.
-pub(super) const fn millis(span: Span) -> u64 {
+pub(crate) const fn millis(span: Span) -> u64 {
     span.nanos().div_ceil(1_000_000)
 }
 
 /// Lowers the numbers of the cluster's past and of its workload.
-pub(super) fn lower_settings(reducer: &mut Reducer, plan: &mut Plan) -> bool {
+pub(crate) fn lower_settings(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     let index = plan.header.past.as_ref().map_or(0, |past| past.index);
     let is_shorter = lower(reducer, plan, index, |plan, index| {
         if let Some(past) = &mut plan.header.past {
@@ -62,14 +62,14 @@ fn end_at(past: &mut Past, index: u64) {
 }
 
 /// Lowers the counts and sizes in steps.
-pub(super) fn lower_counts(reducer: &mut Reducer, plan: &mut Plan) -> bool {
+pub(crate) fn lower_counts(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     lower_each(reducer, plan, |plan| {
         plan.events.iter_mut().flat_map(|event| counts(&mut event.step)).collect()
     })
 }
 
 /// Shortens sleeps, delays and the offsets of clocks.
-pub(super) fn lower_times(reducer: &mut Reducer, plan: &mut Plan) -> bool {
+pub(crate) fn lower_times(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     lower_each(reducer, plan, |plan| times(plan).into_iter().map(Number::Time).collect())
 }
 
@@ -143,7 +143,7 @@ fn lower_each(reducer: &mut Reducer, plan: &mut Plan, numbers: fn(&mut Plan) -> 
 }
 
 /// Lowers a number from `current` as far as the plan still fails. `set` gets a copy of the plan as it is now.
-pub(super) fn lower(
+pub(crate) fn lower(
     reducer: &mut Reducer,
     plan: &mut Plan,
     current: u64,
