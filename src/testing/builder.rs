@@ -6,7 +6,7 @@ use super::machine::{Machine, Model, Store};
 use super::replicas::ReplicasOf;
 use super::view::View;
 use super::{environment, folder, used_seeds};
-use crate::execute::{Invariant, UserCode, adapt_written, skip_reason};
+use crate::execute::{Invariant, UserCode, fit};
 use crate::fuzz::OptionsChange;
 use crate::node::Implementation;
 use crate::scenario::{RaftOptions, Scenario, Seed, Validator};
@@ -237,10 +237,10 @@ impl<M> Builder<M> {
             Err(error) => panic!("{error}"),
         };
         if let Some(node) = &self.settings.code.node {
-            if let Some(reason) = skip_reason(&scenario, node.declaration()) {
-                panic!("this cluster cannot run: {reason}");
-            }
-            adapt_written(&mut scenario, node.declaration());
+            scenario = match fit(&scenario, node.declaration()) {
+                Ok(fitted) => fitted,
+                Err(reason) => panic!("this cluster cannot run: {reason}"),
+            };
         }
         Cluster::start(scenario.with_valid_labels(), validator)
     }

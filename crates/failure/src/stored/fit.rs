@@ -1,7 +1,7 @@
-//! Gives the scenario of a file the node that runs it.
+//! Chooses the node that runs the scenario of a file. The runner's `fit` then decides what that node can do.
 
 use seaworthy_node::Implementation;
-use seaworthy_runner::{Unavailable, adapt_written, build, skip_reason};
+use seaworthy_runner::{Unavailable, build};
 use seaworthy_scenario::{Expect, Scenario};
 
 /// Whether a node can run a scenario.
@@ -46,10 +46,11 @@ pub fn fit(
     let is_own = matches!(&own, Some(Ok(own)) if own.declaration() == node);
     if scenario.expect != Expect::Pass && is_own {
         scenario.implementation = node.label_in_files();
-    } else if let Some(reason) = skip_reason(scenario, node) {
-        return Ok(Fitted::Skipped(reason));
     } else {
-        adapt_written(scenario, node);
+        match seaworthy_runner::fit(scenario, node) {
+            Ok(fitted) => *scenario = fitted,
+            Err(reason) => return Ok(Fitted::Skipped(reason)),
+        }
     }
 
     if let Some(mutation) = mutation {
