@@ -7,6 +7,7 @@ use super::{determinism, environment};
 use crate::capsule::{self, Capsule};
 use crate::execute::{Limits, Outcome, Run, Unavailable};
 use crate::fingerprint::Fingerprint;
+use crate::report::page::Heading;
 use crate::report::{self, Replay, page};
 use crate::scenario::{Scenario, Seed};
 use crate::text::escaped;
@@ -15,6 +16,7 @@ use crate::violation::{Facts, Property, Violation};
 use core::cell::Cell;
 use core::fmt::Display;
 use core::panic::Location;
+use seaworthy_failure::save::{Destination, Saved, save};
 use std::path::{Path, PathBuf};
 
 #[doc(inline)]
@@ -131,15 +133,51 @@ impl Failure<'_> {
         outcome: &Outcome,
         violation: &Violation,
     ) -> Result<(PathBuf, String), Unavailable> {
-        let mut capsule = Capsule::of(self.scenario, outcome, self.limits)?.expect("the run has a violation");
+        let mut lines = Vec::new();
+        let shrink = |capsule: &mut Capsule| {
+            lines = self.shrink_and_explain(capsule, outcome, violation)?;
+            Ok(())
+        };
+        let heading = &|capsule: &Capsule, _: Option<&Path>| {
+            Some(Heading { replay: self.replay_of(capsule), warning: None })
+        };
+        let destination = Destination { folder: self.folder, name: None, heading };
+        let saved = save(self.scenario, outcome, self.limits, destination, shrink)?;
+        let Saved { capsule, path, page } = saved.expect("the run has a violation");
+
+        let mut line = file_line("capsule", path);
+        // The two sizes do not count the events of the liveness check alike.
+        if let Some(reproduction) =
+            capsule.story.as_ref().filter(|it| it.size.events() <= capsule.size.events())
+        {
+            line +=
+                &format!(" (shrunk to {} of {} events)", reproduction.size.events(), capsule.size.events());
+        }
+        lines.push(line);
+
+        lines.extend(page.transpose().map(|written| file_line("report", written)));
+        lines.push(format!("replay: {}", self.replay_of(&capsule)));
+        Ok((self.folder.join(capsule.file_name()), lines.join("\n")))
+    }
+
+    /// Returns the line that replays a capsule.
+    fn replay_of(&self, capsule: &Capsule) -> String {
         let path = self.folder.join(capsule.file_name());
-        let replay =
-            self.replay(&path, |path| Replay { capsule: Some(path), ..program() }.command("replay", None));
+        self.replay(&path, |path| Replay { capsule: Some(path), ..program() }.command("replay", None))
+    }
+
+    /// Shrinks a capsule, several times if the code is not deterministic. Returns the lines of its finding.
+    fn shrink_and_explain(
+        &self,
+        capsule: &mut Capsule,
+        outcome: &Outcome,
+        violation: &Violation,
+    ) -> Result<Vec<String>, Unavailable> {
         if environment::may_time_out() {
             // Shrinking may outlast the time limit. The complete message reports a failed write.
-            drop(capsule::keep(self.folder, &capsule));
+            drop(capsule::keep(self.folder, capsule));
             environment::warn(&format!("found a violation of {}, and shrinks it", violation.property));
-            environment::print(&format!("replay: {replay}"));
+            environment::print(&format!("replay: {}", self.replay_of(capsule)));
         }
 
         let is_repeated = Run::unchecked(self.scenario).limits(self.limits).run()?.digest == outcome.digest;
@@ -153,7 +191,7 @@ impl Failure<'_> {
             }
         }
 
-        let mut lines = self.explain(&capsule, violation)?;
+        let mut lines = self.explain(capsule, violation)?;
         if !is_repeated && !lines.iter().any(|line| line.contains(determinism::ADVICE)) {
             lines.push(format!(
                 "warning: a second run with this seed differs, so the replay may differ too: {} in your code",
@@ -161,20 +199,7 @@ impl Failure<'_> {
             ));
         }
 
-        let mut line = file_line("capsule", capsule::keep(self.folder, &capsule));
-        // The two sizes do not count the events of the liveness check alike.
-        if let Some(reproduction) =
-            capsule.story.as_ref().filter(|it| it.size.events() <= capsule.size.events())
-        {
-            line +=
-                &format!(" (shrunk to {} of {} events)", reproduction.size.events(), capsule.size.events());
-        }
-        lines.push(line);
-
-        let report = page::next_to(&path, &capsule, replay.clone(), None).transpose();
-        lines.extend(report.map(|written| file_line("report", written)));
-        lines.push(format!("replay: {replay}"));
-        Ok((path, lines.join("\n")))
+        Ok(lines)
     }
 
     /// Returns the finding in the shortest run of a capsule, and what has led to it.

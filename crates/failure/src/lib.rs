@@ -25,6 +25,8 @@ pub mod point_of_no_return;
 pub mod replay;
 #[doc(hidden)]
 pub mod report;
+#[doc(hidden)]
+pub mod save;
 #[cfg(feature = "campaigns")]
 #[doc(hidden)]
 pub mod search;

@@ -4,14 +4,14 @@ use crate::args::Shrink;
 use crate::context::Context;
 use crate::edition::program;
 use crate::input::subject::no_violation;
-use crate::reports::capsules::{length, shrink_until, write_page};
-use crate::reports::harm;
+use crate::reports::capsules::{self, length, shrink_until};
+use crate::reports::{harm, pages};
 use crate::terminal::interrupt;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use seaworthy_failure::capsule::{self, Answer, Capsule, MinimalReproduction};
 use seaworthy_failure::replay::Subject;
-use seaworthy_failure::report::Replay;
+use seaworthy_failure::report::{Replay, page};
 use seaworthy_failure::words::{counted, shown};
 use seaworthy_runner::{self as execute, Unavailable};
 use seaworthy_scenario::{Expect, Scenario};
@@ -47,7 +47,7 @@ pub(crate) fn shrink(args: &Shrink, context: &Context, output: &mut Output) -> R
         // If the capsule came from a pipe, there is no file to update.
         let written = if path.is_file() { replace(path, &capsule.to_json()) } else { Ok(()) };
         if path.is_file() && written.is_ok() {
-            write_page(path, &capsule, context, output);
+            capsules::written(page::next_to(path, &capsule, pages::heading(path, context)), output);
         }
 
         print_reproduction(&capsule, Expect::Pass, args, context, output)?;

@@ -1,4 +1,4 @@
-//! Shrinks and writes capsules, and describes the result of their replay.
+//! Prints the progress of shrinking and the errors of saving, and describes capsules and their replay.
 
 use crate::context::Context;
 use crate::reports::pages;
@@ -6,7 +6,9 @@ use crate::terminal::output::Output;
 use crate::terminal::progress::Lines;
 use crate::{Exit, Failure};
 use indicatif::ProgressBar;
-use seaworthy_failure::capsule::{self, Answer, Capsule, KeepError, MinimalReproduction, Standing};
+use seaworthy_failure::capsule::{Answer, Capsule, KeepError, MinimalReproduction, Standing};
+use seaworthy_failure::report::page::Heading;
+use seaworthy_failure::save::Saved;
 use seaworthy_failure::search::{Accepted, StopFlag, Watch};
 use seaworthy_failure::shrink::{EVENTS_MAX, Progress};
 use seaworthy_failure::words::counted;
@@ -25,31 +27,21 @@ pub(crate) struct SavedCapsule {
     pub(crate) page: Option<PathBuf>,
 }
 
-/// Writes the HTML report of a capsule. If that fails, the program reports the error at its end.
-pub(crate) fn write_page(
-    path: &Path,
-    capsule: &Capsule,
-    context: &Context,
-    output: &mut Output,
-) -> Option<PathBuf> {
-    pages::next_to(path, capsule, context).unwrap_or_else(|failure| {
-        output.not_written(failure);
-        None
-    })
+impl SavedCapsule {
+    /// Notes the files that could not be written. The program reports those errors at its end.
+    pub(crate) fn of(Saved { capsule, path, page }: Saved, output: &mut Output) -> Self {
+        Self { capsule, path: written(path, output), page: written(page, output).flatten() }
+    }
 }
 
-/// Writes a capsule and its HTML report into a directory. A capsule that cannot be written is returned too,
-/// because shrinking took long; the program reports the error at the end.
-pub(crate) fn write(folder: &Path, capsule: Capsule, context: &Context, output: &mut Output) -> SavedCapsule {
-    let path = match capsule::keep(folder, &capsule) {
-        Ok(path) => Some(path),
-        Err(KeepError { path, error }) => {
-            output.not_written(Failure::file(&path, error));
-            None
-        }
-    };
-    let page = path.as_deref().and_then(|path| write_page(path, &capsule, context, output));
-    SavedCapsule { capsule, path, page }
+/// Returns the result of a write, or notes its error for the end of the program.
+pub(crate) fn written<T>(result: Result<T, KeepError>, output: &mut Output) -> Option<T> {
+    result.map_err(|KeepError { path, error }| output.not_written(Failure::file(&path, error))).ok()
+}
+
+/// Returns what makes the headings of reports. A capsule without a file gets no report.
+pub(crate) fn headings(context: &Context) -> impl Fn(&Capsule, Option<&Path>) -> Option<Heading> {
+    move |_, path| Some(pages::heading(path?, context))
 }
 
 /// Prints the entry that would accept a failure, if there is one.

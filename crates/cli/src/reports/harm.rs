@@ -6,8 +6,9 @@ use crate::context::Context;
 use crate::input::files;
 use crate::reports::capsules::{self, SavedCapsule};
 use crate::terminal::output::Output;
-use seaworthy_failure::capsule::{self, Capsule, KeepError};
+use seaworthy_failure::capsule::{Capsule, KeepError};
 use seaworthy_failure::harm::{self, Harm, Searched};
+use seaworthy_failure::save::{self, Destination, Saved};
 use seaworthy_failure::words::{counted, shown};
 use seaworthy_runner::{Outcome, Unavailable};
 use seaworthy_scenario::Scenario;
@@ -40,16 +41,17 @@ pub(crate) fn search(
     output.detail("searching for the harm of the broken rule; --no-harm skips this");
     let Searched { runs, found } = harm::search(failure, harm::EVENTS_MAX)?;
     let found = found.map(|(harm, capsule)| {
+        let name = failure.file_name();
+        let heading = &capsules::headings(context);
+        let destination = Destination { folder: &folder(path), name: Some(&name), heading };
+        let Saved { capsule, path, page } = save::write(capsule, destination);
+
         // Only a warning, so that the search never changes the exit code of a command.
-        let path = match capsule::write(&folder(path), &failure.file_name(), &capsule.to_json()) {
-            Ok(path) => Some(path),
-            Err(KeepError { path, error }) => {
-                output.warn(&format!("warning: the harm is not saved: {}: {error}", shown(&path)));
-                None
-            }
-        };
-        let page = path.as_deref().and_then(|path| capsules::write_page(path, &capsule, context, output));
-        (harm, SavedCapsule { capsule, path, page })
+        if let Err(KeepError { path, error }) = &path {
+            output.warn(&format!("warning: the harm is not saved: {}: {error}", shown(path)));
+        }
+        let page = capsules::written(page, output).flatten();
+        (harm, SavedCapsule { capsule, path: path.ok(), page })
     });
     Ok(Some(Report { runs, found }))
 }

@@ -1,12 +1,12 @@
 //! Answers "did my fix work?" for a whole program, whose runs change with every edit.
 
-use crate::Failure;
 use crate::args::NearbyOptions;
 use crate::context::Context;
-use crate::reports::capsules::{self, shrink_with_spinner};
+use crate::reports::capsules::{self, SavedCapsule, shrink_with_spinner};
 use crate::terminal::output::Output;
 use crate::terminal::progress::Progress;
-use seaworthy_failure::capsule::{Capsule, KeepError, NearbySearch, write};
+use seaworthy_failure::capsule::{Capsule, NearbySearch};
+use seaworthy_failure::save::{Destination, save};
 use seaworthy_failure::search::Watch;
 use seaworthy_runner::Unavailable;
 use serde_json::{Value, json};
@@ -29,15 +29,12 @@ pub(crate) fn search(
     let path = options.capsules.join(&name);
     if !written.contains(&path)
         && let Some(scenario) = &search.scenario
-        && let Some(mut new) = Capsule::of(scenario, outcome, capsule.limits())?
     {
-        shrink_with_spinner(&mut new, output)?;
-        match write(&options.capsules, &name, &new.to_json()) {
-            Ok(path) => {
-                capsules::write_page(&path, &new, context, output);
-                written.insert(path);
-            }
-            Err(KeepError { path, error }) => output.not_written(Failure::file(&path, error)),
+        let heading = &capsules::headings(context);
+        let destination = Destination { folder: &options.capsules, name: Some(&name), heading };
+        let shrink = |new: &mut Capsule| shrink_with_spinner(new, output).map(drop);
+        if let Some(saved) = save(scenario, outcome, capsule.limits(), destination, shrink)? {
+            written.extend(SavedCapsule::of(saved, output).path);
         }
     }
 

@@ -1,11 +1,10 @@
 //! HTML reports of runs, traces and capsules.
 
-use crate::Failure;
 use crate::context::Context;
 use seaworthy_checker::cluster_state::DiskState;
 use seaworthy_checker::violation::Violation;
-use seaworthy_failure::capsule::{Capsule, KeepError};
 use seaworthy_failure::report;
+use seaworthy_failure::report::page::Heading;
 use seaworthy_runner::build::disks::beginnings;
 use seaworthy_scenario::Scenario;
 use seaworthy_view::{About, Records};
@@ -14,7 +13,7 @@ use sim_core::ProcessId;
 use sim_core::trace::{End, Header};
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// Returns the heading of a report from a trace. What the trace lacks stays empty.
 pub(crate) fn of_trace(header: &Header, end: Option<&End>) -> About {
@@ -74,15 +73,9 @@ pub(crate) fn write(path: &Path, records: Records<'_>, about: &About) -> io::Res
     out.flush()
 }
 
-/// Writes the report of a capsule next to it, and returns its path; none if the run is too long to look at.
-pub(crate) fn next_to(path: &Path, capsule: &Capsule, context: &Context) -> Result<Option<PathBuf>, Failure> {
-    let written = report::page::next_to(
-        path,
-        capsule,
-        context.replay_of(path).command("replay", None),
-        context.loss_warning(),
-    );
-    written.map_err(|KeepError { path, error }| Failure::file(&path, error))
+/// Returns the heading for the report of the capsule at `path`.
+pub(crate) fn heading(path: &Path, context: &Context) -> Heading {
+    Heading { replay: context.replay_of(path).command("replay", None), warning: context.loss_warning() }
 }
 
 /// Returns the scenario of a trace, if the trace holds one.

@@ -38,13 +38,17 @@ pub fn shown_run(capsule: &Capsule) -> Scenario {
     Scenario { expect: Expect::Pass, ..shown }
 }
 
+/// What the report of a capsule says that the capsule does not.
+#[derive(Clone, Debug)]
+pub struct Heading {
+    /// The command that replays the capsule.
+    pub replay: String,
+    /// A warning about the command that has found it.
+    pub warning: Option<String>,
+}
+
 /// Writes the report of a capsule next to it, and returns its path; none if the run is too long to look at.
-pub fn next_to(
-    path: &Path,
-    capsule: &Capsule,
-    replay: String,
-    warning: Option<String>,
-) -> Result<Option<PathBuf>, KeepError> {
+pub fn next_to(path: &Path, capsule: &Capsule, heading: Heading) -> Result<Option<PathBuf>, KeepError> {
     let page_path = path.with_extension("html");
     let size = capsule.story.as_ref().map_or(capsule.size, |reproduction| reproduction.size);
     if size.events() > EVENTS_MAX || page_path == path {
@@ -57,6 +61,7 @@ pub fn next_to(
     // A campaign writes many reports, so it does not wait for the branches of a whole run.
     let likelihood = Likelihood::of_steps(&shown, &outcome, capsule.limits()).map_err(unknown)?;
 
+    let Heading { replay, warning } = heading;
     let mut about =
         About { is_minimal: capsule.story.is_some(), ..likelihood.about(&shown, &outcome, replay) };
     about.warnings.extend(warning);

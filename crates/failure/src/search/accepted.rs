@@ -20,6 +20,15 @@ pub use super::toml::toml_string;
 /// The fewest failures from which a rate is proposed.
 const RATE_FAILURES_MIN: u64 = 10;
 
+/// What [`Accepted::review`] has done with a minimal reproduction.
+#[derive(Debug)]
+pub enum Review {
+    /// It stays. This is its run, if there is one and an entry could be about it.
+    Kept(Option<Box<FailedRun>>),
+    /// It was an accepted failure.
+    Removed,
+}
+
 /// One accepted kind of failure.
 #[derive(Clone, Debug)]
 pub struct Finding {
@@ -210,6 +219,18 @@ impl Accepted {
         let Some(minimal) = capsule.story.as_ref().filter(|_| self.is_in_use()) else { return Ok(None) };
         let outcome = Run::unchecked(&minimal.scenario).limits(capsule.limits()).run()?;
         failed_run(0, &minimal.scenario, capsule.limits(), &outcome, self.has_bug).map(Some)
+    }
+
+    /// Checks the minimal reproduction of a new failure, and removes it if an entry accepts it. Shrinking
+    /// keeps the signature, but may arrive at another cause of it.
+    pub fn review(&self, capsule: &mut Capsule) -> Result<Review, Unavailable> {
+        match self.minimal_run(capsule)? {
+            Some(minimal) if self.covers(&minimal, minimal.signature.as_ref()) => {
+                capsule.story = None;
+                Ok(Review::Removed)
+            }
+            minimal => Ok(Review::Kept(minimal.map(Box::new))),
+        }
     }
 
     /// Returns whether the node can have entries.

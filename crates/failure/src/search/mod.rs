@@ -15,7 +15,7 @@ mod shard;
 mod sweep;
 mod toml;
 
-pub use accepted::Accepted;
+pub use accepted::{Accepted, Review};
 pub use campaign::{Ending, Plan, Seeds};
 pub use clock::{StopFlag, Watch};
 pub use failure::{ReplayedFailure, failed_run};

@@ -1,5 +1,5 @@
-//! One kind of failure of a campaign: replays its shortest run, shrinks and saves it, and describes it as
-//! text and JSON.
+//! One kind of failure of a campaign: has its shortest run replayed and saved, and describes it as text and
+//! JSON.
 
 use super::{ReportInput, SEEDS_SHOWN, replay_command};
 use crate::Failure;
@@ -14,7 +14,8 @@ use seaworthy_failure::campaign_results::{Campaign, CampaignResults, FailedRun, 
 use seaworthy_failure::capsule::{Capsule, MinimalReproduction};
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::report::{self, Replay};
-use seaworthy_failure::search::{Accepted, ReplayedFailure};
+use seaworthy_failure::save::{self, Destination};
+use seaworthy_failure::search::{Accepted, ReplayedFailure, Review};
 use seaworthy_failure::words::shown;
 use seaworthy_runner::{self as execute, Limits};
 use seaworthy_scenario::{Expect, Scenario};
@@ -33,7 +34,7 @@ pub(crate) struct FailureKind<'a> {
     pub(crate) line: String,
     pub(crate) saved: Option<SavedCapsule>,
     /// The run of its minimal reproduction, if an entry could be about it.
-    minimal: Option<FailedRun>,
+    minimal: Option<Box<FailedRun>>,
     /// The result of the search for its harm, if there was one.
     pub(super) harm: Option<harm::Report>,
 }
@@ -71,7 +72,7 @@ impl<'a> FailureKind<'a> {
 
     /// Returns the entry that would accept the failure.
     pub(super) fn entry(&self, results: &CampaignResults) -> Option<String> {
-        self.accepted.entry_for(self.group.shortest, self.minimal.as_ref(), Some(results))
+        self.accepted.entry_for(self.group.shortest, self.minimal.as_deref(), Some(results))
     }
 
     /// Says why the entries with its signature do not accept the failure.
@@ -258,19 +259,32 @@ pub(super) fn save(
     one: &mut FailureKind<'_>,
     output: &mut Output,
 ) -> Result<(), Failure> {
-    let Some(run) = one.replayed.as_ref().filter(|_| !args.no_capsule) else { return Ok(()) };
-    let Some(mut capsule) = Capsule::of(&run.scenario, &run.outcome, run.limits)? else { return Ok(()) };
-    if shrinks(args, input, one) {
-        capsules::shrink_until(input.stop, &mut capsule, output)?;
-        one.minimal = input.stop.unless_abandoned(one.accepted.minimal_run(&capsule))?.flatten();
+    let Some(run) = &one.replayed else { return Ok(()) };
+    if args.no_capsule {
+        return Ok(());
     }
 
-    // Shrinking keeps the signature, but may arrive at another cause of it.
-    if one.minimal.take_if(|minimal| input.accepted.covers(minimal, minimal.signature.as_ref())).is_some() {
-        output.info("shrinking led to an accepted failure, so the capsule holds only the whole run");
-        capsule.story = None;
-    }
-    one.saved = Some(capsules::write(&args.capsules, capsule, input.nodes.context, output));
+    let mut minimal = None;
+    let shrink = |capsule: &mut Capsule| {
+        if !shrinks(args, input, one) {
+            return Ok(());
+        }
+        capsules::shrink_until(input.stop, capsule, output)?;
+        match input.stop.unless_abandoned(input.accepted.review(capsule))? {
+            Some(Review::Kept(run)) => minimal = run,
+            Some(Review::Removed) => {
+                output.info("shrinking led to an accepted failure, so the capsule holds only the whole run");
+            }
+            None => {}
+        }
+        Ok(())
+    };
+
+    let heading = &capsules::headings(input.nodes.context);
+    let destination = Destination { folder: &args.capsules, name: None, heading };
+    let saved = save::save(&run.scenario, &run.outcome, run.limits, destination, shrink)?;
+    one.saved = saved.map(|saved| SavedCapsule::of(saved, output));
+    one.minimal = minimal;
     Ok(())
 }
 

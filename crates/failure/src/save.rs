@@ -1,0 +1,68 @@
+//! Saves a failure: makes its capsule, shrinks it, and writes the capsule and its HTML report.
+//!
+//! A campaign, `regress` and a failed test all do that with [`save`]. They differ in how long they shrink and
+//! what they print meanwhile, so they pass that step in. A file that cannot be written does not lose the
+//! result, because shrinking took long: [`Saved`] holds the capsule and the error.
+
+use crate::capsule::{self, Capsule, KeepError};
+use crate::report::page::{self, Heading};
+use seaworthy_runner::{Limits, Outcome, Unavailable};
+use seaworthy_scenario::Scenario;
+use std::path::{Path, PathBuf};
+
+/// Returns the heading of a capsule's report, or `None` for no report. The path is that of the capsule, if it
+/// could be written.
+pub type HeadingOf<'a> = &'a dyn Fn(&Capsule, Option<&Path>) -> Option<Heading>;
+
+/// Where a failure is saved.
+#[derive(Clone, Copy)]
+pub struct Destination<'a> {
+    /// The directory, which is created if needed.
+    pub folder: &'a Path,
+    /// The name of the capsule's file, if it is not [`Capsule::file_name`].
+    pub name: Option<&'a str>,
+    /// What the report says that only the caller knows.
+    pub heading: HeadingOf<'a>,
+}
+
+/// A capsule and its files.
+#[derive(Debug)]
+pub struct Saved {
+    /// The capsule, also if it has no file.
+    pub capsule: Capsule,
+    /// The file of the capsule.
+    pub path: Result<PathBuf, KeepError>,
+    /// The HTML report next to it; `None` without a heading, or if the run is too long to look at.
+    pub page: Result<Option<PathBuf>, KeepError>,
+}
+
+/// Makes the capsule of a run, lets `shrink` add a minimal reproduction, and writes the files. Returns `None`
+/// for a run without a violation.
+///
+/// # Errors
+///
+/// When the scenario names a node or an injected bug that this build does not have.
+pub fn save(
+    scenario: &Scenario,
+    outcome: &Outcome,
+    limits: Limits,
+    destination: Destination<'_>,
+    shrink: impl FnOnce(&mut Capsule) -> Result<(), Unavailable>,
+) -> Result<Option<Saved>, Unavailable> {
+    let Some(mut capsule) = Capsule::of(scenario, outcome, limits)? else { return Ok(None) };
+    shrink(&mut capsule)?;
+    Ok(Some(write(capsule, destination)))
+}
+
+/// Writes the files of a capsule that is already shrunk.
+pub fn write(capsule: Capsule, destination: Destination<'_>) -> Saved {
+    let Destination { folder, name, heading } = destination;
+    let name = name.map_or_else(|| capsule.file_name(), str::to_string);
+    let path = capsule::write(folder, &name, &capsule.to_json());
+
+    let page = match heading(&capsule, path.as_deref().ok()) {
+        Some(heading) => page::next_to(&folder.join(name), &capsule, heading),
+        None => Ok(None),
+    };
+    Saved { capsule, path, page }
+}
