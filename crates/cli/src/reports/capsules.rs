@@ -13,7 +13,6 @@ use seaworthy_failure::search::{Accepted, StopFlag, Watch};
 use seaworthy_failure::shrink::{EVENTS_MAX, Progress};
 use seaworthy_failure::words::counted;
 use seaworthy_runner::Unavailable;
-use seaworthy_runner::build::abilities;
 use seaworthy_scenario::Scenario;
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
@@ -137,7 +136,7 @@ pub(crate) fn shrink_until(
     };
 
     if !output.draws_progress() {
-        let unit = if abilities(&capsule.scenario).is_opaque { "minutes" } else { "seconds" };
+        let unit = capsule.shrinking_time_unit();
         output.info(&format!("shrinking the failure; this may take some {unit}"));
         let mut lines = Lines::new(output);
         let watch = Watch::start();

@@ -1,5 +1,6 @@
 //! Puts the result of a replay into words.
 
+use super::basis::Basis;
 use super::{Answer, Capsule};
 use seaworthy_text::escaped;
 
@@ -42,7 +43,7 @@ fn difference(event: Option<&(usize, String, String)>, capsule: &Capsule) -> Str
             escaped(there),
             escaped(here)
         ),
-        None if seaworthy_runner::build::abilities(&capsule.scenario).is_opaque => {
+        None if Basis::of(&capsule.scenario) == Basis::Scenario => {
             "the server, its client or its configuration has changed".to_string()
         }
         None if capsule.has_no_schedule() => {

@@ -5,6 +5,7 @@
 //! changes, a seed no longer gives the same run. A capsule still works, because it has the drawn events: each
 //! delivery is named by sender, receiver, kind, term and number.
 
+mod basis;
 mod describe;
 mod keep;
 mod nearby;
@@ -32,6 +33,7 @@ pub use schedule::Schedule;
 use crate::SIM_VERSION;
 use crate::fingerprint::Fingerprint;
 use crate::shrink::{EVENTS_MAX, Progress, Shrunk, Size, shrink_within, stalling_functions};
+use basis::Basis;
 use seaworthy_checker::violation::{Signature, Violation};
 use seaworthy_runner::build::abilities;
 use seaworthy_runner::{Limits, Outcome, Unavailable};
@@ -219,11 +221,21 @@ impl Capsule {
         let Some(found) = found else { return Ok(false) };
 
         // Its stalls were drawn again, and may be at other lines than those of the whole run.
-        if abilities(&found.scenario).is_opaque {
+        if Basis::of(&found.scenario) == Basis::Scenario {
             self.functions.extend(stalling_functions(&found.scenario, self.limits())?);
         }
         self.story = Some(found);
         Ok(true)
+    }
+
+    /// Returns the unit of the time that shrinking usually takes.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn shrinking_time_unit(&self) -> &'static str {
+        match Basis::of(&self.scenario) {
+            Basis::Schedule => "seconds",
+            Basis::Scenario => "minutes",
+        }
     }
 
     /// Returns the file name: the property and the digest of the run.

@@ -5,6 +5,7 @@
 //! same line. The others vary them.
 
 use super::Capsule;
+use super::basis::Basis;
 use crate::shrink::as_it_ran;
 use core::fmt;
 use seaworthy_checker::violation::Property;
@@ -96,7 +97,10 @@ impl Capsule {
     /// Returns the usual number of runs in a search near this capsule.
     #[doc(hidden)]
     pub fn nearby_runs(&self) -> u64 {
-        if abilities(&self.scenario).is_opaque { OPAQUE_NEARBY_RUNS } else { NEARBY_RUNS }
+        match Basis::of(&self.scenario) {
+            Basis::Schedule => NEARBY_RUNS,
+            Basis::Scenario => OPAQUE_NEARBY_RUNS,
+        }
     }
 
     /// Makes at most `runs` runs near the capsule, until one has its failure.

@@ -1,13 +1,13 @@
 //! Replays capsules.
 
 use super::Capsule;
+use super::basis::Basis;
 use super::schedule::Rerun;
 use crate::SIM_VERSION;
 use crate::fingerprint::Divergence;
 use crate::shrink::run_reproduction;
 use seaworthy_checker::record::{MessageFacts, Note, ProgramNote, Record};
 use seaworthy_checker::violation::{Property, Violation};
-use seaworthy_runner::build::abilities;
 use seaworthy_runner::{How, Manner, Nearest, Outcome, Run, Unavailable};
 use seaworthy_scenario::{Expect, Origin, Scenario, Step, Target};
 use sim_core::{Interest, Observer, RecordKind, Span, Stamp};
@@ -196,7 +196,7 @@ impl Capsule {
 
         let (outcome, _) = others.swap_remove(0);
         let answer = match impossible {
-            _ if abilities(&self.scenario).is_opaque && events < events_max => Answer::Fixed,
+            _ if Basis::of(&self.scenario) == Basis::Scenario && events < events_max => Answer::Fixed,
             Some(event) => {
                 Answer::NotPossible { event, what: self.schedule.event(event).unwrap_or_default() }
             }

@@ -1,11 +1,11 @@
 //! The events of a run as a list. Deliveries and timers have a short text form, other steps are JSON as in a
 //! scenario.
 
+use super::basis::Basis;
 use crate::shrink::{ByHand, Size, by_hand};
 use core::fmt::{self, Write};
 use core::str::FromStr;
 use seaworthy_checker::violation::Violation;
-use seaworthy_runner::build::abilities;
 use seaworthy_runner::{Limits, Outcome, Unavailable};
 use seaworthy_scenario::{DeliverOne, MessageKind, Scenario, Step, Target, Tick, TimerKind, document};
 use serde::de::Error;
@@ -38,7 +38,7 @@ pub(super) struct Rerun {
 impl Rerun {
     pub(super) fn of(scenario: &Scenario, seed: u64, limits: Limits) -> Result<Self, Unavailable> {
         let (ByHand { events, .. }, size, outcome) = by_hand(scenario, seed, limits)?;
-        let is_kept = events.len() <= EVENTS_MAX && !abilities(scenario).is_opaque;
+        let is_kept = events.len() <= EVENTS_MAX && Basis::of(scenario) == Basis::Schedule;
         let events = if is_kept { events } else { Vec::new() };
         let schedule = Schedule(events.into_iter().map(|(at, step)| Entry { at, step }).collect());
         Ok(Self { outcome, schedule, size })
@@ -72,7 +72,7 @@ impl Schedule {
     /// For an opaque node, that scenario stands in for the schedule.
     #[must_use]
     pub(super) fn scenario(&self, scenario: &Scenario, violation: &Violation) -> Scenario {
-        if abilities(scenario).is_opaque {
+        if Basis::of(scenario) == Basis::Scenario {
             return scenario.clone();
         }
 

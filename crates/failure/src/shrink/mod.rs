@@ -33,11 +33,12 @@ pub(crate) use plan::is_set_up;
 pub use recorded::Size;
 pub(crate) use recorded::{ByHand, as_it_ran, by_hand, run_reproduction, stalling_functions, up_to};
 
-use passes::Reproduction;
+use passes::{Method, Reproduction};
 use plan::Plan;
 use recorded::Recorded;
 use reducer::{Cause, Reducer};
 use seaworthy_checker::violation::Property;
+use seaworthy_runner::build::abilities;
 use seaworthy_runner::{Limits, Outcome, Run, Unavailable};
 use seaworthy_scenario::{End, Expect, Origin, Scenario, Seed};
 use sim_core::{Span, VirtualTime};
@@ -127,7 +128,8 @@ pub(crate) fn shrink_within(
     scenario.origin = Origin::Shrunk.into();
 
     let limits = Limits { events_max: limits.within(&scenario).events_max.max(1) };
-    let mut original = Original { limits, size: run.size(), ended: run.outcome.at, replays: 0 };
+    let method = Method::of(abilities(&scenario));
+    let mut original = Original { method, limits, size: run.size(), ended: run.outcome.at, replays: 0 };
     let is_convergence = violation.property == Property::Convergence;
     if is_convergence && matches!(scenario.end, End::Stop(_)) {
         // A scenario without a liveness check can livelock too, but it may not expect a liveness violation.
@@ -150,7 +152,9 @@ pub(crate) fn shrink_within(
     } else if run.outcome.stats.events >= limits.events_max {
         reducer.is_endless = Some(run.is_endless());
         return original.shrink_livelock(&mut reducer, &scenario);
-    } else if let Some(ending) = run.outcome.ending.filter(|_| !reducer.abilities.is_opaque) {
+    } else if method.shortens_liveness_check
+        && let Some(ending) = run.outcome.ending
+    {
         // Candidates get an eighth of the time to make progress, which is still some fifty elections.
         reducer.patience =
             Some(Span::from_nanos(run.outcome.at.nanos().saturating_sub(ending.at.nanos()) / 8));
@@ -161,6 +165,7 @@ pub(crate) fn shrink_within(
 
 /// The run that is being shrunk.
 struct Original {
+    method: Method,
     limits: Limits,
     size: Size,
     ended: VirtualTime,
@@ -200,7 +205,7 @@ impl Original {
         scenario: Scenario,
         run: Recorded,
     ) -> Result<Option<Shrunk>, Unavailable> {
-        let reproductions = passes::reproductions(reducer, scenario, run);
+        let reproductions = passes::reproductions(self.method, reducer, scenario, run);
         self.replays += reducer.budget.runs;
 
         // Each check of a livelock takes as long as the original run, so only two are checked.

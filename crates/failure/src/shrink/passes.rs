@@ -6,6 +6,7 @@ use super::reducer::{End, Reducer, SEEDS};
 use super::simplify::disks;
 use super::{LIVELOCK_EVENTS, Recorded, Size, opaque, phases, resample, sequential, small_clusters};
 use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_node::Abilities;
 use seaworthy_runner::{Limits, Nearest, Outcome};
 use seaworthy_scenario::Scenario;
 use sim_core::Span;
@@ -33,6 +34,48 @@ const FRUGAL_PASSES: [(Pass, u64); 3] = [
 /// The pass for an opaque node, whose messages cannot become steps.
 const OPAQUE_PASSES: [(Pass, u64); 1] = [(shrink_as_written, EVENTS_MAX)];
 
+/// How the failures of a node are shrunk. This is the only place where shrinking asks for the kind of a
+/// cluster.
+#[derive(Clone, Copy)]
+pub(super) struct Method {
+    passes: &'static [(Pass, u64)],
+    /// Simplifies one plan that fails.
+    simplify: fn(&mut Search<'_>, &mut Plan),
+    /// Whether candidates get less time to make progress than the run had.
+    pub(super) shortens_liveness_check: bool,
+}
+
+impl Method {
+    pub(super) fn of(abilities: Abilities) -> Self {
+        if abilities.is_opaque {
+            return Self {
+                passes: &OPAQUE_PASSES,
+                simplify: simplify_as_written,
+                shortens_liveness_check: false,
+            };
+        }
+
+        Self {
+            passes: if abilities.is_costly { &FRUGAL_PASSES } else { &PASSES },
+            simplify: if abilities.owns_timers { simplify_in_phases } else { simplify_events },
+            shortens_liveness_check: true,
+        }
+    }
+}
+
+fn simplify_as_written(search: &mut Search<'_>, plan: &mut Plan) {
+    let blamed = search.run.outcome.violation().and_then(|violation| violation.node);
+    opaque::shrink(search.reducer, plan, blamed);
+}
+
+fn simplify_in_phases(search: &mut Search<'_>, plan: &mut Plan) {
+    phases::shrink(search.reducer, plan, search.run.stalls());
+}
+
+fn simplify_events(search: &mut Search<'_>, plan: &mut Plan) {
+    search.reducer.shrink(plan);
+}
+
 /// The most deliveries that [`shrink_messages`] writes out.
 const DELIVERIES_MAX: u64 = 100;
 
@@ -45,15 +88,13 @@ const GOOD_ENOUGH: u64 = 2;
 
 /// Returns reproductions of a scenario's run or of similar ones, the shortest first, and minimal ones first
 /// among equals.
-pub(super) fn reproductions(reducer: &mut Reducer, scenario: Scenario, run: Recorded) -> Vec<Reproduction> {
-    let passes = if reducer.abilities.is_opaque {
-        &OPAQUE_PASSES[..]
-    } else if reducer.abilities.is_costly {
-        &FRUGAL_PASSES[..]
-    } else {
-        &PASSES[..]
-    };
-    let mut search = Search { reducer, scenario, run, found: Vec::new(), results: Vec::new() };
+pub(super) fn reproductions(
+    method: Method,
+    reducer: &mut Reducer,
+    scenario: Scenario,
+    run: Recorded,
+) -> Vec<Reproduction> {
+    let mut search = Search { method, reducer, scenario, run, found: Vec::new(), results: Vec::new() };
     if search.scenario.test_code.machine {
         search.reducer.budget.allow(EVENTS_MAX / 2);
         shrink_sequence_of_calls(&mut search);
@@ -64,7 +105,7 @@ pub(super) fn reproductions(reducer: &mut Reducer, scenario: Scenario, run: Reco
         remove_calls(&mut search);
     }
 
-    for (pass, events) in passes {
+    for (pass, events) in method.passes {
         search.reducer.budget.allow(*events);
         pass(&mut search);
         search.results.sort_by_key(|one| (one.size.events(), !one.is_minimal));
@@ -82,6 +123,7 @@ pub(super) struct Reproduction {
 
 /// What the passes share.
 struct Search<'a> {
+    method: Method,
     reducer: &'a mut Reducer,
     scenario: Scenario,
     /// The run of `scenario`.
@@ -273,14 +315,7 @@ impl Search<'_> {
 
             (self.reducer.nearest, self.reducer.from) = *order;
             let mut plan = first.clone();
-            if self.reducer.abilities.is_opaque {
-                let blamed = self.run.outcome.violation().and_then(|violation| violation.node);
-                opaque::shrink(self.reducer, &mut plan, blamed);
-            } else if self.reducer.abilities.owns_timers {
-                phases::shrink(self.reducer, &mut plan, self.run.stalls());
-            } else {
-                self.reducer.shrink(&mut plan);
-            }
+            (self.method.simplify)(self, &mut plan);
 
             let Some(plan) = self.reducer.with_full_check(plan) else { continue };
             let is_cut_short = self.reducer.budget.is_spent() || self.reducer.is_cut_short;
