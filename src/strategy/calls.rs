@@ -72,9 +72,11 @@ impl Calls {
 
         let mut steps = Vec::new();
         for _ in 0..count {
-            let (operation, kind) = match self.queries.as_ref().filter(|_| draws.below(3) == 0) {
-                Some(queries) => (Operation::Query(queries.new_tree(runner)?.current()), *draws.pick(&reads)),
-                None => (Operation::Execute(commands.new_tree(runner)?.current()), None),
+            let (operation, kind) = match &self.queries {
+                Some(queries) if draws.one_in(3) => {
+                    (Operation::Query(queries.new_tree(runner)?.current()), *draws.pick(&reads))
+                }
+                _ => (Operation::Execute(commands.new_tree(runner)?.current()), None),
             };
             let client = format!("user{}", draws.below(clients)).parse().expect("this is a name");
             steps.push(Step::Call(Call { client, kind, within, wait: false, ..Call::of(operation) }));

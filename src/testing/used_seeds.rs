@@ -31,7 +31,9 @@ pub(crate) fn note_drawn(seed: u64) {
 /// Returns the seed that replaces those of the test's clusters.
 #[track_caller]
 pub(super) fn replacement() -> Option<u64> {
-    environment::seed().filter(|_| DRAWN.get().is_none())
+    // The variable is read in any case, so that an invalid one is reported.
+    let seed = environment::seed()?;
+    if DRAWN.get().is_none() { Some(seed) } else { None }
 }
 
 /// Counts a cluster as alive until it is dropped.

@@ -201,7 +201,8 @@ impl<'a, M: Machine> NodeView<'a, M> {
     /// Returns the node's replica of your state machine, unless the node is down.
     #[must_use]
     pub fn machine(&self) -> Option<&'a M> {
-        ReplicasOf::<M>::of(self.cluster)?.machine(self.id).filter(|_| self.is_up())
+        let machine = ReplicasOf::<M>::of(self.cluster)?.machine(self.id)?;
+        if self.is_up() { Some(machine) } else { None }
     }
 }
 

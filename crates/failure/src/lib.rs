@@ -6,6 +6,21 @@
 //! Owns what the commands and the tests of users do with a failure. Must not know the command line or a
 //! terminal. Only the feature `campaigns` uses threads, the wall clock and child processes.
 
+// | module | contents |
+// |---|---|
+// | `search/` | campaigns and sweeps of seeds; accepted failures and their `evidence/` |
+// | `campaign_results/`, `fingerprint.rs` | the results and digests that are kept |
+// | `replay/` | one run with its records |
+// | `shrink/`, `cost.rs` | minimal reproductions; what a run costs the budget of a search |
+// | `capsule/`, `save.rs` | the file of a failure and its replay; the one way to save a failure |
+// | `harm/` | searches on from a broken rule for a lost write, a wrong answer or two states |
+// | `point_of_no_return/` | finds when a failure became certain |
+// | `report/` | a run as text, JSON and HTML |
+// | `stored/` | finds and loads scenario files and capsules, and chooses their node |
+//
+// To add a way to simplify a failure, write its module in `shrink/simplify/`. List it in `mod.rs` there, and
+// in `shrink/phases.rs` if it also suits nodes that own their timers.
+
 #[doc(hidden)]
 pub mod campaign_results;
 pub mod capsule;

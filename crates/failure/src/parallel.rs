@@ -198,7 +198,8 @@ mod tests {
             results.push(ahead);
             Flow::Continue
         });
-        assert_eq!((results[0], results.len()), (127, 1_000));
+        assert_eq!(results[0], 127);
+        assert_eq!(results.len(), 1_000);
     }
 
     #[test]

@@ -113,7 +113,7 @@ struct Explained<'a> {
 
 impl Explained<'_> {
     fn print(&self, is_newest: bool, output: &mut Output) -> std::io::Result<()> {
-        if let Some(path) = self.capsule.filter(|_| is_newest) {
+        if is_newest && let Some(path) = self.capsule {
             output.line(&format!("capsule: {} (the newest)", shown(path)))?;
         }
 

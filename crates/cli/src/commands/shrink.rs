@@ -95,7 +95,8 @@ fn find_reproduction(
         output.info("interrupted; this is the best result so far");
     }
 
-    let Some(reproduction) = capsule.story.as_ref().filter(|_| found) else {
+    let new = if found { capsule.story.as_ref() } else { None };
+    let Some(reproduction) = new else {
         let message = format!(
             "could not shrink: {why}no shorter scenario reproduces the failure, or the budget ran out"
         );

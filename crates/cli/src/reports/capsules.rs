@@ -49,7 +49,10 @@ pub(crate) fn print_entry(
     accepted: &Accepted,
     output: &mut Output,
 ) -> std::io::Result<()> {
-    let Some(entry) = entry.filter(|_| !output.quiet) else { return Ok(()) };
+    if output.quiet {
+        return Ok(());
+    }
+    let Some(entry) = entry else { return Ok(()) };
     output.line(&format!("to accept this failure, add these lines and a reason to {}:", accepted.file()))?;
     // Not wrapped: they are for copying.
     output.raw(format!("  {}\n", entry.replace('\n', "\n  ")).as_bytes())

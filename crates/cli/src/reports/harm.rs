@@ -101,7 +101,10 @@ pub(crate) fn saved(path: &Path, failure: &Capsule) -> Option<String> {
 
 /// Returns a line about the first rule that a run with `check_only` broke before it failed.
 pub(crate) fn broken_rule(scenario: &Scenario, outcome: &Outcome) -> Option<String> {
-    let first = outcome.tolerated.first().filter(|_| !scenario.check_only.is_empty())?;
+    if scenario.check_only.is_empty() {
+        return None;
+    }
+    let first = outcome.tolerated.first()?;
     let at = time(first.at.nanos());
     let what = escaped(&first.first_line());
     Some(format!("The first rule broke at {at} ({}): {what}.", first.property))

@@ -95,7 +95,8 @@ fn equal_failures_are_grouped_and_sorted_by_length() {
     assert_eq!(groups.len(), 1);
     assert_eq!(groups[0].all.len(), 3);
     assert_eq!(groups[0].shortest.seed, Seed(8));
-    assert_eq!((all.runs(), all.tally().runs), (10 * CHUNK, 10 * CHUNK - 3));
+    assert_eq!(all.runs(), 10 * CHUNK);
+    assert_eq!(all.tally().runs, 10 * CHUNK - 3);
 }
 
 #[test]

@@ -174,7 +174,7 @@ impl Capsule {
         }
 
         if number > 2 {
-            if is_whole || draws.below(8) > 0 {
+            if is_whole || !draws.one_in(8) {
                 scenario.seed = Seed(draws.bits());
             }
             if !is_whole {
@@ -188,7 +188,7 @@ impl Capsule {
     fn vary(&self, scenario: &mut Scenario, draws: &mut RandomStream) {
         let node = seaworthy_runner::build::node_of(scenario);
         let keeps_timers = node.is_some_and(|node| node.declaration().has_course_faults());
-        let rarity = *draws.pick(&[2, 6, 100]);
+        let changes_one_in = *draws.pick(&[2, 6, 100]);
         let forces_elections = draws.coin() && !keeps_timers;
         let scaled = |span: Span, draws: &mut RandomStream, least| {
             Span::from_nanos(span.nanos() / 100 * draws.between(least, 200) + 1)
@@ -202,7 +202,7 @@ impl Capsule {
                 {
                     scenario.steps.push(Step::Campaign(from.clone()));
                 }
-                _ if draws.below(rarity) > 0 => {}
+                _ if !draws.one_in(changes_one_in) => {}
                 Step::Sleep(Sleep::For(span)) => *span = scaled(*span, draws, 25),
                 // Its function may have several such calls.
                 Step::Stall(stall) if draws.coin() => {

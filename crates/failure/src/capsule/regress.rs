@@ -116,7 +116,9 @@ impl Capsule {
 
         let standing = Standing::of(&replayed.answer, self.is_injected());
         let mut reason = self.reason(&replayed.answer, search.as_ref());
-        if let Some(note) = self.version_note().filter(|_| standing != Standing::AsExpected) {
+        if standing != Standing::AsExpected
+            && let Some(note) = self.version_note()
+        {
             reason = format!("{reason} ({})", escaped(&note));
         }
 

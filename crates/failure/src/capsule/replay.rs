@@ -1,4 +1,9 @@
 //! Replays capsules.
+//!
+//! In the build that wrote a capsule, its seed gives the same run, and the digests must be equal. In another
+//! build the seed may mean something else, so the capsule is replayed *by nearest match*: each recorded
+//! delivery takes the most similar message in flight. The failure counts as fixed only if every event could
+//! be repeated and nothing fails.
 
 use super::Capsule;
 use super::basis::Basis;
@@ -162,7 +167,8 @@ impl Capsule {
 
         // Keep the limit of each run: the result of a run that exceeds it is unknown.
         let bound = |scenario: &Scenario| self.limits().within(scenario).events_max;
-        let mut others = vec![(first, bound(&scheduled))];
+        let first_max = bound(&scheduled);
+        let mut others = Vec::new();
         if let Some(reproduction) = self.patient_story() {
             let (outcome, _) = self.follow(&reproduction)?;
             if self.breaks(&outcome) {
@@ -184,17 +190,20 @@ impl Capsule {
         // Expectations of a file depend on the run that it was written for, so they count only if one of them
         // was the failure.
         let demands = self.violation.is_failed_step();
-        let fails_otherwise = |(outcome, events_max): &(Outcome, u64)| {
-            let counts = |found: &Violation| demands || !found.is_failed_step();
-            outcome.stats.events < *events_max && outcome.violation().is_some_and(counts)
+        let other_failure = |outcome: &Outcome, events_max: u64| {
+            let found = outcome.violation()?;
+            let counts = outcome.stats.events < events_max && (demands || !found.is_failed_step());
+            counts.then(|| Answer::FailsOtherwise { violation: Box::new(found.clone()) })
         };
-        if let Some(index) = others.iter().position(fails_otherwise) {
-            let (outcome, _) = others.swap_remove(index);
-            let violation = Box::new(outcome.violation().expect("it fails otherwise").clone());
-            return Ok(Replayed { answer: Answer::FailsOtherwise { violation }, outcome });
+        if let Some(answer) = other_failure(&first, first_max) {
+            return Ok(Replayed { answer, outcome: first });
+        }
+        for (outcome, events_max) in others {
+            if let Some(answer) = other_failure(&outcome, events_max) {
+                return Ok(Replayed { answer, outcome });
+            }
         }
 
-        let (outcome, _) = others.swap_remove(0);
         let answer = match impossible {
             _ if Basis::of(&self.scenario) == Basis::Scenario && events < events_max => Answer::Fixed,
             Some(event) => {
@@ -211,7 +220,7 @@ impl Capsule {
             }
             None => Answer::Fixed,
         };
-        Ok(Replayed { answer, outcome })
+        Ok(Replayed { answer, outcome: first })
     }
 
     /// Runs a scenario as closely as possible. Also returns the number of the first impossible event.

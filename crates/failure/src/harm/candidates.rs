@@ -41,7 +41,7 @@ impl<'a> Candidates<'a> {
         let mut draws = self.next_draws();
         let seed = draws.bits();
         // A scenario of `fuzz` costs several times as much, but it has every kind of fault and operation.
-        if draws.below(3) == 0 {
+        if draws.one_in(3) {
             let scenario = match &self.node {
                 Some(node) => draw_for(Strategy::Portfolio, seed, node),
                 None => draw_by(Strategy::Portfolio, seed),
@@ -67,8 +67,10 @@ impl<'a> Candidates<'a> {
     /// Returns a cluster of voters with fast links and disks. It has the options of the failure, which the
     /// bug may need.
     fn calm_cluster(&self, draws: &mut RandomStream) -> Scenario {
-        let minimal = self.capsule.story.as_ref().filter(|_| draws.below(4) > 0);
-        let model = minimal.map_or(&self.capsule.scenario, |reproduction| &reproduction.scenario);
+        let model = match &self.capsule.story {
+            Some(reproduction) if !draws.one_in(4) => &reproduction.scenario,
+            _ => &self.capsule.scenario,
+        };
         let fast = Latency::Uniform(Span::from_micros(800), Span::from_millis(1));
         Scenario {
             raft: model.raft.clone(),

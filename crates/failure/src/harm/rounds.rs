@@ -44,7 +44,7 @@ impl<'a> Rounds<'a> {
     pub(super) fn new(scenario: &'a Scenario, mut draws: RandomStream) -> Self {
         let one_way = scenario.network.latency.longest().plus(scenario.storage.write.longest());
         let round_trip = one_way.times(2).min(scenario.raft.election_timeout.0).max(Span::from_millis(1));
-        let has_clients = draws.below(4) > 0;
+        let has_clients = !draws.one_in(4);
         Self { scenario, draws, steps: Vec::new(), round_trip, has_clients, last: None, writes: 0 }
     }
 
@@ -60,7 +60,7 @@ impl<'a> Rounds<'a> {
             self.sleep(self.round_trip.times(4));
             self.last = Some(node);
 
-            if self.draws.below(4) > 0 {
+            if !self.draws.one_in(4) {
                 self.separate(&[node]);
                 self.write(node);
                 self.sleep(self.round_trip);
@@ -101,7 +101,7 @@ impl<'a> Rounds<'a> {
             Step::ReleaseTimers(all()),
         ]);
 
-        if self.draws.below(6) == 0 {
+        if self.draws.one_in(6) {
             self.steps.extend([Step::Heal, Step::Provoke(Provoke::default())]);
         } else {
             for _ in 0..self.draws.below(3) {
@@ -115,8 +115,8 @@ impl<'a> Rounds<'a> {
     fn round(&mut self) {
         let mut others: Vec<u16> = (0..self.scenario.nodes).collect();
         let count = others.len();
-        let size = if self.draws.below(6) == 0 { 1 + self.draws.index(count) } else { count / 2 + 1 };
-        if size < count && self.draws.below(4) > 0 {
+        let size = if self.draws.one_in(6) { 1 + self.draws.index(count) } else { count / 2 + 1 };
+        if size < count && !self.draws.one_in(4) {
             others.retain(|node| Some(*node) != self.last);
         }
         let side: Vec<u16> = (0..size).map(|_| others.swap_remove(self.draws.index(others.len()))).collect();
@@ -124,21 +124,21 @@ impl<'a> Rounds<'a> {
 
         self.steps.extend([Step::Heal, Step::Restart(Nodes { nodes: Target::Crashed })]);
         self.separate(&side);
-        if self.draws.below(4) == 0 {
+        if self.draws.one_in(4) {
             let nodes = Target::Node(*self.draws.pick(&side));
             self.steps.push(Step::Reboot(Nodes { nodes }));
         }
-        if self.draws.below(3) == 0 {
+        if self.draws.one_in(3) {
             // The leader reaches its voters only with its first messages.
             let count = u32::from(self.scenario.nodes - 1) * *self.draws.pick(&[1, 1, 2, 2, 3, 4]);
             self.steps.push(Step::DropAfter(DropAfter { from: Target::Node(node), count }));
         }
 
         self.elect(node);
-        if self.draws.below(4) == 0 {
+        if self.draws.one_in(4) {
             self.separate(&[node]);
         }
-        if self.draws.below(4) > 0 {
+        if !self.draws.one_in(4) {
             self.write_and_wait(node);
         } else {
             self.sleep(self.round_trip.times(2));

@@ -88,7 +88,9 @@ impl<'a> Search<'a> {
     /// Runs a scenario. If it breaks the rule, continues it from its last breach.
     fn follow(&mut self, scenario: Scenario, mut tries: u32) -> Result<(), Unavailable> {
         let mut nearest = self.attempt(&scenario)?.map(|outcome| (scenario, outcome));
-        while let Some((scenario, outcome)) = nearest.take().filter(|_| self.left > 0) {
+        while self.left > 0
+            && let Some((scenario, outcome)) = nearest.take()
+        {
             let broken = breaches(&outcome);
             let Some(last) = broken.last() else { break };
             let (start, again) = up_to(last, &scenario, LIMITS)?;

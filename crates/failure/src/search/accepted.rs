@@ -145,10 +145,10 @@ impl Accepted {
     /// Withdraws the entries that these results have far more often than usual.
     pub fn within_rates(&self, results: &CampaignResults) -> Self {
         let mut counts = BTreeMap::new();
-        for run in results.failed().filter(|_| has_usual_rates(results)) {
-            for line in self.lines_of(run) {
-                counts.entry(line).or_insert_with(|| Rate { failures: 0, runs: results.runs() }).failures +=
-                    1;
+        if has_usual_rates(results) {
+            for line in results.failed().flat_map(|run| self.lines_of(run)) {
+                let rate = counts.entry(line).or_insert_with(|| Rate { failures: 0, runs: results.runs() });
+                rate.failures += 1;
             }
         }
         counts.retain(|line, found| self.exceeded_rate(*line, *found).is_some());
@@ -192,6 +192,10 @@ impl Accepted {
 
     /// Says why the entries for the signatures of a run do not accept it.
     pub fn objections(&self, run: &FailedRun) -> Vec<String> {
+        if self.blames_bug(run) {
+            return Vec::new();
+        }
+
         let new = self.new_signatures(run);
         let objection = |Finding { demands, line, .. }: &Finding| {
             let why = match demands.mismatch(&run.evidence) {
@@ -208,7 +212,7 @@ impl Accepted {
         };
 
         let is_near = |finding: &&Finding| new.iter().any(|it| finding.pattern.covers(Some(it)));
-        let near = self.findings.iter().filter(is_near).filter(|_| !self.blames_bug(run));
+        let near = self.findings.iter().filter(is_near);
         let mut objections: Vec<String> = near.filter_map(objection).collect();
         objections.dedup();
         objections
@@ -216,7 +220,10 @@ impl Accepted {
 
     /// Describes the run of a capsule's minimal reproduction, if an entry could be about it.
     pub fn minimal_run(&self, capsule: &Capsule) -> Result<Option<FailedRun>, Unavailable> {
-        let Some(minimal) = capsule.story.as_ref().filter(|_| self.is_in_use()) else { return Ok(None) };
+        if !self.is_in_use() {
+            return Ok(None);
+        }
+        let Some(minimal) = &capsule.story else { return Ok(None) };
         let outcome = Run::unchecked(&minimal.scenario).limits(capsule.limits()).run()?;
         failed_run(0, &minimal.scenario, capsule.limits(), &outcome, self.has_bug).map(Some)
     }
@@ -276,7 +283,11 @@ impl Accepted {
         if run.fails_check_steps || lacks_evidence(run) {
             return None;
         }
-        let node = self.node.as_ref().filter(|_| !self.blames_bug(run) && self.lines_of(run).is_empty())?;
+        let node = self.node.as_ref()?;
+        if self.blames_bug(run) || !self.lines_of(run).is_empty() {
+            return None;
+        }
+
         let mut lines = vec!["[[accept]]".to_string(), format!("node = {}", toml_string(node))];
         lines.extend(self.scenario.iter().map(|name| format!("scenario = {}", toml_string(name))));
         let new = self.new_signatures(run);

@@ -1,4 +1,7 @@
 //! Runs a campaign in chunks, on several threads.
+//!
+//! A chunk is a fixed number of consecutive runs, and depends only on the campaign and its own number. Chunks
+//! finish in any order, and join the results in order. So threads, interruptions and shards change no result.
 
 use crate::campaign_results::file::{FileError, ResultsFile};
 use crate::campaign_results::{Campaign, CampaignResults, Chunk, FailedRun};

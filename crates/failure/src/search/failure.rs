@@ -28,9 +28,11 @@ pub fn failed_run(
     };
 
     let violation = outcome.violation();
-    let evidence = match violation.filter(|_| !has_bug || fails_without_bug) {
-        Some(violation) => evidence::collect(scenario, outcome.seed, limits, violation)?,
-        None => Evidence::new(),
+    let evidence = match violation {
+        Some(violation) if !has_bug || fails_without_bug => {
+            evidence::collect(scenario, outcome.seed, limits, violation)?
+        }
+        _ => Evidence::new(),
     };
 
     let mut idle_steps = IdleSteps::default();

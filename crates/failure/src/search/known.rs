@@ -32,6 +32,15 @@ pub struct AcceptedRuns<'a> {
 /// What a run without a violation has in place of a signature.
 const NO_VIOLATION: &str = "the demanded violation does not occur";
 
+/// A kind of failure that has occurred, with the first finding that accepts it.
+struct OccurredKind<'a> {
+    signature: Option<&'a Signature>,
+    runs: u64,
+    /// The seed of its first run.
+    seed: Seed,
+    finding: &'a Finding,
+}
+
 impl<'a> AcceptedRuns<'a> {
     /// Starts with no runs.
     pub fn new(accepted: &'a Accepted) -> Self {
@@ -87,12 +96,13 @@ impl<'a> AcceptedRuns<'a> {
     }
 
     /// Returns each kind that occurred with the first finding that accepts it, the most frequent first.
-    fn kinds(&self) -> Vec<(Option<&Signature>, u64, Seed, &Finding)> {
+    fn kinds(&self) -> Vec<OccurredKind<'_>> {
         let mut kinds = Vec::new();
         for ((signature, finding), (runs, seed)) in &self.kinds {
-            kinds.push((signature.as_ref(), *runs, *seed, &self.accepted.findings[*finding]));
+            let finding = &self.accepted.findings[*finding];
+            kinds.push(OccurredKind { signature: signature.as_ref(), runs: *runs, seed: *seed, finding });
         }
-        kinds.sort_by_key(|(_, runs, ..)| core::cmp::Reverse(*runs));
+        kinds.sort_by_key(|kind| core::cmp::Reverse(kind.runs));
         kinds
     }
 
@@ -106,14 +116,14 @@ impl<'a> AcceptedRuns<'a> {
     /// Returns the reasons of the findings that occurred, in one line.
     pub fn reasons(&self) -> String {
         let reasons: indexmap::IndexSet<&str> =
-            self.kinds().iter().map(|(.., finding)| &*finding.reason).collect();
+            self.kinds().iter().map(|kind| &*kind.finding.reason).collect();
         escaped(&reasons.into_iter().collect::<Vec<_>>().join("; "))
     }
 
     /// Returns a line for each kind that occurred, with its property; none for a demanded violation that did
     /// not occur.
     pub fn occurred(&self) -> Vec<(Option<Property>, String)> {
-        let line = |(signature, runs, seed, finding): (Option<&Signature>, u64, Seed, &Finding)| {
+        let line = |OccurredKind { signature, runs, seed, finding }: OccurredKind<'_>| {
             let name = signature.map_or(NO_VIOLATION, Signature::as_str);
             let property = name.split(':').next().and_then(|name| name.parse().ok());
             let runs = counted(runs, "run");
@@ -130,8 +140,8 @@ impl<'a> AcceptedRuns<'a> {
 
     /// Returns a warning if an entry without evidence has accepted a run.
     fn wide_warning(&self) -> Option<String> {
-        let wide = self.kinds().into_iter().filter(|(.., finding)| finding.is_wide());
-        let lines: BTreeSet<usize> = wide.map(|(.., finding)| finding.line).collect();
+        let wide = self.kinds().into_iter().filter(|kind| kind.finding.is_wide());
+        let lines: BTreeSet<usize> = wide.map(|kind| kind.finding.line).collect();
         let lines: Vec<String> = lines.iter().map(usize::to_string).collect();
         (!lines.is_empty()).then(|| {
             format!(
@@ -187,8 +197,7 @@ impl<'a> AcceptedRuns<'a> {
         };
 
         let kinds = self.kinds().into_iter();
-        let occurred =
-            kinds.map(|(signature, runs, seed, finding)| one(finding, signature, runs, Some(seed)));
+        let occurred = kinds.map(|kind| one(kind.finding, kind.signature, kind.runs, Some(kind.seed)));
         occurred.chain(self.absent().map(|finding| one(finding, None, 0, None))).collect()
     }
 }

@@ -1,4 +1,8 @@
 //! How often an accepted finding usually occurs, and how often is too often.
+//!
+//! An entry may state a rate. With "12 in 1000", a campaign of 1,000 runs may have 42 such failures: three
+//! times the expected number, and six more. With more, the entry accepts nothing, because it may hide a new
+//! bug.
 
 use core::fmt;
 use core::str::FromStr;

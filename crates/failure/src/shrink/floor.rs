@@ -1,4 +1,7 @@
 //! The limits below which a smaller scenario would fail for another reason.
+//!
+//! For example, a Go program may not be written for two voters. A candidate with two could then fail with the
+//! same signature and show nothing about the bug, so it does not run.
 
 use seaworthy_node::Abilities;
 use seaworthy_scenario::Scenario;

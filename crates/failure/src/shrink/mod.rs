@@ -45,8 +45,11 @@ use sim_core::{Span, VirtualTime};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-/// The lowest and highest number of events after which a candidate first counts as a livelock.
-const LIVELOCK_EVENTS: (u64, u64) = (20_000, 200_000);
+/// The lowest number of events after which a candidate first counts as a livelock.
+const LIVELOCK_EVENTS_MIN: u64 = 20_000;
+
+/// The highest such number.
+const LIVELOCK_EVENTS_MAX: u64 = 200_000;
 
 /// The longest `shows` text, in characters.
 const SHOWS_MAX: usize = 200;
@@ -181,7 +184,7 @@ impl Original {
         scenario: &Scenario,
     ) -> Result<Option<Shrunk>, Unavailable> {
         let whole = self.limits.events_max;
-        let soon = whole.min((whole / 10).clamp(LIVELOCK_EVENTS.0, LIVELOCK_EVENTS.1));
+        let soon = whole.min((whole / 10).clamp(LIVELOCK_EVENTS_MIN, LIVELOCK_EVENTS_MAX));
         // Do not try the whole limit if a few candidates would use up the budget.
         let again = (soon < whole && whole <= EVENTS_MAX / 4).then_some(whole);
 

@@ -1,10 +1,14 @@
 //! The passes of a shrink, in order. Each finds other runs that fail in the same way, or shrinks them.
+//!
+//! Each pass may spend a part of the budget, and adds reproductions to one list. The shortest wins. Runs of
+//! the built-in node are cheap, so its passes first look for a shorter failure with another seed. A costly
+//! node shrinks only the run that it has, and a whole server only the steps as they are written.
 
 use super::budget::{EVENTS_MAX, SHARE};
 use super::plan::{self, Form, Plan};
 use super::reducer::{End, Reducer, SEEDS};
 use super::simplify::disks;
-use super::{LIVELOCK_EVENTS, Recorded, Size, opaque, phases, resample, sequential, small_clusters};
+use super::{LIVELOCK_EVENTS_MIN, Recorded, Size, opaque, phases, resample, sequential, small_clusters};
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_node::Abilities;
 use seaworthy_runner::{Limits, Nearest, Outcome};
@@ -177,7 +181,7 @@ fn start_from_final_disks(search: &mut Search<'_>) {
     };
     // Without steps, a livelock needs little time.
     let mut soon = plan.clone();
-    soon.header.events_max = plan.header.events_max.map(|events_max| events_max.min(LIVELOCK_EVENTS.0));
+    soon.header.events_max = plan.header.events_max.map(|events_max| events_max.min(LIVELOCK_EVENTS_MIN));
     let is_enough = soon.header != plan.header && search.reducer.fails(&soon).is_some();
     search.shrink(vec![if is_enough { soon } else { plan }], &ORDERS[..1]);
 }
@@ -284,19 +288,23 @@ impl Search<'_> {
             (reducer.nearest, reducer.from) = ORDERS[0];
             // Use the full limit: even a run that cannot be shrunk is a reproduction.
             let limits = reducer.limits;
-            let first = reducer.fails_within(&form, limits);
+            let mut first = reducer.fails_within(&form, limits);
             // A run that failed the short liveness check may wait for something else at the end.
-            let others = || patience.and_then(|_| reducer.fails_with_some_seed(&form, limits, SEEDS));
-            let Some(first) = first.or_else(others) else { continue };
+            if first.is_none() && patience.is_some() {
+                first = reducer.fails_with_some_seed(&form, limits, SEEDS);
+            }
+            let Some(first) = first else { continue };
 
             // The reason why such a cluster makes no progress changes over time. Find a time limit with the
             // same reason, or use the full one.
-            for parts in patience.map_or(0..0, |_| 16..32) {
-                reducer.patience = patience.map(|patience| Span::from_nanos(patience.nanos() / 16 * parts));
-                if reducer.fails(&first).is_some() {
-                    break;
+            if let Some(patience) = patience {
+                for sixteenths in 16..32 {
+                    reducer.patience = Some(Span::from_nanos(patience.nanos() / 16 * sixteenths));
+                    if reducer.fails(&first).is_some() {
+                        break;
+                    }
+                    reducer.patience = None;
                 }
-                reducer.patience = None;
             }
 
             self.shrink_in_each_order(&first, orders);

@@ -1,6 +1,6 @@
 //! A recorded run with everything that a plan needs, and its size.
 
-use super::plan::{self, FailedRun, Form, Plan, RecordedStall, Recorder, TimedStep};
+use super::plan::{self, Counts, FailedRun, Form, Plan, RecordedStall, Recorder, TimedStep};
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_runner::{Done, Limits, Manner, Nearest, Outcome, Run, Unavailable};
 use seaworthy_scenario::{InitialState, Scenario, Step};
@@ -57,7 +57,7 @@ impl Recorded {
         let broke = self.outcome.violation().map(|violation| violation.record);
         let ending = self.outcome.ending.map(|ending| ending.number);
         let last = broke.into_iter().chain(ending).min().unwrap_or(u64::MAX);
-        let (deliveries, timers) = self.recorder.counts(last);
+        let Counts { deliveries, timers } = self.recorder.counts(last);
         let is_before = |done: &&Done| done.after.number < last && counts(&done.step);
         let steps = self.done.iter().filter(is_before).count();
         let stalls = self.stalls().iter().filter(|one| one.stamp.number <= last).count();

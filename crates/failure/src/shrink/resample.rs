@@ -87,7 +87,7 @@ pub(super) fn with_earlier_check(
     }
 
     // A livelock needs its whole limit. Other runs need not last much longer than the original.
-    let longest = scenario.events_max.map_or(2 * run.outcome.stats.events + 1_000, |_| u64::MAX);
+    let longest = if scenario.events_max.is_some() { u64::MAX } else { 2 * run.outcome.stats.events + 1_000 };
     let limits = Limits { events_max: reducer.limits.events_max.min(longest) };
     let whole = plan::timed(scenario, &run.failed_run(violation));
 
@@ -108,7 +108,7 @@ pub(super) fn with_earlier_check(
 fn drawn(scenario: &Scenario, property: Property, draws: &mut RandomStream) -> Scenario {
     let mut plan = plan::written(scenario);
     let other = Seed(draws.bits());
-    if draws.below(4) > 0 {
+    if !draws.one_in(4) {
         plan.header.seed = other;
     }
     if !property.needs_live_end() {
@@ -126,7 +126,7 @@ fn drawn(scenario: &Scenario, property: Property, draws: &mut RandomStream) -> S
 
     // Keep no steps, all of them, or a part.
     let quarters = draws.below(5);
-    plan.events.retain(|_| draws.below(4) < quarters);
+    plan.keep_quarters(quarters, draws);
     if plan.scenario().check().is_err() {
         // Remove steps that refer to nodes that are gone.
         let header = plan.header.clone();

@@ -200,7 +200,7 @@ fn without_faults(scenario: &Scenario, nodes: u16) -> Scenario {
         mutation,
         test_code,
         attachments,
-        members: scenario.members.clone().filter(|_| nodes == scenario.nodes),
+        members: if nodes == scenario.nodes { scenario.members.clone() } else { None },
         retry_after: scenario.retry_after,
         end: plan::over(),
         ..Scenario::new(name, nodes)

@@ -45,24 +45,24 @@ fn drawn(plan: &Plan, draws: &mut RandomStream) -> Plan {
     let mut plan = plan.clone();
     plan.header.seed = Seed(draws.bits());
 
-    while plan.header.nodes > 2 && draws.below(3) == 0 {
+    while plan.header.nodes > 2 && draws.one_in(3) {
         let gone = draws.below(u64::from(plan.header.nodes));
         plan = nodes::without(&plan, u16::try_from(gone).expect("there are no more nodes"));
     }
-    if plan.header.nodes < NODES && draws.below(4) == 0 {
+    if plan.header.nodes < NODES && draws.one_in(4) {
         plan.header.nodes = NODES;
         plan.header.members = None;
     }
-    if draws.below(3) == 0 {
+    if draws.one_in(3) {
         let smaller = members::smaller(&plan.header);
         if !smaller.is_empty() {
             plan.header.members = Some(draws.pick(&smaller).clone());
         }
     }
 
-    if draws.below(3) > 0 {
+    if !draws.one_in(3) {
         // A snapshot covers committed entries, so most nodes must have it.
-        let has_snapshots = draws.below(3) == 0;
+        let has_snapshots = draws.one_in(3);
         let held = |node| (NodeKey(node), beginning(has_snapshots, draws));
         plan.header.past = None;
         plan.header.initial = (0..plan.header.nodes).map(held).collect();
@@ -70,14 +70,14 @@ fn drawn(plan: &Plan, draws: &mut RandomStream) -> Plan {
     }
 
     if let End::Live(live) = &mut plan.header.end
-        && draws.below(4) == 0
+        && draws.one_in(4)
     {
         live.core = Core::Quorum(Quorum::default());
     }
 
     // Keep no events, or a part.
     let quarters = draws.below(8).saturating_sub(4);
-    plan.events.retain(|_| draws.below(4) < quarters);
+    plan.keep_quarters(quarters, draws);
     plan
 }
 
@@ -85,7 +85,7 @@ fn drawn(plan: &Plan, draws: &mut RandomStream) -> Plan {
 fn beginning(has_snapshots: bool, draws: &mut RandomStream) -> InitialState {
     let mut state = InitialState::default();
     if has_snapshots {
-        state.snapshot = (draws.below(3) > 0).then_some(InitialSnapshot { index: 1, term: 1 });
+        state.snapshot = (!draws.one_in(3)).then_some(InitialSnapshot { index: 1, term: 1 });
         return state;
     }
     match draws.below(5) {

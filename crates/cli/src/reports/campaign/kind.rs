@@ -87,11 +87,15 @@ impl<'a> FailureKind<'a> {
 
     /// Returns the lines about the new violations of a run whose verdict describes an accepted one.
     fn later_violations(&self) -> Vec<String> {
+        if !self.begins_accepted() {
+            return Vec::new();
+        }
+
         let line = |violation: &Violation| {
             let what = escaped(&violation.first_line());
             format!("the first violation is accepted, but this one is new: {}: {what}", violation.property)
         };
-        self.violations().into_iter().filter(|_| self.begins_accepted()).map(line).collect()
+        self.violations().into_iter().map(line).collect()
     }
 
     /// Returns what is wrong in the run, in one line.

@@ -156,7 +156,7 @@ impl Collector<'_> {
                 for thread in threads {
                     self.add_frames(EvidenceKind::Blocked, &thread.frames, age);
                     let hangs = has_no_progress && self.is_stuck(node, thread);
-                    if let Some(frame) = thread.frames.first().filter(|_| hangs) {
+                    if hangs && let Some(frame) = thread.frames.first() {
                         self.add(EvidenceKind::Stuck, &frame.function, age);
                     }
                 }

@@ -1,4 +1,8 @@
 //! The scenario that is being shrunk, as events with times, in one of three forms.
+//!
+//! The forms differ in what is left to the seed. [`Form::ByHand`] leaves nothing, so one event can go while
+//! all others stay. [`Form::Timed`] leaves the messages and timers. [`Form::Written`] keeps the steps of the
+//! file, with their waits and conditions. Shrinking uses the first form that still fails in the same way.
 
 mod stalls;
 
@@ -15,7 +19,7 @@ use seaworthy_scenario::{
     Answer, ClientSet, DeliverOne, End, Expect, Family, Held, Hold, LieAboutFsync, MessageKind,
     NetworkOptions, Nodes, ReadAnswer, SPAN_MAX, Scenario, Step, Target, Tick, TimerKind,
 };
-use sim_core::{Fault, Interest, MessageId, Observer, RecordKind, Span, Stamp, VirtualTime};
+use sim_core::{Fault, Interest, MessageId, Observer, RandomStream, RecordKind, Span, Stamp, VirtualTime};
 use std::collections::BTreeMap;
 
 /// The form of a plan.
@@ -95,6 +99,15 @@ impl Plan {
         Self { events, over: self.over_at(broke.at), ..self.clone() }
     }
 
+    /// Keeps each event with a probability of `quarters` in four.
+    pub(super) fn keep_quarters(&mut self, quarters: u64, draws: &mut RandomStream) {
+        for event in core::mem::take(&mut self.events) {
+            if draws.below(4) < quarters {
+                self.events.push(event);
+            }
+        }
+    }
+
     /// Returns the number of steps that do more than pass time.
     pub(super) fn actions(&self) -> usize {
         self.events.iter().filter(|event| event.is_action()).count()
@@ -133,12 +146,19 @@ pub(super) fn twice(at: VirtualTime) -> Span {
 pub(super) struct Recorder {
     seen: Vec<(u64, RecordedEvent)>,
     /// Deliveries and timers that were counted but not kept.
-    beyond: (u64, u64),
+    beyond: Counts,
     /// The number of the first record that was not kept.
     cut_at: Option<u64>,
     /// Whether to look for stalls. Notes are most of the records of other nodes.
     can_stall: bool,
     pub(super) stalls: Vec<RecordedStall>,
+}
+
+/// The deliveries and Raft timers of a run, or of a part of it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Counts {
+    pub(super) deliveries: u64,
+    pub(super) timers: u64,
 }
 
 /// The most events that are kept. Longer runs are never written out.
@@ -186,8 +206,8 @@ impl Observer<MessageFacts, Note> for Recorder {
             self.seen.push((stamp.number, RecordedEvent { at: stamp.at, what }));
         } else {
             self.cut_at.get_or_insert(stamp.number);
-            self.beyond.0 += u64::from(matches!(what, RecordedKind::Message(_)));
-            self.beyond.1 += u64::from(matches!(what, RecordedKind::Timer(..)));
+            self.beyond.deliveries += u64::from(matches!(what, RecordedKind::Message(_)));
+            self.beyond.timers += u64::from(matches!(what, RecordedKind::Timer(..)));
         }
     }
 }
@@ -206,7 +226,7 @@ pub(super) struct FailedRun<'a> {
 impl FailedRun<'_> {
     /// Returns whether the run is too long to be written out. Events of the liveness check do not matter.
     pub(super) fn is_cut(&self) -> bool {
-        let asked = self.ending.filter(|_| self.property.needs_live_end());
+        let asked = if self.property.needs_live_end() { self.ending } else { None };
         self.recorder.is_cut(asked.unwrap_or(self.broke).number)
     }
 }
@@ -238,7 +258,9 @@ pub(super) fn by_hand(scenario: &Scenario, failed: &FailedRun<'_>) -> Plan {
     }
 
     let ends = ending.map_or(u64::MAX, |ending| ending.number);
-    if let Some(ending) = ending.filter(|_| scenario.workload.is_some()) {
+    if scenario.workload.is_some()
+        && let Some(ending) = ending
+    {
         let stop = Step::StopClients(ClientSet { clients: None });
         events.push((ending.number, TimedStep { at: since_begin(ending.at), step: stop }));
     }
@@ -389,15 +411,15 @@ impl Recorder {
     }
 
     /// Counts the deliveries and timers up to a record.
-    pub(super) fn counts(&self, last: u64) -> (u64, u64) {
+    pub(super) fn counts(&self, last: u64) -> Counts {
         let until = || self.seen.iter().filter(move |(number, _)| *number <= last);
         let count = |is: fn(&RecordedKind) -> bool| until().filter(|(_, seen)| is(&seen.what)).count() as u64;
         let deliveries = count(|what| matches!(what, RecordedKind::Message(_)));
         let timers = count(|what| matches!(what, RecordedKind::Timer(..)));
         if self.is_cut(last) {
-            (deliveries + self.beyond.0, timers + self.beyond.1)
+            Counts { deliveries: deliveries + self.beyond.deliveries, timers: timers + self.beyond.timers }
         } else {
-            (deliveries, timers)
+            Counts { deliveries, timers }
         }
     }
 
@@ -409,7 +431,7 @@ impl Recorder {
 
 #[cfg(test)]
 mod tests {
-    use super::{Recorder, SEEN_MAX};
+    use super::{Counts, Recorder, SEEN_MAX};
     use seaworthy_checker::record::Record;
     use seaworthy_runner::adapter::ELECTION;
     use sim_core::{Observer, ProcessId, Stamp, VirtualTime};
@@ -424,6 +446,7 @@ mod tests {
             recorder.observe(Stamp { number, at: VirtualTime::from_nanos(number) }, &record);
         }
         assert!(!recorder.is_cut(SEEN_MAX as u64) && recorder.is_cut(SEEN_MAX as u64 + 1));
-        assert_eq!((recorder.counts(7), recorder.counts(last)), ((0, 7), (0, last)));
+        assert_eq!(recorder.counts(7), Counts { deliveries: 0, timers: 7 });
+        assert_eq!(recorder.counts(last), Counts { deliveries: 0, timers: last });
     }
 }

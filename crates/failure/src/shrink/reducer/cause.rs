@@ -58,8 +58,10 @@ impl Cause {
 
 /// Returns the index of the step that has failed, or that contains it.
 fn failed_step(violation: &Violation) -> Option<usize> {
-    let path = violation.step.as_deref().filter(|_| violation.property == Property::Expectation)?;
-    index_of_step(path)
+    if violation.property != Property::Expectation {
+        return None;
+    }
+    index_of_step(violation.step.as_deref()?)
 }
 
 fn is_fault(step: &Step) -> bool {

@@ -165,7 +165,9 @@ impl Reducer {
 
         let (outcome, done) = self.run_scenario(scenario, plan.form, limits, &mut ())?;
         let Some(violation) = self.found(&outcome) else {
-            self.passed.extend(digest.filter(|_| outcome.stats.events < limits.events_max));
+            if outcome.stats.events < limits.events_max {
+                self.passed.extend(digest);
+            }
             return None;
         };
 

@@ -22,11 +22,8 @@ fn only_explicit_limits_can_exceed_the_rest_of_the_budget() {
     reducer.budget.allow(EVENTS_MAX);
     assert!(reducer.fails(&plan).is_some(), "the rest of the budget is enough");
     reducer.budget.runs = REPLAYS_MAX;
-    assert_eq!(
-        (reducer.fails_within(&plan, limits), reducer.budget.runs),
-        (None, REPLAYS_MAX),
-        "the budget is spent"
-    );
+    assert_eq!(reducer.fails_within(&plan, limits), None, "the budget is spent");
+    assert_eq!(reducer.budget.runs, REPLAYS_MAX);
 }
 
 /// With many seeds, a correct cluster takes longer than this file allows.
@@ -47,7 +44,8 @@ fn other_seeds_are_not_tried_if_the_file_limits_the_time_of_the_liveness_check()
     let seed = (0..100).find(|seed| !is_it(*seed) && others_fail(seed)).expect("some runs are fast enough");
     let mut reducer = Reducer { is_endless: Some(false), ..Reducer::new(&scenario, &violation, limits) };
     let plan = plan::written(&Scenario { seed: Seed(seed), ..scenario.clone() });
-    assert_eq!((reducer.fails_with_some_seed(&plan, limits, SEEDS), reducer.budget.runs), (None, 1));
+    assert_eq!(reducer.fails_with_some_seed(&plan, limits, SEEDS), None);
+    assert_eq!(reducer.budget.runs, 1);
     let slow = (0..100).find(|seed| is_it(*seed)).map(Seed).expect("one run is too slow");
     let plan = plan::written(&Scenario { seed: slow, ..scenario.clone() });
     assert!(reducer.fails_with_some_seed(&plan, limits, SEEDS).is_some_and(|done| done.header.seed == slow));

@@ -105,11 +105,11 @@ fn of_nodes(plan: &Plan, log: &ClientLog) -> Option<Plan> {
                     (&other.from, &other.to, other.term, other.nth) == (&one.from, &one.to, one.term, one.nth)
                 };
                 let Some((_, read, kind)) = asked.iter().find(is_it) else { continue };
-                match read_kind(*kind).filter(|_| *read) {
-                    Some(kind) => {
+                match read_kind(*kind) {
+                    Some(kind) if *read => {
                         Step::Read(Read { at: one.to.clone(), within: Span::ZERO, ..Read::at_leader(kind) })
                     }
-                    None => {
+                    _ => {
                         number += 1;
                         let command = format!("c{number}");
                         Step::Propose(Propose { to: one.to.clone(), ..Propose::to_leader(command.as_str()) })

@@ -111,20 +111,18 @@ fn initial_states(
         }
 
         let (term, vote, log) = held(node);
-        let entry = |(term, command): (u64, Hash64)| {
+        let mut entry = |term: u64, command: Hash64| {
             let count = commands.len() + 1;
             let name = |number: &mut usize| format!("e{number}");
             let command = (command != Hash64::NOOP).then(|| name(commands.entry(command).or_insert(count)));
             InitialEntry { term, command }
         };
+        let base_term = if log.base() > 0 { log.term_at(log.base()) } else { None };
         let state = InitialState {
             term: (term > 0).then_some(term),
             vote: vote.map(|vote| vote.0),
-            snapshot: log
-                .term_at(log.base())
-                .filter(|_| log.base() > 0)
-                .map(|term| InitialSnapshot { index: log.base(), term }),
-            log: log.cells().map(|cell| (cell.term, cell.command)).map(entry).collect(),
+            snapshot: base_term.map(|term| InitialSnapshot { index: log.base(), term }),
+            log: log.cells().map(|cell| entry(cell.term, cell.command)).collect(),
         };
         if state != InitialState::default() {
             states.insert(key, state);

@@ -196,12 +196,12 @@ fn reset_options<O: Serialize + DeserializeOwned + Default>(
 /// Resets a random part of the settings.
 pub(crate) fn some(file: &mut Scenario, draws: &mut RandomStream) {
     for simplify in COARSE.into_iter().chain(FINE) {
-        if draws.below(6) == 0 {
+        if draws.one_in(6) {
             apply_if_valid(file, simplify);
         }
     }
     for key in changed_fields(&file.raft, &RaftOptions::default()) {
-        if draws.below(3) == 0 {
+        if draws.one_in(3) {
             apply_if_valid(file, |file| reset_field(&mut file.raft, &RaftOptions::default(), &key));
         }
     }

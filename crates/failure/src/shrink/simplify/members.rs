@@ -36,7 +36,9 @@ pub(crate) fn smaller(header: &Scenario) -> Vec<InitialMembers> {
     let only = |kept: &dyn Fn(u16) -> bool, are_learners: bool| {
         let (voters, others): (Vec<u16>, Vec<u16>) = own.voters.iter().partition(|node| kept(**node));
         let mut learners = own.learners.clone();
-        learners.extend(others.into_iter().filter(|_| are_learners));
+        if are_learners {
+            learners.extend(others);
+        }
         learners.sort_unstable();
         InitialMembers { voters, learners }
     };
@@ -44,11 +46,15 @@ pub(crate) fn smaller(header: &Scenario) -> Vec<InitialMembers> {
     let count = own.voters.len();
     let mut smaller = Vec::new();
     for are_learners in [false, true] {
-        for node in own.voters.iter().rev().filter(|_| count > 2) {
-            smaller.push(only(&|other| other == *node, are_learners));
+        if count > 2 {
+            for node in own.voters.iter().rev() {
+                smaller.push(only(&|other| other == *node, are_learners));
+            }
         }
-        for node in own.voters.iter().rev().filter(|_| count > 1) {
-            smaller.push(only(&|other| other != *node, are_learners));
+        if count > 1 {
+            for node in own.voters.iter().rev() {
+                smaller.push(only(&|other| other != *node, are_learners));
+            }
         }
     }
     smaller

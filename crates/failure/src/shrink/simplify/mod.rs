@@ -138,9 +138,11 @@ impl Reducer {
     /// Checks that the cluster makes no progress for the full time either, and that no event can go then.
     /// Tries other seeds if needed, because the reason for the missing progress changes over time.
     pub(super) fn with_full_check(&mut self, plan: Plan) -> Option<Plan> {
-        let Some(patience) = self.patience.take().filter(|_| !self.budget.is_stopped()) else {
+        let Some(patience) = self.patience.take() else { return Some(plan) };
+        if self.budget.is_stopped() {
             return Some(plan);
-        };
+        }
+
         let limits = self.limits;
         let found = self.fails_with_some_seed(&plan, limits, SEEDS).map(|done| {
             let mut plan = Plan { header: done.header, ..plan };

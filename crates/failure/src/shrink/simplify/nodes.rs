@@ -24,11 +24,13 @@ pub(crate) fn fewer(reducer: &mut Reducer, plan: &mut Plan) -> bool {
 
     // Four nodes need the same quorum as five, so removing two may work where removing one does not.
     let count = plan.header.nodes;
-    let pairs = (0..count).rev().flat_map(|high| (0..high).rev().map(move |low| (low, high)));
-    for (low, high) in pairs.filter(|_| count > 2) {
-        if let Some(done) = reducer.fails(&without(&without(plan, high), low)) {
-            *plan = done;
-            return true;
+    if count > 2 {
+        let pairs = (0..count).rev().flat_map(|high| (0..high).rev().map(move |low| (low, high)));
+        for (low, high) in pairs {
+            if let Some(done) = reducer.fails(&without(&without(plan, high), low)) {
+                *plan = done;
+                return true;
+            }
         }
     }
 

@@ -76,9 +76,13 @@ pub(crate) fn shortest(reducer: &mut Reducer, plan: &mut Plan) -> bool {
 /// Removes or rounds each pause, with few attempts for each: first with all later events moved too, and then
 /// without them.
 pub(crate) fn rounded(reducer: &mut Reducer, plan: &mut Plan) -> bool {
+    if plan.form == Form::Written {
+        return false;
+    }
+
     let mut changed = false;
     let mut index = 0;
-    while let Some(pause) = pauses(plan).get(index).copied().filter(|_| plan.form != Form::Written) {
+    while let Some(pause) = pauses(plan).get(index).copied() {
         let mut some = pauses(plan);
         let choices = (pause > Span::ZERO).then_some(Span::ZERO).into_iter().chain(rounder(pause));
         let candidates = choices.flat_map(|choice| {

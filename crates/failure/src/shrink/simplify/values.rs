@@ -36,7 +36,9 @@ pub(crate) fn together(reducer: &mut Reducer, plan: &mut Plan) -> bool {
         let mut candidate = plan.clone();
         candidate.events.drain(index + 1..index + count.max(1));
 
-        if let Some(one) = one.filter(|_| count > 1) {
+        if count > 1
+            && let Some(one) = one
+        {
             candidate.events[index].step = Step::Propose(one);
             if let Some(done) = reducer.fails(&candidate)
                 && done.events.len() < plan.events.len()
@@ -123,8 +125,8 @@ fn simpler_than(step: &Step) -> Vec<Step> {
         Step::CrashAt(CrashAt { node, .. }) => vec![Step::Crash(Crash::of(node.clone()))],
         Step::KillAt(kill) => vec![Step::Kill(Nodes { nodes: kill.node.clone() })],
         Step::Shutdown(nodes) => vec![Step::Crash(Crash::of(nodes.nodes.clone()))],
+        Step::Change(change) if change.changes.0.len() <= 1 => Vec::new(),
         Step::Change(change) => (0..change.changes.0.len())
-            .filter(|_| change.changes.0.len() > 1)
             .map(|index| {
                 let mut changes = change.changes.0.clone();
                 changes.remove(index);
