@@ -63,7 +63,7 @@ pub use seaworthy_failure::parallel;
 #[doc(hidden)]
 pub use seaworthy_failure::{campaign_results, fingerprint, harm, point_of_no_return, report, stored};
 #[doc(hidden)]
-pub use seaworthy_runner::{self as execute, adapter};
+pub use seaworthy_runner::adapter;
 #[doc(hidden)]
 pub use seaworthy_text as text;
 #[doc(hidden)]
@@ -71,3 +71,10 @@ pub use seaworthy_view as view;
 
 #[doc(hidden)]
 pub use compat::*;
+
+/// Runs scenarios: the runner, and what operates it.
+#[doc(hidden)]
+pub mod execute {
+    pub use seaworthy_operate::{Ended, Recorder, explore};
+    pub use seaworthy_runner::*;
+}

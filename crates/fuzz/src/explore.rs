@@ -4,7 +4,7 @@
 //! of the next few events, up to a number of states. A branch that fails replaces the drawn scenario.
 
 use crate::{LIMITS, Strategy, crashes, reactive, stream_for};
-use seaworthy_runner::explore::probe;
+use seaworthy_operate::explore::probe;
 use seaworthy_scenario::Scenario;
 
 /// The states of a search in the portfolio. Seven cost about as much as a run.

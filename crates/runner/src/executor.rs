@@ -2,13 +2,22 @@
 //!
 //! Owns the state that only steps need. What each kind of step does is in `steps/`.
 
-use crate::explore::BegunStep;
 use crate::{Driver, Halt};
 use seaworthy_checker::record;
 use seaworthy_scenario::{If, Predicate, Step, Target};
-use sim_core::ProcessId;
+use sim_core::{ProcessId, Stamp};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
+
+/// A step that has begun.
+pub struct BegunStep {
+    /// The last record before the step, and the time of the step.
+    pub after: Stamp,
+    /// Whether no other step contains it.
+    pub is_outermost: bool,
+    /// `None` for a step that only contains others.
+    pub step: Option<Step>,
+}
 
 /// Executes steps.
 pub struct Executor<'s> {
@@ -29,7 +38,7 @@ pub struct Executor<'s> {
     /// The round of the innermost `repeat`, from 1; 0 outside.
     round: u32,
     /// The steps that have begun, if a search needs them to return to a moment of the run.
-    pub(crate) begun: Option<Vec<BegunStep>>,
+    pub begun: Option<Vec<BegunStep>>,
 }
 
 impl<'s> Executor<'s> {
@@ -95,6 +104,19 @@ impl<'s> Executor<'s> {
         self.driver.check()?;
         self.driver.path.pop();
         Ok(())
+    }
+
+    /// Notes that a step begins, if the steps are wanted.
+    fn note_begun(&mut self, step: &Step) {
+        let after = self.driver.now();
+        let is_outermost = self.driver.path.len() == 1;
+        if let Some(begun) = &mut self.begun {
+            begun.push(BegunStep {
+                after,
+                is_outermost,
+                step: step.blocks().is_empty().then(|| step.clone()),
+            });
+        }
     }
 
     /// Returns the step with `{round}` replaced by the number of the round, if it contains that.

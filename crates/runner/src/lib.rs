@@ -35,6 +35,7 @@
 
 pub mod adapter;
 mod advance;
+mod branch;
 #[doc(hidden)]
 pub mod build;
 mod compat;
@@ -44,8 +45,6 @@ mod driver;
 mod dyn_observer;
 mod ending;
 mod executor;
-#[doc(hidden)]
-pub mod explore;
 mod fault_model;
 mod fit;
 mod idle;
@@ -61,7 +60,6 @@ mod open_calls;
 mod operated;
 mod predicates;
 mod provoke;
-mod recorder;
 mod replies;
 mod request_tracker;
 mod run;
@@ -96,7 +94,6 @@ pub use {
     inspector::{Inspection, Inspector},
     observers::{Cluster, Observers},
     predicates::Evaluator,
-    recorder::{Ended, Recorder},
     request_tracker::RequestTracker,
     run_stats::{CallMeter, StatsCollector},
     user_code::{Invariant, UserCode},

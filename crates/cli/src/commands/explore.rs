@@ -10,7 +10,7 @@ use seaworthy_failure::parallel::{Flow, in_order};
 use seaworthy_failure::replay::Subject;
 use seaworthy_failure::report::{self, Replay};
 use seaworthy_failure::words::{counted, grouped, shown};
-use seaworthy_runner::explore::{
+use seaworthy_operate::explore::{
     Bounds, Course, Ending, Exploration, Finding, Spread, Start, Variation, search,
 };
 use seaworthy_scenario::{Scenario, Seed};

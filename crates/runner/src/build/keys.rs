@@ -11,7 +11,8 @@ use std::collections::{BTreeMap, BTreeSet};
 const OWN_FIRST: u32 = 1_000_000;
 
 /// Returns the number of every key that the steps name.
-pub(crate) fn numbers(scenario: &Scenario) -> BTreeMap<Key, kv::Key> {
+#[must_use]
+pub fn numbers(scenario: &Scenario) -> BTreeMap<Key, kv::Key> {
     let mut numbers = BTreeMap::new();
     Numbering::default().extend(&mut numbers, &scenario.steps);
     numbers

@@ -3,7 +3,6 @@
 
 use super::{Files, Kinds, NodeKind, Recovered};
 use crate::adapter::{Durable, InServer, LOG, NodeConfig, ProcessConfig};
-use crate::explore::Course;
 use crate::{Driver, DynObserver, Executor, Limits, Outcome, build};
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::external::EventKind;
@@ -131,7 +130,7 @@ fn a_run_depends_only_on_the_abilities_that_concern_it() {
             ..Scenario::new("mixed", 3)
         }
     };
-    let can_explore = |scenario: &Scenario| Course::of(scenario, 1, Limits::default()).is_ok();
+    let can_explore = |scenario: &Scenario| build::abilities(scenario).can_be_explored();
     let is_inferred = |scenario: &Scenario| {
         let kinds = build::kinds(scenario, &BTreeMap::new()).unwrap();
         build::rules(&kinds[ProcessId(0)], &scenario.raft, true).program.is_some()

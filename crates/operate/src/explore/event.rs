@@ -5,10 +5,9 @@
 
 use super::state::State;
 use super::{Bounds, Variation};
-use crate::adapter::{ELECTION, HEARTBEAT};
-use crate::kind::running;
-use crate::{Executor, all_nodes, state_of};
 use seaworthy_checker::record::wording::{Fields, named_kind, named_processes};
+use seaworthy_runner::adapter::{ELECTION, HEARTBEAT};
+use seaworthy_runner::internals::{Executor, all_nodes, running, state_of};
 use seaworthy_scenario::{
     Crash, DeliverOne, Keep, MessageKind, Nodes, Propose, Read, ReadAnswer, ReadKind, Sleep, Step, Target,
     Tick, TimerKind,
@@ -30,7 +29,7 @@ pub(super) enum NextEvent {
 }
 
 /// What can happen to a node without a message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Action {
     Write,
     Apply,
@@ -48,10 +47,10 @@ pub(super) enum Action {
 impl State<'_> {
     /// Returns every event that the bounds allow in this state, in a fixed order.
     pub(super) fn events(&self, bounds: &Bounds) -> Vec<NextEvent> {
-        let sim = &self.sim;
+        let sim = &self.branch.sim;
         let may = |variation| self.interventions < bounds.interventions && bounds.varies(variation);
         let mut events = Vec::new();
-        for &(id, contents) in self.parts.messages.iter().filter(|(id, _)| sim.is_up(id.to)) {
+        for &(id, contents) in self.branch.messages().iter().filter(|(id, _)| sim.is_up(id.to)) {
             events.push(NextEvent::Message { id, contents, is_copy: false });
             if may(Variation::Duplicates) {
                 events.push(NextEvent::Message { id, contents, is_copy: true });
@@ -124,10 +123,13 @@ impl NextEvent {
         match self {
             Self::Message { id, is_copy, .. } => {
                 let copy = if is_copy { "a copy of " } else { "" };
-                let pending = state.sim.pending_events().into_iter().find_map(|event| match event.what {
-                    EventKind::Message { id: held, facts } if held == id => Some(facts.noun(Fields::Most)),
-                    _ => None,
-                });
+                let pending =
+                    state.branch.sim.pending_events().into_iter().find_map(|event| match event.what {
+                        EventKind::Message { id: held, facts } if held == id => {
+                            Some(facts.noun(Fields::Most))
+                        }
+                        _ => None,
+                    });
                 let what = pending.unwrap_or_else(|| named_kind(id.kind));
                 format!("{} receives {copy}{what} from {}", name(id.to), name(id.from))
             }

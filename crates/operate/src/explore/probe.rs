@@ -1,7 +1,7 @@
 //! A small search at one dangerous moment of a run, for campaigns.
 
 use super::{Bounds, Course, Ending, Variation, one_by_one, search};
-use crate::{Limits, Unavailable};
+use seaworthy_runner::{Limits, Unavailable};
 use seaworthy_scenario::Scenario;
 use sim_core::RandomStream;
 

@@ -5,13 +5,12 @@
 
 mod past;
 
-use crate::advance::SLEEP_MIN;
-use crate::build::Purpose;
-use crate::build::keys::Numbering;
-use crate::{Driver, DynObserver, Evaluator, Executor, Halt, Limits, Outcome, Unavailable, build, ending};
 use core::{fmt, slice};
 use past::Past;
 use seaworthy_checker::record;
+use seaworthy_runner::build::{self, Purpose};
+use seaworthy_runner::internals::{Driver, Executor, Halt, Numbering, SLEEP_MIN, finish};
+use seaworthy_runner::{DynObserver, Evaluator, Limits, Outcome, Unavailable};
 use seaworthy_scenario::{If, Name, Predicate, Scenario, Sleep, Step};
 use sim_core::{Span, VirtualTime};
 use std::borrow::Cow;
@@ -30,7 +29,7 @@ impl fmt::Display for Ended {
 
 impl core::error::Error for Ended {}
 
-/// A run in progress. [`Run`](crate::Run) gives the same outcome for the scenario that it records.
+/// A run in progress. [`Run`](seaworthy_runner::Run) gives the same outcome for the scenario that it records.
 pub struct Recorder {
     scenario: Scenario,
     executor: Executor<'static>,
@@ -48,7 +47,7 @@ impl Recorder {
     ///
     /// # Errors
     ///
-    /// As [`Run::run`](crate::Run::run).
+    /// As [`Run::run`](seaworthy_runner::Run::run).
     pub fn start(scenario: Scenario) -> Result<Self, Unavailable> {
         let count = scenario.steps.len();
         Self::replay(scenario, count)
@@ -280,7 +279,7 @@ impl Recorder {
     #[must_use]
     pub fn finish(self) -> (Scenario, Outcome) {
         let played = self.halt.map_or(Ok(()), Err);
-        let (outcome, _) = ending::finish(self.executor, &self.scenario, played)
+        let (outcome, _) = finish(self.executor, &self.scenario, played)
             .expect("the program stays within the limits of the simulator");
         (self.scenario, outcome)
     }

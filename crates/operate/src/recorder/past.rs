@@ -1,7 +1,6 @@
 //! Sums up what the caller of a recorder has seen, to compare a replay with it.
 
-use crate::driver::hash_of;
-use crate::{Executor, all_nodes, state_of};
+use seaworthy_runner::internals::{Executor, all_nodes, hash_of, state_of};
 use sim_core::Digest;
 
 /// A digest of the state of the cluster after each step.

@@ -1,8 +1,9 @@
 //! Tests that a recorded scenario gives the same run as its recorder.
 
 use super::*;
-use crate::{Run, Verdict};
 use seaworthy_checker::violation::{Facts, Property};
+use seaworthy_runner::internals::key_numbers;
+use seaworthy_runner::{Run, Verdict};
 use std::path::Path;
 
 const SECOND: Span = Span::from_secs(1);
@@ -90,7 +91,7 @@ fn every_example_runs_step_by_step_as_from_its_file() {
 #[test]
 fn every_example_replays_if_closures_do_its_waiting() {
     for scenario in examples() {
-        let has_keys = !build::keys::numbers(&scenario).is_empty();
+        let has_keys = !key_numbers(&scenario).is_empty();
         let mut recorder = Recorder::start(Scenario { steps: Vec::new(), ..scenario.clone() }).unwrap();
 
         let _ = scenario.steps.iter().try_for_each(|step| match step {

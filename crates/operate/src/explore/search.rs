@@ -9,12 +9,12 @@
 //! which orders are equivalent.
 
 use super::event::NextEvent;
-use super::hash::hash;
 use super::origin::{Finding, Origin};
 use super::state::State;
 use super::{Bounds, Course, Start};
-use crate::{Executor, Unavailable};
 use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_runner::Unavailable;
+use seaworthy_runner::internals::{Executor, pair_hash};
 use std::collections::BTreeMap;
 
 /// The most states that one piece of work expands. Neighbours share most of their paths.
@@ -124,7 +124,7 @@ pub fn search(
         starts.iter().map(|start| Origin::at_end_of(course.until(start))).collect::<Result<Vec<_>, _>>()?;
     let exploration = Tree::new(&origins, bounds).grow(spread, completed)?;
     for origin in origins {
-        origin.kinds.check_available()?;
+        origin.point.kinds.check_available()?;
     }
     Ok(exploration)
 }
@@ -152,7 +152,7 @@ impl<'a> Tree<'a> {
                 break;
             }
             let own = origin.state().hash();
-            seen.insert(hash((choice, own)), 0);
+            seen.insert(pair_hash(choice, own), 0);
             level.push(Link { parent: 0, choice, check: shortened(own) });
         }
 
@@ -220,7 +220,7 @@ impl<'a> Tree<'a> {
     }
 
     /// Returns the path to every state.
-    #[cfg(all(test, feature = "mutations"))]
+    #[cfg(test)]
     pub(super) fn paths(&self) -> impl Iterator<Item = Vec<u32>> {
         let levels = self.levels.iter().enumerate();
         levels.flat_map(move |(depth, level)| (0..level.len()).map(move |index| self.path(depth, index)))
@@ -267,8 +267,9 @@ impl<'a> Tree<'a> {
             // the one after it.
             if Some(new) != if_ignored {
                 let link = Link { parent, choice, check: shortened(new) };
-                batch.successors.push((link, hash((path[0], new)), next.interventions));
+                batch.successors.push((link, pair_hash(path[0], new), next.interventions));
             }
+            next.branch.discard();
         }
         Ok(())
     }
@@ -290,7 +291,9 @@ impl<'a> Trail<'a> {
         bounds: &Bounds,
     ) -> Option<(&State<'a>, &mut Executor<'a>)> {
         let shared = self.states.iter().zip(path).take_while(|((old, _), new)| old == *new).count();
-        self.states.truncate(shared);
+        for (_, state) in self.states.drain(shared..) {
+            state.branch.discard();
+        }
         if shared == 0 {
             let origin = &origins[path[0] as usize];
             self.states.push((path[0], origin.state()));

@@ -1,38 +1,15 @@
 //! The moments of a run, and for each of them a scenario that ends there.
 
 use super::danger::{Danger, Dangers};
-use crate::{Driver, DynObserver, Executor, Halt, Limits, Unavailable, build};
 use seaworthy_checker::violation::Violation;
+use seaworthy_runner::internals::{BegunStep, Driver, Executor, Halt, key_numbers};
+use seaworthy_runner::{DynObserver, Limits, Unavailable, build};
 use seaworthy_scenario::{
     Call, End, Expect, If, Predicate, Provoke, Read, ReadAnswer, Scenario, Seed, Sleep, Step, Target,
 };
 use sim_core::{ProcessId, RandomStream, Span, Stamp, VirtualTime};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
-
-/// A step that has begun.
-pub(crate) struct BegunStep {
-    /// The last record before the step, and the time of the step.
-    after: Stamp,
-    is_outermost: bool,
-    /// `None` for a step that only contains others.
-    step: Option<Step>,
-}
-
-impl Executor<'_> {
-    /// Notes that a step begins, if the steps are wanted.
-    pub(crate) fn note_begun(&mut self, step: &Step) {
-        let after = self.driver.now();
-        let is_outermost = self.driver.path.len() == 1;
-        if let Some(begun) = &mut self.begun {
-            begun.push(BegunStep {
-                after,
-                is_outermost,
-                step: step.blocks().is_empty().then(|| step.clone()),
-            });
-        }
-    }
-}
 
 /// A moment of a run from which a search can start.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -283,9 +260,9 @@ impl Start {
 /// Whether the clients and keys that a part of a scenario names exist in it, with the numbers that they have
 /// in the whole.
 fn keeps_names(part: &Scenario, whole: &Scenario) -> bool {
-    let keys = build::keys::numbers(whole);
+    let keys = key_numbers(whole);
     let callers = whole.callers();
     let own = part.callers();
-    build::keys::numbers(part).iter().all(|(key, number)| keys.get(key) == Some(number))
+    key_numbers(part).iter().all(|(key, number)| keys.get(key) == Some(number))
         && (own == callers || (callers.starts_with(&own) && part.check().is_ok()))
 }

@@ -48,3 +48,9 @@ pub(super) fn hash(value: impl Hash) -> u128 {
     value.hash(&mut hasher);
     hasher.value()
 }
+
+/// Returns the hash of a number together with another hash.
+#[must_use]
+pub fn pair_hash(number: u32, other: u128) -> u128 {
+    hash((number, other))
+}

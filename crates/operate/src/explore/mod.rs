@@ -9,15 +9,13 @@
 mod course;
 mod danger;
 mod event;
-mod hash;
 mod origin;
 mod probe;
 mod search;
 mod state;
-#[cfg(all(test, feature = "mutations"))]
+#[cfg(test)]
 mod tests;
 
-pub(crate) use course::BegunStep;
 pub use course::{Course, Start};
 pub use origin::Finding;
 pub use probe::probe;
@@ -84,7 +82,7 @@ impl Variation {
     /// Whether the node of a scenario can handle it.
     #[must_use]
     pub fn fits(self, scenario: &Scenario) -> bool {
-        let node = crate::build::implementation(scenario).ok().flatten();
+        let node = seaworthy_runner::build::implementation(scenario).ok().flatten();
         self != Self::Reads || node.is_none_or(|node| node.declaration().has(seaworthy_node::Feature::Reads))
     }
 }

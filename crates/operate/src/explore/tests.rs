@@ -5,10 +5,12 @@ use super::origin::Origin;
 use super::search::Tree;
 use super::state::State;
 use super::{Bounds, Course, Ending, Variation, one_by_one};
-use crate::adapter::{AnyProcess, LOG, SNAPSHOT, TAIL};
-use crate::{Executor, Limits, Run};
 use seaworthy_checker::record::{Directive, Record};
 use seaworthy_checker::violation::Property;
+use seaworthy_node::{Abilities, Builtin, BuiltinSettings, Declaration, Implementation};
+use seaworthy_runner::adapter::{AnyProcess, LOG, SNAPSHOT, TAIL};
+use seaworthy_runner::internals::Executor;
+use seaworthy_runner::{Limits, Run};
 use seaworthy_scenario::Scenario;
 use sim_core::{ProcessId, RandomStream, VirtualTime};
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,7 +31,7 @@ fn bounds(depth: u32, interventions: u8, variations: &[Variation]) -> Bounds {
 
 /// Describes the processes, their disks and what the records say about them, without using a hash.
 fn picture(state: &State<'_>) -> String {
-    let sim = &state.sim;
+    let sim = &state.branch.sim;
     let process = |id| {
         let files =
             [LOG, TAIL, SNAPSHOT].map(|file| (sim.file(id, file).len(), sim.durable_file(id, file).len()));
@@ -163,7 +165,7 @@ fn every_branch_is_a_valid_scenario_with_the_same_digest() {
     let origin = Origin::at_end_of(scenario(fields, &steps)).unwrap();
     let bounds = bounds(60, 6, &Variation::ALL);
 
-    let sim = origin.state().sim;
+    let sim = origin.state().branch.sim;
     let is_free = |from| {
         sim.messages_left(from).is_none() && ProcessId::all(sim.count()).all(|to| sim.is_open(from, to))
     };
@@ -182,8 +184,8 @@ fn every_branch_is_a_valid_scenario_with_the_same_digest() {
         }
 
         let read = Scenario::parse("branch.json", &branch.to_text()).unwrap();
-        state.sim.declare(Directive::End { failure: None }.into());
-        assert_eq!(Run::new(&read).run().unwrap().digest, state.sim.digest(), "seed {seed}");
+        state.branch.sim.declare(Directive::End { failure: None }.into());
+        assert_eq!(Run::new(&read).run().unwrap().digest, state.branch.sim.digest(), "seed {seed}");
     }
 }
 
@@ -199,7 +201,8 @@ fn orders_that_only_an_oracle_can_tell_apart_have_different_hashes() {
         Origin::at_end_of(scenario(r#""nodes": 3"#, &format!("{before}, {first}, {second}"))).unwrap()
     });
     let [one, other] = origins.each_ref().map(Origin::state);
-    assert_eq!((picture(&one), &one.parts.messages), (picture(&other), &other.parts.messages));
+    assert_eq!(picture(&one), picture(&other));
+    assert_eq!(one.branch.messages(), other.branch.messages());
     assert_ne!(one.hash(), other.hash());
 }
 
@@ -235,4 +238,18 @@ fn a_scenario_that_ends_at_a_moment_repeats_the_run_until_then() {
             assert!(all[first.len()..].iter().all(|(later, _)| *later >= at), "seed {seed}: {start:?}");
         }
     }
+}
+
+#[test]
+fn only_timers_of_its_own_keep_a_node_from_being_explored() {
+    let can_explore = |name: &str, change: fn(&mut Abilities)| {
+        let declaration = Declaration::new(name, "1").with_abilities(change);
+        seaworthy_node::register(Implementation::new::<Builtin>(declaration, BuiltinSettings::default()));
+        let scenario = Scenario { implementation: Some(name.into()), ..scenario(r#""nodes": 3"#, "") };
+        Course::of(&scenario, 1, Limits::default()).is_ok()
+    };
+
+    assert!(can_explore("only-costly", |it| it.is_costly = true));
+    assert!(can_explore("only-inferred", |it| it.has_inferred_records = true));
+    assert!(!can_explore("only-timers", |it| it.owns_timers = true));
 }

@@ -1,0 +1,70 @@
+//! The state from which the branches of a run begin.
+
+use super::{BranchState, PartHashes};
+use crate::adapter::AnyProcess;
+use crate::damage::Damages;
+use crate::kind::Kinds;
+use crate::operated::Operated;
+use crate::{
+    Cluster, Driver, DynObserver, Executor, IdleTracker, Limits, Observers, RequestTracker, StatsCollector,
+};
+use seaworthy_checker::oracles::Judge;
+use seaworthy_scenario::Scenario;
+use sim_core::{ProcessId, Simulation};
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+
+/// The state of a run between two steps, in a form that threads can share.
+pub struct BranchPoint {
+    sim: Simulation<AnyProcess>,
+    /// The oracles, as they were then.
+    pub judge: Judge,
+    requests: RequestTracker,
+    stats: StatsCollector,
+    damages: Damages,
+    held_applies: BTreeSet<ProcessId>,
+    operated: Operated,
+    /// What runs on each node.
+    pub kinds: Kinds,
+}
+
+impl BranchPoint {
+    /// Takes the state of a run.
+    #[must_use]
+    pub fn of(executor: Executor<'_>) -> Self {
+        let Executor { driver: Driver { sim, damages, operated, kinds, .. }, held_applies, .. } = executor;
+        let unwatched = sim.unwatched();
+        let Observers { judge, requests, stats, .. } = sim.into_observer();
+        Self { sim: unwatched, judge, requests, stats, damages, held_applies, operated, kinds }
+    }
+
+    fn cluster(&self) -> Cluster<'_> {
+        self.sim.watched_by(Observers {
+            judge: self.judge.clone(),
+            requests: self.requests.clone(),
+            stats: self.stats.clone(),
+            idle: IdleTracker::default(),
+            caller: DynObserver::new(()),
+        })
+    }
+
+    /// Returns the first state of a new branch.
+    #[must_use]
+    pub fn state(&self) -> BranchState<'_> {
+        let sim = self.cluster();
+        BranchState { parts: PartHashes::of(&sim), sim, damages: self.damages.clone() }
+    }
+
+    /// Returns an executor for the steps of any branch. `scenario` has the options and the seed of the run.
+    #[must_use]
+    pub fn executor<'s>(&'s self, scenario: &'s Scenario) -> Executor<'s> {
+        let seed = scenario.seed.0;
+        let limits = Limits::of(scenario);
+        let driver = Driver::new(Cow::Borrowed(scenario), seed, limits, self.kinds.clone(), self.cluster());
+
+        let mut executor = Executor::new(driver);
+        executor.held_applies.clone_from(&self.held_applies);
+        executor.driver.operated.clone_from(&self.operated);
+        executor
+    }
+}
