@@ -16,7 +16,8 @@ pub(crate) struct Log {
 }
 
 impl Log {
-    pub(crate) fn new((base, base_term): (LogIndex, Term), mut entries: Vec<Entry>) -> Self {
+    pub(crate) fn new(base: (LogIndex, Term), mut entries: Vec<Entry>) -> Self {
+        let (base, base_term) = base;
         entries.reserve(32);
         Self { base, base_term, entries }
     }
@@ -290,7 +291,9 @@ mod tests {
         for base in 0..=5 {
             let mut log = log(&[1, 1, 2, 2, 3]);
             log.compact(LogIndex(base));
-            assert_eq!((log.base().0.0, log.last_index().0, log.last_term().0), (base, 5, 3));
+            assert_eq!(log.base().0.0, base);
+            assert_eq!(log.last_index().0, 5);
+            assert_eq!(log.last_term().0, 3);
             let known: Vec<u64> = (0..9).filter(|index| log.term_at(LogIndex(*index)).is_some()).collect();
             assert_eq!(known, (base..=5).collect::<Vec<_>>());
             let first = log.get(LogIndex(base + 1)).map(|entry| entry.term.0);
@@ -314,7 +317,8 @@ mod tests {
         assert_eq!(log.conflict(LogIndex(5)), Conflict { term: Some(Term(5)), index: LogIndex(5) });
         assert_eq!([2, 5].map(|term| log.last_index_of(Term(term))), [None, Some(LogIndex(5))]);
         log.reset(LogIndex(9), Term(6));
-        assert_eq!((log.last_index(), log.last_term()), (LogIndex(9), Term(6)));
+        assert_eq!(log.last_index(), LogIndex(9));
+        assert_eq!(log.last_term(), Term(6));
         assert_eq!(log.last_index_of(Term(6)), Some(LogIndex(9)));
     }
 
@@ -323,7 +327,8 @@ mod tests {
         let mut log = log(&[1]);
         log.append(&entries(&[2, 2]));
         assert_eq!(terms(&log), [1, 2, 2]);
-        assert_eq!((log.last_index(), log.last_term()), (LogIndex(3), Term(2)));
+        assert_eq!(log.last_index(), LogIndex(3));
+        assert_eq!(log.last_term(), Term(2));
         assert_eq!(log.get(LogIndex(2)).map(|entry| entry.term), Some(Term(2)));
     }
 }

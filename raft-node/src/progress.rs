@@ -372,11 +372,8 @@ mod tests {
         for (hint, next) in [(0, 4), (3, 4), (4, 4), (6, 6), (7, 7), (8, 7), (u64::MAX, 7)] {
             let mut progress = progress(8, 3, ProgressState::Replicate);
             progress.rejected(LogIndex(7), LogIndex(hint));
-            assert_eq!(
-                (progress.next, progress.state),
-                (LogIndex(next), ProgressState::Probe),
-                "hint {hint}"
-            );
+            assert_eq!(progress.next, LogIndex(next), "hint {hint}");
+            assert_eq!(progress.state, ProgressState::Probe, "hint {hint}");
         }
     }
 
@@ -454,12 +451,13 @@ mod tests {
         let mut progress = progress(3, 1, ProgressState::Probe);
         progress.send_snapshot(&snapshot);
         let transfer = progress.snapshot.clone().unwrap();
-        assert_eq!((transfer.offset, transfer.meta.index, progress.next), (0, LogIndex(7), LogIndex(8)));
+        assert_eq!(transfer.offset, 0);
+        assert_eq!(transfer.meta.index, LogIndex(7));
+        assert_eq!(progress.next, LogIndex(8));
         progress.accepted(LogIndex(9));
         progress.snapshot_done();
-        assert_eq!(
-            (progress.state, progress.next, progress.snapshot),
-            (ProgressState::Replicate, LogIndex(10), None)
-        );
+        assert_eq!(progress.state, ProgressState::Replicate);
+        assert_eq!(progress.next, LogIndex(10));
+        assert_eq!(progress.snapshot, None);
     }
 }

@@ -205,7 +205,8 @@ mod tests {
             let base = (LogIndex(2), Term(2));
             let mut durable = Durable { base, log: entries(&[2]), ..Durable::default() };
             durable.apply(Write { snapshot: snapshot(index, 1), ..Write::default() });
-            assert_eq!((durable.base, durable.log), (base, entries(&[2])), "{index}");
+            assert_eq!(durable.base, base, "{index}");
+            assert_eq!(durable.log, entries(&[2]), "{index}");
         }
     }
 
@@ -222,7 +223,8 @@ mod tests {
             let mut durable = Durable { log: entries(&[1, 2, 3]), ..Durable::default() };
             durable.apply(Write { compact: LogIndex(index), ..Write::default() });
             assert_eq!(durable.base, (LogIndex(base.0), Term(base.1)), "{index}");
-            assert_eq!((durable.log.clone(), durable.last_index().0), (entries(expected), base.0.max(3)));
+            assert_eq!(durable.log, entries(expected));
+            assert_eq!(durable.last_index().0, base.0.max(3));
             durable.apply(Write { compact: LogIndex(1), ..Write::default() });
             assert_eq!(durable.last_index().0, base.0.max(3), "compacting below the base changes nothing");
         }

@@ -191,7 +191,7 @@ impl Clock {
 
     fn change(&mut self, change: ClockChange, now: VirtualTime) {
         self.change_ticks(change, now);
-        let ticks = self.base.checked_add_signed(self.offset).filter(|_| self.has_right_rate());
+        let ticks = if self.has_right_rate() { self.base.checked_add_signed(self.offset) } else { None };
         self.shown = ticks.and_then(|ticks| u64::try_from(divide(ticks, MILLION).0).ok());
     }
 
@@ -259,10 +259,11 @@ impl Clocks {
         }
     }
 
-    /// Changes the clock of a process. `deadlines` are those of all timers of all processes.
+    /// Changes the clock of one of `count` processes. `deadlines` are those of all timers of all processes.
     pub(crate) fn change(
         &mut self,
-        (process, count): (ProcessId, u16),
+        process: ProcessId,
+        count: u16,
         change: ClockChange,
         now: VirtualTime,
         timers: usize,
@@ -382,7 +383,7 @@ mod tests {
             // The ticks at which the current delay ends.
             let mut delay: Option<u128> = None;
             for now in 0..1_000 {
-                if stream.below(50) == 0 {
+                if stream.one_in(50) {
                     slow.change(drawn(&mut stream), now);
                 }
                 assert_eq!(slow.clock.ticks(at(now)), slow.ticks, "seed {seed} at {now}");

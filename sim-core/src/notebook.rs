@@ -35,6 +35,7 @@ mod tests {
         *original.get_mut::<u8>() = 1;
         let mut clone = original.clone();
         *clone.get_mut::<u8>() += 1;
-        assert_eq!((original.get::<u8>(), clone.get::<u8>()), (Some(&1), Some(&2)));
+        assert_eq!(original.get::<u8>(), Some(&1));
+        assert_eq!(clone.get::<u8>(), Some(&2));
     }
 }

@@ -227,6 +227,7 @@ mod tests {
         assert!(key(1, u32::MAX, u32::MAX) < key(2, 0, 0));
         assert!(key(1, 1, u32::MAX) < key(1, 2, 0));
         let far = key(VirtualTime::MAX.nanos(), u32::MAX, 7);
-        assert_eq!((far.due(), far.what()), (VirtualTime::MAX, 7));
+        assert_eq!(far.due(), VirtualTime::MAX);
+        assert_eq!(far.what(), 7);
     }
 }

@@ -93,7 +93,8 @@ mod tests {
             let mut out = Vec::new();
             put_number(&mut out, number);
             let mut reader = Reader::new(&out);
-            assert_eq!((reader.number(), reader.is_empty()), (Some(number), true), "{out:x?}");
+            assert_eq!(reader.number(), Some(number), "{out:x?}");
+            assert!(reader.is_empty(), "{out:x?}");
             assert_eq!(Reader::new(&out[..out.len() - 1]).number(), None, "truncated");
         }
     }

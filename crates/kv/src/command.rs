@@ -352,6 +352,7 @@ mod tests {
                 "s300#3 delete k7",
             ]
         );
-        assert_eq!((shown[0].as_str(), shown[9].as_str()), ("s300#3 close session", "open session"));
+        assert_eq!(shown[0].as_str(), "s300#3 close session");
+        assert_eq!(shown[9].as_str(), "open session");
     }
 }

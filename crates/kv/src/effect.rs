@@ -123,7 +123,8 @@ mod tests {
                 count += 1;
             }
         }
-        assert_eq!((count, seen.len()), (15, 30));
+        assert_eq!(count, 15);
+        assert_eq!(seen.len(), 30);
         let session = SessionId(12);
         assert_eq!(Effect::Executed { session, number: 3 }.to_string(), "s12#3 executed");
         assert_eq!(Effect::Opened { session, expired: None }.to_string(), "s12 opened");

@@ -127,7 +127,8 @@ mod tests {
             for cut in 0..=length {
                 let mut grown = Value::new(&text[..cut]);
                 grown.append(&text[cut..length]);
-                assert_eq!((grown.hash(), &grown), (whole.hash(), &whole), "{cut} of {length}");
+                assert_eq!(grown.hash(), whole.hash(), "{cut} of {length}");
+                assert_eq!(grown, whole, "{cut} of {length}");
             }
         }
     }
@@ -145,7 +146,8 @@ mod tests {
         let mut value = Value::from("a");
         let before = value.clone();
         value.append(b"\n");
-        assert_eq!((before.as_slice(), value.as_slice()), (&b"a"[..], &b"a\n"[..]));
+        assert_eq!(before.as_slice(), &b"a"[..]);
+        assert_eq!(value.as_slice(), &b"a\n"[..]);
         assert_eq!(value.to_string(), "a\\n");
     }
 

@@ -35,7 +35,8 @@ fn sleeps_end_by_deadline_and_then_in_the_order_of_their_start() {
     runtime.run_until_idle();
     assert_eq!(logged.try_iter().collect::<String>(), "bac");
     runtime.advance_to(SECOND);
-    assert_eq!((runtime.now(), runtime.next_deadline()), (2 * SECOND, Some(3 * SECOND)));
+    assert_eq!(runtime.now(), 2 * SECOND);
+    assert_eq!(runtime.next_deadline(), Some(3 * SECOND));
 }
 
 #[test]
@@ -46,7 +47,8 @@ fn a_timeout_prefers_the_result_and_leaves_no_deadline_behind() {
         assert_eq!(timeout_at(3 * SECOND, sleep(Duration::MAX)).await, Err(Elapsed));
         assert_eq!(timeout(SECOND, spawn(async { 7 })).await, Ok(7));
     });
-    assert_eq!((runtime.now(), runtime.next_deadline()), (3 * SECOND, None));
+    assert_eq!(runtime.now(), 3 * SECOND);
+    assert_eq!(runtime.next_deadline(), None);
 }
 
 #[test]
@@ -83,7 +85,8 @@ fn a_panic_reaches_the_caller_and_spares_other_tasks() {
     runtime.spawn(async { panic!("in a task") });
     let mut other = runtime.spawn(async { 7 });
     let panic = catch_unwind(AssertUnwindSafe(|| runtime.run_until_idle())).unwrap_err();
-    assert_eq!((panic.downcast_ref(), other.try_join()), (Some(&"in a task"), None));
+    assert_eq!(panic.downcast_ref(), Some(&"in a task"));
+    assert_eq!(other.try_join(), None);
     assert!(catch_unwind(now).is_err(), "the runtime is still the current one");
     runtime.run_until_idle();
     assert_eq!((other.try_join(), other.try_join()), (Some(7), None));

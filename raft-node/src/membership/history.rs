@@ -102,7 +102,8 @@ mod tests {
         for (index, voter) in [(0, 0), (2, 0), (3, 3), (4, 3), (5, 5), (8, 5), (9, 9), (u64::MAX, 9)] {
             assert_eq!(*history.at(LogIndex(index)), of(voter), "at {index}");
         }
-        assert_eq!((history.index(), history.current()), (LogIndex(9), &of(9)));
+        assert_eq!(history.index(), LogIndex(9));
+        assert_eq!(history.current(), &of(9));
     }
 
     #[test]

@@ -7,6 +7,7 @@ use super::operations::{count_stranger, hand_over_by_next_index};
 use crate::membership::quorum::majority;
 use crate::message::Message;
 use crate::node::RaftNode;
+use crate::node::snapshot::Receipt;
 use crate::role::Role;
 use crate::step::{Event, Input, Output, Outputs};
 use crate::storage::HardState;
@@ -162,7 +163,8 @@ impl Mutation {
             ) => {
                 let latest = node.snapshot.as_ref()?.index;
                 if term == current {
-                    node.on_install_snapshot_response(from, (term, round), latest, received, true, out);
+                    let receipt = Receipt { index: latest, received, done: true };
+                    node.on_install_snapshot_response(from, term, round, receipt, out);
                     return Some(());
                 }
                 None

@@ -15,7 +15,8 @@ impl RaftNode {
         &mut self,
         from: NodeId,
         term: Term,
-        (round, holds): (u64, bool),
+        round: u64,
+        holds: bool,
         result: AppendResult,
         out: &mut Outputs,
     ) {
@@ -23,19 +24,21 @@ impl RaftNode {
             // A flag makes the round look later than any, so the common case needs no test for flags.
             let round = FlaggedRound::from_bits(round);
             if round.has_flags() {
-                self.on_flagged_response((from, term), (round, holds), result, out);
+                self.on_flagged_response(from, term, round, holds, result, out);
             }
             return;
         };
-        self.count_response((from, position), (round, holds), result, out);
+        self.count_response(from, position, round, holds, result, out);
     }
 
     /// Acts on a response that [`Self::note_response`] has accepted.
     #[inline(always)]
     pub(super) fn count_response(
         &mut self,
-        (from, position): (NodeId, usize),
-        (round, holds): (u64, bool),
+        from: NodeId,
+        position: usize,
+        round: u64,
+        holds: bool,
         result: AppendResult,
         out: &mut Outputs,
     ) {
@@ -221,7 +224,7 @@ impl RaftNode {
 
 /// Returns the last index of a term; none for term zero, which has no entries.
 fn last_index_of(log: &Log, term: Term) -> Option<LogIndex> {
-    log.last_index_of(term).filter(|_| term > Term::ZERO)
+    if term > Term::ZERO { log.last_index_of(term) } else { None }
 }
 
 #[cfg(test)]

@@ -42,7 +42,10 @@ impl RaftNode {
     pub(super) fn time_chunk(&mut self, from: NodeId, received: u64, done: bool) {
         let earlier = self.chunk_sizes.unanswered.remove(&from);
         // The last answer also waits for the disk.
-        let Some(sent) = self.chunk_in_flight(from).or(earlier).filter(|_| !done) else { return };
+        if done {
+            return;
+        }
+        let Some(sent) = self.chunk_in_flight(from).or(earlier) else { return };
 
         let timeout = self.options.election_timeout_ns.0;
         let elapsed = self.now.since(sent.at);

@@ -160,7 +160,7 @@ impl RaftNode {
         for RemovedMember { id, next } in removed {
             let prev = next.prev();
             if let Some(term) = sender.log.term_at(prev) {
-                sender.append(id, (prev, term), sender.entries_from(next), out);
+                sender.append(id, prev, term, sender.entries_from(next), out);
             }
         }
     }

@@ -39,7 +39,7 @@ use crate::role::{Follower, Role};
 use crate::step::{Event, Input, Output, Outputs, ReadRefusal, TimeoutRange, Timer, make_room};
 use crate::storage::{HardState, Snapshot};
 use crate::types::{LocalTime, LogIndex, NodeId, PersistId, ReadId, RoleKind, Term};
-use snapshot::{Chunk, IncomingSnapshot};
+use snapshot::{Chunk, IncomingSnapshot, Receipt};
 
 /// One node of a Raft cluster. The [crate documentation](crate) describes the contract of a step.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -178,7 +178,7 @@ impl RaftNode {
             if term > self.hard_state.term {
                 self.adopt_term(term, out);
             }
-            self.on_append_response(from, term, (round, holds), result, out);
+            self.on_append_response(from, term, round, holds, result, out);
         } else {
             let message = core::mem::replace(message, Message::TimeoutNow { term: Term::ZERO });
             self.on_rare_message(from, message, out);
@@ -210,7 +210,7 @@ impl RaftNode {
                 self.on_install_snapshot(from, term, round, Chunk { meta, offset, total, bytes: chunk }, out);
             }
             Message::InstallSnapshotResponse { term, round, index, received, done } => {
-                self.on_install_snapshot_response(from, (term, round), index, received, done, out);
+                self.on_install_snapshot_response(from, term, round, Receipt { index, received, done }, out);
             }
             Message::TimeoutNow { term } => self.on_timeout_now(from, term, out),
             Message::ReadIndex { term, id } => self.on_read_index(from, term, id, out),

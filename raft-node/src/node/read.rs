@@ -145,7 +145,11 @@ impl RaftNode {
     #[cold]
     fn release_confirmed_reads(&mut self, out: &mut Outputs) {
         let Role::Leader(Leader { reads, .. }) = &self.role else { return };
-        let Some(oldest) = reads.front().filter(|_| self.knows_commit_index()) else { return };
+        let Some(oldest) = reads.front() else { return };
+        if !self.knows_commit_index() {
+            return;
+        }
+
         let Some(confirmed) = self.confirmed_round(oldest.round) else { return };
         while let Role::Leader(Leader { reads, .. }) = &mut self.role
             && let Some(WaitingRead { id, asker, round }) = reads.front().copied()

@@ -146,7 +146,7 @@ impl Sender<'_> {
         if !matches!(content, Content::Entries) {
             // Reserve first, so that the heartbeat is built in place.
             make_room(out);
-            return self.append(to, (prev, prev_term), Entries::None, out);
+            return self.append(to, prev, prev_term, Entries::None, out);
         }
 
         let entries = self.entries_from(progress.next);
@@ -157,7 +157,7 @@ impl Sender<'_> {
                 progress.sent(progress.last_sent(), bytes);
             }
         }
-        self.append(to, (prev, prev_term), entries, out);
+        self.append(to, prev, prev_term, entries, out);
     }
 
     /// Sends everything that the follower lacks, as far as the limits allow. Without limits, sends one
@@ -181,7 +181,8 @@ impl Sender<'_> {
     pub(super) fn append(
         &self,
         to: NodeId,
-        (prev_log_index, prev_log_term): (LogIndex, Term),
+        prev_log_index: LogIndex,
+        prev_log_term: Term,
         entries: Entries,
         out: &mut Outputs,
     ) {

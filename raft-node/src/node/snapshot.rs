@@ -20,6 +20,17 @@ pub(crate) struct Chunk {
     pub(crate) bytes: Payload,
 }
 
+/// How much of a snapshot a member has.
+#[derive(Clone, Copy)]
+pub(crate) struct Receipt {
+    /// The last index that the snapshot covers.
+    pub(crate) index: LogIndex,
+    /// The number of bytes that have arrived.
+    pub(crate) received: u64,
+    /// Whether the member needs no more of it.
+    pub(crate) done: bool,
+}
+
 /// A snapshot of which some chunks have arrived, all from one leader: another leader's snapshot of the same
 /// index may have other bytes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -173,12 +184,12 @@ impl RaftNode {
     pub(crate) fn on_install_snapshot_response(
         &mut self,
         from: NodeId,
-        (term, round): (Term, u64),
-        index: LogIndex,
-        received: u64,
-        done: bool,
+        term: Term,
+        round: u64,
+        receipt: Receipt,
         out: &mut Outputs,
     ) {
+        let Receipt { index, received, done } = receipt;
         self.time_chunk(from, received, done);
         let Some(position) = self.note_response(from, term, round) else { return };
 

@@ -73,8 +73,10 @@ impl RaftNode {
     #[inline(never)]
     pub(super) fn on_flagged_response(
         &mut self,
-        (from, term): (NodeId, Term),
-        (flagged, holds): (FlaggedRound, bool),
+        from: NodeId,
+        term: Term,
+        flagged: FlaggedRound,
+        holds: bool,
         result: AppendResult,
         out: &mut Outputs,
     ) {
@@ -87,7 +89,7 @@ impl RaftNode {
         {
             leader.progress[position].is_stuck = !is_offer;
         }
-        self.count_response((from, position), (round, holds), result, out);
+        self.count_response(from, position, round, holds, result, out);
 
         if let Role::Leader(Leader { search: Some(search), .. }) = &self.role
             && let AppendResult::Accepted { match_index } = result

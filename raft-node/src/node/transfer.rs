@@ -80,7 +80,8 @@ impl RaftNode {
                 leader.successor_needs = self.commit_index;
                 if self.is_leaving() {
                     let is_committed = self.commit_index == self.log.last_index();
-                    self.step_down_for(self.best_successor().filter(|_| is_committed), out);
+                    let successor = if is_committed { self.best_successor() } else { None };
+                    self.step_down_for(successor, out);
                     return false;
                 }
                 self.append_noop_for_reads(out);

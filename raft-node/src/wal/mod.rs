@@ -246,9 +246,10 @@ impl Wal {
         &mut self,
         id: PersistId,
         write: &Write,
-        (base, log): ((LogIndex, Term), &[Entry]),
+        log: ((LogIndex, Term), &[Entry]),
         sink: &mut impl Sink,
     ) {
+        let (base, log) = log;
         self.seq += 1;
         assert!(self.origin + id.0 == self.seq, "write {id} is out of order");
 

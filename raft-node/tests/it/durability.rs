@@ -150,7 +150,8 @@ fn truncated_entries_no_longer_count_as_durable() {
     // Three entries were durable, then two. The new third entry is not durable yet.
     host.step(Input::Propose(Payload::from("x=1")));
     host.receive_only(1, accepted(3, 3));
-    assert_eq!((host.log(), host.commit()), (vec![1, 2, 3], 0));
+    assert_eq!(host.log(), vec![1, 2, 3]);
+    assert_eq!(host.commit(), 0);
     host.step(Input::Persisted(PersistId(3)));
     assert_eq!(host.commit(), 3);
 }
@@ -175,7 +176,8 @@ fn an_earlier_durable_candidacy_does_not_count_for_a_later_one() {
     host.step(Input::Campaign);
     host.step(Input::Campaign);
     host.step(Input::Persisted(PersistId(1)));
-    assert_eq!((host.letter(), host.term()), ('C', 2));
+    assert_eq!(host.letter(), 'C');
+    assert_eq!(host.term(), 2);
     host.step(Input::Persisted(PersistId(2)));
     assert_eq!(host.letter(), 'L');
 }
@@ -186,9 +188,13 @@ fn a_node_restarts_from_its_durable_state() {
     host.receive(1, append(1, 0, 0, &[1, 1], 1));
     host.receive_only(1, append(1, 2, 1, &[1], 3));
     host.receive_only(2, request_vote(2, 9, 9));
-    assert_eq!((host.term(), host.vote(), host.log().len()), (2, Some(2), 3));
+    assert_eq!(host.term(), 2);
+    assert_eq!(host.vote(), Some(2));
+    assert_eq!(host.log().len(), 3);
     host.restart();
-    assert_eq!((host.term(), host.vote(), host.log().len()), (1, None, 2));
+    assert_eq!(host.term(), 1);
+    assert_eq!(host.vote(), None);
+    assert_eq!(host.log().len(), 2);
     let out = host.receive_only(2, request_vote(2, 9, 9));
     assert!(
         matches!(out.last(), Some(Output::Persist { id: PersistId(1), .. })),
@@ -223,13 +229,11 @@ fn a_leaders_own_log_counts_only_when_it_is_repaired() {
     let mut host = Host::with(0, 1, 1, None, &[1, 1], Options::default());
     host.restart_repairing();
     host.step(Input::Campaign);
-    assert_eq!(
-        (sends(&host.sync()), host.letter()),
-        (vec![], 'C'),
-        "its candidacy rests on the recovered term"
-    );
+    assert!(sends(&host.sync()).is_empty(), "its candidacy rests on the recovered term");
+    assert_eq!(host.letter(), 'C', "its candidacy rests on the recovered term");
     host.finish_repair();
-    assert_eq!((host.letter(), host.commit()), ('L', 0));
+    assert_eq!(host.letter(), 'L');
+    assert_eq!(host.commit(), 0);
     host.propose("x");
     assert_eq!(host.commit(), 3);
 }

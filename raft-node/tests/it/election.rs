@@ -127,7 +127,8 @@ fn a_majority_of_votes_decides_an_election() {
         for (voter, granted) in votes {
             host.receive(*voter, vote(1, *granted));
         }
-        assert_eq!((host.letter(), host.term()), (expected, 1), "{voters} voters: {votes:?}");
+        assert_eq!(host.letter(), expected, "{voters} voters: {votes:?}");
+        assert_eq!(host.term(), 1, "{voters} voters: {votes:?}");
         assert_eq!(host.vote(), Some(0), "the vote stays, whatever the outcome");
     }
 }
@@ -136,9 +137,16 @@ fn a_majority_of_votes_decides_an_election() {
 fn a_node_starts_as_a_follower_with_its_durable_state() {
     let host = Host::with(1, 3, 4, Some(2), &[1, 3], Options::default());
     let view = host.view();
-    assert_eq!((view.id, view.role.letter(), view.term.0, view.vote), (NodeId(1), 'F', 4, Some(NodeId(2))));
-    assert_eq!((view.leader, view.last_log_index.0, view.log.len()), (None, 2, 2));
-    assert_eq!((view.commit_index.0, view.applied_index.0, view.peers().count()), (0, 0, 0));
+    assert_eq!(view.id, NodeId(1));
+    assert_eq!(view.role.letter(), 'F');
+    assert_eq!(view.term.0, 4);
+    assert_eq!(view.vote, Some(NodeId(2)));
+    assert_eq!(view.leader, None);
+    assert_eq!(view.last_log_index.0, 2);
+    assert_eq!(view.log.len(), 2);
+    assert_eq!(view.commit_index.0, 0);
+    assert_eq!(view.applied_index.0, 0);
+    assert_eq!(view.peers().count(), 0);
 }
 
 #[test]
@@ -150,7 +158,9 @@ fn a_node_that_hears_no_leader_campaigns_in_the_next_term() {
             out = host.run(Input::TimerFired(Timer::Election));
         }
         let term = 4 + rounds;
-        assert_eq!((host.letter(), host.term(), host.vote()), ('C', term, Some(1)));
+        assert_eq!(host.letter(), 'C');
+        assert_eq!(host.term(), term);
+        assert_eq!(host.vote(), Some(1));
         assert_eq!(
             events(&out),
             [format!("t{term}"), format!("vote t{term} 1"), format!("candidate t{term}")]
@@ -184,7 +194,8 @@ fn a_campaign_input_acts_as_an_election_timeout_and_a_leader_ignores_both() {
     let mut leader = Host::leader(3, 1, &[]);
     assert_eq!(leader.run(Input::Campaign), []);
     assert_eq!(leader.run(Input::TimerFired(Timer::Election)), []);
-    assert_eq!((leader.letter(), leader.term()), ('L', 1));
+    assert_eq!(leader.letter(), 'L');
+    assert_eq!(leader.term(), 1);
 }
 
 #[test]
@@ -211,7 +222,8 @@ fn a_node_without_a_vote_answers_and_never_campaigns() {
 fn there_is_no_election_after_the_last_term() {
     let mut host = Host::with(0, 3, u64::MAX, None, &[], Options::default());
     assert_eq!(host.run(Input::Campaign), []);
-    assert_eq!((host.letter(), host.vote()), ('F', None));
+    assert_eq!(host.letter(), 'F');
+    assert_eq!(host.vote(), None);
 }
 
 #[test]
@@ -223,7 +235,8 @@ fn a_vote_counts_once_per_voter_and_only_in_its_term() {
         host.receive(1, message);
     }
     host.receive(2, vote(1, true));
-    assert_eq!((host.letter(), host.term()), ('C', 2));
+    assert_eq!(host.letter(), 'C');
+    assert_eq!(host.term(), 2);
     host.receive(2, vote(2, true));
     assert_eq!(host.letter(), 'L');
 }
@@ -266,7 +279,9 @@ fn any_message_of_a_later_term_turns_a_node_into_a_follower() {
         for mut host in [Host::follower(3, &[1]), candidate, Host::leader(3, 3, &[1])] {
             let before = host.letter();
             let out = host.receive(1, message.clone());
-            assert_eq!((host.letter(), host.term(), host.vote()), ('F', 5, None), "{message}");
+            assert_eq!(host.letter(), 'F', "{message}");
+            assert_eq!(host.term(), 5, "{message}");
+            assert_eq!(host.vote(), None, "{message}");
             let mut expected = vec!["t5".to_owned()];
             expected.extend((before != 'F').then(|| "follower t5".to_owned()));
             assert_eq!(events(&out), expected, "{message}");
@@ -284,7 +299,9 @@ fn a_candidate_follows_a_leader_of_its_term_and_keeps_its_vote() {
     host.run(Input::Campaign);
     let out = host.receive(2, append(1, 0, 0, &[], 0));
     assert_eq!(events(&out), ["follower t1"]);
-    assert_eq!((host.letter(), host.term(), host.vote()), ('F', 1, Some(0)));
+    assert_eq!(host.letter(), 'F');
+    assert_eq!(host.term(), 1);
+    assert_eq!(host.vote(), Some(0));
     assert!(!is_granted(&mut host, 1, request_vote(1, 9, 9)));
 }
 

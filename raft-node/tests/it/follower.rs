@@ -74,7 +74,8 @@ fn a_follower_commits_up_to_the_leaders_commit_index_and_the_end_of_the_message(
         let (answer, log, committed) = after(&[1, 2], 2, append(2, prev, prev_term, new, leader_commit));
         let case = format!("prev {prev}/{prev_term} + {new:?} commit {leader_commit}");
         assert_eq!(answer, format!("t2 {expected}"), "{case}");
-        assert_eq!((log.len(), committed), (last, commit), "{case}");
+        assert_eq!(log.len(), last, "{case}");
+        assert_eq!(committed, commit, "{case}");
     }
 }
 
@@ -135,7 +136,8 @@ fn late_and_duplicated_appends_remove_nothing() {
         assert_eq!(events(&out), Vec::<String>::new());
         assert_eq!(sends(&out), [format!("1: AppendEntriesResponse t1 match {match_index}")]);
     }
-    assert_eq!((host.log(), host.commit()), (vec![1, 1, 1], 3));
+    assert_eq!(host.log(), vec![1, 1, 1]);
+    assert_eq!(host.commit(), 3);
 }
 
 #[test]
@@ -143,17 +145,21 @@ fn reordered_entries_are_rejected_until_the_gap_is_closed() {
     let mut host = Host::follower(1, &[]);
     let out = host.receive(1, append(1, 1, 1, &[1], 2));
     assert_eq!(sends(&out), ["1: AppendEntriesResponse t1 rejected prev 1 conflict 1/-"]);
-    assert_eq!((host.log().len(), host.commit()), (0, 0));
+    assert_eq!(host.log().len(), 0);
+    assert_eq!(host.commit(), 0);
     host.receive(1, append(1, 0, 0, &[1], 2));
     host.receive(1, append(1, 1, 1, &[1], 2));
-    assert_eq!((host.log().len(), host.commit()), (2, 2));
+    assert_eq!(host.log().len(), 2);
+    assert_eq!(host.commit(), 2);
 }
 
 #[test]
 fn a_follower_acknowledges_only_the_entries_of_the_message() {
     // Later entries in its log may be from a leader that has disappeared.
     let (answer, log, commit) = after(&[1, 1, 1, 1], 2, append(2, 2, 1, &[], 4));
-    assert_eq!((answer.as_str(), log.len(), commit), ("t2 match 2", 4, 2));
+    assert_eq!(answer.as_str(), "t2 match 2");
+    assert_eq!(log.len(), 4);
+    assert_eq!(commit, 2);
 }
 
 #[test]
@@ -188,7 +194,9 @@ fn a_restarted_follower_learns_the_commit_index_again() {
     host.receive(1, append(1, 0, 0, &[1, 1], 2));
     assert_eq!(host.commit(), 2);
     host.restart();
-    assert_eq!((host.commit(), host.log(), host.term()), (0, vec![1, 1], 1));
+    assert_eq!(host.commit(), 0);
+    assert_eq!(host.log(), vec![1, 1]);
+    assert_eq!(host.term(), 1);
     let out = host.receive(1, append(1, 2, 1, &[], 2));
     assert_eq!(events(&out), ["commit 2", "apply 1", "apply 2"]);
 }

@@ -91,7 +91,8 @@ impl Host {
             twin.step(self.now, input.clone(), &mut twin_out);
         }
         self.node.step(self.now, input, &mut out);
-        assert_eq!((&twin, &twin_out), (&self.node, &out));
+        assert_eq!(twin, self.node);
+        assert_eq!(twin_out, out);
         self.note_writes(&out);
         out
     }

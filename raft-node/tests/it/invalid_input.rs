@@ -184,7 +184,8 @@ fn check_invariants(host: &Host) {
     }
     if host.writes.is_empty() {
         assert_eq!(host.disk.log, view.log, "the disk matches the memory");
-        assert_eq!((host.disk.base, host.disk.snapshot.as_ref()), (view.base, view.snapshot));
+        assert_eq!(host.disk.base, view.base);
+        assert_eq!(host.disk.snapshot.as_ref(), view.snapshot);
     }
     for peer in view.peers() {
         assert!(peer.match_index < peer.next_index, "{peer:?}");

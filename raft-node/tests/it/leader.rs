@@ -58,9 +58,12 @@ fn proposals_are_pipelined_to_followers_that_keep_up() {
     }
     assert_eq!((host.peer(1), host.peer(2)), ((6, 1), (6, 1)));
     host.receive(1, accepted(2, 4));
-    assert_eq!((host.peer(1), host.peer(2), host.commit()), ((6, 4), (6, 1), 4));
+    assert_eq!(host.peer(1), (6, 4));
+    assert_eq!(host.peer(2), (6, 1));
+    assert_eq!(host.commit(), 4);
     host.receive(1, accepted(2, 3));
-    assert_eq!((host.peer(1), host.commit()), ((6, 4), 4), "the match index never decreases");
+    assert_eq!(host.peer(1), (6, 4), "the match index never decreases");
+    assert_eq!(host.commit(), 4, "the match index never decreases");
 }
 
 #[test]
@@ -111,7 +114,8 @@ fn a_lost_append_is_detected_by_the_next_heartbeat_and_sent_again() {
         ["1: AppendEntries t2 prev 1/1 +1 commit 0"]
     );
     host.receive(1, accepted(2, 2));
-    assert_eq!((host.peer(1), host.commit()), ((3, 2), 2));
+    assert_eq!(host.peer(1), (3, 2));
+    assert_eq!(host.commit(), 2);
 }
 
 #[test]
@@ -151,7 +155,8 @@ fn an_acceptance_beyond_the_leaders_log_is_ignored() {
     for match_index in [3, u64::MAX] {
         assert_eq!(host.receive(1, accepted(2, match_index)), []);
     }
-    assert_eq!((host.peer(1), host.commit()), ((3, 1), 0));
+    assert_eq!(host.peer(1), (3, 1));
+    assert_eq!(host.commit(), 0);
 }
 
 /// Raft §5.3, end: the leader's log is that of figure 7.

@@ -117,7 +117,8 @@ fn an_explicit_joint_configuration_is_left_only_on_request() {
     host.run(Input::Change(request));
     host.receive(1, accepted(2, 3));
     host.receive(3, accepted_in(2, 2, 3, false));
-    assert_eq!((host.commit(), members(&host)), (3, "voters=(0 1 2 3)&&(0 1 2)".to_owned()));
+    assert_eq!(host.commit(), 3);
+    assert_eq!(members(&host), "voters=(0 1 2 3)&&(0 1 2)");
     assert_eq!(refusal(&change(&mut host, &[add(4)])), Some(Refusal::BadChange(BadChange::Joint)));
     assert_eq!(refusal(&change(&mut host, &[])), None);
     assert_eq!(members(&host), "voters=(0 1 2 3)");
@@ -138,11 +139,13 @@ fn a_new_leader_leaves_a_joint_configuration_of_an_earlier_one() {
     let mut host = led(1);
     assert_eq!(members(&host), "voters=(0 1 3)&&(0 1 2) autoleave", "the change is not committed");
     host.receive(1, accepted(2, 3));
-    assert_eq!((host.commit(), members(&host)), (3, "voters=(0 1 3)".to_owned()));
+    assert_eq!(host.commit(), 3);
+    assert_eq!(members(&host), "voters=(0 1 3)");
     // A committed joint configuration need not be committed again in this term. No node without it can be
     // elected, and every leader leaves it in the same way (Raft §6).
     let mut host = led(2);
-    assert_eq!((host.commit(), members(&host)), (2, "voters=(0 1 3)".to_owned()));
+    assert_eq!(host.commit(), 2);
+    assert_eq!(members(&host), "voters=(0 1 3)");
     host.receive(2, accepted(2, 4));
     assert_eq!(host.commit(), 2, "the removed voter does not count");
     host.receive(3, accepted_in(2, 2, 4, false));
@@ -158,9 +161,11 @@ fn a_removed_leader_does_not_count_itself_and_steps_down_after_the_commit() {
         let mut host = if step_down_on_removal { host } else { stays() };
         change(&mut host, &[remove(0)]);
         host.receive(1, accepted(2, 3));
-        assert_eq!((host.commit(), host.letter()), (2, 'L'), "only one of the two voters has it");
+        assert_eq!(host.commit(), 2, "only one of the two voters has it");
+        assert_eq!(host.letter(), 'L', "only one of the two voters has it");
         let out = host.receive(2, accepted(2, 3));
-        assert_eq!((host.commit(), host.letter()), (3, if step_down_on_removal { 'F' } else { 'L' }));
+        assert_eq!(host.commit(), 3);
+        assert_eq!(host.letter(), if step_down_on_removal { 'F' } else { 'L' });
         assert_eq!(sends(&out).iter().any(|line| line.ends_with("commit 3")), step_down_on_removal);
         if step_down_on_removal {
             assert_eq!(host.run(Input::Campaign), [], "a removed node does not campaign");
@@ -243,7 +248,8 @@ fn a_node_without_a_vote_in_any_known_configuration_does_not_campaign() {
     for (before, after) in [(learns(&[1, 2]), learns(&[1, 2, 3])), (voters(&[1, 2]), voters(&[1, 2, 3]))] {
         let mut host = Host::boot(7, before, Durable::default(), Options::default());
         host.receive(1, append_change(1, 0, 0, after, 0));
-        assert_eq!((host.view().membership_index.0, host.commit()), (1, 0));
+        assert_eq!(host.view().membership_index.0, 1);
+        assert_eq!(host.commit(), 0);
         assert_eq!(host.run(Input::TimerFired(Timer::Election)), []);
     }
 }

@@ -34,7 +34,8 @@ fn vote_not_persisted_does_not_affect_the_vote_for_itself() {
         let mut host = Host::with(0, 3, 1, None, &[], options);
         host.run(Input::Campaign);
         host.restart();
-        assert_eq!((host.term(), host.vote()), (2, Some(0)));
+        assert_eq!(host.term(), 2);
+        assert_eq!(host.vote(), Some(0));
     }
 }
 
@@ -165,7 +166,8 @@ fn leased(options: Options, after_ms: u64) -> Host {
     host.receive(1, vote(2, true));
     host.propose("x=1");
     host.receive(1, accepted(2, 2));
-    assert_eq!((host.letter(), host.commit()), ('L', 2));
+    assert_eq!(host.letter(), 'L');
+    assert_eq!(host.commit(), 2);
     host.heartbeat();
     host.wait(after_ms);
     for round in 1..9 {

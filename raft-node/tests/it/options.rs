@@ -219,7 +219,8 @@ fn a_follower_forwards_a_command_only_with_that_option_and_a_known_leader() {
     assert_eq!(propose(false, true), refused(Some(NodeId(1))));
     assert_eq!(propose(true, false), refused(None));
     let out = propose(true, true);
-    assert_eq!((sends(&out).len(), events(&out)), (1, vec!["forwarded to 1".to_owned()]));
+    assert_eq!(sends(&out).len(), 1);
+    assert_eq!(events(&out), vec!["forwarded to 1".to_owned()]);
 }
 
 /// A leader counts forwarded commands like those of its own host.

@@ -176,7 +176,8 @@ fn there_is_no_lease_without_supporters_or_during_a_transfer() {
     host.wait(301);
     host.receive(1, accepted_in(3, 1, 1, true));
     host.heartbeat();
-    assert_eq!((host.letter(), host.view().transferring_to), ('L', None));
+    assert_eq!(host.letter(), 'L');
+    assert_eq!(host.view().transferring_to, None);
     host.receive(1, accepted_in(4, 1, 1, true));
     assert_eq!(events(&read(&mut host, 3, ReadMode::Lease)), ["read 3 at 1"]);
 }
@@ -261,7 +262,8 @@ fn a_node_with_a_later_term_can_rejoin_after_a_partition() {
         panic!("expected one response, got {response:?}")
     };
     leader.receive(2, message.clone());
-    assert_eq!((leader.letter(), leader.term()), ('F', 7));
+    assert_eq!(leader.letter(), 'F');
+    assert_eq!(leader.term(), 7);
 }
 
 /// It may have heard from a leader just before the restart.

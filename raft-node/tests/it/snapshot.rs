@@ -51,14 +51,17 @@ fn the_log_is_compacted_when_the_snapshot_is_durable() {
     let mut host = applied(Options { snapshot_keep: 1, ..Options::default() });
     let out = host.step(Input::Snapshot { index: LogIndex(4), data: [7].into() });
     assert_eq!(events(&out), ["snapshot 4/1"]);
-    assert_eq!((host.log().len(), host.view().base.0.0), (5, 0));
+    assert_eq!(host.log().len(), 5);
+    assert_eq!(host.view().base.0.0, 0);
     let (id, write) = host.writes.remove(0);
     assert_eq!(write.snapshot.as_deref().map(|snapshot| snapshot.index), Some(LogIndex(4)));
     host.disk.apply(write);
     assert_eq!(events(&host.step(Input::Persisted(id))), ["compacted 3"]);
-    assert_eq!((host.log().len(), host.disk.log.len()), (2, 5), "the disk follows with the next write");
+    assert_eq!(host.log().len(), 2, "the disk follows with the next write");
+    assert_eq!(host.disk.log.len(), 5, "the disk follows with the next write");
     host.sync();
-    assert_eq!((host.disk.base, host.disk.log.len()), ((LogIndex(3), Term(1)), 2));
+    assert_eq!(host.disk.base, (LogIndex(3), Term(1)));
+    assert_eq!(host.disk.log.len(), 2);
 }
 
 /// Otherwise a node that takes snapshots faster than its disk can write them would keep its whole log.
@@ -91,7 +94,9 @@ fn a_node_starts_from_its_snapshot_and_the_log_after_it() {
     take(&mut host, 3, b"x");
     let out = host.restart();
     assert_eq!(events(&out), ["install 3", "membership 3 voters=(0 1 2)"]);
-    assert_eq!((host.commit(), host.view().applied_index.0, host.log().len()), (3, 3, 2));
+    assert_eq!(host.commit(), 3);
+    assert_eq!(host.view().applied_index.0, 3);
+    assert_eq!(host.log().len(), 2);
     let out = host.receive(1, append(1, 5, 1, &[], 5));
     assert_eq!(events(&out), ["commit 5", "apply 4", "apply 5"]);
 }
@@ -178,12 +183,15 @@ fn chunks_are_joined_in_order_and_installed_with_the_last_one() {
     );
     assert_eq!(sends(&out), [""; 0], "the response waits for the write");
     assert_eq!(sends(&host.sync()), line("done"));
-    assert_eq!((host.commit(), host.view().base, host.log().len()), (4, (LogIndex(4), Term(2)), 0));
+    assert_eq!(host.commit(), 4);
+    assert_eq!(host.view().base, (LogIndex(4), Term(2)));
+    assert_eq!(host.log().len(), 0);
     assert_eq!(host.disk.snapshot.as_deref().map(|snapshot| &*snapshot.data), Some(&b"abcde"[..]));
     assert_eq!(answer(&mut host, append(2, 4, 2, &[2], 5)), ["1: AppendEntriesResponse t2 match 5"]);
     let out = host.restart();
     assert_eq!(events(&out), ["install 4", "membership 4 voters=(0 1 2 7)"]);
-    assert_eq!((host.commit(), host.log()), (4, vec![2]));
+    assert_eq!(host.commit(), 4);
+    assert_eq!(host.log(), vec![2]);
 }
 
 /// The snapshot covers the committed entries, so they are replaced, not removed.
@@ -284,7 +292,8 @@ fn a_later_request_never_reduces_a_pending_compaction() {
         }
         assert_eq!(host.view().base.0, LogIndex(0), "{what}");
         host.sync();
-        assert_eq!((host.view().base.0, host.disk.base.0), (LogIndex(3), LogIndex(3)), "{what}");
+        assert_eq!(host.view().base.0, LogIndex(3), "{what}");
+        assert_eq!(host.disk.base.0, LogIndex(3), "{what}");
     }
 }
 
@@ -316,5 +325,7 @@ fn a_log_that_does_not_continue_its_snapshot_is_cleared() {
     let mut host = Host::boot(0, voters(&[0, 1, 2]), disk, Options::default());
     host.restart();
     host.sync();
-    assert_eq!((host.disk.base, host.disk.log.len(), host.log().len()), ((LogIndex(4), Term(2)), 0, 0));
+    assert_eq!(host.disk.base, (LogIndex(4), Term(2)));
+    assert_eq!(host.disk.log.len(), 0);
+    assert_eq!(host.log().len(), 0);
 }

@@ -83,7 +83,8 @@ impl Pair {
     #[track_caller]
     fn assert_caught_up(&self) {
         let snapshot = self.follower.disk.snapshot.as_deref().expect("the snapshot is on the disk");
-        assert_eq!((snapshot.index, &*snapshot.data), (LogIndex(4), DATA));
+        assert_eq!(snapshot.index, LogIndex(4));
+        assert_eq!(&*snapshot.data, DATA);
         assert_eq!(snapshot.membership, *self.leader.view().membership);
         assert_eq!(self.follower.view().base, self.leader.view().base);
         assert_eq!(self.follower.view().log, self.leader.view().log);
@@ -191,7 +192,8 @@ fn a_follower_acknowledges_a_snapshot_only_when_it_is_durable() {
     let out = pair.follower.receive_only(0, message);
     assert_eq!(sends(&out), [""; 0]);
     pair.follower.restart();
-    assert_eq!((pair.follower.view().base.0.0, pair.follower.commit()), (0, 0));
+    assert_eq!(pair.follower.view().base.0.0, 0);
+    assert_eq!(pair.follower.commit(), 0);
     for _ in 0..3 {
         pair.heartbeat();
         pair.settle();

@@ -100,7 +100,8 @@ fn a_pre_candidate_enters_no_new_term_before_a_quorum_has_granted_its_pre_vote()
     let out = host.run(Input::Campaign);
     assert_eq!(events(&out), ["pre-candidate t1"]);
     assert_eq!(sends(&out), [1, 2].map(|to| format!("{to}: PreVote t2 last 1/1")));
-    assert_eq!((timers(&out), host.disk.hard.term), (vec!["set election".to_owned()], Term(1)));
+    assert_eq!(timers(&out), vec!["set election".to_owned()]);
+    assert_eq!(host.disk.hard.term, Term(1));
     assert_eq!(host.receive(1, pre_answer(1, true)), [], "this grants another term");
     let out = host.receive(1, pre_answer(2, true));
     assert_eq!(events(&out), ["t2", "vote t2 0", "candidate t2"]);
@@ -177,7 +178,8 @@ fn the_next_heartbeat_reopens_a_window_full_of_lost_messages() {
         ["1: AppendEntries t1 prev 0/0 +3 commit 0"]
     );
     host.receive(1, accepted(1, 3));
-    assert_eq!((host.peer(1), host.commit()), ((4, 3), 3));
+    assert_eq!(host.peer(1), (4, 3));
+    assert_eq!(host.commit(), 3);
 }
 
 #[test]
@@ -212,8 +214,10 @@ fn a_batch_is_sent_when_its_timer_expires_or_a_message_is_full() {
     let mut host = Host::leader_with(3, 1, &[], options);
     host.receive(1, accepted(1, 0));
     let out = host.propose("a");
-    assert_eq!((timers(&out), sends(&out)), (vec!["set batch".to_owned()], vec![]));
-    assert_eq!((timers(&host.propose("b")), host.log().len()), (vec![], 2));
+    assert_eq!(timers(&out), vec!["set batch".to_owned()]);
+    assert!(sends(&out).is_empty());
+    assert!(timers(&host.propose("b")).is_empty());
+    assert_eq!(host.log().len(), 2);
     let out = host.run(Input::TimerFired(raft_node::Timer::Batch));
     assert_eq!(sends(&out), ["1: AppendEntries t1 prev 0/0 +2 commit 0"]);
     host.propose("c");
@@ -244,10 +248,8 @@ fn a_leader_accepts_forwarded_commands_only_of_its_own_term() {
     let mut host = Host::with(0, 3, 1, None, &[], Options { forward_proposals: true, ..Options::default() });
     host.receive(1, append(1, 0, 0, &[], 0));
     let out = host.propose("x=1");
-    assert_eq!(
-        (sends(&out), events(&out)),
-        (vec!["1: Forward t1 \"x=1\"".to_owned()], vec!["forwarded to 1".to_owned()])
-    );
+    assert_eq!(sends(&out), vec!["1: Forward t1 \"x=1\"".to_owned()]);
+    assert_eq!(events(&out), vec!["forwarded to 1".to_owned()]);
     let forward = |term| Message::Forward { term: Term(term), payload: Payload::from("x=1") };
     let mut leader = Host::leader(3, 2, &[]);
     assert_eq!(leader.receive(1, forward(1)), []);

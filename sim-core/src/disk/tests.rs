@@ -82,7 +82,10 @@ impl Model {
                 lost[done.file] = kept[k].is_none();
             }
 
-            let Some(length) = kept[k].filter(|_| !lost[done.file]) else { continue };
+            if lost[done.file] {
+                continue;
+            }
+            let Some(length) = kept[k] else { continue };
             counts[k] = true;
             if done.is_append {
                 while files[done.file].len() < offset {
@@ -236,7 +239,7 @@ fn the_disk_agrees_with_a_simple_model() {
                         disk.replace(id, &bytes)
                     }
                     let mut landed = None;
-                    if is_append && trouble && stream.below(6) == 0 {
+                    if is_append && trouble && stream.one_in(6) {
                         disk.misdirect(|older| *landed.insert(stream.index(older + 3)));
                     }
                     let number = disk.operations;
@@ -279,7 +282,7 @@ fn the_disk_agrees_with_a_simple_model() {
                 4 => {
                     let kept = *stream.pick(&[CrashKeeps::Nothing, CrashKeeps::Prefix, CrashKeeps::Any]);
                     disk.mode = CrashMode { kept, torn: stream.coin(), ..CrashMode::default() };
-                    let torn = (stream.below(4) == 0).then_some(disk.operations);
+                    let torn = stream.one_in(4).then_some(disk.operations);
                     let crash = Crash { chance: &chance, process: P, life, torn, kept: None };
                     let mode = disk.mode;
                     let losses = disk.crash(&crash);

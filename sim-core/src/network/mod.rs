@@ -173,7 +173,7 @@ pub(crate) struct Network {
 
 impl Network {
     /// Creates the network for `count` processes, of which the last `bystanders` are bystanders.
-    pub(crate) fn new((count, bystanders): (u16, u16), kinds: usize, quality: LinkQuality) -> Self {
+    pub(crate) fn new(count: u16, bystanders: u16, kinds: usize, quality: LinkQuality) -> Self {
         let link = |_| Link {
             quality,
             keeps_order: false,
@@ -247,9 +247,8 @@ impl Network {
     #[cold]
     fn first_use(&mut self, from: ProcessId, to: ProcessId) -> &mut [Ordinals] {
         let first = self.ordinals.len();
-        let offset = u32::try_from(first).ok().filter(|_| first + self.kinds <= UNUSED as usize);
-        self.link_mut(from, to).first_ordinal =
-            offset.expect("fewer than 2^31 pairs of link and kind are used");
+        assert!(first + self.kinds <= UNUSED as usize, "fewer than 2^31 pairs of link and kind are used");
+        self.link_mut(from, to).first_ordinal = u32::try_from(first).expect("it is at most `UNUSED`");
         self.ordinals.resize_with(first + self.kinds, Ordinals::default);
         &mut self.ordinals[first..]
     }
@@ -315,7 +314,7 @@ mod tests {
     use super::*;
 
     fn network() -> Network {
-        Network::new((4, 0), 1, LinkQuality::default())
+        Network::new(4, 0, 1, LinkQuality::default())
     }
 
     fn open(network: &Network) -> Vec<(u16, u16)> {
@@ -328,7 +327,7 @@ mod tests {
 
     #[test]
     fn messages_of_each_link_and_kind_are_numbered_separately() {
-        let mut network = Network::new((4, 2), 3, LinkQuality::default());
+        let mut network = Network::new(4, 2, 3, LinkQuality::default());
         for number in 0..2 {
             for (from, to) in all_ends(4) {
                 let taken = [0, 1, 2].map(|kind| network.ordinal(from, to, kind, 7));
@@ -372,7 +371,7 @@ mod tests {
 
     #[test]
     fn a_bystander_is_connected_to_all_groups_until_a_partition_names_it() {
-        let mut network = Network::new((4, 1), 1, LinkQuality::default());
+        let mut network = Network::new(4, 1, 1, LinkQuality::default());
         assert_eq!(open(&network).len(), 6);
         network.partition(&[vec![P(0)], vec![P(1)]]);
         assert_eq!(open(&network), [(0, 3), (1, 3), (2, 3)]);

@@ -314,7 +314,7 @@ fn groups(stream: &mut RandomStream, order: &[ProcessId]) -> Vec<Vec<ProcessId>>
     let first = 1 + stream.index(order.len() - 1);
     let (left, right) = order.split_at(first);
     let mut groups = vec![left.to_vec(), right.to_vec()];
-    if right.len() > 1 && stream.below(4) == 0 {
+    if right.len() > 1 && stream.one_in(4) {
         let third = groups[1].split_off(1 + stream.index(right.len() - 1));
         groups.push(third);
     }
@@ -357,7 +357,7 @@ fn slower(stream: &mut RandomStream, normal: Latency, min: u64, max: u64) -> Lat
 fn wrong_clock(stream: &mut RandomStream, ppm_max: u32) -> ClockChange {
     let ppm_max = ppm_max.min(ClockChange::PPM_MAX);
     let ppm = u32::try_from(stream.between(1, u64::from(ppm_max.max(1)))).unwrap_or(ppm_max);
-    if stream.below(4) == 0 {
+    if stream.one_in(4) {
         return ClockChange::Wander { ppm, period: Span::from_millis(stream.between(10, 500)) };
     }
     let ppm = i32::try_from(ppm).unwrap_or(0);

@@ -32,7 +32,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         self.recompute_last_due(&links);
 
         for (since, id, message, condition) in in_flight {
-            let slot = self.world.reschedule((id, message, condition));
+            let slot = self.world.reschedule(id, message, condition);
             // The message keeps its age.
             if let Scheduled::Message { since: rescheduled, .. } = &mut self.world.slab[slot as usize] {
                 *rescheduled = since;

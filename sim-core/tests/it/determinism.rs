@@ -50,7 +50,8 @@ fn a_caption_counts_in_the_digest_but_its_text_is_only_for_observers() {
     watched.caption(format_args!("step {}", 1));
     assert_ne!(watched.digest(), unwatched.digest());
     unwatched.caption(UnreadCaption);
-    assert_eq!((watched.digest(), watched.records()), (unwatched.digest(), unwatched.records()));
+    assert_eq!(watched.digest(), unwatched.digest());
+    assert_eq!(watched.records(), unwatched.records());
     assert!(matches!(watched.observer().last(), Some((_, Record::Marked { text })) if text == "step 1"));
 
     watched.caption_as(MarkKind::Check, "step 2");

@@ -31,7 +31,8 @@ fn flipped_bits_are_visible_after_a_restart() {
     inject(&mut sim, flip(None, None, None));
     let found = reboot(&mut sim)[0].clone();
     let turned: u32 = found.iter().zip(b"aBcd").map(|(one, other)| (one ^ other).count_ones()).sum();
-    assert_eq!((found.len(), turned), (4, 1));
+    assert_eq!(found.len(), 4);
+    assert_eq!(turned, 1);
 }
 
 #[test]
@@ -72,7 +73,9 @@ fn a_misdirected_append_overwrites_older_bytes() {
     request(&mut sim, &[append("X"), Op::Sync]);
     sim.run_until(at(10));
     let found = survivors(&mut sim, CrashKeeps::Nothing, false)[0].clone();
-    assert_eq!((found.len(), found[4], found.iter().filter(|byte| **byte == b'X').count()), (5, 0, 1));
+    assert_eq!(found.len(), 5);
+    assert_eq!(found[4], 0);
+    assert_eq!(found.iter().filter(|byte| **byte == b'X').count(), 1);
 }
 
 #[test]
@@ -136,7 +139,8 @@ fn a_misdirected_append_belongs_to_the_generation_that_it_was_made_in() {
         request(&mut synced, &ops);
         request(&mut synced, &[Op::Sync]);
         synced.run_until(at(20));
-        assert_eq!((synced.misdirected_appends(P0, META), is_gone(&synced)), (1, expected), "{ops:?}");
+        assert_eq!(synced.misdirected_appends(P0, META), 1, "{ops:?}");
+        assert_eq!(is_gone(&synced), expected, "{ops:?}");
     }
     for_crashes(&sim, &[onto("X"), replace("z")], |crashed, survivors| {
         let is_there = crashed.misdirected_appends(P0, META) == 1 && !is_gone(crashed);

@@ -112,7 +112,8 @@ fn the_state_of_a_disk_can_be_inspected() {
     assert_eq!(state(&sim), (true, 2, 1), "one sync is released and will complete");
     sim.run_until(at(1));
     assert_eq!(state(&sim), (true, 1, 1));
-    assert_eq!((sim.disk_bytes(P0), sim.disk_capacity(P0)), (3, None));
+    assert_eq!(sim.disk_bytes(P0), 3);
+    assert_eq!(sim.disk_capacity(P0), None);
     inject(&mut sim, Fault::LimitDisk { process, bytes: Some(9) });
     let when = CrashPoint::Torn;
     inject(&mut sim, Fault::CrashAtComing { process, coming: 2, when });
@@ -124,7 +125,8 @@ fn the_state_of_a_disk_can_be_inspected() {
     assert_eq!(sim.disk_bytes(P0), 1, "lost data takes no space");
     assert_eq!(state(&sim), (true, 0, 0));
     inject(&mut sim, Fault::HealDisk { process });
-    assert_eq!((state(&sim), sim.disk_capacity(P0)), ((false, 0, 0), None));
+    assert_eq!(state(&sim), (false, 0, 0));
+    assert_eq!(sim.disk_capacity(P0), None);
 }
 
 #[test]

@@ -233,7 +233,9 @@ fn a_panic_is_recorded_with_its_message_and_location() {
         .collect();
     assert_eq!(reports.len(), 1);
     let (when, process, report) = &reports[0];
-    assert_eq!((*when, *process, report.message.as_str()), (at(30), P(0), "beat 3 is too much"));
+    assert_eq!(*when, at(30));
+    assert_eq!(*process, P(0));
+    assert_eq!(report.message.as_str(), "beat 3 is too much");
     assert!(report.place.contains("it/common.rs:"), "{}", report.place);
     assert!(!sim.is_up(P(0)));
     assert_eq!(sim.process(P(1)).unwrap().beat, 10, "the others continue");
@@ -340,7 +342,8 @@ mod gambler {
 
         fn on_message(&mut self, _: ProcessId, (): (), _: &mut Effects<'_, Self>) {}
 
-        fn on_request(&mut self, (purpose, which, latency): Self::Request, fx: &mut Effects<'_, Self>) {
+        fn on_request(&mut self, request: Self::Request, fx: &mut Effects<'_, Self>) {
+            let (purpose, which, latency) = request;
             let span: Span = fx.sample(purpose, which, latency);
             fx.note(super::Note::Clock(span.nanos()));
         }

@@ -59,7 +59,7 @@ impl User {
     }
 
     fn act(&mut self, stream: &mut RandomStream, fx: &mut Effects<'_, Self>) {
-        if self.sockets.is_empty() || stream.below(12) == 0 {
+        if self.sockets.is_empty() || stream.one_in(12) {
             let server = SocketAddrV4::new(address_of(any_process(stream)), LISTENER.port());
             let socket = fx.connect(LISTENER, server).expect("the machine exists");
             return self.add(socket, fx);
@@ -218,7 +218,7 @@ fn disturb(sim: &mut Sim, seed: u64, round: u64) {
     let mut stream = RandomStream::new(seed, "tcp", round);
     for _ in 0..150 {
         sim.request(any_process(&mut stream), Order::Random(stream.bits()));
-        if stream.below(4) == 0 {
+        if stream.one_in(4) {
             let fault = any_fault(&mut stream, seed & 1 == 0);
             if let Fault::Crash { process } | Fault::Kill { process } = fault {
                 sim.notebook_mut::<Model>().stopped.insert(process);
@@ -254,11 +254,8 @@ fn check_open_sockets(sim: &Sim, seed: u64) -> usize {
     for socket in &open {
         let outgoing = &sim.notebook::<Model>().expect("there were sockets").directions[socket];
         assert!(open.contains(&socket.other_end()), "seed {seed}: {socket:?} stays half-open");
-        assert_eq!(
-            (outgoing.arrived, outgoing.has_ended),
-            (outgoing.written.len(), outgoing.is_shut),
-            "{seed}"
-        );
+        assert_eq!(outgoing.arrived, outgoing.written.len(), "{seed}");
+        assert_eq!(outgoing.has_ended, outgoing.is_shut, "{seed}");
     }
     open.len()
 }
@@ -279,7 +276,8 @@ fn bytes_arrive_once_and_in_order_and_nothing_remains_after_the_last_close() {
         sim.run_until(sim.now().after(ms(10_000)));
         let panic = sim.observer().iter().find(|(_, record)| matches!(record, Record::Panicked { .. }));
         assert!(panic.is_none(), "seed {seed}: {panic:?}");
-        assert_eq!((sim.socket_recovery(), sim.step()), (ms(0), Step::Idle), "seed {seed}");
+        assert_eq!(sim.socket_recovery(), ms(0), "seed {seed}");
+        assert_eq!(sim.step(), Step::Idle, "seed {seed}");
 
         let count =
             |is_it: fn(&Record<(), ()>) -> bool| sim.observer().iter().filter(|it| is_it(&it.1)).count();

@@ -35,7 +35,7 @@ impl Client {
 
     pub(super) fn send_operation(&mut self, script: Script, draws: &mut impl Draws, out: &mut Vec<Output>) {
         let anywhere = script.asked.by().is_by_any_server();
-        let known = script.to.or_else(|| self.leader.filter(|_| !anywhere));
+        let known = if anywhere { script.to } else { script.to.or(self.leader) };
         let exchange = self.first_attempt(known, Purpose::Server, draws);
         self.phase = Phase::Asking { script, exchange };
         self.send(out);

@@ -89,7 +89,7 @@ impl TestClient {
     }
 }
 
-pub(super) fn send(server: u16, (request, attempt): (u64, u32), body: Body) -> Output {
+pub(super) fn send(server: u16, request: u64, attempt: u32, body: Body) -> Output {
     Output::Send { server, request: Request { id: RequestId { request, attempt }, body } }
 }
 
@@ -154,18 +154,18 @@ fn a_client_pauses_opens_a_session_calls_and_pauses_again() {
     assert_eq!(driven.step(Input::Start), [first]);
     // Opening a session is not an operation, so nothing is called yet.
     let open = opening(1, 1);
-    assert_eq!(driven.fire(ClientTimer::Think), [send(0, (1, 0), open), timeout(1)]);
+    assert_eq!(driven.fire(ClientTimer::Think), [send(0, 1, 0, open), timeout(1)]);
     assert!(!driven.client.is_pending());
     let call = |number| Output::Call { process: 1, number, asked: Asked::Write(put(number)) };
     let give_up = |number| timer(ClientTimer::GiveUp, Span::from_secs(2), Span::from_secs(2), number);
-    let asks = |number, request| send(0, (request, 0), command(5, number, put(number)));
+    let asks = |number, request| send(0, request, 0, command(5, number, put(number)));
     assert_eq!(driven.opened(1, 5), [call(1), give_up(1), asks(1, 2), timeout(1)]);
     let [cancel_timeout, cancel_give_up] = over();
     let answered = driven.done(2, Response::Written);
     assert_eq!(answered, [returned(1, Response::Written), cancel_timeout, cancel_give_up, think(2)]);
     assert_eq!(driven.fire(ClientTimer::Think), [call(2), give_up(2), asks(2, 3), timeout(2)]);
     let [cancel_timeout, cancel_give_up] = over();
-    let close = send(0, (4, 0), command(5, 3, Operation::CloseSession));
+    let close = send(0, 4, 0, command(5, 3, Operation::CloseSession));
     let last = [returned(2, Response::Written), cancel_timeout, cancel_give_up, close, Output::Done];
     assert_eq!(driven.done(3, Response::Written), last);
     assert!(driven.client.is_done());
@@ -184,7 +184,7 @@ fn put_empty_writes_the_empty_value() {
 fn a_retry_goes_to_another_server_with_the_same_session_and_number() {
     let mut driven = TestClient::calling(PUTS);
     for (attempt, server) in [(1, 1), (2, 2), (3, 0)] {
-        let again = send(server, (2, attempt), command(5, 1, put(1)));
+        let again = send(server, 2, attempt, command(5, 1, put(1)));
         assert_eq!(driven.fire(ClientTimer::Timeout), [again, timeout(1)]);
     }
     // A result counts for any attempt.
@@ -196,7 +196,7 @@ fn a_retry_goes_to_another_server_with_the_same_session_and_number() {
 #[test]
 fn a_hint_is_followed_at_once_and_the_leader_is_remembered() {
     let mut driven = TestClient::calling(PUTS);
-    let again = send(2, (2, 1), command(5, 1, put(1)));
+    let again = send(2, 2, 1, command(5, 1, put(1)));
     assert_eq!(driven.reply(2, 0, Answer::NotLeader { hint: Some(2) }), [again, timeout(1)]);
     driven.reply(2, 1, Answer::Done(Response::Written));
     assert_eq!(to(&driven.fire(ClientTimer::Think)), Some(2));
@@ -282,7 +282,8 @@ fn a_write_whose_session_expired_has_an_unknown_outcome_and_no_retry() {
     {
         let mut driven = TestClient::calling(APPENDS);
         let out = driven.reply(2, 0, answer);
-        assert_eq!((&out[0], sent(&out)), (&Output::Unknown { process: 1, number: 1 }, None));
+        assert_eq!(out[0], Output::Unknown { process: 1, number: 1 });
+        assert_eq!(sent(&out), None);
         assert_eq!(driven.client.process(), 5);
     }
 }
@@ -291,12 +292,12 @@ fn a_write_whose_session_expired_has_an_unknown_outcome_and_no_retry() {
 fn a_read_whose_session_expired_is_retried_in_a_new_session() {
     let mut driven = TestClient::calling(GETS);
     let out = driven.reply(2, 0, Answer::SessionExpired);
-    assert_eq!(out, [send(0, (3, 0), opening(1, 3)), timeout(1)]);
+    assert_eq!(out, [send(0, 3, 0, opening(1, 3)), timeout(1)]);
     assert!(driven.client.is_pending());
     // The call continues, with its original time limit.
     assert_eq!(
         driven.opened(3, 9),
-        [send(0, (4, 0), command(9, 1, Operation::Get { key: Key(0) })), timeout(1)]
+        [send(0, 4, 0, command(9, 1, Operation::Get { key: Key(0) })), timeout(1)]
     );
     let value = Response::Value(Some(value("x")));
     assert_eq!(driven.done(4, value.clone())[0], returned(1, value));
@@ -353,13 +354,14 @@ fn reads_outside_the_log_need_no_session() {
         let out = driven.fire(ClientTimer::Think);
         let asked = Asked::Read { key: Key(0), by };
         assert_eq!(out[0], Output::Call { process: 1, number: 1, asked });
-        assert_eq!(out[2], send(0, (1, 0), Body::Read { key: Key(0), by }));
+        assert_eq!(out[2], send(0, 1, 0, Body::Read { key: Key(0), by }));
         let again = driven.fire(ClientTimer::Timeout);
-        assert_eq!(again[0], send(1, (1, 1), Body::Read { key: Key(0), by }));
+        assert_eq!(again[0], send(1, 1, 1, Body::Read { key: Key(0), by }));
         let out = driven.reply(1, 0, Answer::Read { value: Some(value("x")), index: 7 });
         let returned = Returned { response: Response::Value(Some(value("x"))), served: Some(7) };
         assert_eq!(out[0], Output::Return { process: 1, number: 1, returned });
-        assert_eq!((sent(&out), out.last()), (None, Some(&Output::Done)), "there is no session to close");
+        assert_eq!(sent(&out), None, "there is no session to close");
+        assert_eq!(out.last(), Some(&Output::Done), "there is no session to close");
     }
 }
 
@@ -432,7 +434,8 @@ fn a_restarted_client_continues_where_it_stopped() {
 
     // Stopped during a pause, and while opening a session: the first operation is still to come.
     ends(&mut driven);
-    assert_eq!((driven.client.operation(), driven.client.is_done()), (0, true));
+    assert_eq!(driven.client.operation(), 0);
+    assert!(driven.client.is_done());
     assert_eq!(driven.step(Input::Start), [think(1)]);
     driven.fire(ClientTimer::Think);
     ends(&mut driven);

@@ -322,8 +322,11 @@ fn on_a_reliable_network_every_operation_is_answered_without_a_retry() {
 fn the_same_seed_gives_the_same_run() {
     for seed in 0..5 {
         let [one, other] = [(); 2].map(|()| Channel::run(&everything(), &UNRELIABLE, seed));
-        assert_eq!((&one.history, &one.log, &one.clients), (&other.history, &other.log, &other.clients));
-        assert_eq!((one.machine.hash(), &one.machine), (other.machine.hash(), &other.machine));
+        assert_eq!(one.history, other.history);
+        assert_eq!(one.log, other.log);
+        assert_eq!(one.clients, other.clients);
+        assert_eq!(one.machine.hash(), other.machine.hash());
+        assert_eq!(one.machine, other.machine);
         let next = Channel::run(&everything(), &UNRELIABLE, seed + 1);
         assert_ne!(one.history, next.history, "another seed gives another run");
     }
@@ -333,7 +336,8 @@ fn the_same_seed_gives_the_same_run() {
 fn restoring_snapshots_during_a_run_changes_nothing() {
     let often = Channel::run(&everything(), &Conditions { snapshot_every: 1, ..UNRELIABLE }, 3);
     let never = Channel::run(&everything(), &Conditions { snapshot_every: usize::MAX, ..UNRELIABLE }, 3);
-    assert_eq!((often.history, often.machine), (never.history, never.machine));
+    assert_eq!(often.history, never.history);
+    assert_eq!(often.machine, never.machine);
 }
 
 #[test]
@@ -354,7 +358,8 @@ fn omitting_an_operation_does_not_change_the_others() {
     let mut whole = asked(&UNRELIABLE);
     let part = asked(&Conditions { omitted: &[1, 7, 8, 40], ..UNRELIABLE });
     whole.retain(|(_, number), _| ![1, 7, 8, 40].contains(number));
-    assert_eq!((part.len(), part), (5 * 36, whole));
+    assert_eq!(part.len(), 5 * 36);
+    assert_eq!(part, whole);
 }
 
 #[test]

@@ -77,19 +77,23 @@ fn written() -> Outcome {
 fn scripts_are_called_at_once_and_run_one_after_the_other() {
     let mut driven = idle();
     assert_eq!(driven.step(Input::Start), []);
-    assert_eq!((driven.client.is_pending(), driven.client.queued(), driven.client.last()), (false, 0, None));
+    assert!(!driven.client.is_pending());
+    assert_eq!(driven.client.queued(), 0);
+    assert_eq!(driven.client.last(), None);
     assert!(!driven.client.has_more_to_do());
     // The call comes before the session, so that the time limit includes opening it.
-    let open = send(0, (1, 0), opening(3, 1));
+    let open = send(0, 1, 0, opening(3, 1));
     assert_eq!(driven.put(None), [call(1), give_up(1), open, timeout(1)]);
-    assert_eq!((driven.put(None), driven.read(ReadKind::Lease, Some(2))), (vec![], vec![]));
-    assert_eq!((driven.client.is_pending(), driven.client.queued()), (true, 2));
+    assert!(driven.put(None).is_empty());
+    assert!(driven.read(ReadKind::Lease, Some(2)).is_empty());
+    assert!(driven.client.is_pending());
+    assert_eq!(driven.client.queued(), 2);
     assert!(driven.client.has_more_to_do());
-    assert_eq!(driven.opened(1, 5), [send(0, (2, 0), command(5, 1, put())), timeout(1)]);
+    assert_eq!(driven.opened(1, 5), [send(0, 2, 0, command(5, 1, put())), timeout(1)]);
     let [cancel_timeout, cancel_give_up] = over();
     let returned = Returned { response: Response::Written, served: None };
     let event = Output::Return { process: 3, number: 1, returned };
-    let asks = send(0, (3, 0), command(5, 2, put()));
+    let asks = send(0, 3, 0, command(5, 2, put()));
     let next = [event, cancel_timeout, cancel_give_up, call(2), give_up(2), asks, timeout(2)];
     assert_eq!(driven.done(2, Response::Written), next);
     assert_eq!(driven.client.last(), Some(&Finished { number: 1, outcome: written() }));
@@ -98,7 +102,9 @@ fn scripts_are_called_at_once_and_run_one_after_the_other() {
     let out = driven.reply(4, 0, Answer::Read { value: Some(value("x")), index: 9 });
     let returned = Returned { response: Response::Value(Some(value("x"))), served: Some(9) };
     assert_eq!(out[0], Output::Return { process: 3, number: 3, returned });
-    assert_eq!((out.len(), driven.client.is_pending(), driven.client.is_done()), (3, false, false));
+    assert_eq!(out.len(), 3);
+    assert!(!driven.client.is_pending());
+    assert!(!driven.client.is_done());
 }
 
 #[test]
@@ -111,7 +117,8 @@ fn a_script_without_a_server_is_sent_like_an_operation_of_a_workload() {
     let unknown = Output::Unknown { process: 3, number: 2 };
     assert_eq!(driven.fire(ClientTimer::GiveUp), [unknown, cancel_timeout, cancel_give_up]);
     // The process number grows by the number of clients, and the new process opens its own session.
-    assert_eq!((driven.client.process(), driven.outcome()), (7, Outcome::Unknown));
+    assert_eq!(driven.client.process(), 7);
+    assert_eq!(driven.outcome(), Outcome::Unknown);
     assert_eq!(sent(&driven.put(None)).map(|(.., body)| body.clone()), Some(opening(7, 4)));
 }
 
@@ -120,10 +127,10 @@ fn a_script_that_names_a_server_asks_no_other() {
     let mut driven = idle();
     let open = opening(3, 1);
     assert_eq!(sent(&driven.put(Some(2))).map(|(server, _, body)| (server, body.clone())), Some((2, open)));
-    assert_eq!(driven.fire(ClientTimer::Timeout)[0], send(2, (1, 1), opening(3, 1)));
+    assert_eq!(driven.fire(ClientTimer::Timeout)[0], send(2, 1, 1, opening(3, 1)));
     driven.opened(1, 5);
     for attempt in 1..4 {
-        let again = send(2, (2, attempt), command(5, 1, put()));
+        let again = send(2, 2, attempt, command(5, 1, put()));
         assert_eq!(driven.fire(ClientTimer::Timeout), [again, timeout(1)]);
     }
     // A server that was unavailable is asked again after a wait.
@@ -147,7 +154,7 @@ fn a_refusal_of_the_only_attempt_is_certain_and_the_process_continues() {
     );
     assert_eq!(driven.fire(ClientTimer::Timeout), []);
     // The next script uses the same session and the next number, and asks the hinted leader first.
-    let asks = send(2, (4, 0), command(5, 3, put()));
+    let asks = send(2, 4, 0, command(5, 3, put()));
     assert_eq!(driven.put(None), [call(3), give_up(3), asks, timeout(3)]);
     // A hint is reported unchanged, but followed only if it names another server that exists.
     driven.done(4, Response::Written);
@@ -173,7 +180,8 @@ fn a_refusal_after_a_retry_or_a_wait_is_not_certain() {
         driven.put(Some(1));
         driven.step(input);
         assert_eq!(driven.reply(3, attempt, not_leader(None))[0], unknown);
-        assert_eq!((driven.client.process(), driven.outcome()), (7, Outcome::Unknown));
+        assert_eq!(driven.client.process(), 7);
+        assert_eq!(driven.outcome(), Outcome::Unknown);
     }
 }
 
@@ -216,7 +224,8 @@ fn a_script_that_runs_out_of_time_before_its_session_opens_is_refused() {
         driven.fire(ClientTimer::Timeout);
         let [cancel_timeout, cancel_give_up] = over();
         assert_eq!(driven.fire(ClientTimer::GiveUp), [refused(1, None), cancel_timeout, cancel_give_up]);
-        assert_eq!((driven.client.process(), driven.client.is_pending()), (3, false));
+        assert_eq!(driven.client.process(), 3);
+        assert!(!driven.client.is_pending());
         assert_eq!(driven.fire(ClientTimer::GiveUp), []);
     }
     // A read that was sent before its session expired counts as sent.
@@ -234,7 +243,7 @@ fn follower_and_local_reads_go_to_any_server_and_do_not_show_the_leader() {
         driven.put(Some(2));
         driven.done(3, Response::Written);
         let out = driven.read(by, None);
-        assert_eq!(out[2], send(0, (4, 0), Body::Read { key: Key(1), by }));
+        assert_eq!(out[2], send(0, 4, 0, Body::Read { key: Key(1), by }));
         driven.reply(4, 0, Answer::Read { value: None, index: 1 });
         assert_eq!(to(&driven.read(by, Some(1))), Some(1));
         driven.reply(5, 0, Answer::Read { value: None, index: 1 });
@@ -246,10 +255,11 @@ fn follower_and_local_reads_go_to_any_server_and_do_not_show_the_leader() {
 fn a_stop_refuses_an_unsent_script_and_a_start_continues_with_the_queue() {
     // Without a script: the session is closed.
     let mut driven = ready(OPTIONS);
-    let close = send(0, (3, 0), command(5, 2, Operation::CloseSession));
+    let close = send(0, 3, 0, command(5, 2, Operation::CloseSession));
     assert_eq!(driven.step(Input::Stop), [close, Output::Done]);
     assert_eq!(driven.put(None), [], "the script waits");
-    assert_eq!((driven.client.queued(), driven.client.is_done()), (1, true));
+    assert_eq!(driven.client.queued(), 1);
+    assert!(driven.client.is_done());
     assert!(!driven.client.has_more_to_do(), "the client is stopped");
     // While opening a session: the script is refused at once, and waiting scripts stay in the queue.
     assert_eq!(driven.step(Input::Start)[0], call(2));
@@ -263,12 +273,14 @@ fn a_stop_refuses_an_unsent_script_and_a_start_continues_with_the_queue() {
     driven.put(None);
     assert_eq!(driven.step(Input::Stop), []);
     assert_eq!(driven.done(6, Response::Written).last(), Some(&Output::Done));
-    assert_eq!((driven.outcome(), driven.client.queued()), (written(), 1));
+    assert_eq!(driven.outcome(), written());
+    assert_eq!(driven.client.queued(), 1);
     // Started with an empty queue, the client waits for scripts.
     driven.step(Input::Start);
     driven.fire(ClientTimer::GiveUp);
     driven.step(Input::Stop);
-    assert_eq!((driven.step(Input::Start), driven.client.is_done()), (vec![], false));
+    assert!(driven.step(Input::Start).is_empty());
+    assert!(!driven.client.is_done());
     assert!(matches!(driven.put(None)[0], Output::Call { number: 5, .. }));
 }
 

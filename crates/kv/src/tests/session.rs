@@ -23,7 +23,8 @@ fn a_session_is_named_by_the_index_that_opened_it() {
         let effect = Effect::Opened { session, expired: None };
         assert_eq!(applied, Applied { effect, response: Response::Opened { session } });
     }
-    assert_eq!((machine.sessions(), machine.applied()), (2, 2));
+    assert_eq!(machine.sessions(), 2);
+    assert_eq!(machine.applied(), 2);
 }
 
 #[test]
@@ -212,7 +213,8 @@ fn the_hash_depends_only_on_the_state() {
     };
     let one = state([1, 2]);
     let other = state([2, 1]);
-    assert_eq!((one.hash(), &one), (other.hash(), &other));
+    assert_eq!(one.hash(), other.hash());
+    assert_eq!(one, other);
     // Another key and value, and another maximum of sessions.
     assert_ne!(state([1, 3]).hash(), one.hash());
     assert_ne!(few(3).hash(), few(4).hash());

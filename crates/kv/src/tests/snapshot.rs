@@ -34,7 +34,8 @@ fn a_snapshot_restores_the_machine() {
     for machine in [Machine::default(), sample()] {
         let restored = Machine::restore(&machine.snapshot()).expect("the snapshot is valid");
         assert_eq!(restored, machine);
-        assert_eq!((restored.hash(), restored.snapshot()), (machine.hash(), machine.snapshot()));
+        assert_eq!(restored.hash(), machine.hash());
+        assert_eq!(restored.snapshot(), machine.snapshot());
     }
 }
 
@@ -72,7 +73,8 @@ fn a_retry_after_a_restore_is_still_a_duplicate() {
     let mut restored = Machine::restore(&machine.snapshot()).expect("the snapshot is valid");
     let again = apply(&mut restored, 1, 1, append("a"));
     assert_eq!(again.effect, Effect::Duplicate { session: SessionId(1), number: 1 });
-    assert_eq!((again.response, restored.read(KEY)), (before, Some(&value("a"))));
+    assert_eq!(again.response, before);
+    assert_eq!(restored.read(KEY), Some(&value("a")));
 }
 
 #[test]

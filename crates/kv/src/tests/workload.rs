@@ -142,7 +142,8 @@ fn local_reads_occur_only_if_a_mix_has_them() {
     let others = read(r#"{"reads": {"log": 1, "read_index": 1, "lease": 1, "follower": 1}}"#);
     assert_eq!(others.map(|workload| workload.reads.local), Ok(0));
     let local = read(r#"{"reads": {"local": 1}}"#).expect("the workload is valid");
-    assert_eq!((local.reads.weights(), wrong(&local)), ([0, 0, 0, 0, 1], Vec::new()));
+    assert_eq!(local.reads.weights(), [0, 0, 0, 0, 1]);
+    assert!(wrong(&local).is_empty());
 }
 
 #[test]
@@ -151,10 +152,8 @@ fn the_schema_has_the_limits_and_the_formats() {
     let properties = &schema["properties"];
     assert_eq!(schema["additionalProperties"], json!(false));
     for (field, least, most) in [("clients", 1, 1_000), ("operations", 1, 1_000_000), ("keys", 1, 10_000)] {
-        assert_eq!(
-            (&properties[field]["minimum"], &properties[field]["maximum"]),
-            (&json!(least), &json!(most))
-        );
+        assert_eq!(properties[field]["minimum"], json!(least));
+        assert_eq!(properties[field]["maximum"], json!(most));
     }
     assert_eq!(properties["timeout"]["type"], "string");
     assert_eq!(properties["think"]["prefixItems"][1]["pattern"], properties["timeout"]["pattern"]);

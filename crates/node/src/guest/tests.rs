@@ -13,7 +13,8 @@ impl Node for Puppet {
     type Message = ();
     type Settings = (Vec<Vec<Action<()>>>, EventLog);
 
-    fn start((script, seen): &Self::Settings, _: &Start, host: &mut impl Host<()>) -> Self {
+    fn start(settings: &Self::Settings, _: &Start, host: &mut impl Host<()>) -> Self {
+        let (script, seen) = settings;
         let mut script = VecDeque::from(script.clone());
         for action in script.pop_front().into_iter().flatten() {
             action.perform(host);

@@ -96,11 +96,11 @@ pub(crate) struct Affinity {
 impl Affinity {
     /// Starts without a core. The child must be in a process group that has only the program.
     pub(crate) fn of(child: &Child) -> Self {
-        let group = allowed().and_then(|_| group_of(Pid::from_child(child)));
         // In another PID namespace, `/proc` would describe strangers.
         let own = std::process::id().to_string();
-        let group =
-            group.filter(|_| std::fs::read_link("/proc/self").is_ok_and(|link| link.as_os_str() == &*own));
+        let is_own_proc = std::fs::read_link("/proc/self").is_ok_and(|link| link.as_os_str() == &*own);
+        let group = if allowed().is_some() && is_own_proc { group_of(Pid::from_child(child)) } else { None };
+
         // The first period is short, and ends once the program has warmed up.
         Self { group, members: None, core: None, exchanges: PERIOD - PERIOD / 16, waited: Duration::ZERO }
     }
@@ -117,7 +117,7 @@ impl Affinity {
 
     /// Returns the core for the threads that talk to the child.
     pub(crate) fn core(&self) -> Option<usize> {
-        self.core.filter(|_| self.exchanges >= FREE)
+        if self.exchanges >= FREE { self.core } else { None }
     }
 
     /// Counts time that the child took.
@@ -126,7 +126,11 @@ impl Affinity {
     }
 
     fn move_to(&mut self, core: Option<usize>) {
-        let Some(group) = self.group.filter(|_| core != self.core) else { return };
+        let Some(group) = self.group else { return };
+        if core == self.core {
+            return;
+        }
+
         self.core = core;
         let is_member = |process: &Pid| group_of(*process) == Some(group);
         // A program that has chosen its own cores keeps them.

@@ -75,7 +75,10 @@ impl Pipes {
     }
 
     fn write(&mut self) {
-        let Some(input) = self.input.as_mut().filter(|_| !self.unsent.is_empty()) else {
+        if self.unsent.is_empty() {
+            return;
+        }
+        let Some(input) = self.input.as_mut() else {
             return self.unsent.clear();
         };
         match input.write(self.unsent.as_slices().0) {

@@ -144,7 +144,8 @@ fn a_message_keeps_its_own_fields_even_with_another_term() {
         format!(r#"{{"now":5,"event":"message","from":2,"message":{json}}}"#)
     );
     let changed = message(&json).with_term(Term(4));
-    assert_eq!((changed.facts, changed.bytes), (MessageFacts::TimeoutNow { term: 4 }, 7));
+    assert_eq!(changed.facts, MessageFacts::TimeoutNow { term: 4 });
+    assert_eq!(changed.bytes, 7);
     assert!(delivered(changed).contains(&format!(r#"{own},"term":4"#)));
 }
 
@@ -293,7 +294,7 @@ fn a_damaged_line_is_read_or_gets_a_short_and_inert_error() {
         let mut line = rng.pick(&lines).clone().into_bytes();
         for _ in 0..rng.between(1, 2) {
             let begin = rng.index(line.len());
-            let piece = if rng.below(10) == 0 { bytes(rng) } else { rng.pick(&pieces).as_bytes().to_vec() };
+            let piece = if rng.one_in(10) { bytes(rng) } else { rng.pick(&pieces).as_bytes().to_vec() };
             line.splice(begin..line.len().min(begin + rng.index(3)), piece);
         }
 

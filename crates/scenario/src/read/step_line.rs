@@ -27,7 +27,10 @@ impl Scenario {
     pub fn location_of(&self, step: &str) -> Option<String> {
         let file = self.attachments.get::<SourceFile>()?;
         let is_same = file.name == self.name && has_same_shape(&file.steps, &self.steps);
-        let line = line_of_step(&file.text, step).filter(|_| is_same)?;
+        if !is_same {
+            return None;
+        }
+        let line = line_of_step(&file.text, step)?;
         Some(format!("{}:{line}", file.path))
     }
 }

@@ -299,7 +299,7 @@ impl<'a> Page<'a> {
     fn settings(&mut self, name: &str, schema: &Value) {
         let given = |field: &str, schema: &Value| self.examples.setting(name, field, schema);
         let given: words::ExampleFinder<'_> = &given;
-        let table = fields_table(schema, Some(given).filter(|_| self.examples.has_settings_of(name, schema)));
+        let table = fields_table(schema, self.examples.has_settings_of(name, schema).then_some(given));
         self.text.push_str(&table);
     }
 

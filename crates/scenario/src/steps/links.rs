@@ -249,7 +249,7 @@ shorthand!(
     "a target, or an object with `nodes`, or with `from` and `to`",
     Target,
     |nodes| HoldFields { nodes: Some(nodes), ..HoldFields::default() },
-    |full| full.nodes.as_ref().filter(|_| !full.capture)
+    |full| if full.capture { None } else { full.nodes.as_ref() }
 );
 
 /// Links to release: a target (every link from or to its nodes), or an object with `nodes`, or with `from`

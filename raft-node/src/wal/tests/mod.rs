@@ -126,12 +126,14 @@ fn only_a_torn_log_needs_repair() {
         let files = history.clean();
         let recovered = recover(&files).unwrap();
         assert!(!recovered.repair.rewrites, "seed {seed}");
-        assert_eq!((recovered.repair.cut_bytes, recovered.repair.repaired_frames), (0, 0));
+        assert_eq!(recovered.repair.cut_bytes, 0);
+        assert_eq!(recovered.repair.repaired_frames, 0);
         assert!(recovered.wal.is_idle());
         let mut torn = files;
         torn.append(File::Log, &[1, 2, 3]);
         let recovered = recover(&torn).unwrap();
-        assert_eq!((recovered.repair.cut_bytes, recovered.repair.rewrites), (3, true), "seed {seed}");
+        assert_eq!(recovered.repair.cut_bytes, 3, "seed {seed}");
+        assert!(recovered.repair.rewrites, "seed {seed}");
         assert!(!recovered.wal.is_idle());
     }
 }
@@ -172,11 +174,13 @@ fn a_recovered_tail_is_replaced_later_without_loss() {
     write_commands(&mut files, &mut wal, &mut durable, 1..=200, 1000);
     assert!(files.read(File::Tail).len() < before + 200 * 1000, "the tail was replaced");
     let recovered = recover(&files).unwrap();
-    assert_eq!((recovered.durable, recovered.repair), (durable.clone(), Repair::default()));
+    assert_eq!(recovered.durable, durable);
+    assert_eq!(recovered.repair, Repair::default());
     // The tail still works as a second copy.
     files.flip(File::Log, files.read(File::Log).len() * 8 - 1);
     let recovered = recover(&files).unwrap();
-    assert_eq!((recovered.durable, recovered.repair.repaired_frames), (durable, 1));
+    assert_eq!(recovered.durable, durable);
+    assert_eq!(recovered.repair.repaired_frames, 1);
 }
 
 /// The old files may be empty, have a torn end, or have a tail whose last frame has the same number as the
@@ -193,11 +197,13 @@ fn adopting_a_state_replaces_the_old_files() {
         wal.adopt(&adopted, &mut files);
         assert_eq!(files.settle(&mut wal), [], "{before}: the node requested no write");
         let recovered = recover(&files).unwrap();
-        assert_eq!((&recovered.durable, recovered.repair), (&adopted, Repair::default()), "{before}");
+        assert_eq!(recovered.durable, adopted, "{before}");
+        assert_eq!(recovered.repair, Repair::default(), "{before}");
         let mut durable = adopted.clone();
         write_commands(&mut files, &mut wal, &mut durable, 1..=3, 20);
         let recovered = recover(&files).unwrap();
-        assert_eq!((&recovered.durable, recovered.repair), (&durable, Repair::default()), "{before}");
+        assert_eq!(recovered.durable, durable, "{before}");
+        assert_eq!(recovered.repair, Repair::default(), "{before}");
     }
 }
 
@@ -214,7 +220,8 @@ fn waiting_syncs_are_counted_until_they_are_issued() {
         assert_eq!(wal.waiting() as u64, id, "nothing is issued while a file is replaced");
     }
     files.settle(&mut wal);
-    assert_eq!((wal.waiting(), wal.is_idle()), (0, true));
+    assert_eq!(wal.waiting(), 0);
+    assert!(wal.is_idle());
 }
 
 #[test]

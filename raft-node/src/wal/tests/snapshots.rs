@@ -27,7 +27,8 @@ fn log_with_snapshot() -> Files {
     }
     files.settle(&mut wal);
     assert_eq!(recover(&files).unwrap().durable, durable);
-    assert_eq!((durable.base.0, durable.log.len()), (LogIndex::ZERO, 6));
+    assert_eq!(durable.base.0, LogIndex::ZERO);
+    assert_eq!(durable.log.len(), 6);
     files
 }
 

@@ -41,7 +41,8 @@ impl Chaos {
     fn only_leader(&self) -> Option<usize> {
         let mut leaders =
             (0..self.hosts.len()).filter(|node| self.hosts[*node].view().role == RoleKind::Leader);
-        leaders.next().filter(|_| leaders.next().is_none())
+        let first = leaders.next()?;
+        leaders.next().is_none().then_some(first)
     }
 
     /// Returns which nodes are members: those of the last applied configuration, and those that they know. A

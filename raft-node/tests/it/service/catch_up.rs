@@ -27,7 +27,7 @@ fn base(host: &Host) -> u64 {
 #[test]
 fn a_leader_keeps_the_entries_after_a_snapshot_in_transfer_up_to_the_limit() {
     let kept = |options| base(&sending(Options { catch_up_keep: 2, ..options }));
-    assert_rule(kept, 2, ("compacts_during_snapshot", 4));
+    assert_rule(kept, 2, "compacts_during_snapshot", 4);
     assert_eq!(base(&sending(Options { catch_up_keep: 1, ..Options::default() })), 4);
 }
 

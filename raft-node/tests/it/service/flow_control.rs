@@ -15,7 +15,7 @@ fn heartbeats_do_not_repeat_an_unanswered_probe() {
         let mut host = probing(options);
         (0..5).flat_map(|_| sends_to(1, &host.heartbeat())).filter(|line| line.contains("+1")).count()
     };
-    assert_rule(repeats, 0, ("probe_with_every_heartbeat", 5));
+    assert_rule(repeats, 0, "probe_with_every_heartbeat", 5);
 }
 
 #[test]
@@ -43,7 +43,7 @@ fn a_probe_counts_as_a_message_in_flight() {
         host.receive(1, accepted(1, 0));
         (0..5).flat_map(|_| sends_to(1, &host.propose("x=1"))).count()
     };
-    assert_rule(sent, 1, ("in_flight_not_counted", 5));
+    assert_rule(sent, 1, "in_flight_not_counted", 5);
 }
 
 #[test]

@@ -69,7 +69,7 @@ fn a_late_timeout_now_elects_the_successor_only_after_the_lease_has_ended() {
         assert_eq!(successor.letter(), 'L');
         role
     };
-    assert_rule(role_during_lease, 'C', ("lease_outlives_transfer", 'L'));
+    assert_rule(role_during_lease, 'C', "lease_outlives_transfer", 'L');
 }
 
 #[test]
@@ -86,7 +86,8 @@ fn a_successor_does_not_wait_for_a_removed_predecessor_which_gives_up_its_lease(
         for from in [1, 2] {
             leader.receive(from, accepted_in(11, 1, 1, true));
         }
-        assert_eq!((leader.letter(), has_lease(&leader)), ('L', keeps_lease));
+        assert_eq!(leader.letter(), 'L');
+        assert_eq!(has_lease(&leader), keeps_lease);
     }
 }
 
@@ -107,7 +108,7 @@ fn a_removed_leader_commits_its_log_and_hands_over() {
         let out = sends(&host.receive(2, accepted(1, 3)));
         (host.letter(), host.commit(), out.iter().filter(|line| line.contains("TimeoutNow")).count())
     };
-    assert_rule(run, ('F', 3, 1), ("leaves_without_successor", ('F', 2, 0)));
+    assert_rule(run, ('F', 3, 1), "leaves_without_successor", ('F', 2, 0));
 }
 
 #[test]

@@ -30,11 +30,7 @@ fn sends_to(to: u16, out: &[Output]) -> Vec<String> {
 
 /// Checks the result of `run` without the injected bug, and with it if the build has injected bugs.
 #[track_caller]
-fn assert_rule<T: PartialEq + std::fmt::Debug>(
-    run: impl Fn(Options) -> T,
-    right: T,
-    (bug, wrong): (&str, T),
-) {
+fn assert_rule<T: PartialEq + std::fmt::Debug>(run: impl Fn(Options) -> T, right: T, bug: &str, wrong: T) {
     assert_eq!(run(Options::default()), right);
     if cfg!(feature = "mutations") {
         let mutation = bug.parse::<Mutation>().ok();

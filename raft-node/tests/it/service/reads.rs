@@ -14,7 +14,7 @@ fn reads_at_a_new_leader_share_one_empty_entry() {
         events(&host.receive(1, accepted_in(3, 1, last, false))).join(", ")
     };
     let served = "commit 1, apply 1, read 1 at 1, read 2 at 1".to_owned();
-    assert_rule(run, served, ("read_waits_for_write", String::new()));
+    assert_rule(run, served, "read_waits_for_write", String::new());
 }
 
 #[test]

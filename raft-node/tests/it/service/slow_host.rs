@@ -12,7 +12,7 @@ fn heartbeats_are_answered_at_once_and_add_no_waiting_responses() {
         let at_once = (0..3).flat_map(|_| sends(&host.receive_only(1, append(1, 2, 1, &[], 0)))).count();
         (at_once, sends(&host.sync()).len())
     };
-    assert_rule(responses, (3, 1), ("heartbeat_waits_for_disk", (0, 4)));
+    assert_rule(responses, (3, 1), "heartbeat_waits_for_disk", (0, 4));
 }
 
 #[test]
@@ -44,7 +44,7 @@ fn a_backlogged_follower_takes_no_entries_until_it_has_applied_some() {
             host.log().len()
         })
     };
-    assert_rule(lengths, [3, 4], ("no_back_pressure", [4, 4]));
+    assert_rule(lengths, [3, 4], "no_back_pressure", [4, 4]);
 }
 
 /// It does not compare the logs, and its entry 3 differs from the leader's.

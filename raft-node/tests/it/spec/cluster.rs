@@ -95,8 +95,8 @@ impl Cluster {
 
     fn node(&self, id: u16) -> usize {
         let leads = |member: &Member| matches!(member.server.role, Role::Leader { .. });
-        let leader = || self.members.iter().position(leads).filter(|_| id >= 5);
-        leader().unwrap_or_else(|| usize::from(id) % self.members.len())
+        let leader = if id >= 5 { self.members.iter().position(leads) } else { None };
+        leader.unwrap_or_else(|| usize::from(id) % self.members.len())
     }
 
     pub(super) fn act(&mut self, action: Action) -> Result<(), String> {

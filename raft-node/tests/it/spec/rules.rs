@@ -194,9 +194,16 @@ impl Server {
                 round,
                 ..
             } => {
-                let prev = (position(*prev_log_index), *prev_log_term);
+                let prev = position(*prev_log_index);
                 let round = if *term < self.term() { NO_ROUND } else { *round };
-                let result = self.on_append(from, *term, prev, entries.as_slice(), position(*leader_commit));
+                let result = self.on_append(
+                    from,
+                    *term,
+                    prev,
+                    *prev_log_term,
+                    entries.as_slice(),
+                    position(*leader_commit),
+                );
                 if let Some(result) = result {
                     self.respond(from, round, result, entries.is_empty());
                 }
@@ -281,7 +288,8 @@ impl Server {
         &mut self,
         from: NodeId,
         term: Term,
-        (prev, prev_term): (usize, Term),
+        prev: usize,
+        prev_term: Term,
         entries: &[Entry],
         leader_commit: usize,
     ) -> Option<AppendResult> {

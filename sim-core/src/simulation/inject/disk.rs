@@ -22,7 +22,9 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     }
 
     pub(super) fn arm_crash(&mut self, process: ProcessId, crash: Option<(u64, CrashPoint)>) {
-        self.world.stats.lost_at_crash_point.take_if(|_| crash.is_some());
+        if crash.is_some() {
+            self.world.stats.lost_at_crash_point = None;
+        }
         self.world.disks[process.index()].set_faults(|faults| {
             faults.crash = crash;
             faults.kept = None;
@@ -64,7 +66,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         let now = world.now;
         let timers = P::TIMERS.len();
         let deadlines = world.timers.iter().map(|timer| timer.deadline);
-        world.clocks.change((process, world.count), change, now, timers, deadlines);
+        world.clocks.change(process, world.count, change, now, timers, deadlines);
         let ids = (0..=u8::MAX).take(timers).map(TimerId);
         for timer in ids.filter(|timer| world.is_armed(process, *timer)).collect::<Vec<_>>() {
             let due = world.clocks.due(process, timer.0).max(now);

@@ -25,7 +25,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             world.emit(&mut self.observer, Record::Injected { fault: Fault::Kill { process } });
         }
 
-        let synced_lost = self.kill_on_disk(process, operation.filter(|_| is_torn)).synced;
+        let torn = if is_torn { operation } else { None };
+        let synced_lost = self.kill_on_disk(process, torn).synced;
         self.stop(process);
         self.world
             .emit(&mut self.observer, Record::Crashed { process, writes_lost: 0, synced_lost, operation });

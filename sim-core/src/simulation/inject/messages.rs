@@ -149,7 +149,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         self.world.network.dequeue(is_captured);
         let found = self.find_messages(&[Stage::InFlight], is_captured);
         for (since, id, message, condition) in self.take_in_flight(found) {
-            self.world.hold_message(&mut self.observer, (id, message, condition), Some(since));
+            self.world.hold_message(&mut self.observer, id, message, condition, Some(since));
         }
         // They may be older than the messages that were already held.
         let World { slab, network, .. } = &mut self.world;
@@ -167,7 +167,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             match condition {
                 Condition::Undecided => self.world.transmit(&mut self.observer, id, message),
                 Condition::Intact | Condition::Corrupt => {
-                    self.world.resume_captured(&mut self.observer, (id, message, condition));
+                    self.world.resume_captured(&mut self.observer, id, message, condition);
                 }
             }
         }
@@ -179,7 +179,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
 
     pub(super) fn deliver_one(&mut self, from: ProcessId, to: ProcessId, kind: Option<u8>) {
         let position = self.find_held(from, to, kind).expect("`check` found such a message");
-        self.deliver_at((from, to), position);
+        self.deliver_at(from, to, position);
     }
 
     /// Returns the position of a message in the queue of its held link.
@@ -190,7 +190,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     pub(super) fn deliver_this(&mut self, id: MessageId, copy: bool) {
         let position = self.find_held_id(&id).expect("`check` found the message");
         if !copy {
-            return self.deliver_at((id.from, id.to), position);
+            return self.deliver_at(id.from, id.to, position);
         }
         let slot = self.world.network.link(id.from, id.to).waiting[position];
         let Scheduled::Message { message, .. } = &self.world.slab[slot as usize] else {
@@ -204,7 +204,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         self.world.deliver_now(id, message, tie);
     }
 
-    fn deliver_at(&mut self, (from, to): (ProcessId, ProcessId), position: usize) {
+    fn deliver_at(&mut self, from: ProcessId, to: ProcessId, position: usize) {
         let slot = self.world.network.link_mut(from, to).waiting.remove(position);
         let slot = slot.expect("the position was just found");
         let (id, message, _) = self.world.take_message(slot);
@@ -247,9 +247,9 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             self.world.stats.duplicated += 1;
             self.world.emit(&mut self.observer, Record::Duplicated { id });
             if stage == Stage::InFlight {
-                self.world.reschedule((id, message, condition));
+                self.world.reschedule(id, message, condition);
             } else {
-                self.world.hold_message(&mut self.observer, (id, message, condition), None);
+                self.world.hold_message(&mut self.observer, id, message, condition, None);
             }
         }
     }

@@ -157,7 +157,7 @@ impl<P: Process> World<P> {
             slab: Vec::with_capacity(32),
             free: Vec::with_capacity(32),
             chance: Chance::new(seed),
-            network: Network::new((count, settings.bystanders), P::KINDS.len(), settings.link),
+            network: Network::new(count, settings.bystanders, P::KINDS.len(), settings.link),
             tcp: Tcp::new(),
             disks: (0..count).map(|_| Disk::new(P::FILES.len(), settings.disk, settings.crash)).collect(),
             clocks: Clocks::default(),

@@ -247,7 +247,7 @@ impl<P: Process> World<P> {
         }
 
         let is_at_point = halt.is_some_and(|halt| halt.operation.is_some());
-        let kept = disk.faults.kept.filter(|_| is_at_point);
+        let kept = if is_at_point { disk.faults.kept } else { None };
         let losses = disk.crash(&Crash { chance: &self.chance, process, life, torn, kept });
         if is_at_point {
             self.stats.lost_at_crash_point = Some(losses.unsynced);

@@ -53,7 +53,8 @@ impl<P: Process> World<P> {
         observer: DynObserver<'_, P>,
         process: ProcessId,
         timer: TimerId,
-        (min, max): (Span, Span),
+        min: Span,
+        max: Span,
         epoch: u64,
     ) {
         let index = Self::timer_index(process, timer);

@@ -179,7 +179,9 @@ impl<P: Process> World<P> {
     pub(crate) fn hold_message(
         &mut self,
         observer: DynObserver<'_, P>,
-        (id, message, condition): (MessageId, P::Message, Condition),
+        id: MessageId,
+        message: P::Message,
+        condition: Condition,
         since: Option<u64>,
     ) {
         let slot = self.hold_slot(observer, id);
@@ -212,7 +214,9 @@ impl<P: Process> World<P> {
     fn schedule_at(
         &mut self,
         due: VirtualTime,
-        (id, message, condition): (MessageId, P::Message, Condition),
+        id: MessageId,
+        message: P::Message,
+        condition: Condition,
         tie: u32,
     ) -> u32 {
         let since = self.records;
@@ -230,29 +234,31 @@ impl<P: Process> World<P> {
 
     /// Delivers a held message now, whatever the state of its link is.
     pub(crate) fn deliver_now(&mut self, id: MessageId, message: P::Message, tie: u32) {
-        self.schedule_at(self.now, (id, message, Condition::Intact), tie);
+        self.schedule_at(self.now, id, message, Condition::Intact, tie);
     }
 
     /// Releases a message captured in flight. It gets a new latency, but nothing else is decided again.
     pub(crate) fn resume_captured(
         &mut self,
         observer: DynObserver<'_, P>,
-        (id, message, condition): (MessageId, P::Message, Condition),
+        id: MessageId,
+        message: P::Message,
+        condition: Condition,
     ) {
         if self.network.link(id.from, id.to).open {
-            self.reschedule((id, message, condition));
+            self.reschedule(id, message, condition);
         } else {
             self.drop_message(observer, id, DropReason::Cut);
         }
     }
 
     /// Schedules a message that needs only a new latency, even if its link is cut. Returns its slab slot.
-    pub(crate) fn reschedule(&mut self, (id, message, condition): (MessageId, P::Message, Condition)) -> u32 {
+    pub(crate) fn reschedule(&mut self, id: MessageId, message: P::Message, condition: Condition) -> u32 {
         let quality = self.network.link(id.from, id.to).quality;
         let block = self.chance.message(Domain::Message, &id);
         let latency = quality.latency.sample(block.0).plus(self.network.queue_delay(id, self.now));
         let due = self.arrival(&id, latency, quality.fifo);
-        self.schedule_at(due, (id, message, condition), lower(block.1))
+        self.schedule_at(due, id, message, condition, lower(block.1))
     }
 
     /// Returns whether a message with this [position](Process::position) may be delivered. Drops it if not.

@@ -191,7 +191,8 @@ impl Shift {
     /// Converts entries of a node, without its founding entry.
     fn entries(self, first: &mut LogIndex, entries: &mut Entries) {
         let skipped = usize::from(self.indexes != 0 && first.0 == 1);
-        if let Some(Entry { term: Term(term @ 1..), .. }) = entries.as_slice().first().filter(|_| skipped > 0)
+        if skipped > 0
+            && let Some(Entry { term: Term(term @ 1..), .. }) = entries.as_slice().first()
         {
             invalid(&format!(
                 "writes an entry of term {term} at index 1, but with `founding_entry` its own entries begin \

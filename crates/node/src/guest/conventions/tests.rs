@@ -14,7 +14,8 @@ impl Node for Probe {
     type Message = MessageFacts;
     type Settings = (React, EventLog);
 
-    fn start((react, seen): &Self::Settings, start: &Start, _: &mut impl Host<MessageFacts>) -> Self {
+    fn start(settings: &Self::Settings, start: &Start, _: &mut impl Host<MessageFacts>) -> Self {
+        let (react, seen) = settings;
         seen.lock().unwrap().0 = Some(start.clone());
         Self(*react, seen.clone(), 0, None)
     }
@@ -308,7 +309,8 @@ fn ids_and_indexes_are_converted_in_both_directions() {
         1,
     );
     let own = rig.start();
-    assert_eq!((own.id, own.durable.hard.vote), (NodeId(1), Some(NodeId(3))));
+    assert_eq!(own.id, NodeId(1));
+    assert_eq!(own.durable.hard.vote, Some(NodeId(3)));
     assert_eq!(own.durable.log, [change(0, &[1, 2, 3]), change(1, &[1, 2])]);
 
     let actions = rig.handle(from(2, HEARTBEAT));
@@ -322,10 +324,8 @@ fn ids_and_indexes_are_converted_in_both_directions() {
     else {
         panic!("{actions:?}")
     };
-    assert_eq!(
-        (log.first, log.entries.as_slice()),
-        (LogIndex(1), &[change(1, &[0, 1]), change(1, &[1])][..])
-    );
+    assert_eq!(log.first, LogIndex(1));
+    assert_eq!(log.entries.as_slice(), &[change(1, &[0, 1]), change(1, &[1])][..]);
     assert_eq!(*applied, change(1, &[0, 1]));
     assert_eq!(
         sent.facts,
@@ -346,7 +346,9 @@ fn a_compacted_log_has_no_founding_entry() {
     };
     let Durable { snapshot, base, log, .. } =
         Rig::from(&[FoundingEntry], |_, _, _| {}, &start, 1).start().durable;
-    assert_eq!((snapshot.unwrap().index, base.0, log), (LogIndex(4), LogIndex(3), vec![command("a")]));
+    assert_eq!(snapshot.unwrap().index, LogIndex(4));
+    assert_eq!(base.0, LogIndex(3));
+    assert_eq!(log, vec![command("a")]);
 }
 
 #[test]

@@ -197,13 +197,15 @@ impl Checker {
         for candidate in beginning.chain(empty) {
             let own = state(candidate);
             let votes = lasts.partition_point(|last| *last <= last_of(own));
+            if votes <= voters.len() / 2 {
+                continue;
+            }
+
             let lacks = |(_, snapshot): &(&NodeKey, InitialSnapshot)| {
                 let covers = |own: InitialSnapshot| own.index > snapshot.index && own.term >= snapshot.term;
                 !own.snapshot.is_some_and(covers) && !holds_last_of(own, *snapshot)
             };
-            let Some((key, snapshot)) =
-                snapshots(&scenario.initial).find(lacks).filter(|_| votes > voters.len() / 2)
-            else {
+            let Some((key, snapshot)) = snapshots(&scenario.initial).find(lacks) else {
                 continue;
             };
 

@@ -78,11 +78,9 @@ fn of_key(
     }
 
     let mut fixes = Vec::from_iter(of_tagged(parent, expected).map(|text| Edit::of(parent, text)));
-    fixes.extend(
-        of_request(&key, &value)
-            .filter(|_| expected.contains(&"change"))
-            .map(|text| Edit::of(property, text)),
-    );
+    if expected.contains(&"change") {
+        fixes.extend(of_request(&key, &value).map(|text| Edit::of(property, text)));
+    }
 
     // `{"value": 1}` is a wrapper rather than a misspelt field.
     if key == "value" && parent.properties.len() == 1 {
@@ -336,9 +334,11 @@ fn of_text(source: &str, flaw: &Flaw) -> Vec<String> {
         let span = text::duration(source).map(|(span, _)| quoted(&span));
         fixes.extend(span.clone());
         fixes.extend(text::percentage(source).map(|(share, _)| quoted(&share)));
-        // A single duration is both the shortest and the longest.
-        let single = span.filter(|_| flaw.clue == Clue::None).map(|span| format!("[{span}, {span}]"));
-        fixes.extend(text::range(source).map(range_forms).into_iter().flatten().chain(single));
+        fixes.extend(text::range(source).map(range_forms).into_iter().flatten());
+        if flaw.clue == Clue::None {
+            // A single duration is both the shortest and the longest.
+            fixes.extend(span.map(|span| format!("[{span}, {span}]")));
+        }
 
         let has_number = source.contains(|c: char| c.is_ascii_digit());
         fixes.extend(

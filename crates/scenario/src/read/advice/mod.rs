@@ -165,7 +165,10 @@ impl<'r> Advisor<'r> {
             return Some(line);
         }
 
-        let tree = site::parse(text).filter(|_| flaw.stage == Stage::Types)?;
+        if flaw.stage != Stage::Types {
+            return None;
+        }
+        let tree = site::parse(text)?;
         Site::find(&tree, &flaw.range).example(flaw.clue).map(Help::Example)
     }
 

@@ -62,7 +62,7 @@ pub(in crate::read) fn read_all(file: &str, extra: ExtraCheck) -> Reading {
 
     // A field that the whole file lacks comes last.
     search.found.sort_by_key(|flaw| (flaw.lacks_top_field(), flaw.range.start));
-    if let Some(last) = search.found.last_mut().filter(|_| is_cut_short) {
+    if is_cut_short && let Some(last) = search.found.last_mut() {
         last.message += "\nthe file may have more problems: fix these first";
     }
     Err((search.found, search.omitted))

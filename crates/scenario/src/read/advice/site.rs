@@ -94,7 +94,7 @@ impl<'t, 'a> Site<'t, 'a> {
 
     /// Returns the field whose key is at the position.
     pub(super) fn as_key(&self) -> Option<&'t ObjectProp<'a>> {
-        self.last().property.filter(|_| self.is_key)
+        if self.is_key { self.last().property } else { None }
     }
 
     /// Returns the object that contains the key at the position.

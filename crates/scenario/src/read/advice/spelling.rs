@@ -93,7 +93,11 @@ impl Respelt {
 
 /// Returns at most `length` replacements that together remove `flaw`.
 fn chain(text: &str, flaw: &Flaw, length: usize, advisor: &mut Advisor<'_>) -> Option<Vec<Edit>> {
-    let tree = parse(text).filter(|_| length > 0 && flaw.stage == Stage::Types)?;
+    if length == 0 || flaw.stage != Stage::Types {
+        return None;
+    }
+
+    let tree = parse(text)?;
     let mut partial = Vec::new();
     for edit in of(&Site::find(&tree, &flaw.range), flaw) {
         let edited = advisor.reread(text, edit)?;
@@ -118,7 +122,7 @@ pub(super) fn of(site: &Site<'_, '_>, flaw: &Flaw) -> Vec<Edit> {
     if let Some(key) = site.as_key() {
         let name = key.name.as_str();
         let word = words::same(name, expected).map(str::to_owned);
-        let node = certain(text::node(name)).filter(|_| expected.is_empty());
+        let node = if expected.is_empty() { certain(text::node(name)) } else { None };
         return word.or(node).map(|name| Edit::of(&key.name, quoted(&name))).into_iter().collect();
     }
 

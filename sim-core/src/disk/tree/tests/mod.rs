@@ -129,7 +129,8 @@ fn a_sync_covers_only_its_file_and_only_what_came_before_it() {
         fixture.crashed(0, ANY).0.last_crash().iter().map(|fate| fate.had_sync).collect::<Vec<_>>();
     assert_eq!(had_sync, [true, false, false]);
     fixture.0.end_sync(sync, SyncOutcome::Honest);
-    assert_eq!((fixture.list(Inode::ROOT), fixture.durable()), ("a=123 b=12".into(), "a=12 b=1".into()));
+    assert_eq!(fixture.list(Inode::ROOT), "a=123 b=12");
+    assert_eq!(fixture.durable(), "a=12 b=1");
 }
 
 #[test]
@@ -266,7 +267,8 @@ fn data_whose_sync_failed_stays_lost_and_a_lie_is_damage() {
     fixture.sync_with(file, false, SyncOutcome::Failure(Unsynced::Gone));
     fixture.write(file, 2, "3");
     fixture.sync(file);
-    assert_eq!((fixture.list(Inode::ROOT), fixture.durable()), ("a=123".into(), "a=1_3".into()));
+    assert_eq!(fixture.list(Inode::ROOT), "a=123");
+    assert_eq!(fixture.durable(), "a=1_3");
     fixture.write(file, 3, "4");
     assert!(!fixture.crashed(0, CrashMode::default()).0.is_damaged());
     fixture.sync_with(file, false, SyncOutcome::Lie);
@@ -308,8 +310,10 @@ fn damage_shows_after_the_next_crash() {
     fixture.0.change(99, file, Change::Write { offset: 3, bytes: "4".into() }, Some(1));
     fixture.1 = 99;
     fixture.sync(file);
-    assert_eq!((fixture.list(Inode::ROOT), fixture.durable()), ("a=11 b=2224".into(), "a=11 b=342_".into()));
-    assert_eq!((fixture.0.misdirected, fixture.0.is_damaged()), (1, true));
+    assert_eq!(fixture.list(Inode::ROOT), "a=11 b=2224");
+    assert_eq!(fixture.durable(), "a=11 b=342_");
+    assert_eq!(fixture.0.misdirected, 1);
+    assert!(fixture.0.is_damaged());
 }
 
 #[test]

@@ -62,7 +62,7 @@ impl<P: Process> Effects<'_, P> {
     /// Sets a timer to a random delay from `min` to `max`, both included, measured by this process's clock.
     /// `epoch` is the protocol's current phase, as in [`Label::epoch`](crate::Label::epoch).
     pub fn set_random_timer(&mut self, timer: TimerId, min: Span, max: Span, epoch: u64) {
-        self.world.set_random_timer(self.observer, self.process, timer, (min, max), epoch);
+        self.world.set_random_timer(self.observer, self.process, timer, min, max, epoch);
     }
 
     /// Restarts a timer with the delay that it had last.

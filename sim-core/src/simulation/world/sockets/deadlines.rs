@@ -46,7 +46,10 @@ impl<M> Socket<M> {
     }
 
     fn next_probe(&self) -> Option<VirtualTime> {
-        let probing = self.probing().filter(|_| self.outstanding == 0)?;
+        if self.outstanding != 0 {
+            return None;
+        }
+        let probing = self.probing()?;
         Some(self.heard_at.after(probing.idle).after(probing.interval.times(self.probes.into())))
     }
 }
@@ -204,8 +207,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
 
     /// Returns the time of a socket's next probe, if it is half-open and the probe counts as recovery.
     fn half_open_probe(&self, id: SocketId, socket: &Socket<P::Message>) -> Option<VirtualTime> {
-        let due = socket.next_probe().filter(|_| self.is_half_open(id, socket));
-        due.filter(|due| due.since(self.world.now) <= RECOVERY_MAX)
+        let due = socket.next_probe()?;
+        (self.is_half_open(id, socket) && due.since(self.world.now) <= RECOVERY_MAX).then_some(due)
     }
 
     /// Returns whether a process has a connection whose other end is gone, without having learnt of that.

@@ -58,8 +58,12 @@ impl<P: Process> World<P> {
     /// Keeps a segment for the next retransmission of its socket, if that still exists.
     #[cold]
     pub(super) fn send_later(&mut self, segment: Segment<P::Message>) {
+        if segment.position.is_none() {
+            return;
+        }
+
         let id = segment.from;
-        let Some(socket) = self.tcp.socket_mut(id).filter(|_| segment.position.is_some()) else { return };
+        let Some(socket) = self.tcp.socket_mut(id) else { return };
         socket.lost.push(segment);
         socket.stuck_since.get_or_insert(self.now);
         socket.retransmits_at.get_or_insert_with(|| self.now.after(RETRANSMISSION));
