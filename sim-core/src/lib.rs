@@ -30,6 +30,7 @@ mod id;
 mod latency;
 pub mod network;
 mod notebook;
+mod order;
 mod ordinals;
 mod panics;
 mod plan;

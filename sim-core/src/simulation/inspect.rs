@@ -5,6 +5,7 @@ pub use crate::simulation::timer_control::TimerControl;
 pub use crate::stats::{Stats, Traffic};
 
 use crate::disk::{Sync, SyncOutcome};
+use crate::order;
 use crate::queue::Key;
 use crate::simulation::Simulation;
 use crate::simulation::inject::{age, matching};
@@ -143,7 +144,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     /// Returns the held messages that match, oldest first.
     pub fn all_held(&self, matches: impl Fn(&MessageId) -> bool) -> Vec<MessageId> {
         let mut held = self.find_messages(&[Stage::Held], matches);
-        held.sort_by_key(|(_, slot)| age(&self.world.slab, *slot));
+        order::sort_by_key(&mut held, |(_, slot)| age(&self.world.slab, *slot));
         held.into_iter().map(|(id, _)| id).collect()
     }
 

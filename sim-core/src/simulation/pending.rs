@@ -1,5 +1,6 @@
 //! The list of events that have yet to happen. Reading it changes nothing and is not recorded.
 
+use crate::order;
 use crate::queue::Key;
 use crate::simulation::world::{SLAB, Scheduled, TAG, TIMER, World};
 use crate::{MessageId, Process, ProcessId, TimerId, VirtualTime, WriteId};
@@ -113,7 +114,7 @@ impl<P: Process> World<P> {
             others.extend(waiting.map(|what| PendingEvent { when: Due::Resumed, what }));
         }
 
-        scheduled.sort_by_key(|(key, _)| *key);
+        order::sort_by_key(&mut scheduled, |(key, _)| *key);
         let scheduled =
             scheduled.into_iter().map(|(key, what)| PendingEvent { when: Due::At(key.due()), what });
         scheduled.chain(others).collect()

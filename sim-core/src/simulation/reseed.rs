@@ -1,10 +1,11 @@
 //! Changing the seed in the middle of a run, to try another continuation of the same past.
 
 use crate::latency::between;
+use crate::order;
 use crate::simulation::Simulation;
 use crate::simulation::world::{SLAB, Scheduled, Stage, TAG, World};
 use crate::{MessageId, Observer, Process, Span, VirtualTime};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     /// Gives all messages in flight a new latency, unless they may be pinned, share a `fifo` link with one
@@ -13,7 +14,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         let network = &self.world.network;
         let arrivals = self.world.fifo_arrivals();
         let pinned = arrivals.keys().filter(|id| network.pinned(id, || true).is_some());
-        let fixed: BTreeSet<_> = pinned.map(|id| (id.from, id.to)).collect();
+        let fixed = order::set_of(pinned.map(|id| (id.from, id.to)));
         let is_free = |id: &MessageId| {
             network.pinned(id, || true).is_none()
                 && !fixed.contains(&(id.from, id.to))
@@ -24,10 +25,10 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         let mut in_flight = self.take_in_flight(free);
         // Age does not give the order on a `fifo` link: a duplicate is as old as its original, and arrives
         // first.
-        in_flight.sort_by_key(|(_, id, ..)| arrivals.get(id));
+        order::sort_by_key(&mut in_flight, |(_, id, ..)| arrivals.get(id));
 
         let mut links: Vec<_> = in_flight.iter().map(|(_, id, ..)| (id.from, id.to)).collect();
-        links.sort_unstable();
+        order::sort_by_key(&mut links, |item| *item);
         links.dedup();
         self.recompute_last_due(&links);
 

@@ -1,10 +1,10 @@
 //! Faults that affect pending messages: drop, hold, deliver, duplicate and shuffle.
 
+use crate::order;
 use crate::queue::Key;
 use crate::simulation::Simulation;
 use crate::simulation::world::{Condition, SLAB, Scheduled, Stage, TAG, World};
 use crate::{DropReason, MessageId, Observer, Process, ProcessId, Record, VirtualTime};
-use std::collections::BTreeSet;
 
 /// Returns a filter for messages; `None` matches everything.
 pub(crate) fn matching(
@@ -106,7 +106,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
                 found.push((*id, slot));
             }
         }
-        found.sort_unstable();
+        order::sort_by_key(&mut found, |item| *item);
         found
     }
 
@@ -124,7 +124,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             };
             taken.push((since, id, message, condition));
         }
-        taken.sort_by_key(|(since, id, ..)| (*since, *id));
+        order::sort_by_key(&mut taken, |(since, id, ..)| (*since, *id));
         taken
     }
 
@@ -137,7 +137,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
 
     pub(super) fn hold_pending(&mut self, matches: impl Fn(&MessageId) -> bool) {
         let found = self.find_messages(&[Stage::InFlight], &matches);
-        let links: BTreeSet<_> = found.iter().map(|(id, _)| (id.from, id.to)).collect();
+        let links = order::set_of(found.iter().map(|(id, _)| (id.from, id.to)));
         for (from, to) in links {
             self.capture(from, to, &matches);
         }
@@ -154,7 +154,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         // They may be older than the messages that were already held.
         let World { slab, network, .. } = &mut self.world;
         let waiting = network.link_mut(from, to).waiting.make_contiguous();
-        waiting.sort_by_key(|slot| age(slab, *slot));
+        order::sort_by_key(waiting, |slot| age(slab, *slot));
         self.recompute_last_due(&[(from, to)]);
     }
 
@@ -216,9 +216,9 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     /// Delivers the held messages that match, oldest first and before any other event that is due now.
     pub(super) fn deliver_all(&mut self, matches: impl Fn(&MessageId) -> bool) {
         let mut held = self.find_messages(&[Stage::Held], matches);
-        held.sort_by_key(|(id, slot)| (age(&self.world.slab, *slot), *id));
-        let slots: BTreeSet<u32> = held.iter().map(|(_, slot)| *slot).collect();
-        let links: BTreeSet<_> = held.iter().map(|(id, _)| (id.from, id.to)).collect();
+        order::sort_by_key(&mut held, |(id, slot)| (age(&self.world.slab, *slot), *id));
+        let slots = order::set_of(held.iter().map(|(_, slot)| *slot));
+        let links = order::set_of(held.iter().map(|(id, _)| (id.from, id.to)));
         for (from, to) in links {
             self.world.network.link_mut(from, to).waiting.retain(|slot| !slots.contains(slot));
         }
@@ -232,7 +232,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     pub(super) fn duplicate_pending(&mut self, matches: impl Fn(&MessageId) -> bool) {
         let pending = self.find_messages(&[Stage::InFlight, Stage::Held], |_| true);
         // Forget the copy counters of messages that are no longer pending.
-        let names: BTreeSet<MessageId> = pending.iter().map(|(id, _)| id.original()).collect();
+        let names = order::set_of(pending.iter().map(|(id, _)| id.original()));
         self.world.network.copies.retain(|id, _| names.contains(id));
 
         for (id, slot) in pending.into_iter().filter(|(id, _)| matches(id)) {
@@ -257,10 +257,10 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     pub(super) fn shuffle(&mut self, matches: impl Fn(&MessageId) -> bool) {
         let network = &self.world.network;
         let is_loose = |id: &MessageId| matches(id) && !network.link(id.from, id.to).quality.fifo;
-        let in_flight: BTreeSet<u32> =
-            self.find_messages(&[Stage::InFlight], is_loose).into_iter().map(|(_, slot)| slot).collect();
-        let held: BTreeSet<u32> =
-            self.find_messages(&[Stage::Held], is_loose).into_iter().map(|(_, slot)| slot).collect();
+        let in_flight =
+            order::set_of(self.find_messages(&[Stage::InFlight], is_loose).into_iter().map(|(_, slot)| slot));
+        let held =
+            order::set_of(self.find_messages(&[Stage::Held], is_loose).into_iter().map(|(_, slot)| slot));
 
         let mut arrivals: Vec<Key> = self
             .world
@@ -268,7 +268,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             .keys()
             .filter(|key| key.what() & TAG == SLAB && in_flight.contains(&key.what()))
             .collect();
-        arrivals.sort_unstable();
+        order::sort_by_key(&mut arrivals, |item| *item);
         self.permute(&arrivals.iter().map(|key| key.what()).collect::<Vec<_>>());
 
         for (from, to) in self.world.network.held() {
@@ -296,7 +296,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             };
             drawn.push((chance.shuffle(id, *now), *id, *slot));
         }
-        drawn.sort_unstable();
+        order::sort_by_key(&mut drawn, |item| *item);
         let taken: Vec<Scheduled<P>> = drawn
             .into_iter()
             .map(|(_, _, from)| core::mem::replace(&mut slab[from as usize], Scheduled::Vacant))

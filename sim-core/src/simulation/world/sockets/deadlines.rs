@@ -4,6 +4,7 @@
 //! power, and a probe.
 
 use super::state::{Arrival, Body, Phase, Socket};
+use crate::order;
 use crate::queue::Key;
 use crate::simulation::world::{DynObserver, SLAB, Scheduled, TAG, World};
 use crate::tcp::{Failure, KeepAlive, RETRANSMISSION, SocketId};
@@ -93,7 +94,7 @@ impl<P: Process> World<P> {
             self.fail_socket(observer, id, Failure::TimedOut);
         } else if can_arrive {
             socket.retransmits_at = None;
-            socket.lost.sort_by_key(|segment| segment.position);
+            order::sort_by_key(&mut socket.lost, |segment| segment.position);
             for segment in core::mem::take(&mut socket.lost) {
                 self.send_segment(observer, segment);
             }
