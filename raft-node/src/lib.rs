@@ -113,6 +113,18 @@
 //! With the feature `mutations`, [`Options::mutation`] makes a node misbehave like a known bug of some
 //! Raft implementation. Use this to check that your tests find such bugs. Without the feature, none of this
 //! code is in the build.
+//!
+//! # Source files
+//!
+//! | path in `src/` | contents |
+//! |---|---|
+//! | `node/` | the rules, one file for each topic |
+//! | `durability.rs`, `storage.rs`, `wal/` | messages that wait for writes; the durable state; its bytes on a disk |
+//! | `membership/` | configurations and their quorums |
+//! | `catalogue/`, `mutations/` | the names of the injected bugs; their wrong rules |
+//!
+//! A new option needs its field in `config.rs` and its rule here, then `raft/` and `steps/checker/raft.rs` of
+//! `seaworthy-scenario`, and `build/` of the runner. `mutations/mod.rs` says how to add an injected bug.
 
 #[macro_use]
 mod mutations;

@@ -1,4 +1,13 @@
 //! Local clocks: drift, jumps, and what a process reads from its own clock.
+//!
+//! # The model
+//!
+//! A run has one true time, the [`VirtualTime`], which orders all events. Each process also has a clock,
+//! which shows the true time until a [`ClockChange`] makes it wrong.
+//!
+//! The rate of a clock affects both what the process reads and how long its timers take. If a clock is 25 %
+//! too fast, a timer of 100 ms fires after 80 ms of true time. A jump affects only what the process reads, as
+//! on a machine whose timers use a monotonic clock.
 
 use crate::{Digest, Encode, ProcessId, Span, VirtualTime};
 

@@ -17,6 +17,18 @@
 //! what is decided: the latency of the third `Vote` message from process 1 to process 2 in epoch 7, for
 //! example. So if you remove a fault or a message from a run, all other messages keep their latency and loss.
 //! This makes it possible to shrink a failing run step by step.
+//!
+//! # Source files
+//!
+//! | path in `src/` | contents |
+//! |---|---|
+//! | `simulation/`, `queue.rs` | the event loop, the world that it changes, and the injection of faults |
+//! | `network/`, `tcp.rs`, `clock.rs` | the models of links, connections and clocks |
+//! | `disk/` | the model of a disk; its `tree/` has files and directories |
+//! | `fault/`, `plan/` | faults as data, with the steps to add one; random plans of them |
+//! | `chance.rs`, `stream.rs` | random draws by key, and in sequence |
+//! | `record/`, `digest.rs`, `trace/` | what happened, its hash, and its file; a new kind of record starts in `record/` |
+//! | `panics/` | how a process dies |
 
 mod bandwidth;
 mod bits;

@@ -36,6 +36,9 @@
 //! Machine and clients are plain data: they take inputs and return values. This crate must not know how
 //! commands are replicated, or where machine and clients run. The host supplies the network, the timers and
 //! the random numbers ([`Draws`]).
+//!
+//! In the source, `machine/` has the rules of sessions, and `client/` those of retries. `model.rs` is a
+//! second, simple state machine to compare the first with.
 
 mod bytes;
 mod client;

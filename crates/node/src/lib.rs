@@ -57,6 +57,20 @@
 //! | [`Implementation`] | a node type with its declaration, ready to run |
 //! | [`Tampering`] | bugs to inject around your node, to see that the search finds them |
 //! | [`Actions`] | a host that only records, for unit tests and for async code |
+//!
+//! # Source files
+//!
+//! | path in `src/` | contents |
+//! |---|---|
+//! | `node.rs`, `event.rs`, `host/` | the trait, what goes into a node, and what it can do |
+//! | `declaration/`, `abilities.rs` | what a node offers, and how it is run |
+//! | `builtin/` | our own node behind the trait |
+//! | `guest/` | validates and completes the actions of other nodes, and adapts to their `conventions/` |
+//! | `tampering.rs`, `transcript.rs` | bugs around any node; what a node got and answered |
+//!
+//! A new feature or convention needs its row in `declaration/mod.rs` and in `docs/node-protocol.md`, and its
+//! constant in `go/node/`. A feature takes effect in the runner's `fit/` or in an oracle, and has a step in
+//! `node_check/declared.rs` of `seaworthy-cli`. A convention takes effect in `guest/conventions/`.
 
 mod abilities;
 mod builtin;

@@ -2,6 +2,9 @@
 //! protocol.
 //!
 //! Owns the child processes and their time limits. Must not know scenarios or the command line.
+//!
+//! `wire/` has the protocol, and `child.rs` one process. `program/` runs nodes in such processes. Its
+//! `pipeline.rs`, and `affinity/`, make the switches between processes fewer and cheaper.
 
 mod affinity;
 mod child;

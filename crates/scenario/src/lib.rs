@@ -24,6 +24,20 @@
 //! Every field of the file is a field of a type here, with the same name and documentation. [`Step`] has all
 //! steps, [`Predicate`] all conditions, [`Target`] all ways to name nodes, and [`schema()`] the JSON schema
 //! for editors.
+//!
+//! # Source files
+//!
+//! | path in `src/` | contents |
+//! |---|---|
+//! | `document/` | the scenario as a whole, and the checks of its fields |
+//! | `steps/`, `target/` | the language: steps with their checks, `predicate/`, and the ways to name nodes |
+//! | `shorthand.rs`, `inline.rs` | read the short forms, which `shortest.rs` writes |
+//! | `read/` | reads a file, and reports errors with positions and advice |
+//! | `reference/` | writes the reference page |
+//!
+//! `steps/mod.rs` says how to add a step, and `steps/predicate/mod.rs` how to add a predicate. A new drill
+//! needs `drill.rs`, its execution in `drills/` of the runner, its kinds in `scope/kinds.rs` of
+//! `seaworthy-fuzz`, and `RARE_DRILLS` in `swarm/service.rs` there if few nodes can run it.
 
 mod answer;
 mod bounds;

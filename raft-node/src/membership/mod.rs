@@ -1,4 +1,8 @@
 //! Configurations: which nodes are members of a cluster, and which of them vote (Raft §6, thesis §4).
+//!
+//! A decision needs a majority of the voters. Learners receive the log, and do not count. A joint
+//! configuration has two sets of voters and needs a majority of each: from {0, 1, 2} to {2, 3, 4}, nodes 1, 2
+//! and 3 are a quorum, and nodes 0, 1 and 2 are not.
 
 mod change;
 mod history;

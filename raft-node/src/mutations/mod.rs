@@ -2,7 +2,7 @@
 //!
 //! `catalogue` lists them. These modules hold the wrong version of each rule; a rule that has one calls
 //! it with `bug_hook!`. To add a bug, add a row to the catalogue and an arm to the hook of the rule that it
-//! breaks.
+//! breaks. Then write a scenario in `scenarios/mutations/` that fails with it and passes without it.
 //!
 //! Do not read these modules while you tune the search: the bugs in `Mutation::HELD_OUT` measure it.
 

@@ -1,4 +1,11 @@
 //! The follower's side of replication (Raft §5.3; figure 2, "AppendEntries RPC, Receiver implementation").
+//!
+//! A follower accepts entries only if its log has the entry before them, with the same term. Otherwise it
+//! rejects them, and says where the logs may conflict. It removes entries only from the first one that
+//! conflicts with a new one: if it has entries 1 to 5, a late message with entry 3 leaves 4 and 5 in place.
+//!
+//! It commits up to the leader's commit index, but not beyond the last index that the message has shown to
+//! match. It acknowledges an entry only when that is durable.
 
 use super::RaftNode;
 use crate::entry::Entries;

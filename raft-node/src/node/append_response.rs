@@ -1,4 +1,11 @@
 //! The leader's reactions to the responses of its followers (Raft §5.3, §5.4.2).
+//!
+//! An entry is committed when a quorum has stored it and it is of the leader's own term. Entries of earlier
+//! terms are committed only along with such an entry. With five voters that have stored up to 7, 7, 5, 4 and
+//! 2, the leader commits index 5 if that entry is of its term.
+//!
+//! After a rejection, the leader goes back to the conflict that the follower names, and sends from there.
+//! It ignores responses to another leader, and rejections from before its latest retry.
 
 use super::RaftNode;
 use super::replicate::Content;

@@ -1,4 +1,7 @@
 //! Taking snapshots and compacting the log (Raft §7).
+//!
+//! The host decides when to take a snapshot. The node drops the entries that it covers only once it is
+//! durable. Options keep some of those entries, so that a follower that is a little behind needs no snapshot.
 
 use std::sync::Arc;
 

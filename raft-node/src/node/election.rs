@@ -1,5 +1,12 @@
 //! Elections: campaigning, voting and counting votes (Raft §5.2, §5.4.1), and the protection of a live leader
 //! (thesis §4.2.3).
+//!
+//! A voter whose election timer fires advances its term, and votes for itself. It asks the other voters once
+//! that is durable, and leads when a quorum has granted its vote.
+//!
+//! A node grants one vote in a term, and only to a candidate whose log is at least as up to date as its own.
+//! The last terms decide, then the lengths: a log that ends at index 3 in term 2 beats one that ends at index
+//! 9 in term 1. Between equal logs, a node refuses a candidate with a lower priority than its own.
 
 use super::RaftNode;
 use crate::membership::quorum::VoteOutcome;

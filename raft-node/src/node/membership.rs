@@ -1,4 +1,11 @@
 //! Configuration changes (Raft §6, thesis §4).
+//!
+//! A configuration is a log entry. It is in force on a node as soon as that node appends it, and the earlier
+//! one is in force again if the entry is removed.
+//!
+//! The leader accepts a change only if the previous one is committed, it has committed an entry of its own
+//! term, and no leadership transfer is in progress. Once a change is committed, the leader notifies removed
+//! members, and leaves a joint configuration if that one ends by itself.
 
 use std::sync::Arc;
 

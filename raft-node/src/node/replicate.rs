@@ -1,4 +1,9 @@
 //! The leader's side of replication: what it sends (Raft §5.3). `append_response` handles the responses.
+//!
+//! The leader sends to each member in one of three ways. It *probes* with one message until it knows where
+//! the logs agree. Then it *replicates*: it sends new entries without waiting for answers, within the limits
+//! of the options. If the member needs entries that are compacted, it sends a *snapshot*, one chunk at a
+//! time.
 
 use std::sync::Arc;
 

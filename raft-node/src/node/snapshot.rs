@@ -1,4 +1,9 @@
 //! Sending snapshots, and installing those of a leader (Raft §7).
+//!
+//! A snapshot travels in chunks, and the follower answers each with the number of bytes that it has. All
+//! chunks must come from one leader. With the last one, the snapshot replaces the follower's log, state
+//! machine and configuration. A follower that has the snapshot's last entry, or has committed its index,
+//! installs nothing.
 
 use std::sync::Arc;
 

@@ -1,4 +1,8 @@
 //! Leadership transfer (thesis §3.10), on request or because the leader was removed.
+//!
+//! The leader takes no commands during a transfer. Once the successor has the whole log, the leader tells it
+//! to campaign at once (`TimeoutNow`), and repeats that with each heartbeat. If the transfer expires, it
+//! gives up.
 
 use super::RaftNode;
 use super::replicate::Content;

@@ -175,6 +175,7 @@ fn chunks_are_joined_in_order_and_installed_with_the_last_one() {
     assert_eq!(answer(&mut host, part(2, (4, 2), 0, 5, b"abc")), line("received 3"));
     assert_eq!(answer(&mut host, part(2, (4, 2), 0, 5, b"abc")), line("received 3"), "duplicated");
     assert_eq!(answer(&mut host, part(2, (4, 2), 3, 5, b"def")), line("received 3"), "too many bytes");
+
     let out = host.receive_only(1, part(2, (4, 2), 3, 5, b"de"));
     assert_eq!(
         events(&out),

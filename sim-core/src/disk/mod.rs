@@ -1,4 +1,26 @@
 //! Disks: their latencies, and what can go wrong with them.
+//!
+//! # The model
+//!
+//! Each process has one disk. It appends to a file, or replaces a file as a whole. Both take effect at once,
+//! but are not durable. A sync takes time ([`DiskQuality`]), and makes all earlier operations durable, in all
+//! files. Syncs complete in the order in which they were issued.
+//!
+//! A crash keeps all durable operations. The [`CrashMode`] says which of the others survive: none, the oldest
+//! ones, or any, and whether the last survivor can be torn. For example, a process appends `a`, waits for a
+//! sync, appends `b` and `c`, and crashes. Its file then has:
+//!
+//! | [`CrashKeeps`] | contents |
+//! |---|---|
+//! | `Nothing` | `a` |
+//! | `Prefix` | `a`, `ab` or `abc` |
+//! | `Any` | one of those, or `a`, a zero and `c` |
+//!
+//! A disk does nothing else wrong until a [`Fault`](crate::Fault) says so. It can then stall, be full, fail
+//! an operation or a sync ([`Unsynced`]), lie about syncs ([`FsyncMode`]), flip bits, or write an append to
+//! the wrong place. A process sees flipped bits and misplaced appends only when it next boots.
+//!
+//! A process with its own storage code uses the files and directories of a [`tree`] instead.
 
 mod crash;
 mod hash;

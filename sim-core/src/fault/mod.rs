@@ -1,4 +1,17 @@
 //! Faults that can be injected into a run.
+//!
+//! A fault is plain data. It changes a link, a process, a disk or a clock at the moment of its injection, and
+//! is recorded. [`Fault`] says what each one does, and which ones a protocol must tolerate. The models that
+//! they act on are in [`network`](crate::network), [`disk`](crate::disk) and [`clock`](crate::clock).
+//!
+//! To add a fault, edit:
+//!
+//! - this file, and `encode.rs` for the digest;
+//! - `simulation/inject/`: its validation in `check.rs`, its arm in `mod.rs`, and `effect.rs` if it can do
+//!   nothing;
+//! - `record/mark.rs` for its kind, and `words/faults.rs` of `seaworthy-view` for its name.
+//!
+//! Then add a step for it to the scenario format.
 
 mod encode;
 

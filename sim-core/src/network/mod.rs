@@ -1,4 +1,21 @@
 //! The network: properties of links, and pins that fix what happens to certain messages.
+//!
+//! # The model
+//!
+//! Each ordered pair of processes has a link of its own, so a fault can affect one direction only. When a
+//! process sends a message, its link decides in this order:
+//!
+//! 1. A closed link drops it. A link is closed if it is cut, if one of its ends is isolated, or if a
+//!    partition separates its ends.
+//! 2. A held link keeps it until a fault releases, delivers or drops it.
+//! 3. A [`MessagePin`] that matches gives it a fixed latency, or drops it.
+//! 4. Otherwise the link's [`LinkQuality`] applies. The message gets a random latency, and may be lost,
+//!    duplicated, delayed further or corrupted. With a limited bandwidth, it first waits for earlier
+//!    messages.
+//!
+//! Messages overtake each other, unless their link is `fifo`. A process never sees a corrupted message: it is
+//! dropped on arrival, as by a checksum. A message for a process that is down is dropped too, and one for a
+//! paused process waits. Each drop is recorded with its [`DropReason`].
 
 mod connectivity;
 mod send_queues;

@@ -1,4 +1,17 @@
 //! The simulation: its settings, and the methods that set it up, drive it and read its results.
+//!
+//! A simulation has processes, a world and an observer. One step takes the earliest event from the world's
+//! queue, advances the time to it, and calls a handler of one process. A handler takes no time. It acts
+//! through [`Effects`], which changes the world and adds later events to the queue. Everything that happens
+//! becomes a record, which goes into the digest and to the observer.
+//!
+//! | module | contents |
+//! |---|---|
+//! | `run.rs` | the event loop, and how processes start and stop |
+//! | `world/` | the state outside the processes; its `process/` has [`Process`] and [`Effects`] |
+//! | `inject/` | validates and applies faults |
+//! | `inspect.rs`, `pending.rs`, `held.rs` | read the state without a record |
+//! | `timer_control.rs`, `reseed.rs` | control one timer; continue a run with another seed |
 
 mod held;
 mod inject;

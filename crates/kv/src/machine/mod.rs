@@ -1,5 +1,15 @@
 //! The replicated state machine: keys with values, and sessions that make each command take effect once.
 //!
+//! A client opens a session, whose id is the index of that log entry, and numbers its commands in it. The
+//! session remembers its last number and response. If that number is 4:
+//!
+//! - a command with a higher number is executed;
+//! - command 4 is a retry: it gets the same response, and is not executed;
+//! - a command with a lower number is stale, and is not executed.
+//!
+//! The number of sessions is limited. Opening one more expires the least recently active one, whose commands
+//! are refused from then on. An entry that is no command only changes the machine's hash.
+//!
 //! Must not know how the log is replicated. The sessions are those of Ongaro, "Consensus: bridging theory and
 //! practice", §6.3.
 

@@ -81,6 +81,7 @@ fn scripts_are_called_at_once_and_run_one_after_the_other() {
     assert_eq!(driven.client.queued(), 0);
     assert_eq!(driven.client.last(), None);
     assert!(!driven.client.has_more_to_do());
+
     // The call comes before the session, so that the time limit includes opening it.
     let open = send(0, 1, 0, opening(3, 1));
     assert_eq!(driven.put(None), [call(1), give_up(1), open, timeout(1)]);
@@ -97,6 +98,7 @@ fn scripts_are_called_at_once_and_run_one_after_the_other() {
     let next = [event, cancel_timeout, cancel_give_up, call(2), give_up(2), asks, timeout(2)];
     assert_eq!(driven.done(2, Response::Written), next);
     assert_eq!(driven.client.last(), Some(&Finished { number: 1, outcome: written() }));
+
     // A lease read goes to the server that the script names.
     assert_eq!(to(&driven.done(3, Response::Written)), Some(2));
     let out = driven.reply(4, 0, Answer::Read { value: Some(value("x")), index: 9 });
@@ -261,12 +263,14 @@ fn a_stop_refuses_an_unsent_script_and_a_start_continues_with_the_queue() {
     assert_eq!(driven.client.queued(), 1);
     assert!(driven.client.is_done());
     assert!(!driven.client.has_more_to_do(), "the client is stopped");
+
     // While opening a session: the script is refused at once, and waiting scripts stay in the queue.
     assert_eq!(driven.step(Input::Start)[0], call(2));
     driven.put(Some(1));
     let [cancel_timeout, cancel_give_up] = over();
     assert_eq!(driven.step(Input::Stop), [refused(2, None), cancel_timeout, cancel_give_up, Output::Done]);
     assert_eq!(driven.client.queued(), 1);
+
     // After sending: the operation is finished, and no other is started.
     assert_eq!(driven.step(Input::Start)[0], call(3));
     driven.opened(5, 9);
@@ -275,6 +279,7 @@ fn a_stop_refuses_an_unsent_script_and_a_start_continues_with_the_queue() {
     assert_eq!(driven.done(6, Response::Written).last(), Some(&Output::Done));
     assert_eq!(driven.outcome(), written());
     assert_eq!(driven.client.queued(), 1);
+
     // Started with an empty queue, the client waits for scripts.
     driven.step(Input::Start);
     driven.fire(ClientTimer::GiveUp);

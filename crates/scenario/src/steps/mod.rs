@@ -1,7 +1,15 @@
 //! Steps: one table with their verbs, and for each kind a module with their values and checks.
 //!
-//! To add a step, write a row of [`steps`], its value with a [`StepValue`] in the module for its kind, and
-//! its arm in `steps/execute.rs` of the runner. The schema and the reference follow from them.
+//! To add a step, edit the files below. The schema and the reference follow from them.
+//!
+//! - Here: a row of [`steps`], its value with a [`StepValue`] in the module for its kind, and an example in
+//!   `read/advice/examples.rs`. Call its nodes `nodes`. If it needs only one field, give it a `shorthand!`
+//!   and a case in `shortest.rs`.
+//! - The runner: its arm in `steps/execute.rs`, its caption in `steps/mod.rs`, its kind in `steps/marks.rs`
+//!   if it injects one kind of fault, and `fit/` if some nodes cannot do it.
+//! - `seaworthy-fuzz`: its arm in `scope/kinds.rs`. Draw it, with its durations in `scope/timing.rs`, or list
+//!   it in `NOT_DRAWN` of `swarm/tests.rs`.
+//! - `tests/it/steps/`: an example that fails without it.
 
 pub(crate) mod checker;
 mod clients;
@@ -449,58 +457,4 @@ shorthand!(Nodes, "a target, or an object with `nodes`", Target, |nodes| Nodes {
 /// Reads a target in the forms of [`Nodes`].
 pub(crate) fn nodes<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Target, D::Error> {
     <Nodes as Deserialize>::deserialize(deserializer).map(|read| read.nodes)
-}
-
-impl StepValue for Nodes {
-    fn check(&self, checker: &mut Checker) {
-        if checker.is_under("stop_dropping") {
-            // Clients send messages too.
-            checker.link_target_at("nodes", &self.nodes);
-        } else {
-            checker.target_at("nodes", &self.nodes);
-        }
-    }
-
-    fn targets_mut(&mut self) -> Vec<&mut Target> {
-        vec![&mut self.nodes]
-    }
-}
-
-/// The nodes of `elect` and `campaign`.
-impl StepValue for Target {
-    fn check(&self, checker: &mut Checker) {
-        checker.target(self);
-        let is_many = checker.is_under("elect") && self.literal().is_some_and(|nodes| nodes.len() > 1);
-        checker.wrong_if(is_many, || "a term has one leader: expected one node".to_owned());
-    }
-
-    fn targets_mut(&mut self) -> Vec<&mut Target> {
-        vec![self]
-    }
-}
-
-/// The name that `mark` gives to a moment.
-impl StepValue for Name {
-    fn check(&self, checker: &mut Checker) {
-        checker.give_moment(self);
-    }
-}
-
-/// The caption of `note`.
-impl StepValue for String {
-    fn check(&self, checker: &mut Checker) {
-        checker
-            .wrong_if(self.trim().is_empty(), || "an empty caption: expected something to read".to_owned());
-        checker.line(self, 200);
-    }
-}
-
-impl StepValue for LinkRule {
-    fn check(&self, checker: &mut Checker) {
-        checker.link_rule(self);
-    }
-
-    fn targets_mut(&mut self) -> Vec<&mut Target> {
-        vec![&mut self.from, &mut self.to]
-    }
 }

@@ -1,6 +1,8 @@
-//! What the value of every step implements.
+//! What the value of every step implements, and the checks of the simplest values.
 
-use crate::steps::Checker;
+use crate::name::Name;
+use crate::network::LinkRule;
+use crate::steps::{Checker, Nodes};
 use crate::target::Target;
 
 /// The value of a step.
@@ -36,3 +38,57 @@ macro_rules! on_nodes {
 }
 
 pub(crate) use on_nodes;
+
+impl StepValue for Nodes {
+    fn check(&self, checker: &mut Checker) {
+        if checker.is_under("stop_dropping") {
+            // Clients send messages too.
+            checker.link_target_at("nodes", &self.nodes);
+        } else {
+            checker.target_at("nodes", &self.nodes);
+        }
+    }
+
+    fn targets_mut(&mut self) -> Vec<&mut Target> {
+        vec![&mut self.nodes]
+    }
+}
+
+/// The nodes of `elect` and `campaign`.
+impl StepValue for Target {
+    fn check(&self, checker: &mut Checker) {
+        checker.target(self);
+        let is_many = checker.is_under("elect") && self.literal().is_some_and(|nodes| nodes.len() > 1);
+        checker.wrong_if(is_many, || "a term has one leader: expected one node".to_owned());
+    }
+
+    fn targets_mut(&mut self) -> Vec<&mut Target> {
+        vec![self]
+    }
+}
+
+/// The name that `mark` gives to a moment.
+impl StepValue for Name {
+    fn check(&self, checker: &mut Checker) {
+        checker.give_moment(self);
+    }
+}
+
+/// The caption of `note`.
+impl StepValue for String {
+    fn check(&self, checker: &mut Checker) {
+        checker
+            .wrong_if(self.trim().is_empty(), || "an empty caption: expected something to read".to_owned());
+        checker.line(self, 200);
+    }
+}
+
+impl StepValue for LinkRule {
+    fn check(&self, checker: &mut Checker) {
+        checker.link_rule(self);
+    }
+
+    fn targets_mut(&mut self) -> Vec<&mut Target> {
+        vec![&mut self.from, &mut self.to]
+    }
+}

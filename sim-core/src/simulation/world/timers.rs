@@ -1,4 +1,7 @@
 //! Timers of processes: their delays, deadlines and keys in the event queue.
+//!
+//! A process has a fixed set of timers. Setting one replaces its deadline, and it fires once. Its delay is
+//! drawn from a range, unless a pin fixes it, and is measured by the clock of the process.
 
 use crate::latency::between;
 use crate::ordinals::Ordinals;
