@@ -4,7 +4,8 @@
 //! keeps the term of a node that is down.
 
 use crate::program::recognition_in;
-use seaworthy_checker::record::{Note, Recognition, Record, Role};
+use crate::reader::{self, Reader};
+use seaworthy_checker::record::{Note, Record, Role};
 use sim_core::{Fault, ProcessId};
 use std::collections::BTreeSet;
 
@@ -74,22 +75,27 @@ pub enum Reach {
 }
 
 /// The mark next to a node's number in each row.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Mark {
     /// The state.
     pub standing: Standing,
-    pub(crate) term: u64,
-    /// Whether the node shows no role and no term.
-    pub(crate) is_opaque: bool,
+    /// None if the records show no terms.
+    pub(crate) term: Option<u64>,
     /// The nodes that it can reach.
     pub reach: Reach,
+}
+
+impl Default for Mark {
+    fn default() -> Self {
+        Self { standing: Standing::Absent, term: Some(0), reach: Reach::Everybody }
+    }
 }
 
 impl Mark {
     /// Returns the letter, and the term if it is known.
     pub(crate) fn badge(self) -> String {
         let letter = self.standing.letter();
-        if self.is_opaque { letter.to_string() } else { format!("{letter}{}", self.term) }
+        self.term.map_or_else(|| letter.to_string(), |term| format!("{letter}{term}"))
     }
 }
 
@@ -111,27 +117,31 @@ struct Node {
 pub struct Cluster {
     nodes: Vec<Node>,
     cuts: BTreeSet<(ProcessId, ProcessId)>,
-    is_opaque: bool,
+    reader: &'static dyn Reader,
 }
 
 impl Cluster {
     /// Returns a cluster before its first record.
     pub fn new(nodes: u16) -> Self {
-        Self { nodes: vec![Node::default(); usize::from(nodes)], cuts: BTreeSet::new(), is_opaque: false }
+        Self {
+            nodes: vec![Node::default(); usize::from(nodes)],
+            cuts: BTreeSet::new(),
+            reader: reader::of(None),
+        }
     }
 
     /// Returns the mark of a process.
     pub fn mark(&self, process: ProcessId) -> Mark {
         let Some(node) = self.nodes.get(process.index()) else { return Mark::default() };
-        let standing = match node.role {
+        let standing = match self.reader.role(node.role.unwrap_or(Role::Follower)) {
             _ if !node.started => Standing::Absent,
             _ if !node.up => Standing::Down,
             _ if node.paused => Standing::Paused,
-            _ if self.is_opaque => Standing::Up,
             Some(Role::Leader) => Standing::Leader,
             Some(Role::Candidate) => Standing::Candidate,
             Some(Role::PreCandidate) => Standing::PreCandidate,
-            Some(Role::Follower) | None => Standing::Follower,
+            Some(Role::Follower) => Standing::Follower,
+            None => Standing::Up,
         };
 
         let links = 2 * self.nodes.len().saturating_sub(1);
@@ -142,7 +152,7 @@ impl Cluster {
             None => Reach::Everybody,
         };
 
-        Mark { standing, term: node.term, is_opaque: self.is_opaque, reach }
+        Mark { standing, term: self.reader.term(node.term), reach }
     }
 
     pub(crate) fn marks(&self) -> impl Iterator<Item = Mark> {
@@ -152,7 +162,9 @@ impl Cluster {
 
     /// Updates the state with a record.
     pub fn apply(&mut self, record: &Record) {
-        self.is_opaque |= recognition_in(record).is_some_and(Recognition::is_opaque);
+        if let Some(recognition) = recognition_in(record) {
+            self.reader = reader::of(Some(recognition));
+        }
         if let Record::Injected { fault } = record {
             return self.inject(fault);
         }

@@ -43,7 +43,7 @@ pub(super) struct Layout {
 impl Layout {
     pub(super) fn new(run: Records<'_>, options: &TableOptions) -> Self {
         let Records { nodes, lines, .. } = run;
-        let mut term_max = run.cluster().marks().map(|mark| mark.term).max().unwrap_or(0);
+        let mut term_max = run.cluster().marks().filter_map(|mark| mark.term).max().unwrap_or(0);
         let mut reach = run.past().is_some_and(|past| !past.cuts.is_empty());
         for (_, record) in lines {
             match record {

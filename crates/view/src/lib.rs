@@ -16,32 +16,43 @@
 //! assert!(narrative(3, &lines, None).contains("becomes leader in term 1"));
 //! assert!(mermaid(3, &lines, None, None).starts_with("sequenceDiagram"));
 //! ```
+//!
+//! # Source files
+//!
+//! | path in `src/` | contents |
+//! |---|---|
+//! | `records/`, `past.rs`, `cluster.rs` | the records that a view shows, and the state before and among them |
+//! | `reader/` | how views read each of the two kinds of cluster |
+//! | `selection/` | what each record is, and how much of it each view shows |
+//! | `words/`, `program/` | records in words; the stalls, stacks and files of whole programs |
+//! | `overview/`, `rows.rs`, `table_writer.rs` | the default view of a run; the table |
+//! | `narration/` | the explanation, for `explain` and the report |
+//! | `page/`, `document.rs` | the HTML report, prepared in Rust and drawn by a script; pages without a script |
+//! | `svg/`, `logs/`, `history/`, `diff/` | pictures of events, logs and client calls; the comparison of two runs |
+//!
+//! A new kind of record needs its class and levels in `selection/`, and its text in `words/`.
 
 mod chrome;
 mod cluster;
 mod commands;
 mod compat;
 mod cuts;
-mod describe;
 pub mod diff;
 mod document;
-mod faults;
 mod history;
 mod json;
 mod keeper;
 mod kills;
 mod layout;
-mod likelihood;
 mod logs;
 mod marks;
 mod mermaid;
 mod narration;
-mod notes;
 mod overview;
 mod page;
 mod past;
-mod phrase;
 mod program;
+mod reader;
 mod records;
 mod rows;
 mod selection;
@@ -49,7 +60,9 @@ mod shiviz;
 mod summary;
 mod svg;
 mod table_writer;
+mod text;
 mod timeline;
+mod words;
 
 #[cfg(test)]
 mod tests;
@@ -58,23 +71,23 @@ pub use chrome::{ChromeWriter, chrome};
 pub use cluster::{Cluster, Mark, Reach, Standing};
 #[doc(hidden)]
 pub use compat::*;
-pub use describe::timer_name;
 pub use document::{Content, Document};
 pub use json::printable;
 pub use keeper::{Keeper, Kept};
-pub use likelihood::{Moment, PointOfNoReturn, course, since};
 pub use mermaid::mermaid;
+pub use narration::likelihood::{Moment, PointOfNoReturn, course, since};
 pub use narration::{ExplainOptions, ExplainedEvent, Explanation, Narrator, narrative, sentence};
-pub use notes::configuration;
 pub use page::state_of;
 pub use page::{About, page, state};
 pub use past::Past;
-pub use program::recognition;
+pub use reader::recognition;
 pub use records::{Records, record_to_mark};
 pub use shiviz::shiviz;
 pub use svg::svg;
 pub use table_writer::style_of;
 pub use timeline::timeline;
+pub use words::notes::configuration;
+pub use words::timer_name;
 
 use core::ops::RangeInclusive;
 use seaworthy_checker::record::Record;

@@ -2,10 +2,10 @@
 //!
 //! Hundreds of arrows are unreadable, so only the last ones before the violation are shown.
 
-use crate::describe::Words;
 use crate::records::Records;
 use crate::selection::diagram::{DiagramEvent, last_of};
 use crate::selection::is_stall;
+use crate::words::Words;
 use core::ops::RangeInclusive;
 use seaworthy_checker::record::Record;
 use seaworthy_text::escaped;
@@ -98,7 +98,9 @@ impl Records<'_> {
 fn spell_event(words: &Words, nodes: u16, lines: &[(Stamp, Record)], event: &DiagramEvent) -> String {
     let at = |index: usize| spell(words, nodes, &lines[index]);
     let mut text = event.head.map(|index| format!("    {}\n", at(index))).unwrap_or_default();
-    if let Some(actor) = event.actor.filter(|_| !event.notes.is_empty()) {
+    if !event.notes.is_empty()
+        && let Some(actor) = event.actor
+    {
         let notes: Vec<String> = event.notes.iter().map(|index| at(*index)).collect();
         text.push_str(&format!("    Note over {}: {}\n", name(nodes, actor), notes.join("<br/>")));
     }
@@ -106,7 +108,8 @@ fn spell_event(words: &Words, nodes: u16, lines: &[(Stamp, Record)], event: &Dia
 }
 
 /// Returns a record in Mermaid's language; a note only as text.
-fn spell(words: &Words, nodes: u16, (stamp, record): &(Stamp, Record)) -> String {
+fn spell(words: &Words, nodes: u16, line: &(Stamp, Record)) -> String {
+    let (stamp, record) = line;
     let arrow = |from: ProcessId, arrow: &str, to: ProcessId, what: &str| {
         format!("{}{arrow}{}: {}", name(nodes, from), name(nodes, to), inert(what))
     };

@@ -3,12 +3,12 @@
 
 use crate::cluster::{Cluster, Mark};
 use crate::cuts::Cut;
-use crate::describe::{HeartbeatCounts, Words};
-use crate::phrase::{Phrase, add};
 use crate::records::Records;
 use crate::selection::routine_messages::{self, Fate, Novelty};
 use crate::selection::table::{is_cause, is_implied, is_shown};
 use crate::table_writer::{Cell, Pen, Position, Row};
+use crate::words::phrase::{Phrase, add};
+use crate::words::{HeartbeatCounts, Words};
 use crate::{Detail, TableOptions};
 use seaworthy_checker::record::Record;
 use sim_core::record::MarkKind;

@@ -43,7 +43,10 @@ impl Records<'_> {
             if window.is_some_and(|window| !window.contains(&stamp.number)) {
                 continue;
             }
-            let Some(process) = record.process().filter(|_| Class::of(record).is_action()) else { continue };
+            if !Class::of(record).is_action() {
+                continue;
+            }
+            let Some(process) = record.process() else { continue };
             if words.owns_timers && is_timer_of_node(record, nodes) {
                 continue;
             }

@@ -1,11 +1,12 @@
 //! A run in two lines: who led when, and how much happened.
 
 use crate::cluster::{Cluster, Reach, Standing};
-use crate::describe::many;
+use crate::reader::CallCounts;
 use crate::records::Records;
 use crate::selection::is_stall;
+use crate::text::many;
 use seaworthy_checker::cluster_state::ClusterState;
-use seaworthy_checker::record::{Note, Outcome, Record, Role};
+use seaworthy_checker::record::{Note, Record, Role};
 use seaworthy_text::time;
 use sim_core::{ProcessId, VirtualTime};
 
@@ -32,7 +33,7 @@ impl Records<'_> {
             last if last.number > 0 => format!("after {}: ", time(last.at.nanos())),
             _ => String::new(),
         };
-        if self.is_opaque() {
+        if !self.reader().shows_protocol() {
             return format!("{counted}{}\n", counts(self));
         }
         format!("{counted}{}\n{counted}{}\n", leaders(self), counts(self))
@@ -59,8 +60,10 @@ fn leaderships(run: Records<'_>) -> Vec<Leadership> {
     let mut cluster = run.cluster();
     let mut state = run.state_before(&[]);
     let begin = |node, term, from| Leadership { node, term, from, fault: None, until: None };
-    let mut all: Vec<_> =
-        state.those(|node| node.leads()).map(|node| begin(node, cluster.mark(node).term, None)).collect();
+    let mut all: Vec<_> = state
+        .those(|node| node.leads())
+        .map(|node| begin(node, cluster.mark(node).term.unwrap_or(0), None))
+        .collect();
     let mut open: Vec<usize> = (0..all.len()).collect();
     let mut newest = all.iter().map(|one| one.term).max().unwrap_or_default();
 
@@ -136,8 +139,6 @@ impl Leadership {
 
 fn counts(run: Records<'_>) -> String {
     let mut commit = 0;
-    let mut calls = 0;
-    let mut served = 0;
     let mut crashes = 0;
     let mut sent = 0;
     let mut lost = 0;
@@ -147,10 +148,6 @@ fn counts(run: Records<'_>) -> String {
     for (stamp, record) in run.lines {
         match record {
             Record::Noted { note: Note::Commit { index }, .. } => commit = commit.max(*index),
-            Record::Noted { note: Note::Call(_), .. } => calls += 1,
-            Record::Noted { note: Note::Return(back), .. } => {
-                served += u64::from(!matches!(back.outcome, Outcome::Refused | Outcome::Unknown));
-            }
             Record::Crashed { .. } | Record::Panicked { .. } => crashes += u64::from(!ends.is_exit(*stamp)),
             record if is_stall(record) => stalls += 1,
             Record::Sent { .. } => sent += 1,
@@ -161,20 +158,10 @@ fn counts(run: Records<'_>) -> String {
 
     let kills = ends.count();
     crashes -= kills;
-    if run.is_opaque() {
-        let exchanges = run.words(false, false).exchanges.all;
-        calls = exchanges.len() as u64;
-        served = exchanges.iter().filter(|call| call.is_served).count() as u64;
-    }
+    let CallCounts { calls, served } = run.reader().count_calls(run.lines);
 
     let parts = [
-        (!run.is_opaque()).then(|| {
-            if commit == 0 {
-                "nothing committed".to_string()
-            } else {
-                format!("committed up to index {commit}")
-            }
-        }),
+        run.reader().committed(commit),
         (calls > 0).then(|| format!("{}, {served} served", many(calls, "client call"))),
         (crashes > 0).then(|| format!("{crashes} {}", if crashes == 1 { "crash" } else { "crashes" })),
         (kills > 0).then(|| many(kills, "kill")),

@@ -10,10 +10,10 @@
 //! track of its node.
 
 use crate::cluster::{Cluster, Mark, Reach, Standing};
-use crate::describe::Words;
 use crate::program::note_in;
 use crate::program::stalls::{self, Stalled};
 use crate::records::Records;
+use crate::words::Words;
 use core::fmt;
 use core::ops::RangeInclusive;
 use seaworthy_checker::record::{Note, ProgramNote, Record};
@@ -222,8 +222,12 @@ impl<W: Write> ChromeWriter<W> {
                 self.message(id.from, stamp, name, None)
             }
             Record::Delivered { id, facts } => {
-                let sent = self.arrives(id).filter(|_| id.from.0 < self.nodes);
-                let arrow = sent.map(|sent| Arrow { id: stamp.number, ends: [(id.from, sent), (id.to, at)] });
+                let arrow = match self.arrives(id) {
+                    Some(sent) if id.from.0 < self.nodes => {
+                        Some(Arrow { id: stamp.number, ends: [(id.from, sent), (id.to, at)] })
+                    }
+                    _ => None,
+                };
                 let name = format!("← {} {}", self.words.name(id.from), self.words.facts(facts));
                 self.message(id.to, stamp, name, arrow)
             }
@@ -354,13 +358,12 @@ impl<W: Write> ChromeWriter<W> {
             Reach::Isolated => ", cut off",
         };
         let length = Micros(at.since(since).nanos());
-        if was.is_opaque {
+        let Some(term) = was.term else {
             let name = format!("{}{cut}", was.standing.name());
             return self.event('X', u32::from(node.0), since, &name, format_args!("\"dur\":{length}"));
-        }
+        };
 
-        let name = format!("{} in term {}{cut}", was.standing.name(), was.term);
-        let term = was.term;
+        let name = format!("{} in term {term}{cut}", was.standing.name());
         self.event(
             'X',
             u32::from(node.0),

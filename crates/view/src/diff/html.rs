@@ -41,7 +41,10 @@ pub fn html(difference: &Difference) -> String {
 
     let mut page = String::new();
     for (index, part) in TEMPLATE.split("{{").enumerate() {
-        let (name, rest) = part.split_once("}}").filter(|_| index > 0).unwrap_or(("", part));
+        let (name, rest) = match part.split_once("}}") {
+            Some(split) if index > 0 => split,
+            _ => ("", part),
+        };
         let text = replaced.iter().find(|(known, _)| *known == name).map_or("", |(_, text)| text);
         page.push_str(text);
         page.push_str(rest);

@@ -53,7 +53,8 @@ fn what_happens_in_both_stands_beside_each_other() {
     other.at(400_000).mark("both").at(500_000).mark("late").mark("only there").crash(0, 0).mark("more");
 
     let difference = compared(&one.lines, &other.lines, 40);
-    assert_eq!((difference.common, difference.lengths), (common, [common + 4, common + 5]));
+    assert_eq!(difference.common, common);
+    assert_eq!(difference.lengths, [common + 4, common + 5]);
     // Five that are the same come first. "both" has another number.
     assert_eq!(marks(&difference), "=====<~~>~>");
 
@@ -74,7 +75,8 @@ fn what_happens_in_both_stands_beside_each_other() {
     let page = html(&difference);
     assert!(page.contains("default-src 'none'") && !page.contains("<script") && !page.contains("{{"));
     assert_eq!(page.matches("<tr class=\"only\">").count(), 3);
-    assert_eq!((shown.clone(), page), (text(&difference, 160, false), html(&difference)));
+    assert_eq!(shown, text(&difference, 160, false));
+    assert_eq!(page, html(&difference));
 
     let narrow = text(&difference, 80, false);
     let rows: Vec<&str> = narrow.lines().skip_while(|line| !line.contains("only here")).take(4).collect();
@@ -110,13 +112,15 @@ fn one_that_ends_early_parts_there_and_long_ones_are_cut() {
         long.mark(&format!("step {step}"));
     }
     let difference = compared(&short, &long.lines, 30);
-    assert_eq!((difference.common, difference.rest), (short.len(), [0, 70]));
+    assert_eq!(difference.common, short.len());
+    assert_eq!(difference.rest, [0, 70]);
     assert_eq!(marks(&difference), format!("====={}", ">".repeat(30)));
     assert!(
         text(&difference, 80, true).ends_with("0 and 70 more records follow (--records N shows more).\n")
     );
     let none = compared(&[], &short, 30);
-    assert_eq!((none.common, marks(&none).len()), (0, 30));
+    assert_eq!(none.common, 0);
+    assert_eq!(marks(&none).len(), 30);
 }
 
 #[test]

@@ -82,7 +82,7 @@ impl Records<'_> {
         let mut oracle = Linearizability::default();
         let mut clients = BTreeMap::new();
         let mut faults = Vec::new();
-        let words = crate::describe::Words::new(self.nodes, false, false);
+        let words = crate::words::Words::new(self.nodes, false, false);
         let kills = crate::kills::Kills::among(self.lines);
 
         for (stamp, record) in self.lines {

@@ -2,8 +2,8 @@
 
 use super::CheckedHistory;
 use super::layout::{Bar, Layout, clipped, label, room, value};
-use crate::describe::many;
 use crate::page::escaped;
+use crate::text::many;
 use seaworthy_checker::linear::{Order, OrderEnd, Outcome, Value, Verdict};
 use seaworthy_checker::record::wording::joined;
 use seaworthy_text::time;

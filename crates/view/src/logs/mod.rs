@@ -27,10 +27,7 @@ impl Records<'_> {
         let earlier = moments.len().saturating_sub(PANELS_MAX);
         let since = moments.drain(..earlier).next_back().map_or(0, |moment| moment.end);
         let nodes = panels::nodes_to_draw(self, &moments);
-        let mut left_out = Vec::new();
-        if self.is_opaque() {
-            left_out.push("The logs of these servers are not known.".to_string());
-        }
+        let mut left_out = Vec::from_iter(self.reader().missing_logs().map(str::to_string));
         if earlier > 0 || (about.window.is_none() && self.dropped().number > 0) {
             left_out.push("Earlier moments are left out.".to_string());
         }

@@ -87,7 +87,9 @@ fn chapters(lines: &[(Stamp, Record)], captions: &[String]) -> Vec<(usize, Momen
     let mut chapters: Vec<(usize, Moment<'_>)> = Vec::new();
     for (index, (_, record)) in lines.iter().enumerate() {
         let note = scenario_note(record, captions);
-        if let Some((_, last)) = chapters.last_mut().filter(|_| note.is_some() || begins_check(record)) {
+        if (note.is_some() || begins_check(record))
+            && let Some((_, last)) = chapters.last_mut()
+        {
             last.end = last.end.min(index);
         }
         if let Some(text) = note {

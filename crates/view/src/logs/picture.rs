@@ -60,7 +60,7 @@ pub(super) fn draw(about: &About, nodes: &[ProcessId], panels: &[Panel<'_>], lef
     // Captions such as "(a) …" have letters of their own.
     let has_letters =
         panels.iter().any(|panel| matches!(panel.moment.caption.as_bytes(), [b'(', _, b')', ..]));
-    let mut letters = ('a'..='z').filter(|_| !has_letters);
+    let mut letters = 'a'..='z';
     for band in panels.chunks(grid.side_by_side) {
         for (row, node) in nodes.iter().enumerate() {
             canvas.text("", MARGIN, row_top(y, row) + 18, &format!("node {node}"));
@@ -69,7 +69,8 @@ pub(super) fn draw(about: &About, nodes: &[ProcessId], panels: &[Panel<'_>], lef
         let mut bottom = y;
         for (position, panel) in band.iter().enumerate() {
             let x = grid.left + position * (grid.panel + GAP);
-            bottom = bottom.max(canvas.panel(&grid, x, y, letters.next(), panel));
+            let letter = if has_letters { None } else { letters.next() };
+            bottom = bottom.max(canvas.panel(&grid, x, y, letter, panel));
         }
         y = bottom + LINE;
     }
@@ -138,7 +139,9 @@ fn lines(text: &str, columns: usize) -> Vec<String> {
     let all = wrap(&[inert(text, false)], columns);
     let mut lines: Vec<String> =
         all.iter().take(LINES_MAX).map(|line| line.trim_start().to_string()).collect();
-    if let Some(last) = lines.last_mut().filter(|_| all.len() > LINES_MAX) {
+    if all.len() > LINES_MAX
+        && let Some(last) = lines.last_mut()
+    {
         last.pop();
         last.push('…');
     }
@@ -237,8 +240,9 @@ impl Canvas {
             Standing::Leader => {
                 self.rectangle("leader", x + 3, y - 5, width - 6, ENTRY + 11);
                 self.text("role leads", right, y + 10, "leader");
-                let word = if mark.term < 100 { "term " } else { "t" };
-                self.text("role", right, y + 25, &format!("{word}{}", short(mark.term)));
+                let term = mark.term.unwrap_or(0);
+                let word = if term < 100 { "term " } else { "t" };
+                self.text("role", right, y + 25, &format!("{word}{}", short(term)));
             }
             Standing::Down | Standing::Paused => {
                 self.rectangle("down", x + 3, y - 5, width - 6, ENTRY + 11);

@@ -1,15 +1,14 @@
 //! The parts of an explanation. `explain` prints them, and the HTML report lays them out.
 
-use super::decisive::{self, QuorumMessages};
+use super::decisive::QuorumMessages;
 use super::listing::{ListedEvent, Listing, rows};
-use super::loops::Loop;
 use super::obstacles::FailedWait;
 use super::progress::Progress;
-use super::sentences::{Sentence, sentences};
-use super::{Evidence, ExplainOptions, opaque};
-use crate::likelihood::{PointOfNoReturn, course};
-use crate::program::{NOT_CHECKED, states};
+use super::sentences::Sentence;
+use super::{Evidence, ExplainOptions, explainer};
+use crate::narration::likelihood::{PointOfNoReturn, course};
 use crate::records::Records;
+use crate::records::states;
 use seaworthy_checker::record::Record;
 use seaworthy_checker::violation::Violation;
 use seaworthy_text::{escaped, time};
@@ -45,14 +44,15 @@ pub(crate) struct Finding {
 
 impl Account {
     pub(crate) fn of(run: Records<'_>, violation: Option<&Violation>, options: ExplainOptions<'_>) -> Self {
-        let seen = violation.map(|violation| opaque::as_seen(run, violation));
+        let explainer = explainer(run);
+        let seen = violation.map(|violation| explainer.as_seen(run, violation));
         let violation = seen.as_ref();
 
         let last = violation.map_or(u64::MAX, |violation| last_record(run, violation));
-        let (words, mut sentences) = sentences(run, last, options.is_verbose);
+        let (words, mut sentences) = explainer.sentences(run, last, options.is_verbose);
         let counted = violation.and_then(|violation| QuorumMessages::of(run, violation));
         let mut decisive =
-            violation.map(|found| decisive::records(run, found, counted.as_ref())).unwrap_or_default();
+            violation.map(|found| explainer.decisive(run, found, counted.as_ref())).unwrap_or_default();
         let evidence = violation.map(|violation| Evidence::new(run, violation, &decisive, options));
         let stalls = evidence.iter().flat_map(|evidence| &evidence.stalls);
         let stalls = stalls.flat_map(|(stall, _)| [Some(stall.begin), stall.end]).flatten();
@@ -68,20 +68,18 @@ impl Account {
         sentences.retain(Sentence::is_shown);
 
         let waited = violation.filter(|it| it.property.needs_live_end() || it.is_failed_step());
-        let visible = waited.filter(|_| !run.is_opaque());
-        let repeated = visible.and_then(|violation| Loop::find(&sentences, violation.at));
-        let wait =
-            visible.map(|violation| FailedWait::of(run, violation, repeated.as_ref())).unwrap_or_default();
+        let (repeated, wait) =
+            waited.map(|violation| explainer.failed_wait(run, violation, &sentences)).unwrap_or_default();
         decide(&mut sentences, wait.refusals.iter().copied());
         decisive.extend(&wait.refusals);
         let progress = waited.map(|violation| Progress::of(run, violation)).unwrap_or_default();
         let heading = repeated.as_ref().map(|repeated| progress.heading(repeated.second_half));
 
-        let likelihood = match (options.point.filter(|_| options.is_verbose), point) {
-            (Some(point), _) => {
+        let likelihood = match (options.point, point) {
+            (Some(point), _) if options.is_verbose => {
                 course(run.nodes, run.lines, point).lines().map(ToString::to_string).collect()
             }
-            (None, Some((record, before, since))) => vec![format!(
+            (_, Some((record, before, since))) => vec![format!(
                 "Point of no return: event {}. From there, {} of {} random continuations fail; before it, {} \
                  of {}.",
                 up_to(&sentences, record),
@@ -90,7 +88,7 @@ impl Account {
                 before.failed,
                 before.of
             )],
-            (None, None) => Vec::new(),
+            (_, None) => Vec::new(),
         };
         let counted = counted.map(|it| it.describe(&words)).or_else(|| progress.describe());
         let mut finding = violation.map(|violation| Finding::of(run, violation, counted));
@@ -103,7 +101,7 @@ impl Account {
         let room = if options.is_verbose { ROWS_VERBOSE } else { ROWS }.saturating_sub(used);
         let listing = Listing { words: &words, sentences: &sentences, repeated: repeated.as_ref(), heading };
         let (mut caveats, events) = listing.choose(run.dropped(), room, options.is_minimal);
-        caveats.extend(run.is_opaque().then(|| format!("{NOT_CHECKED}.")));
+        caveats.extend(run.reader().caveat().map(|caveat| format!("{caveat}.")));
 
         // The evidence of a program takes no room from its events.
         if let Some((finding, evidence)) = finding.as_mut().zip(evidence.as_ref()) {

@@ -1,8 +1,8 @@
 //! Finds the records that a violation is about. An explanation lists their events, however long the run is.
 
 use super::requests;
-use crate::describe::Words;
 use crate::records::Records;
+use crate::words::Words;
 use core::cmp::Reverse;
 use seaworthy_checker::record::wording::{Fields, joined};
 use seaworthy_checker::record::{Action, BEGINNINGS, MessageFacts, Note, Record, Role};
@@ -56,10 +56,6 @@ pub(super) fn records(
     violation: &Violation,
     counted: Option<&QuorumMessages>,
 ) -> BTreeSet<u64> {
-    if run.is_opaque() {
-        return super::opaque::decisive(run, violation);
-    }
-
     let named = NamedInFacts::by(violation);
     let calls = violation.conflicting_calls();
     let is_about_votes = matches!(violation.property, Property::ElectionSafety | Property::DurableVote);

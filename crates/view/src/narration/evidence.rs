@@ -1,22 +1,22 @@
 //! What the failure of a whole program shows besides its events: source lines, logs, printed lines, the
 //! stalls that matter, what crashes did to its files, the goroutines of a stuck node, and its last stack.
 
-use super::decisive::{self, QuorumMessages};
+use super::decisive::QuorumMessages;
 use super::suspects::{self, Suspect};
-use super::{ExplainOptions, aligned};
-use crate::describe::{Words, many};
+use super::{ExplainOptions, Explainer, explainer};
 use crate::program::files::{LossyCrash, failures};
-use crate::program::goroutines::Goroutines;
 use crate::program::stalls::{self, Stalled};
-use crate::program::{clipped, note_in, output, past_leaders, stack};
+use crate::program::{past_leaders, stack};
 use crate::records::Records;
+use crate::records::goroutines::Goroutines;
+use crate::text::many;
+use crate::words::Words;
 use core::cmp::Reverse;
-use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::record::wording::joined;
-use seaworthy_checker::record::{Note, ProgramNote, Record, Role};
-use seaworthy_checker::violation::{Facts, Property, Violation};
-use seaworthy_text::{escaped, time};
-use sim_core::{ProcessId, VirtualTime};
+use seaworthy_checker::record::{Note, Record, Role};
+use seaworthy_checker::violation::Violation;
+use seaworthy_text::time;
+use sim_core::ProcessId;
 use std::collections::BTreeSet;
 
 /// The most stalls that are described: of a minimal reproduction, which probably needs each of them, and of
@@ -24,18 +24,13 @@ use std::collections::BTreeSet;
 const STALLS_MINIMAL_MAX: usize = 8;
 const STALLS_MAX: usize = 3;
 
-/// The most printed lines.
-const PRINTED_MAX: usize = 5;
-
-/// The most nodes whose goroutines are listed.
-const NODES_MAX: usize = 2;
-
 /// The most frames of a stack, unless all are asked for.
 const FRAMES_MAX: usize = 12;
 
 /// The evidence for one violation. It is empty unless the nodes are programs.
 pub(crate) struct Evidence<'a> {
     run: Records<'a>,
+    explainer: &'static dyn Explainer,
     violation: &'a Violation,
     is_verbose: bool,
     /// The stalls that matter, in order, each with the decisive records that it spans.
@@ -54,12 +49,12 @@ impl<'a> Evidence<'a> {
         decisive: &BTreeSet<u64>,
         options: ExplainOptions<'_>,
     ) -> Self {
+        let explainer = explainer(run);
         let is_event = |number: &u64| {
             !matches!(run.up_to(*number).last(), Some((_, Record::Marked { .. } | Record::Captioned { .. })))
         };
         let with_spanned = |stall: Stalled| {
-            let spans =
-                |record: &u64| stall.spans(*record) || (run.is_opaque() && stall.crash() == Some(*record));
+            let spans = |record: &u64| explainer.is_explained_by(*record, &stall);
             let spanned = decisive.iter().copied().filter(spans).filter(is_event).collect();
             (stall, spanned)
         };
@@ -84,6 +79,7 @@ impl<'a> Evidence<'a> {
 
         Self {
             run,
+            explainer,
             violation,
             is_verbose: options.is_verbose,
             other_stalls: count - stalls.len(),
@@ -95,7 +91,7 @@ impl<'a> Evidence<'a> {
 
     /// Returns the evidence of a program for a view that lists no events.
     pub(crate) fn of(run: Records<'a>, violation: &'a Violation) -> Self {
-        let decisive = decisive::records(run, violation, QuorumMessages::of(run, violation).as_ref());
+        let decisive = explainer(run).decisive(run, violation, QuorumMessages::of(run, violation).as_ref());
         Self::new(run, violation, &decisive, ExplainOptions::default())
     }
 
@@ -106,7 +102,7 @@ impl<'a> Evidence<'a> {
         words: &Words,
         number: impl Fn(u64) -> u64,
     ) -> Vec<String> {
-        let mut lines = suspects::source_lines(self.run, (decisive, &self.suspects), words, &number);
+        let mut lines = suspects::source_lines(self.run, decisive, &self.suspects, words, &number);
         for suspect in &self.suspects {
             let event = number(suspect.record);
             lines.extend(suspect.log(self.run, self.violation, event));
@@ -190,83 +186,20 @@ impl<'a> Evidence<'a> {
     }
 
     /// Returns the last lines that one node or all have printed up to the record `last`, which `until` names.
-    /// Lines that differ only in their numbers are counted.
     fn printed(&self, only: Option<ProcessId>, last: u64, until: &str) -> Vec<String> {
-        if self.run.is_opaque() && !self.is_verbose {
-            let lane = |node| output::lane(self.run, node, last);
-            return ProcessId::all(self.run.nodes).flat_map(lane).collect();
-        }
-
-        // A verbose explanation has them among its events, and a history is checked long after its calls.
-        if self.is_verbose || self.violation.property == Property::Linearizability {
+        // A verbose explanation has them among its events.
+        if self.is_verbose {
             return Vec::new();
         }
-
-        let letters = |line: &'a str| line.chars().filter(|c| !c.is_ascii_digit());
-        let records = self.run.up_to(last);
-        let mut last: Vec<(VirtualTime, ProcessId, &str, u64)> = Vec::new();
-        for (stamp, record) in records.iter().rev() {
-            let Some((node, ProgramNote::Printed(line))) = note_in(record) else { continue };
-            if only.is_some_and(|own| own != node) {
-                continue;
-            }
-            match last.iter().position(|(_, its, later, _)| *its == node && letters(later).eq(letters(line)))
-            {
-                Some(index) => last[index].3 += 1,
-                None if last.len() == PRINTED_MAX => break,
-                None => last.push((stamp.at, node, line, 0)),
-            }
-        }
-        last.reverse();
-
-        let lines =
-            last.iter().zip(aligned(last.iter().map(|it| it.0))).map(|((_, node, line, more), at)| {
-                let more = if *more > 0 { format!(" (after {more} like it)") } else { String::new() };
-                format!("  {at}  node {node}: {}{more}", escaped(&clipped(line)))
-            });
-        let who = only.map_or_else(|| "the nodes".to_string(), |node| format!("node {node}"));
-        let heading = (!last.is_empty()).then(|| format!("The last lines that {who} printed{until}:"));
-        heading.into_iter().chain(lines).collect()
+        self.explainer.printed(self.run, self.violation, only, last, until)
     }
 
-    /// Returns the nodes with blocked goroutines. If a wait has failed without any: the leader, and a node
-    /// that lags behind it.
+    /// Returns the nodes whose goroutines are listed.
     fn stuck_nodes(&self) -> Vec<Goroutines<'a>> {
-        let mut nodes = Goroutines::at_end(self.run);
+        let nodes = Goroutines::at_end(self.run);
         if self.is_verbose || nodes.is_empty() {
             return nodes;
         }
-
-        if self.run.is_opaque() {
-            // Nothing shows which of the many goroutines of a server should not wait.
-            nodes.retain(|it| self.violation.property == Property::Convergence && !it.blocked().is_empty());
-            nodes.truncate(NODES_MAX);
-            return nodes;
-        }
-
-        let has_waited = self.violation.property.needs_live_end()
-            || matches!(
-                self.violation.facts.as_deref(),
-                Some(Facts::UntilTimedOut { .. } | Facts::ClientsNotDone { .. })
-            );
-        if !has_waited || nodes.iter().any(|it| !it.blocked().is_empty()) {
-            return nodes.into_iter().filter(|it| !it.blocked().is_empty()).take(NODES_MAX).collect();
-        }
-
-        let mut state = self.run.state_before(&[]);
-        for (stamp, record) in self.run.lines {
-            state.apply(*stamp, record);
-        }
-        let known = || nodes.iter().filter_map(|it| Some((it.node, state.node(it.node)?)));
-        let rank = |node: &NodeState| (node.leads(), node.term, node.role == Role::Candidate, node.applied);
-        let Some((leader, ahead)) = known().max_by_key(|(_, node)| rank(node)) else {
-            return Vec::new();
-        };
-        let lagging =
-            known().filter(|(id, node)| node.applied < ahead.applied && ahead.members.contains(*id));
-        let last = lagging.min_by_key(|(_, node)| node.applied).map(|(id, _)| id);
-
-        nodes.retain(|it| it.node == leader || Some(it.node) == last);
-        nodes
+        self.explainer.stuck_nodes(self.run, self.violation, nodes)
     }
 }

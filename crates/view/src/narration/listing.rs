@@ -1,10 +1,10 @@
 //! Chooses the events that fit a screen, and numbers them.
 
-use super::aligned;
 use super::loops::Loop;
 use super::sentences::Sentence;
-use crate::describe::Words;
 use crate::selection::Weight;
+use crate::text::aligned;
+use crate::words::Words;
 use core::cmp::Reverse;
 use core::ops::RangeInclusive;
 use seaworthy_text::{time, width};
@@ -112,7 +112,7 @@ impl Listing<'_> {
             let Sentence { number, last, at, weight, .. } = self.sentences[index];
             let weight =
                 if round.iter().take(ROUND_MIN).any(|it| *it == index) { Weight::Decisive } else { weight };
-            let heading = self.heading.filter(|_| round.first() == Some(&index));
+            let heading = if round.first() == Some(&index) { self.heading } else { None };
             ListedEvent { number: index + 1, records: number..=last, at, text, weight: weight as u8, heading }
         };
         (lines, chosen.into_iter().map(event).collect())
@@ -122,7 +122,7 @@ impl Listing<'_> {
     fn by_weight(&self, is_minimal: bool) -> Vec<(Weight, usize)> {
         let mut weights: Vec<Option<Weight>> = Vec::new();
         for series in self.sentences.chunk_by(|one, next| one.is_routine && next.is_routine) {
-            weights.extend(series.iter().map(|it| Some(it.weight).filter(|_| series.len() < ROUTINE_MIN)));
+            weights.extend(series.iter().map(|it| (series.len() < ROUTINE_MIN).then_some(it.weight)));
         }
 
         let raise = |weight: &mut Option<Weight>, to: Weight| *weight = (*weight).max(Some(to));

@@ -1,15 +1,18 @@
 //! A run in sentences: one per event, and the violation at the end.
 //!
-//! `account.rs` collects the parts, for a terminal and for the HTML report. `sentences.rs` words the events
-//! and `brief.rs` shortens them. `decisive.rs` finds those that are always listed, and `listing.rs` fills the
-//! rest of a screen. `loops.rs` and `obstacles.rs` say why a cluster is stuck. `evidence.rs` adds what only a
-//! whole program shows, `suspects.rs` finds its source lines and logs, and `opaque.rs` has the events of
-//! servers that only clients see.
+//! `account.rs` collects the parts, for a terminal and for the HTML report. `sentences/` words the events.
+//! `decisive.rs` finds those that are always listed, and `listing.rs` fills the rest of a screen. `loops.rs`
+//! and `obstacles.rs` say why a cluster is stuck. `evidence.rs` adds what only a whole program shows, and
+//! `suspects.rs` finds its source lines and logs.
+//!
+//! The two kinds of cluster need different explanations. Each has an [`Explainer`]: `inside.rs`, and
+//! `opaque.rs` for servers that only clients see.
 
 mod account;
-mod brief;
 mod decisive;
 mod evidence;
+mod inside;
+pub(crate) mod likelihood;
 mod listing;
 mod loops;
 mod obstacles;
@@ -24,15 +27,73 @@ pub(crate) use account::Account;
 pub(crate) use evidence::Evidence;
 pub(crate) use listing::ListedEvent;
 
-use crate::describe::Words;
-use crate::likelihood::PointOfNoReturn;
+use crate::narration::likelihood::PointOfNoReturn;
+use crate::program::stalls::Stalled;
 use crate::records::Records;
+use crate::records::goroutines::Goroutines;
+use crate::words::Words;
+use decisive::QuorumMessages;
+use loops::Loop;
+use obstacles::FailedWait;
 use seaworthy_checker::record::{BEGINNINGS, Hash64, MessageFacts, Record};
 use seaworthy_checker::violation::Violation;
-use seaworthy_text::time;
-use sentences::{describe, sentences};
-use sim_core::{Stamp, VirtualTime};
-use std::collections::BTreeMap;
+use sentences::{Sentence, describe};
+use sim_core::{ProcessId, Stamp, VirtualTime};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The most nodes whose goroutines are listed.
+const NODES_MAX: usize = 2;
+
+/// The parts of an explanation that depend on the kind of cluster.
+trait Explainer {
+    /// Returns a violation at the moment at which an explanation shows it.
+    fn as_seen(&self, run: Records<'_>, violation: &Violation) -> Violation;
+
+    /// Describes the records up to `last`.
+    fn sentences(&self, run: Records<'_>, last: u64, is_verbose: bool) -> (Words, Vec<Sentence>);
+
+    /// Returns the numbers of the decisive records.
+    fn decisive(
+        &self,
+        run: Records<'_>,
+        violation: &Violation,
+        counted: Option<&QuorumMessages>,
+    ) -> BTreeSet<u64>;
+
+    /// Returns the events that a cluster repeats while a wait fails, and what keeps it from progress.
+    fn failed_wait(
+        &self,
+        run: Records<'_>,
+        violation: &Violation,
+        sentences: &[Sentence],
+    ) -> (Option<Loop>, FailedWait);
+
+    /// Returns whether a stall may account for a decisive record.
+    fn is_explained_by(&self, record: u64, stall: &Stalled) -> bool;
+
+    /// Returns the last lines that one node or all have printed up to the record `last`, which `until` names.
+    fn printed(
+        &self,
+        run: Records<'_>,
+        violation: &Violation,
+        only: Option<ProcessId>,
+        last: u64,
+        until: &str,
+    ) -> Vec<String>;
+
+    /// Chooses the nodes whose goroutines a short explanation lists.
+    fn stuck_nodes<'a>(
+        &self,
+        run: Records<'a>,
+        violation: &Violation,
+        nodes: Vec<Goroutines<'a>>,
+    ) -> Vec<Goroutines<'a>>;
+}
+
+/// Returns the explainer for the kind of cluster in a run.
+fn explainer(run: Records<'_>) -> &'static dyn Explainer {
+    if run.is_opaque() { &opaque::ThroughClients } else { &inside::FromInside }
+}
 
 /// What an explanation holds besides the violation and the events that lead to it.
 #[derive(Clone, Copy, Debug, Default)]
@@ -122,20 +183,14 @@ impl Records<'_> {
     }
 }
 
-/// Returns times as texts of the same width.
-pub(crate) fn aligned(times: impl Iterator<Item = VirtualTime>) -> Vec<String> {
-    let texts: Vec<String> = times.map(|at| time(at.nanos())).collect();
-    let width = texts.iter().map(String::len).max().unwrap_or_default();
-    texts.iter().map(|text| format!("{text:>width$}")).collect()
-}
-
 /// Returns the event that starts with this record as a sentence, without its full stop.
 #[must_use]
 pub fn sentence(nodes: u16, lines: &[(Stamp, Record)], number: u64) -> Option<String> {
     let after =
         lines.iter().find(|(stamp, record)| stamp.number > number && BEGINNINGS.contains(&record.kind()));
     let last = after.map_or(u64::MAX, |(stamp, _)| stamp.number - 1);
-    let (words, sentences) = sentences(Records::whole(nodes, lines), last, false);
+    let run = Records::whole(nodes, lines);
+    let (words, sentences) = explainer(run).sentences(run, last, false);
     sentences.iter().find(|sentence| sentence.number == number).map(|sentence| sentence.spell(&words))
 }
 

@@ -4,10 +4,10 @@
 use super::loops::Loop;
 use super::votes::Votes;
 use crate::cluster::{Cluster, Reach};
-use crate::describe::many;
 use crate::marks::begins_check;
-use crate::notes::configuration;
 use crate::records::Records;
+use crate::text::many;
+use crate::words::notes::configuration;
 use indexmap::IndexMap;
 use seaworthy_checker::cluster_state::{ClusterState, NodeState};
 use seaworthy_checker::record::{Members, MessageFacts, Note, Record, Role};

@@ -1,14 +1,20 @@
 //! The events of opaque servers. Their messages and timers say nothing, so an explanation has only the
 //! faults, and the calls and stalls that matter.
 
-use super::brief::Shortener;
-use super::sentences::Sentence;
-use crate::describe::Words;
-use crate::phrase::Phrase;
+use super::decisive::QuorumMessages;
+use super::loops::Loop;
+use super::obstacles::FailedWait;
+use super::sentences::{Sentence, Shortener};
+use super::{Explainer, NODES_MAX};
 use crate::program::files::losses;
 use crate::program::note_in;
+use crate::program::stalls::Stalled;
 use crate::records::Records;
+use crate::records::goroutines::Goroutines;
+use crate::records::output;
 use crate::selection::{Class, Weight, is_stall};
+use crate::words::Words;
+use crate::words::phrase::Phrase;
 use seaworthy_checker::record::{ClientNote, Directive, ProgramNote, Record, StepResult};
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_text::time;
@@ -19,22 +25,65 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The most calls that are all listed.
 const CALLS_MAX: usize = 12;
 
-/// Returns a violation at the moment when clients saw it. A history is checked long after that.
-pub(super) fn as_seen(run: Records<'_>, violation: &Violation) -> Violation {
-    let mut seen = violation.clone();
-    if run.is_opaque() && violation.property == Property::Linearizability {
-        let exchanges = run.words(false, false).exchanges;
-        let ends = violation.conflicting_calls().into_iter().filter_map(|call| exchanges.at(call)?.end);
-        if let Some(last) = ends.max_by_key(|end| end.number) {
-            seen.record = last.number;
-            seen.at = last.at;
+pub(super) struct ThroughClients;
+
+impl Explainer for ThroughClients {
+    /// Returns it at the moment when clients saw it. A history is checked long after that.
+    fn as_seen(&self, run: Records<'_>, violation: &Violation) -> Violation {
+        let mut seen = violation.clone();
+        if violation.property == Property::Linearizability {
+            let exchanges = run.words(false, false).exchanges;
+            let ends = violation.conflicting_calls().into_iter().filter_map(|call| exchanges.at(call)?.end);
+            if let Some(last) = ends.max_by_key(|end| end.number) {
+                seen.record = last.number;
+                seen.at = last.at;
+            }
         }
+        seen
     }
-    seen
+
+    fn sentences(&self, run: Records<'_>, last: u64, is_verbose: bool) -> (Words, Vec<Sentence>) {
+        sentences(run, last, is_verbose)
+    }
+
+    fn decisive(&self, run: Records<'_>, violation: &Violation, _: Option<&QuorumMessages>) -> BTreeSet<u64> {
+        decisive(run, violation)
+    }
+
+    fn failed_wait(&self, _: Records<'_>, _: &Violation, _: &[Sentence]) -> (Option<Loop>, FailedWait) {
+        (None, FailedWait::default())
+    }
+
+    fn is_explained_by(&self, record: u64, stall: &Stalled) -> bool {
+        stall.spans(record) || stall.crash() == Some(record)
+    }
+
+    fn printed(
+        &self,
+        run: Records<'_>,
+        _: &Violation,
+        _: Option<ProcessId>,
+        last: u64,
+        _: &str,
+    ) -> Vec<String> {
+        ProcessId::all(run.nodes).flat_map(|node| output::lane(run, node, last)).collect()
+    }
+
+    fn stuck_nodes<'a>(
+        &self,
+        _: Records<'a>,
+        violation: &Violation,
+        mut nodes: Vec<Goroutines<'a>>,
+    ) -> Vec<Goroutines<'a>> {
+        // Nothing shows which of the many goroutines of a server should not wait.
+        nodes.retain(|it| violation.property == Property::Convergence && !it.blocked().is_empty());
+        nodes.truncate(NODES_MAX);
+        nodes
+    }
 }
 
 /// Returns the decisive records: the calls that conflict or keep failing, and the crashes around them.
-pub(super) fn decisive(run: Records<'_>, violation: &Violation) -> BTreeSet<u64> {
+fn decisive(run: Records<'_>, violation: &Violation) -> BTreeSet<u64> {
     let exchanges = run.words(false, false).exchanges;
     let end_of = |call: u64| exchanges.at(call).and_then(|it| it.end).map_or(call, |end| end.number);
     let mut found: BTreeSet<u64> = violation.conflicting_calls().into_iter().map(end_of).collect();
@@ -67,7 +116,7 @@ pub(super) fn decisive(run: Records<'_>, violation: &Violation) -> BTreeSet<u64>
 
 /// Describes the records up to `last`. Unless `is_verbose`, most calls and stalls show only if they are
 /// decisive.
-pub(super) fn sentences(run: Records<'_>, last: u64, is_verbose: bool) -> (Words, Vec<Sentence>) {
+fn sentences(run: Records<'_>, last: u64, is_verbose: bool) -> (Words, Vec<Sentence>) {
     let words = run.words(false, false);
     let lines = run.up_to(last);
     let calls = words.exchanges.all.iter().filter(|call| call.begin.number <= last).count();

@@ -1,7 +1,7 @@
 //! Tells a cluster that is slow from one that is stuck.
 
-use crate::describe::many;
 use crate::records::Records;
+use crate::text::many;
 use seaworthy_checker::record::{Answer, ClientNote, Hash64, Note, Outcome, Record};
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_text::time;

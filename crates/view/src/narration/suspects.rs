@@ -1,10 +1,10 @@
 //! Finds where a whole program may have erred: the source lines of the decisive events, and the nodes whose
 //! logs a reader needs. That is not always the node that breaks the rule.
 
-use crate::describe::Words;
-use crate::program::origins::Action;
 use crate::program::stack;
 use crate::records::Records;
+use crate::records::origins::Action;
+use crate::words::Words;
 use core::cmp::Reverse;
 use seaworthy_checker::cluster_state::{ClusterState, NodeState};
 use seaworthy_checker::record::{Note, Record};
@@ -42,19 +42,21 @@ pub(super) fn nodes(run: Records<'_>, violation: &Violation, decisive: &BTreeSet
 
     let mut state = run.state_before(&[]);
     let mut found = Vec::new();
-    for (stamp, record) in run.up_to(violation.record).iter().filter(|_| run.has_inferred_records()) {
-        if let Record::Noted { process, note } = record
-            && decisive.contains(&stamp.number)
-            && stamp.number != violation.record
-        {
-            let has_erred = match note {
-                Note::Vote { candidate, .. } => has_more(&state, *process, *candidate),
-                Note::Truncate { .. } => run.shows_logs(),
-                _ => false,
-            };
-            found.extend(has_erred.then_some(Suspect { node: *process, record: stamp.number }));
+    if run.has_inferred_records() {
+        for (stamp, record) in run.up_to(violation.record) {
+            if let Record::Noted { process, note } = record
+                && decisive.contains(&stamp.number)
+                && stamp.number != violation.record
+            {
+                let has_erred = match note {
+                    Note::Vote { candidate, .. } => has_more(&state, *process, *candidate),
+                    Note::Truncate { .. } => run.shows_logs(),
+                    _ => false,
+                };
+                found.extend(has_erred.then_some(Suspect { node: *process, record: stamp.number }));
+            }
+            state.apply(*stamp, record);
         }
-        state.apply(*stamp, record);
     }
 
     found.truncate(OTHERS_MAX);
@@ -65,7 +67,8 @@ pub(super) fn nodes(run: Records<'_>, violation: &Violation, decisive: &BTreeSet
 /// Returns the source lines of the decisive records. `number` says which event shows a record.
 pub(super) fn source_lines(
     run: Records<'_>,
-    (decisive, suspects): (&BTreeSet<u64>, &[Suspect]),
+    decisive: &BTreeSet<u64>,
+    suspects: &[Suspect],
     words: &Words,
     number: impl Fn(u64) -> u64,
 ) -> Vec<String> {

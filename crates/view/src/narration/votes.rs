@@ -3,8 +3,8 @@
 //! Nodes do not report their reasons. This names the rule of Raft that forbids the vote, or says that none
 //! does.
 
-use crate::describe::milliseconds;
 use crate::records::Records;
+use crate::text::milliseconds;
 use seaworthy_checker::cluster_state::ClusterState;
 use seaworthy_checker::record::{BEGINNINGS, MessageFacts, Note, Record};
 use sim_core::{MessageId, ProcessId, Stamp, VirtualTime};
@@ -82,7 +82,10 @@ impl Votes {
                 ..
             } => {
                 let is_pre_vote = matches!(facts, MessageFacts::PreVoteResponse { .. });
-                let reason = self.answered((id.from, id.to, is_pre_vote), *term).filter(|_| !granted)?;
+                let reason = self.answered((id.from, id.to, is_pre_vote), *term)?;
+                if *granted {
+                    return None;
+                }
                 if !reason.is_by_rule {
                     self.unexplained = Some(stamp.number);
                 }
@@ -172,6 +175,6 @@ impl Votes {
         }
         let request = waiting.remove(waiting.iter().position(|request| request.term == term)?)?;
         let is_clear = waiting.iter().all(|other| other.term != term || other.reason == request.reason);
-        request.reason.filter(|_| is_clear)
+        if is_clear { request.reason } else { None }
     }
 }

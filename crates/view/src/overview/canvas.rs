@@ -3,12 +3,11 @@
 use super::row::Row;
 use crate::TableOptions;
 use crate::cluster::{Mark, Reach, Standing};
-use crate::describe::Words;
 use crate::layout::{WIDTH_MIN, wrap};
-use crate::program::NOT_CHECKED;
 use crate::records::Records;
 use crate::selection::Rank;
 use crate::table_writer::style_of;
+use crate::words::Words;
 use anstyle::{AnsiColor, Color, Style};
 use seaworthy_checker::record::{Note, Record};
 use seaworthy_text::{pad, time, width};
@@ -52,7 +51,7 @@ impl<'a> Canvas<'a> {
             } => Some(*term),
             _ => None,
         });
-        let term = terms.chain(run.cluster().marks().map(|mark| mark.term)).max().unwrap_or(0);
+        let term = terms.chain(run.cluster().marks().filter_map(|mark| mark.term)).max().unwrap_or(0);
         let lane = (term.to_string().len() + 1).max(run.nodes.saturating_sub(1).to_string().len()) + 1;
         let width = options.width.max(WIDTH_MIN);
         let room = width.saturating_sub(time + 3 + TEXT_MIN) / lane;
@@ -163,7 +162,8 @@ impl<'a> Canvas<'a> {
     }
 
     /// Returns the role and term of a node if they have changed, and otherwise the line of its lane.
-    fn cell(&self, (mark, is_cut_off): Lane, before: Option<Lane>) -> (Style, String) {
+    fn cell(&self, lane: Lane, before: Option<Lane>) -> (Style, String) {
+        let (mark, is_cut_off) = lane;
         let is_same =
             before.is_some_and(|(before, _)| (before.standing, before.term) == (mark.standing, mark.term));
         let colour = style_of(mark, false).get_bg_color();
@@ -194,7 +194,7 @@ impl<'a> Canvas<'a> {
         let standings: BTreeSet<Standing> = all().map(|(mark, _)| mark.standing).collect();
         let standings = standings.into_iter().filter(|standing| *standing != Standing::Absent);
         let mut legend: Vec<String> = standings.map(|it| format!("{} {}", it.letter(), it.name())).collect();
-        if !legend.is_empty() && !self.words.is_opaque {
+        if !legend.is_empty() && all().any(|(mark, _)| mark.term.is_some()) {
             legend.push("the number is the term".to_string());
         }
         if all().any(|(_, is_cut_off)| *is_cut_off) {
@@ -205,8 +205,8 @@ impl<'a> Canvas<'a> {
         }
 
         // A pass says so below its verdict.
-        if self.words.is_opaque && self.options.violation.is_some() {
-            legend.push(NOT_CHECKED.to_string());
+        if self.options.violation.is_some() {
+            legend.extend(self.words.reader.caveat().map(str::to_string));
         }
         legend
     }

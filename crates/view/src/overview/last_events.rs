@@ -1,10 +1,10 @@
 //! Adds the last events before a violation to an overview, and marks the violation.
 
 use super::row::{Row, RowContent};
-use crate::describe::Words;
-use crate::phrase;
 use crate::selection::Rank;
 use crate::selection::diagram::{DiagramEvent, last_of};
+use crate::words::Words;
+use crate::words::phrase;
 use seaworthy_checker::record::{Note, Record};
 use sim_core::Stamp;
 
@@ -27,7 +27,7 @@ pub(super) fn add(rows: &mut Vec<Row>, lines: &[(Stamp, Record)], words: &Words)
 
     // A failed step, or a check of the whole run, does not follow from the last events. Those of an opaque
     // server are only bytes.
-    if record.process().is_some() && !words.is_opaque {
+    if record.process().is_some() && words.reader.shows_protocol() {
         let (events, _) = last_of(lines, EVENTS, |_| true);
         let notes: Vec<Vec<usize>> = events.iter().map(|event| notes(event, rows, lines)).collect();
         rows.retain(|row| !notes.iter().flatten().any(|at| *at == row.position));

@@ -10,9 +10,9 @@ mod reader;
 mod row;
 
 use crate::TableOptions;
-use crate::describe::many;
 use crate::records::Records;
 use crate::selection::Rank;
+use crate::text::many;
 use canvas::Canvas;
 use row::{Row, merged};
 

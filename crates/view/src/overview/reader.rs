@@ -3,12 +3,12 @@
 use super::last_events;
 use super::row::{CRASHES, RESTARTS, Row, RowContent, few};
 use crate::cluster::{Cluster, Standing};
-use crate::describe::Words;
 use crate::marks::begins_check;
-use crate::notes::configuration;
 use crate::program::stalls;
 use crate::records::Records;
 use crate::selection::{Class, Rank, is_stall, levels};
+use crate::words::Words;
+use crate::words::notes::configuration;
 use seaworthy_checker::cluster_state::ClusterState;
 use seaworthy_checker::record::{Directive, Members, MessageFacts, Note, Record, Role};
 use seaworthy_text::inert;
@@ -73,10 +73,10 @@ const STALLS_MAX: usize = 6;
 fn stress_stalls(rows: &mut Vec<Row>, lines: &[(Stamp, Record)], words: &Words, is_violated: bool) {
     let mut stalls = stalls::all(lines);
     stalls.retain(|stall| !stall.is_drag());
-    let last = lines.last().filter(|_| is_violated);
+    let last = if is_violated { lines.last() } else { None };
 
     for stall in &stalls {
-        let end = stall.end.filter(|_| stall.has_gone_on);
+        let end = if stall.has_gone_on { stall.end } else { None };
         let is_last = end.zip(last).is_some_and(|(end, (last, _))| end.at == last.at);
         if !is_last && stalls.len() > STALLS_MAX {
             continue;
@@ -191,7 +191,7 @@ impl RowCollector<'_> {
             Record::Delivered { id, facts } => {
                 self.delivered = Some((id.from, id.to, facts.term()));
 
-                let term = self.cluster.mark(id.to).term;
+                let term = self.cluster.mark(id.to).term.unwrap_or(0);
                 if *facts == (MessageFacts::RequestVoteResponse { term, granted: true }) {
                     self.votes.entry(id.to).or_default().insert(id.from);
                 }

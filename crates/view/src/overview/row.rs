@@ -1,8 +1,9 @@
 //! The rows of an overview: what they say, and which of them merge.
 
-use crate::describe::{Words, many};
-use crate::phrase::spell_commands;
 use crate::selection::Rank;
+use crate::text::many;
+use crate::words::Words;
+use crate::words::phrase::spell_commands;
 use seaworthy_checker::record::Hash64;
 use seaworthy_checker::record::wording::named_indexes;
 use sim_core::{ProcessId, VirtualTime};

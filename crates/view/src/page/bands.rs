@@ -1,8 +1,8 @@
 //! Partitions and cuts, with their duration.
 
-use super::data::{Texts, number, process};
+use super::values::{Texts, number, process};
 use crate::cuts::Cut;
-use crate::describe::Words;
+use crate::words::Words;
 use seaworthy_checker::record::Record;
 use sim_core::Fault;
 

@@ -1,6 +1,6 @@
 //! Client calls: their start, end, and effect.
 
-use super::data::{index_or_none, number, process};
+use super::values::{index_or_none, number, process};
 use seaworthy_checker::record::{ClientNote, Effect, Hash64, Note, Outcome, Record};
 use sim_core::ProcessId;
 use std::collections::BTreeMap;

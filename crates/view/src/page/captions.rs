@@ -1,6 +1,6 @@
 //! Finds the captions (`note`) among the marks of a run.
 
-use super::data::{Texts, number};
+use super::values::{Texts, number};
 use crate::marks::{begins_check, scenario_note};
 use seaworthy_checker::record::Record;
 use seaworthy_text::escaped;

@@ -13,60 +13,17 @@ use super::messages::Messages;
 use super::programs::Program;
 use super::states::States;
 use super::timers;
-use crate::describe::Words;
+use super::values::{Texts, number, process};
 use crate::marks::begins_check;
-use crate::program::{clipped, note_in};
+use crate::program::note_in;
 use crate::records::Records;
 use crate::selection::is_timer_of_node;
-use indexmap::IndexSet;
-use seaworthy_checker::record::{LogLine, MESSAGE_KINDS, Note, ProgramNote, Record};
+use crate::words::Words;
+use seaworthy_checker::record::{MESSAGE_KINDS, Note, ProgramNote, Record};
 use seaworthy_text::escaped;
 use serde::Serialize;
-use sim_core::{ProcessId, Stamp};
-use std::collections::{BTreeMap, BTreeSet};
-
-/// The largest integer that a browser represents exactly.
-const COUNTED_MAX: u64 = (1 << 53) - 1;
-
-/// Returns a number for a browser.
-pub(super) fn number(value: u64) -> i64 {
-    i64::try_from(value.min(COUNTED_MAX)).unwrap_or(i64::MAX)
-}
-
-/// Returns the index of a record in the report, or -1.
-pub(super) fn index_or_none(index: Option<usize>) -> i64 {
-    index.map_or(-1, |index| number(index as u64))
-}
-
-pub(super) fn process(process: ProcessId) -> i64 {
-    i64::from(process.0)
-}
-
-/// Texts, each stored once.
-pub(super) struct Texts {
-    all: IndexSet<String>,
-    /// The short form of some texts, for labels.
-    short_forms: BTreeMap<i64, i64>,
-}
-
-impl Texts {
-    /// Returns a list with room for a run of this many records: about half of their texts are unique.
-    pub(super) fn of(records: usize) -> Self {
-        Self { all: IndexSet::with_capacity(records / 2), short_forms: BTreeMap::new() }
-    }
-
-    /// Returns the index of a text.
-    pub(super) fn index_of(&mut self, text: String) -> i64 {
-        number(self.all.insert_full(text).0 as u64)
-    }
-
-    /// Sets the short form of the text at `index`, if it has one.
-    pub(super) fn shorten(&mut self, index: i64, short: Option<String>) {
-        if let Some(short) = short.map(|short| self.index_of(short)).filter(|short| *short != index) {
-            self.short_forms.insert(index, short);
-        }
-    }
-}
+use sim_core::Stamp;
+use std::collections::BTreeSet;
 
 /// A violation.
 #[derive(Serialize)]
@@ -237,9 +194,7 @@ fn short_form(stamp: Stamp, record: &Record, words: &Words) -> Option<String> {
     match (record, note_in(record)) {
         (Record::Noted { note: Note::Call(call), .. }, _) => Some(call.describe(false)),
         (Record::Noted { note: Note::Return(back), .. }, _) => Some(back.outcome.describe(false)),
-        (_, Some((_, ProgramNote::Printed(line)))) if words.is_opaque => {
-            Some(escaped(&clipped(&LogLine::parse(line).text())))
-        }
+        (_, Some((_, ProgramNote::Printed(line)))) => words.reader.log_line(line).map(|text| escaped(&text)),
         _ => None,
     }
 }

@@ -56,7 +56,7 @@ impl ExplanationData {
             healing: wait.healing,
             nodes: wait.nodes,
             // The numbers show that events are left out, and the page folds more.
-            caveat: caveats.into_iter().next().filter(|_| run.dropped().number > 0),
+            caveat: if run.dropped().number > 0 { caveats.into_iter().next() } else { None },
             events: events.into_iter().map(line).collect(),
             evidence: [stack, evidence].concat(),
             trouble: wait.stop.or(repeats),

@@ -1,7 +1,7 @@
 //! All messages of a run and their duplicates: sender, receiver and fate.
 
-use super::data::{Texts, index_or_none, number, process};
-use crate::describe::Words;
+use super::values::{Texts, index_or_none, number, process};
+use crate::words::Words;
 use seaworthy_checker::record::wording::Fields;
 use seaworthy_checker::record::{MessageFacts, Record};
 use sim_core::{MessageId, ProcessId};

@@ -22,6 +22,7 @@ mod states;
 #[cfg(test)]
 mod tests;
 mod timers;
+mod values;
 
 pub use state::state;
 pub use state::state_of;
@@ -104,7 +105,10 @@ impl Records<'_> {
     /// If writing fails.
     pub fn page(self, about: &About, out: &mut impl Write) -> io::Result<()> {
         for (index, part) in TEMPLATE.split("{{").enumerate() {
-            let (name, rest) = part.split_once("}}").filter(|_| index > 0).unwrap_or(("", part));
+            let (name, rest) = match part.split_once("}}") {
+                Some(split) if index > 0 => split,
+                _ => ("", part),
+            };
             match name {
                 "title" => {
                     out.write_all(escaped(&format!("{}: {}", about.name, about.verdict)).as_bytes())?

@@ -1,8 +1,8 @@
 //! What the report shows only of whole programs: stalls, stacks, and what was recognised.
 
-use super::data::{Texts, number};
+use super::values::{Texts, number};
 use crate::narration::Evidence;
-use crate::program::{self, stack, stall_in_words, stalls};
+use crate::program::{stack, stall_in_words, stalls};
 use crate::records::Records;
 use seaworthy_checker::violation::Violation;
 use seaworthy_text::escaped;
@@ -21,7 +21,7 @@ pub(super) struct Program {
 impl Program {
     /// Returns `None` unless the nodes are programs.
     pub(super) fn of(run: Records<'_>, violation: Option<&Violation>, texts: &mut Texts) -> Option<Self> {
-        let recognition = program::recognition(run.recognition()?);
+        let recognition = crate::recognition(run.recognition()?);
         let evidence = violation.map(|violation| Evidence::of(run, violation));
         let index = |record: u64| number(record - run.lines[0].0.number);
         let row = |it: stalls::Stalled| {

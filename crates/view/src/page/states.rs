@@ -1,10 +1,10 @@
 //! The changes of each node's state, record by record.
 
-use super::data::{Texts, index_or_none, number, process};
+use super::values::{Texts, index_or_none, number, process};
 use crate::cluster::{Cluster, Reach};
-use crate::describe::Words;
-use crate::notes::configuration;
 use crate::records::Records;
+use crate::words::Words;
+use crate::words::notes::configuration;
 use seaworthy_checker::cluster_state::{ClusterState, DiskState, LogState, NodeState};
 use seaworthy_checker::record::{Hash64, Members, Record, Role, SnapshotFacts};
 use sim_core::{ProcessId, Stamp};

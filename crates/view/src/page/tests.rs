@@ -1,6 +1,7 @@
 //! What the page's script is given, held against the run that it is of.
 
-use super::data::{Data, number};
+use super::data::Data;
+use super::values::number;
 use super::{About, page, state};
 use crate::records::Records;
 use crate::tests::trace::{Trace, append, heartbeat, isolate};
@@ -196,13 +197,15 @@ fn follows(nodes: u16, lines: &[(Stamp, Record)], about: &About) -> usize {
             state.snapshot.as_ref().map_or(0, |facts| number(facts.index)),
         ];
         assert_eq!(fields[2..8], wanted, "{node} at {}", stamp.number);
-        assert_eq!((fields[12], fields[13]), (number(state.durable.term), vote(state.durable.vote)));
+        assert_eq!(fields[12], number(state.durable.term));
+        assert_eq!(fields[13], vote(state.durable.vote));
         assert_eq!(fields[0] == 1, state.up && !state.paused && state.life > 0, "{node} at {}", stamp.number);
 
         for (log, expected) in logs[node.index()].iter().zip([&state.log, &state.durable.log]) {
             let terms: Vec<i64> = log.entries.iter().map(|entry| entry.0).collect();
             let wanted: Vec<i64> = expected.cells().map(|cell| number(cell.term)).collect();
-            assert_eq!((log.base, terms), (number(expected.base()), wanted), "{node} at {}", stamp.number);
+            assert_eq!(log.base, number(expected.base()), "{node} at {}", stamp.number);
+            assert_eq!(terms, wanted, "{node} at {}", stamp.number);
             let last = expected.get(expected.last_index()).map(|cell| texts[&words.command(cell.command)]);
             assert_eq!(log.entries.last().map(|entry| entry.1), last, "{node} at {}", stamp.number);
             compared += log.entries.len();
@@ -245,7 +248,9 @@ fn a_state_is_that_after_the_record_and_of_the_nodes_alone() {
     };
     assert_eq!(roles(&whole), [r#""follower""#, r#""leader""#, r#""follower""#]);
     let before = state(3, &trace.lines, &[], 1);
-    assert_eq!((before["record"].as_u64(), before["nodes"][1]["life"].as_u64()), (Some(1), Some(0)));
+    assert_eq!(before["record"].as_u64(), Some(1));
+    assert_eq!(before["nodes"][1]["life"].as_u64(), Some(0));
     let none = state(3, &trace.lines, &[], 0);
-    assert_eq!((none["record"].clone(), none["nodes"][0]["up"].clone()), (Value::Null, Value::Bool(false)));
+    assert_eq!(none["record"], Value::Null);
+    assert_eq!(none["nodes"][0]["up"], Value::Bool(false));
 }

@@ -4,7 +4,7 @@
 //! (Figure 2): a message from the leader, or a vote. When the timer fires, it shows which of them was the
 //! last real one.
 
-use super::data::number;
+use super::values::number;
 use seaworthy_checker::record::timers::ELECTION;
 use seaworthy_checker::record::{MessageFacts, Note, Record};
 use sim_core::{ProcessId, Stamp};

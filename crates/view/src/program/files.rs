@@ -1,7 +1,7 @@
 //! The file operations of a program, and what its crashes kept of them.
 
 use super::note_in;
-use crate::describe::many;
+use crate::text::many;
 use seaworthy_checker::record::wording::joined;
 use seaworthy_checker::record::{
     FileAction, FileOperation, ProgramNote, Record, Unsynced, UnsyncedOperation,

@@ -1,7 +1,7 @@
 //! Pairs the beginning of each stall with its end.
 
 use super::{length, note_in, stall_in_words};
-use crate::describe::many;
+use crate::text::many;
 use core::cmp::Reverse;
 use seaworthy_checker::record::{ProgramNote, Record, Stall, StallKind};
 use seaworthy_checker::violation::Violation;
@@ -35,7 +35,7 @@ impl Stalled {
 
     /// Returns the record at which its node goes down, if that ends the stall.
     pub(crate) fn crash(&self) -> Option<u64> {
-        self.end.filter(|_| !self.has_gone_on).map(|end| end.number)
+        if self.has_gone_on { None } else { self.end.map(|end| end.number) }
     }
 
     /// Returns whether the goroutine went on well before its time, because the faults have ended. Less than

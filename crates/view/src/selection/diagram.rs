@@ -72,7 +72,7 @@ pub(crate) fn last_of(
 /// Adds a record to the last event, or starts an event with it.
 fn add(events: &mut VecDeque<DiagramEvent>, position: usize, record: &Record) {
     // What a node does next is no effect of its stall, or of the loss of its message.
-    let actor = record.process().filter(|_| !matches!(Class::of(record), Class::Lost | Class::Stall));
+    let actor = if matches!(Class::of(record), Class::Lost | Class::Stall) { None } else { record.process() };
     let event = DiagramEvent { actor, ..DiagramEvent::default() };
 
     match levels(record).diagram {

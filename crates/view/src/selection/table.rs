@@ -1,15 +1,11 @@
 //! Decides which records a table shows.
 
-use super::routine_messages::{self, Novelty};
+use super::routine_messages::Novelty;
 use super::{implied_term, levels};
 use crate::cluster::{Mark, Standing};
-use crate::records::Records;
 use seaworthy_checker::record::timers::WAKE;
 use seaworthy_checker::record::{MessageFacts, Note, Record, Role};
 use sim_core::Stamp;
-
-/// A run with more events than this, apart from heartbeats, is long.
-const EVENTS_MAX: usize = 100;
 
 /// When the folded table shows a record.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -22,23 +18,6 @@ pub(super) enum InTable {
     /// Also alone, if its receiver still waits for this answer.
     IfAwaited,
     Always,
-}
-
-impl Records<'_> {
-    /// Returns whether a folded table would fill several screens.
-    #[must_use]
-    pub fn is_long(self) -> bool {
-        let mut events = 0;
-        let mut is_counted = false;
-        for ((_, record), novelty) in self.lines.iter().zip(routine_messages::read(self.lines)) {
-            is_counted &= !is_cause(record);
-            if !is_counted && is_shown(record, novelty, Mark::default()) {
-                is_counted = true;
-                events += 1;
-            }
-        }
-        events > EVENTS_MAX
-    }
 }
 
 /// Returns whether a record makes its event worth showing. `before` is the mark of its node before the event.
@@ -55,7 +34,7 @@ fn is_awaited(record: &Record, receiver: Mark) -> bool {
     let Record::Delivered { facts, .. } = record else { return false };
     match (facts, receiver.standing) {
         (MessageFacts::RequestVoteResponse { term, .. }, Standing::Candidate)
-        | (MessageFacts::AppendEntriesRefused { term, .. }, Standing::Leader) => receiver.term == *term,
+        | (MessageFacts::AppendEntriesRefused { term, .. }, Standing::Leader) => receiver.term == Some(*term),
         (MessageFacts::PreVoteResponse { .. }, Standing::PreCandidate) => true,
         _ => false,
     }

@@ -8,12 +8,12 @@ mod rows;
 
 use crate::About;
 use crate::cluster::{Cluster, Mark, Reach, Standing};
-use crate::describe::Words;
-use crate::phrase;
 use crate::program::stalls;
 use crate::records::{Records, record_to_mark};
 use crate::selection::diagram::last_of;
 use crate::selection::{implied_term, is_stall};
+use crate::words::Words;
+use crate::words::phrase;
 use rows::{Row, rows};
 use seaworthy_checker::record::{MessageFacts, Note, Record};
 use seaworthy_text::{inert, time, wrap};
@@ -455,8 +455,7 @@ impl<'a> Picture<'a> {
         }
 
         let cuts = if self.has_cuts { " An orange line: cut off." } else { "" };
-        let roles =
-            if self.words.is_opaque { "U up" } else { "L leader, C candidate, F follower, with the term" };
+        let roles = self.words.reader.legend();
         let legend = format!("{roles}.{cuts} Messages that change nothing are left out.");
         self.y += GAP;
         self.y += self.text("soft", 8, self.y, 120, &legend);

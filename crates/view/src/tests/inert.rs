@@ -112,6 +112,10 @@ impl Dice {
         (self.0 >> 33) % bound
     }
 
+    fn one_in(&mut self, count: u64) -> bool {
+        self.below(count) == 0
+    }
+
     fn node(&mut self, nodes: u16) -> u16 {
         u16::try_from(self.below(u64::from(nodes))).unwrap()
     }
@@ -163,7 +167,7 @@ pub(super) fn anything(nodes: u16, records: u64, seed: u64) -> Trace {
             14 | 15 if !under_way.is_empty() => {
                 let (id, facts) =
                     under_way.swap_remove(usize::try_from(dice.below(under_way.len() as u64)).unwrap());
-                if dice.below(3) == 0 { trace.lose(id, DropReason::Loss) } else { trace.deliver(id, facts) }
+                if dice.one_in(3) { trace.lose(id, DropReason::Loss) } else { trace.deliver(id, facts) }
             }
             _ => {
                 let facts =

@@ -44,7 +44,8 @@ fn the_last_records_look_the_same_without_the_first_ones() {
     let lines = run();
     let count = lines.len() as u64;
     let kept = kept(Keeper::new(3, &[], lines.len() / 3), &lines);
-    assert_eq!((kept.lines.len(), kept.lines.last()), (lines.len() / 3, lines.last()));
+    assert_eq!(kept.lines.len(), lines.len() / 3);
+    assert_eq!(kept.lines.last(), lines.last());
     let dropped = kept.past.last().number;
     assert_eq!(kept.left_out(), Some(format!("records 1 to {dropped} are left out")));
     let whole = Records::whole(3, &lines);
@@ -77,9 +78,11 @@ fn the_records_around_a_window_are_kept_in_a_long_run() {
         assert_eq!(kept.past.last().number + 1, numbers[0]);
     }
     let all = kept(Keeper::new(3, &[], lines.len()), &lines);
-    assert_eq!((all.lines.len(), all.left_out()), (lines.len(), None));
+    assert_eq!(all.lines.len(), lines.len());
+    assert_eq!(all.left_out(), None);
     let since = kept(Keeper::new(3, &[], lines.len()).since(100), &lines);
-    assert_eq!((since.lines[0].0.number, since.lines.len()), (100, lines.len() - 99));
+    assert_eq!(since.lines[0].0.number, 100);
+    assert_eq!(since.lines.len(), lines.len() - 99);
 }
 
 #[test]

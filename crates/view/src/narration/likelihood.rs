@@ -1,6 +1,7 @@
 //! The likelihood of a failure over time, as text.
 
-use crate::narration::{aligned, sentence};
+use crate::narration::sentence;
+use crate::text::aligned;
 use seaworthy_checker::record::Record;
 use seaworthy_text::time;
 use sim_core::Stamp;
@@ -31,7 +32,8 @@ impl PointOfNoReturn {
     /// Returns the moments before and after the point of no return, unless their difference may be an
     /// accident of the sample.
     pub(crate) fn clear_step(&self) -> Option<(Moment, Moment)> {
-        self.before.zip(self.since).filter(|_| self.doubt().is_empty())
+        let step = self.before.zip(self.since)?;
+        self.doubt().is_empty().then_some(step)
     }
 
     /// Returns a warning if the point of no return may be an accident of the sample.

@@ -1,10 +1,17 @@
 //! The records that a view shows, and the state before them.
 
+pub(crate) mod goroutines;
+mod length;
+pub(crate) mod origins;
+pub(crate) mod output;
+mod program;
+pub(crate) mod states;
+
 use crate::cluster::Cluster;
-use crate::describe::Words;
 use crate::past::Past;
-use crate::program::clients::Exchanges;
 use crate::program::{note_in, past_leaders};
+use crate::reader::{self, Reader};
+use crate::words::Words;
 use seaworthy_checker::cluster_state::{ClusterState, DiskState};
 use seaworthy_checker::record::{Directive, Note, ProgramNote, Record};
 use seaworthy_checker::violation::{Property, Violation};
@@ -110,12 +117,17 @@ impl<'a> Records<'a> {
         })
     }
 
+    /// Returns the reader for this kind of cluster.
+    pub(crate) fn reader(&self) -> &'static dyn Reader {
+        reader::of(self.recognition())
+    }
+
     /// Returns what describes the records.
     pub(crate) fn words(&self, full: bool, ascii: bool) -> Words {
         let mut words = Words::new(self.nodes, full, ascii);
         words.shows_disks = self.shows_disks();
         words.shows_logs = self.shows_logs();
-        words.is_opaque = self.is_opaque();
+        words.reader = self.reader();
         words.has_inferred_records = self.has_inferred_records();
         // Records do not declare this ability. All nodes with inferred records have it.
         words.owns_timers = words.has_inferred_records;
@@ -124,7 +136,7 @@ impl<'a> Records<'a> {
             words.past_leaders = past_leaders(self.lines);
         }
         words.kills = crate::kills::Kills::among(self.lines);
-        words.exchanges = Exchanges::among(self.lines, &words);
+        words.exchanges = words.reader.exchanges(self.lines, ascii);
         words.learn_commands(self.past, self.lines);
         words
     }

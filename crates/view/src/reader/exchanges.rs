@@ -1,48 +1,19 @@
-//! What the clients of an opaque server do and see.
+//! The calls and requests of an opaque server's clients, each with all that its records say.
 
-use super::clipped;
-use crate::describe::Words;
-use seaworthy_checker::record::wording::change;
-use seaworthy_checker::record::{Answer, ClientNote, Note, Outcome, Record, Request, Return, Stream};
-use seaworthy_text::{inert, quoted};
+use crate::program::clipped;
+use seaworthy_checker::record::{Answer, ClientNote, Note, Outcome, Record, Request, Return};
+use seaworthy_text::inert;
 use sim_core::record::MarkKind;
 use sim_core::{ProcessId, Stamp};
 use std::collections::BTreeMap;
 
-/// Describes a note, as what its client does.
-pub(super) fn in_words(note: &ClientNote, ascii: bool) -> String {
-    let text = |text: &str| quoted(&clipped(text), ascii);
-    match note {
-        ClientNote::Asks(node) => format!("asks node {node}"),
-        ClientNote::Error(error) => format!("gets the error {}", text(error)),
-        ClientNote::Request(request) => format!("starts a request: {}", request.describe(ascii)),
-        ClientNote::Answer(answer) => format!("ends its request: it {}", answer.describe()),
-        ClientNote::AssertionFailed { name, .. } => format!("fails the assertion {}", text(name)),
-
-        ClientNote::WatchBegins { stream, from, .. } => {
-            let from = from.map(|from| format!(" from {} {from}", stream.unit())).unwrap_or_default();
-            format!("watches the {}{from}", if *stream == Stream::Keys { "keys" } else { "log" })
-        }
-        ClientNote::Watched(entry) => {
-            let stream = if entry.key.0.is_empty() { Stream::Log } else { Stream::Keys };
-            let change = change(&entry.key, entry.value.as_ref(), ascii);
-            format!("sees {} {} in its watch: {change}", stream.unit(), entry.position)
-        }
-        ClientNote::WatchEnds(None) => "ends its watch".to_string(),
-        ClientNote::WatchEnds(Some(error)) => format!("loses its watch: {}", text(error)),
-    }
-}
-
-impl Words {
-    /// Describes the result of a call.
-    pub(crate) fn result(&self, back: &Return) -> String {
-        let text = back.outcome.describe(self.ascii);
-        match back.index {
-            _ if !self.is_opaque => text,
-            _ if back.outcome == Outcome::Unknown => Answer::Unknown.describe(),
-            Some(revision) => format!("{text} at revision {revision}"),
-            None => text,
-        }
+/// Describes the result of a call.
+pub(super) fn result(back: &Return, ascii: bool) -> String {
+    let text = back.outcome.describe(ascii);
+    match back.index {
+        _ if back.outcome == Outcome::Unknown => Answer::Unknown.describe(),
+        Some(revision) => format!("{text} at revision {revision}"),
+        None => text,
     }
 }
 
@@ -84,10 +55,10 @@ pub(crate) struct Exchanges {
 }
 
 impl Exchanges {
-    pub(crate) fn among(lines: &[(Stamp, Record)], words: &Words) -> Self {
+    pub(super) fn among(lines: &[(Stamp, Record)], ascii: bool) -> Self {
         let mut exchanges = Self::default();
-        for (stamp, record) in lines.iter().take_while(|_| words.is_opaque) {
-            exchanges.learn(*stamp, record, words);
+        for (stamp, record) in lines {
+            exchanges.learn(*stamp, record, ascii);
         }
         exchanges
     }
@@ -97,21 +68,21 @@ impl Exchanges {
         self.indexes.get(&record).map(|index| &self.all[*index])
     }
 
-    fn learn(&mut self, stamp: Stamp, record: &Record, words: &Words) {
+    fn learn(&mut self, stamp: Stamp, record: &Record, ascii: bool) {
         self.mark = record.mark_kind().or(self.mark);
         let Record::Noted { process, note } = record else { return };
         match (note, ClientNote::of(record).map(|(_, note)| note)) {
-            (Note::Call(call), _) => self.begin(stamp, *process, call.describe(words.ascii), false),
+            (Note::Call(call), _) => self.begin(stamp, *process, call.describe(ascii), false),
             (_, Some(ClientNote::Request(request))) => {
                 // The setup of a new cluster is tried again and again.
                 let is_administrative =
                     matches!(request, Request::Administer(_)) && self.all.iter().any(|it| it.is_served);
-                self.begin(stamp, *process, request.describe(words.ascii), is_administrative);
+                self.begin(stamp, *process, request.describe(ascii), is_administrative);
             }
 
             (Note::Return(back), _) => {
                 let is_served = !matches!(back.outcome, Outcome::Unknown | Outcome::Refused);
-                self.end(stamp, *process, words.result(back), is_served);
+                self.end(stamp, *process, result(back, ascii), is_served);
             }
             (_, Some(ClientNote::Answer(answer))) => {
                 self.end(stamp, *process, answer.describe(), answer.is_served())
@@ -125,7 +96,7 @@ impl Exchanges {
             }
             (_, Some(ClientNote::Error(error))) => {
                 if let Some(index) = self.open.get(process) {
-                    self.all[*index].error = Some(inert(&clipped(error), words.ascii));
+                    self.all[*index].error = Some(inert(&clipped(error), ascii));
                 }
             }
             _ => {}
@@ -157,6 +128,8 @@ impl Exchanges {
         exchange.end = Some(end);
         exchange.result = result;
         exchange.is_served = is_served;
-        exchange.error.take_if(|_| is_served);
+        if is_served {
+            exchange.error = None;
+        }
     }
 }

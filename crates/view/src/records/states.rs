@@ -1,6 +1,6 @@
 //! Shows the two states of a program's own state machine that differ.
 
-use super::note_in;
+use crate::program::note_in;
 use crate::records::Records;
 use seaworthy_checker::record::ProgramNote;
 use seaworthy_checker::violation::{RuleId, Violation};
@@ -18,7 +18,10 @@ pub(crate) fn lines(run: Records<'_>, violation: &Violation) -> Vec<String> {
         _ => None,
     });
     let is_about_states = matches!(violation.rule_id(), Some(RuleId::StatesDiffer | RuleId::SnapshotState));
-    let Some((node, texts)) = found.filter(|_| is_about_states) else { return Vec::new() };
+    if !is_about_states {
+        return Vec::new();
+    }
+    let Some((node, texts)) = found else { return Vec::new() };
 
     let shared =
         texts.own.chars().zip(texts.of_other.chars()).take_while(|(one, other)| one == other).count();

@@ -1,8 +1,8 @@
 //! The goroutines of a node: those with equal stacks in one group, and those that hold or want a lock first.
 
-use super::{frame_in_words, note_in, stack, stalls};
-use crate::describe::many;
+use crate::program::{frame_in_words, note_in, stack, stalls};
 use crate::records::Records;
+use crate::text::many;
 use seaworthy_checker::record::{Frame, ProgramNote, Thread};
 use seaworthy_text::escaped;
 use sim_core::ProcessId;

@@ -1,16 +1,23 @@
 //! Describes records.
 
+mod clients;
+mod faults;
+pub(crate) mod notes;
+pub(crate) mod phrase;
+mod program;
+
 use crate::commands::Command;
-use crate::notes::{NOTHING, persisted};
 use crate::past::Past;
-use crate::phrase::Phrase;
-use crate::program::clients::Exchanges;
+use crate::reader::{self, Exchanges, Reader};
 use crate::selection::is_stall;
+use crate::text::{many, milliseconds};
+use crate::words::notes::{NOTHING, persisted};
+use crate::words::phrase::Phrase;
 use seaworthy_checker::record::timers::{APPLY, BATCH, ELECTION, HEARTBEAT, WAKE};
 use seaworthy_checker::record::wording::{Fields, Tense, death_phrase, named_kind, named_processes};
 use seaworthy_checker::record::{Hash64, MessageFacts, Note, Record};
 use seaworthy_text::{columns, inert, quoted, time, width};
-use sim_core::{DropReason, InFlight, MessageId, ProcessId, Span, Stamp, TimerId, VirtualTime, WriteId};
+use sim_core::{DropReason, InFlight, MessageId, ProcessId, Stamp, TimerId, VirtualTime, WriteId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
@@ -35,8 +42,7 @@ pub(super) struct Words {
     pub(super) owns_timers: bool,
     /// See [`Records::has_inferred_records`](crate::Records::has_inferred_records).
     pub(super) has_inferred_records: bool,
-    /// See [`Records::is_opaque`](crate::Records::is_opaque).
-    pub(super) is_opaque: bool,
+    pub(super) reader: &'static dyn Reader,
     /// See [`Records::shows_disks`](crate::Records::shows_disks).
     pub(super) shows_disks: bool,
     /// See [`Records::shows_logs`](crate::Records::shows_logs).
@@ -69,7 +75,7 @@ impl Words {
             ascii,
             owns_timers: false,
             has_inferred_records: false,
-            is_opaque: false,
+            reader: reader::of(None),
             shows_disks: true,
             shows_logs: true,
             past_leaders: BTreeSet::new(),
@@ -87,8 +93,8 @@ impl Words {
         for (hash, command) in past.into_iter().flat_map(Past::commands) {
             self.know(*hash, command);
         }
-        let mut reader = past.map(|past| past.reader.clone()).unwrap_or_default();
-        for (hash, command) in lines.iter().filter_map(|(_, record)| reader.read(record)) {
+        let mut commands = past.map(|past| past.reader.clone()).unwrap_or_default();
+        for (hash, command) in lines.iter().filter_map(|(_, record)| commands.read(record)) {
             self.know(hash, &command);
         }
     }
@@ -404,10 +410,6 @@ pub(super) const fn spared(in_flight: InFlight) -> &'static str {
     }
 }
 
-pub(super) fn many(count: u64, what: &str) -> String {
-    format!("{count} {what}{}", if count == 1 { "" } else { "s" })
-}
-
 /// Returns the name of a timer.
 pub fn timer_name(timer: TimerId) -> String {
     match timer {
@@ -418,9 +420,4 @@ pub fn timer_name(timer: TimerId) -> String {
         WAKE => "timer".to_string(),
         other => format!("timer {}", other.0),
     }
-}
-
-/// Returns a duration to the millisecond.
-pub(super) fn milliseconds(span: Span) -> String {
-    format!("{}ms", (span.nanos() + 500_000) / 1_000_000)
 }

@@ -1,11 +1,14 @@
 //! Turns records into sentences, one for each event.
 
-use super::brief::Shortener;
+mod brief;
+
+pub(super) use brief::Shortener;
+
 use super::votes::Votes;
-use crate::describe::{Words, timer_name};
-use crate::phrase::{self, Phrase};
 use crate::records::Records;
 use crate::selection::{Class, Weight, is_routine, levels};
+use crate::words::phrase::{self, Phrase};
+use crate::words::{Words, timer_name};
 use core::mem::{Discriminant, discriminant};
 use seaworthy_checker::record::timers::WAKE;
 use seaworthy_checker::record::wording::{Tense, death_phrase};
@@ -87,10 +90,6 @@ pub(super) struct Sentence {
 /// Describes all records up to this one briefly, without what programs print and do with files unless
 /// `has_output`.
 pub(super) fn sentences(run: Records<'_>, last: u64, has_output: bool) -> (Words, Vec<Sentence>) {
-    if run.is_opaque() {
-        return super::opaque::sentences(run, last, has_output);
-    }
-
     let mut words = run.words(false, false);
     let mut sentences: Vec<Sentence> = Vec::new();
     let mut votes = Votes::new(run);
@@ -173,10 +172,10 @@ impl Sentence {
     pub(super) fn spell(&self, words: &Words) -> String {
         let phrases: Vec<String> = self.phrases.iter().map(|phrase| phrase.spell(words)).collect();
         let phrases = phrases.join(self.separator);
-        match self.actor.filter(|_| self.names_actor) {
+        match self.actor {
             _ if phrases.is_empty() => self.head.clone(),
-            Some(actor) => format!("{}: {} {phrases}", self.head, words.name(actor)),
-            None => format!("{}: {phrases}", self.head),
+            Some(actor) if self.names_actor => format!("{}: {} {phrases}", self.head, words.name(actor)),
+            _ => format!("{}: {phrases}", self.head),
         }
     }
 }

@@ -1,7 +1,8 @@
 //! Describes what nodes report.
 
-use crate::describe::{Words, many};
-use crate::phrase::Phrase;
+use crate::text::many;
+use crate::words::Words;
+use crate::words::phrase::Phrase;
 use seaworthy_checker::record::{
     Damage, Directive, Effect, Note, ReadKind, Refusal, Role, StepRefusal, StepResult,
 };
@@ -11,11 +12,11 @@ use sim_core::ProcessId;
 use std::fmt::Write as _;
 
 /// A write without a term and entries.
-pub(super) const NOTHING: &str = "nothing";
+pub(crate) const NOTHING: &str = "nothing";
 
 impl Words {
     /// Describes a note, as what its process does.
-    pub(super) fn note(&self, process: ProcessId, note: &Note) -> Phrase {
+    pub(crate) fn note(&self, process: ProcessId, note: &Note) -> Phrase {
         let text = match note {
             Note::Apply { index, command, .. } if !self.shows_logs => {
                 format!("applies index {index}: {}", self.command(*command))
@@ -146,7 +147,7 @@ impl Words {
             Note::Submitted { number, .. } => format!("submits call {number}"),
             Note::Call(call) => format!("starts call {}: {}", call.number, call.describe(self.ascii)),
             Note::Return(back) => {
-                format!("ends call {}: it {}", back.number, self.result(back))
+                format!("ends call {}: it {}", back.number, self.reader.result(back, self.ascii))
             }
         };
 
@@ -184,7 +185,7 @@ fn state(term: u64, vote: Option<ProcessId>, last: Option<u64>) -> String {
 }
 
 /// What a write contains: term and vote, and the last index that is durable with it.
-pub(super) fn persisted(hard: Option<&(u64, Option<ProcessId>)>, log: Option<&(u64, u64)>) -> Option<String> {
+pub(crate) fn persisted(hard: Option<&(u64, Option<ProcessId>)>, log: Option<&(u64, u64)>) -> Option<String> {
     let last = log.map(|(first, count)| first.saturating_add(*count).saturating_sub(1));
     match hard {
         Some((term, vote)) => Some(state(*term, *vote, last)),

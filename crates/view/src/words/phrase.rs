@@ -1,6 +1,6 @@
 //! Phrases of an entry, and how similar ones are merged.
 
-use crate::describe::Words;
+use crate::words::Words;
 use seaworthy_checker::record::Hash64;
 use seaworthy_checker::record::wording::named_indexes;
 use sim_core::ProcessId;
@@ -13,7 +13,7 @@ const LOOK_BACK: usize = 8;
 
 /// A phrase of an entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Phrase {
+pub(crate) enum Phrase {
     Text(String),
     /// The same interaction between the node and several others.
     Toward {
@@ -32,7 +32,7 @@ pub(super) enum Phrase {
 }
 
 /// Adds a phrase, or merges it into an earlier one.
-pub(super) fn add(phrases: &mut Vec<Phrase>, phrase: Phrase) {
+pub(crate) fn add(phrases: &mut Vec<Phrase>, phrase: Phrase) {
     let joined = match &phrase {
         Phrase::Text(_) => false,
         Phrase::Toward { before, others, after } => {
@@ -69,7 +69,7 @@ pub(super) fn add(phrases: &mut Vec<Phrase>, phrase: Phrase) {
 
 impl Phrase {
     /// Returns the phrase as text.
-    pub(super) fn spell(&self, words: &Words) -> String {
+    pub(crate) fn spell(&self, words: &Words) -> String {
         match self {
             Self::Text(text) => text.clone(),
             Self::Toward { before, others, after } => format!("{before}{}{after}", words.nodes(others)),
@@ -84,7 +84,7 @@ impl Phrase {
 
 /// Returns a colon and the first of some commands. Only a full view names a command of which nothing but the
 /// hash is known.
-pub(super) fn spell_commands(commands: &[Hash64], words: &Words) -> String {
+pub(crate) fn spell_commands(commands: &[Hash64], words: &Words) -> String {
     let shown = &commands[..if commands.len() <= COMMANDS_MAX { commands.len() } else { 1 }];
     if !words.full && shown.iter().all(|command| words.known_command(*command).is_none()) {
         return String::new();

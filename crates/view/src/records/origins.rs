@@ -1,8 +1,8 @@
 //! Finds the calls in a program's own code that have caused a record.
 
-use super::note_in;
-use crate::describe::Words;
+use crate::program::note_in;
 use crate::records::Records;
+use crate::words::Words;
 use seaworthy_checker::record::{Frame, MessageFacts, Note, ProgramNote, Record, Role};
 use sim_core::{ProcessId, Stamp};
 

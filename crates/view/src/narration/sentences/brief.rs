@@ -1,11 +1,11 @@
 //! Shortens the sentences of an explanation: leaves out what follows from other words, and joins a step with
 //! its effect.
 
-use super::sentences::{Cause, Sentence, Shape, add, describe};
-use crate::describe::Words;
-use crate::notes::configuration;
-use crate::phrase::Phrase;
+use super::{Cause, Sentence, Shape, add, describe};
 use crate::selection::implied_term;
+use crate::words::Words;
+use crate::words::notes::configuration;
+use crate::words::phrase::Phrase;
 use seaworthy_checker::record::wording::{Fields, joined};
 use seaworthy_checker::record::{Effect, Members, Note, Record, Role};
 use sim_core::record::MarkKind;
@@ -13,7 +13,7 @@ use sim_core::{ProcessId, RecordKind, Stamp, VirtualTime, WriteId};
 use std::collections::BTreeMap;
 
 /// What brief sentences need from earlier records.
-pub(super) struct Shortener {
+pub(in crate::narration) struct Shortener {
     /// The configuration that the nodes began with.
     initial: Members,
     /// What each pending write holds.
@@ -21,12 +21,12 @@ pub(super) struct Shortener {
 }
 
 impl Shortener {
-    pub(super) fn new(nodes: u16) -> Self {
+    pub(in crate::narration) fn new(nodes: u16) -> Self {
         Self { initial: Members::voters(nodes), writes: BTreeMap::new() }
     }
 
     /// Adds a record to the sentences, as [`describe`] does in full.
-    pub(super) fn describe(
+    pub(in crate::narration) fn describe(
         &mut self,
         words: &Words,
         stamp: Stamp,
@@ -35,7 +35,7 @@ impl Shortener {
         sentences: &mut Vec<Sentence>,
     ) {
         if let Record::Noted { process, note } = record
-            && self.replaces(words, stamp, record, (*process, note), sentences)
+            && self.replaces(words, stamp, record, *process, note, sentences)
         {
             return;
         }
@@ -56,7 +56,8 @@ impl Shortener {
         words: &Words,
         stamp: Stamp,
         record: &Record,
-        (process, note): (ProcessId, &Note),
+        process: ProcessId,
+        note: &Note,
         sentences: &mut Vec<Sentence>,
     ) -> bool {
         let mut holds =

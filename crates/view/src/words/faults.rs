@@ -1,12 +1,12 @@
 //! Describes faults, starting with the verb of the corresponding scenario step, if there is one.
 
-use crate::describe::{Words, spared};
+use crate::words::{Words, spared};
 use seaworthy_checker::record::wording::named_kind;
 use sim_core::{ClockChange, CrashKeeps, CrashMode, CrashPoint, Fault, FileId, FsyncMode, ProcessId};
 
 impl Words {
     /// Describes a fault.
-    pub(super) fn fault(&self, fault: &Fault) -> String {
+    pub(crate) fn fault(&self, fault: &Fault) -> String {
         let name = |process: &ProcessId| self.name(*process);
         let link = |from: &ProcessId, to: &ProcessId| format!("from {} to {}", name(from), name(to));
         let kind = |kind: &Option<u8>, none: &str| kind.map_or_else(|| none.to_string(), named_kind);

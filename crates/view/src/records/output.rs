@@ -1,8 +1,8 @@
 //! Chooses the lines of a server's own log that an explanation shows.
 
-use super::{clipped, note_in};
-use crate::narration::aligned;
+use crate::program::{clipped, note_in};
 use crate::records::Records;
+use crate::text::aligned;
 use seaworthy_checker::record::{LogLine, ProgramNote};
 use seaworthy_text::escaped;
 use sim_core::{ProcessId, Stamp};

@@ -1,0 +1,46 @@
+//! Describes the notes of a whole program.
+
+use super::{Words, clients};
+use crate::program::{clipped, files, frame_in_words, stall_in_words};
+use crate::text::many;
+use seaworthy_checker::record::ProgramNote;
+use seaworthy_text::{inert, quoted};
+
+impl Words {
+    /// Describes the note of a program, as what its node does.
+    pub(crate) fn program_note(&self, note: &ProgramNote) -> String {
+        let text = match note {
+            ProgramNote::Printed(line) if self.full => return format!("prints {}", quoted(line, self.ascii)),
+            ProgramNote::Printed(line) => match self.reader.log_line(line) {
+                Some(text) => format!("prints: {text}"),
+                None => return format!("prints {}", quoted(&clipped(line), self.ascii)),
+            },
+            ProgramNote::Client(note) => return clients::in_words(note, self.ascii),
+            ProgramNote::Exited(message) => format!("ends: {}", clipped(message)),
+            ProgramNote::Broke(broken) => format!("breaks the rule `{}`", broken.0.rule_id()),
+            ProgramNote::Kept => "has its state so far counted as durable".to_string(),
+            ProgramNote::Rewound { index: 0, .. } => "starts with an empty state machine".to_string(),
+            ProgramNote::Rewound { index, .. } => format!("resets its state machine to index {index}"),
+            ProgramNote::Stalled(stall) => stall_in_words(stall),
+            ProgramNote::Continued(site) => match site.frames.first() {
+                Some(frame) => format!("goes on at {frame} after its stall"),
+                None => "goes on after its stall".to_string(),
+            },
+            ProgramNote::Origin(frames) if frames.is_empty() => {
+                "runs code with no known source line".to_string()
+            }
+            ProgramNote::States(texts) => format!("has a different state from node {}", texts.other),
+            ProgramNote::Stack(frames) | ProgramNote::Origin(frames) => {
+                let frames: Vec<String> = frames.iter().map(frame_in_words).collect();
+                format!("is at {}", frames.join(", called from "))
+            }
+            ProgramNote::Threads(threads) => format!("has {}", many(threads.len() as u64, "goroutine")),
+            ProgramNote::File(operation) => files::in_words(operation),
+            ProgramNote::FileFailed(operation) => {
+                format!("gets a disk error as it {}", files::in_words(operation))
+            }
+            ProgramNote::Unsynced(all) => format!("finds that its crash {}", files::losses(all)),
+        };
+        inert(&text, self.ascii)
+    }
+}
