@@ -201,7 +201,7 @@ mod scoreboard {
         let begin = Stopwatch::now();
         let found = settings.field.search(mutation, number);
         let took = begin.elapsed();
-        let shrunk = found.as_ref().filter(|_| number < settings.reproductions);
+        let shrunk = if number < settings.reproductions { found.as_ref() } else { None };
         let reproduction = shrunk.and_then(|Found { scenario, .. }| Reproduction::of(scenario));
         Campaign { found: found.map(|found| found.run), took, reproduction }
     }
@@ -262,9 +262,15 @@ mod scoreboard {
             campaigns.push(result);
             if campaigns.len() as u64 == settings.campaigns {
                 let found: Vec<Option<u64>> = campaigns.iter().map(|one| one.found).collect();
-                for (number, reproduction) in campaigns.iter().enumerate().filter(|_| settings.prints) {
-                    let Some(reproduction) = &reproduction.reproduction else { continue };
-                    println!("\n{} in campaign {number}:\n{}\n", bug.name(), reproduction.scenario.to_json());
+                if settings.prints {
+                    for (number, reproduction) in campaigns.iter().enumerate() {
+                        let Some(reproduction) = &reproduction.reproduction else { continue };
+                        println!(
+                            "\n{} in campaign {number}:\n{}\n",
+                            bug.name(),
+                            reproduction.scenario.to_json()
+                        );
+                    }
                 }
                 println!(
                     "| {} | {} | {} |",

@@ -156,7 +156,10 @@ fn judge_finds_the_same_violations_as_the_simulator() {
             continue;
         }
         // Faults outside the fault model waive properties, but event files have no faults.
-        let Some(events) = events_of(&scenario, &records).filter(|_| outcome.voided.is_empty()) else {
+        if !outcome.voided.is_empty() {
+            continue;
+        }
+        let Some(events) = events_of(&scenario, &records) else {
             continue;
         };
 

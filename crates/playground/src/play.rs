@@ -95,7 +95,7 @@ fn run_and_answer(input: &Question, scenario: &Scenario, seed: u64) -> Result<St
 /// memory, which is not a violation.
 pub(crate) fn after_panic(question: &str, message: &str) -> String {
     let input = Question::read(question);
-    let found = input.scenario().ok().filter(|_| !message.is_empty());
+    let found = if message.is_empty() { None } else { input.scenario().ok() };
     let Some((scenario, seed)) = found else { return json!({ "panic": message }).to_string() };
     let kept = locked(&RECORDS);
     let Some((last, record)) = kept.last() else { return json!({ "panic": message }).to_string() };

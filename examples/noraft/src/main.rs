@@ -90,7 +90,7 @@ impl Node for Adapter {
 
     /// noraft stores the leader as its vote, and has no other hint.
     fn leader(&self) -> Option<NodeId> {
-        self.raft.voted_for().filter(|_| !self.raft.role().is_candidate()).map(from_id)
+        if self.raft.role().is_candidate() { None } else { self.raft.voted_for().map(from_id) }
     }
 
     fn describe(Message(message, _, snapshot): &Message) -> MessageFacts {

@@ -55,7 +55,7 @@ impl Server {
         let candidate = if vote.committed {
             self.metadata.leader = Some((term, node));
             self.host.set_metadata(&self.metadata.encode());
-            self.disk.hard.vote.filter(|_| self.disk.hard.term == term)
+            if self.disk.hard.term == term { self.disk.hard.vote } else { None }
         } else {
             Some(node).filter(|node| node.0 != NO_NODE)
         };

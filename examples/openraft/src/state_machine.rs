@@ -83,9 +83,13 @@ impl RaftStateMachine<Types> for Handle {
             }
         }
 
+        let Some(last) = last else { return Ok(()) };
         // `Node::start` cannot wait for an event, so the entries that openraft applies while it starts are
         // only queued.
-        let Some(last) = last.filter(|_| self.lock().has_started) else { return Ok(()) };
+        if !self.lock().has_started {
+            return Ok(());
+        }
+
         let (sender, applied) = oneshot::channel();
         self.lock().machine.applying = Some((last, sender));
         applied.await.map_err(Error::other)

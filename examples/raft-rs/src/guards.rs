@@ -121,7 +121,11 @@ impl RaftRs {
         let raft = &self.raw.raft;
         let is_possible =
             self.options.lease_reads && raft.commit_to_current_term() && !raft.prs().is_singleton();
-        let Some(guards) = self.guards.as_mut().filter(|_| is_possible) else { return false };
+        if !is_possible {
+            return false;
+        }
+
+        let Some(guards) = self.guards.as_mut() else { return false };
         guards.serial += 1;
         guards.rounds.push_back((guards.serial, now));
         self.raw.read_index(Context { node: raft::INVALID_ID, number: guards.serial }.encode());

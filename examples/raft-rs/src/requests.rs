@@ -51,7 +51,7 @@ impl RaftRs {
     }
 
     fn not_leader(&self) -> Refusal {
-        Refusal::NotLeader { leader: self.leader().filter(|_| !self.leads()) }
+        Refusal::NotLeader { leader: if self.leads() { None } else { self.leader() } }
     }
 
     fn answer(&mut self, is_taken: bool, host: &mut impl Host<Message>) {

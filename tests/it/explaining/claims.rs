@@ -504,7 +504,7 @@ impl Truth<'_> {
                         Record::Noted {
                             process,
                             note: Note::Term { term } | Note::Recovered { term, .. },
-                        } => Some(*term).filter(|_| u64::from(process.0) == node),
+                        } if u64::from(process.0) == node => Some(*term),
                         _ => None,
                     });
                     last == Some(wanted)

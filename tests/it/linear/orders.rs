@@ -18,7 +18,9 @@ fn until(history: &History, order: &Order, last: u64) -> History {
             && !(is_pending && matches!(call.outcome, Outcome::Failed | Outcome::Mismatch(_)))
         {
             events.push((call.call.number, process, call, false));
-            events.extend(call.end.filter(|_| !is_pending).map(|end| (end.number, process, call, true)));
+            if !is_pending {
+                events.extend(call.end.map(|end| (end.number, process, call, true)));
+            }
         }
     }
     events.sort_by_key(|event| event.0);

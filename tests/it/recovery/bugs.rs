@@ -59,7 +59,7 @@ fn recoveries() -> [String; 8] {
 }
 
 /// Asserts that a bug breaks a property in these steps after a recovery, and that the correct node passes.
-fn assert_found((bug, property, steps): (&str, Property, &str), recovery: &str) {
+fn assert_found(bug: &str, property: Property, steps: &str, recovery: &str) {
     let fields = format!(
         r#""raft": {{ "preset": "production", "in_flight_messages": 8 }},
         "steps": [{{ "elect": 0 }}, {SYNCED}, {}, {recovery}, LED, {SYNCED}, {{ "note": "recovered" }}, {steps}]"#,
@@ -79,9 +79,9 @@ fn assert_found((bug, property, steps): (&str, Property, &str), recovery: &str) 
 
 #[test]
 fn bugs_are_found_after_each_kind_of_recovery() {
-    for bug in BUGS {
+    for (bug, property, steps) in BUGS {
         for recovery in recoveries() {
-            assert_found(bug, &recovery);
+            assert_found(bug, property, steps, &recovery);
         }
     }
 }
@@ -94,7 +94,7 @@ fn liveness_is_checked_after_a_common_restore() {
         put("b")
     );
     for recovery in [SYNCED, RESTORE_ALL] {
-        assert_found(("rejections_ignored", Property::Convergence, &steps), recovery);
+        assert_found("rejections_ignored", Property::Convergence, &steps, recovery);
     }
 }
 

@@ -30,12 +30,12 @@ impl Site {
     fn marked(&self, pointer: &str) -> String {
         let mut scenario = self.scenario.clone();
         *scenario.pointer_mut(pointer).expect("the value is there") = "§".into();
-        let field = |(key, value): (&String, &Value)| match value.as_array().filter(|_| key == "steps") {
-            Some(steps) => format!(
+        let field = |(key, value): (&String, &Value)| match value.as_array() {
+            Some(steps) if key == "steps" => format!(
                 "\"steps\":[\n{}\n]",
                 steps.iter().map(Value::to_string).collect::<Vec<_>>().join(",\n")
             ),
-            None => format!("\"{key}\":{value}"),
+            _ => format!("\"{key}\":{value}"),
         };
         format!(
             "{{\n{}\n}}",

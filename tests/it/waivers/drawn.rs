@@ -111,7 +111,10 @@ fn recoveries_among_faults_accuse_no_correct_node_and_hide_no_loss() {
 fn with_kills(seed: u64) -> Scenario {
     let stream = &mut RandomStream::new(seed, "kills", 0);
     let mut scenario = with_faults(seed);
-    for step in scenario.steps.iter_mut().filter(|_| stream.below(4) > 0) {
+    for step in &mut scenario.steps {
+        if stream.one_in(4) {
+            continue;
+        }
         *step = match step.clone() {
             Step::Crash(crash) => Step::Kill(Nodes { nodes: crash.nodes }),
             Step::CrashAt(CrashAt { node, operation, when, .. }) => {
