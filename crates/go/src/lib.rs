@@ -89,7 +89,7 @@ fn load_package(
     if !guest.has_adapter {
         progress("this package has no adapter, so hashicorp/raft runs with Seaworthy's state machine");
     }
-    let node = seaworthy::adapter::program::implementation(module);
+    let node = seaworthy_go_host::implementation(module);
     let manual = if course.is_some() { SEE_LABS } else { guest::SEE_MANUAL };
     Ok(GoNode { node: node.map_err(|why| format!("{why}\n{manual}"))?, digest })
 }

@@ -30,9 +30,16 @@ impl Driver<'_> {
         deadline: VirtualTime,
         is_over: &mut dyn FnMut(&Evaluator<'_>) -> bool,
     ) -> Result<(), Halt> {
-        if self.needs_polling(predicate) {
-            return self.poll_until(deadline, is_over);
-        }
+        self.cluster_kind().await_predicate(self, predicate, deadline, is_over)
+    }
+
+    /// Does the same as `watch` for a predicate whose result the records show.
+    pub fn watch_records(
+        &mut self,
+        predicate: &Predicate,
+        deadline: VirtualTime,
+        is_over: &mut dyn FnMut(&Evaluator<'_>) -> bool,
+    ) -> Result<(), Halt> {
         if is_over(&self.evaluator()) {
             return Ok(());
         }
@@ -55,6 +62,15 @@ impl Driver<'_> {
     /// Advances time while a checked predicate is false, at most until `deadline`.
     pub(crate) fn advance_until(&mut self, predicate: &Predicate, deadline: VirtualTime) -> Result<(), Halt> {
         self.watch(predicate, deadline, &mut |evaluator| evaluator.truth(predicate) != Ok(false))
+    }
+
+    /// Waits until `is_done`, for at most `within`.
+    pub fn await_state(&mut self, within: Span, is_done: &dyn Fn(&Cluster<'_>) -> bool) -> Result<(), Halt> {
+        if is_done(&self.sim) {
+            self.check()
+        } else {
+            self.run_to(self.sim.now().after(within), is_done).map(drop)
+        }
     }
 
     /// Runs until `until` or until `stop` returns true. Returns whether `stop` did.

@@ -93,11 +93,7 @@ impl Driver<'_> {
         for file in self.damages.of(node) {
             self.note_repair((node, file));
         }
-        let disk = &crate::state_of(&self.sim, node).durable;
-        let has_data =
-            disk.term > 0 || disk.vote.is_some() || disk.log.last_index() > 0 || disk.snapshot.is_some();
-        // No record shows what a server has stored.
-        if has_data || self.memory.is_opaque {
+        if self.kinds.cluster.may_have_data(&self.sim, node) {
             self.note_loss(node, Cause::WipedDisk);
         }
     }

@@ -6,7 +6,7 @@
 use crate::adapter::{ELECTION, HEARTBEAT, Request};
 use crate::build::clients::Clients;
 use crate::damage::Damages;
-use crate::kind::Kinds;
+use crate::kind::{ClusterKind, Kinds};
 use crate::open_calls::OpenCalls;
 use crate::operated::Operated;
 use crate::predicates::Memo;
@@ -25,6 +25,7 @@ use sim_core::record::MarkKind;
 use sim_core::{Digest, Fault, ProcessId, RandomStream, Stamp, TimerId, Traffic, VirtualTime};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 /// The Raft timers, which steps can hold and fire.
 const TIMERS: [TimerId; 2] = [ELECTION, HEARTBEAT];
@@ -77,8 +78,6 @@ pub struct Memory {
     pub keys: BTreeMap<Key, seaworthy_kv::Key>,
     /// The clients of the scenario.
     pub clients: Clients,
-    /// Whether only clients see the nodes.
-    pub(crate) is_opaque: bool,
     pub(crate) memo: Memo,
 }
 
@@ -143,12 +142,7 @@ impl<'s> Driver<'s> {
 
         let limits = limits.within(&scenario);
         let keys = build::keys::numbers(&scenario);
-        let memory = Memory {
-            keys,
-            clients: Clients::of(&scenario),
-            is_opaque: kinds.are_opaque(),
-            ..Memory::default()
-        };
+        let memory = Memory { keys, clients: Clients::of(&scenario), ..Memory::default() };
 
         Self {
             invariants: Invariants::of(&scenario),
@@ -174,23 +168,12 @@ impl<'s> Driver<'s> {
     /// Starts the processes.
     pub fn boot(&mut self) -> Result<(), Halt> {
         self.waive_unlisted();
-        if self.memory.is_opaque {
-            return self.boot_servers();
-        }
+        self.cluster_kind().start(self)
+    }
 
-        let down = self.scenario.down.clone();
-        let begins = |process: &ProcessId| !down.contains(&process.0);
-        if down.is_empty() {
-            self.sim.boot_all();
-        } else {
-            for process in ProcessId::all(self.sim.count()).filter(begins) {
-                self.inject(&Fault::Restart { process })?;
-            }
-        }
-        self.check()?;
-        self.waive_for_uneven_leases();
-        self.waive_for_initial_clocks();
-        Ok(())
+    /// Returns the kind of the cluster, in a form that can change the driver.
+    pub(crate) fn cluster_kind(&self) -> Arc<dyn ClusterKind> {
+        Arc::clone(&self.kinds.cluster)
     }
 
     /// Stops the run if a check found a violation or a call returned something unexpected.
@@ -265,7 +248,7 @@ impl<'s> Driver<'s> {
             && process.0 < self.scenario.nodes
             && !self.sim.is_up(process)
         {
-            if self.memory.is_opaque && !self.prepare_start(process) {
+            if !self.cluster_kind().prepare_start(self, process) {
                 self.result.add_effect(false);
                 return Ok(());
             }

@@ -91,11 +91,7 @@ impl Ending {
 
         let driver = &mut executor.driver;
         if let End::Live(live) = end {
-            let why = if driver.memory.is_opaque {
-                "it needs to see the Raft inside the server"
-            } else {
-                "it needs the liveness check, and disks that kept their data"
-            };
+            let why = driver.kinds.cluster.why_drills_are_skipped();
             self.drills.skip_rest(driver, &live.drills, why);
         }
 
@@ -167,7 +163,7 @@ impl Ending {
         let records = sim.records();
         let at = sim.now();
         let digest = sim.digest();
-        let program_caveats = crate::notebook::caveats(&sim);
+        let program_caveats = crate::notebook::caveats(&sim, &*kinds.cluster);
         let checkpoints = sim.checkpoints().to_vec();
         let stats = sim.stats().clone();
         let files =

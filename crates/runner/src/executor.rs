@@ -4,7 +4,7 @@
 
 use crate::{Driver, Halt};
 use seaworthy_checker::record;
-use seaworthy_scenario::{If, Predicate, Step, Target};
+use seaworthy_scenario::{If, Predicate, Step};
 use sim_core::{ProcessId, Stamp};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -59,9 +59,8 @@ impl<'s> Executor<'s> {
 
     /// Starts the processes, and executes the steps of a scenario.
     pub fn start(&mut self, steps: &[Step]) -> Result<(), Halt> {
-        if self.driver.memory.is_opaque
-            && let Some(step @ Step::RestartWith(restart)) = steps.first()
-            && (restart.nodes == Target::All || restart.nodes.literal().is_some())
+        if let Some(step) = steps.first()
+            && let Some(restart) = self.driver.kinds.cluster.restart_before_start(step)
         {
             self.begin_with(step, restart)?;
         }

@@ -98,8 +98,7 @@ impl Driver<'_> {
 
     /// Returns those of these properties that the scenario allows to waive.
     pub(super) fn waivable(&self, properties: &[Property]) -> Vec<Property> {
-        let exists = |property: &Property| self.memory.is_opaque || !Property::OUTSIDE.contains(property);
-        let all = properties.iter().copied().filter(exists);
+        let all = properties.iter().copied().filter(|property| self.kinds.cluster.has_property(*property));
         all.filter(|property| !self.scenario.check_anyway.contains(property)).collect()
     }
 
@@ -160,12 +159,7 @@ impl Driver<'_> {
 
     /// Returns whether the cluster relies on nothing that a node which is down has promised.
     pub(super) fn may_forget(&self, node: ProcessId) -> bool {
-        if let Some(known) = self.evaluator().servers() {
-            return !known.standings[node.index()].may_be_member();
-        }
-        let is_blank = self.operated.blank == Some(node);
-        self.sim.observer().judge.has_released_without(node, &self.operated.retired, is_blank)
-            && !self.has_promises_in_flight(node)
+        self.kinds.cluster.may_forget(self, node)
     }
 
     /// Waives `durability` at the end of a run if wiped disks held the only copies of a committed entry.

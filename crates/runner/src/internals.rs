@@ -7,5 +7,9 @@ pub use crate::driver::{Driver, Halt, Memory, all_nodes, hash_of, state_of};
 pub use crate::ending::finish;
 pub use crate::executor::{BegunStep, Executor};
 pub use crate::fault_model::NEEDS_LEASES;
-pub use crate::kind::{Files, Kinds, NodeKind, Recovered, RunningNode, running};
+pub use crate::kind::{
+    Choices, ClusterKind, Files, ForeignProgram, Inside, InvalidTiming, Kinds, NodeKind, Recovered,
+    RunningNode, implementation_of, own_timing, running,
+};
+pub use crate::liveness::{Core, Liveness};
 pub use crate::open_calls::OpenCalls;

@@ -65,7 +65,6 @@ mod request_tracker;
 mod run;
 mod run_stats;
 mod schedule;
-mod servers;
 mod step_path;
 mod step_results;
 mod steps;

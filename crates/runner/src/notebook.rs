@@ -2,6 +2,7 @@
 
 use crate::adapter::Request;
 use crate::adapter::program::{Installs, Notebook};
+use crate::kind::ClusterKind;
 use crate::{Caveat, CaveatFacts, Cluster, Driver, Unavailable, all_nodes};
 use seaworthy_checker::violation::Property;
 use seaworthy_program::{PlannedStall, Stalls};
@@ -36,7 +37,7 @@ pub(crate) fn is_missed(sim: &Cluster<'_>, node: ProcessId, stall: &PlannedStall
 }
 
 /// Describes what a run has not tested: `stall` steps that had no effect, and logs that calls did not show.
-pub(crate) fn caveats(sim: &Cluster<'_>) -> Vec<Caveat> {
+pub(crate) fn caveats(sim: &Cluster<'_>, cluster: &dyn ClusterKind) -> Vec<Caveat> {
     let Some(notebook) = sim.notebook::<Notebook>() else { return Vec::new() };
     let mut caveats = Vec::new();
 
@@ -45,11 +46,11 @@ pub(crate) fn caveats(sim: &Cluster<'_>) -> Vec<Caveat> {
         let point = point(stall).trim_start().to_string();
         caveats.push(Caveat::new(CaveatFacts::MissedStall { node, point }, &[]));
     }
-    if notebook.has_opaque_entries() {
+    if notebook.has_opaque_entries {
         let properties = [Property::LogMatching, Property::LeaderCompleteness];
         caveats.push(Caveat::new(CaveatFacts::OpaqueEntries, &properties));
     }
-    for what in notebook.servers.caveats() {
+    for what in cluster.untested(sim).into_iter().chain(notebook.warnings.iter().cloned()) {
         caveats.push(Caveat::new(CaveatFacts::ServerProblem { what }, &[]));
     }
     caveats
@@ -80,6 +81,11 @@ impl Driver<'_> {
             seaworthy_text::escaped(what)
         );
         Err(Unavailable { name: self.kinds[*node].declaration().label(), message })
+    }
+
+    /// Adds a caveat about something that was excused or left out.
+    pub fn warn(&mut self, warning: String) {
+        self.sim.notebook_mut::<Notebook>().warnings.insert(warning);
     }
 
     /// Returns the stalls that are still to come on a node.

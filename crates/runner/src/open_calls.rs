@@ -75,11 +75,9 @@ impl Driver<'_> {
             return Err(failed(Facts::CallNotReturned {}));
         };
 
-        let servers = self.evaluator().servers();
-        let has_connected = servers.is_some_and(|it| !it.unconnected.contains(&(open.client, open.number)));
+        let may_mean_not_leader = self.kinds.cluster.may_mean_not_leader(&self.sim, open.client, open.number);
         match &open.expect {
-            // The client of a server keeps trying, because a refusal may also mean that the node is starting.
-            Some(CallAnswer::NotLeader) if has_connected && result.outcome == Outcome::Refused => {
+            Some(CallAnswer::NotLeader) if may_mean_not_leader && result.outcome == Outcome::Refused => {
                 Ok(result.clone())
             }
             Some(expected) if !is_met(expected, result, open.to_one) => {

@@ -84,9 +84,7 @@ impl Driver<'_> {
 
 impl Executor<'_> {
     pub(super) fn step(&mut self, step: &Step) -> Result<(), Halt> {
-        if self.driver.memory.is_opaque {
-            self.prepare_for_servers(step)?;
-        }
+        self.driver.cluster_kind().prepare_step(&mut self.driver, step)?;
         match &self.driver.log {
             Some(log) if !is_flow(step) => self.logged(log.manner, step),
             _ => self.execute(step),

@@ -101,13 +101,8 @@ impl Evaluator<'_> {
         })
     }
 
-    /// Returns whether a node is up and has a role. An opaque member follows unless it says that it leads.
     fn has_role(&self, node: ProcessId, role: Role) -> bool {
-        if self.memory.is_opaque {
-            let own = if self.leads(node) { Role::Leader } else { Role::Follower };
-            return self.sim.is_up(node) && self.in_force().contains(node) && own == role;
-        }
-        self.node(node).up && self.node(node).role == role
+        self.kinds.cluster.has_role(self.sim, node, role)
     }
 
     /// Draws as many voters as can fail while the others still form a quorum.
@@ -156,14 +151,7 @@ impl Evaluator<'_> {
 
     /// Returns the leader of the highest term.
     pub fn leader(&self) -> Option<ProcessId> {
-        if let Some(known) = self.servers() {
-            return known.leaders.iter().copied().find(|node| self.leads(*node));
-        }
-
-        let all = all_nodes(self.sim);
-        let leaders = all.filter_map(|node| Some((self.node(node).leader_of?, node)));
-        // Only a broken cluster has two in one term; the first one counts then.
-        leaders.reduce(|best, next| if next.0 > best.0 { next } else { best }).map(|(_, node)| node)
+        self.kinds.cluster.leader(self.sim)
     }
 }
 

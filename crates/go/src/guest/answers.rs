@@ -4,7 +4,7 @@
 use super::Build;
 use super::outline::{self, Outline};
 use super::toolchain::Busy;
-use seaworthy::adapter::program::is_answer_field;
+use seaworthy_go_host::is_answer_field;
 use std::path::{Path, PathBuf};
 
 /// What comes before each such statement.

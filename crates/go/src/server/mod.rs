@@ -7,8 +7,9 @@ mod tests;
 use crate::cache::{self, Cache};
 use crate::guest::{self, Guest, whole};
 use crate::{Compiled, compiled};
-use seaworthy::adapter::program::{Server, server_implementation};
 use seaworthy::cli::{Counting, GoNode, Progress, ServerError, ServerTable, Template};
+use seaworthy_go_host::server_implementation;
+use seaworthy_server::Server;
 use std::path::Path;
 use std::sync::Arc;
 use templates::Templates;
@@ -40,18 +41,17 @@ fn connect(
 
     let of_module = guest.version.strip_prefix('v');
     let version = table.version.as_deref().or(of_module).or(table.variant.as_deref()).unwrap_or(LOCAL);
-    let node = server_implementation(Server {
+    let declared = Server {
         name: table.name.clone(),
         version: version.to_string(),
-        module: server.module,
-        client: client.module,
         settings: table.settings.clone(),
         bugs: table.bugs.clone(),
         sizes: table.sizes.clone(),
         timing: table.timing(),
         start_interval: table.start_interval,
         launch: Arc::new(move |placement| templates.launch(placement)),
-    });
+    };
+    let node = server_implementation(declared, server.module, client.module);
 
     let digest = cache::name(&[&server.digest, &client.digest, &essence(table)].map(String::as_bytes));
     Ok(GoNode { node: node.map_err(|why| format!("{why}\nsee `seaworthy-go manual servers`"))?, digest })

@@ -4,10 +4,10 @@ use core::net::Ipv4Addr;
 use core::ops::Range;
 use minijinja::syntax::SyntaxConfig;
 use minijinja::{AutoEscape, Environment, ErrorKind, UndefinedBehavior, Value};
-use seaworthy::adapter::program::{Launch, Placement};
 use seaworthy::cli::{ServerError, ServerTable, Template};
 use seaworthy::text::diagnostics::did_you_mean;
 use seaworthy::text::short;
+use seaworthy_server::{Launch, Placement};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 

@@ -1,8 +1,8 @@
 //! What the templates give. `tests/it/servers/project.rs` has their errors.
 
 use super::*;
-use seaworthy::adapter::program::{Launch, Placement};
 use seaworthy::node::Setting;
+use seaworthy_server::{Launch, Placement};
 
 fn template(text: &str) -> Template {
     Template { text: text.into(), span: 0..0 }

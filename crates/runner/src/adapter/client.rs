@@ -49,22 +49,24 @@ pub struct ClientProcess {
 
 /// What a client of any kind is doing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct ClientStatus {
-    pub(crate) id: u16,
+pub struct ClientStatus {
+    /// Its number among the clients.
+    pub id: u16,
     /// Whether it has a call open.
-    pub(crate) is_pending: bool,
+    pub is_pending: bool,
     /// Whether it has more to do. The open call need not count.
-    pub(crate) has_next: bool,
+    pub has_next: bool,
 }
 
 impl ClientStatus {
-    pub(crate) const fn is_busy(self) -> bool {
+    /// Returns whether it has a call open, or more to do.
+    pub const fn is_busy(self) -> bool {
         self.is_pending || self.has_next
     }
 }
 
 /// Random draws of the simulator, keyed by what the client decides.
-pub(super) struct KeyedDraws<'a, 'w>(pub(super) &'a Effects<'w, AnyProcess>);
+pub struct KeyedDraws<'a, 'w>(pub &'a Effects<'w, AnyProcess>);
 
 impl Draws for KeyedDraws<'_, '_> {
     fn below(&mut self, which: Decision, bound: u64) -> u64 {
@@ -246,7 +248,8 @@ fn text(json: &Value) -> Box<str> {
     String::from_utf8_lossy(json.as_slice()).into()
 }
 
-pub(super) fn call(process: u32, number: u64, asked: Asked) -> Call {
+/// Returns the record of an operation that a client begins.
+pub fn call(process: u32, number: u64, asked: Asked) -> Call {
     let client = u64::from(process);
     let log = ReadKind::Log;
     let (key, action, read) = match asked {
@@ -272,7 +275,7 @@ pub(super) fn call(process: u32, number: u64, asked: Asked) -> Call {
 }
 
 /// Returns the call that a script asks for, without the numbers that only its client knows.
-pub(crate) fn scripted_call(script: &Script) -> Call {
+pub fn scripted_call(script: &Script) -> Call {
     Call { key_name: script.key_name.clone(), ..call(0, 0, script.asked.clone()) }
 }
 

@@ -2,14 +2,13 @@
 //!
 //! It turns simulator events into events of a node (`node.rs`), and the node's actions into effects and
 //! records (`server.rs`). Around the node it adds a state machine (`service.rs`) and files (`store.rs`).
-//! Clients are processes too (`client.rs`). It decides nothing about Raft. `kind.rs` is all that the rest of
-//! the runner sees of the server. A Raft that brings its own server runs through [`program`] instead.
+//! Clients are processes too (`client.rs`). It decides nothing about Raft. `running.rs` is what the rest of
+//! the runner sees of a running node. A Raft that brings its own server runs through [`program`] instead.
 
 mod acknowledgements;
 mod client;
 mod facts;
 mod hooks;
-mod kind;
 mod model;
 #[cfg(feature = "mutations")]
 mod mutations;
@@ -20,6 +19,7 @@ pub mod program;
 mod recovered;
 mod replicas;
 mod request;
+mod running;
 mod server;
 mod service;
 mod store;
@@ -28,19 +28,20 @@ mod store;
 pub use acknowledgements::Acknowledgements;
 pub use client::{ClientConfig, ClientProcess};
 pub(crate) use client::{ClientStatus, scripted_call};
-pub(crate) use kind::InServer;
 pub(crate) use model::SharedModel;
 #[cfg(feature = "mutations")]
 pub(crate) use mutations::with_founding_bug;
 pub use node::{NodeConfig, NodeProcess, RaftProcess};
 pub use notes::{command_hash, members, node_id};
-pub(crate) use recovered::contents;
 pub use recovered::{RecoveredState, recover_state};
+pub(crate) use recovered::{contents, recover_configurations, recover_log};
 #[doc(hidden)]
 pub use replicas::{AppliedAt, Handle, Replicas};
 pub use request::{Reading, Request};
-pub(crate) use service::machine_in;
+#[doc(hidden)]
+pub use running::RunningNode;
 pub use service::{ServiceOptions, bytes as snapshot_bytes, facts as snapshot_facts};
+pub(crate) use service::{machine_in, replayed};
 pub use store::{LOG, SNAPSHOT, TAIL, files};
 
 #[cfg(feature = "mutations")]
@@ -54,8 +55,7 @@ pub use raft_node::{
 #[doc(hidden)]
 pub use crate::compat::adapter::*;
 
-use crate::kind::RunningNode;
-use program::{Packet, ProgramConfig, ProgramProcess, Segment};
+use program::{ForeignConfig, ForeignMessage, ForeignProcess, Segment};
 use raft_node::{Entries, Message as Raft};
 pub use seaworthy_checker::record::timers::{APPLY, BATCH, ELECTION, GIVE_UP, HEARTBEAT, THINK, TIMEOUT};
 use seaworthy_checker::record::{MESSAGE_KINDS, MessageFacts, Note};
@@ -77,7 +77,7 @@ pub enum Message {
     /// A message between nodes of another implementation.
     Guest(Envelope),
     /// A call between programs, or its reply.
-    Program(Arc<Packet>),
+    Program(Arc<dyn ForeignMessage>),
     /// A segment of TCP between programs.
     Segment(Arc<Segment>),
 }
@@ -115,8 +115,8 @@ pub enum ProcessConfig {
     Client(Box<ClientConfig>),
     /// A node of another implementation.
     Guest(Box<(NodeConfig, GuestSettings)>),
-    /// A node that is a whole program.
-    Program(Arc<ProgramConfig>),
+    /// A whole program: a node, or a client of a whole server.
+    Program(Arc<dyn ForeignConfig>),
 }
 
 /// A process of the simulation. Nodes come first, then clients.
@@ -134,8 +134,8 @@ pub enum AnyProcess {
     Client(Box<ClientProcess>),
     /// A node of another implementation.
     Guest(Box<NodeProcess<Guest>>),
-    /// A node that is a whole program.
-    Program(Box<ProgramProcess>),
+    /// A whole program: a node, or a client of a whole server.
+    Program(Box<dyn ForeignProcess>),
 }
 
 impl AnyProcess {
@@ -153,8 +153,7 @@ impl AnyProcess {
         match self {
             Self::Node(node) => Some(node),
             Self::Guest(node) => Some(&**node),
-            Self::Program(node) if node.client_status().is_some() => None,
-            Self::Program(node) => Some(&**node),
+            Self::Program(program) => program.node(),
             Self::Refused | Self::Client(_) => None,
         }
     }
@@ -169,7 +168,9 @@ impl AnyProcess {
     }
 
     /// Returns what it is doing, if this is a client of any kind.
-    pub(crate) fn client_status(&self) -> Option<ClientStatus> {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn client_status(&self) -> Option<ClientStatus> {
         if let Self::Program(program) = self {
             return program.client_status();
         }
@@ -247,10 +248,7 @@ impl Process for AnyProcess {
                     .map(Box::new)
                     .map_or(Self::Refused, Self::Guest)
             }
-            ProcessConfig::Program(config) => {
-                Self::Program(Box::new(ProgramProcess::boot(life, config, disk, fx)))
-            }
-
+            ProcessConfig::Program(config) => Self::Program(Arc::clone(config).boot(life, disk, fx)),
             ProcessConfig::Client(config) => Self::Client(Box::new(ClientProcess::boot(config, fx))),
         }
     }
@@ -282,11 +280,11 @@ impl Process for AnyProcess {
             }
             Message::Program(packet) => {
                 if let Self::Program(node) = self {
-                    node.on_packet(from, &packet, fx);
+                    node.on_message(from, Message::Program(packet), fx);
                 }
             }
             Message::Asked(request) => match self {
-                Self::Program(node) => node.on_client(from, &request, fx),
+                Self::Program(node) => node.on_message(from, Message::Asked(request), fx),
                 Self::Node(node) => node.on_client(from, *request, fx),
                 Self::Guest(node) => node.on_client(from, *request, fx),
                 Self::Refused | Self::Client(_) => {}

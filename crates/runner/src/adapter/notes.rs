@@ -6,7 +6,7 @@ use seaworthy_checker::record::{Effect, Hash64, Members, Note, ReadKind, Refusal
 use sim_core::{Effects, ProcessId, Reply};
 
 /// Returns the process of a node.
-pub(super) const fn process(node: NodeId) -> ProcessId {
+pub const fn process(node: NodeId) -> ProcessId {
     ProcessId(node.0)
 }
 
@@ -112,7 +112,8 @@ pub(super) fn refusal(reason: raft_node::Refusal) -> (Option<ProcessId>, Refusal
     }
 }
 
-pub(super) const fn read_kind(kind: seaworthy_kv::ReadKind) -> ReadKind {
+/// Converts the kind of a read to the type of records.
+pub const fn read_kind(kind: seaworthy_kv::ReadKind) -> ReadKind {
     match kind {
         seaworthy_kv::ReadKind::Log => ReadKind::Log,
         seaworthy_kv::ReadKind::ReadIndex => ReadKind::ReadIndex,
@@ -122,7 +123,8 @@ pub(super) const fn read_kind(kind: seaworthy_kv::ReadKind) -> ReadKind {
     }
 }
 
-pub(super) const fn effect(effect: seaworthy_kv::Effect) -> Effect {
+/// Converts the effect of a command to the type of records.
+pub const fn effect(effect: seaworthy_kv::Effect) -> Effect {
     match effect {
         // Opening a session twice is allowed: the client uses the first one, and the other expires.
         seaworthy_kv::Effect::Opaque | seaworthy_kv::Effect::Opened { .. } => Effect::Carried,
@@ -134,7 +136,7 @@ pub(super) const fn effect(effect: seaworthy_kv::Effect) -> Effect {
 
 /// Records an answer. It is the reply to the request that is being handled, if that still needs one.
 #[inline]
-pub(super) fn answer(fx: &mut Effects<'_, AnyProcess>, note: Note) {
+pub fn answer(fx: &mut Effects<'_, AnyProcess>, note: Note) {
     if let Some(request) = fx.take_request() {
         fx.reply(request, Reply::Answer(&note));
     }

@@ -3,10 +3,11 @@
 //! Owns the way from files to the state that the node would recover. Must not depend on the simulator's
 //! disks.
 
-use super::{notes, service};
+use super::{LOG, SNAPSHOT, TAIL, notes, service};
 use raft_node::wal::{Recovered, Wal};
 use raft_node::{Configuration, Durable, EntryKind};
 use seaworthy_checker::record::{InitialDisk, Members};
+use sim_core::FileId;
 
 /// The state that a node recovers from its disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -48,9 +49,14 @@ pub fn recover_state(log: &[u8], tail: &[u8], snapshot: &[u8]) -> Result<Recover
     })
 }
 
+/// Reads the log in the files of a node. Returns `None` if it is corrupt.
+pub(crate) fn recover_log<'a>(files: &dyn Fn(FileId) -> &'a [u8]) -> Option<Recovered> {
+    Wal::recover(files(LOG), files(TAIL), files(SNAPSHOT), 0).ok()
+}
+
 /// Reads the configuration of the snapshot, or else takes `initial`, and then all later ones in the log, each
 /// with its index.
-pub(super) fn recover_configurations(
+pub(crate) fn recover_configurations(
     log: &[u8],
     tail: &[u8],
     snapshot: &[u8],
@@ -85,10 +91,10 @@ fn changes(durable: &Durable, after: u64) -> impl Iterator<Item = (u64, &Configu
 mod tests {
     use super::super::{Configuration, Durable, Entry, HardState, LogIndex, NodeId, Payload, Snapshot, Term};
     use super::*;
-    use crate::adapter::{LOG, SNAPSHOT, TAIL, files, snapshot_bytes};
+    use crate::adapter::{files, snapshot_bytes};
     use seaworthy_checker::record::Hash64;
     use seaworthy_kv::Machine;
-    use sim_core::{FileId, ProcessId};
+    use sim_core::ProcessId;
     use std::sync::Arc;
 
     fn voters(ids: &[u16]) -> Arc<Configuration> {

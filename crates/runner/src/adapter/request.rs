@@ -1,9 +1,11 @@
 //! Requests to a process that do not go through the network.
 
+use core::any::Any;
 use raft_node::{ChangeRequest, Payload};
 use seaworthy_checker::record::ReadKind;
 use seaworthy_kv as kv;
 use sim_core::ProcessId;
+use std::sync::Arc;
 
 /// A request of a scenario or a program to a process. It does not go through the network.
 #[derive(Clone, Debug)]
@@ -70,9 +72,9 @@ pub enum Request {
     Terminate,
     /// Let a program run the operation with this name.
     Administer(Box<str>),
-    /// Let the operator of whole servers do this.
+    /// Let the operator of whole servers do this task, whose type only `seaworthy-server` knows.
     #[doc(hidden)]
-    Operate(Box<super::program::Task>),
+    Operate(Arc<dyn Any + Send + Sync>),
 }
 
 /// A read without a log entry.

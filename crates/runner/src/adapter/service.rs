@@ -40,11 +40,11 @@ struct WaitingClient {
 
 /// A pending read.
 #[derive(Clone, Copy, Debug, Hash)]
-pub(super) struct Reader {
+pub struct Reader {
     /// The client to answer, if there is one.
-    pub(super) client: Option<(ProcessId, RequestId)>,
+    pub client: Option<(ProcessId, RequestId)>,
     /// The key to read.
-    pub(super) key: Option<Key>,
+    pub key: Option<Key>,
 }
 
 #[derive(Clone, Debug, Hash)]
@@ -319,7 +319,7 @@ pub fn bytes(log: Hash64, machine: &Machine) -> Arc<[u8]> {
 }
 
 /// Returns the bytes of a snapshot of everything on a disk, as if its whole log were committed.
-pub(super) fn replayed(
+pub(crate) fn replayed(
     disk: &Durable,
     node: ProcessId,
     empty: Machine,
@@ -350,7 +350,8 @@ pub(super) fn replayed(
     })
 }
 
-pub(super) fn answer_to(client: ProcessId, answered: Answered, fx: &mut Effects<'_, AnyProcess>) {
+/// Sends an answer to a client.
+pub fn answer_to(client: ProcessId, answered: Answered, fx: &mut Effects<'_, AnyProcess>) {
     fx.send(client, Message::Answered(Box::new(answered)));
 }
 

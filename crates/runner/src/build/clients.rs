@@ -27,7 +27,8 @@ impl Clients {
         Self { first: scenario.nodes, workers, callers: scenario.callers().into_iter().zip(0..).collect() }
     }
 
-    fn count(&self) -> u16 {
+    /// Returns the number of clients.
+    pub fn count(&self) -> u16 {
         let callers = u16::try_from(self.callers.len()).expect("a scenario has fewer names than that");
         self.workers + callers
     }

@@ -1,9 +1,7 @@
 //! Resolves what runs on each node of a scenario.
 
 use super::names::{self, Unavailable};
-use crate::adapter::InServer;
-use crate::adapter::program::ProgramKind;
-use crate::kind::{Kinds, NodeKind};
+use crate::kind::{InServer, Kinds, NodeKind, program_kind};
 use seaworthy_node::{Builtin, GuestSettings, Implementation};
 use seaworthy_scenario::Scenario;
 use std::collections::BTreeMap;
@@ -14,8 +12,8 @@ pub fn kinds(scenario: &Scenario, own: &BTreeMap<u16, Implementation>) -> Result
     let bug = names::mutation(scenario)?;
     let tampering = bug.and_then(names::tampering);
     let guest = |implementation| -> Result<Arc<dyn NodeKind>, Unavailable> {
-        if let Some(program) = ProgramKind::of(&implementation, scenario)? {
-            return Ok(Arc::new(program));
+        if let Some(program) = program_kind(&implementation, scenario)? {
+            return Ok(program);
         }
         let nodes = scenario.nodes;
         Ok(Arc::new(InServer::Guest(GuestSettings {
@@ -34,7 +32,7 @@ pub fn kinds(scenario: &Scenario, own: &BTreeMap<u16, Implementation>) -> Result
         None if tampering.is_some() || !own.is_empty() => Builtin::implementation(),
         None => {
             let builtin: Arc<dyn NodeKind> = Arc::new(InServer::Builtin);
-            return Ok(Kinds(vec![builtin; scenario.nodes.into()]));
+            return Ok(Kinds::new(vec![builtin; scenario.nodes.into()]));
         }
     };
     let mut kinds = vec![guest(usual.clone())?; scenario.nodes.into()];
@@ -62,5 +60,5 @@ pub fn kinds(scenario: &Scenario, own: &BTreeMap<u16, Implementation>) -> Result
         }
         *kind = guest(implementation.clone())?;
     }
-    Ok(Kinds(kinds))
+    Ok(Kinds::new(kinds))
 }

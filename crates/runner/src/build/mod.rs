@@ -17,8 +17,8 @@ pub use names::{
 };
 
 use crate::adapter::{
-    Config, Configuration, ELECTION, NodeConfig, NodeId, NodeOptions, ProcessConfig, ServiceOptions,
-    SharedModel, node_id,
+    Config, Configuration, ELECTION, NodeConfig, NodeId, NodeOptions, ServiceOptions, SharedModel, members,
+    node_id,
 };
 use crate::idle::Trigger;
 use crate::kind::{Kinds, NodeKind};
@@ -174,18 +174,15 @@ pub fn cluster<'w>(
 
     let clients = Clients::of(scenario);
     let mut configs = nodes;
-    if kinds.are_opaque() {
-        let first = node_config(ProcessId(0), &founders, &scenario.raft, mutation);
-        configs.extend(kinds[ProcessId(0)].own_clients(&first, &Vec::from_iter(clients.configs(scenario))));
-    } else {
-        configs.extend(clients.configs(scenario).map(|config| ProcessConfig::Client(Box::new(config))));
-    }
+    let own = Vec::from_iter(clients.configs(scenario));
+    configs.extend(kinds.cluster.clients(scenario.nodes, &members(&founders), own));
     let bystanders = u16::try_from(configs.len()).unwrap_or(u16::MAX) - scenario.nodes;
     let settings = Settings { link: scenario.network.quality(), bystanders, ..Settings::default() };
 
     let tracks_servers = purpose == Purpose::Recording || clients::binds_an_answering_node(&scenario.steps);
     let mut requests = RequestTracker::new(scenario.nodes, tracks_servers);
-    requests.operator = kinds.are_opaque().then(|| ProcessId(scenario.nodes + bystanders - 1));
+    // A process after the clients of the scenario is the operator.
+    requests.operator = (bystanders > clients.count()).then(|| ProcessId(scenario.nodes + clients.count()));
     let disks = (0..scenario.nodes).map(|node| scenario.storage.of(node));
     let mut stats = StatsCollector::new(disks.map(|disk| (disks::quality(&disk), disks::crash_mode(&disk))));
     stats.links =

@@ -6,17 +6,7 @@ mod tests;
 use crate::{Run, build};
 use seaworthy_fit::Runner;
 use seaworthy_node::{Builtin, Declaration, Implementation};
-use seaworthy_scenario::{Predicate, Scenario, Step};
-
-pub(crate) use seaworthy_fit::{refusal, refusal as lacking_for};
-
-pub(crate) fn leave_out_builtin_only(predicate: &mut Predicate, wanted: bool) {
-    predicate.leave_out_builtin_only(wanted);
-}
-
-pub(crate) const fn predicate_of(step: &Step) -> Option<&Predicate> {
-    step.predicate()
-}
+use seaworthy_scenario::{Scenario, Step};
 
 const RUNNER: Runner = Runner {
     holds: |scenario, seed| {

@@ -3,10 +3,24 @@
 //! Steps, disk faults, the liveness check and drills ask [`NodeKind`] what runs on a node and how it uses its
 //! disk, ask [`RunningNode`] what records do not show, and act through a
 //! [`Request`](crate::adapter::Request). They know neither our server nor our log format, which a whole
-//! program does not use.
+//! program does not use. A node runs inside our server (`in_server.rs`), or is a program (`program.rs`).
+//!
+//! The kind of the nodes also supplies the [`ClusterKind`], once for a run: the cluster is seen from inside
+//! (`inside.rs`), or through its clients (`seaworthy-server`).
 
-use crate::adapter::program::ConnectedServer;
-use crate::adapter::{Acknowledgements, ClientConfig, Durable, Entry, NodeConfig, ProcessConfig, Replicas};
+mod cluster;
+mod in_server;
+mod inside;
+mod program;
+
+pub use crate::adapter::RunningNode;
+pub use cluster::ClusterKind;
+pub(crate) use in_server::InServer;
+pub use inside::Inside;
+pub(crate) use program::program_kind;
+pub use program::{Choices, ForeignProgram, InvalidTiming, implementation_of, own_timing};
+
+use crate::adapter::{Durable, NodeConfig, ProcessConfig, Replicas};
 use crate::{Cluster, Unavailable};
 use core::ops::Index;
 use seaworthy_checker::cluster_state::{DiskState, NodeState};
@@ -15,7 +29,7 @@ use seaworthy_checker::record::{InitialDisk, Members};
 use seaworthy_kv::Machine;
 use seaworthy_node::{Abilities, Declaration, Difference, Feature};
 use seaworthy_scenario::{File, Scenario};
-use sim_core::{FileId, ProcessId, VirtualTime};
+use sim_core::{FileId, ProcessId};
 use std::sync::Arc;
 
 /// Returns the contents of a file of one node.
@@ -37,14 +51,9 @@ pub trait NodeKind: Send + Sync {
     /// Returns what the simulator starts. `may_be_cloned` says whether the run may copy the running node.
     fn process(&self, config: NodeConfig, may_be_cloned: bool) -> ProcessConfig;
 
-    /// Returns the server and its client, if the node is opaque.
-    fn server(&self) -> Option<Arc<ConnectedServer>> {
-        None
-    }
-
-    /// Returns the processes of these clients and of the operator, if the node is opaque.
-    fn own_clients(&self, _: &NodeConfig, _: &[ClientConfig]) -> Vec<ProcessConfig> {
-        Vec::new()
+    /// Returns how a cluster of such nodes is seen and operated.
+    fn cluster_kind(&self) -> Arc<dyn ClusterKind> {
+        Arc::new(Inside)
     }
 
     /// Returns the kind with the program settings of another scenario, or `None` if it ignores them.
@@ -126,102 +135,36 @@ pub struct Recovered {
     pub last: (u64, u64),
 }
 
-/// What the records of a running node do not show.
-pub trait RunningNode {
-    /// Returns its key-value store, if it runs ours.
-    fn store(&self) -> Option<&Machine>;
-
-    /// Returns the number of committed entries that wait to be applied.
-    fn unapplied(&self) -> usize;
-
-    /// Returns whether its state machine is held.
-    fn is_held(&self) -> bool;
-
-    /// Returns whether it waits for a write, and takes no request until then.
-    fn is_blocked(&self) -> bool;
-
-    /// Returns whether it runs on after an error of its disk.
-    fn has_disk_error(&self) -> bool {
-        false
-    }
-
-    /// Returns the name and the start of its oldest open call that must return in time.
-    fn watched_call(&self) -> Option<(&str, VirtualTime)> {
-        None
-    }
-
-    /// Returns the function and the start of its oldest open request, if it declares that all of them end.
-    fn running_request(&self) -> Option<(&str, VirtualTime)> {
-        None
-    }
-
-    /// Returns the result of its latest administrative operation, if that has ended.
-    fn operation_result(&self) -> Option<Result<(), &str>> {
-        None
-    }
-
-    /// Returns the number of reads that it has neither served nor refused.
-    fn waiting_reads(&self) -> usize;
-
-    /// Returns the number of requests of clients that wait for their command, if that is known.
-    fn waiting_writes(&self) -> usize {
-        0
-    }
-
-    /// Returns whether it uses a joint configuration that a leader leaves by itself.
-    fn will_leave_joint(&self) -> bool;
-
-    /// Returns the configuration in the entry at an index of its log, if that holds one.
-    fn configuration_at(&self, index: u64) -> Option<Members>;
-
-    /// Returns what it has heard from other nodes.
-    fn heard(&self) -> Option<&Acknowledgements> {
-        None
-    }
-
-    /// Returns the entry at an index of its log, if that is known.
-    fn entry(&self, _index: u64) -> Option<&Entry> {
-        None
-    }
-
-    /// Returns the size of the entry at an index of its log in bytes, or 0 if that is not known.
-    fn entry_bytes(&self, _index: u64) -> u64 {
-        0
-    }
-
-    /// Returns about how many bytes it keeps in memory besides its log, its snapshot and its state machine,
-    /// if that is known.
-    fn footprint(&self) -> Option<u64> {
-        None
-    }
-}
-
 /// Returns a node unless it is down, or has refused to start.
 pub fn running<'a>(sim: &'a Cluster<'_>, node: ProcessId) -> Option<&'a dyn RunningNode> {
     sim.process(node)?.running()
 }
 
-/// The kind of each node of a cluster, resolved once before a run.
+/// The kind of a cluster and of each of its nodes, resolved once before a run.
 #[derive(Clone)]
-pub struct Kinds(pub(crate) Vec<Arc<dyn NodeKind>>);
+pub struct Kinds {
+    pub(crate) nodes: Vec<Arc<dyn NodeKind>>,
+    pub(crate) cluster: Arc<dyn ClusterKind>,
+}
 
 impl Index<ProcessId> for Kinds {
     type Output = dyn NodeKind;
 
     fn index(&self, node: ProcessId) -> &Self::Output {
-        &*self.0[node.index()]
+        &*self.nodes[node.index()]
     }
 }
 
 impl Kinds {
-    /// Returns the declaration of each kind. Neighbours of one kind count once.
-    pub fn declarations(&self) -> impl Iterator<Item = &Declaration> {
-        self.0.chunk_by(Arc::ptr_eq).map(|same| same[0].declaration())
+    /// Takes the kind of the cluster from the first node. Nodes that can talk to each other agree on it.
+    pub(crate) fn new(nodes: Vec<Arc<dyn NodeKind>>) -> Self {
+        let cluster = nodes.first().map_or_else(|| InServer::Builtin.cluster_kind(), |it| it.cluster_kind());
+        Self { nodes, cluster }
     }
 
-    /// Returns whether only clients see the nodes.
-    pub(crate) fn are_opaque(&self) -> bool {
-        self.0.first().is_some_and(|kind| kind.abilities().is_opaque)
+    /// Returns the declaration of each kind. Neighbours of one kind count once.
+    pub fn declarations(&self) -> impl Iterator<Item = &Declaration> {
+        self.nodes.chunk_by(Arc::ptr_eq).map(|same| same[0].declaration())
     }
 
     /// Returns whether the nodes stop by themselves when they are shut down.
@@ -239,7 +182,7 @@ impl Kinds {
 
     /// Fails if a kind of node can no longer be started.
     pub fn check_available(&self) -> Result<(), Unavailable> {
-        let outage = self.0.iter().find_map(|kind| Some((kind.declaration(), kind.outage()?)));
+        let outage = self.nodes.iter().find_map(|kind| Some((kind.declaration(), kind.outage()?)));
         outage.map_or(Ok(()), |(node, message)| {
             Err(Unavailable { name: node.label(), message: message.into() })
         })

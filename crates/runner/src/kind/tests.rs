@@ -1,8 +1,8 @@
 //! Runs a kind of node that answers differently from our server, to see that the executor asks instead of
 //! assuming.
 
-use super::{Files, Kinds, NodeKind, Recovered};
-use crate::adapter::{Durable, InServer, LOG, NodeConfig, ProcessConfig};
+use super::{Files, InServer, Kinds, NodeKind, Recovered};
+use crate::adapter::{Durable, LOG, NodeConfig, ProcessConfig};
 use crate::{Driver, DynObserver, Executor, Limits, Outcome, build};
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::external::EventKind;
@@ -64,7 +64,7 @@ fn run(steps: &str, end: &str, seed: u64) -> (Outcome, Vec<(Stamp, Record)>) {
     );
     let scenario =
         Scenario::parse("kinds.json", &text).unwrap_or_else(|error| panic!("{}", error.render(false, 100)));
-    let kinds = Kinds(vec![Arc::new(InServer::Builtin), Arc::new(InServer::Builtin), Arc::new(OnlyLog)]);
+    let kinds = Kinds::new(vec![Arc::new(InServer::Builtin), Arc::new(InServer::Builtin), Arc::new(OnlyLog)]);
     let mut records = Vec::new();
     let sim =
         build::cluster(&scenario, &kinds, seed, DynObserver::new(&mut records), build::Purpose::Run).unwrap();

@@ -3,7 +3,7 @@
 //!
 //! `core/` draws the core, `heal.rs` heals it, `converge/` checks its progress, `pending.rs` says what is
 //! missing, and `budget.rs` computes the time limit. `promises.rs` checks what a program declares about its
-//! recovery. Opaque servers have their own check, in `servers.rs`.
+//! recovery. A cluster that is seen through its clients has its own check, in `seaworthy-server`.
 
 mod budget;
 mod converge;
@@ -12,10 +12,9 @@ mod heal;
 mod pending;
 mod probe;
 mod promises;
-mod servers;
 
 pub(crate) use budget::snapshot_parts;
-pub(crate) use core::Core;
+pub use core::Core;
 pub(crate) use heal::{fast_enough, healed_disk, healed_link};
 pub(crate) use probe::Probe;
 
@@ -68,9 +67,11 @@ pub(crate) struct Deviations {
 }
 
 /// A liveness check in progress.
-pub(crate) struct Liveness<'r, 's> {
-    driver: &'r mut Driver<'s>,
-    live: &'r Live,
+pub struct Liveness<'r, 's> {
+    /// The cluster to check.
+    pub driver: &'r mut Driver<'s>,
+    /// What the scenario asks of the check.
+    pub live: &'r Live,
     pub(crate) deviations: Deviations,
 }
 
@@ -79,14 +80,38 @@ impl<'r, 's> Liveness<'r, 's> {
         Self { driver, live, deviations: Deviations::default() }
     }
 
-    /// Runs the check. Returns the core that made progress, or `None` if it is excused or opaque.
+    /// Runs the check. Returns the core that made progress, if drills can follow on it.
     pub(crate) fn check(&mut self) -> Result<Option<Core>, Halt> {
         self.driver.path = StepPath::named("end");
         self.crash_nodes_with_failed_syncs()?;
-        if self.driver.memory.is_opaque {
-            return self.check_servers().map(|()| None);
-        }
+        self.driver.cluster_kind().check_liveness(self)
+    }
 
+    /// Notes why all nodes are healed, although the scenario asks for a quorum.
+    pub fn note_all_healed(&mut self, why: &str) {
+        self.deviations.healed_instead = Some(not_only_a_quorum(why));
+    }
+
+    /// Records why liveness is not checked.
+    pub fn note_excuse(&mut self, why: String) {
+        self.driver.annotate(MarkKind::Liveness, format_args!("end: liveness is not checked: {why}"));
+        self.deviations.excused = Some(why);
+    }
+
+    /// Heals these nodes and all their links. Returns how long messages and writes may still be slow.
+    pub fn heal_all(&mut self, nodes: Vec<ProcessId>) -> Result<Span, Halt> {
+        self.heal_with_stragglers(&Core::full(nodes))
+    }
+
+    /// Heals a core. Returns how long the messages and writes that are slow now may still be in progress.
+    fn heal_with_stragglers(&mut self, core: &Core) -> Result<Span, Halt> {
+        let stragglers = self.longest_delay();
+        self.heal(core)?;
+        Ok(stragglers.plus(self.driver.sim.socket_recovery()))
+    }
+
+    /// Checks a cluster by its records. Returns the core that made progress, or `None` if it is excused.
+    pub(crate) fn check_from_inside(&mut self) -> Result<Option<Core>, Halt> {
         let mut core = self.core()?;
         let elections_before = self.driver.sim.observer().stats.elections();
         match self.check_core(&core) {
@@ -95,7 +120,7 @@ impl<'r, 's> Liveness<'r, 's> {
             {
                 let why = "a change that was still waiting needs another node";
                 self.driver.annotate(MarkKind::Liveness, format_args!("end: heal everything: {why}"));
-                self.deviations.healed_instead = Some(not_only_a_quorum(why));
+                self.note_all_healed(why);
 
                 core = self.survey().all_nodes();
                 self.check_core(&core)?;
@@ -120,10 +145,7 @@ impl<'r, 's> Liveness<'r, 's> {
 
     /// Heals a core, and checks that it makes progress.
     fn check_core(&mut self, core: &Core) -> Result<(), Halt> {
-        // Messages and writes that are slow now are still in progress after healing.
-        let stragglers = self.longest_delay();
-        self.heal(core)?;
-        let stragglers = stragglers.plus(self.driver.sim.socket_recovery());
+        let stragglers = self.heal_with_stragglers(core)?;
 
         let refused: Vec<ProcessId> =
             core.nodes.iter().copied().filter(|node| !self.driver.sim.is_up(*node)).collect();
@@ -269,11 +291,10 @@ impl<'r, 's> Liveness<'r, 's> {
     }
 
     fn is_excused(&mut self, core: &Core, refused: &[ProcessId]) -> bool {
-        let why = self.excuse(core, refused);
-        if let Some(why) = &why {
-            self.driver.annotate(MarkKind::Liveness, format_args!("end: liveness is not checked: {why}"));
+        match self.excuse(core, refused) {
+            Some(why) => self.note_excuse(why),
+            None => self.deviations.excused = None,
         }
-        self.deviations.excused = why;
         self.deviations.excused.is_some()
     }
 

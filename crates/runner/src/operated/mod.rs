@@ -77,7 +77,7 @@ impl Driver<'_> {
         let changed =
             self.kinds[node].with_settings(&scenario).map_err(|why| self.impossible(why.message))?;
         if let Some(kind) = changed {
-            self.kinds.0[node.index()] = kind;
+            self.kinds.nodes[node.index()] = kind;
         }
         Ok(())
     }
@@ -90,12 +90,12 @@ impl Driver<'_> {
             Version::Previous => {
                 let previous =
                     self.kinds[node].previous(&self.scenario).map_err(|why| self.impossible(why.message))?;
-                self.operated.current.insert(node, Arc::clone(&self.kinds.0[node.index()]));
+                self.operated.current.insert(node, Arc::clone(&self.kinds.nodes[node.index()]));
                 Some(previous)
             }
         };
         if let Some(kind) = kind {
-            self.kinds.0[node.index()] = kind;
+            self.kinds.nodes[node.index()] = kind;
         }
         Ok(())
     }

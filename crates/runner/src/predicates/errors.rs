@@ -1,7 +1,6 @@
 //! Finds the errors of a predicate that its evaluation would skip, because another part decides first.
 
 use super::{Evaluator, Unmet};
-use crate::fit;
 use seaworthy_scenario::{Assert, Predicate, PredicateError, Step, Target};
 
 impl Evaluator<'_> {
@@ -14,7 +13,7 @@ impl Evaluator<'_> {
         }
 
         let step = Step::Assert(Assert { that: predicate.clone(), bind: None });
-        match self.kinds.declarations().find_map(|node| fit::refusal(&step, node)) {
+        match self.kinds.declarations().find_map(|node| seaworthy_fit::refusal(&step, node)) {
             Some(why) => Err(PredicateError::NotShown(why)),
             None => Ok(()),
         }

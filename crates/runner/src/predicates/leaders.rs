@@ -2,16 +2,17 @@
 
 use super::{Evaluation, Evaluator, no};
 use seaworthy_checker::cluster_state::NodeState;
-use seaworthy_checker::record::Role;
 use seaworthy_scenario::{Name, PredicateError, RoleIs, SingleLeader, Target, TermIs, TermRef, VoteIs};
 use sim_core::ProcessId;
 
 impl Evaluator<'_> {
     pub(super) fn no_leader(&self, among: Option<&Target>, explain: bool) -> Evaluation {
-        match self.among(among)?.into_iter().find(|node| self.leads(*node)) {
-            Some(node) if self.memory.is_opaque => no!(explain, "node {node} leads"),
-            Some(node) => no!(explain, "node {node} leads term {}", self.node(node).term),
-            None => Ok(None),
+        let Some(node) = self.among(among)?.into_iter().find(|node| self.leads(*node)) else {
+            return Ok(None);
+        };
+        match self.kinds.cluster.term(self.sim, node) {
+            Some(term) => no!(explain, "node {node} leads term {term}"),
+            None => no!(explain, "node {node} leads"),
         }
     }
 
@@ -30,10 +31,7 @@ impl Evaluator<'_> {
     }
 
     pub(crate) fn leads(&self, node: ProcessId) -> bool {
-        match self.servers() {
-            Some(known) => known.leaders.contains(&node) && self.sim.is_up(node),
-            None => self.node(node).role == Role::Leader,
-        }
+        self.kinds.cluster.leads(self.sim, node)
     }
 
     pub(crate) fn remembered_term(&self, name: &Name) -> Result<u64, PredicateError> {
@@ -44,11 +42,7 @@ impl Evaluator<'_> {
 
     pub(super) fn single_leader(&self, asked: &SingleLeader, explain: bool) -> Evaluation {
         let mut among = self.among(asked.among.as_ref())?;
-        if let Some(known) = self.servers() {
-            // No terms show which of two leaders is the later one, only the order in which they were found.
-            let latest = known.leaders.iter().find(|node| among.contains(node) && self.leads(**node));
-            among = Vec::from_iter(latest.copied());
-        }
+        self.kinds.cluster.drop_replaced_leaders(self.sim, &mut among);
 
         let mut leader: Option<ProcessId> = None;
         for (index, node) in among.iter().copied().enumerate().filter(|(_, node)| self.leads(*node)) {

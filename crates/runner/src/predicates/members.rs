@@ -1,7 +1,6 @@
 //! Predicates about configurations.
 
 use super::{Evaluation, Evaluator, no};
-use crate::adapter::program::Standing;
 use crate::kind::running;
 use crate::steps::listed;
 use seaworthy_checker::record::Members;
@@ -11,21 +10,9 @@ use sim_core::ProcessId;
 use std::borrow::Cow;
 
 impl Evaluator<'_> {
-    /// Returns the configuration in force: that of the leader of the highest term, or without a leader the
-    /// one with the highest index.
+    /// Returns the configuration in force.
     pub(crate) fn in_force(&self) -> Cow<'_, Members> {
-        if let Some(known) = self.servers() {
-            return Cow::Owned(Members {
-                voters: known.nodes(Standing::may_be_member),
-                ..Members::default()
-            });
-        }
-
-        let all = &self.sim.observer().judge.cluster().nodes;
-        // If two have the same index, which only a truncated change leaves behind, the first one counts.
-        let newest = all.iter().rev().max_by_key(|node| node.members_index);
-        let node = self.leader().map(|leader| self.node(leader)).or(newest);
-        Cow::Borrowed(&node.expect("a cluster has a node").members)
+        self.kinds.cluster.in_force(self.sim)
     }
 
     /// Returns the configuration at an index in the log of a node.

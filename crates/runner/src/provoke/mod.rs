@@ -10,7 +10,7 @@ mod reactions;
 mod traffic;
 mod triggers;
 
-use crate::{Cluster, Executor, Halt, fit};
+use crate::{Cluster, Executor, Halt};
 use seaworthy_scenario::{Provoke, Reaction, Step, Trigger};
 use sim_core::{ProcessId, RandomStream, Span, Stats, VirtualTime};
 use traffic::Traffic;
@@ -221,7 +221,7 @@ impl<'r, 's> Chain<'r, 's> {
 
     /// Executes a step. Returns false if a node lacks a feature for it.
     fn step(&mut self, step: &Step) -> Result<bool, Halt> {
-        if self.executor.driver.kinds.declarations().any(|node| fit::lacking_for(step, node).is_some()) {
+        if self.executor.driver.kinds.declarations().any(|node| !seaworthy_fit::can_do(step, node)) {
             return Ok(false);
         }
         self.executor.step(step)?;

@@ -120,7 +120,7 @@ impl Executor<'_> {
     ) -> Result<Cow<'p, Predicate>, Halt> {
         let mut predicate = Cow::Borrowed(written);
         if !self.driver.evaluator().is_builtin() {
-            crate::fit::leave_out_builtin_only(predicate.to_mut(), true);
+            predicate.to_mut().leave_out_builtin_only(true);
         }
 
         let checked = self.driver.evaluator().check(&predicate);

@@ -15,9 +15,9 @@ mod members;
 mod messages;
 mod operations;
 mod processes;
+mod programs;
 mod reads;
 pub(super) mod replace;
-mod servers;
 mod snapshots;
 mod stalls;
 

@@ -40,9 +40,7 @@ impl Executor<'_> {
             return Ok(());
         }
         let nodes = self.annotate_step(step, &restart.nodes, &rest)?;
-        if self.driver.memory.is_opaque {
-            self.terminate(&nodes)?;
-        }
+        self.driver.cluster_kind().stop_for_restart(&mut self.driver, &nodes)?;
 
         for node in nodes.iter().copied() {
             self.driver.change_program(node, restart)?;

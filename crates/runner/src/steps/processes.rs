@@ -128,14 +128,11 @@ impl Executor<'_> {
     /// Pauses nodes, waits until their disks are done, and stops them.
     pub(super) fn shutdown(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
         let nodes = self.annotate_step(step, &nodes.nodes, "")?;
-        if self.driver.memory.is_opaque {
-            return self.terminate(&nodes);
-        }
         for node in &nodes {
             self.leave_successor(*node, &nodes)?;
         }
         if self.driver.kinds.stop_themselves() {
-            return self.terminate(&nodes);
+            return self.driver.cluster_kind().terminate(&mut self.driver, &nodes);
         }
 
         for process in &nodes {

@@ -1,125 +1,101 @@
-//! Runs a Raft that is a whole program, with its own threads, timers and storage.
+//! The interface to a process that is a whole program, with its own threads, timers and storage.
 //!
-//! An engine runs the program ([`Module`]); this module gives it a network, a disk and a state machine, and
-//! passes what it does to [`seaworthy_checker::inference`], which infers its records.
-//!
-//! | file | job |
-//! |---|---|
-//! | `value.rs`, `frames.rs` | the protocol; `go/sim` is its other end |
-//! | `description.rs`, `connect.rs`, `methods.rs`, `envelopes.rs` | what a program declares, and what is recognised |
-//! | `process/`, `requests.rs` | turn events into frames, and frames into effects |
-//! | `calls.rs`, `journal.rs` | calls between nodes, and storage |
-//! | `machine.rs`, `states.rs` | the state machine with its clients, and the states of its own |
-//! | `files/`, `sockets/` | the system calls for its files and its TCP |
-//! | `server/` | a whole server, which only its own clients see, and those clients |
-//! | `clocks.rs` | its wall clock, and the time that its initialisers see |
+//! The runner cannot run a program. A crate above it implements [`ForeignConfig`] and [`ForeignProcess`] for
+//! its engine, and the simulator passes on every event. Such a process is plain data like any other: its copy
+//! continues exactly like the original. What must outlast its crashes, besides its disk, goes into the
+//! [`Notebook`]. This module must not know an engine.
 
-mod calls;
-mod clocks;
-mod connect;
-mod description;
-mod envelopes;
-mod files;
-mod frames;
-mod journal;
-mod kind;
-mod machine;
-mod methods;
-mod process;
-mod requests;
-mod server;
-mod sockets;
-mod states;
-#[cfg(test)]
-mod tests;
-mod value;
+mod deaths;
+mod notebook;
 
-pub use calls::Packet;
-pub use connect::{ConnectError, implementation};
-pub use description::DescriptionError;
-pub use kind::ProgramConfig;
-pub(crate) use kind::ProgramKind;
-pub use methods::is_answer_field;
-pub use process::ProgramProcess;
-#[cfg(doc)]
-use seaworthy_program::Module;
-pub(crate) use server::{ConnectedServer, Job, Knowledge, Reply, Served, Standing};
-pub use server::{Launch, Launcher, Placement, Server, Task, server_implementation};
-pub use sockets::Segment;
+pub use super::client::{ClientStatus, KeyedDraws, call, scripted_call};
+pub use super::notes::{answer, effect, process, read_kind};
+pub use super::service::{Reader, answer_to};
+pub use deaths::{beyond_limit, die, has_run_away, invalid, invalid_action, withhold_verdict};
+pub use notebook::{Installs, Notebook, page};
 
-use seaworthy_checker::inference::cluster::ClusterInference;
-use seaworthy_checker::violation::Violation;
-use seaworthy_program::{DeathKind, PlannedStall, Stalls};
-use sim_core::ProcessId;
-use std::collections::BTreeMap;
+use super::{AnyProcess, Message, Request, RunningNode};
+use core::any::Any;
+use core::fmt::Debug;
+use seaworthy_checker::record::MessageFacts;
+use seaworthy_program::Thread;
+use sim_core::tcp::{Event, Header, SocketId};
+use sim_core::{DiskError, DiskView, Effects, Label, ProcessId, WriteId};
+use std::sync::Arc;
 
-/// Returns whether a program has run until it reached its limit of time or memory, which takes long.
-#[must_use]
-pub fn has_run_away(violation: &Violation) -> bool {
-    matches!(violation.death_kind(), Some(DeathKind::Hang | DeathKind::OutOfMemory))
+/// The effects of a process in a run.
+pub type Fx<'a, 'w> = &'a mut Effects<'w, AnyProcess>;
+
+/// The configuration of a process that is a program, used at every start.
+pub trait ForeignConfig: Debug + Send + Sync {
+    /// Starts the process. `life` counts its starts from 1.
+    fn boot(self: Arc<Self>, life: u32, disk: &DiskView<'_>, fx: Fx<'_, '_>) -> Box<dyn ForeignProcess>;
 }
 
-/// What outlasts the crashes of the programs in a run, besides their disks.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Notebook {
-    inference: ClusterInference,
-    /// The first node that needed more than the simulator offers, with what it needed and where.
-    pub(crate) unsupported: Option<(ProcessId, String)>,
-    pub(crate) servers: Knowledge,
-    stalls: Vec<Stalls>,
-    clocks: clocks::Clocks,
-    first_states: states::FirstStates,
-    /// The keys of `sim.Wrote`, which are on no disk.
-    reported_keys: BTreeMap<ProcessId, journal::Pairs>,
-    installs: BTreeMap<ProcessId, Installs>,
-    file_operations: BTreeMap<ProcessId, files::Operations>,
+/// A running program: a node, or a client of a whole server.
+pub trait ForeignProcess: Debug + Send + Sync {
+    /// Returns a process that continues exactly like this one.
+    fn copy(&self) -> Box<dyn ForeignProcess>;
+
+    /// Returns the node, if this is one.
+    fn node(&self) -> Option<&dyn RunningNode> {
+        None
+    }
+
+    /// Returns what it is doing, if this is a client.
+    fn client_status(&self) -> Option<ClientStatus> {
+        None
+    }
+
+    /// Returns what its threads do.
+    fn threads(&self) -> Vec<Thread>;
+
+    /// Handles a message that has not come over TCP.
+    fn on_message(&mut self, _from: ProcessId, _: Message, _: Fx<'_, '_>) {}
+
+    /// Handles an event of a socket.
+    fn on_socket(&mut self, socket: SocketId, event: &Event<Message>, fx: Fx<'_, '_>);
+
+    /// Handles its only timer, [`WAKE`](seaworthy_checker::record::timers::WAKE).
+    fn on_wake(&mut self, fx: Fx<'_, '_>);
+
+    /// Handles the result of a sync. Returns false for a failure that the program cannot be told about, which
+    /// then stops the process.
+    fn on_sync(&mut self, sync: WriteId, result: Result<(), DiskError>, fx: Fx<'_, '_>) -> bool;
+
+    /// Handles a request of the scenario.
+    fn on_request(&mut self, request: Request, fx: Fx<'_, '_>);
 }
 
-/// The snapshots that a node has restored since it last appended an entry.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Installs {
-    /// The index of the last one.
-    pub(crate) index: u64,
-    /// How often it has restored that one.
-    pub(crate) count: u32,
-    /// Whether its log had another entry at the index of one of them.
-    pub(crate) had_conflict: bool,
+impl Clone for Box<dyn ForeignProcess> {
+    fn clone(&self) -> Self {
+        self.copy()
+    }
 }
 
-impl Notebook {
-    fn count_install(&mut self, node: ProcessId, index: u64, has_conflict: bool) {
-        let last = self.installs.entry(node).or_default();
-        let count = if last.index == index { last.count + 1 } else { 1 };
-        *last = Installs { index, count, had_conflict: last.had_conflict || has_conflict };
-    }
+/// A message between programs, which only their engine can read.
+pub trait ForeignMessage: Any + Debug + Send + Sync {
+    /// Returns what the records show of it.
+    fn facts(&self) -> MessageFacts;
 
-    /// Counts the snapshots of every node from 0 again.
-    pub(crate) fn forget_installs(&mut self) {
-        for installs in self.installs.values_mut() {
-            installs.count = 0;
-        }
-    }
+    /// Returns its size in bytes.
+    fn size(&self) -> u32;
+}
 
-    pub(crate) fn installs(&self) -> impl Iterator<Item = (ProcessId, Installs)> {
-        self.installs.iter().map(|(node, installs)| (*node, *installs))
-    }
+/// What the records show of a segment of TCP.
+#[derive(Debug)]
+pub struct Segment {
+    pub(super) facts: MessageFacts,
+    pub(super) label: Label,
+}
 
-    /// Returns the stalls that are still to come on a node.
-    pub(crate) fn stalls(&mut self, node: ProcessId) -> &mut Stalls {
-        if self.stalls.len() <= node.index() {
-            self.stalls.resize_with(node.index() + 1, Stalls::default);
-        }
-        &mut self.stalls[node.index()]
-    }
-
-    /// Returns whether the program may encode its commands, so that its calls say nothing about its logs.
-    pub(crate) const fn has_opaque_entries(&self) -> bool {
-        self.inference.has_opaque_entries()
-    }
-
-    /// Returns the planned stalls that no thread has reached, each with the number of its node.
-    pub(crate) fn missed_stalls(&self) -> impl Iterator<Item = (usize, &PlannedStall)> {
-        let nodes = self.stalls.iter().enumerate();
-        nodes.flat_map(|(node, stalls)| stalls.missed().map(move |stall| (node, stall)))
+impl Segment {
+    /// Describes a segment by the message that its sender has tagged it with, or else by its header.
+    pub(super) fn new(header: Header, tag: Option<&Message>) -> Self {
+        let (facts, epoch) = match tag {
+            Some(Message::Program(packet)) => (packet.facts(), packet.facts().term()),
+            _ => (MessageFacts::Tcp(header.kind), header.epoch),
+        };
+        Self { facts, label: Label { kind: facts.kind(), epoch, bytes: header.bytes } }
     }
 }

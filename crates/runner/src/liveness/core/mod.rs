@@ -68,7 +68,7 @@ pub(super) struct Survey {
 
 /// The nodes that must make progress, and the links that work.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Core {
+pub struct Core {
     /// The nodes, in ascending order.
     pub(crate) nodes: Vec<ProcessId>,
     /// The links that work. All others between nodes are cut.

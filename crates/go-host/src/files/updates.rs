@@ -1,0 +1,197 @@
+//! The calls that can change a file or a directory.
+
+use super::calls::{CallResult, DONE, Errno, Flags, Update, words};
+use super::paths::{self, PATH_MAX, ResolvedPath};
+use super::{Descriptor, Files, ROOT};
+use seaworthy_runner::adapter::program::Fx;
+use sim_core::disk::tree::{Attributes, Change, Contents, Inode};
+
+/// The most open files, with those that only a mapping keeps open.
+const OPEN_MAX: usize = 65_536;
+
+/// The largest size of a file, as on ext4.
+const SIZE_MAX: u64 = 1 << 44;
+
+impl Files {
+    pub(super) fn update(&mut self, number: u64, update: Update<'_>, fx: Fx<'_, '_>) -> CallResult {
+        let &mut Descriptor { inode, flags, .. } = self.descriptor(number)?;
+        let tree = fx.tree();
+        let name = |path| ResolvedPath::name_at(tree, inode, path);
+        let find = |path, follows| ResolvedPath::at(tree, inode, path, follows)?.existing();
+
+        match update {
+            Update::Open { path, flags, mode } => return self.open_file(inode, path, flags, mode, fx),
+            Update::Write { offset, flags, bytes } => {
+                return self.write(number, offset, flags, bytes, fx);
+            }
+            Update::Resize(length) => {
+                let length = length.filter(|_| flags.has(Flags::WRITES)).ok_or(Errno::Invalid)?;
+                Errno::TooLarge.when(length > SIZE_MAX)?;
+                self.change(inode, Change::Resize(length), fx)?;
+            }
+            Update::Allocate { end, keeps_size } => {
+                Errno::BadDescriptor.when(!flags.has(Flags::WRITES))?;
+                Errno::TooLarge.when(end > SIZE_MAX)?;
+                self.change(inode, Change::Allocate { end, keeps_size }, fx)?;
+            }
+
+            Update::MakeDirectory { path, mode } => {
+                self.create(name(path)?, true, Attributes::new(mode, self.time), fx)?;
+            }
+            Update::SymbolicLink { path, target } => {
+                Errno::NotFound.when(target.is_empty())?;
+                Errno::NameTooLong.when(target.len() > PATH_MAX)?;
+                let attributes =
+                    Attributes { target: Some(target.to_vec()), ..Attributes::new(0o777, self.time) };
+                self.create(name(path)?, false, attributes, fx)?;
+            }
+            Update::Remove { path, is_directory } => self.remove(name(path)?, is_directory, fx)?,
+            Update::Rename { from, base, to, replaces } => {
+                let base = self.descriptor(base)?.inode;
+                self.rename(name(from)?, ResolvedPath::name_at(tree, base, to)?, replaces, fx)?;
+            }
+            Update::Link { from, base, to, follows } => {
+                let linked = find(from, follows)?;
+                let to =
+                    ResolvedPath::name_at(tree, self.descriptor(base)?.inode, to)?.vacant(tree, false)?;
+                Errno::NotPermitted.when(paths::is_directory(tree, linked))?;
+                self.change(linked, Change::Move { from: None, to: Some(to) }, fx)?;
+            }
+
+            Update::SetMode { path, mode } => self.touch(find(path, true)?, fx, |it| it.mode = mode),
+            Update::SetTimes { path, accessed, modified } => self.touch(find(path, true)?, fx, |it| {
+                it.accessed = accessed.unwrap_or(it.accessed);
+                it.modified = modified.unwrap_or(it.modified);
+            }),
+        }
+        DONE
+    }
+
+    fn write(
+        &mut self,
+        number: u64,
+        offset: Option<u64>,
+        flags: Flags,
+        bytes: &[u8],
+        fx: Fx<'_, '_>,
+    ) -> CallResult {
+        let open = self.descriptor(number)?;
+        let Descriptor { inode, position, .. } = *open;
+        Errno::BadDescriptor.when(!flags.has(Flags::WRITES))?;
+        let file = open.file(fx.tree())?;
+        let start = if flags.has(Flags::APPENDS) { file.size() } else { offset.unwrap_or(position) };
+        if bytes.is_empty() {
+            return Ok((0, words([start])));
+        }
+        Errno::TooLarge.when(start.saturating_add(bytes.len() as u64) > SIZE_MAX)?;
+
+        // A disk that is nearly full takes a part. One without any room refuses the whole write.
+        let fitting = file.fitting(start, bytes.len(), fx.room());
+        self.has_failed |= fitting < bytes.len();
+        let bytes = if fitting == 0 { bytes } else { &bytes[..fitting] };
+        let count = bytes.len() as u64;
+        if fitting > 0 && !fx.tree().can_hold(inode, start, count) {
+            // A removed file takes memory until its removal is durable.
+            fx.write_back();
+            self.free(fx);
+            Errno::BeyondLimit.when(!fx.tree().can_hold(inode, start, count))?;
+        }
+
+        if flags.has(Flags::SYNCS) {
+            fx.bind_sync(self.coverage_of_write(inode, flags, start..start + count));
+        }
+        self.change(inode, Change::Write { offset: start, bytes: bytes.to_vec() }, fx)?;
+        if offset.is_none() {
+            self.descriptor(number)?.position = start + count;
+        }
+        Ok((count, words([start])))
+    }
+
+    fn create(
+        &mut self,
+        found: ResolvedPath,
+        is_directory: bool,
+        attributes: Attributes,
+        fx: Fx<'_, '_>,
+    ) -> Result<Inode, Errno> {
+        let entry = found.vacant(fx.tree(), is_directory)?;
+        let inode = fx.tree().next_inode();
+        // They come first, because the process can end as soon as the file exists.
+        fx.set_attributes(inode, attributes);
+        self.change(inode, Change::Create { entry, is_directory }, fx).map(|()| inode)
+    }
+
+    fn open_file(&mut self, base: Inode, path: &[u8], flags: Flags, mode: u16, fx: Fx<'_, '_>) -> CallResult {
+        let creates = flags.has(Flags::CREATES);
+        let must_create = creates && flags.has(Flags::EXCLUSIVE);
+        Errno::TooManyOpen.when(self.open.len() >= OPEN_MAX)?;
+        Errno::IsDirectory.when(creates && path.ends_with(b"/"))?;
+
+        let tree = fx.tree();
+        let found = ResolvedPath::at(tree, base, path, !must_create && !flags.has(Flags::NO_FOLLOW))?;
+        let is_directory = found.inode.is_some_and(|inode| paths::is_directory(tree, inode));
+        let inode = if must_create || (creates && found.inode.is_none()) {
+            self.create(found, false, Attributes::new(mode, self.time), fx)?
+        } else {
+            let inode = found.existing()?;
+            Errno::IsDirectory
+                .when(is_directory && flags.has(Flags::WRITES | Flags::CREATES | Flags::TRUNCATES))?;
+            Errno::NotDirectory.when(!is_directory && flags.has(Flags::DIRECTORY))?;
+            Errno::TooManyLinks.when(tree.attributes(inode).target.is_some())?;
+            if flags.has(Flags::TRUNCATES) && tree.contents(inode).file().is_some_and(|file| file.size() > 0)
+            {
+                self.change(inode, Change::Resize(0), fx)?;
+            }
+            inode
+        };
+
+        let number = self.open.last_key_value().map_or(ROOT, |(last, _)| last + 1);
+        self.open.insert(number, Descriptor::new(inode, flags, fx.tree()));
+        Ok((number, words([inode.0, is_directory.into()])))
+    }
+
+    fn remove(&mut self, found: ResolvedPath, is_directory: bool, fx: Fx<'_, '_>) -> Result<(), Errno> {
+        let inode = found.existing()?;
+        let entry = found.entry.ok_or(if is_directory { Errno::Invalid } else { Errno::IsDirectory })?;
+        check_removable(fx.tree().contents(inode), is_directory)?;
+        Errno::NotDirectory.when(found.has_slash && !is_directory)?;
+
+        self.change(inode, Change::Move { from: Some(entry), to: None }, fx)?;
+        self.free(fx);
+        Ok(())
+    }
+
+    fn rename(
+        &mut self,
+        from: ResolvedPath,
+        to: ResolvedPath,
+        replaces: bool,
+        fx: Fx<'_, '_>,
+    ) -> Result<(), Errno> {
+        let tree = fx.tree();
+        let inode = from.existing()?;
+        let is_directory = paths::is_directory(tree, inode);
+        let (old, new) = from.entry.zip(to.entry).ok_or(Errno::Busy)?;
+        Errno::NotDirectory.when(!is_directory && (from.has_slash || to.has_slash))?;
+        Errno::Invalid.when(paths::leads_to(tree, inode, new.directory))?;
+
+        match to.inode {
+            Some(_) if !replaces => return Err(Errno::Exists),
+            Some(other) if other == inode => return Ok(()),
+            Some(other) if paths::leads_to(tree, other, old.directory) => return Err(Errno::NotEmpty),
+            Some(other) => check_removable(tree.contents(other), is_directory)?,
+            None => Errno::NotFound.when(paths::is_removed(tree, new.directory))?,
+        }
+        self.change(inode, Change::Move { from: Some(old), to: Some(new) }, fx)
+    }
+}
+
+/// Checks that something may be removed or replaced by a call for a directory, or for a file.
+fn check_removable(contents: &Contents, is_directory: bool) -> Result<(), Errno> {
+    match (contents, is_directory) {
+        (Contents::File(_), true) => Err(Errno::NotDirectory),
+        (Contents::Directory(_), false) => Err(Errno::IsDirectory),
+        (Contents::Directory(names), true) if !names.is_empty() => Err(Errno::NotEmpty),
+        _ => Ok(()),
+    }
+}

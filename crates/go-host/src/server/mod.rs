@@ -1,0 +1,81 @@
+//! Go as an engine of `seaworthy-server`: a server is a `main` package, and its client registers with
+//! `go/client`.
+//!
+//! Both run their initialisers at each start, and then get their arguments in a frame. Neither may use the
+//! package `sim`: their frames are system calls, and the client's also the results of its tasks.
+
+mod client;
+mod frames;
+mod node;
+
+use crate::error::ConnectError;
+use crate::frames::{FromProgram, REPLY_TO_NO_REQUEST, UNREADABLE_CALL};
+use crate::program::RunningProgram;
+use crate::sockets::SocketCall;
+use crate::value::Value;
+use client::ClientProcess;
+use node::ServerProcess;
+use seaworthy_node::Implementation;
+use seaworthy_program::{Death, Module};
+use seaworthy_runner::adapter::program::{ForeignProcess, Fx, invalid_action};
+use seaworthy_server::{Caller, ClientDescription, Engine, NoDescription, Server, ServerNode};
+use std::sync::Arc;
+
+/// The epoch of every sync. No record shows the term of a server.
+const EPOCH: u64 = 0;
+
+/// Returns the implementation whose nodes run the `main` package of a server. `client` is the package that
+/// calls `client.Register`.
+///
+/// # Errors
+///
+/// If the client dies or registers too little, or the server's declaration is invalid.
+pub fn server_implementation(
+    server: Server,
+    main: Arc<dyn Module>,
+    client: Arc<dyn Module>,
+) -> Result<Implementation, ConnectError> {
+    Ok(seaworthy_server::implementation(server, Arc::new(GoEngine { main, client }))?)
+}
+
+struct GoEngine {
+    main: Arc<dyn Module>,
+    client: Arc<dyn Module>,
+}
+
+impl Engine for GoEngine {
+    fn describe_client(&self) -> Result<ClientDescription, NoDescription> {
+        client::describe(&*self.client)
+    }
+
+    fn start_node(&self, node: ServerNode, life: u32, fx: Fx<'_, '_>) -> Box<dyn ForeignProcess> {
+        Box::new(ServerProcess::boot(&*self.main, node, life, fx))
+    }
+
+    fn start_client(&self, caller: Caller, life: u32, fx: Fx<'_, '_>) -> Box<dyn ForeignProcess> {
+        Box::new(ClientProcess::boot(&*self.client, caller, life, fx))
+    }
+}
+
+/// Makes the system call in a frame.
+///
+/// # Errors
+///
+/// If the frame is one of the package `sim`.
+fn system_call(program: &mut RunningProgram, frame: &Value<'_>, fx: Fx<'_, '_>) -> Result<(), Death> {
+    match FromProgram::read(frame, 0) {
+        Some(FromProgram::Socket(number, call)) => {
+            let is_remote = program.sockets.get(number).is_some_and(|socket| socket.id.peer() != fx.id());
+            match call {
+                SocketCall::Request { .. } if is_remote => return Err(invalid_action(UNREADABLE_CALL)),
+                SocketCall::Reply { .. } if is_remote => return Err(invalid_action(REPLY_TO_NO_REQUEST)),
+                call => program.call_socket(number, call, fx),
+            }
+        }
+        Some(FromProgram::File { number, descriptor, call }) => {
+            program.call_file(number, descriptor, call, EPOCH, fx);
+        }
+        _ => return Err(invalid_action("a server or its client must not use the package `sim`")),
+    }
+    Ok(())
+}

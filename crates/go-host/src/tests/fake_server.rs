@@ -1,0 +1,235 @@
+//! A server and a client without a network: all instances of a run share one store.
+
+use crate::frames::ToProgram;
+use crate::value::Value;
+use crate::{ConnectError, server_implementation};
+use seaworthy_node::{Implementation, Setting, TimeoutRange};
+use seaworthy_program::{Death, DeathKind, Input, Instance, Module, Output, Stalls, Thread};
+use seaworthy_runner::{Outcome, Run, Unavailable};
+use seaworthy_scenario::Scenario;
+use seaworthy_server::{Launch, Placement, Server};
+use sim_core::Span;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+
+/// A task, as the client gets it.
+pub(super) struct Asked {
+    pub(super) operation: String,
+    pub(super) node: u64,
+    pub(super) key: String,
+    /// The time in seconds.
+    pub(super) at: u64,
+}
+
+/// What the client does with a task.
+pub(super) enum Deed {
+    Serve,
+    Return(&'static str),
+    Refuse,
+    NotConnect,
+    Fail,
+    Hang,
+    Panic,
+}
+
+#[derive(Default)]
+pub(super) struct World {
+    values: BTreeMap<String, String>,
+    log: Vec<String>,
+    /// The version and the placement of each start.
+    pub(super) starts: Vec<(&'static str, Placement)>,
+    pub(super) asked: Vec<Asked>,
+    /// For each start of node 0 that has made its directory, whether that was missing.
+    pub(super) made: Vec<bool>,
+}
+
+#[derive(Clone)]
+pub(super) struct Fake {
+    pub(super) fields: &'static str,
+    pub(super) deed: fn(&Asked) -> Deed,
+    /// How a server ends at SIGTERM, if it does.
+    pub(super) at_signal: Option<DeathKind>,
+    /// The node that exits two seconds after the beginning.
+    pub(super) exiting: Option<u64>,
+    /// Whether node 0 makes a directory at each start, without a sync.
+    pub(super) makes_directory: bool,
+    pub(super) world: Arc<Mutex<World>>,
+    /// The task that watches the log, and the number of entries that it has passed.
+    pub(super) watch: Option<(u64, usize)>,
+}
+
+impl Fake {
+    pub(super) fn new(fields: &'static str, deed: fn(&Asked) -> Deed) -> Self {
+        Self {
+            fields,
+            deed,
+            at_signal: Some(DeathKind::Exit),
+            exiting: None,
+            makes_directory: false,
+            world: Arc::default(),
+            watch: None,
+        }
+    }
+
+    pub(super) fn connect(&self, version: &'static str) -> Result<Implementation, ConnectError> {
+        let world = self.world.clone();
+        let server = Server {
+            name: "fake".into(),
+            version: version.into(),
+            settings: vec![Setting { name: "sync".into(), values: vec!["on".into(), "off".into()] }],
+            bugs: Vec::new(),
+            sizes: vec![3],
+            timing: (100_000_000, TimeoutRange { min_ns: 500_000_000, max_ns: 1_000_000_000 }),
+            start_interval: Span::ZERO,
+            launch: Arc::new(move |placement| {
+                world.lock().unwrap().starts.push((version, placement.clone()));
+                Ok(Launch::default())
+            }),
+        };
+        server_implementation(server, Arc::new(self.clone()), Arc::new(self.clone()))
+    }
+
+    /// Runs a scenario of three nodes with these fields. Asserts that a second run is the same.
+    pub(super) fn run(&self, fields: &str) -> Result<Outcome, Unavailable> {
+        let text = format!(r#"{{ "name": "fake", "nodes": 3, {fields} }}"#);
+        let scenario =
+            Scenario::parse("fake.json", &text).unwrap_or_else(|it| panic!("{}", it.render(false, 99)));
+        let server = self.connect("2").unwrap().with_previous(self.connect("1").unwrap()).unwrap();
+
+        let once = || {
+            *self.world.lock().unwrap() = World::default();
+            (0..3).fold(Run::new(&scenario), |run, node| run.implementation(node, server.clone())).run()
+        };
+        let outcome = once()?;
+        assert_eq!(outcome, once()?);
+        Ok(outcome)
+    }
+
+    fn answer(&mut self, task: &Value<'_>, now: u64, outputs: &mut Vec<Output>) -> Result<(), Death> {
+        let [operation, key] = [2, 5].map(|field| task.at(&[field]).text());
+        let asked = Asked { operation, node: task.at(&[3]).number(), key, at: now / 1_000_000_000 };
+        let mut world = self.world.lock().unwrap();
+
+        let (status, values) = match (self.deed)(&asked) {
+            Deed::Serve if asked.operation == "Watch" => {
+                self.watch = Some((task.at(&[1]).number(), world.log.len()));
+                return Ok(());
+            }
+            Deed::Serve => (0, world.serve(&asked, task)),
+            Deed::Return(value) => (0, vec![value.into()]),
+            Deed::Refuse => (1, vec!["not the leader".into()]),
+            Deed::Fail => (2, vec!["broken".into()]),
+            Deed::NotConnect => (3, vec!["refused".into()]),
+            Deed::Hang => return Ok(()),
+            Deed::Panic => return Err(death(DeathKind::Panic)),
+        };
+        let position = if asked.operation == "Append" { (world.log.len() as u64).into() } else { Value::Nil };
+        world.asked.push(asked);
+
+        let values = Value::list(values.iter().map(String::as_str));
+        emit([Value::Number(14), task.at(&[1]).clone(), Value::Number(status), values, position], outputs);
+        Ok(())
+    }
+
+    /// Reports the new entries of the log. Returns when to look again.
+    fn report_entries(&mut self, now: u64, outputs: &mut Vec<Output>) -> Option<u64> {
+        let (task, passed) = self.watch.as_mut()?;
+        for value in &self.world.lock().unwrap().log[*passed..] {
+            *passed += 1;
+            emit(
+                [15.into(), (*task).into(), (*passed as u64).into(), "".into(), value.as_str().into()],
+                outputs,
+            );
+        }
+        Some(now + 50_000_000)
+    }
+}
+
+impl World {
+    fn serve(&mut self, asked: &Asked, task: &Value<'_>) -> Vec<String> {
+        let [expected, value] = [6, 7].map(|field| task.at(&[field]).text());
+        let found = self.values.get(&asked.key).cloned().unwrap_or_default();
+        match asked.operation.as_str() {
+            "CompareAndSwap" if found != expected => {}
+            "Put" | "Delete" | "CompareAndSwap" => drop(self.values.insert(asked.key.clone(), value)),
+            "Append" => self.log.push(value),
+            "Read" => {
+                let entry = |at: &Value<'_>| self.log.get(usize::try_from(at.number() - 1).unwrap()).cloned();
+                return task.at(&[8]).items().iter().map(|at| entry(at).unwrap_or_default()).collect();
+            }
+            _ => {}
+        }
+        vec![found]
+    }
+}
+
+fn death(kind: DeathKind) -> Death {
+    Death { kind, message: "the end".into(), stack: Vec::new() }
+}
+
+fn emit<'a>(fields: impl IntoIterator<Item = Value<'a>>, outputs: &mut Vec<Output>) {
+    let mut frame = Vec::new();
+    Value::list(fields).write(&mut frame);
+    outputs.push(Output::Frame(frame));
+}
+
+fn make_directory(outputs: &mut Vec<Output>) {
+    // The frame, its number, the call, the descriptor, the mode and an unused number.
+    let numbers = [10, 1, 13, 0, 0o700, 0].map(Value::Number);
+    let time = Value::Bytes(&[0; 8]);
+    emit(numbers.into_iter().chain([Value::Bytes(b"d"), time]), outputs);
+}
+
+impl Module for Fake {
+    fn start(&self, _: u8) -> Result<Box<dyn Instance>, Death> {
+        Ok(self.copy())
+    }
+}
+
+impl Instance for Fake {
+    fn step(
+        &mut self,
+        input: Input<'_>,
+        _: &mut Stalls,
+        outputs: &mut Vec<Output>,
+    ) -> Result<Option<u64>, Death> {
+        let mut rest = input.frames;
+        while let Some((length, frame)) =
+            (1..=rest.len()).find_map(|end| Some((end, Value::parse(&rest[..end])?)))
+        {
+            rest = &rest[length..];
+            let is = |kind: ToProgram| frame.at(&[0]).number() == kind as u64;
+            if is(ToProgram::Describe) {
+                emit(
+                    [Value::Number(0), Value::list(self.fields.split(' ')), Value::list(["compact"])],
+                    outputs,
+                );
+            } else if is(ToProgram::Launch) {
+                self.exiting.take_if(|node| *node != frame.at(&[1]).number() || input.now > 0);
+                if self.makes_directory && frame.at(&[1]).number() == 0 {
+                    make_directory(outputs);
+                }
+            } else if is(ToProgram::Done) {
+                let answer = Value::parse(frame.at(&[2]).bytes()).expect("it is the answer of the disk");
+                self.world.lock().unwrap().made.push(answer.at(&[0]).number() == 0);
+            } else if is(ToProgram::Task) {
+                self.answer(&frame, input.now, outputs)?;
+            } else if let Some(kind) = self.at_signal.filter(|_| is(ToProgram::Signal)) {
+                return Err(death(kind));
+            }
+        }
+
+        match self.exiting.map(|_| 2_000_000_000) {
+            Some(time) if time <= input.now => Err(death(DeathKind::Exit)),
+            timer => Ok(timer.or_else(|| self.report_entries(input.now, outputs))),
+        }
+    }
+
+    fn copy(&self) -> Box<dyn Instance> {
+        Box::new(self.clone())
+    }
+
+    fn threads(&self) -> Vec<Thread> {
+        Vec::new()
+    }
+}

@@ -1,0 +1,54 @@
+//! Ends a program that has failed, and decides whether its run still has a verdict.
+//!
+//! A panic of a node is a violation. A limit of the simulator is not: the run then ends with an error.
+
+use super::{Fx, Notebook};
+use seaworthy_checker::record::ProgramNote;
+use seaworthy_checker::violation::Violation;
+use seaworthy_program::{Death, DeathKind};
+use sim_core::PanicReport;
+
+/// Ends the process with a panic in the program's code.
+pub fn die(death: Death, fx: Fx<'_, '_>) -> ! {
+    if death.kind == DeathKind::Unsupported {
+        withhold_verdict(&death, fx);
+    }
+
+    let Death { kind, message, stack } = death;
+    let place = stack.first().map_or_else(|| "unknown location".to_string(), ToString::to_string);
+    if !stack.is_empty() {
+        fx.note(ProgramNote::Stack(stack).into());
+    }
+    fx.keep_machine_running();
+    std::panic::resume_unwind(Box::new(PanicReport { message, place, kind: Some(kind) }))
+}
+
+/// Lets the run end without a verdict, because of this death of the current process.
+pub fn withhold_verdict(Death { message, stack, .. }: &Death, fx: Fx<'_, '_>) {
+    let what = stack.first().map_or_else(|| message.clone(), |place| format!("{message} (at {place})"));
+    let id = fx.id();
+    fx.notebook::<Notebook>().unsupported.get_or_insert((id, what));
+}
+
+/// Returns the death of a program that has broken the protocol of its engine.
+#[must_use]
+pub fn invalid_action(what: &str) -> Death {
+    let message = format!("invalid action: {what}");
+    Death { kind: DeathKind::InvalidAction, message, stack: Vec::new() }
+}
+
+/// Ends the process because the program has broken the protocol of its engine.
+pub fn invalid(what: &str, fx: Fx<'_, '_>) -> ! {
+    die(invalid_action(what), fx)
+}
+
+/// Ends the run without a verdict, because the program needs more than the simulator offers.
+pub fn beyond_limit(what: &str, fx: Fx<'_, '_>) -> ! {
+    die(Death { kind: DeathKind::Unsupported, message: what.into(), stack: Vec::new() }, fx)
+}
+
+/// Returns whether a program has run until it reached its limit of time or memory, which takes long.
+#[must_use]
+pub fn has_run_away(violation: &Violation) -> bool {
+    matches!(violation.death_kind(), Some(DeathKind::Hang | DeathKind::OutOfMemory))
+}

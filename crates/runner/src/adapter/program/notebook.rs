@@ -1,0 +1,132 @@
+//! What outlasts the crashes of the programs in a run, besides their disks.
+//!
+//! The fields are what the runner reads or sets. Other crates keep their own data in *pages*: one value of
+//! each type, created on first use and copied with the run.
+
+use super::Fx;
+use core::any::Any;
+use seaworthy_program::{PlannedStall, Stalls};
+use sim_core::ProcessId;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The [notebook](sim_core::Simulation::notebook) of a run of programs.
+#[derive(Clone, Default)]
+pub struct Notebook {
+    /// The first process that has left the run without a verdict, with the reason.
+    pub unsupported: Option<(ProcessId, String)>,
+    /// Whether the program may encode its commands, so that its calls say nothing about its logs.
+    pub has_opaque_entries: bool,
+    /// What was excused or left out, in words.
+    pub warnings: BTreeSet<String>,
+    stalls: Vec<Stalls>,
+    installs: BTreeMap<ProcessId, Installs>,
+    pages: Vec<Box<dyn Page>>,
+}
+
+/// The snapshots that a node has restored since it last appended an entry.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Installs {
+    /// The index of the last one.
+    pub(crate) index: u64,
+    /// How often it has restored that one.
+    pub(crate) count: u32,
+    /// Whether its log had another entry at the index of one of them.
+    pub(crate) had_conflict: bool,
+}
+
+trait Page: Any + Send + Sync {
+    fn copy(&self) -> Box<dyn Page>;
+}
+
+impl<T: Any + Clone + Send + Sync> Page for T {
+    fn copy(&self) -> Box<dyn Page> {
+        Box::new(self.clone())
+    }
+}
+
+impl Clone for Box<dyn Page> {
+    fn clone(&self) -> Self {
+        // The box is a page too, whose copy would call this function again.
+        (**self).copy()
+    }
+}
+
+/// Returns the page of the type `T` in the notebook of the run.
+pub fn page<'a, T: Any + Clone + Default + Send + Sync>(fx: Fx<'a, '_>) -> &'a mut T {
+    fx.notebook::<Notebook>().page_mut()
+}
+
+impl Notebook {
+    /// Returns the page of the type `T`, if it exists.
+    #[must_use]
+    pub fn page<T: Any>(&self) -> Option<&T> {
+        self.pages.iter().find_map(|page| (&**page as &dyn Any).downcast_ref())
+    }
+
+    /// Returns the page of the type `T` to change it. The first call creates it.
+    pub fn page_mut<T: Any + Clone + Default + Send + Sync>(&mut self) -> &mut T {
+        let found = self.pages.iter().position(|page| (&**page as &dyn Any).is::<T>());
+        let index = found.unwrap_or(self.pages.len());
+        if found.is_none() {
+            self.pages.push(Box::new(T::default()));
+        }
+        (&mut *self.pages[index] as &mut dyn Any).downcast_mut().expect("the page has this type")
+    }
+
+    /// Notes that a node has restored the snapshot at `index`.
+    pub fn count_install(&mut self, node: ProcessId, index: u64, has_conflict: bool) {
+        let last = self.installs.entry(node).or_default();
+        let count = if last.index == index { last.count + 1 } else { 1 };
+        *last = Installs { index, count, had_conflict: last.had_conflict || has_conflict };
+    }
+
+    /// Notes that a node has appended an entry, which ends its series of snapshots.
+    pub fn end_installs(&mut self, node: ProcessId) {
+        self.installs.remove(&node);
+    }
+
+    /// Counts the snapshots of every node from 0 again.
+    pub(crate) fn forget_installs(&mut self) {
+        for installs in self.installs.values_mut() {
+            installs.count = 0;
+        }
+    }
+
+    pub(crate) fn installs(&self) -> impl Iterator<Item = (ProcessId, Installs)> {
+        self.installs.iter().map(|(node, installs)| (*node, *installs))
+    }
+
+    /// Returns the stalls that are still to come on a node.
+    pub fn stalls(&mut self, node: ProcessId) -> &mut Stalls {
+        if self.stalls.len() <= node.index() {
+            self.stalls.resize_with(node.index() + 1, Stalls::default);
+        }
+        &mut self.stalls[node.index()]
+    }
+
+    /// Returns the planned stalls that no thread has reached, each with the number of its node.
+    pub(crate) fn missed_stalls(&self) -> impl Iterator<Item = (usize, &PlannedStall)> {
+        let nodes = self.stalls.iter().enumerate();
+        nodes.flat_map(|(node, stalls)| stalls.missed().map(move |stall| (node, stall)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Notebook;
+
+    #[test]
+    fn a_clone_keeps_its_own_page_of_each_type() {
+        let mut original = Notebook::default();
+        assert_eq!(original.page::<u8>(), None);
+        *original.page_mut::<u8>() = 1;
+        *original.page_mut::<u16>() = 7;
+
+        let mut clone = original.clone();
+        *clone.page_mut::<u8>() += 1;
+
+        assert_eq!(original.page::<u8>(), Some(&1));
+        assert_eq!(clone.page::<u8>(), Some(&2));
+        assert_eq!(clone.page::<u16>(), Some(&7));
+    }
+}

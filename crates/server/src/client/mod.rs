@@ -1,0 +1,383 @@
+//! Drives one instance of a server's client: gives it tasks, ends them at their limits, and keeps its watch.
+//!
+//! Times are nanoseconds on the clock of that instance.
+
+mod records;
+mod worker;
+
+use crate::knowledge::{Standing, knowledge};
+use crate::server::ConnectedServer;
+use crate::task::{ClientOutput, Job, Reply, Task};
+use core::fmt;
+use seaworthy_checker::record::{Action, ClientNote, Stream};
+use seaworthy_kv::Script;
+use seaworthy_node::ClientOperation;
+use seaworthy_program::Death;
+use seaworthy_runner::adapter::program::{ClientStatus, Fx, die, scripted_call, withhold_verdict};
+use seaworthy_runner::adapter::{ClientConfig, Request};
+use sim_core::{ProcessId, Span};
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+use worker::{Worker, job_of, member};
+
+/// The time after which a `call` step is tried again, or a new watch begins.
+const RETRY: u64 = 100_000_000;
+
+/// How often that time doubles for watches that end without an event.
+const DOUBLINGS_MAX: u32 = 4;
+
+/// How long a watch may take to connect.
+const CONNECT_MAX: Span = Span::from_secs(5);
+
+/// Where a client gets its tasks from.
+#[derive(Clone)]
+enum Source {
+    Workload(Box<Worker>),
+    /// The first one is the open call, if there is one.
+    Scripts(VecDeque<Script>),
+    Operator,
+}
+
+#[derive(Clone)]
+struct OpenTask {
+    task: Task,
+    deadline: u64,
+    attempt: Attempt,
+    /// The result if the deadline comes now.
+    reply: Reply,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Attempt {
+    None,
+    /// The next one begins at this time.
+    Due(u64),
+    /// The instance works on the task with this number.
+    Running(u64),
+}
+
+impl Attempt {
+    const fn due(self) -> Option<u64> {
+        if let Self::Due(time) = self { Some(time) } else { None }
+    }
+}
+
+/// What all clients of a run have in common.
+#[derive(Debug)]
+pub(crate) struct Surroundings {
+    /// The number of nodes, members or not.
+    pub(crate) nodes: u16,
+    pub(crate) founders: Vec<ProcessId>,
+    /// The number of clients, with the operator.
+    pub(crate) clients: u16,
+}
+
+/// One process of a client, apart from its program. It decides what that program does, and when.
+///
+/// The engine calls [`on_time`](Self::on_time) before each step of the program, after the last one, and at
+/// the [`deadline`](Self::deadline). It then passes on the [new tasks](Self::take_tasks).
+#[derive(Clone)]
+pub struct Caller {
+    server: Arc<ConnectedServer>,
+    surroundings: Arc<Surroundings>,
+    id: u16,
+    source: Source,
+    /// Its process in the history, which changes after each unknown outcome.
+    process: u64,
+    calls: u64,
+    last_number: u64,
+    open: Option<OpenTask>,
+    watch: Attempt,
+    /// The number of watches that have ended. Each new one goes to the next node.
+    ended_watches: usize,
+    /// How many have ended since the last event.
+    empty_watches: u32,
+    /// The task that asks each node whether it leads.
+    polls: BTreeMap<ProcessId, u64>,
+    /// The tasks for the next step of the instance, each with its number.
+    new_tasks: Vec<(u64, Task)>,
+}
+
+impl fmt::Debug for Caller {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "client {}", self.id)
+    }
+}
+
+impl Caller {
+    /// Creates the client with this number. Without a configuration, it is the operator.
+    pub(crate) fn new(
+        server: Arc<ConnectedServer>,
+        surroundings: Arc<Surroundings>,
+        id: u16,
+        config: Option<&ClientConfig>,
+    ) -> Self {
+        let source = match config {
+            Some(ClientConfig::Workload { workload, .. }) => {
+                Source::Workload(Box::new(Worker::new(id, workload.clone(), &server)))
+            }
+            Some(ClientConfig::Scripted { .. }) => Source::Scripts(VecDeque::new()),
+            None => Source::Operator,
+        };
+
+        Self {
+            server,
+            surroundings,
+            id,
+            source,
+            process: id.into(),
+            calls: 0,
+            last_number: 0,
+            open: None,
+            watch: Attempt::None,
+            ended_watches: 0,
+            empty_watches: 0,
+            polls: BTreeMap::new(),
+            new_tasks: Vec::new(),
+        }
+    }
+
+    /// Returns the number of nodes, members or not.
+    #[must_use]
+    pub fn node_count(&self) -> u16 {
+        self.surroundings.nodes
+    }
+
+    /// Returns the nodes with which the cluster begins.
+    #[must_use]
+    pub fn founders(&self) -> &[ProcessId] {
+        &self.surroundings.founders
+    }
+
+    /// Removes and returns the tasks that the program has not got yet, each with its number.
+    pub fn take_tasks(&mut self) -> Vec<(u64, Task)> {
+        core::mem::take(&mut self.new_tasks)
+    }
+
+    /// Ends the process of a client whose program has died. The run then has no verdict.
+    pub fn die(death: Death, fx: Fx<'_, '_>) -> ! {
+        withhold_verdict(&death, fx);
+        die(death, fx)
+    }
+
+    /// Returns what it is doing.
+    #[must_use]
+    pub fn status(&self) -> ClientStatus {
+        let has_next = self.next_task_at().is_some();
+        ClientStatus { id: self.id, is_pending: self.open.is_some(), has_next }
+    }
+
+    fn next_task_at(&self) -> Option<u64> {
+        match &self.source {
+            Source::Workload(worker) => worker.has_more_to_do().then_some(worker.due),
+            Source::Scripts(scripts) => scripts.front().map(|_| 0),
+            Source::Operator => None,
+        }
+    }
+
+    /// Returns when something is due next.
+    #[must_use]
+    pub fn deadline(&self) -> Option<u64> {
+        let next = match &self.open {
+            Some(open) => open.attempt.due().or(Some(open.deadline)),
+            None => self.next_task_at(),
+        };
+        next.into_iter().chain(self.watch.due()).min()
+    }
+
+    /// Handles a request of the scenario, or a task for the operator.
+    pub fn on_request(&mut self, request: Request, now: u64, fx: Fx<'_, '_>) {
+        match (request, &mut self.source) {
+            (Request::Start, Source::Workload(worker)) => {
+                worker.start(now, fx);
+                if self.watch == Attempt::None && self.server.offer.offers(ClientOperation::Watch) {
+                    self.watch = Attempt::Due(now);
+                }
+            }
+            (Request::Stop, Source::Workload(worker)) => worker.is_running = false,
+            (Request::Call(script), Source::Scripts(scripts)) => scripts.push_back(*script),
+            (Request::Operate(task), Source::Operator) => {
+                let task = task.downcast().expect("only this crate gives the operator tasks");
+                self.operate(Arc::unwrap_or_clone(task), now, fx);
+            }
+            _ => {}
+        }
+    }
+
+    /// Begins a task of the operator. A poll runs next to the open task, and any other replaces it.
+    fn operate(&mut self, task: Task, now: u64, fx: Fx<'_, '_>) {
+        if let Job::Leader = task.job {
+            let number = self.send(&task);
+            self.polls.insert(task.node, number);
+            return;
+        }
+
+        // An operation that no step waits for goes on, but nothing needs its result.
+        self.end(Reply::Unknown("no answer before the next operation".into()), now, fx);
+        knowledge(fx).reply = None;
+        self.begin(task, now, fx);
+    }
+
+    /// Does all that is due.
+    pub fn on_time(&mut self, now: u64, fx: Fx<'_, '_>) {
+        let is_due = |time: Option<u64>| time.is_some_and(|time| time <= now);
+        if is_due(self.watch.due()) {
+            self.begin_watch(fx);
+        }
+
+        if let Some(open) = self.open.as_ref().filter(|open| open.deadline <= now) {
+            self.end(open.reply.clone(), now, fx);
+        }
+        if let Some(mut open) = self.open.take_if(|open| is_due(open.attempt.due())) {
+            open.task.node = self.node_for_script(fx);
+            open.task.limit = Span::from_nanos(open.deadline - now);
+            fx.note(ClientNote::Asks(open.task.node).into());
+            let attempt = Attempt::Running(self.send(&open.task));
+            self.open = Some(OpenTask { attempt, reply: Reply::timeout(), ..open });
+        }
+
+        if self.open.is_none() && is_due(self.next_task_at()) {
+            let task = match &mut self.source {
+                Source::Workload(worker) => worker.next(&self.server, fx),
+                Source::Scripts(scripts) => {
+                    let job = job_of(scripted_call(&scripts[0]), &self.server);
+                    Task { job, limit: scripts[0].within, node: self.node_for_script(fx) }
+                }
+                Source::Operator => return,
+            };
+            self.begin(task, now, fx);
+        }
+    }
+
+    /// Returns the node of the current script, or else another one at each attempt.
+    fn node_for_script(&self, fx: Fx<'_, '_>) -> ProcessId {
+        if let Source::Scripts(scripts) = &self.source
+            && let Some(to) = scripts.front().and_then(|script| script.to)
+        {
+            return ProcessId(to);
+        }
+
+        let turn = usize::try_from(self.last_number).unwrap_or(0);
+        match knowledge(fx).reachable.as_slice() {
+            [] => member(turn, fx),
+            nodes => nodes[turn % nodes.len()],
+        }
+    }
+
+    fn send(&mut self, task: &Task) -> u64 {
+        self.last_number += 1;
+        self.new_tasks.push((self.last_number, task.clone()));
+        self.last_number
+    }
+
+    fn begin(&mut self, mut task: Task, now: u64, fx: Fx<'_, '_>) {
+        self.calls += 1;
+        if let Job::Key(call) = &mut task.job {
+            call.client = self.process;
+            call.number = self.calls;
+            if call.action != Action::Get && !matches!(self.source, Source::Operator) {
+                knowledge(fx).keys.insert(call.key, call.key_name.clone());
+            }
+        }
+
+        fx.note(ClientNote::Asks(task.node).into());
+        records::begin(&task.job, self.server.has_stale_reads, fx);
+
+        let attempt = Attempt::Running(self.send(&task));
+        let deadline = now.saturating_add(task.duration_max().nanos());
+        self.open = Some(OpenTask { task, deadline, attempt, reply: Reply::timeout() });
+    }
+
+    /// Ends the open task, if there is one.
+    fn end(&mut self, reply: Reply, now: u64, fx: Fx<'_, '_>) {
+        let Some(OpenTask { task: Task { job, node, .. }, .. }) = self.open.take() else { return };
+        records::end(&job, &reply, fx);
+
+        let standing = &mut knowledge(fx).standings[node.index()];
+        match reply {
+            Reply::Served(_) if *standing == Standing::Joining => *standing = Standing::Member,
+            Reply::Unknown(_) => self.process += u64::from(self.surroundings.clients),
+            _ => {}
+        }
+
+        match &mut self.source {
+            Source::Workload(worker) => worker.learn(&job, &reply, now, fx),
+            Source::Scripts(scripts) => {
+                scripts.pop_front();
+                if let Reply::Unconnected(_) = reply {
+                    let client = fx.id();
+                    knowledge(fx).unconnected.insert((client, self.calls));
+                }
+            }
+            Source::Operator => {
+                knowledge(fx).reply = Some(reply);
+                return;
+            }
+        }
+        knowledge(fx).count(&job, reply.error());
+    }
+
+    fn begin_watch(&mut self, fx: Fx<'_, '_>) {
+        let node = member(usize::from(self.id) + self.ended_watches, fx);
+        let stream = if self.server.offer.is_log() { Stream::Log } else { Stream::Keys };
+        fx.note(ClientNote::Asks(node).into());
+        fx.note(ClientNote::WatchBegins { stream, from: None, is_dense: self.server.is_dense }.into());
+
+        let client = fx.id();
+        knowledge(fx).begin_watch(client, node);
+        self.watch = Attempt::Running(self.send(&Task { job: Job::Watch, node, limit: CONNECT_MAX }));
+    }
+
+    fn end_watch(&mut self, error: Option<&str>, now: u64, fx: Fx<'_, '_>) {
+        let client = fx.id();
+        knowledge(fx).end_watch(client, error);
+        fx.note(ClientNote::WatchEnds(error.map(Into::into)).into());
+
+        self.watch = Attempt::Due(now.saturating_add(RETRY << self.empty_watches.min(DOUBLINGS_MAX)));
+        self.ended_watches += 1;
+        self.empty_watches += 1;
+    }
+
+    /// Acts on what the program reports. Results that come after their deadlines are dropped.
+    pub fn on_output(&mut self, output: ClientOutput, now: u64, fx: Fx<'_, '_>) {
+        match output.shortened() {
+            ClientOutput::Assertion { name, details } => {
+                fx.note(ClientNote::AssertionFailed { name: name.into(), details: details.into() }.into());
+            }
+            ClientOutput::Event(number, entry) if self.watch == Attempt::Running(number) => {
+                let client = fx.id();
+                self.empty_watches = 0;
+                knowledge(fx).add_event(client, &entry);
+                if self.server.offer.is_log() {
+                    knowledge(fx).positions.insert(entry.position);
+                }
+                fx.note(ClientNote::Watched(entry).into());
+            }
+            ClientOutput::Event(..) => {}
+
+            ClientOutput::Result(number, reply) if self.watch == Attempt::Running(number) => {
+                self.end_watch(reply.error(), now, fx);
+            }
+            ClientOutput::Result(number, reply) => match self.polls.iter().find(|(_, poll)| **poll == number)
+            {
+                Some((node, _)) => drop(knowledge(fx).claims.insert(*node, reply)),
+                None => self.on_result(number, reply, now, fx),
+            },
+        }
+    }
+
+    fn on_result(&mut self, number: u64, reply: Reply, now: u64, fx: Fx<'_, '_>) {
+        let Some(open) = self.open.as_mut().filter(|open| open.attempt == Attempt::Running(number)) else {
+            return;
+        };
+        if reply.error().is_none() || !matches!(self.source, Source::Scripts(_)) {
+            return self.end(reply, now, fx);
+        }
+
+        // A script keeps trying, unless it could then take effect twice.
+        let is_safe = matches!(reply, Reply::NoEffect(_) | Reply::Unconnected(_)) || open.task.job.is_read();
+        let has_time = now.saturating_add(2 * RETRY) < open.deadline;
+        open.attempt = if is_safe && has_time { Attempt::Due(now + RETRY) } else { Attempt::None };
+        open.reply = reply;
+    }
+}

@@ -1,0 +1,142 @@
+//! Draws the tasks of a client of the workload, and the nodes that it asks.
+
+use super::records;
+use crate::knowledge::{Standing, knowledge};
+use crate::server::ConnectedServer;
+use crate::task::{Job, Reply, Task};
+use core::mem::take;
+use seaworthy_checker::record::{Action, Bytes, Call, Outcome, ReadKind};
+use seaworthy_kv::{Decision, Key, LastSeen, Purpose, Value, Workload, choose};
+use seaworthy_node::ClientOperation;
+use seaworthy_runner::adapter::program::{Fx, KeyedDraws, call};
+use sim_core::ProcessId;
+
+/// The purposes of draws. The lower numbers are those of [`Purpose`].
+const THINK: u32 = 32;
+const MOVE: u32 = 33;
+const POSITION: u32 = 34;
+const DEPTH: u32 = 35;
+
+/// A client moves to the next node after one of this many successes.
+const MOVE_ONE_IN: u64 = 16;
+
+/// Of four reads of a log, three go to this many of its newest entries, and one to any entry.
+const RECENT: usize = 3;
+
+/// The shortest pause after an error, in nanoseconds. An error may take no time.
+const PAUSE_MIN: u64 = 5_000_000;
+
+#[derive(Clone, Debug)]
+pub(super) struct Worker {
+    id: u16,
+    workload: Workload,
+    last_seen: LastSeen,
+    /// The number of operations that it has begun.
+    begun: u64,
+    /// Chooses among the members.
+    turn: usize,
+    has_started: bool,
+    pub(super) is_running: bool,
+    /// When its next operation begins.
+    pub(super) due: u64,
+}
+
+impl Worker {
+    /// Creates a client that puts in place of each operation that the server lacks.
+    pub(super) fn new(id: u16, mut workload: Workload, server: &ConnectedServer) -> Self {
+        let mix = &mut workload.mix;
+        mix.put += take(&mut mix.append) + take(&mut mix.put_empty);
+        if !server.offer.offers(ClientOperation::CompareAndSwap) {
+            mix.put += take(&mut mix.cas);
+        }
+        if !server.offer.offers(ClientOperation::Delete) {
+            mix.put += take(&mut mix.delete);
+        }
+
+        let last_seen = LastSeen::default();
+        Self {
+            id,
+            workload,
+            last_seen,
+            begun: 0,
+            turn: id.into(),
+            has_started: false,
+            is_running: false,
+            due: 0,
+        }
+    }
+
+    pub(super) fn start(&mut self, now: u64, fx: Fx<'_, '_>) {
+        if !self.is_running {
+            let delay = if self.has_started { 0 } else { self.workload.start.nanos() };
+            self.due = now.saturating_add(delay + self.pause(fx));
+        }
+        self.has_started = true;
+        self.is_running = true;
+    }
+
+    pub(super) fn has_more_to_do(&self) -> bool {
+        self.is_running && self.begun < self.workload.operations.into()
+    }
+
+    fn pause(&self, fx: Fx<'_, '_>) -> u64 {
+        let (min, max) = self.workload.think;
+        (min.nanos() + fx.draw(THINK, self.begun, max.nanos() - min.nanos() + 1)).max(1)
+    }
+
+    pub(super) fn next(&mut self, server: &ConnectedServer, fx: Fx<'_, '_>) -> Task {
+        self.begun += 1;
+        let which =
+            Decision { client: self.id, operation: self.begun, purpose: Purpose::Operation, ordinal: 0 };
+        let mut call = call(0, 0, choose(&self.workload, &self.last_seen, which, &mut KeyedDraws(fx)));
+
+        if server.offer.is_log() {
+            call.key = self.position_to_read(fx);
+        }
+        Task { job: job_of(call, server), node: member(self.turn, fx), limit: self.workload.give_up }
+    }
+
+    fn position_to_read(&self, fx: Fx<'_, '_>) -> u64 {
+        let known = knowledge(fx).positions.len();
+        let among = if fx.draw(DEPTH, self.begun, 4) == 0 { known } else { known.min(RECENT) };
+        let drawn = usize::try_from(fx.draw(POSITION, self.begun, among.max(1) as u64)).unwrap_or(0);
+        knowledge(fx).positions.iter().nth_back(drawn).map_or(1, |position| *position)
+    }
+
+    pub(super) fn learn(&mut self, job: &Job, reply: &Reply, now: u64, fx: Fx<'_, '_>) {
+        let (one_in, pause_min) = match reply {
+            Reply::Served(_) => (MOVE_ONE_IN, 0),
+            // Some clients stay with a node that is cut off or paused, and see what it answers afterwards.
+            Reply::Unknown(_) => (2, PAUSE_MIN),
+            Reply::NoEffect(_) | Reply::Unconnected(_) => (1, PAUSE_MIN),
+        };
+        self.turn += usize::from(fx.draw(MOVE, self.begun, one_in) == 0);
+        self.due = now.saturating_add(self.pause(fx).max(pause_min));
+
+        let Job::Key(call) = job else { return };
+        let seen = match (records::returned(call, reply).outcome, &call.action) {
+            (Outcome::Read(value) | Outcome::Mismatch(value), _) => value,
+            (Outcome::Done, Action::Put(value) | Action::Cas(_, value)) => Some(value.clone()),
+            (Outcome::Done, _) => None,
+            _ => return,
+        };
+        let key = Key(call.key.try_into().expect("the workload has drawn the key"));
+        self.last_seen.set(key, seen.map(|Bytes(bytes)| Value::new(&bytes)));
+    }
+}
+
+/// Returns the member whose turn it is.
+pub(super) fn member(turn: usize, fx: Fx<'_, '_>) -> ProcessId {
+    let members = knowledge(fx).nodes(Standing::may_be_member);
+    members[turn % members.len()]
+}
+
+/// Returns what a call means for a server. In a log, the key of a read is its position.
+pub(super) fn job_of(call: Call, server: &ConnectedServer) -> Job {
+    match call.action {
+        Action::Put(value) | Action::Append(value) if server.offer.is_log() => Job::Append(value),
+        _ if server.offer.is_log() => Job::Read { positions: vec![call.key], is_complete: false },
+        Action::Get if server.has_stale_reads => Job::Key(Call { read: ReadKind::Local, ..call }),
+        _ => Job::Key(Call { read: ReadKind::Log, ..call }),
+    }
+}

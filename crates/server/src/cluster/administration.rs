@@ -1,0 +1,119 @@
+//! The step `administer` on whole servers, and the changes of the members among its operations.
+//!
+//! A `join` or `remove` without an answer may take effect at any later time. Its node then stays uncertain:
+//! it need not serve, may exit, and blocks every later `join`.
+
+use super::operator::{assign, knowledge, operate, reachable};
+use crate::knowledge::Standing;
+use crate::task::{Job, Reply, Task};
+use seaworthy_checker::record::StepRefusal;
+use seaworthy_node::ServerOffer;
+use seaworthy_runner::internals::{Driver, Halt};
+use seaworthy_scenario::Administer;
+use seaworthy_text::escaped;
+use sim_core::{Fault, ProcessId, Span};
+
+/// The pause before a change of the members that was refused is asked of the next node.
+const RETRY: Span = Span::from_millis(100);
+
+pub(super) fn administer(driver: &mut Driver<'_>, node: ProcessId, step: &Administer) -> Result<(), Halt> {
+    let name = step.operation.as_str();
+    let limit = step.within;
+    let task = Task { job: Job::Administer { name: name.into(), subject: None }, node, limit };
+    let reply = match name {
+        ServerOffer::JOIN => add_server(driver, node, limit)?,
+        ServerOffer::REMOVE => remove_server(driver, node, limit)?,
+        _ if step.wait => operate(driver, task)?,
+        _ => {
+            driver.result.add_effect(driver.sim.is_up(node));
+            assign(driver, task);
+            return Ok(());
+        }
+    };
+
+    match reply {
+        Reply::Served(_) => driver.result.add_effect(true),
+        Reply::NoEffect(error) | Reply::Unconnected(error) | Reply::Unknown(error) if !step.may_fail => {
+            return Err(driver.impossible(format!("`{name}` failed: {}", escaped(&error))));
+        }
+        Reply::NoEffect(_) | Reply::Unconnected(_) => driver.result.add_effect(false),
+        Reply::Unknown(_) => driver.result.add_request(node, Some(StepRefusal::Unanswered)),
+    }
+    Ok(())
+}
+
+fn remove_server(driver: &mut Driver<'_>, node: ProcessId, within: Span) -> Result<Reply, Halt> {
+    let known = knowledge(driver);
+    let before = known.standings[node.index()];
+    if !before.may_be_member() {
+        return Ok(Reply::NoEffect(format!("node {node} is no member")));
+    }
+    if known.nodes(|standing| standing == Standing::Member) == [node] {
+        return Ok(Reply::NoEffect(format!("node {node} may be the last member")));
+    }
+
+    // It may exit before the answer comes.
+    known.standings[node.index()] = Standing::Uncertain;
+    let reply = change_members(driver, ServerOffer::REMOVE, node, within)?;
+    knowledge(driver).standings[node.index()] = match reply {
+        Reply::Served(_) if before != Standing::Uncertain => Standing::Removed,
+        Reply::NoEffect(_) | Reply::Unconnected(_) => before,
+        _ => Standing::Uncertain,
+    };
+    Ok(reply)
+}
+
+fn add_server(driver: &mut Driver<'_>, process: ProcessId, within: Span) -> Result<Reply, Halt> {
+    let known = knowledge(driver);
+    if known.standings[process.index()].may_be_member() {
+        return Ok(Reply::NoEffect(format!("node {process} may still be a member: `remove` it first")));
+    }
+    // Two empty disks and one old log could form a quorum of an old configuration.
+    if let Some(other) = known.nodes(|it| matches!(it, Standing::Joining | Standing::Uncertain)).first() {
+        return Ok(Reply::NoEffect(format!("the `join` or `remove` of node {other} has not ended")));
+    }
+
+    if known.standings[process.index()] == Standing::Removed {
+        known.standings[process.index()] = Standing::Spare;
+        driver.inject(&Fault::Crash { process })?;
+        driver.inject(&Fault::WipeDisk { process })?;
+    }
+    // The cluster relies on nothing that the node has stored.
+    driver.damages.losses.remove(&process);
+
+    let reply = change_members(driver, ServerOffer::JOIN, process, within)?;
+    knowledge(driver).standings[process.index()] = match reply {
+        Reply::Served(_) => Standing::Joining,
+        Reply::Unknown(_) => Standing::Uncertain,
+        Reply::NoEffect(_) | Reply::Unconnected(_) => return Ok(reply),
+    };
+    knowledge(driver).joined.insert(process);
+    driver.inject(&Fault::Restart { process })?;
+    Ok(reply)
+}
+
+/// Asks the members in turn, until one may have taken the request. The subject itself comes last.
+fn change_members(
+    driver: &mut Driver<'_>,
+    name: &str,
+    subject: ProcessId,
+    within: Span,
+) -> Result<Reply, Halt> {
+    let deadline = driver.sim.now().after(within);
+    let mut nodes = reachable(driver);
+    nodes.sort_by_key(|node| *node == subject);
+
+    let mut reply = Reply::NoEffect("no member can be reached".into());
+    for node in nodes.into_iter().cycle() {
+        let job = Job::Administer { name: name.into(), subject: Some(subject) };
+        let limit = deadline.since(driver.sim.now());
+        reply = operate(driver, Task { job, node, limit })?;
+        if !matches!(reply, Reply::NoEffect(_) | Reply::Unconnected(_))
+            || driver.sim.now().after(RETRY.times(2)) >= deadline
+        {
+            break;
+        }
+        driver.advance(RETRY)?;
+    }
+    Ok(reply)
+}

@@ -1,0 +1,47 @@
+//! Asks servers whether they lead, when a step needs to know.
+//!
+//! The answers hold until the next poll. If two nodes say that they lead, no terms show which is the later
+//! one, so the one that began to say so last counts.
+
+use super::operator::{knowledge, poll, reachable};
+use crate::server::ConnectedServer;
+use crate::task::Reply;
+use seaworthy_runner::Evaluator;
+use seaworthy_runner::internals::{Driver, Halt};
+use sim_core::{Span, VirtualTime};
+
+/// Finds the leaders among the reachable nodes. All steps of one instant share an answer.
+pub(super) fn find_leaders(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result<(), Halt> {
+    if Some(driver.sim.now()) == knowledge(driver).polled_at {
+        return Ok(());
+    }
+
+    let mut nodes = reachable(driver);
+    let replies = poll(driver, &nodes, server.election_timeout_min())?;
+    nodes.retain(|node| match replies.get(node) {
+        Some(Reply::Served(served)) => served.value().is_some_and(|value| *value.0 == *b"true"),
+        _ => false,
+    });
+
+    let now = driver.sim.now();
+    let known = knowledge(driver);
+    nodes.sort_by_key(|node| known.leaders.iter().position(|old| old == node));
+    known.leaders = nodes;
+    known.polled_at = Some(now);
+    Ok(())
+}
+
+/// Asks the nodes at each heartbeat whether they lead, until `is_over` or until `deadline`.
+pub(super) fn poll_until(
+    driver: &mut Driver<'_>,
+    server: &ConnectedServer,
+    deadline: VirtualTime,
+    is_over: &mut dyn FnMut(&Evaluator<'_>) -> bool,
+) -> Result<(), Halt> {
+    let interval = server.heartbeat().max(Span::from_nanos(1));
+    while !is_over(&driver.evaluator()) && driver.sim.now() < deadline {
+        driver.advance(interval.min(deadline.since(driver.sim.now())))?;
+        find_leaders(driver, server)?;
+    }
+    Ok(())
+}

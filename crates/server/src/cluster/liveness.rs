@@ -1,0 +1,85 @@
+//! The liveness check for whole servers: after healing, the cluster must take a write and every member must
+//! serve. Then everything is read back, the replicas are compared, and each watch must report a new write.
+
+use super::operator::knowledge;
+use super::service::{Outage, Service, patience};
+use crate::knowledge::Standing;
+use crate::server::ConnectedServer;
+use seaworthy_checker::violation::{Facts, Property};
+use seaworthy_runner::adapter::AnyProcess;
+use seaworthy_runner::adapter::program::ClientStatus;
+use seaworthy_runner::internals::{Driver, Halt, Liveness};
+use seaworthy_scenario::Core;
+use sim_core::record::MarkKind;
+use sim_core::{Fault, ProcessId, Span};
+
+/// If convergence is waived, the run goes on only for the remaining properties, and is this many times
+/// less patient.
+const WAIVED_DIVISOR: u64 = 8;
+
+pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -> Result<(), Halt> {
+    if let Core::Quorum(_) = liveness.live.core {
+        liveness.note_all_healed("no client sees which servers form one");
+    }
+    liveness.driver.annotate(MarkKind::Liveness, "end: heal everything, then check liveness");
+
+    let members = knowledge(liveness.driver).nodes(Standing::may_be_member);
+    kill_damaged(liveness.driver, &members)?;
+    let down: Vec<ProcessId> =
+        members.iter().copied().filter(|node| !liveness.driver.sim.is_up(*node)).collect();
+    let stragglers = liveness.heal_all(members.clone())?;
+
+    let driver = &mut *liveness.driver;
+    await_clients(driver)?;
+    let divisor = if driver.is_waived(Property::Convergence) { WAIVED_DIVISOR } else { 1 };
+    let usual = Span::from_nanos(patience(driver, server).nanos() / divisor).plus(stragglers);
+    let within = liveness.live.within.unwrap_or(usual);
+
+    let serving = knowledge(driver).serving();
+    let has_quorum = serving.len() * 2 > members.len();
+    let mut service = Service::new(driver, server, serving, within);
+    let written = service.await_write();
+    let has_quorum = has_quorum || written.is_ok();
+    let read = written.and_then(|probe| service.read_back(&probe));
+
+    match read.and_then(|()| service.find_silent_watch()) {
+        Ok(None) => Ok(()),
+        Ok(Some(client)) => {
+            let watcher = knowledge(driver).watchers[&client].clone();
+            Err(driver.failed(Some(watcher.node), Facts::WatchSilent { within, error: watcher.error }))
+        }
+        Err(Outage::Halted(halt)) => Err(halt),
+        Err(Outage::Unserved { .. }) if !has_quorum => {
+            let why = "a quorum may need a node whose `join` or `remove` has an unknown outcome";
+            liveness.note_excuse(why.into());
+            Ok(())
+        }
+        Err(Outage::Unserved { node: Some(node), error }) if down.contains(&node) => {
+            Err(driver.failed(Some(node), Facts::NotRestarted { within, error }))
+        }
+        Err(Outage::Unserved { node, error }) => Err(driver.failed(node, Facts::NoService { within, error })),
+    }
+}
+
+/// Kills the nodes with damaged files. A server may find damage at any time, and then stop. Its restart
+/// waives what rests on its disk.
+fn kill_damaged(driver: &mut Driver<'_>, nodes: &[ProcessId]) -> Result<(), Halt> {
+    for process in nodes.iter().copied() {
+        if driver.sim.is_up(process) && !driver.damages.of(process).is_empty() {
+            driver.inject(&Fault::Kill { process })?;
+        }
+    }
+    Ok(())
+}
+
+/// Waits for the calls that are open or requested. Each ends at its time limit.
+fn await_clients(driver: &mut Driver<'_>) -> Result<(), Halt> {
+    let of_workload = driver.scenario.workload.as_ref().map_or(Span::ZERO, |workload| workload.give_up);
+    for client in driver.memory.clients.all() {
+        let within = of_workload.plus(driver.open_calls.longest(client));
+        driver.await_state(within, &|sim| {
+            !sim.process(client).and_then(AnyProcess::client_status).is_some_and(ClientStatus::is_busy)
+        })?;
+    }
+    Ok(())
+}

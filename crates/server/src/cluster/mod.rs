@@ -1,0 +1,177 @@
+//! A cluster that is seen through its clients: what the runner's steps and checks mean for whole servers.
+//!
+//! All that it knows comes from the answers to clients, and all that it does goes through the operator
+//! (`operator.rs`) or through a fault.
+
+mod administration;
+mod leaders;
+mod liveness;
+mod operator;
+mod service;
+mod start;
+
+use crate::client::{Caller, Surroundings};
+use crate::engine::{Engine, OnEngine};
+use crate::knowledge::{Knowledge, Standing};
+use crate::server::ConnectedServer;
+use operator::{knowledge, known, reachable};
+use seaworthy_checker::record::{Members, Role};
+use seaworthy_checker::violation::Property;
+use seaworthy_runner::adapter::{ClientConfig, ProcessConfig};
+use seaworthy_runner::internals::{ClusterKind, Core, Driver, Halt, Liveness};
+use seaworthy_runner::{Cluster, Evaluator};
+use seaworthy_scenario::{Administer, Predicate, RestartWith, Step, Target};
+use sim_core::{ProcessId, Span, VirtualTime};
+use std::borrow::Cow;
+use std::sync::Arc;
+
+/// How long a server may run after SIGTERM, as in Kubernetes.
+const GRACE: Span = Span::from_secs(30);
+
+/// The kind of a cluster of whole servers.
+pub(crate) struct ThroughClients {
+    /// The server in its current version, whose client all clients run.
+    server: Arc<ConnectedServer>,
+    engine: Arc<dyn Engine>,
+}
+
+impl ThroughClients {
+    pub(crate) const fn new(server: Arc<ConnectedServer>, engine: Arc<dyn Engine>) -> Self {
+        Self { server, engine }
+    }
+}
+
+/// Returns the nodes that are up, and have said in the last poll that they lead. The latest comes first.
+fn leaders(sim: &Cluster<'_>) -> Vec<ProcessId> {
+    let claimants = known(sim).into_iter().flat_map(|known| &known.leaders);
+    claimants.copied().filter(|node| sim.is_up(*node)).collect()
+}
+
+impl ClusterKind for ThroughClients {
+    fn clients(&self, nodes: u16, founders: &Members, clients: Vec<ClientConfig>) -> Vec<ProcessConfig> {
+        let count = u16::try_from(clients.len() + 1).expect("a scenario has fewer clients than that");
+        let surroundings =
+            Arc::new(Surroundings { nodes, founders: founders.voters.clone(), clients: count });
+        let config = |id: u16| {
+            let process =
+                Caller::new(self.server.clone(), surroundings.clone(), id, clients.get(usize::from(id)));
+            ProcessConfig::Program(Arc::new(OnEngine { engine: self.engine.clone(), process }))
+        };
+        (0..count).map(config).collect()
+    }
+
+    /// An old version may not read newer data, so a first `restart_with` decides how the nodes begin.
+    fn restart_before_start<'a>(&self, first: &'a Step) -> Option<&'a RestartWith> {
+        let Step::RestartWith(restart) = first else { return None };
+        (restart.nodes == Target::All || restart.nodes.literal().is_some()).then_some(restart)
+    }
+
+    fn start(&self, driver: &mut Driver<'_>) -> Result<(), Halt> {
+        start::start(driver, &self.server)
+    }
+
+    fn leads(&self, sim: &Cluster<'_>, node: ProcessId) -> bool {
+        leaders(sim).contains(&node)
+    }
+
+    fn leader(&self, sim: &Cluster<'_>) -> Option<ProcessId> {
+        leaders(sim).first().copied()
+    }
+
+    fn drop_replaced_leaders(&self, sim: &Cluster<'_>, nodes: &mut Vec<ProcessId>) {
+        let latest = leaders(sim).into_iter().find(|node| nodes.contains(node));
+        *nodes = Vec::from_iter(latest);
+    }
+
+    fn term(&self, _: &Cluster<'_>, _: ProcessId) -> Option<u64> {
+        None
+    }
+
+    /// A member follows unless it says that it leads.
+    fn has_role(&self, sim: &Cluster<'_>, node: ProcessId, role: Role) -> bool {
+        let own = if self.leads(sim, node) { Role::Leader } else { Role::Follower };
+        sim.is_up(node) && self.in_force(sim).contains(node) && own == role
+    }
+
+    fn in_force<'a>(&self, sim: &'a Cluster<'_>) -> Cow<'a, Members> {
+        let voters = known(sim).map(|known| known.nodes(Standing::may_be_member)).unwrap_or_default();
+        Cow::Owned(Members { voters, ..Members::default() })
+    }
+
+    /// A client keeps trying after a refusal, because that may also mean that the node is starting.
+    fn may_mean_not_leader(&self, sim: &Cluster<'_>, client: ProcessId, call: u64) -> bool {
+        known(sim).is_some_and(|known| !known.unconnected.contains(&(client, call)))
+    }
+
+    fn prepare_step(&self, driver: &mut Driver<'_>, step: &Step) -> Result<(), Halt> {
+        if let Some(why) = seaworthy_fit::refusal(step, driver.current_kind(ProcessId(0)).declaration()) {
+            return Err(driver.impossible(why));
+        }
+        if step.needs_leader() {
+            leaders::find_leaders(driver, &self.server)?;
+        }
+        if let Step::Call(_) = step {
+            knowledge(driver).reachable = reachable(driver);
+        }
+        Ok(())
+    }
+
+    fn await_predicate(
+        &self,
+        driver: &mut Driver<'_>,
+        predicate: &Predicate,
+        deadline: VirtualTime,
+        is_over: &mut dyn FnMut(&Evaluator<'_>) -> bool,
+    ) -> Result<(), Halt> {
+        if predicate.needs_leader() {
+            leaders::poll_until(driver, &self.server, deadline, is_over)
+        } else {
+            driver.watch_records(predicate, deadline, is_over)
+        }
+    }
+
+    /// Forgets that the node has led. One without a cluster needs a `join` to start.
+    fn prepare_start(&self, driver: &mut Driver<'_>, node: ProcessId) -> bool {
+        let known = knowledge(driver);
+        known.leaders.retain(|leader| *leader != node);
+        known.standings[node.index()] != Standing::Spare
+    }
+
+    fn terminate(&self, driver: &mut Driver<'_>, nodes: &[ProcessId]) -> Result<(), Halt> {
+        driver.terminate(nodes, "SIGTERM", GRACE)
+    }
+
+    fn stop_for_restart(&self, driver: &mut Driver<'_>, nodes: &[ProcessId]) -> Result<(), Halt> {
+        self.terminate(driver, nodes)
+    }
+
+    fn administer(&self, driver: &mut Driver<'_>, node: ProcessId, step: &Administer) -> Result<(), Halt> {
+        administration::administer(driver, node, step)
+    }
+
+    fn has_property(&self, _: Property) -> bool {
+        true
+    }
+
+    /// No record shows what a server has stored.
+    fn may_have_data(&self, _: &Cluster<'_>, _: ProcessId) -> bool {
+        true
+    }
+
+    fn may_forget(&self, driver: &Driver<'_>, node: ProcessId) -> bool {
+        known(&driver.sim).is_some_and(|known| !known.standings[node.index()].may_be_member())
+    }
+
+    fn check_liveness(&self, liveness: &mut Liveness<'_, '_>) -> Result<Option<Core>, Halt> {
+        liveness::check(liveness, &self.server)?;
+        Ok(None)
+    }
+
+    fn why_drills_are_skipped(&self) -> &'static str {
+        "it needs to see the Raft inside the server"
+    }
+
+    fn untested(&self, sim: &Cluster<'_>) -> Vec<String> {
+        known(sim).map(Knowledge::caveats).unwrap_or_default()
+    }
+}

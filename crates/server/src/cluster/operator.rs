@@ -1,0 +1,59 @@
+//! Gives tasks to the operator, which is the last process, and reads what the clients have learnt.
+
+use crate::knowledge::{Knowledge, Standing};
+use crate::task::{Job, Reply, Task};
+use seaworthy_runner::Cluster;
+use seaworthy_runner::adapter::Request;
+use seaworthy_runner::adapter::program::Notebook;
+use seaworthy_runner::internals::{Driver, Halt};
+use sim_core::{ProcessId, Span};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// Returns what is known about the servers, once the cluster has started.
+pub(super) fn known<'a>(sim: &'a Cluster<'_>) -> Option<&'a Knowledge> {
+    sim.notebook::<Notebook>()?.page()
+}
+
+/// Returns what is known about the servers, to change it.
+pub(super) fn knowledge<'a>(driver: &'a mut Driver<'_>) -> &'a mut Knowledge {
+    driver.sim.notebook_mut::<Notebook>().page_mut()
+}
+
+/// Returns the members that are up, and neither paused nor isolated.
+pub(super) fn reachable(driver: &mut Driver<'_>) -> Vec<ProcessId> {
+    let mut nodes = knowledge(driver).nodes(Standing::may_be_member);
+    let sim = &driver.sim;
+    nodes.retain(|node| sim.is_up(*node) && !sim.is_paused(*node) && !sim.is_isolated(*node));
+    nodes
+}
+
+/// Gives the operator a task.
+pub(super) fn assign(driver: &mut Driver<'_>, task: Task) {
+    let operator = ProcessId(driver.sim.count() - 1);
+    driver.request(operator, Request::Operate(Arc::new(task)));
+}
+
+/// Gives the operator a task, and waits for its result.
+pub(super) fn operate(driver: &mut Driver<'_>, task: Task) -> Result<Reply, Halt> {
+    let within = task.duration_max();
+    assign(driver, task);
+    driver.await_state(within, &|sim| known(sim).is_some_and(|known| known.reply.is_some()))?;
+    Ok(knowledge(driver).reply.take().unwrap_or_else(Reply::timeout))
+}
+
+/// Asks nodes at the same time whether they lead. Returns the replies that come within `limit`.
+pub(super) fn poll(
+    driver: &mut Driver<'_>,
+    nodes: &[ProcessId],
+    limit: Span,
+) -> Result<BTreeMap<ProcessId, Reply>, Halt> {
+    knowledge(driver).claims.clear();
+    for node in nodes.iter().copied() {
+        assign(driver, Task { job: Job::Leader, node, limit });
+    }
+
+    let have_all_replied = |known: &Knowledge| nodes.iter().all(|node| known.claims.contains_key(node));
+    driver.await_state(limit, &|sim| known(sim).is_some_and(have_all_replied))?;
+    Ok(core::mem::take(&mut knowledge(driver).claims))
+}

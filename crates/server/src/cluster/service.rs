@@ -1,0 +1,381 @@
+//! Waits until servers serve, reads back all that clients have written, and collects the replicas' states.
+//!
+//! It only makes calls. The oracles find what is lost or different in their records.
+
+use super::operator::{knowledge, operate, poll, reachable};
+use crate::knowledge::{Knowledge, Standing};
+use crate::server::ConnectedServer;
+use crate::task::{Job, Reply, Served, Task};
+use seaworthy_checker::record::{Action, Bytes, Call, Directive, ReadKind};
+use seaworthy_node::ClientOperation;
+use seaworthy_runner::internals::{Driver, Halt};
+use sim_core::{Fault, ProcessId, Span};
+
+/// The key that the operator writes, and its name. No scenario can name it.
+const PROBE_KEY: u64 = 1 << 32;
+const PROBE_KEY_NAME: &str = "Probe";
+
+/// The first and the longest pause between two attempts.
+const PAUSE_MIN: Span = Span::from_millis(20);
+const PAUSE_MAX: Span = Span::from_secs(2);
+
+/// The least time limit of a first task, for servers with short election timeouts.
+const FIRST_LIMIT_MIN: Span = Span::from_millis(500);
+
+/// The time limit of a task grows only while the patience lasts for more than this many tasks.
+const TASKS_MIN: u64 = 8;
+
+/// The reads that wait for one probe, before the operator writes another.
+const READS_PER_PROBE: u32 = 8;
+
+/// Healthy servers get this many election timeouts to serve, and at least `PATIENCE_MIN`.
+const PATIENCE_TIMEOUTS: u64 = 30;
+const PATIENCE_MIN: Span = Span::from_secs(60);
+
+/// The longest back-off of a client. That of gRPC ends at 144 s.
+const BACK_OFF_MAX: Span = Span::from_secs(150);
+
+/// The most positions without a known entry that a read of the whole log includes.
+const UNKNOWN_MAX: u64 = 1_000;
+
+const BEHIND: &str = "its reads do not show the last write";
+
+/// Why the operator cannot go on.
+pub(super) enum Outage {
+    Halted(Halt),
+    /// The node, or the whole cluster, has not served in time. The client last got `error`.
+    Unserved {
+        node: Option<ProcessId>,
+        error: String,
+    },
+}
+
+impl From<Halt> for Outage {
+    fn from(halt: Halt) -> Self {
+        Self::Halted(halt)
+    }
+}
+
+/// The result of one attempt: a value, or the error after which to try again.
+type Attempt<T> = Result<Result<T, String>, Outage>;
+
+/// A write of the operator that was acknowledged.
+pub(super) struct Probe {
+    value: Bytes,
+    /// A read that finds the value, once a node has it.
+    read: Job,
+}
+
+/// Asks healthy nodes until they serve.
+pub(super) struct Service<'r, 's> {
+    driver: &'r mut Driver<'s>,
+    server: &'r ConnectedServer,
+    /// The nodes that must serve.
+    nodes: Vec<ProcessId>,
+    /// The nodes to ask for a write. The one that has served last comes first.
+    candidates: Vec<ProcessId>,
+    /// How long each single thing may take.
+    patience: Span,
+    /// The time limit of the next task.
+    limit: Span,
+}
+
+impl<'r, 's> Service<'r, 's> {
+    pub(super) fn new(
+        driver: &'r mut Driver<'s>,
+        server: &'r ConnectedServer,
+        nodes: Vec<ProcessId>,
+        patience: Span,
+    ) -> Self {
+        // A node that need not serve may still be the leader, and the only one that takes writes.
+        let others = reachable(driver).into_iter().filter(|node| !nodes.contains(node));
+        let candidates = nodes.iter().copied().chain(others).collect();
+        let limit = server.election_timeout_max().max(FIRST_LIMIT_MIN);
+        Self { driver, server, nodes, candidates, patience, limit }
+    }
+
+    /// Waits until the cluster is set up and takes a write.
+    pub(super) fn await_write(&mut self) -> Result<Probe, Outage> {
+        if !knowledge(self.driver).is_set_up && self.server.offer.offers(ClientOperation::Setup) {
+            self.retry_on_any(|service, node| service.attempt(Job::Setup, node))?;
+        }
+        knowledge(self.driver).is_set_up = true;
+        self.write()
+    }
+
+    /// Waits until every node answers.
+    pub(super) fn await_nodes(&mut self, probe: &Probe) -> Result<(), Outage> {
+        for node in self.nodes.clone() {
+            self.retry(Some(node), |service| service.ping(node, probe))?;
+        }
+        Ok(())
+    }
+
+    /// Reads everything from one node, waits for the others, and compares the replicas. If the client cannot,
+    /// it reads everything from each other node that serves reads.
+    pub(super) fn read_back(&mut self, probe: &Probe) -> Result<(), Outage> {
+        let first = self.retry_on_any(|service, node| Ok(service.read_all(node)?.map(|()| node)))?;
+        self.await_nodes(probe)?;
+        if self.server.offer.offers(ClientOperation::State) {
+            return self.compare_replicas();
+        }
+
+        for node in self.nodes.clone().into_iter().filter(|node| *node != first) {
+            if self.read_all(node)?.is_err() {
+                let caveat = "the replicas that refuse reads were not checked: the client has no `State`";
+                self.driver.warn(caveat.into());
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes until the watch of each client has reported one of these writes. Returns a client whose watch
+    /// has not done so in time, although its node must serve.
+    pub(super) fn find_silent_watch(&mut self) -> Result<Option<ProcessId>, Outage> {
+        let mut silent = Vec::from_iter(knowledge(self.driver).watchers.keys().copied());
+        let mut values = Vec::new();
+        let mut pause = PAUSE_MIN;
+        // The time of the writes does not count, and a client may have to end its back-off first.
+        let mut left = self.patience.plus(PAUSE_MAX).nanos();
+
+        // A watch may begin after any of the writes.
+        while !silent.is_empty() && left > 0 {
+            values.push(Some(self.write()?.value));
+            self.driver.advance(pause)?;
+            left = left.saturating_sub(pause.nanos());
+            pause = longer(pause);
+
+            // No server can reach a client that waits on a dead connection. With gRPC, that lasts two hours.
+            silent.retain(|client| !self.driver.sim.has_half_open_connection(*client));
+            let watchers = &knowledge(self.driver).watchers;
+            silent.retain(|client| {
+                self.nodes.contains(&watchers[client].node) && !values.contains(&watchers[client].last_probe)
+            });
+        }
+        Ok(silent.first().copied())
+    }
+
+    fn compare_replicas(&mut self) -> Result<(), Outage> {
+        let nodes = self.nodes.clone();
+        let agreed = self.retry(None, |service| {
+            for node in nodes.iter().copied() {
+                service.retry(Some(node), |service| service.attempt(Job::State, node))?;
+            }
+            let agree = service.driver.sim.observer().judge.replicas_agree(&nodes);
+            Ok(if agree { Ok(()) } else { Err(String::new()) })
+        });
+
+        if let Ok(()) | Err(Outage::Unserved { node: None, .. }) = agreed {
+            self.driver.direct(Directive::CompareReplicas(nodes));
+            return Ok(self.driver.check()?);
+        }
+        agreed
+    }
+
+    /// Makes attempts until one succeeds, with growing pauses. `node` is to blame if none does.
+    fn retry<T>(
+        &mut self,
+        node: Option<ProcessId>,
+        mut attempt: impl FnMut(&mut Self) -> Attempt<T>,
+    ) -> Result<T, Outage> {
+        let deadline = self.driver.sim.now().after(self.patience);
+        let mut pause = PAUSE_MIN;
+        loop {
+            let is_last = self.driver.sim.now() >= deadline;
+            match attempt(self)? {
+                Ok(value) => return Ok(value),
+                Err(error) if is_last => return Err(Outage::Unserved { node, error }),
+                Err(_) => self.driver.advance(pause)?,
+            }
+            pause = longer(pause);
+
+            // A supervisor starts a new member again if it has come too early.
+            for process in knowledge(self.driver).nodes(|standing| standing == Standing::Joining) {
+                if !self.driver.sim.is_up(process) {
+                    self.driver.inject(&Fault::Restart { process })?;
+                }
+            }
+        }
+    }
+
+    /// Makes attempts on each node in turn, until one succeeds.
+    fn retry_on_any<T>(
+        &mut self,
+        mut attempt: impl FnMut(&mut Self, ProcessId) -> Attempt<T>,
+    ) -> Result<T, Outage> {
+        self.retry(None, |service| {
+            let mut errors = Vec::new();
+            for node in service.candidates.clone() {
+                match attempt(service, node)? {
+                    Ok(value) => {
+                        service.candidates.sort_by_key(|other| *other != node);
+                        return Ok(Ok(value));
+                    }
+                    Err(error) => errors.push(error),
+                }
+            }
+
+            // The error of the leader is the one that the others do not have.
+            let rarest = errors.iter().min_by_key(|error| errors.iter().filter(|it| it == error).count());
+            Ok(Err(rarest.cloned().unwrap_or_default()))
+        })
+    }
+
+    fn ask(&mut self, mut job: Job, node: ProcessId) -> Result<Reply, Halt> {
+        // A watch may have shown more entries since the last attempt.
+        if let Job::Read { positions, is_complete: true } = &mut job {
+            *positions = self.positions();
+        }
+        let began = self.driver.sim.now();
+        let reply = operate(self.driver, Task { job, node, limit: self.limit })?;
+
+        // The operation may need more time than it got.
+        let has_timed_out =
+            reply.error().is_some() && self.driver.sim.now().since(began).times(2) > self.limit;
+        if has_timed_out && self.limit.times(TASKS_MIN) < self.patience {
+            self.limit = half_as_long_again(self.limit);
+        }
+        Ok(reply)
+    }
+
+    fn attempt(&mut self, job: Job, node: ProcessId) -> Attempt<Served> {
+        Ok(match self.ask(job, node)? {
+            Reply::Served(served) => Ok(served),
+            Reply::NoEffect(error) | Reply::Unconnected(error) | Reply::Unknown(error) => Err(error),
+        })
+    }
+
+    fn write(&mut self) -> Result<Probe, Outage> {
+        let is_log = self.server.offer.is_log();
+        let kind = if self.server.has_stale_reads { ReadKind::Local } else { ReadKind::Log };
+        let on_probe = |action, kind| on_key(PROBE_KEY, Some(PROBE_KEY_NAME.into()), action, kind);
+
+        self.retry_on_any(|service, node| {
+            knowledge(service.driver).probes += 1;
+            let text = format!("{}{};", Knowledge::PROBE_PREFIX, knowledge(service.driver).probes);
+            let value = Bytes(text.as_bytes().into());
+            let write = if is_log {
+                Job::Append(value.clone())
+            } else {
+                on_probe(Action::Put(value.clone()), ReadKind::Log)
+            };
+
+            Ok(service.attempt(write, node)?.map(|served| {
+                let positions = Vec::from_iter(served.position);
+                let read = if is_log {
+                    Job::Read { positions, is_complete: false }
+                } else {
+                    on_probe(Action::Get, kind)
+                };
+                Probe { value, read }
+            }))
+        })
+    }
+
+    /// Sees whether a node answers. One that leaves reads to the leader must answer what else it is asked.
+    fn ping(&mut self, node: ProcessId, probe: &Probe) -> Attempt<()> {
+        Ok(match self.ask(probe.read.clone(), node)? {
+            // A node may answer such a read before it has joined the cluster.
+            Reply::Served(served) if self.server.has_stale_reads && served.value().is_none() => {
+                Err(BEHIND.into())
+            }
+            Reply::Served(_) => Ok(()),
+            Reply::NoEffect(_) if self.server.offer.offers(ClientOperation::State) => {
+                self.attempt(Job::State, node)?.map(drop)
+            }
+            Reply::NoEffect(_) if self.server.offer.offers(ClientOperation::Leader) => {
+                let reply =
+                    poll(self.driver, &[node], self.limit)?.remove(&node).unwrap_or_else(Reply::timeout);
+                reply.error().map_or(Ok(()), |error| Err(error.into()))
+            }
+            Reply::NoEffect(_) if self.driver.sim.is_up(node) => Ok(()),
+            Reply::NoEffect(error) | Reply::Unconnected(error) | Reply::Unknown(error) => Err(error),
+        })
+    }
+
+    /// Reads until the node answers. The attempt fails if it refuses, or fails and need not serve.
+    fn read(&mut self, job: &Job, node: ProcessId) -> Attempt<Served> {
+        self.retry(Some(node), |service| {
+            Ok(match service.ask(job.clone(), node)? {
+                Reply::Served(served) => Ok(Ok(served)),
+                Reply::Unconnected(error) | Reply::Unknown(error) if service.nodes.contains(&node) => {
+                    Err(error)
+                }
+                Reply::NoEffect(error) | Reply::Unconnected(error) | Reply::Unknown(error) => Ok(Err(error)),
+            })
+        })
+    }
+
+    /// Waits until a node shows a new write, and so all earlier ones.
+    fn await_caught_up(&mut self, node: ProcessId) -> Attempt<()> {
+        let mut probes = vec![self.write()?];
+        let mut attempts = 0;
+        self.retry(Some(node), |service| {
+            // A late write of an earlier probe may have replaced the value.
+            attempts += 1;
+            if attempts % READS_PER_PROBE == 0 && !service.server.offer.is_log() {
+                probes.push(service.write()?);
+            }
+
+            Ok(match service.read(&probes[0].read, node)?.map(|served| served.value()) {
+                Ok(Some(value)) if probes.iter().any(|probe| probe.value == value) => Ok(Ok(())),
+                Ok(_) if service.nodes.contains(&node) || attempts < READS_PER_PROBE => Err(BEHIND.into()),
+                Ok(_) => Ok(Err(BEHIND.into())),
+                Err(refusal) => Ok(Err(refusal)),
+            })
+        })
+    }
+
+    fn read_all(&mut self, node: ProcessId) -> Attempt<()> {
+        let is_log = self.server.offer.is_log();
+        if (is_log || self.server.has_stale_reads)
+            && let Err(refusal) = self.await_caught_up(node)?
+        {
+            return Ok(Err(refusal));
+        }
+
+        let reads = if is_log {
+            vec![Job::Read { positions: Vec::new(), is_complete: true }]
+        } else {
+            let keys = knowledge(self.driver).keys.clone().into_iter();
+            keys.map(|(key, name)| on_key(key, name, Action::Get, ReadKind::Log)).collect()
+        };
+        for job in &reads {
+            if let Err(refusal) = self.read(job, node)? {
+                return Ok(Err(refusal));
+            }
+        }
+        Ok(Ok(()))
+    }
+
+    /// Returns the positions of all known entries, and those between them unless they are too many.
+    fn positions(&mut self) -> Vec<u64> {
+        let known = &knowledge(self.driver).positions;
+        match known.first().zip(known.last()) {
+            Some((first, last)) if last - first < known.len() as u64 + UNKNOWN_MAX => {
+                (*first..=*last).collect()
+            }
+            _ => known.iter().copied().collect(),
+        }
+    }
+}
+
+/// Returns how long healthy servers may take to serve. A back-off grows with the outage before it, which is
+/// no longer than the run.
+pub(super) fn patience(driver: &Driver<'_>, server: &ConnectedServer) -> Span {
+    let back_off = Span::from_nanos(driver.sim.now().nanos()).min(BACK_OFF_MAX);
+    server.election_timeout_max().times(PATIENCE_TIMEOUTS).max(PATIENCE_MIN).plus(back_off)
+}
+
+const fn half_as_long_again(span: Span) -> Span {
+    Span::from_nanos(span.nanos() * 3 / 2)
+}
+
+/// Returns the pause that follows this one.
+fn longer(pause: Span) -> Span {
+    half_as_long_again(pause).min(PAUSE_MAX)
+}
+
+const fn on_key(key: u64, key_name: Option<Box<str>>, action: Action, read: ReadKind) -> Job {
+    Job::Key(Call { client: 0, number: 0, key, key_name, action, read })
+}

@@ -1,0 +1,88 @@
+//! Starts a cluster of servers, and waits until it serves.
+//!
+//! The steps begin after the first write. A cluster that takes none fails the run only if all its founders
+//! have started, and its links and disks are healthy.
+
+use super::operator::knowledge;
+use super::service::{Outage, Service, patience};
+use crate::knowledge::Standing;
+use crate::server::ConnectedServer;
+use seaworthy_checker::violation::Facts;
+use seaworthy_runner::adapter::{self, Request};
+use seaworthy_runner::build::disks;
+use seaworthy_runner::internals::{Driver, Halt, all_nodes};
+use seaworthy_scenario::Scenario;
+use sim_core::record::MarkKind;
+use sim_core::{Bandwidth, Fault, ProcessId, Ratio, Span};
+
+/// A healthy link or disk is at least this many times faster than the shortest election timeout.
+const DELAYS_PER_TIMEOUT: u64 = 10;
+
+/// Starts the clients and the founders, waits for a first write, and starts the workload.
+pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result<(), Halt> {
+    let founders = adapter::members(&driver.founders());
+    let standing = |node| if founders.contains(node) { Standing::Member } else { Standing::Spare };
+    knowledge(driver).standings = all_nodes(&driver.sim).map(standing).collect();
+
+    for process in ProcessId::all(driver.sim.count()).skip(driver.scenario.nodes.into()) {
+        driver.inject(&Fault::Restart { process })?;
+    }
+    let mut starting = knowledge(driver).serving();
+    starting.retain(|node| !driver.scenario.down.contains(&node.0));
+    let interval = server.server.start_interval;
+    for process in starting.iter().copied() {
+        driver.inject(&Fault::Restart { process })?;
+        if interval > Span::ZERO {
+            driver.advance(interval)?;
+        }
+    }
+    driver.check()?;
+
+    if starting.len() * 2 > founders.voters.len() {
+        let must_serve = starting.len() == founders.voters.len() && begins_healthy(&driver.scenario, server);
+        await_first_write(driver, server, starting, must_serve)?;
+    }
+    for client in driver.memory.clients.workers() {
+        driver.request(client, Request::Start);
+    }
+    driver.check()
+}
+
+fn await_first_write(
+    driver: &mut Driver<'_>,
+    server: &ConnectedServer,
+    nodes: Vec<ProcessId>,
+    must_serve: bool,
+) -> Result<(), Halt> {
+    let within = patience(driver, server);
+    let mut service = Service::new(driver, server, nodes, within);
+    match service.await_write().and_then(|probe| service.await_nodes(&probe)) {
+        Ok(()) => driver.annotate(MarkKind::Check, "waited until the cluster serves"),
+        Err(Outage::Halted(halt)) => return Err(halt),
+        Err(Outage::Unserved { node, error }) if must_serve => {
+            return Err(driver.failed_at("", node, Facts::NoFirstWrite { within, error }));
+        }
+        Err(Outage::Unserved { .. }) => {
+            driver.annotate(MarkKind::Action, "the cluster does not serve with its initial faults");
+        }
+    }
+    Ok(())
+}
+
+/// Returns whether the links and disks are good enough from the start that the cluster must serve.
+fn begins_healthy(scenario: &Scenario, server: &ConnectedServer) -> bool {
+    let delay_max = Span::from_nanos(server.election_timeout_min().nanos() / DELAYS_PER_TIMEOUT);
+    let link = scenario.network.quality();
+    let has_good_disk = |node| {
+        let disk = scenario.storage.of(node);
+        disk.capacity.is_none() && disks::quality(&disk).write.longest() <= delay_max
+    };
+
+    link.loss == Ratio::ZERO
+        && link.corrupt == Ratio::ZERO
+        && link.bandwidth == Bandwidth::UNLIMITED
+        && link.latency.longest() <= delay_max
+        && scenario.network.links.is_empty()
+        && scenario.pins.is_empty()
+        && (0..scenario.nodes).all(has_good_disk)
+}

@@ -1,0 +1,150 @@
+//! Checks what a server and its client declare, and makes an implementation of them.
+
+use crate::cluster::ThroughClients;
+use crate::engine::{ClientDescription, Engine, NoDescription, OnEngine};
+use crate::node::ServerNode;
+use crate::server::{ConnectedServer, Server};
+use seaworthy_node::{
+    BUILTIN, ClientOperation, Declaration, Difference, Implementation, Program, Recognition, ServerOffer,
+};
+use seaworthy_program::Death;
+use seaworthy_runner::adapter::program::ForeignConfig;
+use seaworthy_runner::adapter::{self, NodeConfig};
+use seaworthy_runner::build::clients::Clients;
+use seaworthy_runner::internals::{
+    Choices, ClusterKind, ForeignProgram, InvalidTiming, implementation_of, own_timing,
+};
+use seaworthy_scenario::{Name, Scenario};
+use seaworthy_text::escaped;
+use std::sync::Arc;
+
+/// The most clients of a server. Each needs tens of megabytes.
+const CLIENTS_MAX: u16 = 32;
+
+/// Why a server cannot be a node. Its engine words that, with the names that its users know.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ConnectError {
+    /// It has the name of the built-in node.
+    ReservedName,
+    /// The setting with this name has no values.
+    EmptySetting(String),
+    /// Its intervals are not in order.
+    InvalidTiming,
+    /// Its name or its version is invalid, for this reason.
+    InvalidDeclaration(String),
+    /// Its client died before it described itself.
+    ClientDied(Death),
+    /// Its client is invalid: it does this.
+    InvalidClient(String),
+}
+
+impl From<NoDescription> for ConnectError {
+    fn from(error: NoDescription) -> Self {
+        match error {
+            NoDescription::Died(death) => Self::ClientDied(death),
+            NoDescription::Invalid(does) => Self::InvalidClient(does),
+        }
+    }
+}
+
+/// Returns the implementation whose nodes run a server on an engine.
+///
+/// # Errors
+///
+/// If the client dies or offers too little, or the server's declaration is invalid.
+pub fn implementation(server: Server, engine: Arc<dyn Engine>) -> Result<Implementation, ConnectError> {
+    if server.name == BUILTIN {
+        return Err(ConnectError::ReservedName);
+    }
+    if let Some(empty) = server.settings.iter().find(|setting| setting.values.is_empty()) {
+        return Err(ConnectError::EmptySetting(empty.name.clone()));
+    }
+
+    let client = engine.describe_client()?;
+    let offer = offer(&server, &client).map_err(ConnectError::InvalidClient)?;
+
+    let (heartbeat_ns, election) = server.timing;
+    let mut program = Program::default();
+    program.timing =
+        own_timing(heartbeat_ns, election).map_err(|InvalidTiming| ConnectError::InvalidTiming)?;
+    program.settings.clone_from(&server.settings);
+    program.bugs.clone_from(&server.bugs);
+    program.has_files = true;
+    program.has_sockets = true;
+    program.recognition = recognition(&offer, client.has_stale_reads);
+    program.server = Some(offer.clone());
+
+    let declaration = Declaration::try_new(&server.name, &server.version)
+        .map_err(ConnectError::InvalidDeclaration)?
+        .with_differences([Difference::PanicsAfterDataLoss])
+        .with_program(program);
+
+    let ClientDescription { has_stale_reads, is_dense, .. } = client;
+    let server = Arc::new(ConnectedServer { server, offer, has_stale_reads, is_dense });
+    Ok(implementation_of(declaration, Arc::new(ServerProgram { server, engine })))
+}
+
+fn offer(server: &Server, client: &ClientDescription) -> Result<ServerOffer, String> {
+    use ClientOperation::{Append, CompareAndSwap, Delete, Get, Put, Read};
+    let has = |operation| client.operations.contains(&operation);
+    let has_keys = [Put, Get, CompareAndSwap, Delete].into_iter().any(has);
+    if has_keys && (has(Append) || has(Read)) {
+        return Err("has operations for keys and for a log: write one client for each".into());
+    }
+    if ![[Put, Get], [Append, Read]].into_iter().any(|pair| pair.into_iter().all(has)) {
+        return Err("needs `Put` and `Get`, or `Append` and `Read`".into());
+    }
+
+    let mut administration = client.administration.clone();
+    if let Some(why) = administration.iter().find_map(|name| name.parse::<Name>().err()) {
+        return Err(format!("has an invalid key in `Administer`: {}", escaped(&why)));
+    }
+    let changes =
+        [("Join", ServerOffer::JOIN, client.can_join), ("Remove", ServerOffer::REMOVE, client.can_remove)];
+    for (field, name, is_offered) in changes {
+        if administration.iter().any(|own| own == name) {
+            return Err(format!("has `{name}` in `Administer`: set the field `{field}` instead"));
+        }
+        if is_offered {
+            administration.push(name.to_string());
+        }
+    }
+    administration.sort();
+
+    let operations = ClientOperation::ALL.into_iter().filter(|operation| has(*operation)).collect();
+    Ok(ServerOffer { sizes: server.sizes.clone(), operations, administration })
+}
+
+fn recognition(offer: &ServerOffer, has_stale_reads: bool) -> Recognition {
+    let operations = offer.operations.iter().map(|operation| operation.name());
+    let names: Vec<&str> = operations.chain(offer.administration.iter().map(String::as_str)).collect();
+
+    let mut recognised = vec![format!("a client with {}", names.join(", "))];
+    if has_stale_reads {
+        recognised.push("stale reads, so only those at the end are checked".to_string());
+    }
+    Recognition::opaque(recognised)
+}
+
+/// A server as the runner knows it.
+struct ServerProgram {
+    server: Arc<ConnectedServer>,
+    engine: Arc<dyn Engine>,
+}
+
+impl ForeignProgram for ServerProgram {
+    fn cluster_kind(&self) -> Arc<dyn ClusterKind> {
+        Arc::new(ThroughClients::new(self.server.clone(), self.engine.clone()))
+    }
+
+    fn refusal(&self, scenario: &Scenario) -> Option<String> {
+        let has_too_many = Clients::of(scenario).count() > CLIENTS_MAX;
+        has_too_many.then(|| format!("runs each client as a program, and takes at most {CLIENTS_MAX}"))
+    }
+
+    fn node(self: Arc<Self>, choices: Arc<Choices>, node: NodeConfig) -> Arc<dyn ForeignConfig> {
+        let founders = adapter::members(&node.raft.membership).voters;
+        let process = ServerNode::new(self.server.clone(), choices, founders);
+        Arc::new(OnEngine { engine: self.engine.clone(), process })
+    }
+}

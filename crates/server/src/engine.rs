@@ -1,0 +1,76 @@
+//! The interface to an engine, which runs the program of a server and that of its client.
+
+use crate::client::Caller;
+use crate::node::ServerNode;
+use core::fmt;
+use seaworthy_node::ClientOperation;
+use seaworthy_program::Death;
+use seaworthy_runner::adapter::program::{ForeignConfig, ForeignProcess, Fx};
+use sim_core::DiskView;
+use std::sync::Arc;
+
+/// Runs the programs of one version of a server.
+pub trait Engine: Send + Sync {
+    /// Starts the client outside any run, and asks it what it offers.
+    ///
+    /// # Errors
+    ///
+    /// If the client dies, or does not answer.
+    fn describe_client(&self) -> Result<ClientDescription, NoDescription>;
+
+    /// Starts the process of a node. `life` counts its starts from 1.
+    fn start_node(&self, node: ServerNode, life: u32, fx: Fx<'_, '_>) -> Box<dyn ForeignProcess>;
+
+    /// Starts the process of a client.
+    fn start_client(&self, caller: Caller, life: u32, fx: Fx<'_, '_>) -> Box<dyn ForeignProcess>;
+}
+
+/// What the client of a server offers.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ClientDescription {
+    /// Its operations.
+    pub operations: Vec<ClientOperation>,
+    /// The names of its administrative operations, besides those that change the members.
+    pub administration: Vec<String>,
+    /// Whether it can add a node to the cluster.
+    pub can_join: bool,
+    /// Whether it can remove a node from the cluster.
+    pub can_remove: bool,
+    /// Whether a read may return an old state.
+    pub has_stale_reads: bool,
+    /// Whether every position or revision has an entry.
+    pub is_dense: bool,
+}
+
+/// Why a client has not described itself.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum NoDescription {
+    /// It has died.
+    Died(Death),
+    /// It does this instead, such as "is not registered".
+    Invalid(String),
+}
+
+/// The configuration of a node or a client, with the engine that starts it.
+pub(crate) struct OnEngine<T> {
+    pub(crate) engine: Arc<dyn Engine>,
+    pub(crate) process: T,
+}
+
+impl<T: fmt::Debug> fmt::Debug for OnEngine<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.process.fmt(f)
+    }
+}
+
+impl ForeignConfig for OnEngine<ServerNode> {
+    fn boot(self: Arc<Self>, life: u32, _: &DiskView<'_>, fx: Fx<'_, '_>) -> Box<dyn ForeignProcess> {
+        self.engine.start_node(self.process.clone(), life, fx)
+    }
+}
+
+impl ForeignConfig for OnEngine<Caller> {
+    fn boot(self: Arc<Self>, life: u32, _: &DiskView<'_>, fx: Fx<'_, '_>) -> Box<dyn ForeignProcess> {
+        self.engine.start_client(self.process.clone(), life, fx)
+    }
+}

@@ -1,0 +1,159 @@
+//! What the clients and the operator of a run have learnt about its servers.
+
+use crate::task::{Job, Reply};
+use seaworthy_checker::record::{Bytes, StreamEntry};
+use seaworthy_runner::adapter::program::{Fx, page};
+use seaworthy_text::escaped;
+use sim_core::{ProcessId, VirtualTime};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// How often an operation must fail, without one success, to get a caveat of its own.
+const FAILURES_MIN: u64 = 10;
+
+/// Whether a node belongs to the cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Standing {
+    Member,
+    /// It was added, and has not served yet. It may exit, for example because it reaches no member.
+    Joining,
+    /// A request to add or to remove it may take effect at any time.
+    Uncertain,
+    Removed,
+    /// It has never been a member, and does not run.
+    Spare,
+}
+
+impl Standing {
+    pub(crate) const fn may_be_member(self) -> bool {
+        !matches!(self, Self::Removed | Self::Spare)
+    }
+}
+
+/// How the calls of one operation have ended.
+#[derive(Clone, Debug, Default)]
+struct Tally {
+    has_succeeded: bool,
+    failures: u64,
+    last_error: String,
+}
+
+/// How far the watches of one client have come.
+#[derive(Clone, Debug)]
+pub(crate) struct Watcher {
+    /// The node of its latest watch.
+    pub(crate) node: ProcessId,
+    has_event: bool,
+    /// The value of the last write of the operator that it has seen.
+    pub(crate) last_probe: Option<Bytes>,
+    /// The last error that has ended one of its watches since its last event.
+    pub(crate) error: String,
+}
+
+/// The page of the run's notebook for servers.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Knowledge {
+    pub(crate) standings: Vec<Standing>,
+    /// The nodes whose disks began with a `join`.
+    pub(crate) joined: BTreeSet<ProcessId>,
+    /// The nodes that the last `call` step could reach.
+    pub(crate) reachable: Vec<ProcessId>,
+    /// The `call` steps that ended without a connection, by client and number.
+    pub(crate) unconnected: BTreeSet<(ProcessId, u64)>,
+
+    pub(crate) is_set_up: bool,
+    /// The number of writes that the operator has tried.
+    pub(crate) probes: u64,
+    /// The result of the operator's last task.
+    pub(crate) reply: Option<Reply>,
+
+    /// The nodes that say that they lead. The one that began to say so last comes first.
+    pub(crate) leaders: Vec<ProcessId>,
+    /// When they last said so.
+    pub(crate) polled_at: Option<VirtualTime>,
+    /// The answers of the poll in progress.
+    pub(crate) claims: BTreeMap<ProcessId, Reply>,
+
+    /// The keys that the scenario's clients have tried to write, with their names.
+    pub(crate) keys: BTreeMap<u64, Option<Box<str>>>,
+    /// The positions of the log at which clients know an entry.
+    pub(crate) positions: BTreeSet<u64>,
+    /// The calls of the scenario's clients, by operation.
+    tallies: BTreeMap<String, Tally>,
+    /// Their watches, by client.
+    pub(crate) watchers: BTreeMap<ProcessId, Watcher>,
+}
+
+pub(crate) fn knowledge<'a>(fx: Fx<'a, '_>) -> &'a mut Knowledge {
+    page(fx)
+}
+
+impl Knowledge {
+    /// How each value that the operator writes begins.
+    pub(crate) const PROBE_PREFIX: &str = "probe.";
+
+    pub(crate) fn nodes(&self, is_meant: impl Fn(Standing) -> bool) -> Vec<ProcessId> {
+        let all = (0..).map(ProcessId).zip(&self.standings);
+        all.filter(|(_, standing)| is_meant(**standing)).map(|(node, _)| node).collect()
+    }
+
+    /// Returns the nodes that must serve. One that joins need not if it cannot be told who the members are.
+    pub(crate) fn serving(&self) -> Vec<ProcessId> {
+        let is_certain = !self.standings.contains(&Standing::Uncertain);
+        self.nodes(|standing| standing == Standing::Member || (is_certain && standing == Standing::Joining))
+    }
+
+    pub(crate) fn begin_watch(&mut self, client: ProcessId, node: ProcessId) {
+        let first = Watcher { node, has_event: false, last_probe: None, error: String::new() };
+        self.watchers.entry(client).or_insert(first).node = node;
+    }
+
+    pub(crate) fn add_event(&mut self, client: ProcessId, entry: &StreamEntry) {
+        let Some(watcher) = self.watchers.get_mut(&client) else { return };
+        watcher.has_event = true;
+        watcher.error.clear();
+
+        // A server may follow each write with a change of its own.
+        if entry.value.as_ref().is_some_and(|value| value.0.starts_with(Self::PROBE_PREFIX.as_bytes())) {
+            watcher.last_probe.clone_from(&entry.value);
+        }
+    }
+
+    pub(crate) fn end_watch(&mut self, client: ProcessId, error: Option<&str>) {
+        if let Some((watcher, error)) = self.watchers.get_mut(&client).zip(error) {
+            watcher.error = error.into();
+        }
+    }
+
+    pub(crate) fn count(&mut self, job: &Job, error: Option<&str>) {
+        let tally = self.tallies.entry(job.name().into()).or_default();
+        match error {
+            Some(error) => {
+                tally.failures += 1;
+                tally.last_error = last_error(error);
+            }
+            None => tally.has_succeeded = true,
+        }
+    }
+
+    /// Describes what the run has not tested.
+    pub(crate) fn caveats(&self) -> Vec<String> {
+        let has_success = self.tallies.values().any(|tally| tally.has_succeeded);
+        let mut caveats = Vec::new();
+        for (name, Tally { has_succeeded, failures, last_error }) in &self.tallies {
+            if !has_success || (!has_succeeded && *failures >= FAILURES_MIN) {
+                caveats.push(format!("no call of the client's `{name}` succeeded{last_error}"));
+            }
+        }
+
+        let has_event = self.watchers.values().any(|watcher| watcher.has_event);
+        if !has_event && let Some(watcher) = self.watchers.values().next() {
+            caveats.push(format!("the client's `Watch` reported no event{}", last_error(&watcher.error)));
+        }
+        caveats
+    }
+}
+
+/// Returns the end of a caveat.
+fn last_error(error: &str) -> String {
+    if error.is_empty() { String::new() } else { format!("; the last error: {}", escaped(error)) }
+}

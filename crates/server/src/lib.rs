@@ -1,0 +1,54 @@
+//! Operates whole servers and their clients. It must not know an engine, or how a client's tasks are encoded.
+//!
+//! # The model
+//!
+//! A whole server is opaque: no record shows its terms, its log or its configuration. Only the calls of its
+//! clients and the ends of its processes decide a verdict.
+//!
+//! - This crate draws each call, with its node and its time limit. The user's client only executes it, and
+//!   answers that it was served, that it had no effect, or that its outcome is unknown.
+//! - A write with an unknown outcome is never repeated, because it could then take effect twice.
+//! - One more client, the *operator*, sets the cluster up, asks who leads, runs administrative operations,
+//!   and reads everything back at the end.
+//! - The death of a client says nothing about the server, so its run has no verdict.
+//!
+//! For example, a client puts `k0 = 1` on node 2, which answers and then loses power. At the end the operator
+//! restarts the node, waits until the cluster takes a write, and reads `k0`. If the value is gone, the check
+//! of linearizability finds that in the records of the two calls.
+//!
+//! # How an engine uses it
+//!
+//! It implements [`Engine`], and passes that to [`implementation`] with a [`Server`]. Each process of a node
+//! holds a [`ServerNode`], which says what to launch and which exits are no failure. Each process of a client
+//! holds a [`Caller`], passes its [`Task`]s to the user's client, and returns each [`ClientOutput`].
+//!
+//! | module | job |
+//! |---|---|
+//! | `server.rs`, `connect.rs` | what a server and its client declare, and whether that is valid |
+//! | `engine.rs` | the interface to an engine |
+//! | `node.rs` | how a node starts and ends |
+//! | `task.rs`, `client/` | the operations of a client; which it does when, and their records |
+//! | `knowledge.rs` | what the clients of a run have learnt: members, leaders, keys and positions |
+//! | `cluster/` | the runner's `ClusterKind`: start, leaders, administration and the liveness check |
+//!
+//! # To add an operation of a client
+//!
+//! Add it to `ClientOperation` in `seaworthy-node`, to [`Job`], and to `client/records.rs`. Then each engine
+//! encodes it: for Go, in `server/frames.rs` of `seaworthy-go-host`, and in `client.go` and `serve.go` of
+//! `go/client/`.
+
+mod client;
+mod cluster;
+mod connect;
+mod engine;
+mod knowledge;
+mod node;
+mod server;
+mod task;
+
+pub use client::Caller;
+pub use connect::{ConnectError, implementation};
+pub use engine::{ClientDescription, Engine, NoDescription};
+pub use node::ServerNode;
+pub use server::{Launch, Launcher, Placement, Server};
+pub use task::{ClientOutput, Job, Reply, Served, Task};

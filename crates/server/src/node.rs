@@ -1,0 +1,115 @@
+//! How a node of a server starts, and which of its ends are no failure.
+//!
+//! A member may exit only after SIGTERM. A node that joins may exit at any time, for example because it
+//! reaches no member. A node that may be no member may also panic: some servers do so when they are removed.
+
+use crate::knowledge::{Standing, knowledge};
+use crate::server::{ConnectedServer, Launch, Placement};
+use core::fmt;
+use seaworthy_checker::record::ProgramNote;
+use seaworthy_program::{Death, DeathKind};
+use seaworthy_runner::adapter::program::{Fx, Notebook, beyond_limit};
+use seaworthy_runner::internals::Choices;
+use seaworthy_text::escaped;
+use sim_core::{ProcessId, Span};
+use std::sync::Arc;
+
+/// One process of a server, apart from its program.
+#[derive(Clone)]
+pub struct ServerNode {
+    server: Arc<ConnectedServer>,
+    choices: Arc<Choices>,
+    founders: Vec<ProcessId>,
+    /// Whether it has got SIGTERM.
+    is_terminating: bool,
+}
+
+impl fmt::Debug for ServerNode {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "a node of {}", self.name())
+    }
+}
+
+impl ServerNode {
+    /// The age by which Linux has stored a change, by default. Pages become due after 30 s, the flusher wakes
+    /// every 5 s, and ext4 commits its journal every 5 s.
+    pub const WRITE_BACK: Span = Span::from_secs(40);
+
+    pub(crate) const fn new(
+        server: Arc<ConnectedServer>,
+        choices: Arc<Choices>,
+        founders: Vec<ProcessId>,
+    ) -> Self {
+        Self { server, choices, founders, is_terminating: false }
+    }
+
+    /// Returns the name of the server.
+    #[must_use]
+    pub fn name(&self) -> &str {
+        &self.server.server.name
+    }
+
+    /// Returns the number of nodes, members or not.
+    #[must_use]
+    pub fn node_count(&self) -> u16 {
+        self.choices.nodes
+    }
+
+    /// Returns what the program starts with. If the launcher fails, the run ends without a verdict.
+    pub fn launch(&self, is_new_disk: bool, fx: Fx<'_, '_>) -> Launch {
+        let launch = (self.server.server.launch)(&self.placement(is_new_disk, fx));
+        launch.unwrap_or_else(|why| beyond_limit(&why, fx))
+    }
+
+    fn placement(&self, is_new_disk: bool, fx: Fx<'_, '_>) -> Placement {
+        let node = fx.id();
+        let is_joining = knowledge(fx).joined.contains(&node);
+        let mut members =
+            if is_joining { knowledge(fx).nodes(Standing::may_be_member) } else { self.founders.clone() };
+        if let Err(index) = members.binary_search(&node) {
+            members.insert(index, node);
+        }
+
+        let names = self.choices.declaration.settings().iter().map(|setting| setting.name.clone());
+        Placement {
+            node: node.0,
+            count: self.choices.nodes,
+            members: members.iter().map(|member| member.0).collect(),
+            settings: names.zip(self.choices.settings.iter().cloned()).collect(),
+            bug: self.choices.bug.clone().filter(|bug| !bug.is_empty()),
+            is_joining,
+            is_restart: !is_new_disk,
+        }
+    }
+
+    /// Notes that the program gets SIGTERM.
+    pub const fn note_sigterm(&mut self) {
+        self.is_terminating = true;
+    }
+
+    /// Records the end of the program and stops the process, if it may end in this way. Returns whether so.
+    pub fn accept_end(&self, death: &Death, fx: Fx<'_, '_>) -> bool {
+        if !self.may_end(death.kind, fx) {
+            return false;
+        }
+
+        if death.kind != DeathKind::Exit {
+            let warning =
+                format!("node {}, which may be no member, ended: {}", fx.id(), escaped(&death.message));
+            fx.notebook::<Notebook>().warnings.insert(warning);
+        }
+        fx.note(ProgramNote::Exited(death.message.as_str().into()).into());
+        fx.keep_machine_running();
+        fx.stop();
+        true
+    }
+
+    fn may_end(&self, kind: DeathKind, fx: Fx<'_, '_>) -> bool {
+        let node = fx.id().index();
+        match knowledge(fx).standings[node] {
+            Standing::Member => self.is_terminating && kind == DeathKind::Exit,
+            Standing::Joining => kind == DeathKind::Exit,
+            Standing::Uncertain | Standing::Removed | Standing::Spare => kind.is_on_purpose(),
+        }
+    }
+}

@@ -1,0 +1,84 @@
+//! A whole server, which only its clients see: what it is, and how a node of it starts.
+
+use seaworthy_node::{ServerOffer, Setting, TimeoutRange};
+use sim_core::Span;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// What a server declares.
+#[derive(Clone)]
+pub struct Server {
+    /// The name in reports.
+    pub name: String,
+    /// The version in reports.
+    pub version: String,
+    /// The settings that scenarios set and the search varies.
+    pub settings: Vec<Setting>,
+    /// The name and the description of each bug that `--mutation` can switch on.
+    pub bugs: Vec<(String, String)>,
+    /// The numbers of nodes that the search uses. The first is the default.
+    pub sizes: Vec<u16>,
+    /// Its heartbeat interval in nanoseconds, and its election timeouts.
+    pub timing: (u64, TimeoutRange),
+    /// The time between the first starts of two nodes.
+    pub start_interval: Span,
+    /// Returns what a node starts with. An error ends the run without a verdict.
+    pub launch: Arc<Launcher>,
+}
+
+/// The type of [`Server::launch`].
+pub type Launcher = dyn Fn(&Placement) -> Result<Launch, String> + Send + Sync;
+
+/// A node that is about to start.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Placement {
+    /// Its number, from 0.
+    pub node: u16,
+    /// The number of nodes, members or not.
+    pub count: u16,
+    /// The founders of the cluster. For a node that has joined: the current members, including itself.
+    pub members: Vec<u16>,
+    /// The value of every setting.
+    pub settings: BTreeMap<String, String>,
+    /// The injected bug.
+    pub bug: Option<String>,
+    /// Whether the node was added to a running cluster.
+    pub is_joining: bool,
+    /// Whether the node has run on its disk before.
+    pub is_restart: bool,
+}
+
+/// What a process starts with.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Launch {
+    /// The arguments, without the name of the program.
+    pub arguments: Vec<String>,
+    /// The name and the value of each environment variable.
+    pub environment: Vec<(String, String)>,
+    /// The path and the contents of each configuration file.
+    pub files: Vec<(String, String)>,
+}
+
+/// A server whose client has described itself.
+pub(crate) struct ConnectedServer {
+    pub(crate) server: Server,
+    pub(crate) offer: ServerOffer,
+    /// Whether a read may return an old state.
+    pub(crate) has_stale_reads: bool,
+    /// Whether every position or revision has an entry.
+    pub(crate) is_dense: bool,
+}
+
+impl ConnectedServer {
+    pub(crate) const fn heartbeat(&self) -> Span {
+        Span::from_nanos(self.server.timing.0)
+    }
+
+    pub(crate) const fn election_timeout_min(&self) -> Span {
+        Span::from_nanos(self.server.timing.1.min_ns)
+    }
+
+    pub(crate) const fn election_timeout_max(&self) -> Span {
+        Span::from_nanos(self.server.timing.1.max_ns)
+    }
+}
