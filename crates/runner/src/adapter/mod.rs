@@ -6,6 +6,8 @@
 //! the runner sees of a running node. A Raft that brings its own server runs through [`program`] instead.
 
 mod acknowledgements;
+#[cfg(feature = "mutations")]
+mod catalogue;
 mod client;
 mod facts;
 mod hooks;
@@ -45,7 +47,7 @@ pub(crate) use service::{machine_in, replayed};
 pub use store::{LOG, SNAPSHOT, TAIL, files};
 
 #[cfg(feature = "mutations")]
-pub use mutations::{HostMutation, Mutation, NoSuchMutation};
+pub use catalogue::{HostMutation, Mutation, NoSuchMutation};
 // The types of the Raft node that other modules need. Only this module imports them from `raft-node`.
 pub use raft_node::{
     Change, ChangeRequest, Config, Configuration, Durable, Entry, EntryKind, HardState, LogIndex, NodeId,

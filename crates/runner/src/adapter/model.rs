@@ -3,8 +3,10 @@
 //! The model follows whichever node applies a command first. The oracles compare the other nodes with that
 //! one.
 
-use super::{AnyProcess, Replicas, notes, replicas};
+use super::replicas::{AppliedAt, Replicas};
+use super::{AnyProcess, notes};
 use seaworthy_checker::record::Note;
+use seaworthy_checker::violation::BrokenRule;
 use seaworthy_kv::{Applied, Machine, Mismatch, Model};
 use sim_core::Effects;
 
@@ -37,6 +39,26 @@ impl SharedModel {
     }
 }
 
+/// Calls `action` with the replicas, and reports a rule that they break. Does nothing if the run has none, or
+/// the node has stopped.
+#[cold]
+pub(super) fn with_replicas<T>(
+    index: u64,
+    fx: &mut Effects<'_, AnyProcess>,
+    action: impl FnOnce(&mut dyn Replicas, AppliedAt) -> T,
+) -> Option<T> {
+    if fx.has_stopped() {
+        return None;
+    }
+    let at = AppliedAt { node: fx.id(), index };
+    let replicas = fx.notebook::<SharedModel>().replicas.as_deref_mut()?;
+    let result = action(replicas, at);
+    if let Some(facts) = replicas.take_failure() {
+        notes::rare(fx, Note::MachineFailed(BrokenRule::of(facts)));
+    }
+    Some(result)
+}
+
 /// Applies a command to a machine, and to the model unless another node has applied it before.
 pub(super) fn apply(
     machine: &mut Machine,
@@ -55,7 +77,7 @@ pub(super) fn apply(
     }
 
     let applied = machine.apply_with(index, bytes, &mut |operation| {
-        replicas::with(index, fx, |replicas, at| replicas.answer(at, operation))?
+        with_replicas(index, fx, |replicas, at| replicas.answer(at, operation))?
     });
     if !is_first {
         return (applied, None);

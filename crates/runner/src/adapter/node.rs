@@ -168,7 +168,7 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
     #[inline(never)]
     fn pass_on_snapshot(&mut self, index: LogIndex, data: Arc<[u8]>, fx: &mut Effects<'_, AnyProcess>) {
         model::compare(self.server.machine(), fx);
-        let data = match replicas::with(index.0, fx, |replicas, at| replicas.snapshot(at)) {
+        let data = match model::with_replicas(index.0, fx, |replicas, at| replicas.snapshot(at)) {
             Some(part) => replicas::join(&data, part).into(),
             None => data,
         };

@@ -8,13 +8,12 @@
 //! draws chunks of a few bytes and slow links for our small store, and a large state would make a correct
 //! cluster miss its time limits.
 
-use super::{AnyProcess, SharedModel, notes};
 use core::any::Any;
 use core::fmt;
-use seaworthy_checker::record::{Note, Outcome};
-use seaworthy_checker::violation::{BrokenRule, Facts};
+use seaworthy_checker::record::Outcome;
+use seaworthy_checker::violation::Facts;
 use seaworthy_kv::{Operation, Value};
-use sim_core::{Effects, ProcessId};
+use sim_core::ProcessId;
 
 /// A node, and the last index that it has applied.
 #[derive(Clone, Copy, Debug)]
@@ -93,26 +92,6 @@ impl dyn Replicas {
             None => self.start(at.node),
         }
     }
-}
-
-/// Calls `action` with the replicas, and reports a rule that they break. Does nothing if the run has none, or
-/// the node has stopped.
-#[cold]
-pub(super) fn with<T>(
-    index: u64,
-    fx: &mut Effects<'_, AnyProcess>,
-    action: impl FnOnce(&mut dyn Replicas, AppliedAt) -> T,
-) -> Option<T> {
-    if fx.has_stopped() {
-        return None;
-    }
-    let at = AppliedAt { node: fx.id(), index };
-    let replicas = fx.notebook::<SharedModel>().replicas.as_deref_mut()?;
-    let result = action(replicas, at);
-    if let Some(facts) = replicas.take_failure() {
-        notes::rare(fx, Note::MachineFailed(BrokenRule::of(facts)));
-    }
-    Some(result)
 }
 
 /// The last bytes of a snapshot that has a part for a replica.

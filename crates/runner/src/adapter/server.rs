@@ -5,7 +5,7 @@ use super::hooks::bug_hook;
 use super::notes::{self, command_hash, process};
 use super::service::{self, Reader, Service, ServiceOptions, answer_to};
 use super::store::{LOG, SNAPSHOT, Store, TAIL};
-use super::{Acknowledgements, Answered, AnyProcess, BATCH, ELECTION, HEARTBEAT, Message, replicas};
+use super::{Acknowledgements, Answered, AnyProcess, BATCH, ELECTION, HEARTBEAT, Message, model};
 use seaworthy_checker::record::{Hash64, Note};
 use seaworthy_kv::{Answer, Machine};
 use seaworthy_node::{
@@ -103,7 +103,7 @@ impl Server {
         );
 
         let mut service = Service::new(options);
-        replicas::with(0, fx, |replicas, at| replicas.start(at.node));
+        model::with_replicas(0, fx, |replicas, at| replicas.start(at.node));
         if let Some(contents) = contents {
             service.install(contents, fx);
         }

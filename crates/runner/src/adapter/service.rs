@@ -254,7 +254,7 @@ impl Service {
 
     fn answer_query(&self, client: ProcessId, fx: &mut Effects<'_, AnyProcess>) -> Option<Value> {
         let (_, query) = self.queries.iter().find(|(other, _)| *other == client)?;
-        replicas::with(self.machine.applied(), fx, |replicas, at| replicas.answer(at, query))?
+        model::with_replicas(self.machine.applied(), fx, |replicas, at| replicas.answer(at, query))?
     }
 
     /// Takes a snapshot if one is due, or with `now` if anything is new. Returns its index and bytes.
@@ -276,7 +276,7 @@ impl Service {
     /// Replaces the state machine by the one in a snapshot.
     pub(super) fn install(&mut self, contents: SnapshotContents, fx: &mut Effects<'_, AnyProcess>) {
         let SnapshotContents { index, log, machine, replica } = contents;
-        replicas::with(index.0, fx, |replicas, at| replicas.install(at, replica));
+        model::with_replicas(index.0, fx, |replicas, at| replicas.install(at, replica));
         bug_hook!(self.options.mutation => let machine = installed_machine(machine, &self.machine));
         self.log = log;
         self.machine = machine;

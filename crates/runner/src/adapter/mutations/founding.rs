@@ -1,6 +1,6 @@
 //! The injected bug of the tool that forces a new cluster.
 
-use super::{HostMutation, Mutation};
+use crate::adapter::catalogue::{HostMutation, Mutation};
 use crate::adapter::{Configuration, Durable, node_id};
 use seaworthy_checker::record::InitialDisk;
 use std::sync::Arc;

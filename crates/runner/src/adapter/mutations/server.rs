@@ -1,6 +1,6 @@
 //! The wrong versions of the server's start and of its storage.
 
-use super::HostMutation;
+use crate::adapter::catalogue::HostMutation;
 use crate::adapter::AnyProcess;
 use crate::adapter::server::{Server, refuse};
 use crate::adapter::store::Store;

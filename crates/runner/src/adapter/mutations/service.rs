@@ -1,6 +1,6 @@
 //! The wrong versions of the state machine, its snapshots and its answers to clients.
 
-use super::HostMutation;
+use crate::adapter::catalogue::HostMutation;
 use crate::adapter::service::{self, Service};
 use raft_node::LogIndex;
 use seaworthy_checker::record::Hash64;
