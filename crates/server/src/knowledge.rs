@@ -1,4 +1,7 @@
 //! What the clients and the operator of a run have learnt about its servers.
+//!
+//! It all comes from answers, so it can be out of date or uncertain. For example, a node whose `remove` has
+//! timed out is neither a member nor removed: its [`Standing`] is `Uncertain`.
 
 use crate::task::{Job, Reply};
 use seaworthy_checker::record::{Bytes, StreamEntry};

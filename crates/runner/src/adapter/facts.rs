@@ -10,6 +10,13 @@ use sim_core::{Label, ProcessId};
 /// The size of a client request without the command: ids and lengths.
 const CLIENT_OVERHEAD_BYTES: u32 = 24;
 
+/// The size of a read without those.
+const READ_BYTES: u32 = 5;
+
+/// The numbers of the kinds of message between a client and a node. They follow those of [`kind`].
+const CLIENT_REQUEST: u8 = 12;
+const CLIENT_REPLY: u8 = 13;
+
 /// The frequent messages first, as `if`s, here and below: they predict better than a full jump table.
 #[inline(always)]
 pub(super) fn label(message: &Message) -> Label {
@@ -57,13 +64,17 @@ fn rare_label(message: &Message) -> Label {
         Message::Asked(request) => {
             let bytes = match &request.body {
                 Body::Log(command) => u32::try_from(command.encode().len()).unwrap_or(u32::MAX),
-                Body::Read { .. } => 5,
+                Body::Read { .. } => READ_BYTES,
                 Body::Query { query, .. } => u32::try_from(query.len()).unwrap_or(u32::MAX),
             };
-            Label { kind: 12, epoch: request.id.request, bytes: bytes.saturating_add(CLIENT_OVERHEAD_BYTES) }
+            Label {
+                kind: CLIENT_REQUEST,
+                epoch: request.id.request,
+                bytes: bytes.saturating_add(CLIENT_OVERHEAD_BYTES),
+            }
         }
         Message::Answered(answered) => {
-            Label { kind: 13, epoch: answered.id.request, bytes: CLIENT_OVERHEAD_BYTES }
+            Label { kind: CLIENT_REPLY, epoch: answered.id.request, bytes: CLIENT_OVERHEAD_BYTES }
         }
     }
 }

@@ -1,9 +1,22 @@
 //! Connects Raft nodes to the simulator: the only module that knows both.
 //!
-//! It turns simulator events into events of a node (`node.rs`), and the node's actions into effects and
-//! records (`server.rs`). Around the node it adds a state machine (`service.rs`) and files (`store.rs`).
-//! Clients are processes too (`client.rs`). It decides nothing about Raft. `running.rs` is what the rest of
-//! the runner sees of a running node. A Raft that brings its own server runs through [`program`] instead.
+//! Every process of a run is an [`AnyProcess`]: a Raft node inside our server, a client of its key-value
+//! store, or a whole program. Our server gives the node files and a state machine, and decides nothing about
+//! Raft.
+//!
+//! | module | job |
+//! |---|---|
+//! | `node.rs`, `server.rs` | turn simulator events into events of a node, and its actions into effects |
+//! | `store.rs`, `recovered.rs` | the node's files, while it runs and while it is down |
+//! | `service.rs`, `model.rs`, `replicas.rs` | the state machine, its independent model, and that of a test |
+//! | `client.rs` | a client |
+//! | `request.rs`, `running.rs` | what the rest of the runner can tell a process, and ask a node |
+//! | `notes.rs`, `facts.rs` | what the records show of a node and of a message |
+//! | `catalogue.rs`, `mutations/`, `hooks.rs` | the injected bugs of the server |
+//! | `program/` | the interface to a Raft that brings its own server |
+//!
+//! A new kind of process needs a variant of [`AnyProcess`], and its files and timers in the lists there. A
+//! whole program needs neither: its engine implements the traits of `program/` in a crate of its own.
 
 mod acknowledgements;
 #[cfg(feature = "mutations")]

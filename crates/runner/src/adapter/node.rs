@@ -241,10 +241,10 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
                     Some(reason) => self.answer(from, id, refused(reason), fx),
                 }
             }
-            Body::Read { key, by } => self.read_for((from, id), Some(key), by, fx),
+            Body::Read { key, by } => self.read_for(from, id, Some(key), by, fx),
             Body::Query { query, by } => {
                 self.server.service.set_query(from, query);
-                self.read_for((from, id), None, by, fx);
+                self.read_for(from, id, None, by, fx);
             }
         }
     }
@@ -252,7 +252,8 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
     /// Starts a read for a client, or sends the client to the leader.
     fn read_for(
         &mut self,
-        (client, id): (ProcessId, kv::RequestId),
+        client: ProcessId,
+        id: kv::RequestId,
         key: Option<kv::Key>,
         by: kv::ReadKind,
         fx: &mut Effects<'_, AnyProcess>,

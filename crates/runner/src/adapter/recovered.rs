@@ -138,12 +138,14 @@ mod tests {
 
         let members = |ids: &[u16]| ids.iter().copied().map(ProcessId).collect::<Vec<_>>();
         let before = read(&durable);
-        assert_eq!((before.members_index, before.last), (2, (2, 3)));
+        assert_eq!(before.members_index, 2);
+        assert_eq!(before.last, (2, 3));
         assert_eq!(before.members.unwrap().voters, members(&[0, 1]));
 
         durable.log.push(entry(3, EntryKind::Change(voters(&[0, 1, 4]))));
         let after = read(&durable);
-        assert_eq!((after.members_index, after.last), (4, (3, 4)));
+        assert_eq!(after.members_index, 4);
+        assert_eq!(after.last, (3, 4));
         assert_eq!(after.members.unwrap().voters, members(&[0, 1, 4]));
 
         durable.log.clear();

@@ -81,12 +81,12 @@ impl Server {
             Ok(snapshot) => snapshot.unzip(),
             Err(what) => return refuse(what, fx),
         };
-        let from: (u64, Hash64) =
-            snapshot.as_ref().map_or_else(Default::default, |facts| (facts.index, facts.log));
+        let covered = snapshot.as_ref().map_or(0, |facts| facts.index);
+        let covered_hash = snapshot.as_ref().map_or_else(Hash64::default, |facts| facts.log);
         let skip =
-            usize::try_from(from.0 - durable.base.0.0).expect("a log in memory has a length in memory");
+            usize::try_from(covered - durable.base.0.0).expect("a log in memory has a length in memory");
         let after = durable.log.iter().skip(skip);
-        let last_hash = after.fold(from.1, |hash, entry| hash.then(entry.term.0, command_hash(entry)));
+        let last_hash = after.fold(covered_hash, |hash, entry| hash.then(entry.term.0, command_hash(entry)));
 
         if durable.base.0 > LogIndex::ZERO {
             notes::rare(fx, Note::RecoveredBase { base: durable.base.0.0 });
@@ -96,7 +96,7 @@ impl Server {
             Note::Recovered {
                 term: durable.hard.term.0,
                 vote: durable.hard.vote.map(process),
-                last_index: durable.last_index().0.max(from.0),
+                last_index: durable.last_index().0.max(covered),
                 last_hash,
                 snapshot: snapshot.map(Box::new),
             },

@@ -1,5 +1,8 @@
 //! Runs the state machine of a node and answers the clients that wait for it.
 //!
+//! A write is answered when an entry with its command is applied, at whatever index. A read is answered when
+//! its read index is applied. A client waits for one thing at a time, so its next request replaces the last.
+//!
 //! Owns what is applied, what is committed but not applied, and which clients wait for it. Must not know
 //! elections, logs or disks.
 
@@ -153,13 +156,13 @@ impl Service {
             return self.apply_command(index, entry, fx);
         }
         let applied = self.machine.apply(index.0, entry.payload());
-        self.finish(index, entry, (&applied, None), fx);
+        self.finish(index, entry, &applied, None, fx);
     }
 
     #[inline(never)]
     fn apply_command(&mut self, index: LogIndex, entry: &Entry, fx: &mut Effects<'_, AnyProcess>) {
         let (applied, mismatch) = model::apply(&mut self.machine, index.0, entry.payload(), fx);
-        self.finish(index, entry, (&applied, mismatch), fx);
+        self.finish(index, entry, &applied, mismatch, fx);
     }
 
     /// Reports an entry as applied, and answers those who wait for it.
@@ -168,7 +171,8 @@ impl Service {
         &mut self,
         index: LogIndex,
         entry: &Entry,
-        (applied, mismatch): (&Applied, Option<Mismatch>),
+        applied: &Applied,
+        mismatch: Option<Mismatch>,
         fx: &mut Effects<'_, AnyProcess>,
     ) {
         let term = entry.term.0;

@@ -2,6 +2,10 @@
 //!
 //! Turns writes of the node into storage operations, and finished syncs into acknowledgements. Must not
 //! depend on what is written.
+//!
+//! Syncs may finish in any order. The node learns of each at once, but the log only of the oldest: if sync 2
+//! finishes before sync 1, the log sees both when sync 1 does. After a failed operation nothing more is
+//! written or synced, and the node stops.
 
 use super::AnyProcess;
 use super::hooks::{ChosenBug, bug_hook, recover_wal};

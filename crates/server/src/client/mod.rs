@@ -1,5 +1,9 @@
 //! Drives one instance of a server's client: gives it tasks, ends them at their limits, and keeps its watch.
 //!
+//! A client has at most one open task, besides its watch and the operator's polls. A task without an answer at
+//! its limit has an unknown outcome, and the client goes on as a new process of the history. A `call` step is
+//! tried again after an error, unless it could then take effect twice.
+//!
 //! Times are nanoseconds on the clock of that instance.
 
 mod records;
@@ -170,7 +174,7 @@ impl Caller {
     fn next_task_at(&self) -> Option<u64> {
         match &self.source {
             Source::Workload(worker) => worker.has_more_to_do().then_some(worker.due),
-            Source::Scripts(scripts) => scripts.front().map(|_| 0),
+            Source::Scripts(scripts) => (!scripts.is_empty()).then_some(0),
             Source::Operator => None,
         }
     }

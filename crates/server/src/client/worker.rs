@@ -1,4 +1,7 @@
 //! Draws the tasks of a client of the workload, and the nodes that it asks.
+//!
+//! A client stays with a node that serves it, and moves to the next one after a refusal. After an unknown
+//! outcome it may do either. Each draw is keyed by the number of the operation.
 
 use super::records;
 use crate::knowledge::{Standing, knowledge};
@@ -20,7 +23,12 @@ const DEPTH: u32 = 35;
 /// A client moves to the next node after one of this many successes.
 const MOVE_ONE_IN: u64 = 16;
 
-/// Of four reads of a log, three go to this many of its newest entries, and one to any entry.
+/// It moves after one of this many unknown outcomes. So some clients stay with a node that is cut off or
+/// paused, and see what it answers afterwards.
+const MOVE_AFTER_UNKNOWN_ONE_IN: u64 = 2;
+
+/// One of this many reads of a log goes to any entry, and the others to one of the `RECENT` newest.
+const DEEP_READ_ONE_IN: u64 = 4;
 const RECENT: usize = 3;
 
 /// The shortest pause after an error, in nanoseconds. An error may take no time.
@@ -98,7 +106,7 @@ impl Worker {
 
     fn position_to_read(&self, fx: Fx<'_, '_>) -> u64 {
         let known = knowledge(fx).positions.len();
-        let among = if fx.draw(DEPTH, self.begun, 4) == 0 { known } else { known.min(RECENT) };
+        let among = if fx.draw(DEPTH, self.begun, DEEP_READ_ONE_IN) == 0 { known } else { known.min(RECENT) };
         let drawn = usize::try_from(fx.draw(POSITION, self.begun, among.max(1) as u64)).unwrap_or(0);
         knowledge(fx).positions.iter().nth_back(drawn).map_or(1, |position| *position)
     }
@@ -106,8 +114,7 @@ impl Worker {
     pub(super) fn learn(&mut self, job: &Job, reply: &Reply, now: u64, fx: Fx<'_, '_>) {
         let (one_in, pause_min) = match reply {
             Reply::Served(_) => (MOVE_ONE_IN, 0),
-            // Some clients stay with a node that is cut off or paused, and see what it answers afterwards.
-            Reply::Unknown(_) => (2, PAUSE_MIN),
+            Reply::Unknown(_) => (MOVE_AFTER_UNKNOWN_ONE_IN, PAUSE_MIN),
             Reply::NoEffect(_) | Reply::Unconnected(_) => (1, PAUSE_MIN),
         };
         self.turn += usize::from(fx.draw(MOVE, self.begun, one_in) == 0);

@@ -1,7 +1,7 @@
 //! The wrong versions of the server's start and of its storage.
 
-use crate::adapter::catalogue::HostMutation;
 use crate::adapter::AnyProcess;
+use crate::adapter::catalogue::HostMutation;
 use crate::adapter::server::{Server, refuse};
 use crate::adapter::store::Store;
 use raft_node::Durable;
