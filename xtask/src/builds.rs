@@ -48,6 +48,12 @@ pub(crate) fn cargo_in(job: &Job, directory: &str, arguments: &str) -> Command {
     command
 }
 
+/// Makes a build quick: these checks show that the sources are complete, and run little.
+pub(crate) fn without_optimisation(command: &mut Command) -> &mut Command {
+    command.env("RUSTFLAGS", "-Copt-level=0 -Cdebuginfo=0").env("CARGO_INCREMENTAL", "0");
+    command.env("CARGO_TARGET_DIR", side_target("outside"))
+}
+
 pub(crate) fn side_target(directory: &str) -> PathBuf {
     target().join("tasks").join(directory)
 }

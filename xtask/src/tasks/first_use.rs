@@ -1,8 +1,8 @@
 //! The three jobs of the README, with an installed program and outside the checkout.
 
+use crate::builds::without_optimisation;
 use crate::job::{Job, output, read, root, write};
 use crate::program::same;
-use crate::tasks::install::without_optimisation;
 use anyhow::{Context, Result, ensure};
 use std::path::Path;
 use std::process::Command;

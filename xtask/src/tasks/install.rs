@@ -2,7 +2,7 @@
 //!
 //! The git URL is that of this repository, so it installs the last commit.
 
-use crate::builds;
+use crate::builds::without_optimisation;
 use crate::job::{Job, output, read, root};
 use crate::program::Program;
 use crate::tools;
@@ -24,12 +24,6 @@ fn shell_lines(page: &str) -> impl Iterator<Item = &str> {
 pub(crate) fn repository(job: &Job) -> Result<(String, String)> {
     let commit = output(&mut job.command("git", "rev-parse HEAD"))?;
     Ok((format!("file://{}", root().display()), commit.trim().to_string()))
-}
-
-/// Makes a build quick: these checks show that the sources are complete, and run little.
-pub(crate) fn without_optimisation(command: &mut Command) -> &mut Command {
-    command.env("RUSTFLAGS", "-Copt-level=0 -Cdebuginfo=0").env("CARGO_INCREMENTAL", "0");
-    command.env("CARGO_TARGET_DIR", builds::side_target("outside"))
 }
 
 /// Runs a `cargo install` without optimisation.

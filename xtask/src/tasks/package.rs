@@ -2,10 +2,10 @@
 //! URL, and works. So does the program of `cargo package`. Failed tests in the package of `init --proptest`
 //! replay.
 
-use crate::builds;
+use crate::builds::{self, without_optimisation};
 use crate::job::{Job, files, output, read, root, write};
 use crate::program::{Program, same};
-use crate::tasks::install::{install_quickly, repository, without_optimisation};
+use crate::tasks::install::{install_quickly, repository};
 use anyhow::{Context, Result, ensure};
 use serde_json::json;
 
