@@ -82,63 +82,69 @@ fn every_file_begins_with_its_documentation() {
     }
 }
 
-/// The crates of the workspace, each with the others that it may use.
-const LAYERS: &[(&str, &[&str])] = &[
-    ("sim-core", &[]),
-    ("raft-node", &[]),
-    ("crates/text", &[]),
-    ("crates/checker", &["sim-core", "seaworthy-program", "seaworthy-text"]),
-    ("crates/kv", &["sim-core"]),
-    ("crates/node", &["raft-node", "seaworthy-checker", "seaworthy-text"]),
-    ("crates/process", &["sim-core", "seaworthy-checker", "seaworthy-node", "seaworthy-text"]),
-    ("crates/program", &["sim-core"]),
-    ("crates/scenario", &["sim-core", "seaworthy-checker", "seaworthy-kv", "seaworthy-text"]),
-    (
-        "crates/runner",
-        &[
-            "sim-core",
-            "raft-node",
-            "seaworthy-checker",
-            "seaworthy-kv",
-            "seaworthy-node",
-            "seaworthy-program",
-            "seaworthy-scenario",
-            "seaworthy-text",
-        ],
-    ),
-    (
-        "crates/fuzz",
-        &[
-            "sim-core",
-            "seaworthy-checker",
-            "seaworthy-kv",
-            "seaworthy-node",
-            "seaworthy-runner",
-            "seaworthy-scenario",
-        ],
-    ),
-    ("crates/runtime", &[]),
-    ("crates/view", &["sim-core", "seaworthy-checker", "seaworthy-text"]),
+/// The crates below the root package, from the bottom, each with the others that it may use.
+const LAYERS: &[(&str, &str)] = &[
+    ("sim-core", ""),
+    ("raft-node", ""),
+    ("crates/runtime", ""),
+    ("crates/text", ""),
+    ("crates/kv", "sim-core"),
+    ("crates/program", "sim-core"),
+    ("crates/linux", "sim-core program"),
+    ("crates/record", "sim-core program text"),
+    ("crates/import", "sim-core record text"),
+    ("crates/checker", "sim-core import record text"),
+    ("crates/view", "sim-core checker text"),
+    ("crates/node", "raft-node checker text"),
+    ("crates/process", "sim-core checker node text"),
+    ("crates/scenario", "sim-core checker kv text"),
+    ("crates/fit", "sim-core checker node scenario text"),
+    ("crates/outcome", "sim-core checker scenario text"),
+    ("crates/runner", "sim-core raft-node checker fit kv node outcome program scenario text"),
+    ("crates/server", "sim-core checker fit kv node program runner scenario text"),
+    ("crates/go-host", "sim-core checker kv linux node program runner scenario server text"),
+    ("crates/operate", "sim-core checker node runner scenario text"),
+    ("crates/fuzz", "sim-core checker kv node operate runner scenario"),
+    ("crates/failure", "sim-core checker fuzz kv node process runner scenario text view"),
+    ("crates/cli", "sim-core checker failure fuzz kv node operate process runner scenario text view"),
 ];
+
+/// The crates above the root package.
+const TOP: [&str; 4] = ["crates/features", "crates/go", "crates/playground", "crates/wasm"];
+
+fn manifest_of(folder: &str) -> String {
+    std::fs::read_to_string(root().join(folder).join("Cargo.toml")).expect("the manifest is there")
+}
+
+#[test]
+fn every_crate_has_a_layer_and_is_tested_by_default() {
+    let workspace = manifest_of(".");
+    let (_, members) = workspace.split_once("default-members = [").expect("the workspace has such members");
+    let (members, _) = members.split_once(']').expect("the list ends");
+    for (folder, _) in LAYERS {
+        assert!(members.contains(&format!("\"{folder}\"")), "{folder} is no default member");
+    }
+
+    for entry in std::fs::read_dir(root().join("crates")).expect("the directory is readable") {
+        let folder = format!("crates/{}", entry.expect("the directory is readable").file_name().display());
+        let has_layer = LAYERS.iter().any(|(listed, _)| *listed == folder);
+        assert!(has_layer || TOP.contains(&folder.as_str()), "{folder} has no layer");
+    }
+}
 
 #[test]
 fn dependencies_between_crates_point_one_way() {
-    let read = |path: &str| std::fs::read_to_string(root().join(path)).expect("the manifest is there");
-    let workspace = read("Cargo.toml");
-    let (_, members) = workspace.split_once("members = [").expect("the workspace has members");
-    let (members, _) = members.split_once(']').expect("the list ends");
-    let members: Vec<&str> =
-        members.split('"').skip(1).step_by(2).filter(|member| !member.starts_with("tests/")).collect();
-    assert_eq!(members, LAYERS.iter().map(|(folder, _)| *folder).collect::<Vec<_>>(), "a crate has no layer");
     for (folder, allowed) in LAYERS {
-        let manifest = read(&format!("{folder}/Cargo.toml"));
+        let manifest = manifest_of(folder);
         let (_, dependencies) = manifest.split_once("\n[dependencies]\n").expect("there are dependencies");
         let dependencies = dependencies.split("\n[").next().expect("the section has a beginning");
         let names = dependencies.lines().map(|line| line.split(['.', ' ', '=']).next().unwrap_or_default());
         let ours =
             names.filter(|name| name.starts_with("seaworthy") || ["sim-core", "raft-node"].contains(name));
+
         for name in ours {
-            assert!(allowed.contains(&name), "{folder} must not depend on {name}");
+            let short = name.trim_start_matches("seaworthy-");
+            assert!(allowed.split(' ').any(|own| own == short), "{folder} must not depend on {name}");
         }
     }
 }
@@ -228,9 +234,8 @@ fn the_changelog_names_the_current_meaning_of_seeds() {
 
 #[test]
 fn every_dependency_has_a_reason() {
-    let folders = LAYERS.iter().map(|(folder, _)| format!("{folder}/Cargo.toml"));
-    for manifest in folders.chain(["Cargo.toml", "crates/wasm/Cargo.toml"].map(String::from)) {
-        let text = std::fs::read_to_string(root().join(&manifest)).expect("the manifest is there");
+    for folder in LAYERS.iter().map(|(folder, _)| *folder).chain(TOP).chain([".", "xtask"]) {
+        let text = manifest_of(folder);
         let mut inside = false;
         let mut reason = false;
         for line in text.lines() {
@@ -241,7 +246,7 @@ fn every_dependency_has_a_reason() {
             } else if line.is_empty() {
                 reason = false;
             } else if inside && !line.contains("workspace") && !line.contains("path =") {
-                assert!(reason, "{manifest}: no comment with a reason above `{line}`");
+                assert!(reason, "{folder}/Cargo.toml: no comment with a reason above `{line}`");
                 reason = false;
             }
         }

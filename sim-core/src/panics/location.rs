@@ -4,18 +4,28 @@
 //! environment.
 
 /// Our packages, each with its directory in the repository. A registry and `cargo vendor` keep only the name.
-const PACKAGES: [(&str, &str); 14] = [
+const PACKAGES: [(&str, &str); 24] = [
     ("raft-node", "raft-node/"),
     ("seaworthy", ""),
     ("seaworthy-checker", "crates/checker/"),
+    ("seaworthy-cli", "crates/cli/"),
+    ("seaworthy-failure", "crates/failure/"),
+    ("seaworthy-fit", "crates/fit/"),
     ("seaworthy-fuzz", "crates/fuzz/"),
+    ("seaworthy-go-host", "crates/go-host/"),
+    ("seaworthy-import", "crates/import/"),
     ("seaworthy-kv", "crates/kv/"),
+    ("seaworthy-linux", "crates/linux/"),
     ("seaworthy-node", "crates/node/"),
+    ("seaworthy-operate", "crates/operate/"),
+    ("seaworthy-outcome", "crates/outcome/"),
     ("seaworthy-process", "crates/process/"),
     ("seaworthy-program", "crates/program/"),
+    ("seaworthy-record", "crates/record/"),
     ("seaworthy-runner", "crates/runner/"),
     ("seaworthy-runtime", "crates/runtime/"),
     ("seaworthy-scenario", "crates/scenario/"),
+    ("seaworthy-server", "crates/server/"),
     ("seaworthy-text", "crates/text/"),
     ("seaworthy-view", "crates/view/"),
     ("sim-core", "sim-core/"),
