@@ -14,9 +14,8 @@
 //!
 //! | module | job |
 //! |---|---|
-//! | `value.rs`, `frames.rs`, `description.rs` | the protocol, and what a library declares in it |
-//! | `program/` | what all three share: steps, clocks, stalls, system calls and deaths |
-//! | `files/`, `sockets/` | the system calls for files and TCP |
+//! | `value.rs`, `frames/`, `description.rs` | the protocol, and what a library declares in it |
+//! | `program/` | what all three share: steps, stalls, deaths, and a machine of `seaworthy-linux` |
 //! | `library/`, `packet.rs` | a library node, and the calls between such nodes |
 //! | `server/` | a server and a client: Go as an engine of `seaworthy-server` |
 //!
@@ -24,17 +23,18 @@
 //!
 //! - **A field of the description:** `go/sim/description.go`; here `description.rs`, `library/connect.rs`
 //!   and `tests/script.rs`.
+//! - **A system call:** its case in `go/internal/linux/`, and one in `crates/go/tests/linux/`, which compares
+//!   it with Linux. If it needs the disk or the network, its call in `seaworthy-linux`, and here its frame in
+//!   `frames/files.rs` or `frames/sockets.rs`.
 //! - **An oracle that late records can break:** list it in `recognition` of `library/connect.rs`.
 
 mod description;
 mod error;
-mod files;
 mod frames;
 mod library;
 mod packet;
 mod program;
 mod server;
-mod sockets;
 #[cfg(test)]
 mod tests;
 mod value;

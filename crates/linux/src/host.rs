@@ -15,9 +15,6 @@ pub trait Host {
     /// Adds a record to the run, as a [note](Effects::note) of the process.
     fn record(record: FileRecord, fx: &mut Effects<'_, Self::Process>);
 
-    /// Returns the [epoch](sim_core::Label::epoch) of a sync that begins now, or 0 if there are none.
-    fn epoch(fx: &mut Effects<'_, Self::Process>) -> u64;
-
     /// Returns the machines' part of the [notebook](Effects::notebook) of the run.
     fn notebook<'a>(fx: &'a mut Effects<'_, Self::Process>) -> &'a mut Notebook;
 }

@@ -35,10 +35,9 @@ mod watches;
 pub use connect::implementation;
 pub use methods::is_answer_field;
 
-use crate::files::Files;
 use crate::frames::{FromProgram, ToProgram};
 use crate::packet::Packet;
-use crate::program::{Role, RunningProgram, run_steps, variant};
+use crate::program::{Files, Role, RunningProgram, run_steps, variant};
 use crate::value::Value;
 use calls::Calls;
 use config::LibraryConfig;
@@ -265,8 +264,8 @@ impl Role for LibraryProcess {
                 let state = self.machine.state();
                 self.observe(fx, |node| node.reports_status(status, state));
             }
-            FromProgram::File { number, descriptor, call } => {
-                self.program.call_file(number, descriptor, call, known(fx).term, fx);
+            FromProgram::File { number, handle, call } => {
+                self.program.call_file(number, handle, call, known(fx).term, fx);
             }
         }
     }
@@ -302,9 +301,9 @@ impl ForeignProcess for LibraryProcess {
     }
 
     fn on_socket(&mut self, socket: SocketId, event: &Event<Message>, fx: Fx<'_, '_>) {
-        if let Some(number) = self.program.socket_number(socket, event) {
+        if let Some((number, seen)) = self.program.sockets.on_event(socket, event) {
             self.observe_socket(number, socket.peer(), event, fx);
-            self.program.add_socket_event(number, event);
+            self.program.add_socket_event(number, seen);
             self.run(fx);
         }
     }
@@ -351,7 +350,7 @@ impl RunningNode for LibraryProcess {
     }
 
     fn has_disk_error(&self) -> bool {
-        self.program.files.has_failed
+        self.program.files.has_failed()
     }
 
     fn watched_call(&self) -> Option<(&str, VirtualTime)> {

@@ -1,18 +1,20 @@
 //! Sends the calls and replies of a program, and passes on those that arrive.
 
 use super::{LibraryProcess, evidence};
-use crate::files::Files;
 use crate::frames::{ToProgram, UNREADABLE_CALL};
 use crate::packet::{Packet, PacketKind};
+use crate::program::MachineHost;
 use crate::value::{DEPTH_MAX, Value};
 use seaworthy_checker::record::MessageFacts;
+use seaworthy_linux::Host;
 use seaworthy_runner::adapter::Message;
 use seaworthy_runner::adapter::program::{ForeignMessage, Fx, beyond_limit, invalid};
 use sim_core::ProcessId;
 use std::sync::Arc;
 
 fn send(to: ProcessId, packet: Packet, fx: Fx<'_, '_>) {
-    Files::note_message(fx);
+    let id = fx.id();
+    MachineHost::notebook(fx).note_message(id);
     fx.send(to, Message::Program(Arc::new(packet)));
 }
 
@@ -116,7 +118,8 @@ impl LibraryProcess {
 
     /// Returns the highest term of a leader whose request the program handles.
     pub(super) fn leader_term(&self) -> u64 {
-        let requests = self.calls.unanswered().chain(self.program.sockets.unanswered());
+        let reported = self.program.sockets.all_data().flat_map(|calls| &calls.unanswered);
+        let requests = self.calls.unanswered().chain(reported);
         let terms = requests.filter_map(|request| match request.facts() {
             MessageFacts::AppendEntries { term, .. } | MessageFacts::InstallSnapshot { term, .. } => {
                 Some(term)

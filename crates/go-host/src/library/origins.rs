@@ -1,10 +1,10 @@
 //! Records the lines of a program that cause its messages, writes and applied entries.
 
 use super::LibraryProcess;
-use crate::frames::FromProgram;
-use crate::sockets::SocketCall;
+use crate::frames::{FromProgram, SocketFrame};
 use core::mem::take;
 use seaworthy_checker::record::{Frame, ProgramNote};
+use seaworthy_linux::SocketCall;
 use seaworthy_runner::adapter::program::Fx;
 use sim_core::VirtualTime;
 
@@ -25,11 +25,11 @@ impl Origins {
         match frame {
             // A status comes between an origin and its frame. A write has its records when it ends.
             FromProgram::Status(_) | FromProgram::Write { .. } => Vec::new(),
-            FromProgram::Socket(socket, SocketCall::Request { .. } | SocketCall::Reply { .. }) => {
+            FromProgram::Socket(socket, SocketFrame::Request { .. } | SocketFrame::Reply { .. }) => {
                 self.reported = Some((*socket, self.next.clone()));
                 take(&mut self.next)
             }
-            FromProgram::Socket(socket, SocketCall::Send(_)) => {
+            FromProgram::Socket(socket, SocketFrame::Call(SocketCall::Send(_))) => {
                 self.reported.take_if(|(its, _)| its == socket).unwrap_or_default().1
             }
             _ => take(&mut self.next),

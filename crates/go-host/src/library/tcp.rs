@@ -1,9 +1,9 @@
 //! Observes the calls that a library reports on its own connections.
 
 use super::LibraryProcess;
-use crate::frames::REPLY_TO_NO_REQUEST;
+use crate::frames::{REPLY_TO_NO_REQUEST, SocketFrame, write_reported_request};
 use crate::packet::{Packet, PacketKind};
-use crate::sockets::{SocketCall, SocketEvent};
+use seaworthy_linux::SocketCall;
 use seaworthy_runner::adapter::Message;
 use seaworthy_runner::adapter::program::{Fx, beyond_limit, invalid};
 use sim_core::ProcessId;
@@ -24,36 +24,43 @@ fn enqueue(queue: &mut VecDeque<Arc<Packet>>, packet: Arc<Packet>, fx: Fx<'_, '_
 }
 
 impl LibraryProcess {
-    pub(super) fn call_socket(&mut self, number: u64, call: SocketCall<'_>, fx: Fx<'_, '_>) {
-        // A call of a node to itself shows nothing.
-        let remote = self.program.sockets.get(number).filter(|socket| socket.id.peer() != fx.id());
-        match (&call, remote) {
-            // A request for votes may wait for this connection.
-            (SocketCall::Connect { server, .. }, _) => {
-                self.campaigns += u64::from(!server.ip().is_loopback())
+    pub(super) fn call_socket(&mut self, number: u64, frame: SocketFrame<'_>, fx: Fx<'_, '_>) {
+        match (frame, self.program.remote_peer(number, fx)) {
+            (SocketFrame::Call(call), peer) => {
+                self.campaigns += u64::from(self.may_ask_for_votes(number, call, peer));
+                self.program.call_socket(number, call, fx);
             }
-            // Bytes without a report may be a request for votes.
-            (SocketCall::Send(_), Some(socket)) => self.campaigns += u64::from(socket.reported.is_empty()),
-            (&SocketCall::Request { id, method, arguments }, Some(socket)) => {
-                let to = socket.id.peer();
+            // A call of a node to itself shows nothing.
+            (_, None) => {}
+            (SocketFrame::Request { id, method, arguments }, Some(to)) => {
                 let kind = self.observe_request(to, method, 0, arguments, fx);
                 self.tag_next_write(number, id, kind, fx);
             }
-            (&SocketCall::Reply { id, reply }, Some(socket)) => {
-                let caller = socket.id.peer();
-                let Some(request) = socket.answer(id) else { invalid(REPLY_TO_NO_REQUEST, fx) };
+            (SocketFrame::Reply { id, reply }, Some(caller)) => {
+                let request = self.program.sockets.data_mut(number).and_then(|calls| calls.answer(id));
+                let Some(request) = request else { invalid(REPLY_TO_NO_REQUEST, fx) };
                 let kind = self.observe_reply(caller, &request, !reply.is_empty(), reply, fx);
                 self.tag_next_write(number, id, kind, fx);
             }
-            _ => {}
         }
-        self.program.call_socket(number, call, fx);
+    }
+
+    /// Returns whether a call may be a part of a request for votes that no report shows.
+    fn may_ask_for_votes(&mut self, number: u64, call: SocketCall<'_>, peer: Option<ProcessId>) -> bool {
+        match call {
+            // The request may wait for this connection.
+            SocketCall::Connect { server, .. } => !server.ip().is_loopback(),
+            SocketCall::Send(_) if peer.is_some() => {
+                self.program.sockets.data_mut(number).is_some_and(|calls| calls.unsent.is_empty())
+            }
+            _ => false,
+        }
     }
 
     fn tag_next_write(&mut self, number: u64, id: u64, kind: PacketKind, fx: Fx<'_, '_>) {
         let packet = Packet { call: (self.life, id), kind, bytes: Vec::new() };
-        if let Some(socket) = self.program.sockets.get(number) {
-            enqueue(&mut socket.reported, Arc::new(packet), fx);
+        if let Some(calls) = self.program.sockets.data_mut(number) {
+            enqueue(&mut calls.unsent, Arc::new(packet), fx);
         }
     }
 
@@ -72,10 +79,10 @@ impl LibraryProcess {
         let packet = Packet::of(packet.clone());
         self.receive(peer, &packet);
         if let PacketKind::Request { method, .. } = packet.kind
-            && let Some(socket) = self.program.sockets.get(number)
+            && let Some(calls) = self.program.sockets.data_mut(number)
         {
-            enqueue(&mut socket.unanswered, packet.clone(), fx);
-            SocketEvent::Request { id: packet.call.1, method }.write(number, &mut self.program.frames);
+            enqueue(&mut calls.unanswered, packet.clone(), fx);
+            write_reported_request(number, packet.call.1, method, &mut self.program.frames);
         }
     }
 }

@@ -6,23 +6,26 @@
 //!
 //! Times are nanoseconds on the program's clock. The [`Role`] decides what a frame means.
 
-mod clocks;
+mod machine;
 mod steps;
 mod tcp;
+mod variants;
 
-pub(crate) use clocks::variant;
+pub(crate) use machine::{Files, MachineHost};
 pub(crate) use steps::{Role, run_steps};
+pub(crate) use variants::variant;
 
-use crate::files::{Call, Files};
-use crate::frames::ToProgram;
-use crate::sockets::Sockets;
+use crate::frames::{ToProgram, file_answer};
 use core::fmt;
 use seaworthy_checker::record::timers::WAKE;
 use seaworthy_checker::record::{Note, ProgramNote, Site};
+use seaworthy_linux::{Clock, FileCall, Handle, Sockets};
 use seaworthy_program::{Death, DeathKind, Instance, StallKind, Thread};
+use seaworthy_runner::adapter::LOG;
 use seaworthy_runner::adapter::program::{Fx, Notebook, die};
 use sim_core::{DiskError, Span, WriteId};
 use std::sync::{Mutex, MutexGuard, PoisonError};
+use tcp::ReportedCalls;
 
 /// An instance of a program, with its clocks, its stalled threads, its files and its sockets.
 #[derive(Clone, Debug)]
@@ -31,13 +34,9 @@ pub(crate) struct RunningProgram {
     /// The frames for its next step.
     pub(crate) frames: Vec<u8>,
     pub(crate) files: Files,
-    pub(crate) sockets: Sockets,
-    /// The program's clock at its last step. Unlike the clock of the process, it never goes back.
-    now: u64,
-    /// How far it is ahead of the clock of the process.
-    ahead: u64,
-    wall_offset: u64,
-    /// The number of steps at that instant.
+    pub(crate) sockets: Sockets<MachineHost, ReportedCalls>,
+    clock: Clock,
+    /// The number of steps at the last reading of that clock.
     steps: u64,
     /// The number of its wake-ups since a step had frames or outputs.
     idle_wake_ups: u64,
@@ -85,15 +84,13 @@ impl RunningProgram {
         life: u32,
         fx: Fx<'_, '_>,
     ) -> (Self, bool) {
-        let (files, is_new_disk) = Files::mount(has_strict_files, fx);
+        let (files, is_new_disk) = Files::mount(LOG, has_strict_files, fx);
         let program = Self {
             instance: CloneableInstance(Mutex::new(instance)),
             frames: Vec::new(),
             files,
             sockets: Sockets::default(),
-            now: 0,
-            ahead: 0,
-            wall_offset: clocks::wall_offset(life, fx),
+            clock: Clock::start::<MachineHost>(life, fx),
             steps: 0,
             idle_wake_ups: 0,
             timer: None,
@@ -105,7 +102,7 @@ impl RunningProgram {
 
     /// Returns the time at which its clock was last read.
     pub(crate) const fn now(&self) -> u64 {
-        self.now
+        self.clock.now()
     }
 
     /// Returns the time of the program's own next timer.
@@ -115,19 +112,18 @@ impl RunningProgram {
 
     /// Sets the program's clock from that of the process, and returns its time.
     pub(crate) fn read_clock(&mut self, fx: Fx<'_, '_>) -> u64 {
-        let now = fx.clock().0.saturating_add(self.ahead);
-        self.ahead += self.now.saturating_sub(now);
-        if now > self.now {
-            self.now = now;
+        let before = self.clock.now();
+        let now = self.clock.read(fx);
+        if now > before {
             self.steps = 0;
         }
-        self.now
+        now
     }
 
     /// Sets the program's clock ahead to `time`, and at least by 1 ns. No stall gets shorter by that.
     pub(crate) fn skip_to(&mut self, time: u64) {
-        let skipped = time.saturating_sub(self.now).max(1);
-        self.ahead += skipped;
+        let skipped = time.saturating_sub(self.now()).max(1);
+        self.clock.skip(skipped);
         for thread in &mut self.stalled {
             thread.until += skipped;
         }
@@ -144,7 +140,7 @@ impl RunningProgram {
 
         self.wake = next;
         match next {
-            Some(next) => fx.set_timer(WAKE, Span::from_nanos(next.saturating_sub(self.now).max(1))),
+            Some(next) => fx.set_timer(WAKE, Span::from_nanos(next.saturating_sub(self.now()).max(1))),
             None => fx.cancel_timer(WAKE),
         }
     }
@@ -169,20 +165,20 @@ impl RunningProgram {
     pub(crate) fn call_file(
         &mut self,
         number: u64,
-        descriptor: u64,
-        call: Call<'_>,
+        handle: Handle,
+        call: FileCall<'_>,
         epoch: u64,
         fx: Fx<'_, '_>,
     ) {
-        if let Some(answer) = self.files.call(number, descriptor, call, epoch, fx) {
-            self.done(number, &answer);
+        if let Some(result) = self.files.call(number, handle, call, epoch, fx) {
+            self.done(number, &file_answer(result));
         }
     }
 
     /// Answers the call that waits for a sync. Returns false if the sync is not that of a file.
     pub(crate) fn end_sync(&mut self, sync: WriteId, result: Result<(), DiskError>, fx: Fx<'_, '_>) -> bool {
-        let Some((waiter, answer)) = self.files.end_sync(sync, result, fx) else { return false };
-        self.done(waiter, &answer);
+        let Some((waiter, result)) = self.files.end_sync(sync, result, fx) else { return false };
+        self.done(waiter, &file_answer(result));
         true
     }
 

@@ -63,7 +63,7 @@ fn step(role: &mut dyn Role, fx: Fx<'_, '_>) {
             Output::Line(line) => fx.note(ProgramNote::Printed(line.into()).into()),
             Output::Stalled { id, stall } => {
                 let program = role.program();
-                let until = program.now.saturating_add(stall.span.nanos());
+                let until = program.now().saturating_add(stall.span.nanos());
                 program.stalled.push(StalledThread { id, until, site: stall.site.clone(), kind: stall.kind });
                 fx.note(ProgramNote::Stalled(stall).into());
             }
@@ -80,7 +80,8 @@ fn step(role: &mut dyn Role, fx: Fx<'_, '_>) {
 impl RunningProgram {
     /// Lets the threads go on whose stalls are over. Returns false if one of those ends in a kill.
     fn continue_threads(&mut self, fx: Fx<'_, '_>) -> bool {
-        for thread in self.stalled.extract_if(.., |thread| thread.until <= self.now) {
+        let now = self.now();
+        for thread in self.stalled.extract_if(.., |thread| thread.until <= now) {
             if thread.kind == StallKind::Kill {
                 fx.keep_machine_running();
                 fx.stop();
@@ -95,7 +96,7 @@ impl RunningProgram {
     /// Gives the instance its frames for one step. Returns its next timer.
     fn step(&mut self, outputs: &mut Vec<Output>, fx: Fx<'_, '_>) -> Result<Option<u64>, Death> {
         // Keyed by the time, so that the program draws the same after an earlier event is removed.
-        let random = fx.draw(RANDOM, self.now ^ self.steps.reverse_bits(), u64::MAX);
+        let random = fx.draw(RANDOM, self.now() ^ self.steps.reverse_bits(), u64::MAX);
         self.steps += 1;
 
         let id = fx.id();
@@ -103,7 +104,8 @@ impl RunningProgram {
         let stalls = fx.notebook::<Notebook>().stalls(id);
         stalls.set_time(true_time);
 
-        let input = Input { now: self.now, wall_offset: self.wall_offset, random, frames: &self.frames };
+        let input =
+            Input { now: self.now(), wall_offset: self.clock.wall_offset(), random, frames: &self.frames };
         let result = self.instance.get().step(input, stalls, outputs);
         if !self.frames.is_empty() || !outputs.is_empty() {
             self.idle_wake_ups = 0;

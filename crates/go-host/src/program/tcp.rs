@@ -1,62 +1,71 @@
 //! Makes the calls of a program for its sockets, and passes on their events.
+//!
+//! A library can report the request or reply that its next write begins. The report is a [`Packet`] without
+//! bytes, and travels as the tag of that write.
 
 use super::RunningProgram;
-use crate::files::Files;
-use crate::sockets::{SocketCall, SocketEvent};
+use crate::frames::write_socket_event;
+use crate::packet::Packet;
+use seaworthy_linux::{Errno, SocketCall, SocketEvent};
 use seaworthy_runner::adapter::Message;
 use seaworthy_runner::adapter::program::Fx;
-use sim_core::tcp::{Event, SocketId};
+use sim_core::ProcessId;
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+/// The calls that a library has reported on one connection.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ReportedCalls {
+    /// The requests and replies whose bytes are not written yet.
+    pub(crate) unsent: VecDeque<Arc<Packet>>,
+    /// The requests that have arrived and have no reply, oldest first.
+    pub(crate) unanswered: VecDeque<Arc<Packet>>,
+}
+
+impl ReportedCalls {
+    /// Removes and returns the oldest request with this ID.
+    pub(crate) fn answer(&mut self, id: u64) -> Option<Arc<Packet>> {
+        let index = self.unanswered.iter().position(|request| request.call.1 == id)?;
+        self.unanswered.remove(index)
+    }
+}
 
 impl RunningProgram {
-    /// Makes a call for the socket with this number. Reported requests and replies are left to the role.
+    /// Makes a call for the socket with this number.
     pub(crate) fn call_socket(&mut self, number: u64, call: SocketCall<'_>, fx: Fx<'_, '_>) {
-        match (call, self.sockets.get(number)) {
-            (SocketCall::Listen { address, backlog }, _) => fx.listen(address, backlog),
-            (SocketCall::StopListening(address), _) => fx.stop_listening(address),
-            (SocketCall::Connect { client, server }, _) => match fx.connect(client, server) {
-                Some(id) => self.sockets.add(number, id),
-                None => SocketEvent::Unreachable.write(number, &mut self.frames),
-            },
-            (SocketCall::Request { .. } | SocketCall::Reply { .. }, _) | (_, None) => {}
+        let result = match call {
+            SocketCall::Send(bytes) => self.send(number, bytes, fx),
+            call => self.sockets.call(number, call, fx).map(drop),
+        };
 
-            (SocketCall::Accept, Some(socket)) => fx.accept(socket.id),
-            (SocketCall::Send(bytes), Some(socket)) => {
-                Files::note_message(fx);
-                socket.send(bytes, fx);
-            }
-            (SocketCall::Consume(count), Some(socket)) => fx.consume(socket.id, count),
-            (SocketCall::ShutDown, Some(socket)) => fx.shut_down(socket.id),
-            (SocketCall::Disconnect { is_abort }, Some(socket)) => {
-                if is_abort {
-                    fx.abort(socket.id);
-                } else {
-                    fx.close(socket.id);
-                }
-                self.sockets.remove(number);
-            }
-            (SocketCall::KeepAlive(keep_alive), Some(socket)) => fx.set_keep_alive(socket.id, keep_alive),
-            (SocketCall::Patience(patience), Some(socket)) => fx.set_patience(socket.id, patience),
+        // The program waits for no answer. It may still name a socket that it has failed to connect.
+        if result == Err(Errno::HostUnreachable) {
+            self.add_socket_event(number, SocketEvent::Failed(Errno::HostUnreachable));
         }
     }
 
-    /// Returns the program's number for the socket of an event, unless it has closed that socket.
-    pub(crate) fn socket_number(&mut self, id: SocketId, event: &Event<Message>) -> Option<u64> {
-        if let Event::Incoming { .. } = event {
-            self.sockets.add_incoming(id);
+    /// Writes bytes for which the window has room, with the reports that wait for them.
+    fn send(&mut self, number: u64, mut bytes: &[u8], fx: Fx<'_, '_>) -> Result<(), Errno> {
+        // Each call in a write needs a message, and where it begins is unknown. So all but the last get one
+        // byte.
+        while !bytes.is_empty()
+            && let Some(calls) = self.sockets.data_mut(number)
+            && let Some(packet) = calls.unsent.pop_front()
+        {
+            let (part, rest) = bytes.split_at(if calls.unsent.is_empty() { bytes.len() } else { 1 });
+            self.sockets.send(number, part, Some(Message::Program(packet)), fx)?;
+            bytes = rest;
         }
-        self.sockets.number_of(id)
+        self.sockets.call(number, SocketCall::Send(bytes), fx).map(drop)
+    }
+
+    /// Returns the process at the other end of a socket, unless that is the program's own.
+    pub(crate) fn remote_peer(&self, number: u64, fx: Fx<'_, '_>) -> Option<ProcessId> {
+        self.sockets.peer(number).filter(|peer| *peer != fx.id())
     }
 
     /// Passes on an event of the socket with this number in the next step.
-    pub(crate) fn add_socket_event(&mut self, number: u64, event: &Event<Message>) {
-        let event = match event {
-            Event::Incoming { local, remote } => SocketEvent::Incoming { local: *local, remote: *remote },
-            Event::Connected => SocketEvent::Connected,
-            Event::Data { bytes, .. } => SocketEvent::Data(bytes),
-            Event::Room(bytes) => SocketEvent::Room(*bytes),
-            Event::Ended => SocketEvent::Ended,
-            Event::Failed(failure) => SocketEvent::Failed(*failure),
-        };
-        event.write(number, &mut self.frames);
+    pub(crate) fn add_socket_event(&mut self, number: u64, event: SocketEvent<'_>) {
+        write_socket_event(number, event, &mut self.frames);
     }
 }

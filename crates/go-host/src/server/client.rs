@@ -111,8 +111,8 @@ impl ForeignProcess for ClientProcess {
     }
 
     fn on_socket(&mut self, socket: SocketId, event: &Event<Message>, fx: Fx<'_, '_>) {
-        if let Some(number) = self.program.socket_number(socket, event) {
-            self.program.add_socket_event(number, event);
+        if let Some((number, seen)) = self.program.sockets.on_event(socket, event) {
+            self.program.add_socket_event(number, seen);
             self.run(fx);
         }
     }

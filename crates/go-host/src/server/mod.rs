@@ -9,9 +9,8 @@ mod frames;
 mod node;
 
 use crate::error::ConnectError;
-use crate::frames::{FromProgram, REPLY_TO_NO_REQUEST, UNREADABLE_CALL};
+use crate::frames::{FromProgram, REPLY_TO_NO_REQUEST, SocketFrame, UNREADABLE_CALL};
 use crate::program::RunningProgram;
-use crate::sockets::SocketCall;
 use crate::value::Value;
 use client::ClientProcess;
 use node::ServerProcess;
@@ -64,16 +63,14 @@ impl Engine for GoEngine {
 /// If the frame is one of the package `sim`.
 fn system_call(program: &mut RunningProgram, frame: &Value<'_>, fx: Fx<'_, '_>) -> Result<(), Death> {
     match FromProgram::read(frame, 0) {
-        Some(FromProgram::Socket(number, call)) => {
-            let is_remote = program.sockets.get(number).is_some_and(|socket| socket.id.peer() != fx.id());
-            match call {
-                SocketCall::Request { .. } if is_remote => return Err(invalid_action(UNREADABLE_CALL)),
-                SocketCall::Reply { .. } if is_remote => return Err(invalid_action(REPLY_TO_NO_REQUEST)),
-                call => program.call_socket(number, call, fx),
-            }
-        }
-        Some(FromProgram::File { number, descriptor, call }) => {
-            program.call_file(number, descriptor, call, EPOCH, fx);
+        Some(FromProgram::Socket(number, frame)) => match frame {
+            SocketFrame::Call(call) => program.call_socket(number, call, fx),
+            _ if program.remote_peer(number, fx).is_none() => {}
+            SocketFrame::Request { .. } => return Err(invalid_action(UNREADABLE_CALL)),
+            SocketFrame::Reply { .. } => return Err(invalid_action(REPLY_TO_NO_REQUEST)),
+        },
+        Some(FromProgram::File { number, handle, call }) => {
+            program.call_file(number, handle, call, EPOCH, fx);
         }
         _ => return Err(invalid_action("a server or its client must not use the package `sim`")),
     }

@@ -2,9 +2,8 @@
 
 use super::frames::write_launch;
 use super::system_call;
-use crate::files::Files;
 use crate::frames::ToProgram;
-use crate::program::{Role, RunningProgram, run_steps};
+use crate::program::{Files, Role, RunningProgram, run_steps};
 use crate::value::Value;
 use seaworthy_program::{Death, Module, Thread};
 use seaworthy_runner::adapter::program::{ForeignProcess, Fx, die};
@@ -78,8 +77,8 @@ impl ForeignProcess for ServerProcess {
     }
 
     fn on_socket(&mut self, socket: SocketId, event: &Event<Message>, fx: Fx<'_, '_>) {
-        if let Some(number) = self.program.socket_number(socket, event) {
-            self.program.add_socket_event(number, event);
+        if let Some((number, seen)) = self.program.sockets.on_event(socket, event) {
+            self.program.add_socket_event(number, seen);
             self.run(fx);
         }
     }
@@ -120,6 +119,6 @@ impl ForeignProcess for ServerProcess {
 
 impl RunningNode for ServerProcess {
     fn has_disk_error(&self) -> bool {
-        self.program.files.has_failed
+        self.program.files.has_failed()
     }
 }

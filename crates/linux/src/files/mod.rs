@@ -123,12 +123,14 @@ impl<H: Host> Files<H> {
     }
 
     /// Makes a call, and returns its result. Returns `None` if the call waits for a sync: [`Self::end_sync`]
-    /// then returns the result with `waiter`, which can be the number of a thread.
+    /// then returns the result with `waiter`, which can be the number of a thread. `epoch` is the
+    /// [phase of the protocol](sim_core::Label::epoch), which keys the draws of that sync, or 0.
     pub fn call(
         &mut self,
         waiter: u64,
         handle: Handle,
         call: FileCall<'_>,
+        epoch: u64,
         fx: Fx<'_, '_, H>,
     ) -> Option<FileResult> {
         let answer = match self.serve(handle, call, fx) {
@@ -136,7 +138,7 @@ impl<H: Host> Files<H> {
             Err(errno) => return Some(Err(errno)),
         };
         let Some(request) = self.sync_after(handle, call, &answer) else { return Some(Ok(answer)) };
-        self.begin_sync(waiter, request, answer, fx);
+        self.begin_sync(waiter, request, answer, epoch, fx);
         None
     }
 

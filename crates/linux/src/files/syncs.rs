@@ -75,11 +75,11 @@ impl<H: Host> Files<H> {
         waiter: u64,
         request: SyncRequest,
         answer: FileAnswer,
+        epoch: u64,
         fx: Fx<'_, '_, H>,
     ) {
         let path = paths::of_inode(fx.tree(), request.coverage.scope.inode);
         let operation = self.record(FileAction::Sync, path, fx);
-        let epoch = H::epoch(fx);
         let sync = fx.sync_only(request.coverage, epoch);
         self.syncs.insert(sync, RunningSync { request, waiter, answer, operation });
     }

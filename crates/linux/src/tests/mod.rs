@@ -21,6 +21,9 @@ const SECOND: ProcessId = ProcessId(1);
 /// The number by which every call waits for its sync.
 const WAITER: u64 = 7;
 
+/// The epoch of every sync.
+const EPOCH: u64 = 0;
+
 /// The time of every update.
 const TIME: i64 = 1_000;
 
@@ -32,10 +35,6 @@ impl Host for TestHost {
 
     fn record(record: FileRecord, fx: &mut Effects<'_, Machine>) {
         fx.note(Note(record));
-    }
-
-    fn epoch(_: &mut Effects<'_, Machine>) -> u64 {
-        0
     }
 
     fn notebook<'a>(fx: &'a mut Effects<'_, Machine>) -> &'a mut Notebook {
@@ -129,7 +128,7 @@ impl Process for Machine {
 
     fn on_request(&mut self, call: Call, fx: &mut Effects<'_, Self>) {
         match call {
-            Call::File(handle, call) => self.file_result = self.files.call(WAITER, handle, call, fx),
+            Call::File(handle, call) => self.file_result = self.files.call(WAITER, handle, call, EPOCH, fx),
             Call::Socket(number, call) => self.socket_result = Some(self.sockets.call(number, call, fx)),
             Call::ReadClock => _ = self.clock.read(fx),
             Call::Skip(nanos) => self.clock.skip(nanos),

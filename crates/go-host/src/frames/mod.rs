@@ -2,11 +2,16 @@
 //!
 //! The program carries the other end, `go/sim/frames.go`, so the two never differ in version.
 
-use crate::files::Call;
-use crate::sockets::SocketCall;
+mod files;
+mod sockets;
+
+pub(crate) use files::file_answer;
+pub(crate) use sockets::{SocketFrame, write_reported_request, write_socket_event};
+
 use crate::value::Value;
 use seaworthy_checker::inference::cluster::{ObservedWrite, Status};
 use seaworthy_checker::record::{Hash64, Members};
+use seaworthy_linux::{FileCall, Handle};
 use sim_core::ProcessId;
 
 /// Why a call or a reported reply is invalid.
@@ -39,7 +44,7 @@ pub(crate) enum ToProgram {
     Snapshot,
     /// The number of a stall.
     Continue,
-    /// See [`SocketEvent`](crate::sockets::SocketEvent).
+    /// See [`write_socket_event`].
     Socket,
     /// Starts a server or a client: its number, that of all nodes, its arguments, environment and files.
     Launch,
@@ -124,11 +129,11 @@ pub(crate) enum FromProgram<'a> {
     },
     Status(Status),
     /// A call for the socket with this number.
-    Socket(u64, SocketCall<'a>),
+    Socket(u64, SocketFrame<'a>),
     File {
         number: u64,
-        descriptor: u64,
-        call: Call<'a>,
+        handle: Handle,
+        call: FileCall<'a>,
     },
 }
 
@@ -181,14 +186,14 @@ impl<'a> FromProgram<'a> {
                 commit: field(4).shifted(shift),
             }),
             10 => {
-                let (descriptor, call) = Call::read(frame.items().get(2..)?)?;
-                Self::File { number, descriptor, call }
+                let (handle, call) = files::read_call(frame.items().get(2..)?)?;
+                Self::File { number, handle, call }
             }
             12 => Self::Wrote { pairs: field(2).items(), meanings: meanings()? },
             13 => Self::Watch { number, name: field(2).text(), limit: field(3).number() },
             14 => Self::Ended { number, error: field(2).text() },
             11 => {
-                let (socket, call) = SocketCall::read(frame.items().get(1..)?)?;
+                let (socket, call) = SocketFrame::read(frame.items().get(1..)?)?;
                 Self::Socket(socket, call)
             }
             _ => return None,
