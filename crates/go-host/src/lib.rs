@@ -17,6 +17,7 @@
 //! | `value.rs`, `frames/`, `description.rs` | the protocol, and what a library declares in it |
 //! | `program/` | what all three share: steps, stalls, deaths, and a machine of `seaworthy-linux` |
 //! | `library/`, `packet.rs` | a library node, and the calls between such nodes |
+//! | `inference/` | the records of a library node, from what it is seen to do |
 //! | `server/` | a server and a client: Go as an engine of `seaworthy-server` |
 //!
 //! # To add
@@ -31,6 +32,7 @@
 mod description;
 mod error;
 mod frames;
+mod inference;
 mod library;
 mod packet;
 mod program;

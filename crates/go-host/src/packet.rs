@@ -1,7 +1,7 @@
 //! A call between two library nodes, or its reply, as a message of the simulator.
 
+use crate::inference::ObservedCall;
 use core::any::Any;
-use seaworthy_checker::inference::cluster::ObservedCall;
 use seaworthy_checker::record::MessageFacts;
 use seaworthy_runner::adapter::program::ForeignMessage;
 use std::sync::Arc;

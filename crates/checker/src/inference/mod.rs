@@ -38,8 +38,6 @@
 //! assert_eq!(inferred, [Inferred::Append { from: 1 }, Inferred::Commit { index: 1 }]);
 //! ```
 
-#[doc(hidden)]
-pub mod cluster;
 mod rules;
 #[cfg(test)]
 mod tests;

@@ -8,8 +8,8 @@ mod sockets;
 pub(crate) use files::file_answer;
 pub(crate) use sockets::{SocketFrame, write_reported_request, write_socket_event};
 
+use crate::inference::{ObservedWrite, Status};
 use crate::value::Value;
-use seaworthy_checker::inference::cluster::{ObservedWrite, Status};
 use seaworthy_checker::record::{Hash64, Members};
 use seaworthy_linux::{FileCall, Handle};
 use sim_core::ProcessId;

@@ -116,7 +116,7 @@ impl Calls {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use seaworthy_checker::inference::cluster::ObservedCall;
+    use crate::inference::ObservedCall;
     use seaworthy_checker::record::MessageFacts;
 
     const CALLER: ProcessId = ProcessId(1);

@@ -4,8 +4,8 @@
 //! crash can leave an incomplete end, which no write has been told to be durable.
 
 use crate::frames::FromProgram;
+use crate::inference::ObservedWrite;
 use crate::value::Value;
-use seaworthy_checker::inference::cluster::ObservedWrite;
 use seaworthy_checker::record::{Frame, Note};
 use seaworthy_runner::adapter::LOG;
 use seaworthy_runner::adapter::program::Fx;

@@ -36,6 +36,7 @@ pub use connect::implementation;
 pub use methods::is_answer_field;
 
 use crate::frames::{FromProgram, ToProgram};
+use crate::inference::{ClusterInference, NodeInference};
 use crate::packet::Packet;
 use crate::program::{Files, Role, RunningProgram, run_steps, variant};
 use crate::value::Value;
@@ -47,7 +48,6 @@ use machine::StateMachine;
 use methods::Inbox;
 use requests::OpenRequests;
 use seaworthy_checker::cluster_state::NodeState;
-use seaworthy_checker::inference::cluster::{ClusterInference, NodeInference};
 use seaworthy_checker::record::Note;
 use seaworthy_kv::Machine;
 use seaworthy_program::{Death, Frame, Thread};

@@ -3,8 +3,8 @@
 
 use super::{BOOLEAN, Fields, LIST, NUMBER, Path, plain};
 use crate::frames::hash_in;
+use crate::inference::ObservedCall;
 use crate::value::Value;
-use seaworthy_checker::inference::cluster::ObservedCall;
 use seaworthy_checker::record::MessageFacts;
 use sim_core::ProcessId;
 use std::collections::VecDeque;

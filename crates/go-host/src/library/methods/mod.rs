@@ -10,9 +10,9 @@ pub(super) use envelopes::Inbox;
 
 use crate::description::MethodDescription;
 use crate::frames::hash_in;
+use crate::inference::ObservedCall;
 use crate::value::Value;
 use envelopes::Envelope;
-use seaworthy_checker::inference::cluster::ObservedCall;
 use seaworthy_checker::record::MessageFacts;
 
 /// The positions that lead to a field, through nested structs.

@@ -21,12 +21,12 @@ mod tests;
 mod voters;
 mod writes;
 
-pub use observations::{ObservedCall, ObservedWrite, Status, Visibility};
+pub(crate) use observations::{ObservedCall, ObservedWrite, Status, Visibility};
 
-use super::{Evidence, Inferred, Known, LogSource, Rules};
-use crate::cluster_state::{ClusterState, LogState, NodeState};
-use crate::record::{Hash64, Members, MessageFacts, Note, ProgramNote, Record, Role};
 use entries::SentEntries;
+use seaworthy_checker::cluster_state::{ClusterState, LogState, NodeState};
+use seaworthy_checker::inference::{Evidence, Inferred, Known, LogSource, Rules};
+use seaworthy_checker::record::{Hash64, Members, MessageFacts, Note, ProgramNote, Record, Role};
 use sim_core::{ProcessId, Stamp, VirtualTime};
 use std::collections::BTreeMap;
 
@@ -39,7 +39,7 @@ const RULES: Rules =
 
 /// What is known about all nodes.
 #[derive(Clone, Debug)]
-pub struct ClusterInference {
+pub(crate) struct ClusterInference {
     cluster: ClusterState,
     histories: Vec<NodeHistory>,
     sent: SentEntries,
@@ -103,7 +103,7 @@ impl Default for ClusterInference {
 }
 
 /// Takes the observations of one node, and collects the notes that follow from them.
-pub struct NodeInference<'a> {
+pub(crate) struct NodeInference<'a> {
     all: &'a mut ClusterInference,
     id: ProcessId,
     shows: Visibility,
@@ -112,7 +112,7 @@ pub struct NodeInference<'a> {
 
 impl ClusterInference {
     /// Begins a run, unless another node has done so.
-    pub fn begin(&mut self, nodes: u16, founders: impl FnOnce() -> Members) {
+    pub(crate) fn begin(&mut self, nodes: u16, founders: impl FnOnce() -> Members) {
         if self.histories.is_empty() {
             let histories = vec![NodeHistory::default(); nodes.into()];
             *self = Self {
@@ -125,31 +125,31 @@ impl ClusterInference {
     }
 
     /// Returns the inference for one node.
-    pub fn observe(&mut self, id: ProcessId, shows: Visibility) -> NodeInference<'_> {
+    pub(crate) fn observe(&mut self, id: ProcessId, shows: Visibility) -> NodeInference<'_> {
         assert!(id.index() < self.histories.len(), "a run begins before its nodes are observed");
         NodeInference { all: self, id, shows, notes: Vec::new() }
     }
 
     /// Returns the state of a node after all notes so far.
-    pub fn node(&self, id: ProcessId) -> &NodeState {
+    pub(crate) fn node(&self, id: ProcessId) -> &NodeState {
         &self.cluster.nodes[id.index()]
     }
 
     /// Returns whether the nodes may encode their commands, so that calls say nothing about their logs.
-    pub const fn has_opaque_entries(&self) -> bool {
+    pub(crate) const fn has_opaque_entries(&self) -> bool {
         self.sent.are_opaque()
     }
 
     /// Returns whether a call asks for votes in a term in which the node has just voted for another. Such a
     /// request, which a thread makes with a term that it has read too late, shows no vote of the node for
     /// itself.
-    pub fn is_stray(&self, id: ProcessId, call: MessageFacts) -> bool {
+    pub(crate) fn is_stray(&self, id: ProcessId, call: MessageFacts) -> bool {
         let MessageFacts::RequestVote { term, .. } = call else { return false };
         self.histories[id.index()].granted.contains(&term)
     }
 
     /// Returns the leader of the node's term, if the node has heard from it.
-    pub fn leader_of(&self, id: ProcessId) -> Option<ProcessId> {
+    pub(crate) fn leader_of(&self, id: ProcessId) -> Option<ProcessId> {
         self.histories[id.index()]
             .leader
             .filter(|(term, _)| *term == self.node(id).term)
@@ -171,7 +171,7 @@ impl ClusterInference {
 
 impl NodeInference<'_> {
     /// Returns the notes, in order.
-    pub fn finish(mut self) -> Vec<Note> {
+    pub(crate) fn finish(mut self) -> Vec<Note> {
         assert!(self.node().up, "the first observation of a node is its start");
         self.keep();
         self.notes
@@ -231,7 +231,7 @@ impl NodeInference<'_> {
     }
 
     /// The node starts. `written` is the number of the last write on its disk.
-    pub fn boot(&mut self, life: u32, is_wiped: bool, written: u64) {
+    pub(crate) fn boot(&mut self, life: u32, is_wiped: bool, written: u64) {
         if is_wiped {
             self.all.cluster.nodes[self.id.index()] =
                 ClusterState::new(1).nodes.pop().expect("the cluster has one node");

@@ -1,7 +1,7 @@
-//! Tests that no node can trigger an assertion. The runner's `adapter/program/tests/` tests the verdicts.
+//! Tests that no node can trigger an assertion. The crate's `src/tests/` tests the verdicts.
 
 use super::{ClusterInference, NodeInference, ObservedCall, ObservedWrite, Status, Visibility};
-use crate::record::{Effect, Hash64, Members, MessageFacts};
+use seaworthy_checker::record::{Effect, Hash64, Members, MessageFacts};
 use sim_core::{ProcessId, RandomStream};
 
 const NODES: [ProcessId; 3] = [ProcessId(0), ProcessId(1), ProcessId(2)];

@@ -1,8 +1,8 @@
 //! What the state machine of a node shows: applied entries and snapshots.
 
 use super::NodeInference;
-use crate::inference::Evidence;
-use crate::record::{Effect, Hash64, Note, ProgramNote, SnapshotFacts};
+use seaworthy_checker::inference::Evidence;
+use seaworthy_checker::record::{Effect, Hash64, Note, ProgramNote, SnapshotFacts};
 
 /// The number of committed entries kept below every log, for a node that goes back to an old snapshot.
 const OLD_ENTRIES: u64 = 4_096;
@@ -65,7 +65,7 @@ impl NodeInference<'_> {
     /// The node applies a command, or with [`Hash64::NOOP`] an entry without one. `states` are the hashes of
     /// its state machine before and after. `leader_term` is the highest term of a leader whose call it
     /// handles.
-    pub fn applies(
+    pub(crate) fn applies(
         &mut self,
         (index, command): (u64, Hash64),
         states: (Hash64, Hash64),
@@ -149,7 +149,7 @@ impl NodeInference<'_> {
     }
 
     /// The node has a snapshot of what it had applied at `index`. It is checked when a node restores it.
-    pub fn took_snapshot(&mut self, index: u64) {
+    pub(crate) fn took_snapshot(&mut self, index: u64) {
         if index <= self.covered() {
             return;
         }
@@ -170,7 +170,7 @@ impl NodeInference<'_> {
     }
 
     /// The node has replaced its state machine by a snapshot.
-    pub fn restores(&mut self, index: u64, state: Hash64, leader_term: u64) {
+    pub(crate) fn restores(&mut self, index: u64, state: Hash64, leader_term: u64) {
         self.follows(leader_term);
         let had_state = core::mem::replace(&mut self.history().has_state, true);
         if !self.shows.stores && index > self.all.committed.last_index() {

@@ -1,50 +1,50 @@
 //! What a source can observe of a node from outside. Indexes count from 1.
 
-use crate::record::{Hash64, Members, MessageFacts};
+use seaworthy_checker::record::{Hash64, Members, MessageFacts};
 use sim_core::ProcessId;
 
 /// What a node shows of itself, besides the entries that it applies.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Visibility {
+pub(crate) struct Visibility {
     /// It says what its writes mean.
-    pub stores: bool,
+    pub(crate) stores: bool,
     /// It reports its role.
-    pub status: bool,
+    pub(crate) status: bool,
     /// Its requests for votes, and their replies, are recognised.
-    pub votes: bool,
+    pub(crate) votes: bool,
     /// The entries in its calls are recognised.
-    pub entries: bool,
+    pub(crate) entries: bool,
 }
 
 /// A call from one node to another.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ObservedCall {
+pub(crate) struct ObservedCall {
     /// The message of Raft that it carries.
-    pub facts: MessageFacts,
+    pub(crate) facts: MessageFacts,
     /// Whether the facts have the true position in the log, instead of 0.
-    pub has_position: bool,
+    pub(crate) has_position: bool,
     /// The term and the command of each entry, if they were recognised.
-    pub entries: Vec<(u64, Hash64)>,
+    pub(crate) entries: Vec<(u64, Hash64)>,
     /// Whether one of them has any text, which may be a command in the node's own encoding.
-    pub has_text: bool,
+    pub(crate) has_text: bool,
 }
 
 /// What a node says about itself, if it can.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Status {
+pub(crate) struct Status {
     /// Its current term.
-    pub term: u64,
+    pub(crate) term: u64,
     /// Whether it is the leader.
-    pub leads: bool,
+    pub(crate) leads: bool,
     /// Whether it is a candidate.
-    pub campaigns: bool,
+    pub(crate) campaigns: bool,
     /// Its commit index. It counts only with [`Visibility::stores`].
-    pub commit: u64,
+    pub(crate) commit: u64,
 }
 
 /// What a part of a write means.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ObservedWrite {
+pub(crate) enum ObservedWrite {
     /// It stores the current term.
     Term(u64),
     /// It stores a vote.

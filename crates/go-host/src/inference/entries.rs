@@ -4,7 +4,7 @@
 //! order.
 
 use super::{NodeInference, ObservedCall, TERMS_MAX};
-use crate::record::{Hash64, MessageFacts};
+use seaworthy_checker::record::{Hash64, MessageFacts};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 

@@ -2,13 +2,13 @@
 
 use super::entries::Position;
 use super::{NodeInference, ObservedCall, remember};
-use crate::record::{MessageFacts, ProgramNote, Role};
-use crate::violation::{BrokenRule, Facts};
+use seaworthy_checker::record::{MessageFacts, ProgramNote, Role};
+use seaworthy_checker::violation::{BrokenRule, Facts};
 use sim_core::ProcessId;
 
 impl NodeInference<'_> {
     /// The node is about to make a call.
-    pub fn calls(&mut self, observed: &ObservedCall) {
+    pub(crate) fn calls(&mut self, observed: &ObservedCall) {
         let observed = &*self.all.sent.with_recorded_terms(observed);
         match observed.facts {
             MessageFacts::RequestVote { term, last_index, last_term, .. } => {
@@ -37,7 +37,7 @@ impl NodeInference<'_> {
     }
 
     /// The node is about to reply to a call, without an error.
-    pub fn replies(&mut self, caller: ProcessId, call: &ObservedCall, reply: MessageFacts) {
+    pub(crate) fn replies(&mut self, caller: ProcessId, call: &ObservedCall, reply: MessageFacts) {
         let call = &*self.all.sent.with_recorded_terms(call);
         match (call.facts, reply) {
             (_, MessageFacts::RequestVoteResponse { term, granted }) => {
@@ -176,7 +176,7 @@ impl NodeInference<'_> {
     }
 
     /// The node has started. If it is the only voter, it makes no calls, and counts as the leader at once.
-    pub fn lead_if_alone(&mut self) {
+    pub(crate) fn lead_if_alone(&mut self) {
         if !self.shows.status && self.all.founders.voters == [self.id] {
             let term = self.node().term + 1;
             self.uses_term(term);

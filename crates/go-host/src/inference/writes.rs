@@ -1,12 +1,12 @@
 //! What the writes and the status of a node show.
 
 use super::{NodeInference, ObservedWrite, Status, remember};
-use crate::inference::Evidence;
-use crate::record::{Hash64, Note, Role};
+use seaworthy_checker::inference::Evidence;
+use seaworthy_checker::record::{Hash64, Note, Role};
 
 impl NodeInference<'_> {
     /// The write with this number is durable. One that was reported before a crash is ignored.
-    pub fn wrote(&mut self, number: u64, meanings: &[ObservedWrite]) {
+    pub(crate) fn wrote(&mut self, number: u64, meanings: &[ObservedWrite]) {
         if number <= self.history().written || !self.shows.stores {
             return;
         }
@@ -15,7 +15,7 @@ impl NodeInference<'_> {
     }
 
     /// A write with these meanings is durable.
-    pub fn stored(&mut self, meanings: &[ObservedWrite]) {
+    pub(crate) fn stored(&mut self, meanings: &[ObservedWrite]) {
         if !self.shows.stores {
             return;
         }
@@ -72,7 +72,7 @@ impl NodeInference<'_> {
     }
 
     /// The status of the node has changed. `state` is the hash of its state machine.
-    pub fn reports_status(&mut self, status: Status, state: Hash64) {
+    pub(crate) fn reports_status(&mut self, status: Status, state: Hash64) {
         self.uses_term(status.term);
         // A leader that steps down may write its new term before it changes its role.
         let won = &mut self.history().won;

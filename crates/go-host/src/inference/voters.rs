@@ -4,8 +4,8 @@
 //! before or after its write. So here the node may use any configuration that it could still have.
 
 use super::NodeInference;
-use crate::record::{Members, ProgramNote};
-use crate::violation::{BrokenRule, Facts, Quorum};
+use seaworthy_checker::record::{Members, ProgramNote};
+use seaworthy_checker::violation::{BrokenRule, Facts, Quorum};
 
 impl NodeInference<'_> {
     /// Returns the configurations in the node's log, newest first, down to the last one before index `since`.
@@ -40,12 +40,12 @@ impl NodeInference<'_> {
     }
 
     /// The node is asked to change the members. It may use the new ones before any write shows them.
-    pub fn is_asked_to_change(&mut self) {
+    pub(crate) fn is_asked_to_change(&mut self) {
         self.history().unstored_changes += 1;
     }
 
     /// The node has stored such a change, or refused it.
-    pub fn settles_change(&mut self) {
+    pub(crate) fn settles_change(&mut self) {
         let unstored = &mut self.history().unstored_changes;
         *unstored = unstored.saturating_sub(1);
     }
