@@ -1,6 +1,6 @@
 //! What the state machine of a node shows: applied entries and snapshots.
 
-use super::NodeInference;
+use super::{NodeInference, ObservedApply};
 use seaworthy_checker::inference::Evidence;
 use seaworthy_checker::record::{Effect, Hash64, Note, ProgramNote, SnapshotFacts};
 
@@ -62,16 +62,9 @@ impl NodeInference<'_> {
         }
     }
 
-    /// The node applies a command, or with [`Hash64::NOOP`] an entry without one. `states` are the hashes of
-    /// its state machine before and after. `leader_term` is the highest term of a leader whose call it
-    /// handles.
-    pub(crate) fn applies(
-        &mut self,
-        (index, command): (u64, Hash64),
-        states: (Hash64, Hash64),
-        effect: Effect,
-        leader_term: u64,
-    ) {
+    /// The node applies an entry. `leader_term` is the highest term of a leader whose call it handles.
+    pub(crate) fn applies(&mut self, entry: ObservedApply, leader_term: u64) {
+        let ObservedApply { index, command, before, after, effect } = entry;
         self.follows(leader_term);
         let had_state = core::mem::replace(&mut self.history().has_state, true);
         if !had_state && self.node().applied > 0 {
@@ -82,13 +75,13 @@ impl NodeInference<'_> {
         }
 
         let last_empty = index - u64::from(command != Hash64::NOOP && index > 0);
-        self.apply_empty_entries(last_empty, states.0);
+        self.apply_empty_entries(last_empty, before);
         if command != Hash64::NOOP || index > self.node().applied {
             let term = self.entry(index).map_or_else(|| self.node().term, |(term, _)| term);
-            self.note_apply(index, term, command, states.1, effect);
+            self.note_apply(index, term, command, after, effect);
         }
         if self.shows.stores {
-            self.apply_empty_entries(self.node().commit, states.1);
+            self.apply_empty_entries(self.node().commit, after);
         }
     }
 

@@ -21,7 +21,7 @@ mod tests;
 mod voters;
 mod writes;
 
-pub(crate) use observations::{ObservedCall, ObservedWrite, Status, Visibility};
+pub(crate) use observations::{ObservedApply, ObservedCall, ObservedWrite, Status, Visibility};
 
 use entries::SentEntries;
 use seaworthy_checker::cluster_state::{ClusterState, LogState, NodeState};

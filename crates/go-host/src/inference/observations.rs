@@ -1,6 +1,6 @@
 //! What a source can observe of a node from outside. Indexes count from 1.
 
-use seaworthy_checker::record::{Hash64, Members, MessageFacts};
+use seaworthy_checker::record::{Effect, Hash64, Members, MessageFacts};
 use sim_core::ProcessId;
 
 /// What a node shows of itself, besides the entries that it applies.
@@ -77,4 +77,19 @@ pub(crate) enum ObservedWrite {
         /// The last index that the snapshot covers.
         index: u64,
     },
+}
+
+/// An entry that a node applies.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ObservedApply {
+    /// Its index.
+    pub(crate) index: u64,
+    /// The hash of its command, or [`Hash64::NOOP`] if it has none.
+    pub(crate) command: Hash64,
+    /// The hash of the state machine before the entry.
+    pub(crate) before: Hash64,
+    /// Its hash after the entry.
+    pub(crate) after: Hash64,
+    /// What the entry did.
+    pub(crate) effect: Effect,
 }

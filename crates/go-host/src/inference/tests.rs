@@ -1,6 +1,8 @@
 //! Tests that no node can trigger an assertion. The crate's `src/tests/` tests the verdicts.
 
-use super::{ClusterInference, NodeInference, ObservedCall, ObservedWrite, Status, Visibility};
+use super::{
+    ClusterInference, NodeInference, ObservedApply, ObservedCall, ObservedWrite, Status, Visibility,
+};
 use seaworthy_checker::record::{Effect, Hash64, Members, MessageFacts};
 use sim_core::{ProcessId, RandomStream};
 
@@ -42,7 +44,10 @@ fn observe_anything(node: &mut NodeInference<'_>, number: u32, stream: &mut Rand
         6 => {
             node.replies(peer, &append, MessageFacts::AppendEntriesAccepted { term, match_index: index + 2 })
         }
-        7..=9 => node.applies((index, command), (state, state), Effect::Carried, term),
+        7..=9 => {
+            let effect = Effect::Carried;
+            node.applies(ObservedApply { index, command, before: state, after: state, effect }, term);
+        }
         10 => node.took_snapshot(index),
         11 => node.restores(index, state, term),
         12 => node.reports_status(Status { term, leads: flag, campaigns: !flag, commit: index }, state),
@@ -86,7 +91,11 @@ fn a_received_snapshot_covers_the_log_even_if_the_node_applies_its_entries_first
 
     node.boot(1, false, 0);
     node.stored(&[ObservedWrite::Term(1), entry, ObservedWrite::Snapshot { index: 1 }]);
-    node.applies((1, Hash64(7)), (Hash64(0), Hash64(1)), Effect::Carried, 1);
+    let effect = Effect::Carried;
+    node.applies(
+        ObservedApply { index: 1, command: Hash64(7), before: Hash64(0), after: Hash64(1), effect },
+        1,
+    );
     node.restores(1, Hash64(1), 1);
     node.stored(&[ObservedWrite::Removed { first: 1, last: 1 }]);
     node.finish();

@@ -2,6 +2,7 @@
 
 use super::{LibraryProcess, evidence, known};
 use crate::frames::OwnState;
+use crate::inference::ObservedApply;
 use seaworthy_checker::record::{Effect, Hash64, ProgramNote};
 use seaworthy_kv::Answer;
 use seaworthy_runner::adapter::program::{Fx, Notebook, invalid};
@@ -12,9 +13,9 @@ impl LibraryProcess {
         let before = self.machine.state();
         let leader_term = self.leader_term();
         let Some(command) = command else {
-            let entry = (index, Hash64::NOOP);
-            return self
-                .observe(fx, |node| node.applies(entry, (before, before), Effect::Carried, leader_term));
+            let effect = Effect::Carried;
+            let entry = ObservedApply { index, command: Hash64::NOOP, before, after: before, effect };
+            return self.observe(fx, |node| node.applies(entry, leader_term));
         };
         if index == 0 {
             invalid("the node applies a command before the first index: set `Program.CountsFromZero`", fx);
@@ -27,7 +28,8 @@ impl LibraryProcess {
 
         let hash = Hash64::of_command(&command);
         let after = self.machine.state();
-        self.observe(fx, |node| node.applies((index, hash), (before, after), effect, leader_term));
+        let entry = ObservedApply { index, command: hash, before, after, effect };
+        self.observe(fx, |node| node.applies(entry, leader_term));
         self.machine.answer(hash, &Answer::Done(response), index, fx);
     }
 
