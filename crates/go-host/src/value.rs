@@ -34,7 +34,8 @@ fn put_varint(out: &mut Vec<u8>, mut number: u64) {
 impl<'a> Value<'a> {
     /// Parses bytes that hold exactly one value.
     pub(crate) fn parse(mut bytes: &'a [u8]) -> Option<Self> {
-        Self::read(&mut bytes, 0, &mut false).filter(|_| bytes.is_empty())
+        let value = Self::read(&mut bytes, 0, &mut false)?;
+        bytes.is_empty().then_some(value)
     }
 
     /// Returns whether [`DEPTH_MAX`] keeps these bytes from being parsed.

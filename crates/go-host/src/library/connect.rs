@@ -161,8 +161,9 @@ fn recognition(methods: &[Method], shows: Visibility, lacks_commands: bool) -> R
     if !shows.stores {
         let stored = vec![LeaderAppendOnly, MonotonicDurableTerm, NoTruncationBelowCommit];
         unchecked.push((stored, "the program does not say what its writes mean".to_string()));
-        unchecked
-            .extend(unchecked_in_calls(methods, shows).map(|(properties, why)| (properties, escaped(&why))));
+        for (properties, why) in unchecked_in_calls(methods, shows) {
+            unchecked.push((properties, escaped(&why)));
+        }
     }
 
     if lacks_commands {
@@ -184,50 +185,61 @@ fn recognition(methods: &[Method], shows: Visibility, lacks_commands: bool) -> R
 }
 
 /// Returns the properties that the calls of a program say too little about, with the reasons.
-fn unchecked_in_calls(
-    methods: &[Method],
-    shows: Visibility,
-) -> impl Iterator<Item = (Vec<Property>, String)> {
+fn unchecked_in_calls(methods: &[Method], shows: Visibility) -> Vec<(Vec<Property>, String)> {
     use Property::*;
-    let name =
-        |is_it: fn(&Method) -> bool| methods.iter().find(|method| is_it(method)).map(|method| &method.name);
-    let entries = (!shows.entries).then(|| {
-        let fields = "the fields `PrevLogIndex`, `PrevLogTerm` and `Entries` with a `Term`, \
-                      and a reply with `Success`";
-        let why = name(Method::hides_entries).map_or_else(
-            || format!("no AppendEntries has {fields}"),
-            |name| format!("{name} may carry entries, but is no AppendEntries with {fields}"),
-        );
-        let twice = name(|method| method.has_two_indexes)
-            .map(|name| format!("the entries of {name} have two indexes"));
-        let odd = methods.iter().filter(|method| method.hides_entries()).find_map(|method| {
-            Some(format!(
-                "the field `{}` in the reply to {} is not a `bool`",
-                method.odd_answer.as_ref()?,
-                method.name
-            ))
-        });
-        (vec![LogMatching, LeaderCompleteness], twice.or(odd).unwrap_or(why))
-    });
+    let mut unchecked = Vec::new();
+    if !shows.entries {
+        unchecked.push((vec![LogMatching, LeaderCompleteness], why_entries_are_hidden(methods)));
+    }
 
     // Only a request for votes shows where the log of a new leader ends.
-    let votes = (!shows.votes).then(|| {
+    if !shows.votes {
         let doubt = methods.iter().find_map(|method| method.doubt.clone());
         let properties =
             if shows.entries { vec![DurableVote, LeaderCompleteness] } else { vec![DurableVote] };
-        (properties, doubt.unwrap_or_else(|| "no method is recognised as RequestVote".to_string()))
-    });
-    let logs = name(|method| method.kind == MethodKind::Vote && !method.has_position())
-        .filter(|_| shows.entries)
-        .map(|name| {
-            (vec![LeaderCompleteness], format!("{name} lacks the fields `LastLogIndex` and `LastLogTerm`"))
-        });
+        unchecked.push((
+            properties,
+            doubt.unwrap_or_else(|| "no method is recognised as RequestVote".to_string()),
+        ));
+    }
+    if shows.entries
+        && let Some(name) =
+            first_name(methods, |method| method.kind == MethodKind::Vote && !method.has_position())
+    {
+        let why = format!("{name} lacks the fields `LastLogIndex` and `LastLogTerm`");
+        unchecked.push((vec![LeaderCompleteness], why));
+    }
 
-    let leaders = name(Method::may_be_heartbeat).filter(|_| !shows.votes && !shows.status).map(|name| {
-        (
-            vec![Convergence],
-            format!("an idle leader may call only {name}, and no votes show who leads: set `Program.Status`"),
-        )
-    });
-    [entries, votes, logs, leaders].into_iter().flatten()
+    if !shows.votes
+        && !shows.status
+        && let Some(name) = first_name(methods, Method::may_be_heartbeat)
+    {
+        let why =
+            format!("an idle leader may call only {name}, and no votes show who leads: set `Program.Status`");
+        unchecked.push((vec![Convergence], why));
+    }
+    unchecked
+}
+
+fn why_entries_are_hidden(methods: &[Method]) -> String {
+    if let Some(name) = first_name(methods, |method| method.has_two_indexes) {
+        return format!("the entries of {name} have two indexes");
+    }
+    for method in methods.iter().filter(|method| method.hides_entries()) {
+        if let Some(field) = &method.odd_answer {
+            return format!("the field `{field}` in the reply to {} is not a `bool`", method.name);
+        }
+    }
+
+    let fields = "the fields `PrevLogIndex`, `PrevLogTerm` and `Entries` with a `Term`, \
+                  and a reply with `Success`";
+    match first_name(methods, Method::hides_entries) {
+        Some(name) => format!("{name} may carry entries, but is no AppendEntries with {fields}"),
+        None => format!("no AppendEntries has {fields}"),
+    }
+}
+
+/// Returns the name of the first method that fits.
+fn first_name(methods: &[Method], fits: fn(&Method) -> bool) -> Option<&str> {
+    methods.iter().find(|method| fits(method)).map(|method| method.name.as_str())
 }

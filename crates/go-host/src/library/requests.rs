@@ -1,4 +1,8 @@
 //! What clients and scenario steps ask of a program, and its answers.
+//!
+//! A program says when it refuses a request, but not when it accepts one. A request counts as accepted when
+//! the leader's log shows its command or its change. If two open requests fit one entry, their steps learn
+//! that the answer is ambiguous.
 
 use super::{LibraryProcess, evidence, known};
 use crate::frames::{ToProgram, command_text};
@@ -179,7 +183,8 @@ impl LibraryProcess {
     pub(super) fn serve_request(&mut self, request: Request, fx: Fx<'_, '_>) {
         match request {
             Request::EndStalls => {
-                if self.program.end_stalls() {
+                let had_stalls = self.program.end_stalls();
+                if had_stalls {
                     self.run(fx);
                 }
             }

@@ -1,4 +1,7 @@
 //! The calls that a program expects to return, such as those of its state machine.
+//!
+//! A call that takes longer than its limit ends the process. Only the time counts in which the node is not
+//! paused, and waits for no stall and no write: a call with a limit of 1 s survives a pause of a minute.
 
 use super::LibraryProcess;
 use seaworthy_program::{Death, DeathKind, Frame};

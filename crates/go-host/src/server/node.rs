@@ -99,7 +99,8 @@ impl ForeignProcess for ServerProcess {
     fn on_request(&mut self, request: Request, fx: Fx<'_, '_>) {
         match request {
             Request::EndStalls => {
-                if self.program.end_stalls() {
+                let had_stalls = self.program.end_stalls();
+                if had_stalls {
                     self.run(fx);
                 }
             }

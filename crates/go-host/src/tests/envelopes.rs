@@ -1,6 +1,6 @@
 //! Messages in the style of etcd show what calls and their replies do.
 
-use super::script::{Script, Signature, numbers};
+use super::script::{Script, Signature, at_once, numbers};
 use crate::value::Value;
 use seaworthy_checker::record::Note;
 use seaworthy_checker::violation::{Property, RuleId};
@@ -20,7 +20,7 @@ fn send(script: Script, nodes: (u64, u64), fields: [i64; 6], entries: &[(u64, &s
     message.push(Value::list(
         entries.iter().map(|(term, text)| Value::list([Value::from(*term), (*text).into()])),
     ));
-    script.call_late(nodes, 0, message, (&[0], 0))
+    script.call_late(nodes, 0, message, at_once(&[0]))
 }
 
 /// Node 1 votes for a node whose log is empty.

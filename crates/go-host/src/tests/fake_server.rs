@@ -214,12 +214,14 @@ impl Instance for Fake {
                 self.world.lock().unwrap().made.push(answer.at(&[0]).number() == 0);
             } else if is(ToProgram::Task) {
                 self.answer(&frame, input.now, outputs)?;
-            } else if let Some(kind) = self.at_signal.filter(|_| is(ToProgram::Signal)) {
+            } else if is(ToProgram::Signal)
+                && let Some(kind) = self.at_signal
+            {
                 return Err(death(kind));
             }
         }
 
-        match self.exiting.map(|_| 2_000_000_000) {
+        match self.exiting.is_some().then_some(2_000_000_000) {
             Some(time) if time <= input.now => Err(death(DeathKind::Exit)),
             timer => Ok(timer.or_else(|| self.report_entries(input.now, outputs))),
         }

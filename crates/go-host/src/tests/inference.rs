@@ -1,7 +1,7 @@
 //! Tests the inference from calls: legal runs pass in any order of the evidence, and the illegal ones next to
 //! them fail.
 
-use super::script::{APPEND, Script, ScriptRun, VOTE, numbers};
+use super::script::{APPEND, NO_REPLY, Script, ScriptRun, VOTE, at_once, late, numbers};
 use seaworthy_checker::record::{Note, Role};
 use seaworthy_checker::violation::RuleId::*;
 use seaworthy_kv::{Config, Machine};
@@ -10,7 +10,6 @@ const A: &str = "cmd:a";
 const B: &str = "cmd:b";
 const C: &str = "cmd:c";
 const START: (i64, i64) = (0, 0);
-const NO_REPLY: (&[i64], u64) = (&[], 0);
 
 /// Node 0 leads term 1, and has applied a command that node 1 has too.
 fn committed(script: Script) -> Script {
@@ -49,8 +48,8 @@ fn a_request_for_votes_after_a_vote_is_harmless_unless_the_node_restarts_or_lead
     let voted = Script::raft().vote((0, 1), 1, START);
     voted.clone().vote((1, 2), 1, START).passes();
     // The vote leaves only when the node is a candidate of the next term.
-    let late = Script::raft().call_late((0, 1), 0, numbers(&[1, 0, 0]), (&[1, 1], 9));
-    late.call((1, 2), 0, &[1, 0, 0], &[1, 0]).call((1, 2), 0, &[2, 0, 0], &[2, 0]).wait(12).passes();
+    let delayed = Script::raft().call_late((0, 1), 0, numbers(&[1, 0, 0]), late(&[1, 1], 9));
+    delayed.call((1, 2), 0, &[1, 0, 0], &[1, 0]).call((1, 2), 0, &[2, 0, 0], &[2, 0]).wait(12).passes();
     voted.clone().restart(1).vote((1, 2), 1, START).breaks(VoteAfterSentVote);
     voted.vote((1, 2), 1, START).append((1, 2), 1, START, &[]).breaks(TooFewVotes);
 }
@@ -145,7 +144,7 @@ fn a_commit_that_is_only_announced_blames_no_leader() {
 
 #[test]
 fn a_call_may_overtake_the_one_with_the_entries_before_it() {
-    let script = committed(Script::raft()).send((0, 1), (1, (2, 1)), &[(1, C)], (&[1, 1], 2));
+    let script = committed(Script::raft()).send((0, 1), 1, (2, 1), &[(1, C)], late(&[1, 1], 2));
     let script = script.append((0, 1), 1, (1, 1), &[(1, B)]).vote((2, 0), 2, (3, 1)).append(
         (2, 1),
         2,
@@ -158,7 +157,7 @@ fn a_call_may_overtake_the_one_with_the_entries_before_it() {
 
 #[test]
 fn a_leader_must_not_send_two_entries_for_one_index() {
-    let script = committed(Script::raft()).send((0, 1), (1, (1, 1)), &[(1, B)], NO_REPLY);
+    let script = committed(Script::raft()).send((0, 1), 1, (1, 1), &[(1, B)], NO_REPLY);
     script.clone().append((0, 2), 1, START, &[(1, A), (1, B)]).passes();
     script.append((0, 2), 1, START, &[(1, A), (1, C)]).breaks(LogChanged);
 }
@@ -166,18 +165,18 @@ fn a_leader_must_not_send_two_entries_for_one_index() {
 #[test]
 fn of_two_entries_with_one_command_the_newest_leader_has_the_committed_one() {
     // Figure 8 of the Raft paper, with a client that repeats its command.
-    let script = Script::raft().vote((0, 1), 1, START).send((0, 1), (1, START), &[(1, A)], (&[1, 1], 9));
-    let script = script.call((2, 1), 0, &[2, 0, 0], &[2, 1]).send((2, 0), (2, START), &[(2, A)], NO_REPLY);
+    let script = Script::raft().vote((0, 1), 1, START).send((0, 1), 1, START, &[(1, A)], late(&[1, 1], 9));
+    let script = script.call((2, 1), 0, &[2, 0, 0], &[2, 1]).send((2, 0), 2, START, &[(2, A)], NO_REPLY);
     let script = script.vote((0, 1), 3, (1, 1)).append((0, 1), 3, (1, 1), &[(3, B)]);
     assert_eq!(applied(&script.apply(0, 1, A).apply(0, 2, B).passes(), 0), [(1, 1), (2, 3)]);
 }
 
 #[test]
 fn a_follower_may_apply_before_it_replies() {
-    let script = Script::raft().vote((0, 1), 1, START).send((0, 2), (1, START), &[(1, A)], (&[1, 1], 0));
+    let script = Script::raft().vote((0, 1), 1, START).send((0, 2), 1, START, &[(1, A)], at_once(&[1, 1]));
     // The commit belongs to term 3: a leader of term 2 need not have the entry.
     let script = script.call((0, 1), 0, &[3, 1, 1], &[3, 1]).append((0, 1), 3, START, &[(1, A), (3, B)]);
-    let script = script.send((0, 2), (3, (1, 1)), &[(3, B)], NO_REPLY).apply(2, 1, A);
+    let script = script.send((0, 2), 3, (1, 1), &[(3, B)], NO_REPLY).apply(2, 1, A);
     assert_eq!(
         script.passes().of(2, |note| if let Note::Term { term } = note { Some(*term) } else { None }),
         [1, 3]

@@ -12,7 +12,7 @@ mod servers;
 
 use crate::description::{Description, DescriptionError};
 use crate::value::Value;
-use script::{APPEND, Script, Signature, VOTE, record};
+use script::{APPEND, NO_REPLY, Script, Signature, VOTE, late, record};
 use seaworthy_checker::record::{Directive, Note, Recognition, StepRefusal, StepResult};
 use seaworthy_checker::violation::Property::{self, *};
 use seaworthy_checker::violation::RuleId;
@@ -149,7 +149,7 @@ fn a_timing_must_be_in_order() {
 
 #[test]
 fn a_call_fails_when_its_time_is_up_and_its_late_reply_is_dropped() {
-    let refusal = |late| (&[0, 0][..], late);
+    let refusal = |acts| late(&[0, 0], acts);
     let script =
         Script::raft().call_late((0, 1), 0, vec![], refusal(0)).call_late((0, 2), 0, vec![], refusal(20));
     assert_eq!(script.wait(25).passes().printed(0), ["answered", "failed"]);
@@ -197,7 +197,7 @@ fn a_limit_of_the_simulator_is_an_error_even_if_panics_are_waived() {
 #[test]
 fn a_request_that_is_too_deep_is_a_limit_of_the_simulator() {
     let deep = (0..100).fold(Value::Nil, |inner, _| Value::list([inner]));
-    let error = Script::raft().call_late((0, 1), 0, vec![deep], (&[], 0)).try_on(3).err();
+    let error = Script::raft().call_late((0, 1), 0, vec![deep], NO_REPLY).try_on(3).err();
     assert!(error.expect("the run has no verdict").message.contains("100 levels deep"));
 }
 

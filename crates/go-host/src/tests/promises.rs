@@ -1,6 +1,6 @@
 //! What a program declares is checked while faults last.
 
-use super::script::{Script, numbers};
+use super::script::{NO_REPLY, Script, at_once, numbers};
 use crate::value::Value;
 use seaworthy_checker::violation::RuleId;
 
@@ -18,7 +18,7 @@ fn leading(declared: &'static [&'static str]) -> Script {
 
 /// Node 0 sends a heartbeat to a node every 50 ms, for two seconds.
 fn heartbeats(script: Script, to: u64, reply: &[i64]) -> Script {
-    (0..40).fold(script, |script, _| script.send((0, to), (1, (0, 0)), &[], (reply, 0)).wait(4))
+    (0..40).fold(script, |script, _| script.send((0, to), 1, (0, 0), &[], at_once(reply)).wait(4))
 }
 
 #[test]
@@ -52,7 +52,7 @@ fn heartbeats_end_with_the_leadership_if_that_is_declared() {
 
     let again = leading(&["ends_heartbeats"]).vote((0, 1), 2, (0, 0)).frame(0, numbers(&[9, 2, 1, 0, 0]));
     let two_terms = (0..80).fold(again.frame(0, numbers(&[9, 2, 0, 0, 0])), |script, round| {
-        script.send((0, 1), (1 + round % 2, (0, 0)), &[], (&[], 0)).wait(4)
+        script.send((0, 1), 1 + round % 2, (0, 0), &[], NO_REPLY).wait(4)
     });
     two_terms.breaks(RuleId::NeedlessHeartbeats);
     heartbeats(heartbeats(leading(&["ends_heartbeats"]), 1, &[]), 1, &[]).passes();
@@ -61,7 +61,7 @@ fn heartbeats_end_with_the_leadership_if_that_is_declared() {
 #[test]
 fn entries_end_with_the_leadership_too() {
     let sends = |script| {
-        (0..80).fold(script, |it: Script, _| it.send((0, 1), (1, (0, 0)), &[(1, "cmd:a")], (&[], 0)).wait(4))
+        (0..80).fold(script, |it: Script, _| it.send((0, 1), 1, (0, 0), &[(1, "cmd:a")], NO_REPLY).wait(4))
     };
     sends(status(leading(&["ends_heartbeats"]), false, 0)).breaks(RuleId::NeedlessHeartbeats);
     sends(leading(&["ends_heartbeats"])).passes();

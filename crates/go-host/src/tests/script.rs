@@ -19,6 +19,27 @@ pub(super) const VOTE: Signature = ["RequestVote", "Term LastLogIndex LastLogTer
 pub(super) const APPEND: Signature =
     ["AppendEntries", "Term PrevLogIndex PrevLogTerm Entries[Term,Command$] LeaderCommit", "Term Success?"];
 
+/// The caller and the receiver of a call.
+pub(super) type Link = (u64, u64);
+
+/// The fields of a reply, which comes `acts` later than its call.
+#[derive(Clone, Copy)]
+pub(super) struct Reply<'a> {
+    fields: &'a [i64],
+    acts: u64,
+}
+
+/// A reply without fields never comes.
+pub(super) const NO_REPLY: Reply<'static> = late(&[], 0);
+
+pub(super) const fn late(fields: &[i64], acts: u64) -> Reply<'_> {
+    Reply { fields, acts }
+}
+
+pub(super) const fn at_once(fields: &[i64]) -> Reply<'_> {
+    late(fields, 0)
+}
+
 /// The time between two acts, in nanoseconds. A call is answered before the next one.
 const PACE: u64 = 10_000_000;
 
@@ -30,7 +51,7 @@ fn struct_type(fields: impl Iterator<Item = &'static str>) -> Value<'static> {
     let field = |field: &'static str| {
         let (name, of) = field.split_at(field.find(['?', '$', '#', '[', '{']).unwrap_or(field.len()));
         let values = ["MsgApp", "MsgAppResp", "MsgVote", "MsgVoteResp", "MsgPreVoteResp"];
-        let values = Value::list(values.into_iter().filter(|_| of == "#"));
+        let values = if of == "#" { Value::list(values) } else { Value::List(Vec::new()) };
         let of = match of {
             "" | "#" => Value::list([0]),
             "?" => Value::list([1]),
@@ -128,37 +149,39 @@ impl Script {
         self.act(node, Vec::new())
     }
 
-    /// Makes a call, which has a `reply` that comes `late` acts later. An empty one never comes.
+    /// Makes a call, whose reply may come late or never.
     pub(super) fn call_late(
         self,
-        (from, to): (u64, u64),
+        nodes: Link,
         method: u64,
         mut arguments: Vec<Value<'_>>,
-        (reply, late): (&[i64], u64),
+        reply: Reply<'_>,
     ) -> Self {
+        let (from, to) = nodes;
         // The simulator ignores fields that the description lacks.
-        arguments.extend([Value::List(numbers(reply)), late.into()]);
+        arguments.extend([Value::List(numbers(reply.fields)), reply.acts.into()]);
         let arguments = bytes(&Value::List(arguments));
         let number = self.acts.len() as u64 + 1;
         self.frame(from, [1.into(), number.into(), to.into(), method.into(), 0.into(), arguments[..].into()])
     }
 
-    pub(super) fn call(self, nodes: (u64, u64), method: u64, arguments: &[i64], reply: &[i64]) -> Self {
-        self.call_late(nodes, method, numbers(arguments), (reply, 0))
+    pub(super) fn call(self, nodes: Link, method: u64, arguments: &[i64], reply: &[i64]) -> Self {
+        self.call_late(nodes, method, numbers(arguments), at_once(reply))
     }
 
     /// The second node votes for the first, whose log ends with this index and term.
-    pub(super) fn vote(self, nodes: (u64, u64), term: i64, last: (i64, i64)) -> Self {
+    pub(super) fn vote(self, nodes: Link, term: i64, last: (i64, i64)) -> Self {
         self.call(nodes, 0, &[term, last.0, last.1], &[term, 1])
     }
 
     /// The first node sends entries, each a term and a text, after those with this index and term.
     pub(super) fn send(
         self,
-        nodes: (u64, u64),
-        (term, before): (i64, (i64, i64)),
+        nodes: Link,
+        term: i64,
+        before: (i64, i64),
         entries: &[(u64, &str)],
-        reply: (&[i64], u64),
+        reply: Reply<'_>,
     ) -> Self {
         let mut arguments = numbers(&[term, before.0, before.1]);
         let entries = entries.iter().map(|(term, text)| Value::list([Value::from(*term), (*text).into()]));
@@ -167,14 +190,8 @@ impl Script {
     }
 
     /// The second node accepts these entries from the first.
-    pub(super) fn append(
-        self,
-        nodes: (u64, u64),
-        term: i64,
-        before: (i64, i64),
-        entries: &[(u64, &str)],
-    ) -> Self {
-        self.send(nodes, (term, before), entries, (&[term, 1], 0))
+    pub(super) fn append(self, nodes: Link, term: i64, before: (i64, i64), entries: &[(u64, &str)]) -> Self {
+        self.send(nodes, term, before, entries, at_once(&[term, 1]))
     }
 
     pub(super) fn apply(self, node: u64, index: u64, text: &str) -> Self {

@@ -49,7 +49,8 @@ fn only_the_leader(asked: &Asked) -> Deed {
 fn healthy_servers_serve_every_call_and_their_final_check_does_not_wait() {
     for fields in [STORE, LOG, "Put Get", "Put Get StaleReads"] {
         let outcome = passes(&Fake::new(fields, |_| Serve), WORK);
-        assert_eq!((outcome.happened.calls, outcome.happened.answers), (80, 80), "{fields}");
+        assert_eq!(outcome.happened.calls, 80, "{fields}");
+        assert_eq!(outcome.happened.answers, 80, "{fields}");
         assert_eq!(outcome.at.since(outcome.ending.unwrap().at), Span::ZERO);
         assert_eq!(outcome.program_caveats, [""; 0]);
         assert!(outcome.recognition.unwrap().is_opaque());
@@ -120,7 +121,8 @@ fn a_watch_must_report_a_new_write_at_the_end() {
 
     let silent = Fake::new(WATCHED, |it| when(it.operation == "Watch" && it.node == 1, Hang));
     let found = failure(&silent, WORK);
-    assert_eq!((found.rule_id(), found.node), (Some(RuleId::WatchSilent), Some(ProcessId(1))));
+    assert_eq!(found.rule_id(), Some(RuleId::WatchSilent));
+    assert_eq!(found.node, Some(ProcessId(1)));
 
     let broken = failure(&Fake::new(WATCHED, |it| when(it.operation == "Watch", Fail)), WORK);
     assert!(broken.what.ends_with("broken"), "{broken}");
@@ -217,7 +219,8 @@ fn every_member_must_serve_after_the_healing() {
 
     let stuck = Fake::new(STORE, |it| when(it.at >= 2 && it.node == 1, Hang));
     let found = failure(&stuck, WORK);
-    assert_eq!((found.rule_id(), found.node), (Some(RuleId::NoService), Some(ProcessId(1))));
+    assert_eq!(found.rule_id(), Some(RuleId::NoService));
+    assert_eq!(found.node, Some(ProcessId(1)));
     let killed = failure(&stuck, r#""steps": [{ "kill": 1 }, { "sleep": "3s" }]"#);
     assert_eq!(killed.rule_id(), Some(RuleId::NotRestarted));
 }
@@ -296,7 +299,10 @@ fn only_a_removed_node_may_exit_and_it_joins_with_an_empty_disk() {
         &format!(r#""steps": [{remove}, {{ "administer": {{ "operation": "join", "node": 2 }} }}]"#),
     );
     let (_, last) = fake.world.lock().unwrap().starts.pop().unwrap();
-    assert_eq!((last.node, last.members, last.is_joining, last.is_restart), (2, vec![0, 1, 2], true, false));
+    assert_eq!(last.node, 2);
+    assert_eq!(last.members, [0, 1, 2]);
+    assert!(last.is_joining);
+    assert!(!last.is_restart);
     assert_eq!(outcome.causes, passes(&healthy(), WORK).causes);
 }
 

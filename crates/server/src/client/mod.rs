@@ -1,8 +1,8 @@
 //! Drives one instance of a server's client: gives it tasks, ends them at their limits, and keeps its watch.
 //!
-//! A client has at most one open task, besides its watch and the operator's polls. A task without an answer at
-//! its limit has an unknown outcome, and the client goes on as a new process of the history. A `call` step is
-//! tried again after an error, unless it could then take effect twice.
+//! A client has at most one open task, besides its watch and the operator's polls. A task without an answer
+//! at its limit has an unknown outcome, and the client goes on as a new process of the history. A `call` step
+//! is tried again after an error, unless it could then take effect twice.
 //!
 //! Times are nanoseconds on the clock of that instance.
 

@@ -68,7 +68,11 @@ impl Envelope {
 
         // Another flag may turn a vote into a pre-vote.
         let own = fields.beside(kind);
-        let entries = own.find(LIST, &["entries"]).filter(|_| is_complete && own.count(BOOLEAN) == 1)?;
+        if !is_complete || own.count(BOOLEAN) != 1 {
+            return None;
+        }
+
+        let entries = own.find(LIST, &["entries"])?;
         Some(Self {
             kind: kind.path.clone(),
             term: own.path(NUMBER, &["term"])?,

@@ -85,8 +85,8 @@ impl<'a> Fields<'a> {
         while let Some(outer) = all.get(next) {
             let path = outer.path.clone();
             let of = outer.of;
-            let inner = of.at(&[1]).items().iter().enumerate().filter(|_| of.at(&[0]).number() == STRUCT);
-            all.extend(inner.map(|(position, field)| Field {
+            let inner = if of.at(&[0]).number() == STRUCT { of.at(&[1]).items() } else { &[] };
+            all.extend(inner.iter().enumerate().map(|(position, field)| Field {
                 name: field.at(&[0]).text(),
                 path: [&path[..], &[position]].concat(),
                 of: field.at(&[1]),
@@ -241,7 +241,8 @@ impl Method {
         let is_named_vote = word.contains("vote") && !word.contains("prevote");
         // Next to another boolean, `Success` may only say that the request was handled.
         let booleans = reply.0.iter().filter(|field| field.is(BOOLEAN)).count();
-        let success = reply.path(BOOLEAN, SUCCESS).filter(|_| !word.contains("vote") || booleans == 1);
+        let success =
+            if word.contains("vote") && booleans != 1 { None } else { reply.path(BOOLEAN, SUCCESS) };
         let is_granted = reply.path(BOOLEAN, GRANTED).or(success);
         let odd_answer = reply.0.iter().find(|field| !field.is(BOOLEAN) && is_answer_field(&field.name));
         let doubt = match asked.unknown_in_vote() {
@@ -293,7 +294,7 @@ impl Method {
             entries: entries.map(|field| field.path.clone()),
             entry_term: entry.as_ref().and_then(|entry| entry.path(NUMBER, ENTRY_TERM)),
             has_two_indexes: entry.as_ref().is_some_and(Fields::has_two_indexes),
-            odd_answer: odd_answer.filter(|_| is_granted.is_none()).map(|field| field.name.clone()),
+            odd_answer: if is_granted.is_some() { None } else { odd_answer.map(|field| field.name.clone()) },
             commit: asked.path(NUMBER, LEADER_COMMIT).or_else(|| asked.path(NUMBER, COMMIT)),
             is_pre_vote: asked.path(BOOLEAN, PRE_VOTE),
             is_transfer: asked.path(BOOLEAN, TRANSFER),
@@ -364,10 +365,10 @@ impl Method {
             MethodKind::Any | MethodKind::Other => MessageFacts::other(&self.name, term),
         };
 
-        let entries = entries.iter().filter(|_| self.shows_entries());
-        let has_text = entries.clone().any(|entry| entry.find(&|bytes| bytes.first().copied()).is_some());
+        let entries = if self.shows_entries() { entries } else { &[] };
+        let has_text = entries.iter().any(|entry| entry.find(&|bytes| bytes.first().copied()).is_some());
         let entries =
-            entries.map(|entry| (field(entry, &self.entry_term).number(), hash_in(entry))).collect();
+            entries.iter().map(|entry| (field(entry, &self.entry_term).number(), hash_in(entry))).collect();
         ObservedCall { facts, has_position: self.has_position(), entries, has_text }
     }
 
