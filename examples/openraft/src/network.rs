@@ -2,8 +2,8 @@
 //! its time limit.
 
 use crate::message::{Message, Request, Response, span};
-use crate::server::Handle;
-use crate::types::{Raft, RaftSnapshot, Types, Vote, raft_snapshot};
+use crate::server::{Handle, Raft};
+use crate::types::{RaftSnapshot, Types, Vote, raft_snapshot};
 use futures_util::future::{Either, select};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Timeout};
 use openraft::network::v2::RaftNetworkV2;

@@ -4,10 +4,9 @@
 use crate::binding::watch;
 use crate::message::Message;
 use crate::network::serve;
-use crate::server::Handle;
+use crate::server::{Handle, Raft, Timers};
 use crate::settings::{Settings, config};
-use crate::timers::Timers;
-use crate::types::{Raft, Types};
+use crate::types::Types;
 use openraft::RaftMetrics;
 use openraft::rt::WatchReceiver;
 use seaworthy::node::{

@@ -2,7 +2,8 @@
 
 use crate::message::Message;
 use crate::node::OpenRaft;
-use crate::types::{Content, Raft, Types, membership};
+use crate::server::Raft;
+use crate::types::{Content, Types, membership};
 use openraft::ReadPolicy;
 use openraft::errors::{ChangeMembershipError, ClientWriteError, ForwardReason, RaftError};
 use openraft::raft::ClientWriteResponse;

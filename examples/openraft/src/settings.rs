@@ -1,8 +1,7 @@
-//! The nodes of this program, and openraft's configuration for each.
+//! The settings of a node, what it declares, and openraft's configuration for it.
 
-use crate::node::OpenRaft;
 use openraft::{Config, SnapshotPolicy, StepDownPolicy};
-use seaworthy::node::{Declaration, Difference, Feature, Implementation, Options};
+use seaworthy::node::{Declaration, Difference, Feature, Options};
 
 /// The version that `Cargo.toml` pins.
 const VERSION: &str = "0.10.0-alpha.37";
@@ -17,16 +16,7 @@ pub(crate) struct Settings {
     pub(crate) restores_leader: bool,
 }
 
-pub(crate) fn implementations() -> [Implementation; 3] {
-    [
-        ("openraft", Settings { ticks: false, restores_leader: false }),
-        ("openraft-ticks", Settings { ticks: true, restores_leader: false }),
-        ("openraft-restore", Settings { ticks: false, restores_leader: true }),
-    ]
-    .map(|(name, settings)| Implementation::new::<OpenRaft>(declaration(name), settings))
-}
-
-fn declaration(name: &str) -> Declaration {
+pub(crate) fn declaration(name: &str) -> Declaration {
     Declaration::new(name, VERSION)
         .with_features([
             Feature::PreVote,

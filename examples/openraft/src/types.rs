@@ -1,7 +1,6 @@
 //! openraft's type parameters, and conversions between its data and Seaworthy's.
 
 use crate::binding::Deterministic;
-use crate::server::Handle;
 use openraft::impls::leader_id_std::LeaderId;
 use openraft::type_config::alias::{EntryOf, LogIdOf, SnapshotOf, VoteOf};
 use openraft::{SnapshotMeta, StoredMembership};
@@ -22,7 +21,6 @@ openraft::declare_raft_types!(
         AsyncRuntime = Deterministic,
 );
 
-pub(crate) type Raft = openraft::Raft<Types, Handle>;
 pub(crate) type Vote = VoteOf<Types>;
 pub(crate) type LogId = LogIdOf<Types>;
 pub(crate) type RaftEntry = EntryOf<Types>;

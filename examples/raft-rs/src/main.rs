@@ -1,12 +1,9 @@
 //! Seaworthy's command line with TiKV's `raft` crate in every node.
 
+mod context;
 mod convert;
-mod guards;
 mod messages;
 mod node;
-mod reads;
-mod ready;
-mod requests;
 mod store;
 mod timers;
 

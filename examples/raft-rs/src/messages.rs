@@ -1,6 +1,6 @@
 //! Describes the crate's messages in the terms of the Raft paper.
 
-use crate::reads::Context;
+use crate::context::Context;
 use raft::eraftpb::{Message, MessageType};
 use seaworthy::node::MessageFacts;
 

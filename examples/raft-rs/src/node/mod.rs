@@ -1,15 +1,20 @@
 //! A `RawNode` behind Seaworthy's trait: its state, its start, and which call each event becomes.
 
+mod guards;
+mod reads;
+mod ready;
+mod requests;
+
 use crate::convert::{optional_node_id, raft_id};
-use crate::guards::Guards;
 use crate::messages;
-use crate::reads::Reads;
-use crate::ready::Unsynced;
 use crate::store::Store;
 use crate::timers::{ELECTION_TICKS, Timers};
+use guards::Guards;
 use prost::Message as _;
 use raft::eraftpb::Message;
 use raft::{Config, RawNode, ReadOnlyOption, StateRole};
+use reads::Reads;
+use ready::Unsynced;
 use seaworthy::node::{
     Event, HardState, Host, MessageFacts, Node, NodeId, Options, Start, Term, Timer, Write,
 };

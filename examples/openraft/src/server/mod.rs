@@ -1,19 +1,26 @@
 //! What the tasks of a node share: the recording host, a copy of the disk, and what waits for an event.
 
-use crate::log_store::Metadata;
+mod log_store;
+mod state_machine;
+mod timers;
+
+pub(crate) use timers::Timers;
+
 use crate::message::{Message, Response};
 use crate::settings::Settings;
-use crate::state_machine::Machine;
-use crate::timers::Timers;
 use crate::types::Types;
+use log_store::Metadata;
 use openraft::storage::IOFlushed;
 use seaworthy::node::{
     Actions, Configuration, Durable, Entry, EntryKind, Host, LogIndex, NodeId, PersistId, Report, Role,
     Start, Write,
 };
+use state_machine::Machine;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::sync::oneshot;
+
+pub(crate) type Raft = openraft::Raft<Types, Handle>;
 
 /// Shared access to a server. This is openraft's log store, state machine and network factory.
 #[derive(Clone)]

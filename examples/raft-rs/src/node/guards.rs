@@ -2,9 +2,9 @@
 //!
 //! The node `raft-rs-unguarded` does none of it. Each guard names its scenarios in `findings/`.
 
+use crate::context::Context;
 use crate::messages::is_transfer;
 use crate::node::RaftRs;
-use crate::reads::Context;
 use raft::eraftpb::{Message, MessageType};
 use seaworthy::node::LocalTime;
 use std::collections::VecDeque;
