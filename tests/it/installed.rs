@@ -142,11 +142,9 @@ fn messages_name_pages_that_the_program_has_and_no_file_of_the_repository() {
             .filter(|line| !line.trim_start().starts_with(['/', '#']));
         let named = code
             .filter(|line| line.contains("docs/") && line.contains(".md") && !line.contains("include_str"));
-        assert_eq!(
-            named.filter(|_| path != "crates/cli/src/commands/manual.rs").collect::<Vec<_>>(),
-            [""; 0],
-            "{path}"
-        );
+        if path != "crates/cli/src/commands/manual.rs" {
+            assert_eq!(named.collect::<Vec<_>>(), [""; 0], "{path}");
+        }
     }
 
     assert!(count >= 5, "only {count} references are found");

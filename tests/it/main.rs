@@ -8,6 +8,7 @@ mod caveats;
 mod chosen_node;
 #[cfg(all(unix, feature = "mutations"))]
 mod ci_guide;
+mod circles;
 mod cli;
 mod cluster_state;
 mod debugger;

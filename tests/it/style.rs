@@ -56,6 +56,43 @@ fn a_statement_binds_one_thing() {
     });
 }
 
+/// Returns whether a line filters with a closure that ignores its item.
+fn hides_a_condition(line: &str) -> bool {
+    static CALL: LazyLock<Regex> =
+        LazyLock::new(|| pattern(r"\.(filter|take_if|take_while|skip_while|retain)\((move )?\|_\|"));
+    line.contains("|_|") && CALL.is_match(line)
+}
+
+#[test]
+fn a_condition_is_an_if() {
+    assert!(hides_a_condition("let leader = known.filter(|_| is_up);"));
+    assert!(!hides_a_condition("let leader = known.filter(|node| is_up(node)).map(|_| 1);"));
+
+    assert_no_line("write an `if`", |_, lines| hides_a_condition(lines[0]));
+}
+
+/// Returns whether a function begins with the first line, and unpacks a tuple among its parameters.
+fn packs_parameters(lines: &[&str]) -> bool {
+    static TUPLE: LazyLock<Regex> =
+        LazyLock::new(|| pattern(r"[(,] *&?\(([^(),:]|\([^():]*\))+,([^():]|\([^():]*\))*\): "));
+    if before_fn(lines[0]).is_none() {
+        return false;
+    }
+
+    let last = lines.iter().position(|line| line.ends_with(['{', ';', '}'])).unwrap_or(0);
+    TUPLE.is_match(&lines[..=last].concat())
+}
+
+#[test]
+fn parameters_are_not_packed_into_tuples() {
+    assert!(packs_parameters(&["pub fn send((from, to): (u16, u16)) {"]));
+    assert!(packs_parameters(&["fn send(", "    &self,", "    (id, (from, to)): Message,", ") {"]));
+    assert!(!packs_parameters(&["fn start((): &(), base: (u64, u64)) -> (u8, u8) {"]));
+    assert!(!packs_parameters(&["let ends = |(from, to): (u16, u16)| from + to;"]));
+
+    assert_no_line("write plain parameters, or name a struct", |_, lines| packs_parameters(lines));
+}
+
 #[test]
 fn long_functions_have_paragraphs() {
     assert_no_line("add a blank line where the thought changes", |_, lines| {
@@ -66,12 +103,18 @@ fn long_functions_have_paragraphs() {
     });
 }
 
+/// Returns what stands before `fn`, if the line begins a function.
+fn before_fn(line: &str) -> Option<&str> {
+    let (before, _) = line.split_once("fn ")?;
+    let is_qualifier = |word: &str| word.starts_with("pub") || ["const", "async"].contains(&word);
+    before.split_whitespace().all(is_qualifier).then_some(before)
+}
+
 /// Returns the function that begins with the first line, if one does and its body has lines of its own.
 fn function_at<'a>(lines: &'a [&'a str]) -> Option<&'a [&'a str]> {
-    let (before, _) = lines[0].split_once("fn ")?;
-    let is_qualifier = |word: &str| word.starts_with("pub") || ["const", "async"].contains(&word);
+    let before = before_fn(lines[0])?;
     let end_of_signature = lines.iter().find(|line| line.ends_with(['{', ';', '}']))?;
-    if !before.split_whitespace().all(is_qualifier) || !end_of_signature.ends_with('{') {
+    if !end_of_signature.ends_with('{') {
         return None;
     }
 

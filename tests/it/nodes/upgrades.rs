@@ -22,7 +22,8 @@ impl Node for Versioned {
     type Message = <Builtin as Node>::Message;
     type Settings = Format;
 
-    fn start(&(format, reads_others): &Format, start: &Start, host: &mut impl Host<Self::Message>) -> Self {
+    fn start(settings: &Format, start: &Start, host: &mut impl Host<Self::Message>) -> Self {
+        let (format, reads_others) = *settings;
         let mut start = start.clone();
         if start.metadata != [format] && !reads_others {
             start.durable.hard.vote = None;
