@@ -34,48 +34,29 @@
 //! simulation.
 
 pub mod adapter;
-mod advance;
 mod branch;
 #[doc(hidden)]
 pub mod build;
 mod compat;
-mod damage;
-mod drills;
 mod driver;
-mod dyn_observer;
 mod ending;
 mod executor;
-mod fault_model;
 mod fit;
-mod idle;
-mod inspector;
 #[doc(hidden)]
 pub mod internals;
 mod kind;
 mod limits;
-mod liveness;
-mod notebook;
 mod observers;
-mod open_calls;
-mod operated;
-mod predicates;
-mod provoke;
-mod replies;
-mod request_tracker;
 mod run;
-mod run_stats;
-mod schedule;
-mod step_path;
-mod step_results;
-mod steps;
-mod targets;
-mod user_code;
+mod setup;
+mod unavailable;
 
-pub use build::{Unavailable, unknown_name};
+pub use build::unknown_name;
+pub use driver::advance::Reseed;
+pub use driver::log::{Done, How, Manner, Nearest};
 pub use fit::{adapt, adapt_written, fit, skip_reason};
 pub use limits::Limits;
-pub use run::{Reseed, Run};
-pub use schedule::{Done, How, Manner, Nearest};
+pub use run::Run;
 #[doc(inline)]
 pub use seaworthy_outcome::{
     Caveat, CaveatFacts, CaveatKind, CaveatLine, Caveats, DISK_FAULTS, Estimate, IdleReason, IdleStep,
@@ -83,26 +64,24 @@ pub use seaworthy_outcome::{
 };
 #[doc(inline)]
 pub use seaworthy_scenario::resolved;
+pub use unavailable::Unavailable;
 
 // For the other crates of the workspace.
 #[doc(hidden)]
 pub use {
-    dyn_observer::DynObserver,
+    driver::inspector::{Inspection, Inspector},
+    driver::predicates::Evaluator,
+    driver::user_code::{Invariant, UserCode},
     fit::step_skip_reason,
-    idle::IdleTracker,
-    inspector::{Inspection, Inspector},
+    observers::caller::DynObserver,
+    observers::idle::IdleTracker,
+    observers::requests::RequestTracker,
+    observers::stats::{CallMeter, StatsCollector},
     observers::{Cluster, Observers},
-    predicates::Evaluator,
-    request_tracker::RequestTracker,
-    run_stats::{CallMeter, StatsCollector},
-    user_code::{Invariant, UserCode},
 };
 
 #[doc(hidden)]
 pub use compat::root::*;
-
-use driver::{Driver, Halt, MarkedState, Memory, all_nodes, state_of};
-use executor::Executor;
 
 /// Whether this crate was compiled with optimisation. Without it, runs are many times slower.
 #[doc(hidden)]

@@ -1,13 +1,19 @@
 //! Configures and starts a run.
 
-use crate::build::Purpose;
-use crate::schedule::Log;
-use crate::{
-    Done, Driver, DynObserver, Executor, Inspector, Limits, Manner, Outcome, Unavailable, build, ending,
-};
+use crate::build::{self, Purpose};
+use crate::driver::Driver;
+use crate::driver::advance::Reseed;
+use crate::driver::inspector::Inspector;
+use crate::driver::log::{Done, Log, Manner};
+use crate::ending;
+use crate::executor::Executor;
+use crate::limits::Limits;
+use crate::observers::caller::DynObserver;
+use crate::unavailable::Unavailable;
 use seaworthy_checker::record::{MessageFacts, Note};
 use seaworthy_checker::violation::Facts;
 use seaworthy_node::Implementation;
+use seaworthy_outcome::Outcome;
 use seaworthy_scenario::{InvalidScenario, Scenario, Validator};
 use sim_core::Observer;
 use std::borrow::Cow;
@@ -41,15 +47,6 @@ pub struct Run<'a> {
     inspector: Option<Inspector<'a>>,
     failure: Option<Facts>,
     invalid: Option<InvalidScenario>,
-}
-
-/// The point at which a run switches to another seed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Reseed {
-    /// The number of records after which the seed changes. The event in progress is finished first.
-    pub after: u64,
-    /// The seed from then on.
-    pub next: u64,
 }
 
 impl<'a> Run<'a> {
@@ -189,7 +186,7 @@ impl<'a> Run<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Verdict;
+    use seaworthy_outcome::Verdict;
 
     /// Returns the scenario in the first program of a page.
     fn example(page: &str) -> Scenario {

@@ -12,8 +12,9 @@ pub use hash::pair_hash;
 pub use point::BranchPoint;
 
 use crate::adapter::{AnyProcess, Message};
-use crate::damage::Damages;
-use crate::{Cluster, Driver};
+use crate::driver::Driver;
+use crate::driver::damage::Damages;
+use crate::observers::Cluster;
 use core::hash::Hash;
 use core::mem::swap;
 use hash::{WideHasher, hash};

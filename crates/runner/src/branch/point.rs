@@ -2,12 +2,16 @@
 
 use super::{BranchState, PartHashes};
 use crate::adapter::AnyProcess;
-use crate::damage::Damages;
-use crate::kind::Kinds;
-use crate::operated::Operated;
-use crate::{
-    Cluster, Driver, DynObserver, Executor, IdleTracker, Limits, Observers, RequestTracker, StatsCollector,
-};
+use crate::driver::damage::Damages;
+use crate::driver::operated::Operated;
+use crate::driver::{Driver, Kinds};
+use crate::executor::Executor;
+use crate::limits::Limits;
+use crate::observers::caller::DynObserver;
+use crate::observers::idle::IdleTracker;
+use crate::observers::requests::RequestTracker;
+use crate::observers::stats::StatsCollector;
+use crate::observers::{Cluster, Observers};
 use seaworthy_checker::oracles::Judge;
 use seaworthy_scenario::Scenario;
 use sim_core::{ProcessId, Simulation};

@@ -1,7 +1,11 @@
 //! Resolves what runs on each node of a scenario.
 
-use super::names::{self, Unavailable};
-use crate::kind::{InServer, Kinds, NodeKind, program_kind};
+use super::inside::Inside;
+use super::names;
+use super::program::{program_kind, program_of};
+use crate::driver::Kinds;
+use crate::kind::{InServer, NodeKind};
+use crate::unavailable::Unavailable;
 use seaworthy_node::{Builtin, GuestSettings, Implementation};
 use seaworthy_scenario::Scenario;
 use std::collections::BTreeMap;
@@ -32,7 +36,7 @@ pub fn kinds(scenario: &Scenario, own: &BTreeMap<u16, Implementation>) -> Result
         None if tampering.is_some() || !own.is_empty() => Builtin::implementation(),
         None => {
             let builtin: Arc<dyn NodeKind> = Arc::new(InServer::Builtin);
-            return Ok(Kinds::new(vec![builtin; scenario.nodes.into()]));
+            return Ok(Kinds { nodes: vec![builtin; scenario.nodes.into()], cluster: Arc::new(Inside), bug });
         }
     };
     let mut kinds = vec![guest(usual.clone())?; scenario.nodes.into()];
@@ -60,5 +64,11 @@ pub fn kinds(scenario: &Scenario, own: &BTreeMap<u16, Implementation>) -> Result
         }
         *kind = guest(implementation.clone())?;
     }
-    Ok(Kinds::new(kinds))
+
+    // Nodes that can talk to each other agree on the kind of their cluster.
+    let cluster = match program_of(first) {
+        Some(program) => program.cluster_kind(),
+        None => Arc::new(Inside),
+    };
+    Ok(Kinds { nodes: kinds, cluster, bug })
 }

@@ -1,44 +1,14 @@
 //! Looks up what a scenario names: its implementation of Raft and its injected bug.
 
-use crate::UserCode;
-use core::fmt;
+use crate::driver::user_code::UserCode;
+use crate::setup::Bug;
+use crate::unavailable::Unavailable;
 use seaworthy_node::{
     Abilities, BUILTIN, Convention, Declaration, Difference, Feature, Implementation, Tampering,
 };
 use seaworthy_scenario::Scenario;
 use seaworthy_text::diagnostics::did_you_mean;
 use seaworthy_text::escaped;
-
-/// A scenario cannot run: it is invalid, or it needs a node, an injected bug or code of a test that this
-/// program does not have.
-#[derive(Clone, PartialEq, Eq)]
-pub struct Unavailable {
-    /// The name.
-    pub name: String,
-    /// What is wrong, and what to do.
-    pub message: String,
-}
-
-impl fmt::Display for Unavailable {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.message)
-    }
-}
-
-impl fmt::Debug for Unavailable {
-    /// Writes the same as `Display`, because `unwrap` prints this form.
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.message)
-    }
-}
-
-impl core::error::Error for Unavailable {}
-
-/// An injected bug.
-#[cfg(feature = "mutations")]
-pub(crate) type Bug = crate::adapter::Mutation;
-#[cfg(not(feature = "mutations"))]
-pub(crate) type Bug = core::convert::Infallible;
 
 /// Returns the injected bug with this name.
 pub fn injected_bug(name: &str) -> Result<Bug, Unavailable> {

@@ -1,12 +1,12 @@
 //! The kinds of node that run inside our server: they share its files, its log format and its state machine.
 
+use super::alone;
 use super::{Files, NodeKind, Recovered, no_previous};
-use crate::Unavailable;
 use crate::adapter::{
     self, Configuration, Durable, HardState, LOG, LogIndex, NodeConfig, ProcessConfig, Replicas, SNAPSHOT,
     Snapshot, TAIL, contents, node_id, recover_configurations, recover_log, recover_state, replayed,
 };
-use crate::build::alone;
+use crate::unavailable::Unavailable;
 use seaworthy_checker::cluster_state::{DiskState, NodeState};
 use seaworthy_checker::external::EventKind;
 use seaworthy_checker::record::{InitialDisk, Members};

@@ -3,31 +3,22 @@
 //! Steps, disk faults, the liveness check and drills ask [`NodeKind`] what runs on a node and how it uses its
 //! disk, ask [`RunningNode`] what records do not show, and act through a
 //! [`Request`](crate::adapter::Request). They know neither our server nor our log format, which a whole
-//! program does not use. A node runs inside our server (`in_server.rs`), or is a program (`program.rs`).
-//!
-//! The kind of the nodes also supplies the [`ClusterKind`], once for a run: the cluster is seen from inside
-//! (`inside.rs`), or through its clients (`seaworthy-server`).
+//! program does not use. A node runs inside our server (`in_server.rs`), or is a program
+//! (`build/program.rs`).
 
-mod cluster;
 mod in_server;
-mod inside;
-mod program;
 
 pub use crate::adapter::RunningNode;
-pub use cluster::ClusterKind;
 pub(crate) use in_server::InServer;
-pub use inside::Inside;
-pub(crate) use program::program_kind;
-pub use program::{Choices, ForeignProgram, InvalidTiming, implementation_of, own_timing};
 
-use crate::adapter::{Durable, NodeConfig, ProcessConfig, Replicas};
-use crate::{Cluster, Unavailable};
-use core::ops::Index;
+use crate::adapter::{Configuration, Durable, NodeConfig, NodeId, ProcessConfig, Replicas};
+use crate::observers::Cluster;
+use crate::unavailable::Unavailable;
 use seaworthy_checker::cluster_state::{DiskState, NodeState};
 use seaworthy_checker::external::EventKind;
 use seaworthy_checker::record::{InitialDisk, Members};
 use seaworthy_kv::Machine;
-use seaworthy_node::{Abilities, Declaration, Difference, Feature};
+use seaworthy_node::{Abilities, Declaration};
 use seaworthy_scenario::{File, Scenario};
 use sim_core::{FileId, ProcessId};
 use std::sync::Arc;
@@ -50,11 +41,6 @@ pub trait NodeKind: Send + Sync {
 
     /// Returns what the simulator starts. `may_be_cloned` says whether the run may copy the running node.
     fn process(&self, config: NodeConfig, may_be_cloned: bool) -> ProcessConfig;
-
-    /// Returns how a cluster of such nodes is seen and operated.
-    fn cluster_kind(&self) -> Arc<dyn ClusterKind> {
-        Arc::new(Inside)
-    }
 
     /// Returns the kind with the program settings of another scenario, or `None` if it ignores them.
     fn with_settings(&self, _: &Scenario) -> Result<Option<Arc<dyn NodeKind>>, Unavailable> {
@@ -125,6 +111,11 @@ pub(crate) fn no_previous(node: &Declaration) -> Unavailable {
     Unavailable { name: node.label(), message: format!("{} has no previous version", node.name()) }
 }
 
+/// Returns the configuration with one voter.
+pub(crate) fn alone(voter: NodeId) -> Configuration {
+    Configuration::new(&[voter], &[], &[], &[], false).expect("one voter is a configuration")
+}
+
 /// What a node would start with.
 pub struct Recovered {
     /// The configuration that it uses at first, with its index.
@@ -138,55 +129,6 @@ pub struct Recovered {
 /// Returns a node unless it is down, or has refused to start.
 pub fn running<'a>(sim: &'a Cluster<'_>, node: ProcessId) -> Option<&'a dyn RunningNode> {
     sim.process(node)?.running()
-}
-
-/// The kind of a cluster and of each of its nodes, resolved once before a run.
-#[derive(Clone)]
-pub struct Kinds {
-    pub(crate) nodes: Vec<Arc<dyn NodeKind>>,
-    pub(crate) cluster: Arc<dyn ClusterKind>,
-}
-
-impl Index<ProcessId> for Kinds {
-    type Output = dyn NodeKind;
-
-    fn index(&self, node: ProcessId) -> &Self::Output {
-        &*self.nodes[node.index()]
-    }
-}
-
-impl Kinds {
-    /// Takes the kind of the cluster from the first node. Nodes that can talk to each other agree on it.
-    pub(crate) fn new(nodes: Vec<Arc<dyn NodeKind>>) -> Self {
-        let cluster = nodes.first().map_or_else(|| InServer::Builtin.cluster_kind(), |it| it.cluster_kind());
-        Self { nodes, cluster }
-    }
-
-    /// Returns the declaration of each kind. Neighbours of one kind count once.
-    pub fn declarations(&self) -> impl Iterator<Item = &Declaration> {
-        self.nodes.chunk_by(Arc::ptr_eq).map(|same| same[0].declaration())
-    }
-
-    /// Returns whether the nodes stop by themselves when they are shut down.
-    pub(crate) fn stop_themselves(&self) -> bool {
-        self.declarations().all(Declaration::stops_itself)
-    }
-
-    pub(crate) fn all_have(&self, feature: Feature) -> bool {
-        self.declarations().all(|node| node.has(feature))
-    }
-
-    pub(crate) fn any_differs(&self, difference: Difference) -> bool {
-        self.declarations().any(|node| node.differs(difference))
-    }
-
-    /// Fails if a kind of node can no longer be started.
-    pub fn check_available(&self) -> Result<(), Unavailable> {
-        let outage = self.nodes.iter().find_map(|kind| Some((kind.declaration(), kind.outage()?)));
-        outage.map_or(Ok(()), |(node, message)| {
-            Err(Unavailable { name: node.label(), message: message.into() })
-        })
-    }
 }
 
 #[cfg(test)]

@@ -1,14 +1,19 @@
 //! Runs a kind of node that answers differently from our server, to see that the executor asks instead of
 //! assuming.
 
-use super::{Files, InServer, Kinds, NodeKind, Recovered};
+use super::{Files, InServer, NodeKind, Recovered};
 use crate::adapter::{Durable, LOG, NodeConfig, ProcessConfig};
-use crate::{Driver, DynObserver, Executor, Limits, Outcome, build};
+use crate::driver::{Driver, Kinds};
+use crate::executor::Executor;
+use crate::limits::Limits;
+use crate::observers::caller::DynObserver;
+use crate::{build, setup};
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::external::EventKind;
 use seaworthy_checker::record::{Damage, Directive, Members, Record};
 use seaworthy_checker::violation::Property;
 use seaworthy_node::{Abilities, Builtin, BuiltinSettings, Declaration, Implementation};
+use seaworthy_outcome::Outcome;
 use seaworthy_scenario::{End, File, Scenario};
 use sim_core::{FileId, ProcessId, Stamp};
 use std::borrow::Cow;
@@ -64,7 +69,11 @@ fn run(steps: &str, end: &str, seed: u64) -> (Outcome, Vec<(Stamp, Record)>) {
     );
     let scenario =
         Scenario::parse("kinds.json", &text).unwrap_or_else(|error| panic!("{}", error.render(false, 100)));
-    let kinds = Kinds::new(vec![Arc::new(InServer::Builtin), Arc::new(InServer::Builtin), Arc::new(OnlyLog)]);
+    let kinds = Kinds {
+        nodes: vec![Arc::new(InServer::Builtin), Arc::new(InServer::Builtin), Arc::new(OnlyLog)],
+        cluster: Arc::new(build::Inside),
+        bug: None,
+    };
     let mut records = Vec::new();
     let sim =
         build::cluster(&scenario, &kinds, seed, DynObserver::new(&mut records), build::Purpose::Run).unwrap();
@@ -133,7 +142,7 @@ fn a_run_depends_only_on_the_abilities_that_concern_it() {
     let can_explore = |scenario: &Scenario| build::abilities(scenario).can_be_explored();
     let is_inferred = |scenario: &Scenario| {
         let kinds = build::kinds(scenario, &BTreeMap::new()).unwrap();
-        build::rules(&kinds[ProcessId(0)], &scenario.raft, true).program.is_some()
+        setup::rules(&kinds[ProcessId(0)], &scenario.raft, true).program.is_some()
     };
 
     let costly = scenario_with("only-costly", |it| it.is_costly = true);

@@ -1,0 +1,119 @@
+//! The two kinds of cluster, and all in which they differ.
+//!
+//! | | seen from inside | seen through its clients |
+//! |---|---|---|
+//! | nodes | a Raft whose terms, logs and roles are in the records | whole servers, of which no record shows these |
+//! | the leader | the records name it at every event | a client polls the nodes, when a step needs it |
+//! | liveness | a core must elect, commit and become quiet | the cluster must serve, and return all that was written |
+//!
+//! A run chooses its kind once. No other code asks which one it has: a new difference is a new method here.
+
+use crate::adapter::{ClientConfig, ProcessConfig};
+use crate::driver::liveness::{Core, Liveness};
+use crate::driver::predicates::Evaluator;
+use crate::driver::{Driver, Halt};
+use crate::observers::Cluster;
+use seaworthy_checker::record::{Members, Role};
+use seaworthy_checker::violation::Property;
+use seaworthy_scenario::{Administer, Predicate, RestartWith, Step};
+use sim_core::{ProcessId, VirtualTime};
+use std::borrow::Cow;
+
+/// How the runner sees and operates a cluster.
+pub trait ClusterKind: Send + Sync {
+    // Before the steps.
+
+    /// Returns the processes that follow the nodes: one for each client, then the operator if there is one.
+    fn clients(&self, nodes: u16, founders: &Members, clients: Vec<ClientConfig>) -> Vec<ProcessConfig>;
+
+    /// Returns the part of a first step that must take effect before the nodes first start.
+    fn restart_before_start<'a>(&self, _first: &'a Step) -> Option<&'a RestartWith> {
+        None
+    }
+
+    /// Starts the processes.
+    fn start(&self, driver: &mut Driver<'_>) -> Result<(), Halt>;
+
+    // What predicates and targets see.
+
+    /// Returns whether a node leads.
+    fn leads(&self, sim: &Cluster<'_>, node: ProcessId) -> bool;
+
+    /// Returns the latest leader.
+    fn leader(&self, sim: &Cluster<'_>) -> Option<ProcessId>;
+
+    /// Removes the nodes that count as replaced leaders although no term shows it.
+    fn drop_replaced_leaders(&self, _: &Cluster<'_>, _nodes: &mut Vec<ProcessId>) {}
+
+    /// Returns the term of a node, if terms can be seen.
+    fn term(&self, sim: &Cluster<'_>, node: ProcessId) -> Option<u64>;
+
+    /// Returns whether a node is up and has a role.
+    fn has_role(&self, sim: &Cluster<'_>, node: ProcessId, role: Role) -> bool;
+
+    /// Returns the configuration in force.
+    fn in_force<'a>(&self, sim: &'a Cluster<'_>) -> Cow<'a, Members>;
+
+    /// Returns whether the refusal of a client's call counts as the answer `not_leader` without naming it.
+    fn may_mean_not_leader(&self, _: &Cluster<'_>, _client: ProcessId, _call: u64) -> bool {
+        false
+    }
+
+    // Steps.
+
+    /// Refuses a step that the cluster cannot do, and finds out what its execution needs to know.
+    fn prepare_step(&self, _: &mut Driver<'_>, _: &Step) -> Result<(), Halt> {
+        Ok(())
+    }
+
+    /// Advances time until `is_over` or until `deadline`. Calls `is_over` at both ends of the wait, and
+    /// whenever the result of `predicate` may have changed.
+    fn await_predicate(
+        &self,
+        driver: &mut Driver<'_>,
+        predicate: &Predicate,
+        deadline: VirtualTime,
+        is_over: &mut dyn FnMut(&Evaluator<'_>) -> bool,
+    ) -> Result<(), Halt>;
+
+    /// Prepares the start of a node that is down. Returns whether it may start.
+    fn prepare_start(&self, _: &mut Driver<'_>, _node: ProcessId) -> bool {
+        true
+    }
+
+    /// Asks nodes that stop by themselves to do so, and kills those that do not exit.
+    fn terminate(&self, driver: &mut Driver<'_>, nodes: &[ProcessId]) -> Result<(), Halt>;
+
+    /// Stops the nodes of a `restart_with` cleanly, if the cluster is operated that way. The step crashes
+    /// those that still run.
+    fn stop_for_restart(&self, _: &mut Driver<'_>, _nodes: &[ProcessId]) -> Result<(), Halt> {
+        Ok(())
+    }
+
+    /// Runs an administrative operation that the node offers.
+    fn administer(&self, driver: &mut Driver<'_>, node: ProcessId, step: &Administer) -> Result<(), Halt>;
+
+    // The fault model.
+
+    /// Returns whether a property applies to such a cluster.
+    fn has_property(&self, property: Property) -> bool;
+
+    /// Returns whether the disk of a node may hold durable data.
+    fn may_have_data(&self, sim: &Cluster<'_>, node: ProcessId) -> bool;
+
+    /// Returns whether the cluster relies on nothing that a node which is down has promised.
+    fn may_forget(&self, driver: &Driver<'_>, node: ProcessId) -> bool;
+
+    // After the steps.
+
+    /// Heals the cluster, and checks that it makes progress. Returns the core on which drills can follow.
+    fn check_liveness(&self, liveness: &mut Liveness<'_, '_>) -> Result<Option<Core>, Halt>;
+
+    /// Returns why a drill has not run, if the liveness check has returned no core.
+    fn why_drills_are_skipped(&self) -> &'static str;
+
+    /// Describes what the clients of the run have not tested.
+    fn untested(&self, _: &Cluster<'_>) -> Vec<String> {
+        Vec::new()
+    }
+}

@@ -1,0 +1,262 @@
+//! Tracks which files of nodes are damaged, and which disks have lost durable data.
+//!
+//! Damage lasts from when it reaches the disk until its file is replaced as a whole. A misdirected write may
+//! reach the disk long after the step that caused it, or never.
+
+use super::{Cluster, Driver};
+use seaworthy_checker::record::{Cause, Damage, Directive};
+use sim_core::record::MarkKind;
+use sim_core::{FileId, ProcessId};
+use std::collections::{BTreeMap, BTreeSet};
+
+type NodeFile = (ProcessId, FileId);
+
+/// The damaged files.
+#[derive(Clone, Default, Hash)]
+pub struct Damages {
+    /// The damaged files, and the number of the last replacement of each when it was damaged.
+    files: BTreeMap<NodeFile, u64>,
+    /// The files whose next append will be misdirected, and the number of misdirected appends that had
+    /// reached each at the last count.
+    expected: BTreeMap<NodeFile, u64>,
+    /// The nodes that are down and whose disks have lost durable data, with the fault.
+    pub losses: BTreeMap<ProcessId, Cause>,
+    /// The nodes that were down, with promises in flight, when a step added them to the configuration.
+    pub(crate) late_promises: BTreeSet<ProcessId>,
+}
+
+impl Damages {
+    /// Returns whether no file is damaged.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.files.is_empty()
+    }
+
+    /// Forgets all that has happened to the disks. Misdirected writes that are still to come stay.
+    pub(crate) fn clear(&mut self) {
+        *self = Self { expected: core::mem::take(&mut self.expected), ..Self::default() };
+    }
+
+    /// Returns the damaged files of a node.
+    pub fn of(&self, node: ProcessId) -> Vec<FileId> {
+        self.files.keys().filter(|(damaged, _)| *damaged == node).map(|(_, file)| *file).collect()
+    }
+
+    fn landed(&self, sim: &Cluster<'_>) -> impl Iterator<Item = NodeFile> {
+        let landed = self
+            .expected
+            .iter()
+            .filter(|((node, file), seen)| sim.misdirected_appends(*node, *file) > **seen);
+        landed.map(|(file, _)| *file)
+    }
+
+    fn replaced(&self, sim: &Cluster<'_>) -> impl Iterator<Item = NodeFile> {
+        let is_replaced = |(node, file), replacement| sim.last_replacement(node, file) > replacement;
+        self.files.iter().filter(move |(file, of)| is_replaced(**file, **of)).map(|(file, _)| *file)
+    }
+}
+
+impl Driver<'_> {
+    /// Notes that a file of a node is damaged.
+    pub(crate) fn note_damage(&mut self, node: ProcessId, file: FileId) {
+        self.note_damage_of(node, file, self.sim.last_replacement(node, file));
+    }
+
+    /// Notes damage to the contents that this replacement wrote.
+    fn note_damage_of(&mut self, node: ProcessId, file: FileId, replacement: u64) {
+        self.damages.files.insert((node, file), replacement);
+        self.declare_damage(node);
+    }
+
+    /// Tells the oracles how the disk of a node is damaged now.
+    fn declare_damage(&mut self, node: ProcessId) {
+        let damaged = self.damages.of(node);
+        let damage = if damaged.is_empty() {
+            Damage::None
+        } else if self.kinds[node].may_overlook(&damaged) {
+            Damage::Undetectable { waives: self.needs_disks() }
+        } else {
+            Damage::Detectable
+        };
+        self.direct(Directive::Damage { node, damage });
+    }
+
+    /// Notes that the next append to a file will be misdirected.
+    pub(crate) fn expect_damage(&mut self, node: ProcessId, file: FileId) {
+        let landed = self.sim.misdirected_appends(node, file);
+        self.damages.expected.insert((node, file), landed);
+    }
+
+    /// Notes that a disk was wiped. That ends its damage, and loses data if other nodes may rely on anything
+    /// that it held.
+    pub(crate) fn note_wipe(&mut self, node: ProcessId) {
+        self.follow_disks();
+        for file in self.damages.of(node) {
+            self.note_repair((node, file));
+        }
+        if self.kinds.cluster.may_have_data(&self.sim, node) {
+            self.note_loss(node, Cause::WipedDisk);
+        }
+    }
+
+    /// Notes that a disk was put back to a backup, in which these files are damaged. An exact backup has
+    /// all that the node has made durable.
+    pub(crate) fn note_restore(&mut self, node: ProcessId, damaged: &[FileId], is_exact: bool) {
+        self.follow_disks();
+        for file in self.damages.of(node) {
+            self.note_repair((node, file));
+        }
+        for file in damaged.iter() {
+            self.note_damage(node, *file);
+        }
+
+        if is_exact {
+            self.damages.losses.remove(&node);
+            self.direct(Directive::DataRestored { node });
+        } else {
+            self.note_loss(node, Cause::OldBackup);
+        }
+    }
+
+    /// Tells the oracles what a node is about to find, if its disk may be back at a state that they have
+    /// forgotten.
+    pub(crate) fn declare_contents(&mut self, node: ProcessId) {
+        let kind = &self.kinds[node];
+        let is_older = matches!(self.damages.losses.get(&node), Some(Cause::LyingFsync | Cause::OldBackup));
+        let damaged = self.damages.of(node);
+        if (is_older || (!damaged.is_empty() && kind.may_overlook(&damaged)))
+            && let Some(disk) = kind.contents(&|file| self.sim.file(node, file))
+        {
+            self.direct(Directive::Contents { node, disk });
+        }
+    }
+
+    fn note_loss(&mut self, node: ProcessId, cause: Cause) {
+        self.damages.losses.insert(node, cause);
+        self.direct(Directive::DataLoss { node, is_wiped: cause == Cause::WipedDisk });
+    }
+
+    /// Notes the data that crashes lost, and the damage that appeared or was overwritten, since the last
+    /// call.
+    #[inline]
+    pub(crate) fn follow_disks(&mut self) {
+        for node in self.sim.observer_mut().judge.take_data_losses() {
+            self.annotate(
+                MarkKind::Waiver,
+                format_args!("outside the fault model: node {node} restarted without damaged data"),
+            );
+        }
+        for node in core::mem::take(&mut self.sim.observer_mut().requests.lost) {
+            self.note_loss(node, Cause::LyingFsync);
+        }
+
+        if self.damages.files.is_empty() && self.damages.expected.is_empty() {
+            return;
+        }
+
+        let landed: Vec<NodeFile> = self.damages.landed(&self.sim).collect();
+        for (node, file) in landed {
+            self.expect_damage(node, file);
+            self.note_damage_of(node, file, self.sim.last_misdirected(node, file));
+        }
+
+        // In this order, because new damage may be overwritten already.
+        let replaced: Vec<NodeFile> = self.damages.replaced(&self.sim).collect();
+        for file in replaced {
+            self.note_repair(file);
+        }
+    }
+
+    /// Notes that a damaged file was replaced.
+    fn note_repair(&mut self, (node, file): NodeFile) {
+        self.damages.files.remove(&(node, file));
+        self.declare_damage(node);
+    }
+}
+
+#[cfg(all(test, feature = "mutations"))]
+mod tests {
+    use crate::run::Run;
+    use seaworthy_checker::violation::Property;
+    use seaworthy_scenario::Scenario;
+
+    /// Returns the violations after these steps and a crash of node 1 in the middle of a write. Its injected
+    /// bug refuses a log with a torn end.
+    fn broken_by_a_torn_end(steps: &str) -> Vec<Property> {
+        let torn = r#"{ "until": { "that": "synced" } },
+            { "crash_at": { "node": 1, "operation": "+2", "when": "torn" } },
+            { "propose": { "to": 0, "command": "x", "bytes": 500, "expect": "accepted" } },
+            { "sleep": "100ms" }, { "restart": 1 },"#;
+        broken("torn_end_refused", &format!("{steps} {torn}"))
+    }
+
+    /// Returns the violations of an injected bug in three nodes with one leader that execute these steps.
+    fn broken(mutation: &str, steps: &str) -> Vec<Property> {
+        let text = format!(
+            r#"{{ "name": "damaged", "nodes": 3, "mutation": "{mutation}",
+            "raft": {{ "election_timeout": ["10s", "20s"], "noop_on_election": true }}, "steps": [
+            {{ "campaign": 0 }}, {{ "until": {{ "that": {{ "commit_index": {{ "of": "all", "equals": 1 }} }} }} }},
+            {steps} {{ "sleep": "1ms" }} ], "end": {{ "stop": "node 1 does not come back" }} }}"#
+        );
+        let scenario = Scenario::parse("damaged.json", &text)
+            .unwrap_or_else(|error| panic!("{}", error.render(false, 100)));
+        let outcome = Run::unchecked(&scenario).seed(1).run().expect("this build has the bug");
+        outcome.violations.iter().map(|violation| violation.property).collect()
+    }
+
+    const MISDIRECT: &str = r#"{ "misdirect_write": { "nodes": 1, "file": "log", "at": 20 } },"#;
+    const MORE: &str = r#"{ "propose": { "to": 0, "command": "more", "expect": "accepted" } },
+        { "until": { "that": { "committed": { "command": "more", "on": 3 } } } }, { "until": { "that": "synced" } },"#;
+    /// Node 1 loses a write in a crash.
+    const LOSE: &str = r#"{ "hold_writes": 1 }, { "propose": { "to": 0, "command": "lost", "expect": "accepted" } },
+        { "until": { "that": "logs_equal" } }, { "crash": { "nodes": 1, "keep": "lose" } }, { "release_writes": 1 },
+        { "restart": 1 }, { "until": { "that": { "committed": { "command": "lost", "on": 3 } } } },"#;
+    const LIE: &str = r#"{ "lie_about_fsync": { "nodes": 1 } },"#;
+    const TRUTH: &str = r#"{ "lie_about_fsync": { "nodes": 1, "on": false } },"#;
+    const CRASH: &str =
+        r#"{ "crash": { "nodes": 1, "keep": "lose" } }, { "restart": 1 }, { "sleep": "1s" },"#;
+    const ROT: &str = r#"{ "rot": { "nodes": 1, "file": "tail", "at": 20 } },"#;
+    const REPLACE: &str = r#"{ "snapshot": 1 }, { "compact": 1 }, { "sleep": "100ms" },"#;
+    /// The misdirected write reaches the disk and its file is replaced within one step.
+    const AT_ONCE: &str = r#"{ "hold_writes": 1 }, { "propose": { "to": 0, "command": "more", "expect": "accepted" } },
+        { "sleep": "100ms" }, { "release_writes": 1 }, { "snapshot": 1 }, { "compact": 1 }, { "sleep": "1s" },"#;
+    /// Writes more than the tail file holds.
+    const FILL: &str = r#"{ "repeat": { "times": 100, "steps": [
+        { "propose": { "to": 0, "command": "x{round}", "bytes": 1000, "expect": "accepted" } }, { "sleep": "10ms" }
+    ] } },"#;
+
+    #[test]
+    fn damage_excuses_a_node_until_the_file_is_replaced() {
+        let durability = vec![Property::Durability];
+        let again = MORE.replace("more", "again");
+        assert_eq!(broken_by_a_torn_end(""), durability);
+        assert_eq!(
+            broken_by_a_torn_end(&[MISDIRECT, LOSE].concat()),
+            durability,
+            "the crash lost the damaged write"
+        );
+        assert_eq!(broken_by_a_torn_end(&[MISDIRECT, MORE].concat()), []);
+        assert_eq!(broken_by_a_torn_end(&[MISDIRECT, MORE, REPLACE, &again].concat()), durability);
+        assert_eq!(broken_by_a_torn_end(&[MISDIRECT, AT_ONCE].concat()), durability);
+        assert_eq!(broken_by_a_torn_end(ROT), []);
+        assert_eq!(broken_by_a_torn_end(&[ROT, FILL].concat()), durability);
+    }
+
+    #[test]
+    fn a_lying_fsync_excuses_a_node_only_after_data_is_lost() {
+        let durability = vec![Property::Durability];
+        assert_eq!(broken_by_a_torn_end(TRUTH), durability);
+        assert_eq!(broken_by_a_torn_end(&[LIE, TRUTH].concat()), durability, "nothing was written");
+        assert_eq!(broken("recovery_drops_last_entry", &[MORE, CRASH].concat()), durability);
+        assert_eq!(broken("recovery_drops_last_entry", &[LIE, MORE, CRASH].concat()), []);
+    }
+
+    #[test]
+    fn a_node_that_rewrote_one_copy_is_at_fault_if_it_loses_data() {
+        let broken = |between: &str| {
+            let rot = [ROT, &ROT.replace("tail", "log")].concat();
+            broken("recovery_drops_last_entry", &format!("{MORE} {rot} {between} {CRASH}"))
+        };
+        assert_eq!(broken(&[REPLACE, &MORE.replace("more", "again")].concat()), [Property::Durability]);
+        assert_eq!(broken(""), []);
+    }
+}

@@ -1,0 +1,123 @@
+//! Finds the steps of a written scenario that did nothing, so that a pass says what it has not tested.
+//!
+//! The [`IdleTracker`] follows the records. This module tells it what the steps expect, and `doubts` finds the
+//! predicates that hold by accident. [`IdleStep::written`] adds what the file alone shows. Must not add a record
+//! or change the run.
+
+mod doubts;
+
+pub(crate) use doubts::Doubts;
+
+use crate::adapter::Request;
+use crate::driver::Driver;
+use crate::observers::idle::{EarlierEntries, IdleTracker};
+use crate::observers::{all_nodes, state_of};
+use seaworthy_checker::record::Hash64;
+use seaworthy_checker::violation::{Facts, Property, Violation};
+use seaworthy_node::Convention;
+use seaworthy_outcome::{IdleReason, IdleStep};
+use seaworthy_scenario::{Expect, Predicate, Scenario};
+use sim_core::ProcessId;
+
+impl Driver<'_> {
+    pub(crate) fn idle(&mut self) -> &mut IdleTracker {
+        &mut self.sim.observer_mut().idle
+    }
+
+    pub(crate) fn answers_late(&self, node: ProcessId) -> bool {
+        self.kinds[node].declaration().follows(Convention::LateAnswers)
+    }
+
+    /// Tracks a request that a step is about to send to a node.
+    pub(crate) fn track_request(&mut self, node: ProcessId, request: &Request) {
+        let number = self.sim.next_request();
+        self.sim.observer_mut().requests.replies.await_request(number, request);
+        if self.idle().is_on() {
+            let is_late = self.answers_late(node);
+            self.idle().answers.add(number, node, request, is_late);
+        }
+    }
+
+    /// Ends the wait for the triggers that fire without a record.
+    pub(crate) fn poll_triggers(&mut self) {
+        while let Some(index) = self.sim.observer().idle.position(|trigger| trigger.has_fired(&self.sim)) {
+            self.idle().fire(index);
+        }
+    }
+
+    /// Tracks a step that waits or checks, and so gets no result from its faults and requests.
+    pub(crate) fn track_step(&mut self, verb: &'static str, reason: Option<IdleReason>) {
+        let path = self.path.in_file();
+        self.idle().add(path, verb, reason);
+    }
+
+    /// Tracks a step whose predicate holds, perhaps only by accident.
+    pub(crate) fn track_predicate(&mut self, verb: &'static str, predicate: &Predicate) {
+        if self.idle().is_on() {
+            let mut doubts = Doubts::default();
+            doubts.observe(&self.evaluator(), predicate);
+            self.track_step(verb, doubts.reason());
+        }
+    }
+
+    /// Tracks an `if` whose condition has this result. A condition may well be about nodes that are missing.
+    pub(crate) fn track_condition(&mut self, condition: &Predicate, holds: bool) {
+        if self.idle().is_on() {
+            let reason = doubts::ambiguity(&self.evaluator(), condition, holds);
+            self.track_step("if", reason);
+        }
+    }
+
+    /// Returns the idle steps of a run that has ended. If a failure has cut it short, what has not fired yet
+    /// does not count.
+    pub(crate) fn idle_steps(&mut self, scenario: &Scenario, is_complete: bool) -> Vec<IdleStep> {
+        if !self.sim.observer().idle.is_on() {
+            return Vec::new();
+        }
+
+        self.poll_triggers();
+        let mut steps = IdleStep::written(scenario);
+        steps.extend(self.idle().finish(is_complete).filter(|step| !step.is_allowed(scenario)));
+
+        // The failure names the error. If the scenario expects a failure, only the line shows that it is none
+        // of the cluster.
+        if !is_complete && scenario.expect != Expect::Violation(Property::Expectation) {
+            let failed = self.path.in_file();
+            steps.retain(|step| step.step != failed || !matches!(step.reason, IdleReason::NotEvaluated(_)));
+        }
+        IdleStep::sort_and_dedup(&mut steps);
+        steps
+    }
+
+    /// Returns the first idle step as a violation, if the scenario asks for that.
+    pub(crate) fn idle_failure(&self, idle: &[IdleStep]) -> Option<Violation> {
+        let first = idle.first().filter(|_| self.scenario.check_steps)?;
+        let facts = Facts::StepImpossible { reason: first.to_string() };
+        Some(Violation::of(facts, self.now(), None).in_step(&first.step))
+    }
+
+    /// Watches a command that a step is about to propose as these bytes, if a predicate may name it. Returns
+    /// its entries if it was proposed before.
+    pub(crate) fn watch_proposal(&mut self, text: &str, bytes: &[u8]) -> Option<EarlierEntries> {
+        if !self.idle().proposals.may_be_named(text) {
+            return None;
+        }
+
+        let command = Hash64::of_command(bytes);
+        let requests = &mut self.sim.observer_mut().requests;
+        if !requests.is_watched(command) {
+            requests.watch(command);
+            return None;
+        }
+
+        let applied = requests.watched_indexes(command).map_or(0, |indexes| indexes.last);
+        let pending = all_nodes(&self.sim).filter_map(|node| {
+            let state = state_of(&self.sim, node);
+            let mut indexes = (state.applied.max(state.log.base()) + 1..=state.log.last_index()).rev();
+            let index =
+                indexes.find(|index| state.log.get(*index).is_some_and(|it| it.command == command))?;
+            Some((index, state.log.term_at(index)?))
+        });
+        Some(EarlierEntries { command, applied, pending: pending.collect() })
+    }
+}

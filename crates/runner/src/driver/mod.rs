@@ -1,0 +1,344 @@
+//! Drives a simulated cluster: injects faults, sends requests, advances time and stops at the first
+//! violation.
+//!
+//! Owns the state that steps, the liveness check and drills share. Must not depend on any of them.
+
+pub(crate) mod advance;
+pub(crate) mod cluster_kind;
+pub(crate) mod damage;
+pub(crate) mod fault_model;
+pub(crate) mod idle;
+pub(crate) mod inspector;
+pub(crate) mod liveness;
+pub(crate) mod log;
+pub(crate) mod notebook;
+pub(crate) mod open_calls;
+pub(crate) mod operated;
+pub(crate) mod predicates;
+mod replies;
+pub(crate) mod step_path;
+pub(crate) mod step_results;
+pub(crate) mod user_code;
+
+use crate::adapter::{ELECTION, HEARTBEAT, Request};
+use crate::kind::NodeKind;
+use crate::limits::Limits;
+use crate::observers::Cluster;
+use crate::observers::stats::LinkTraffic;
+use crate::setup::clients::Clients;
+use crate::setup::{OptionalBug, keys};
+use crate::unavailable::Unavailable;
+use advance::Reseed;
+use cluster_kind::ClusterKind;
+use core::fmt;
+use core::ops::Index;
+use damage::Damages;
+use inspector::Inspector;
+use log::Log;
+use open_calls::OpenCalls;
+use operated::Operated;
+use predicates::{Evaluator, Memo};
+use seaworthy_checker::record::{Directive, Hash64};
+use seaworthy_checker::violation::{Facts, Violation};
+use seaworthy_node::{Declaration, Difference, Feature};
+use seaworthy_scenario::{BoundNodes, Key, Name, Scenario, Step};
+use sim_core::record::MarkKind;
+use sim_core::{Digest, Fault, ProcessId, RandomStream, Stamp, TimerId, Traffic, VirtualTime};
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use step_path::StepPath;
+use step_results::PartialResult;
+use user_code::Invariants;
+
+/// The Raft timers, which steps can hold and fire.
+const TIMERS: [TimerId; 2] = [ELECTION, HEARTBEAT];
+
+/// Returns the hash of the JSON of a step, by which its draws are counted.
+pub fn hash_of(json: &str) -> u64 {
+    let mut digest = Digest::new();
+    digest.text(json);
+    digest.value()
+}
+
+/// The state of the cluster when a mark was set.
+#[derive(Clone, Debug)]
+pub(crate) struct MarkedState {
+    pub(crate) at: VirtualTime,
+    /// Traffic by sender and kind.
+    pub(crate) traffic: Vec<Traffic>,
+    /// Traffic by link, if it is counted.
+    pub(crate) links: LinkTraffic,
+    /// The number of leaders elected so far.
+    pub(crate) elections: u64,
+    /// The highest term of any node.
+    pub(crate) term: u64,
+    /// The highest index of any node, for each kind in the order of [`seaworthy_scenario::Which`].
+    pub(crate) indexes: [u64; 5],
+    /// The number of marks set so far, with this one.
+    pub(crate) era: u32,
+}
+
+/// What steps remember for later steps.
+#[derive(Clone, Debug, Default)]
+pub struct Memory {
+    /// The nodes that steps have bound to each name.
+    pub names: BTreeMap<Name, BoundNodes>,
+    pub(crate) marks: BTreeMap<Name, MarkedState>,
+    /// Commands that were padded when they were proposed, and the hash of the padded command.
+    pub(crate) padded: BTreeMap<String, Hash64>,
+    /// The numbers of the keys that the scenario names.
+    pub keys: BTreeMap<Key, seaworthy_kv::Key>,
+    /// The clients of the scenario.
+    pub clients: Clients,
+    pub(crate) memo: Memo,
+}
+
+/// Why a run ends early.
+#[derive(Debug)]
+pub enum Halt {
+    /// A check found a violation.
+    Found,
+    /// An expectation of the scenario was not met.
+    Failed(Violation),
+    /// A step or an inspector ended the run.
+    Stopped,
+}
+
+/// A simulated cluster, and the faults that it has had.
+pub struct Driver<'s> {
+    /// The options of the run. Do not read its steps: a recorder adds more to its own copy.
+    pub scenario: Cow<'s, Scenario>,
+    pub(crate) seed: u64,
+    pub(crate) limits: Limits,
+    /// What runs on each node.
+    pub kinds: Kinds,
+    /// The simulation.
+    pub sim: Cluster<'s>,
+    /// What steps remember.
+    pub memory: Memory,
+    /// Calls that no step waited for.
+    pub open_calls: OpenCalls,
+    /// Until when every node must notice that its clock was set back.
+    pub jumps_show_until: Option<VirtualTime>,
+    /// The damaged files.
+    pub damages: Damages,
+    /// What operators have changed.
+    pub operated: Operated,
+    /// How often each step has drawn, by the hash of its text.
+    pub(crate) drawn: BTreeMap<u64, u64>,
+    /// The path of the current step in the scenario.
+    pub path: StepPath,
+    /// The result of the current step so far.
+    pub result: PartialResult,
+    /// The executed steps, if the caller wants them.
+    pub(crate) log: Option<Log>,
+    /// When to switch to another seed.
+    pub(crate) reseed: Option<Reseed>,
+    pub(crate) inspector: Option<Inspector<'s>>,
+    pub(crate) invariants: Invariants,
+}
+
+impl<'s> Driver<'s> {
+    /// Creates a run that has not begun.
+    pub fn new(
+        scenario: Cow<'s, Scenario>,
+        seed: u64,
+        limits: Limits,
+        kinds: Kinds,
+        mut sim: Cluster<'s>,
+    ) -> Self {
+        for command in scenario.initial.values().flat_map(|state| &state.log).flat_map(|entry| &entry.command)
+        {
+            sim.observer_mut().requests.watch(Hash64::of_command(command.as_bytes()));
+        }
+
+        let limits = limits.within(&scenario);
+        let keys = keys::numbers(&scenario);
+        let memory = Memory { keys, clients: Clients::of(&scenario), ..Memory::default() };
+
+        Self {
+            invariants: Invariants::of(&scenario),
+            scenario,
+            seed,
+            limits,
+            kinds,
+            sim,
+            memory,
+            open_calls: OpenCalls::default(),
+            jumps_show_until: None,
+            damages: Damages::default(),
+            operated: Operated::default(),
+            drawn: BTreeMap::new(),
+            path: StepPath::default(),
+            result: PartialResult::SETTLED,
+            log: None,
+            reseed: None,
+            inspector: None,
+        }
+    }
+
+    /// Starts the processes.
+    pub fn boot(&mut self) -> Result<(), Halt> {
+        self.waive_unlisted();
+        self.cluster_kind().start(self)
+    }
+
+    /// Returns the kind of the cluster, in a form that can change the driver.
+    pub(crate) fn cluster_kind(&self) -> Arc<dyn ClusterKind> {
+        Arc::clone(&self.kinds.cluster)
+    }
+
+    /// Stops the run if a check found a violation or a call returned something unexpected.
+    pub fn check(&mut self) -> Result<(), Halt> {
+        self.inspect_if_due()?;
+        self.follow_disks();
+        self.check_invariants_if_due();
+        if !self.sim.observer().judge.violations().is_empty() {
+            return Err(Halt::Found);
+        }
+        self.check_assumed_refusals()?;
+        self.check_open_calls()
+    }
+
+    /// Tells the oracles something, as a record.
+    pub fn direct(&mut self, directive: Directive) {
+        self.sim.declare(directive.into());
+    }
+
+    /// Returns the stamp of the latest record.
+    pub fn now(&self) -> Stamp {
+        Stamp { number: self.sim.records(), at: self.sim.now() }
+    }
+
+    /// Returns a violation at the current step.
+    pub fn failed(&self, node: Option<ProcessId>, facts: Facts) -> Halt {
+        self.failed_at(&self.path.text(), node, facts)
+    }
+
+    /// Returns a violation at `path` in the scenario.
+    pub fn failed_at(&self, path: &str, node: Option<ProcessId>, facts: Facts) -> Halt {
+        Halt::Failed(Violation::of(facts, self.now(), node).in_step(path))
+    }
+
+    /// Returns the violation for a current step that cannot be executed.
+    pub fn impossible(&self, reason: impl Into<String>) -> Halt {
+        self.failed(None, Facts::StepImpossible { reason: reason.into() })
+    }
+
+    /// Returns a view of the cluster that evaluates predicates and resolves targets.
+    pub fn evaluator(&self) -> Evaluator<'_> {
+        Evaluator { sim: &self.sim, kinds: &self.kinds, memory: &self.memory }
+    }
+
+    /// Returns the random draws of a step. They depend on the seed, on the text of the step and on how often
+    /// it was reached, so that they stay the same when another step is removed from the scenario.
+    pub(crate) fn draws(&mut self, step: &Step) -> RandomStream {
+        self.draws_of_json(&step.to_json())
+    }
+
+    /// Returns the random draws of a part of a step, or of a name such as `"drill"`, as [`Self::draws`] does.
+    pub(crate) fn draws_for(&mut self, part: &impl serde::Serialize) -> RandomStream {
+        self.draws_of_json(&serde_json::to_string(part).expect("a step can be written as JSON"))
+    }
+
+    fn draws_of_json(&mut self, json: &str) -> RandomStream {
+        let which = hash_of(json);
+        let times = self.drawn.entry(which).or_default();
+        *times += 1;
+        RandomStream::new(self.seed ^ times.rotate_left(32), "steps", which)
+    }
+
+    /// Adds a mark to the record, for its readers. Most runs have none, so pass a text that is not formatted
+    /// yet.
+    pub fn annotate(&mut self, kind: MarkKind, text: impl fmt::Display) {
+        self.sim.caption_as(kind, text);
+    }
+
+    /// Injects a fault. A restart first waives the properties that depend on lost data.
+    pub fn inject(&mut self, fault: &Fault) -> Result<(), Halt> {
+        if let Fault::Restart { process } = *fault
+            && process.0 < self.scenario.nodes
+            && !self.sim.is_up(process)
+        {
+            if !self.cluster_kind().prepare_start(self, process) {
+                self.result.add_effect(false);
+                return Ok(());
+            }
+            self.waive_for_restart(process);
+        }
+        if let Fault::SetHonesty { process, .. } = *fault {
+            self.operated.may_have_lied.insert(process);
+        }
+
+        self.add_fault_to_result(fault);
+        self.sim.inject(fault).map_err(|why| self.impossible(why.to_string()))
+    }
+
+    /// Sends a request to a process. Returns false if the process is down.
+    pub fn request(&mut self, process: ProcessId, request: Request) -> bool {
+        self.sim.request(process, request)
+    }
+
+    /// Keeps the timers of a node from firing.
+    pub(crate) fn hold_timers(&mut self, node: ProcessId) {
+        for timer in TIMERS {
+            let mut timer = self.sim.timer(node, timer);
+            self.result.add_effect(!timer.is_held());
+            timer.hold();
+        }
+    }
+
+    /// Lets the timers of a node run again.
+    pub(crate) fn release_timers(&mut self, node: ProcessId) {
+        for timer in TIMERS {
+            let mut timer = self.sim.timer(node, timer);
+            self.result.add_effect(timer.is_held());
+            timer.release();
+        }
+    }
+}
+
+/// The kind of a cluster and of each of its nodes, resolved once before a run.
+#[derive(Clone)]
+pub struct Kinds {
+    pub(crate) nodes: Vec<Arc<dyn NodeKind>>,
+    pub(crate) cluster: Arc<dyn ClusterKind>,
+    pub(crate) bug: OptionalBug,
+}
+
+impl Index<ProcessId> for Kinds {
+    type Output = dyn NodeKind;
+
+    fn index(&self, node: ProcessId) -> &Self::Output {
+        &*self.nodes[node.index()]
+    }
+}
+
+impl Kinds {
+    /// Returns the declaration of each kind. Neighbours of one kind count once.
+    pub fn declarations(&self) -> impl Iterator<Item = &Declaration> {
+        self.nodes.chunk_by(Arc::ptr_eq).map(|same| same[0].declaration())
+    }
+
+    /// Returns whether the nodes stop by themselves when they are shut down.
+    pub(crate) fn stop_themselves(&self) -> bool {
+        self.declarations().all(Declaration::stops_itself)
+    }
+
+    pub(crate) fn all_have(&self, feature: Feature) -> bool {
+        self.declarations().all(|node| node.has(feature))
+    }
+
+    pub(crate) fn any_differs(&self, difference: Difference) -> bool {
+        self.declarations().any(|node| node.differs(difference))
+    }
+
+    /// Fails if a kind of node can no longer be started.
+    pub fn check_available(&self) -> Result<(), Unavailable> {
+        let outage = self.nodes.iter().find_map(|kind| Some((kind.declaration(), kind.outage()?)));
+        outage.map_or(Ok(()), |(node, message)| {
+            Err(Unavailable { name: node.label(), message: message.into() })
+        })
+    }
+}

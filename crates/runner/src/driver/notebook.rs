@@ -1,0 +1,110 @@
+//! Reads and changes the [`Notebook`] of a run: the stalls of threads, and what inferred records have shown.
+
+use crate::adapter::Request;
+use crate::adapter::program::Notebook;
+use crate::driver::Driver;
+use crate::driver::cluster_kind::ClusterKind;
+use crate::observers::{Cluster, all_nodes};
+use crate::unavailable::Unavailable;
+use seaworthy_checker::violation::Property;
+use seaworthy_outcome::{Caveat, CaveatFacts};
+use seaworthy_program::{PlannedStall, Stalls};
+use sim_core::ProcessId;
+
+/// Describes where a thread is to stall.
+pub(crate) fn point(stall: &PlannedStall) -> String {
+    let side = if stall.is_after == Some(true) { "after" } else { "before" };
+    let mut text = stall.call.as_ref().map(|call| format!(" {side} `{call}`")).unwrap_or_default();
+    if !stall.frames.is_empty() {
+        text += &format!(" at {}", stall.frames.join(", called from "));
+    }
+    text
+}
+
+/// Describes what a run has not tested: `stall` steps that had no effect, and logs that calls did not show.
+pub(crate) fn caveats(sim: &Cluster<'_>, cluster: &dyn ClusterKind) -> Vec<Caveat> {
+    let Some(notebook) = sim.notebook::<Notebook>() else { return Vec::new() };
+    let mut caveats = Vec::new();
+
+    for (index, stall) in notebook.missed_stalls() {
+        let node = all_nodes(sim).nth(index).expect("only nodes stall");
+        let point = point(stall).trim_start().to_string();
+        caveats.push(Caveat::new(CaveatFacts::MissedStall { node, point }, &[]));
+    }
+    if notebook.has_opaque_entries {
+        let properties = [Property::LogMatching, Property::LeaderCompleteness];
+        caveats.push(Caveat::new(CaveatFacts::OpaqueEntries, &properties));
+    }
+    for what in cluster.untested(sim).into_iter().chain(notebook.warnings.iter().cloned()) {
+        caveats.push(Caveat::new(CaveatFacts::ServerProblem { what }, &[]));
+    }
+    caveats
+}
+
+impl Driver<'_> {
+    /// Fails if a node has met a limit of the simulator or of the machine. No waiver hides that.
+    pub(crate) fn check_supported(&self) -> Result<(), Unavailable> {
+        let Some((node, what)) = self.sim.notebook::<Notebook>().and_then(|it| it.unsupported.as_ref())
+        else {
+            return Ok(());
+        };
+
+        if node.0 >= self.scenario.nodes {
+            let message = format!(
+                "the client ended in the run with seed {:#x}: {}\n\
+                 this is an error of the client, so it counts as no failure of the server",
+                self.seed,
+                seaworthy_text::escaped(what)
+            );
+            return Err(Unavailable { name: self.current_kind(ProcessId(0)).declaration().label(), message });
+        }
+
+        let message = format!(
+            "cannot simulate node {node} in the run with seed {:#x}: {}\n\
+             this is a limit of Seaworthy or of this machine, so it counts as no failure of the Raft",
+            self.seed,
+            seaworthy_text::escaped(what)
+        );
+        Err(Unavailable { name: self.kinds[*node].declaration().label(), message })
+    }
+
+    /// Adds a caveat about something that was excused or left out.
+    pub fn warn(&mut self, warning: String) {
+        self.sim.notebook_mut::<Notebook>().warnings.insert(warning);
+    }
+
+    /// Returns the stalls that are still to come on a node.
+    pub(crate) fn stalls(&mut self, node: ProcessId) -> &mut Stalls {
+        self.sim.notebook_mut::<Notebook>().stalls(node)
+    }
+
+    /// Draws the random stalls from now on with another seed. The sites stay, because a step has chosen them.
+    pub(crate) fn reseed_stalls(&mut self, seed: u64) {
+        for node in all_nodes(&self.sim) {
+            if self.kinds[node].abilities().can_stall {
+                self.stalls(node).reseed(seed);
+            }
+        }
+    }
+
+    /// Ends the stalls of a node, those to come and those in progress, and counts its snapshots from now on.
+    pub(crate) fn heal_threads_and_records(&mut self, node: ProcessId) {
+        let abilities = self.kinds[node].abilities();
+        if abilities.has_inferred_records {
+            self.sim.notebook_mut::<Notebook>().forget_installs();
+        }
+        if abilities.can_stall {
+            self.stalls(node).end();
+            self.request(node, Request::EndStalls);
+        }
+    }
+
+    /// Records what the threads of each running node do, to show why the run is stuck.
+    pub(crate) fn show_threads(&mut self) {
+        for node in all_nodes(&self.sim) {
+            if self.kinds[node].abilities().can_stall && !self.sim.is_paused(node) {
+                self.request(node, Request::ShowThreads);
+            }
+        }
+    }
+}

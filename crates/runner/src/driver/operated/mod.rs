@@ -1,0 +1,123 @@
+//! What operators have changed about the nodes since the run began: options, versions and the founders of the
+//! cluster.
+
+mod recovery;
+
+use crate::adapter::{Change, Configuration, node_id};
+use crate::driver::{Driver, Halt};
+use crate::kind::{NodeKind, alone};
+use crate::observers::all_nodes;
+use crate::setup;
+use recovery::{Backup, ClusterBackup};
+use seaworthy_checker::record::Directive;
+use seaworthy_scenario::{RaftOptions, RestartWith, Scenario, Version};
+use sim_core::ProcessId;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+/// What operators have changed since the run began.
+#[derive(Clone, Default)]
+pub struct Operated {
+    /// The options that nodes were restarted with.
+    pub(crate) options: BTreeMap<ProcessId, RaftOptions>,
+    /// The settings that programs were restarted with.
+    settings: BTreeMap<ProcessId, BTreeMap<String, String>>,
+    /// The current version of each node that runs the previous one.
+    current: BTreeMap<ProcessId, Arc<dyn NodeKind>>,
+    /// The only founder, after a new cluster was forced.
+    pub(crate) founder: Option<ProcessId>,
+    /// The nodes whose requests were redirected. Records no longer show what they mean to send to each
+    /// follower.
+    pub(crate) redirected: BTreeSet<ProcessId>,
+    /// The changes that were asked to stay joint until further notice.
+    pub(crate) explicit_changes: Vec<Vec<Change>>,
+    /// The former members that stay down until the replacement in progress is done.
+    pub(crate) retired: Vec<ProcessId>,
+    /// The node that starts without a configuration until then.
+    pub(crate) blank: Option<ProcessId>,
+    /// The nodes whose backups may lack data that an fsync has reported as durable.
+    pub(crate) may_have_lied: BTreeSet<ProcessId>,
+    backups: BTreeMap<ProcessId, Backup>,
+    cluster_backup: Option<ClusterBackup>,
+}
+
+impl Driver<'_> {
+    /// Returns the options that a node has now.
+    pub fn options_of(&self, node: u16) -> RaftOptions {
+        self.operated.options.get(&ProcessId(node)).cloned().unwrap_or_else(|| self.scenario.options_of(node))
+    }
+
+    /// Returns the configuration that a node with an empty disk starts in, if it is a member of it.
+    pub fn founders(&self) -> Configuration {
+        self.operated
+            .founder
+            .map_or_else(|| setup::first_membership(&self.scenario), |node| alone(node_id(node)))
+    }
+
+    /// Returns whether a node runs the previous version.
+    pub(crate) fn runs_previous(&self, node: ProcessId) -> bool {
+        self.operated.current.contains_key(&node)
+    }
+
+    /// Returns the kind of a node in the current version, even if it runs the previous one.
+    pub fn current_kind(&self, node: ProcessId) -> &dyn NodeKind {
+        self.operated.current.get(&node).map_or(&self.kinds[node], |kind| &**kind)
+    }
+
+    /// Chooses the version and the settings with which a node starts next.
+    pub(crate) fn change_program(&mut self, node: ProcessId, restart: &RestartWith) -> Result<(), Halt> {
+        if let Some(version) = restart.version {
+            self.set_version(node, version)?;
+        }
+        if let Some(settings) = &restart.settings {
+            self.operated.settings.insert(node, settings.clone());
+        }
+
+        let Some(settings) = self.operated.settings.get(&node) else { return Ok(()) };
+        let mut scenario = Scenario::clone(&self.scenario);
+        scenario.program.settings.extend(settings.clone());
+        let changed =
+            self.kinds[node].with_settings(&scenario).map_err(|why| self.impossible(why.message))?;
+        if let Some(kind) = changed {
+            self.kinds.nodes[node.index()] = kind;
+        }
+        Ok(())
+    }
+
+    /// Chooses the version with which a node starts next.
+    pub(crate) fn set_version(&mut self, node: ProcessId, version: Version) -> Result<(), Halt> {
+        let kind = match version {
+            Version::Current => self.operated.current.remove(&node),
+            Version::Previous if self.runs_previous(node) => None,
+            Version::Previous => {
+                let previous =
+                    self.kinds[node].previous(&self.scenario).map_err(|why| self.impossible(why.message))?;
+                self.operated.current.insert(node, Arc::clone(&self.kinds.nodes[node.index()]));
+                Some(previous)
+            }
+        };
+        if let Some(kind) = kind {
+            self.kinds.nodes[node.index()] = kind;
+        }
+        Ok(())
+    }
+
+    /// Makes all changes take effect when a node starts next, and tells the oracles its rules.
+    pub(crate) fn declare_changes(&mut self) {
+        let mut rules = Vec::new();
+        for node in all_nodes(&self.sim) {
+            let kind = &self.kinds[node];
+            let founders =
+                if self.operated.blank == Some(node) { Configuration::default() } else { self.founders() };
+            let options = self.options_of(node.0);
+            self.sim.set_config(
+                node,
+                kind.process(setup::node_config(node, &founders, &options, self.kinds.bug), true),
+            );
+            let mut own = setup::rules(kind, &options, self.scenario.strict);
+            own.send_limits.take_if(|_| self.operated.redirected.contains(&node));
+            rules.push(own);
+        }
+        self.direct(Directive::Rules(rules));
+    }
+}

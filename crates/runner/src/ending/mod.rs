@@ -1,0 +1,242 @@
+//! Ends a run after its steps: checks liveness, runs the drills, waits for open calls and makes the outcome.
+
+mod drills;
+
+use crate::driver::liveness::{Deviations, Liveness};
+use crate::driver::log::Done;
+use crate::driver::step_path::StepPath;
+use crate::driver::{Driver, Halt};
+use crate::executor::Executor;
+use crate::kind::running;
+use crate::observers::{Cluster, Observers, all_nodes};
+use crate::unavailable::Unavailable;
+use drills::Drills;
+use seaworthy_checker::record::Directive;
+use seaworthy_checker::violation::Property;
+use seaworthy_outcome::{Caveat, CaveatFacts, IdleStep, Outcome, Verdict, gather};
+use seaworthy_scenario::{End, Expect, Live, Scenario};
+use seaworthy_text::escaped;
+use sim_core::record::MarkKind;
+use sim_core::{ProcessId, Span, Stamp, VirtualTime};
+
+/// The longest time for which a run goes on for calls that must return.
+const WATCH_MAX: Span = Span::from_secs(60);
+
+/// Ends a run whose steps had the result `played`. Returns the outcome, and the log of steps if there is one.
+///
+/// # Errors
+///
+/// If a node has met a limit of the simulator, so that the run has no verdict.
+pub fn finish(
+    mut executor: Executor<'_>,
+    scenario: &Scenario,
+    played: Result<(), Halt>,
+) -> Result<(Outcome, Vec<Done>), Unavailable> {
+    let mut ending = Ending::default();
+    let ended = ending.run(&mut executor, &scenario.end, played);
+    ending.stopped_at = executor.stopped_at.take();
+
+    let driver = &mut executor.driver;
+    let ended = driver.tolerate(ended);
+    ending.idle_steps = driver.idle_steps(scenario, ended.is_ok());
+
+    let failure = match ended {
+        // This happened before any waiver.
+        Ok(()) => {
+            driver.sim.observer().judge.invalid_snapshot().or_else(|| driver.idle_failure(&ending.idle_steps))
+        }
+        Err(Halt::Failed(violation)) => Some(violation),
+        Err(Halt::Found | Halt::Stopped) => None,
+    };
+    if let Some(violation) = &failure {
+        let kind = match violation.property {
+            Property::Expectation => MarkKind::FailedExpectation,
+            _ => MarkKind::Failure,
+        };
+        driver.annotate(kind, format_args!("{}: {}", violation.property, violation.what));
+        driver.show_threads();
+    }
+
+    driver.waive_for_missing_entries();
+    driver.direct(Directive::End { failure });
+
+    let done = driver.log.take().map(|log| log.done).unwrap_or_default();
+    driver.check_supported()?;
+    Ok((ending.outcome(executor.driver, scenario), done))
+}
+
+/// What the end of a run adds to its outcome.
+#[derive(Default)]
+struct Ending {
+    /// When the steps were done and the liveness check began.
+    began: Option<Stamp>,
+    liveness: Deviations,
+    drills: Drills,
+    idle_steps: Vec<IdleStep>,
+    stopped_at: Option<String>,
+    /// A caveat for each node with a call that has neither returned nor reached its limit.
+    open_calls: Vec<Caveat>,
+}
+
+impl Ending {
+    fn run(&mut self, executor: &mut Executor<'_>, end: &End, played: Result<(), Halt>) -> Result<(), Halt> {
+        let is_stopped = played.is_err();
+        match (played, end) {
+            (Ok(()), End::Live(live)) => {
+                self.begin(executor)?;
+                let checked = self.check_liveness_and_service(executor, live);
+                executor.driver.tolerate(checked)?;
+            }
+            (Ok(()), End::Stop(_)) => note_steps_done(&mut executor.driver),
+            (Err(Halt::Stopped), _) => {}
+            (Err(halt), _) => return Err(halt),
+        }
+
+        let driver = &mut executor.driver;
+        if let End::Live(live) = end {
+            let why = driver.kinds.cluster.why_drills_are_skipped();
+            self.drills.skip_rest(driver, &live.drills, why);
+        }
+
+        driver.path = StepPath::named("end");
+        driver.finish_calls()?;
+        self.await_watched_calls(driver, if is_stopped { Span::ZERO } else { WATCH_MAX })
+    }
+
+    /// Runs on until the open calls that must return have done so, or have failed the run at their limits.
+    fn await_watched_calls(&mut self, driver: &mut Driver<'_>, within: Span) -> Result<(), Halt> {
+        let end = driver.sim.now();
+        let is_waiting = |sim: &Cluster<'_>| {
+            let mut nodes = all_nodes(sim).filter(|node| watched_call(sim, *node, end).is_some());
+            nodes.any(|node| !sim.is_paused(node) && !sim.is_stalled(node))
+        };
+        if within > Span::ZERO && is_waiting(&driver.sim) {
+            driver.annotate(MarkKind::Action, "end: wait for the calls that must return");
+            // This wait is ours, so it must not count as a livelock.
+            let events_max = driver.limits.events_max;
+            driver.run_to(end.after(within), |sim| !is_waiting(sim) || sim.stats().events >= events_max)?;
+        }
+
+        for node in all_nodes(&driver.sim) {
+            if let Some(call) = watched_call(&driver.sim, node, end).map(escaped) {
+                self.open_calls.push(Caveat::new(CaveatFacts::OpenCall { node, call }, &[]));
+            }
+        }
+        Ok(())
+    }
+
+    /// Notes that the liveness check begins, and releases the state machines that steps hold.
+    fn begin(&mut self, executor: &mut Executor<'_>) -> Result<(), Halt> {
+        self.began = Some(executor.driver.now());
+        if let Some(inspector) = &mut executor.driver.inspector {
+            inspector.is_ending = true;
+        }
+
+        // The liveness check removes all pins.
+        executor.driver.idle().unpin(None);
+        executor.release_applies()?;
+        note_steps_done(&mut executor.driver);
+        Ok(())
+    }
+
+    fn check_liveness_and_service(&mut self, executor: &mut Executor<'_>, live: &Live) -> Result<(), Halt> {
+        let mut liveness = Liveness::new(&mut executor.driver, live);
+        let checked = liveness.check();
+        self.liveness = liveness.deviations;
+
+        let Some(core) = checked? else { return Ok(()) };
+        self.drills.run(executor, &live.drills, &core)
+    }
+
+    /// Takes the caveats of the steps and of what followed them.
+    fn take_caveats(&mut self) -> Vec<Caveat> {
+        let mut caveats = gather::of_steps(core::mem::take(&mut self.idle_steps), self.stopped_at.as_deref());
+        let skipped = self.liveness.excused.take().map(|why| CaveatFacts::LivenessSkipped { why });
+        let healed = self.liveness.healed_instead.take().map(|what| CaveatFacts::HealedInstead { what });
+        for facts in skipped.into_iter().chain(healed) {
+            caveats.push(Caveat::new(facts, &[Property::Convergence]));
+        }
+        caveats.append(&mut self.drills.skipped);
+        caveats
+    }
+
+    /// Makes the outcome. `whole` has all steps, also if a test has added them during the run.
+    fn outcome(mut self, driver: Driver<'_>, whole: &Scenario) -> Outcome {
+        let Driver { scenario, seed, kinds, sim, .. } = driver;
+        let records = sim.records();
+        let at = sim.now();
+        let digest = sim.digest();
+        let program_caveats = crate::driver::notebook::caveats(&sim, &*kinds.cluster);
+        let checkpoints = sim.checkpoints().to_vec();
+        let stats = sim.stats().clone();
+        let files =
+            all_nodes(&sim).flat_map(|node| kinds[node].files().iter().map(move |file| (node, *file)));
+        let misdirected = files.map(|(node, file)| sim.misdirected_appends(node, file)).sum();
+        let recognition = all_nodes(&sim).find_map(|node| kinds[node].declaration().recognition());
+
+        let Observers { judge, stats: collector, .. } = sim.into_observer();
+        let violations = judge.verdict();
+        let verdict = match scenario.expect {
+            Expect::Pass if violations.is_empty() => Verdict::Passed,
+            Expect::Violation(property) if violations.iter().any(|found| found.property == property) => {
+                Verdict::FailedAsExpected(property)
+            }
+            Expect::Violation(property) if violations.is_empty() => Verdict::FailedToFail(property),
+            Expect::Pass | Expect::Violation(_) => Verdict::Failed,
+        };
+
+        let happened = collector.conclude(&judge, misdirected, at);
+        let mut caveats = gather::of_checks(&judge, recognition);
+        caveats.extend(self.take_caveats());
+        caveats.extend(program_caveats);
+        caveats.append(&mut self.open_calls);
+        caveats.extend(gather::of_recognition(recognition));
+        // A violation ends a run before the clients and the options have had their turn.
+        if violations.is_empty() {
+            caveats.extend(gather::of_clients(whole, &happened, &judge));
+            caveats.extend(gather::of_options(whole));
+        }
+
+        Outcome {
+            seed,
+            verdict,
+            violations,
+            caveats: Vec::new(),
+            notes: Vec::new(),
+            voided: Vec::new(),
+            causes: Vec::new(),
+            recognition: recognition.cloned(),
+            tolerated: Vec::new(),
+            lost_entry: None,
+            refusals: Vec::new(),
+            excused: None,
+            healed_instead: None,
+            skipped_drills: Vec::new(),
+            program_caveats: Vec::new(),
+            idle_steps: Vec::new(),
+            stopped_at: self.stopped_at,
+            service_checks: judge.service_counts(),
+            outside_checks: judge.outside_counts(),
+            happened,
+            ending: self.began,
+            at,
+            records,
+            digest,
+            checkpoints,
+            stats,
+        }
+        .with_caveats(caveats)
+    }
+}
+
+/// Returns the name of a call that a node has begun by the time `end`, and that must still return.
+fn watched_call<'a>(sim: &'a Cluster<'_>, node: ProcessId, end: VirtualTime) -> Option<&'a str> {
+    let (name, began) = running(sim, node)?.watched_call()?;
+    (began <= end).then_some(name)
+}
+
+/// Separates the statistics of the steps from those of the end.
+fn note_steps_done(driver: &mut Driver<'_>) {
+    let committed = driver.sim.observer().judge.committed_log().last_index();
+    driver.sim.observer_mut().stats.steps_done(committed);
+}

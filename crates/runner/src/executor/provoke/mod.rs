@@ -1,0 +1,266 @@
+//! Executes `provoke`: a chain of faults that react to the protocol instead of the clock.
+//!
+//! `triggers` brings about a state, `reactions` acts on it, and `traffic` sends the requests that show the
+//! damage. None of them knows a bug. They see only what the checker sees, and act only through ordinary
+//! steps. So they work with any node, and the log of a run has steps that the shrinker can remove one by one.
+
+mod messages;
+mod nodes;
+mod reactions;
+mod traffic;
+mod triggers;
+
+use crate::driver::Halt;
+use crate::executor::Executor;
+use crate::observers::Cluster;
+use seaworthy_scenario::{Provoke, Reaction, Step, Trigger};
+use sim_core::{ProcessId, RandomStream, Span, Stats, VirtualTime};
+use traffic::Traffic;
+
+/// How often a trigger or an action is drawn again if it is not possible now.
+const ATTEMPTS: usize = 4;
+
+/// The nodes that take part in a trigger.
+#[derive(Clone, Copy)]
+struct InvolvedNodes {
+    /// The node whose operation it is.
+    node: ProcessId,
+    /// The node that it talks to.
+    peer: ProcessId,
+}
+
+/// A chain in progress.
+struct Chain<'r, 's> {
+    executor: &'r mut Executor<'s>,
+    triggers: &'r [Trigger],
+    reactions: &'r [Reaction],
+    /// When to break off.
+    stop: VirtualTime,
+    is_broken_off: bool,
+    /// Whether any link must keep the order of its messages.
+    has_fifo: bool,
+    draws: RandomStream,
+    /// The seed of the draws.
+    seed: u64,
+    /// The steps that undo the faults so far.
+    repairs: Vec<Step>,
+    /// The node that is preferred wherever one is drawn. Most bugs need several things to happen to the same
+    /// node.
+    focus: ProcessId,
+    traffic: Traffic,
+    /// A usual time for a request and its answer, with a write at both ends.
+    round_trip: Span,
+    /// The longest election timeout.
+    timeout: Span,
+}
+
+/// Executes a `provoke` step.
+pub(crate) fn execute(executor: &mut Executor<'_>, provoke: &Provoke) -> Result<(), Halt> {
+    let mut chain = Chain::new(executor, provoke);
+    match chain.play(provoke.length) {
+        Err(Halt::Stopped) if chain.is_broken_off => Ok(()),
+        played => played,
+    }
+}
+
+impl<'r, 's> Chain<'r, 's> {
+    fn new(executor: &'r mut Executor<'s>, provoke: &'r Provoke) -> Self {
+        // Not keyed by the text of the step, so that `stop_after` leaves the chain as it is.
+        let mut draws = executor.driver.draws_for(&"provoke");
+
+        let scenario = &executor.driver.scenario;
+        let timeout = scenario.raft.election_timeout.1;
+        let one_way = scenario.network.latency.longest().plus(scenario.storage.write.longest());
+        let round_trip = one_way.times(2).min(timeout).max(Span::from_nanos(timeout.nanos() / 100 + 1));
+
+        let processes = || ProcessId::all(executor.driver.sim.count());
+        Self {
+            triggers: if provoke.on.is_empty() { Trigger::ALL } else { &provoke.on },
+            reactions: if provoke.with.is_empty() { Reaction::ALL } else { &provoke.with },
+            stop: provoke
+                .stop_after
+                .map_or(VirtualTime::from_nanos(u64::MAX), |span| executor.driver.sim.now().after(span)),
+            is_broken_off: false,
+            seed: executor.driver.seed,
+            has_fifo: processes()
+                .any(|from| processes().any(|to| executor.driver.sim.quality(from, to).fifo)),
+            traffic: Traffic::new(&mut draws, &executor.driver.sim),
+            repairs: Vec::new(),
+            focus: ProcessId(0),
+            executor,
+            draws,
+            round_trip,
+            timeout,
+        }
+    }
+
+    const fn sim(&self) -> &Cluster<'s> {
+        &self.executor.driver.sim
+    }
+
+    fn play(&mut self, length: u32) -> Result<(), Halt> {
+        self.begin()?;
+        for _ in 0..length {
+            let involved = self.any_trigger()?;
+            self.delay()?;
+            for _ in 0..self.draws.weighted(&[1, 4, 2]) {
+                self.any_reaction(involved)?;
+            }
+        }
+        // Most damage shows only under another leader.
+        if self.triggers.contains(&Trigger::TwoLeaders) && !self.one_in(4) {
+            self.trigger(Trigger::TwoLeaders)?;
+        }
+        self.finish()
+    }
+
+    /// Draws the focus, in most cases after there is a leader.
+    fn begin(&mut self) -> Result<(), Halt> {
+        self.focus = self.any_node();
+        if self.leader().is_none() && !self.one_in(8) {
+            self.elect()?;
+            self.sleep(self.round_trip.times(2))?;
+        }
+        let awaited =
+            self.sim().oldest_held(|id| id.to.0 < self.executor.driver.scenario.nodes).map(|id| id.to);
+        let choices = [awaited.or_else(|| self.leader()), self.leader(), awaited];
+        self.focus = self.draws.pick(&choices).unwrap_or_else(|| self.any_node());
+        Ok(())
+    }
+
+    fn any_trigger(&mut self) -> Result<InvolvedNodes, Halt> {
+        for _ in 0..ATTEMPTS {
+            let trigger = *self.draws.pick(self.triggers);
+            if let Some(involved) = self.trigger(trigger)? {
+                return Ok(involved);
+            }
+        }
+        Ok(InvolvedNodes { node: self.focus, peer: self.any_node() })
+    }
+
+    fn any_reaction(&mut self, involved: InvolvedNodes) -> Result<(), Halt> {
+        let weights: Vec<u32> = self.reactions.iter().map(|reaction| reactions::weight(*reaction)).collect();
+        for _ in 0..ATTEMPTS {
+            let reaction = self.reactions[self.draws.weighted(&weights)];
+            let node = *self.draws.pick(&[involved.node, involved.node, involved.peer, self.focus]);
+            if self.react(reaction, node)? {
+                if self.one_in(3) {
+                    self.focus = node;
+                }
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Lets late messages arrive, and undoes the faults in a random order.
+    fn finish(&mut self) -> Result<(), Halt> {
+        self.delay()?;
+        if self.reactions.contains(&Reaction::Deliver) {
+            for node in self.outdated_leaders().into_iter().chain([self.focus]) {
+                self.react(Reaction::Deliver, node)?;
+            }
+        }
+
+        if self.one_in(4) {
+            // What follows begins before the cluster has recovered.
+            while self.repair_one()? {}
+            return Ok(());
+        }
+
+        while self.repair_one()? {
+            self.delay()?;
+        }
+        let rest = self.draws.span(
+            self.round_trip,
+            self.round_trip.times(2).plus(self.executor.driver.scenario.raft.heartbeat),
+        );
+        self.sleep(rest)
+    }
+
+    /// Waits for no time, some events, a round trip, or until operations in progress are given up.
+    fn delay(&mut self) -> Result<(), Halt> {
+        let heartbeats = self.executor.driver.scenario.raft.heartbeat.times(2);
+        let span = match self.draws.weighted(&[20, 8, 5, 3, 2]) {
+            0 => return Ok(()),
+            1 => {
+                let executed = |stats: &Stats| stats.events + stats.polls;
+                let end = executed(self.sim().stats()) + self.draws.between(1, 6);
+                return self.wait(self.round_trip, &|sim| executed(sim.stats()) >= end).map(drop);
+            }
+            2 => self.draws.span(Span::ZERO, self.round_trip.times(2)),
+            3 => self.draws.span(Span::ZERO, heartbeats),
+            _ => self
+                .draws
+                .span(self.executor.driver.scenario.raft.election_timeout.0, self.timeout.plus(heartbeats)),
+        };
+        self.sleep(span)
+    }
+
+    fn sleep(&mut self, span: Span) -> Result<(), Halt> {
+        self.wait(span, &|_| false).map(drop)
+    }
+
+    /// Lets time pass, with traffic, until a condition holds. Returns whether it did within the limit.
+    fn wait(&mut self, limit: Span, holds: &dyn Fn(&Cluster<'_>) -> bool) -> Result<bool, Halt> {
+        let deadline = self.sim().now().after(limit);
+        while !holds(self.sim()) {
+            self.send_traffic()?;
+            let traffic = &self.traffic;
+            let focus = self.focus;
+            let has_stopped = self
+                .executor
+                .driver
+                .run_to(deadline.min(self.stop), |sim| traffic.is_due(sim, focus) || holds(sim))?;
+            self.follow_seed();
+            if !has_stopped {
+                self.is_broken_off = self.stop < deadline;
+                return if self.is_broken_off { Err(Halt::Stopped) } else { Ok(false) };
+            }
+        }
+        Ok(true)
+    }
+
+    /// Executes a step. Returns false if a node lacks a feature for it.
+    fn step(&mut self, step: &Step) -> Result<bool, Halt> {
+        if self.executor.driver.kinds.declarations().any(|node| !seaworthy_fit::can_do(step, node)) {
+            return Ok(false);
+        }
+        self.executor.step(step)?;
+        self.follow_seed();
+        self.executor.driver.check().map(|()| true)
+    }
+
+    /// Executes a step, and remembers the one that undoes it.
+    fn fault(&mut self, step: &Step, repair: Step) -> Result<bool, Halt> {
+        self.repairs.push(repair);
+        self.step(step)
+    }
+
+    fn repair(&mut self, step: &Step) -> Result<bool, Halt> {
+        let Step::Disarm(nodes) = step else { return self.step(step) };
+        self.step(step)?;
+        self.step(&Step::Restart(nodes.clone()))
+    }
+
+    /// Undoes a random fault. Returns false if there is none.
+    fn repair_one(&mut self) -> Result<bool, Halt> {
+        if self.repairs.is_empty() {
+            return Ok(false);
+        }
+        let repair = self.repairs.swap_remove(self.draws.index(self.repairs.len()));
+        self.repair(&repair)?;
+        self.read_at_outdated_leaders().map(|()| true)
+    }
+
+    /// Draws the rest of the chain anew if the run has switched to another seed.
+    fn follow_seed(&mut self) {
+        if core::mem::replace(&mut self.seed, self.executor.driver.seed) != self.seed {
+            self.draws = self.executor.driver.draws_for(&"provoke");
+        }
+    }
+
+    fn one_in(&mut self, count: u64) -> bool {
+        self.draws.below(count) == 0
+    }
+}

@@ -1,0 +1,235 @@
+//! Steps about crashes, pauses, clocks and timers.
+
+use super::marks::mark_kind;
+use crate::adapter::{ELECTION, HEARTBEAT, Request};
+use crate::driver::Halt;
+use crate::executor::Executor;
+use crate::observers::replies::NodeReply;
+use crate::observers::state_of;
+use crate::setup::{clocks, disks};
+use seaworthy_scenario::{
+    Answer, Crash, CrashAt, CrashPoint, HandOver, Journal, Keep, KillAt, Nodes, OperationRef, SetClock,
+    SetCrashMode, Step, Target, Tick, TimerKind,
+};
+use sim_core::{ClockChange, CrashMode, Fault, ProcessId, Span, Unsynced};
+
+/// How long a shutdown may wait for writes in progress.
+const SHUTDOWN_MAX: Span = Span::from_secs(1);
+
+impl Executor<'_> {
+    pub(super) fn set_crash_mode(&mut self, step: &Step, set: &SetCrashMode) -> Result<(), Halt> {
+        for process in self.annotate_step(step, &set.nodes, "")? {
+            let mode = changed(self.driver.sim.crash_mode(process), set.keep, set.torn, set.journal);
+            self.driver.result.add_effect(mode != self.driver.sim.crash_mode(process));
+            self.driver.inject(&Fault::SetCrashMode { process, mode })?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn restart_each(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
+        self.annotate_step(step, &nodes.nodes, "")?.into_iter().try_for_each(|process| self.restart(process))
+    }
+
+    /// Does the same as `crash` and then `restart`.
+    pub(super) fn reboot(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
+        let nodes = self.annotate_step(step, &nodes.nodes, "")?;
+        for process in &nodes {
+            self.driver.inject(&Fault::Crash { process: *process })?;
+        }
+        nodes.into_iter().try_for_each(|process| self.restart(process))
+    }
+
+    /// Crashes nodes. `keep`, `torn` and `journal` apply to this crash only.
+    pub(super) fn crash(&mut self, step: &Step, crash: &Crash) -> Result<(), Halt> {
+        for process in self.annotate_step(step, &crash.nodes, "")? {
+            let usual = self.driver.sim.crash_mode(process);
+            let mode = changed(usual, crash.keep, crash.torn, crash.journal);
+            if mode != usual {
+                self.driver.inject(&Fault::SetCrashMode { process, mode })?;
+            }
+            self.driver.inject(&Fault::Crash { process })?;
+            if mode != usual {
+                self.driver.inject(&Fault::SetCrashMode { process, mode: usual })?;
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn crash_at(&mut self, step: &Step, crash: &CrashAt) -> Result<(), Halt> {
+        let process = self.one(step, &crash.node)?;
+        self.arm(step, "crash", process, crash.operation, crash.when)?;
+
+        let kept =
+            crash.keep.as_ref().map(|keep| keep.iter().fold(0, |bits, position| bits | 1 << (position - 1)));
+        kept.map_or(Ok(()), |kept| self.driver.inject(&Fault::KeepAtCrash { process, kept }))
+    }
+
+    pub(super) fn kill_at(&mut self, step: &Step, kill: &KillAt) -> Result<(), Halt> {
+        let process = self.one(step, &kill.node)?;
+        self.arm(step, "kill", process, kill.operation, kill.when)?;
+        self.driver.inject(&Fault::KillInstead { process })
+    }
+
+    /// Sets the crash point of a node.
+    fn arm(
+        &mut self,
+        step: &Step,
+        verb: &str,
+        process: ProcessId,
+        operation: OperationRef,
+        when: CrashPoint,
+    ) -> Result<(), Halt> {
+        let when = match when {
+            CrashPoint::Before => sim_core::CrashPoint::Before,
+            CrashPoint::Torn => sim_core::CrashPoint::Torn,
+            CrashPoint::After => sim_core::CrashPoint::After,
+        };
+
+        match operation {
+            OperationRef::Number(operation) => {
+                self.driver.annotate(
+                    mark_kind(step),
+                    format_args!("{verb} node {process} at its storage operation {operation}"),
+                );
+                self.driver.inject(&Fault::CrashAt { process, operation, when })?;
+            }
+            OperationRef::Coming(coming) => {
+                self.driver.annotate(
+                    mark_kind(step),
+                    format_args!("{verb} node {process} at its storage operation {coming} from now"),
+                );
+                self.driver.inject(&Fault::CrashAtComing { process, coming, when })?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Cancels crash points and failures of the disk that have not happened yet.
+    pub(super) fn disarm(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
+        for process in self.annotate_step(step, &nodes.nodes, "")? {
+            self.driver.inject(&Fault::DisarmCrash { process })?;
+            self.driver.inject(&Fault::FailOperation { process, nth: 0 })?;
+            self.driver.inject(&Fault::FailSync { process, nth: 0, unsynced: Unsynced::Gone })?;
+            if self.driver.sim.read_will_fail(process) {
+                self.driver.inject(&Fault::FailRead { process, nth: 0 })?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Restarts a node. A held state machine stays held.
+    pub(super) fn restart(&mut self, process: ProcessId) -> Result<(), Halt> {
+        let was_down = !self.driver.sim.is_up(process);
+        self.driver.inject(&Fault::Restart { process })?;
+        if was_down && self.held_applies.contains(&process) {
+            self.ask(process, Request::HoldApplies(true));
+        }
+        Ok(())
+    }
+
+    /// Pauses nodes, waits until their disks are done, and stops them.
+    pub(super) fn shutdown(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
+        let nodes = self.annotate_step(step, &nodes.nodes, "")?;
+        for node in &nodes {
+            self.leave_successor(*node, &nodes)?;
+        }
+        if self.driver.kinds.stop_themselves() {
+            return self.driver.cluster_kind().terminate(&mut self.driver, &nodes);
+        }
+
+        for process in &nodes {
+            // The log has a shutdown in parts, with what happens between them.
+            self.driver.log_action(Step::Pause(Nodes { nodes: Target::Node(process.0) }));
+            self.driver.inject(&Fault::Pause { process: *process })?;
+        }
+
+        let busy = nodes.iter().map(|node| self.driver.sim.disk_busy_for(*node)).max().unwrap_or_default();
+        let deadline = self.driver.sim.now().after(busy.plus(SHUTDOWN_MAX));
+        let writes = |sim: &crate::observers::Cluster<'_>| {
+            nodes.iter().copied().find(|node| sim.is_up(*node) && sim.syncs_under_way(*node) > 0)
+        };
+        if writes(&self.driver.sim).is_some() {
+            self.driver.run_to(deadline, |sim| writes(sim).is_none())?;
+        }
+        if let Some(node) = writes(&self.driver.sim) {
+            let what = format!("the disk of node {node} did not finish within {SHUTDOWN_MAX}");
+            let reason = format!("{what}: `release_writes` it first, or `crash` the node");
+            return Err(self.driver.impossible(reason));
+        }
+
+        // A machine closes its connections before it is switched off.
+        for process in nodes.iter().copied() {
+            if self.driver.kinds[process].abilities().has_sockets {
+                self.driver.inject(&Fault::Kill { process })?;
+            }
+        }
+        nodes.into_iter().try_for_each(|process| self.driver.inject(&Fault::Crash { process }))
+    }
+
+    /// Asks a leader with `transfer_on_shutdown` to hand over to a node that is not stopping. Waits until
+    /// another node leads and this one has answered its clients, at most for an election timeout.
+    fn leave_successor(&mut self, node: ProcessId, stopping: &[ProcessId]) -> Result<(), Halt> {
+        let options = self.driver.options_of(node.0);
+        let state = state_of(&self.driver.sim, node);
+        let staying: Vec<ProcessId> =
+            state.members.voters.iter().copied().filter(|it| !stopping.contains(it)).collect();
+        if !options.transfer_on_shutdown
+            || !state.leads()
+            || self.driver.sim.is_paused(node)
+            || staying.is_empty()
+        {
+            return Ok(());
+        }
+
+        let term = state.term;
+        let last = state.log.last_index();
+        let among = Target::nodes(staying.iter().map(|it| it.0));
+        self.step(&Step::HandOver(HandOver { from: Target::Node(node.0), among, expect: Answer::Any }))?;
+        if let Some(NodeReply::Refused(_)) = self.driver.received().reply {
+            return Ok(());
+        }
+
+        self.driver
+            .run_to(self.driver.sim.now().after(options.election_timeout.1), |sim| {
+                let succeeds = |other: &ProcessId| state_of(sim, *other).leader_of > Some(term);
+                staying.iter().any(succeeds) && state_of(sim, node).applied >= last
+            })
+            .map(drop)
+    }
+
+    pub(super) fn set_clock(&mut self, step: &Step, set: &SetClock) -> Result<(), Halt> {
+        let rate = clocks::rate(set.drift, set.periodic);
+        let jump = set.step.map(|jump| {
+            let by = jump.span();
+            if jump.is_back() { ClockChange::Back { by } } else { ClockChange::Ahead { by } }
+        });
+        for process in self.annotate_step(step, &set.nodes, "")? {
+            for clock in rate.into_iter().chain(jump) {
+                self.driver.waive_for_clock(process, clock);
+                self.driver.inject(&Fault::SetClock { process, clock })?;
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn tick(&mut self, step: &Step, tick: &Tick) -> Result<(), Halt> {
+        let (timer, name) = match tick.timer {
+            TimerKind::Election => (ELECTION, ", election timer"),
+            TimerKind::Heartbeat => (HEARTBEAT, ", heartbeat timer"),
+        };
+        for node in self.annotate_step(step, &tick.nodes, name)? {
+            let has_fired = self.driver.sim.timer(node, timer).fire();
+            self.driver.result.add_effect(has_fired);
+        }
+        Ok(())
+    }
+}
+
+/// Returns `usual` with the changes of a step.
+fn changed(usual: CrashMode, keep: Option<Keep>, torn: Option<bool>, journal: Option<Journal>) -> CrashMode {
+    CrashMode {
+        kept: keep.map_or(usual.kept, disks::kept),
+        torn: torn.unwrap_or(usual.torn),
+        journal: journal.map_or(usual.journal, disks::journal),
+    }
+}

@@ -1,0 +1,111 @@
+//! Steps that stall threads of programs.
+
+use super::marks::mark_kind;
+use crate::driver::Halt;
+use crate::driver::notebook::point;
+use crate::executor::Executor;
+use crate::executor::steps::Lazy;
+use crate::observers::idle::Trigger;
+use seaworthy_program::{PlannedStall, RandomStalls};
+use seaworthy_scenario::{StallRandomly, StallThread, Step, Target};
+use sim_core::{ProcessId, RandomStream, Ratio, Span};
+
+/// The longest drag, unless the step sets it.
+const DRAG_MAX: Span = Span::from_millis(30);
+
+fn sites_in_words(StallRandomly { sites, at, .. }: &StallRandomly) -> String {
+    let frames = at.0.join(", called from ");
+    if frames.is_empty() {
+        format!("{sites} of the sites")
+    } else if *sites == Ratio::from_percent(100) {
+        frames
+    } else {
+        format!("{sites} of the sites in {frames}")
+    }
+}
+
+impl Executor<'_> {
+    pub(super) fn stall(&mut self, step: &Step, stall: &StallThread) -> Result<(), Halt> {
+        let nodes = self.nodes_with_threads(step, &stall.nodes)?;
+        let call = stall.before.as_ref().or(stall.after.as_ref());
+        let planned = PlannedStall {
+            call: call.cloned(),
+            is_after: call.map(|_| stall.after.is_some()),
+            frames: stall.at.0.clone(),
+            nth: stall.nth,
+            span: stall.span,
+            kills: stall.kill,
+        };
+
+        let list = self.listed(&nodes);
+        let point = Lazy(|| point(&planned));
+        let nth =
+            Lazy(|| if stall.nth > 1 { format!(" (match {} from now)", stall.nth) } else { String::new() });
+        let end = if stall.kill { ", then kill the node" } else { "" };
+        self.driver.annotate(
+            mark_kind(step),
+            format_args!("stall a thread of {list} for {}{point}{nth}{end}", stall.span),
+        );
+
+        for node in nodes {
+            self.driver.stalls(node).plan(planned.clone());
+            self.driver.idle().wait_for(Trigger::Stall(node, planned.clone()));
+        }
+        Ok(())
+    }
+
+    pub(super) fn stall_randomly(&mut self, step: &Step, stall: &StallRandomly) -> Result<(), Halt> {
+        let nodes = self.nodes_with_threads(step, &stall.nodes)?;
+        let list = self.listed(&nodes);
+        let sites = stall.sites;
+        let usual = if stall.drag { DRAG_MAX } else { self.driver.scenario.raft.election_timeout.1.times(2) };
+        let longest = stall.longest.unwrap_or(usual);
+
+        let caption = Lazy(|| match sites {
+            Ratio::ZERO => format!("end the random stalls of {list}"),
+            _ => {
+                let verb = if stall.drag { "drag" } else { "stall" };
+                let kills = stall.kills.map(|share| format!("; {share} end in a kill")).unwrap_or_default();
+                format!("{verb} threads of {list} at {}, for up to {longest}{kills}", sites_in_words(stall))
+            }
+        });
+        self.driver.annotate(mark_kind(step), caption);
+
+        // The step draws the same if its nodes are named in another way, and drags also if each of their
+        // sites gets a step of its own.
+        let mut draws = if stall.drag {
+            RandomStream::new(self.driver.seed, "drags", 0)
+        } else {
+            self.driver.draws_for(&step.verb())
+        };
+        let sites_seed = draws.below(u64::MAX);
+        let first = draws.below(u64::MAX);
+        let kills = stall.kills.unwrap_or(Ratio::ZERO);
+
+        for node in nodes {
+            let seed = first ^ u64::from(node.0);
+            let random = RandomStalls { sites_seed, seed, sites, longest, kills };
+            let stalls = self.driver.stalls(node);
+            if sites == Ratio::ZERO {
+                stalls.set_random(None);
+                stalls.end_drags();
+            } else if stall.drag {
+                stalls.add_drags(random, stall.at.0.clone());
+            } else {
+                stalls.set_random_at(random, stall.at.0.clone());
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the nodes of a step. Fails unless all of them have threads.
+    fn nodes_with_threads(&mut self, step: &Step, target: &Target) -> Result<Vec<ProcessId>, Halt> {
+        let nodes = self.nodes(step, target)?;
+        match nodes.iter().find(|node| !self.driver.kinds[**node].abilities().can_stall) {
+            Some(node) => Err(self
+                .driver
+                .impossible(format!("node {node} is not a Go program, and has no threads to stall"))),
+            None => Ok(nodes),
+        }
+    }
+}

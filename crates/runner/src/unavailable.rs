@@ -1,0 +1,28 @@
+//! The error of a scenario that cannot run.
+
+use core::fmt;
+
+/// A scenario cannot run: it is invalid, or it needs a node, an injected bug or code of a test that this
+/// program does not have.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Unavailable {
+    /// The name.
+    pub name: String,
+    /// What is wrong, and what to do.
+    pub message: String,
+}
+
+impl fmt::Display for Unavailable {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.message)
+    }
+}
+
+impl fmt::Debug for Unavailable {
+    /// Writes the same as `Display`, because `unwrap` prints this form.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.message)
+    }
+}
+
+impl core::error::Error for Unavailable {}
