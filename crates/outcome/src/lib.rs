@@ -5,22 +5,23 @@
 //!
 //! | module | contents |
 //! |---|---|
-//! | `outcome.rs` | [`Outcome`] and its [`Verdict`] |
-//! | `caveat/` | what a pass does not show, its sum over runs, and its sentences |
+//! | `outcome/` | [`Outcome`] and its [`Verdict`] |
+//! | `caveat/` | what a pass does not show, and its sentences |
+//! | `sum/` | the caveats of many runs |
 //! | `idle/` | steps that did not do what they say, and those that the file alone shows |
-//! | `stats/` | what happened in a run; the runner's `run_stats/` counts it |
+//! | `stats/` | what happened in a run; the runner's `observers/stats/` counts it |
 //!
-//! To add a kind of caveat, add its row in `caveat/kind.rs`, its key in `caveat/sum.rs` and its sentence in
+//! To add a kind of caveat, add its row in `caveat/kind.rs`, its key in `sum/mod.rs` and its sentence in
 //! `caveat/print.rs`. Then add an example in `tests/it/caveats/forms.rs`, and its row in `docs/checks.md`.
 
 mod caveat;
 mod idle;
 mod outcome;
 mod stats;
+mod sum;
 
-pub use caveat::{
-    Caveat, CaveatFacts, CaveatKind, CaveatLine, Caveats, IdleSteps, Runs, Warnings, gather, some_names,
-};
+pub use caveat::{Caveat, CaveatFacts, CaveatKind, CaveatLine, gather, some_names};
 pub use idle::{IdleReason, IdleStep, refusal_reason};
 pub use outcome::{Outcome, Verdict};
 pub use stats::{DISK_FAULTS, Estimate, Latencies, RunStats, ServiceFigures, Situations};
+pub use sum::{Caveats, IdleSteps, Runs, Warnings};

@@ -3,11 +3,10 @@
 //! A loss is no event: a message that a branch never delivers is lost. Likewise a node that gets no event is
 //! down or paused.
 
-use super::state::State;
 use super::{Bounds, Variation};
 use seaworthy_checker::record::wording::{Fields, named_kind, named_processes};
 use seaworthy_runner::adapter::{ELECTION, HEARTBEAT};
-use seaworthy_runner::internals::{Executor, all_nodes, running, state_of};
+use seaworthy_runner::internals::{BranchState, Executor, all_nodes, running, state_of};
 use seaworthy_scenario::{
     Crash, DeliverOne, Keep, MessageKind, Nodes, Propose, Read, ReadAnswer, ReadKind, Sleep, Step, Target,
     Tick, TimerKind,
@@ -44,16 +43,16 @@ pub(super) enum Action {
     Read,
 }
 
-impl State<'_> {
-    /// Returns every event that the bounds allow in this state, in a fixed order.
-    pub(super) fn events(&self, bounds: &Bounds) -> Vec<NextEvent> {
-        let sim = &self.branch.sim;
-        let may = |variation| self.interventions < bounds.interventions && bounds.varies(variation);
+impl NextEvent {
+    /// Returns every event that the bounds allow in a state after some interventions, in a fixed order.
+    pub(super) fn all(branch: &BranchState<'_>, interventions: u8, bounds: &Bounds) -> Vec<Self> {
+        let sim = &branch.sim;
+        let may = |variation| interventions < bounds.interventions && bounds.varies(variation);
         let mut events = Vec::new();
-        for &(id, contents) in self.branch.messages().iter().filter(|(id, _)| sim.is_up(id.to)) {
-            events.push(NextEvent::Message { id, contents, is_copy: false });
+        for &(id, contents) in branch.messages().iter().filter(|(id, _)| sim.is_up(id.to)) {
+            events.push(Self::Message { id, contents, is_copy: false });
             if may(Variation::Duplicates) {
-                events.push(NextEvent::Message { id, contents, is_copy: true });
+                events.push(Self::Message { id, contents, is_copy: true });
             }
         }
 
@@ -61,7 +60,7 @@ impl State<'_> {
         for node in all_nodes(sim) {
             nodes += 1;
             let Some(process) = running(sim, node) else {
-                events.push(NextEvent::Node(node, Action::Start));
+                events.push(Self::Node(node, Action::Start));
                 continue;
             };
 
@@ -80,17 +79,15 @@ impl State<'_> {
                 (Action::Read, may(Variation::Reads) && leads),
             ];
             events.extend(
-                actions.into_iter().filter(|(_, can)| *can).map(|(action, _)| NextEvent::Node(node, action)),
+                actions.into_iter().filter(|(_, can)| *can).map(|(action, _)| Self::Node(node, action)),
             );
         }
 
-        events.extend(sim.next_unheld(nodes).map(|due| NextEvent::Delay(due.since(sim.now()))));
-        events.extend(may(Variation::Waits).then_some(NextEvent::Wait));
+        events.extend(sim.next_unheld(nodes).map(|due| Self::Delay(due.since(sim.now()))));
+        events.extend(may(Variation::Waits).then_some(Self::Wait));
         events
     }
-}
 
-impl NextEvent {
     /// Whether the event counts against [`Bounds::interventions`].
     pub(super) const fn is_intervention(self) -> bool {
         match self {
@@ -117,19 +114,16 @@ impl NextEvent {
         }
     }
 
-    /// Describes the event, which is possible in `state`.
-    pub(super) fn describe(self, state: &State<'_>, executor: &Executor<'_>) -> String {
+    /// Describes the event, which is possible in `branch`.
+    pub(super) fn describe(self, branch: &BranchState<'_>, executor: &Executor<'_>) -> String {
         let name = |process| named_processes(&[process], executor.driver.scenario.nodes);
         match self {
             Self::Message { id, is_copy, .. } => {
                 let copy = if is_copy { "a copy of " } else { "" };
-                let pending =
-                    state.branch.sim.pending_events().into_iter().find_map(|event| match event.what {
-                        EventKind::Message { id: held, facts } if held == id => {
-                            Some(facts.noun(Fields::Most))
-                        }
-                        _ => None,
-                    });
+                let pending = branch.sim.pending_events().into_iter().find_map(|event| match event.what {
+                    EventKind::Message { id: held, facts } if held == id => Some(facts.noun(Fields::Most)),
+                    _ => None,
+                });
                 let what = pending.unwrap_or_else(|| named_kind(id.kind));
                 format!("{} receives {copy}{what} from {}", name(id.to), name(id.from))
             }

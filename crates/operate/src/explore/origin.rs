@@ -101,7 +101,7 @@ impl Origin {
             let mut executor = self.executor();
             for choice in path {
                 let Some(&event) = state.events(bounds).get(*choice as usize) else { break };
-                events.push(event.describe(&state, &executor));
+                events.push(event.describe(&state.branch, &executor));
                 if state.advance(event, bounds, &mut executor, &mut scenario.steps).is_err() {
                     break;
                 }

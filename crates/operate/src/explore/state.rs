@@ -27,6 +27,11 @@ impl<'s> State<'s> {
         self.branch.sim.observer().judge.waivers()
     }
 
+    /// Returns every event that the bounds allow in this state, in a fixed order.
+    pub(super) fn events(&self, bounds: &Bounds) -> Vec<NextEvent> {
+        NextEvent::all(&self.branch, self.interventions, bounds)
+    }
+
     /// Lets an event happen, and appends its steps to `steps`. After a violation the state is unusable.
     pub(super) fn advance(
         &mut self,

@@ -1,7 +1,8 @@
 //! Finds the caveats of a run that has ended.
 
 use super::{Caveat, CaveatFacts};
-use crate::{IdleReason, IdleStep, RunStats};
+use crate::idle::{IdleReason, IdleStep};
+use crate::stats::RunStats;
 use seaworthy_checker::oracles::Judge;
 use seaworthy_checker::record::Recognition;
 use seaworthy_checker::violation::Property;

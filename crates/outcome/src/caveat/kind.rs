@@ -1,7 +1,7 @@
 //! A caveat, and the table of its kinds.
 #![expect(clippy::disallowed_types, reason = "the code that serde derives for `flatten` names floats")]
 
-use crate::{IdleReason, IdleStep};
+use crate::idle::{IdleReason, IdleStep};
 use seaworthy_checker::record::Cause;
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_scenario::Drill;

@@ -3,8 +3,15 @@
 //! A sum depends neither on the order of its runs nor on how they were grouped. Its size does not grow with
 //! their number.
 
-use super::{Caveat, CaveatFacts, CaveatKind};
-use crate::Outcome;
+mod lines;
+mod older;
+#[cfg(test)]
+mod tests;
+
+pub use older::{IdleSteps, Warnings};
+
+use crate::caveat::{Caveat, CaveatFacts, CaveatKind};
+use crate::outcome::Outcome;
 use seaworthy_checker::record::Cause;
 use seaworthy_checker::violation::{Property, RuleId};
 use seaworthy_scenario::{Drill, Seed};
@@ -13,7 +20,7 @@ use sim_core::ProcessId;
 use std::collections::BTreeMap;
 
 /// The most cases of one kind, except those of steps, which the scenario bounds.
-pub(super) const CASES_MAX: usize = 12;
+const CASES_MAX: usize = 12;
 
 /// A number of runs, and the lowest of their seeds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,39 +35,39 @@ pub struct Runs {
 /// The caveats of many runs: for each kind, the number of runs and the lowest of their seeds.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct Caveats(pub(super) BTreeMap<CaveatKind, KindSum>);
+pub struct Caveats(BTreeMap<CaveatKind, KindSum>);
 
 /// The runs with a caveat of one kind.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub(super) struct KindSum {
-    pub(super) runs: u64,
+struct KindSum {
+    runs: u64,
     /// The lowest of their seeds. Older results lack it for some kinds.
-    pub(super) seed: Option<Seed>,
+    seed: Option<Seed>,
     /// In how many runs it concerned each property.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub(super) properties: BTreeMap<Property, u64>,
+    properties: BTreeMap<Property, u64>,
     /// In how many runs each cause waived a property.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub(super) causes: BTreeMap<Cause, u64>,
+    causes: BTreeMap<Cause, u64>,
     /// In how many runs each rule gave a note.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub(super) rules: BTreeMap<RuleId, u64>,
+    rules: BTreeMap<RuleId, u64>,
     /// The cases with the lowest keys, in their order. Such a case is never dropped, so its count is exact.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub(super) cases: Vec<Case>,
+    cases: Vec<Case>,
     /// Whether there were more cases than [`CASES_MAX`].
     #[serde(skip_serializing_if = "core::ops::Not::not")]
-    pub(super) has_more: bool,
+    has_more: bool,
 }
 
 /// The runs whose caveats have one key, with the lowest of their seeds and the caveat of that run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct Case {
-    pub(super) caveat: Caveat,
-    pub(super) runs: u64,
-    pub(super) seed: Seed,
+struct Case {
+    caveat: Caveat,
+    runs: u64,
+    seed: Seed,
 }
 
 /// What tells two caveats of one kind apart.
@@ -151,7 +158,7 @@ impl KindSum {
         }
     }
 
-    pub(super) fn add_case(&mut self, next: &Case) {
+    fn add_case(&mut self, next: &Case) {
         match self.find(&next.caveat) {
             Some(Ok(index)) => {
                 let case = &mut self.cases[index];
@@ -189,7 +196,7 @@ impl Caveats {
         Self::of_run(&outcome.caveats, Seed(outcome.seed))
     }
 
-    pub(super) fn of_run(caveats: &[Caveat], seed: Seed) -> Self {
+    fn of_run(caveats: &[Caveat], seed: Seed) -> Self {
         let mut sum = Self::default();
         for caveat in caveats {
             sum.0.entry(caveat.kind()).or_default().include(caveat, seed);
@@ -253,7 +260,7 @@ impl Caveats {
         harms.into_iter().find_map(|kind| Some((kind, self.seeded_runs(kind)?)))
     }
 
-    pub(super) fn seeded_runs(&self, kind: CaveatKind) -> Option<Runs> {
+    fn seeded_runs(&self, kind: CaveatKind) -> Option<Runs> {
         Some(Runs { runs: self.runs(kind), seed: self.seed(kind)? })
     }
 

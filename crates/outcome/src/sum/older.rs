@@ -2,9 +2,10 @@
 //!
 //! They have no logic of their own: each converts to the sum and back.
 
-use super::sum::{Case, KindSum};
-use super::{CaveatKind, Caveats, Runs};
-use crate::{IdleStep, Outcome};
+use super::{Case, Caveats, KindSum, Runs};
+use crate::caveat::CaveatKind;
+use crate::idle::IdleStep;
+use crate::outcome::Outcome;
 use seaworthy_checker::record::Cause;
 use seaworthy_checker::violation::{Property, RuleId};
 use seaworthy_scenario::{Scenario, Seed};

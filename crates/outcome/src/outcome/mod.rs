@@ -1,6 +1,10 @@
 //! The result of a run.
 
-use crate::{Caveat, CaveatFacts, CaveatKind, IdleStep, RunStats};
+mod lines;
+
+use crate::caveat::{Caveat, CaveatFacts, CaveatKind};
+use crate::idle::IdleStep;
+use crate::stats::RunStats;
 use core::fmt;
 use seaworthy_checker::oracles::LostEntry;
 use seaworthy_checker::record::{Cause, Recognition};

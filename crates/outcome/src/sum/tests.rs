@@ -1,7 +1,7 @@
 //! Checks the sum on constructed runs.
 
-use super::sum::CASES_MAX;
-use super::{Caveat, CaveatFacts, CaveatKind, Caveats, Runs, Warnings};
+use super::{CASES_MAX, Caveats, Runs, Warnings};
+use crate::caveat::{Caveat, CaveatFacts, CaveatKind};
 use seaworthy_checker::record::Cause;
 use seaworthy_checker::violation::Property;
 use seaworthy_scenario::Seed;

@@ -1,0 +1,88 @@
+//! The lines of a report about the caveats of one run.
+
+use super::Outcome;
+use crate::caveat::print::{excuse, first_idle_lines, gone_from};
+use crate::caveat::{Caveat, CaveatFacts, CaveatKind, CaveatLine, some_names};
+use seaworthy_checker::record::Cause;
+use seaworthy_checker::violation::Property;
+use seaworthy_scenario::Scenario;
+
+impl Outcome {
+    /// Returns the lines about all caveats of the run, the worst first. With the scenario, those of steps
+    /// have their file and line.
+    #[must_use]
+    pub fn caveat_lines(&self, scenario: Option<&Scenario>) -> Vec<CaveatLine> {
+        let mut lines = self.harm_lines();
+        let of_kind = |kind| self.caveats.iter().filter(move |caveat| caveat.kind() == kind);
+        let line = |caveat| CaveatLine::of(caveat, scenario);
+
+        for kind in CaveatKind::ALL.iter().copied() {
+            match kind {
+                CaveatKind::LostWrite | CaveatKind::LostEntry => {}
+                CaveatKind::Waiver => {
+                    lines.extend(of_kind(kind).filter_map(|waiver| self.waiver_line(waiver)))
+                }
+                CaveatKind::Breach => {
+                    let broken: Vec<Property> = of_kind(kind).flat_map(|it| it.properties.clone()).collect();
+                    let named = lines.iter().filter(|line| line.kind == kind).count();
+                    if broken.len() > named {
+                        let sentence = format!("broken after that: {}", some_names(broken.iter().copied()));
+                        lines.push(CaveatLine::new(kind, &broken, sentence));
+                    }
+                }
+                CaveatKind::IdleStep => {
+                    // With `check_steps`, the first one is the violation.
+                    let failed_step = self.violation().and_then(|violation| violation.step.as_deref());
+                    let is_reported = scenario.is_some_and(|scenario| scenario.check_steps)
+                        && of_kind(kind).next().is_some_and(|first| first.step.as_deref() == failed_step);
+                    let mut idle = of_kind(kind);
+                    if is_reported {
+                        idle.next();
+                    }
+                    lines.extend(first_idle_lines(idle.map(line).collect()));
+                }
+                _ => lines.extend(of_kind(kind).map(line)),
+            }
+        }
+        lines
+    }
+
+    /// Returns the warnings about a lost entry and about the first property that was broken after a waiver.
+    fn harm_lines(&self) -> Vec<CaveatLine> {
+        let mut causes = Vec::new();
+        for caveat in &self.caveats {
+            if let CaveatFacts::Waiver { cause, .. } | CaveatFacts::ChecksRestarted { cause, .. } =
+                caveat.facts
+            {
+                causes.push(cause);
+            }
+        }
+        let excuse = excuse(&causes);
+
+        let mut lines = Vec::new();
+        for caveat in &self.caveats {
+            if let CaveatFacts::LostWrite { index } | CaveatFacts::LostEntry { index } = caveat.facts {
+                let sentence = format!("warning: {}, {excuse} {}", caveat.kind().summary(), gone_from(index));
+                lines.push(CaveatLine::new(caveat.kind(), &caveat.properties, sentence));
+            }
+        }
+
+        // A loss says more than the rules that it breaks. With `check_only`, the first of them is its cause.
+        let first = self.caveats.iter().find(|caveat| caveat.kind() == CaveatKind::Breach);
+        if let Some(Caveat { facts: CaveatFacts::Breach { violation }, properties, .. }) = first
+            && (lines.is_empty() || causes.contains(&Cause::CheckOnly))
+        {
+            let sentence =
+                format!("warning: {} was broken, {excuse}: {}", violation.property, violation.headline());
+            lines.push(CaveatLine::new(CaveatKind::Breach, properties, sentence));
+        }
+        lines
+    }
+
+    /// Returns the line of a waiver without the properties that were violated before it.
+    fn waiver_line(&self, waiver: &Caveat) -> Option<CaveatLine> {
+        let mut waiver = waiver.clone();
+        waiver.properties.retain(|property| self.violations.iter().all(|found| found.property != *property));
+        (!waiver.properties.is_empty()).then(|| CaveatLine::of(&waiver, None))
+    }
+}

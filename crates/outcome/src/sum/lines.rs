@@ -1,0 +1,139 @@
+//! The lines of a report about the caveats of many runs.
+
+use super::{Case, Caveats, KindSum, Runs};
+use crate::caveat::print::{NAMED_MAX, excuse, first_idle_lines, first_of};
+use crate::caveat::{CaveatKind, CaveatLine, some_names};
+use core::cmp::Reverse;
+use seaworthy_checker::violation::Property;
+use seaworthy_scenario::Scenario;
+
+impl Caveats {
+    /// Returns the lines about all caveats of `total` runs, the worst first. With the scenario, those of
+    /// steps have their file and line.
+    #[must_use]
+    pub fn lines(&self, scenario: Option<&Scenario>, total: u64) -> Vec<CaveatLine> {
+        let mut lines = Vec::from_iter(self.harm_line());
+
+        for (kind, sum) in &self.0 {
+            let properties: Vec<Property> = sum.properties.keys().copied().collect();
+            let runs = in_runs(sum.runs);
+            let sentence = match kind {
+                CaveatKind::LostWrite | CaveatKind::LostEntry => continue,
+                CaveatKind::Waiver => {
+                    format!(
+                        "waived in {runs}, because of {}: {}",
+                        causes(sum),
+                        some_names(properties.clone())
+                    )
+                }
+                CaveatKind::Breach => {
+                    format!("broken after that in {runs}: {}", some_names(properties.clone()))
+                }
+                CaveatKind::NodeStayedDown => {
+                    let example = sum.seed.map(|seed| format!(", such as seed {seed}")).unwrap_or_default();
+                    format!("a node with a damaged disk never started again in {runs}{example}")
+                }
+                CaveatKind::Note => format!("notes (legal, and failures only with --strict): {}", rules(sum)),
+                _ => {
+                    lines.extend(case_lines(*kind, sum, scenario, total));
+                    continue;
+                }
+            };
+            lines.push(CaveatLine { runs: sum.runs, ..CaveatLine::new(*kind, &properties, sentence) });
+        }
+        lines
+    }
+
+    /// Returns the warning about the worst harm after a waiver.
+    fn harm_line(&self) -> Option<CaveatLine> {
+        let (kind, Runs { runs, seed }) = self.worst()?;
+        let all = self.runs(CaveatKind::LostWrite).saturating_add(self.runs(CaveatKind::LostEntry));
+        let rest = if all > runs { format!("; {all} lost a committed entry") } else { String::new() };
+        let excuse = excuse(&self.causes().keys().copied().collect::<Vec<_>>());
+
+        let sentence =
+            format!("warning: {}, {excuse} ({}, such as seed {seed}{rest})", kind.summary(), in_runs(runs));
+        let properties: Vec<Property> = self.properties(kind).keys().copied().collect();
+        Some(CaveatLine { runs, ..CaveatLine::new(kind, &properties, sentence) })
+    }
+
+    /// Counts the kinds that are usual for random scenarios, in one sentence. It can stand for their lines.
+    #[must_use]
+    pub fn usual_if_drawn(&self) -> Option<String> {
+        let usual = self.kinds().filter(|kind| kind.is_usual_if_drawn());
+        let parts: Vec<String> =
+            usual.map(|kind| format!("{} ({})", kind.summary(), in_runs(self.runs(kind)))).collect();
+        (!parts.is_empty()).then(|| format!("usual for random scenarios: {}", parts.join(", ")))
+    }
+
+    /// Returns the worst warnings in a few words, except idle steps.
+    #[must_use]
+    pub fn brief(&self) -> Option<String> {
+        let mut parts = Vec::new();
+        if let Some((kind, _)) = self.worst() {
+            parts.push(format!("warning: {}", kind.summary()));
+        } else if self.runs(CaveatKind::Waiver) > 0 {
+            parts.push(match self.properties(CaveatKind::Waiver).len() {
+                1 => "1 property is waived".to_string(),
+                count => format!("{count} properties are waived"),
+            });
+        }
+        if self.runs(CaveatKind::NodeStayedDown) > 0 {
+            parts.push(CaveatKind::NodeStayedDown.summary().to_string());
+        }
+        (!parts.is_empty()).then(|| parts.join("; "))
+    }
+
+    /// Returns the number of rules with a note in words, unless there is none.
+    #[must_use]
+    pub fn brief_notes(&self) -> Option<String> {
+        let count = self.0.get(&CaveatKind::Note)?.rules.len();
+        Some(format!("{count} note{}", if count == 1 { "" } else { "s" }))
+    }
+}
+
+/// Returns a line for each case of a kind, and one for the whole kind if the cases do not cover it.
+fn case_lines(kind: CaveatKind, sum: &KindSum, scenario: Option<&Scenario>, total: u64) -> Vec<CaveatLine> {
+    let line = |Case { caveat, runs, seed }: &Case| {
+        let line = CaveatLine::of(caveat, scenario);
+        if kind.is_about_node() {
+            CaveatLine { runs: *runs, ..line }
+        } else {
+            line.in_runs(*runs, Some(*seed), total)
+        }
+    };
+    let mut lines: Vec<CaveatLine> = sum.cases.iter().map(line).collect();
+    if kind == CaveatKind::IdleStep {
+        return first_idle_lines(lines);
+    }
+
+    // Older results have only the number of runs.
+    let covered = sum.cases.iter().fold(0_u64, |covered, case| covered.saturating_add(case.runs));
+    if sum.has_more || covered < sum.runs {
+        let ways = if lines.is_empty() { "" } else { " in these and other ways" };
+        let properties: Vec<Property> = sum.properties.keys().copied().collect();
+        let whole = CaveatLine::new(kind, &properties, format!("{}{ways}", kind.summary()));
+        lines.push(whole.in_runs(sum.runs, sum.seed, total));
+    }
+    lines
+}
+
+/// Names the causes of waivers, or the most frequent of many.
+fn causes(sum: &KindSum) -> String {
+    let mut causes = Vec::from_iter(&sum.causes);
+    if causes.len() > NAMED_MAX {
+        causes.sort_by_key(|(_, runs)| Reverse(**runs));
+    }
+    first_of(&causes.iter().map(|(cause, _)| cause.phrase()).collect::<Vec<_>>())
+}
+
+/// Names the rules of notes with their runs, the most frequent first.
+fn rules(sum: &KindSum) -> String {
+    let mut rules = Vec::from_iter(&sum.rules);
+    rules.sort_by_key(|(_, runs)| Reverse(**runs));
+    rules.iter().map(|(rule, runs)| format!("{rule} in {}", in_runs(**runs))).collect::<Vec<_>>().join(", ")
+}
+
+fn in_runs(runs: u64) -> String {
+    if runs == 1 { "1 run".to_string() } else { format!("{runs} runs") }
+}
