@@ -32,6 +32,30 @@
 //!
 //! The module [`adapter`] connects the Raft node to the simulator, for programs that build their own
 //! simulation.
+//!
+//! # Layout
+//!
+//! Each module imports only those below it in this table.
+//!
+//! | module | job |
+//! |---|---|
+//! | `fit/` | fits a scenario to a node, by the rules of `seaworthy-fit` |
+//! | `run.rs` | builds the cluster, executes the steps and ends the run |
+//! | `branch/` | copies and hashes a cluster, for a search |
+//! | `ending/` | what follows the steps: the liveness check, the `drills/` and the outcome |
+//! | `executor/` | executes `steps/`, and the reactive faults of `provoke/` |
+//! | `build/` | chooses the kind of each node and of the cluster, and makes the simulation |
+//! | `driver/` | injects faults, advances time, evaluates predicates, and stops at a violation |
+//! | `setup/` | translates a scenario into options, clients, disks and clocks |
+//! | `kind/` | the one interface to every kind of node |
+//! | `observers/` | reads the records: the oracles, requests, statistics and idle steps |
+//! | `adapter/` | the simulated processes: our server around a node, and the clients |
+//!
+//! Every build optimises this crate, so it holds only what a run needs while it runs. Data and sentences
+//! belong in `seaworthy-outcome` or `seaworthy-scenario`, and code that chooses steps in `seaworthy-operate`.
+//!
+//! The headers of `executor/steps/`, `driver/predicates/`, `ending/drills/`, `setup/` and `kind/` say how to
+//! add a step, a predicate, a drill, a Raft option and a kind of node.
 
 pub mod adapter;
 mod branch;

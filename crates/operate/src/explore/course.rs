@@ -140,7 +140,8 @@ impl<'s> Course<'s> {
         let mut starts: Vec<Start> = Vec::new();
         while starts.len() < count && !kinds.is_empty() {
             let (danger, sightings) = &mut kinds[0];
-            let start = self.near(*danger, sightings.swap_remove(stream.index(sightings.len())));
+            let (stamp, node) = sightings.swap_remove(stream.index(sightings.len()));
+            let start = self.near(*danger, stamp, node);
             starts.extend(start.filter(|new| starts.iter().all(|old| !old.is_same_moment(new))));
             kinds.rotate_left(1);
             kinds.retain(|(_, sightings)| !sightings.is_empty());
@@ -153,7 +154,7 @@ impl<'s> Course<'s> {
     }
 
     /// Returns the moment just before an election, or just after another dangerous record.
-    fn near(&self, danger: Danger, (stamp, node): (Stamp, ProcessId)) -> Option<Start> {
+    fn near(&self, danger: Danger, stamp: Stamp, node: ProcessId) -> Option<Start> {
         let step_index =
             self.begun.partition_point(|begun| begun.after.number < stamp.number).checked_sub(1)?;
         let what = danger.describe(node);

@@ -5,6 +5,9 @@ use seaworthy_runner::{Limits, Unavailable};
 use seaworthy_scenario::Scenario;
 use sim_core::RandomStream;
 
+/// The most events after the moment. The budget of states usually ends the search earlier.
+const DEPTH: u32 = 32;
+
 /// Searches at most `states` states, on this thread. Returns a scenario that fails with `seed`, if it finds
 /// one: the given one if its own steps fail. The seed picks the moment and what is varied.
 ///
@@ -27,7 +30,8 @@ pub fn probe(
     let mut stream = RandomStream::new(seed, "probe", 0);
     let variations =
         Variation::ALL.into_iter().filter(|variation| stream.coin() && variation.fits(scenario)).collect();
-    let bounds = Bounds { depth: 32, interventions: 1 + u8::from(stream.coin()), states, variations };
+    let interventions = if stream.coin() { 2 } else { 1 };
+    let bounds = Bounds { depth: DEPTH, interventions, states, variations };
 
     Ok(match search(&course, &course.dangerous(1), &bounds, &one_by_one, &mut |_, _| {})?.ending {
         Ending::Violation(finding) if finding.is_reproduced() => Some(finding.scenario),

@@ -124,7 +124,8 @@ fn the_search_reaches_what_every_sequence_of_events_reaches() {
         let all = Enumeration::of(&origins[0], &bounds);
         let mut tree = Tree::new(&origins, &bounds);
         let found = tree.grow(&one_by_one, &mut |_, _| {}).unwrap();
-        assert_eq!((found.depth, all.violations.first()), (bounds.depth, None), "{fields} {steps}");
+        assert_eq!(found.depth, bounds.depth, "{fields} {steps}");
+        assert_eq!(all.violations.first(), None, "{fields} {steps}");
 
         let reached: BTreeSet<String> =
             tree.paths().map(|path| picture(&follow(&origins[0], &path[1..], &bounds))).collect();

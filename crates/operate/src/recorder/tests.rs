@@ -84,7 +84,8 @@ fn every_example_runs_step_by_step_as_from_its_file() {
         }
 
         let context = format!("{}: {:?}", scenario.name, outcome.violation());
-        assert_eq!((outcome.verdict, outcome.at), (expected.verdict, expected.at), "{context}");
+        assert_eq!(outcome.verdict, expected.verdict, "{context}");
+        assert_eq!(outcome.at, expected.at, "{context}");
     }
 }
 
@@ -187,7 +188,8 @@ fn a_step_that_would_change_the_past_ends_the_run() {
 
     let (scenario, outcome) = recorder.finish();
     assert_eq!(scenario.steps.len(), 1);
-    assert_eq!((outcome.verdict, outcome.ending), (Verdict::Failed, None));
+    assert_eq!(outcome.verdict, Verdict::Failed);
+    assert_eq!(outcome.ending, None);
 
     let facts = Facts::StepImpossible { reason: Addition::Key.advice() };
     assert_eq!(Run::new(&scenario).failing_with(facts).run().unwrap(), outcome);

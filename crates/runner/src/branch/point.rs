@@ -1,4 +1,7 @@
 //! The state from which the branches of a run begin.
+//!
+//! A [`Cluster`] holds the caller's observer, which threads cannot share. So the simulation and its own
+//! observers are kept apart, and each branch joins copies of them.
 
 use super::{BranchState, PartHashes};
 use crate::adapter::AnyProcess;

@@ -1,8 +1,8 @@
 //! Builds the cluster of a scenario.
 //!
-//! `names.rs` looks up its implementation and its injected bug. `kinds.rs` then chooses, once for the run, what
-//! runs on each node and how the cluster is seen: from `inside.rs`, or as a `program.rs` says. [`cluster`]
-//! makes the simulation from that.
+//! `names.rs` looks up its implementation and its injected bug. `kinds.rs` then chooses, once for the run,
+//! what runs on each node and how the cluster is seen: from `inside.rs`, or as a `program.rs` says.
+//! [`cluster`] makes the simulation from that.
 
 mod inside;
 mod kinds;

@@ -135,7 +135,10 @@ pub fn unknown_name(scenario: &Scenario) -> Option<(&'static str, String)> {
     // Another implementation may be a program with bugs of its own. That is checked once it is running.
     let is_builtin = |label: &str| label.split('@').next() == Some(BUILTIN);
     let name = scenario.mutation.as_deref()?;
-    let unknown =
-        injected_bug(name).err().filter(|_| scenario.implementation.as_deref().is_none_or(is_builtin))?;
+    if !scenario.implementation.as_deref().is_none_or(is_builtin) {
+        return None;
+    }
+
+    let unknown = injected_bug(name).err()?;
     cfg!(feature = "mutations").then_some(("mutation", unknown.message))
 }

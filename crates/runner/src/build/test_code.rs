@@ -22,12 +22,15 @@ pub(super) fn replicas(scenario: &Scenario) -> Result<Option<Box<dyn Replicas>>,
         );
         return Err(Unavailable { name, message });
     }
-    if needed.machine && abilities(scenario).owns_state_machine {
+    if !needed.machine {
+        return Ok(None);
+    }
+    if abilities(scenario).owns_state_machine {
         let message = "a Go program cannot run the state machine of a Rust test".to_string();
         return Err(Unavailable { name: "machine".to_string(), message });
     }
 
-    Ok(code.and_then(|code| code.machine).filter(|_| needed.machine).map(|create| create()))
+    Ok(code.and_then(|code| code.machine).map(|create| create()))
 }
 
 fn first_missing(needed: &TestCode, attached: &TestCode) -> Option<String> {

@@ -1,6 +1,12 @@
 //! Waives properties after a fault that Raft does not promise to survive.
 //!
 //! Owns which faults are outside the fault model, and which properties depend on what they break.
+//!
+//! Raft survives crashes, pauses and any behaviour of the network. It assumes that a disk keeps what it has
+//! synced and, for lease reads, that clocks drift no more than `clock_drift_max`. For example, a node votes,
+//! its disk is wiped, and it votes again in the same term: two leaders are then no bug of the node. So its
+//! restart waives `election_safety` with the rest of `NEEDS_DISKS`. A waived property is still watched, and
+//! its breach is a caveat.
 
 use crate::driver::{Driver, Halt};
 use crate::observers::all_nodes;

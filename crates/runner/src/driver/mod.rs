@@ -1,7 +1,22 @@
 //! Drives a simulated cluster: injects faults, sends requests, advances time and stops at the first
 //! violation.
 //!
-//! Owns the state that steps, the liveness check and drills share. Must not depend on any of them.
+//! The [`Driver`] owns the state that steps, the liveness check and drills share. It must not depend on steps
+//! or drills. Every fault goes through [`Driver::inject`], which waives what Raft does not promise after it.
+//!
+//! | module | job |
+//! |---|---|
+//! | `cluster_kind.rs` | all in which the two kinds of cluster differ |
+//! | `advance.rs` | lets time pass |
+//! | `predicates/` | evaluates predicates and targets |
+//! | `fault_model.rs`, `damage.rs` | waived properties, and the damaged files that cause some |
+//! | `operated/` | changed options and versions, backups and recoveries |
+//! | `open_calls.rs`, `replies.rs` | compares late answers with what their steps expect |
+//! | `step_results.rs`, `idle/` | whether a step did anything |
+//! | `step_path.rs`, `log.rs` | the current step, and the executed ones |
+//! | `notebook.rs` | stalls and limits of whole programs |
+//! | `user_code.rs`, `inspector.rs` | the invariants of a test, and the debugger's view |
+//! | `liveness/` | heals the cluster, and checks that it makes progress |
 
 pub(crate) mod advance;
 pub(crate) mod cluster_kind;

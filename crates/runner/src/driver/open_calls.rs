@@ -1,4 +1,7 @@
 //! Waits for the calls of clients, and compares their results with the expected ones.
+//!
+//! A `call` with `"wait": false` stays open while later steps run. Its `expect` is checked when it returns.
+//! At the end, the run waits for each open call that expects a result.
 
 use crate::driver::step_path::without_rounds;
 use crate::driver::{Driver, Halt};

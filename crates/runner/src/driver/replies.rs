@@ -16,7 +16,9 @@ impl Driver<'_> {
     pub(crate) fn check_assumed_refusals(&mut self) -> Result<(), Halt> {
         while let Some((refusal, received)) = self.sim.observer_mut().requests.replies.contradicted.pop() {
             let AssumedRefusal { path, node, request, .. } = refusal;
-            if let Some(reply) = received.reply.filter(|_| !received.is_ambiguous) {
+            if let Some(reply) = received.reply
+                && !received.is_ambiguous
+            {
                 let facts = Facts::UnexpectedResponse { request, response: reply.into() };
                 return Err(self.failed_at(&path, Some(node), facts));
             }

@@ -1,4 +1,7 @@
 //! Finds the result of a step from those of its parts: its targets, faults and requests.
+//!
+//! A step is done if any part is. Otherwise it is refused if a node refused a request, or else has no effect.
+//! For example, `{ "restart": "all" }` is done if one node was down, and has no effect if none was.
 
 use crate::driver::Driver;
 use seaworthy_checker::record::{Directive, StepRefusal, StepResult};

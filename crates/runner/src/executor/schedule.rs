@@ -131,7 +131,8 @@ impl Executor<'_> {
     /// Returns the message to deliver: the requested one, or one that replaces it.
     pub(crate) fn message_to_deliver(
         &mut self,
-        (from, to): (ProcessId, ProcessId),
+        from: ProcessId,
+        to: ProcessId,
         matches: impl Fn(&MessageId) -> bool,
         is_like_it: impl Fn(&MessageId) -> bool,
     ) -> Option<MessageId> {
@@ -139,8 +140,8 @@ impl Executor<'_> {
         let exact = self.driver.sim.held_on(from, to).find(matches);
         let found = match (exact, self.driver.log.as_ref().map(|log| log.manner)) {
             (Some(id), _) => Some((id, true)),
-            (None, Some(Manner::AsNear(Nearest::Oldest))) => held.find(is_like_it).zip(Some(false)),
-            (None, Some(Manner::AsNear(Nearest::Newest))) => held.rfind(is_like_it).zip(Some(false)),
+            (None, Some(Manner::AsNear(Nearest::Oldest))) => held.find(is_like_it).map(|id| (id, false)),
+            (None, Some(Manner::AsNear(Nearest::Newest))) => held.rfind(is_like_it).map(|id| (id, false)),
             (None, Some(Manner::Strict) | None) => None,
         };
         drop(held);

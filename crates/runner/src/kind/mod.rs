@@ -5,6 +5,11 @@
 //! [`Request`](crate::adapter::Request). They know neither our server nor our log format, which a whole
 //! program does not use. A node runs inside our server (`in_server.rs`), or is a program
 //! (`build/program.rs`).
+//!
+//! To add a kind of node, write a process in `adapter/` that implements [`RunningNode`], a [`NodeKind`] here,
+//! and its case in `build/kinds.rs`. Its files and timers join the lists of `AnyProcess`, and its declaration
+//! has its [`Abilities`]. A whole program needs no change in this crate: it implements `ForeignProgram` and
+//! `ForeignProcess` in its own.
 
 mod in_server;
 

@@ -1,5 +1,7 @@
 //! The observers of a run: the checks, the records that steps need later, the statistics and the caller's
 //! observer.
+//!
+//! They only read records. They must not know the driver, or change the run.
 
 pub(crate) mod caller;
 pub(crate) mod idle;

@@ -313,7 +313,7 @@ impl RequestTracker {
         let is_late = call
             .as_ref()
             .is_some_and(|call| call.called.is_some_and(|called| called.after(call.within) <= stamp.at));
-        let by = self.servers.get(&process).copied().filter(|_| !is_late);
+        let by = if is_late { None } else { self.servers.get(&process).copied() };
         let result = CallResult { outcome, is_late, by };
 
         if let Some(group) = self.open_calls.remove(&process) {

@@ -2,6 +2,9 @@
 //!
 //! `build/` uses it before a run. The driver and the steps use it again when they change an option or replace
 //! a disk, so it must not know them.
+//!
+//! To add a Raft option, add it to `config.rs` and its rule in `raft-node`, to `raft/` in
+//! `seaworthy-scenario`, and to `node_options` here.
 
 pub mod clients;
 pub(crate) mod clocks;
@@ -17,7 +20,7 @@ use seaworthy_checker::cluster_state::Differences;
 use seaworthy_checker::oracles::{MessageLimits, SendLimits};
 use seaworthy_checker::record::NodeRules;
 use seaworthy_kv as kv;
-use seaworthy_node::{BUILTIN, Feature};
+use seaworthy_node::{BUILTIN, Declaration, Feature};
 use seaworthy_scenario::{Fate, Pin, RaftOptions, Scenario};
 use sim_core::ProcessId;
 
@@ -111,22 +114,25 @@ pub(crate) fn rules(kind: &dyn NodeKind, raft: &RaftOptions, is_strict: bool) ->
         program: node.recognition().cloned(),
         unreported: kind.unreported().to_vec(),
         differences: Differences::of(|difference| node.differs(difference)),
-        send_limits: node.has(Feature::FlowControl).then(|| SendLimits {
-            messages: if node.has(Feature::InFlightMessages) {
-                raft.in_flight_messages.into()
-            } else {
-                u64::MAX
-            },
-            bytes: raft.in_flight_bytes.filter(|_| node.has(Feature::InFlightBytes)).unwrap_or(u64::MAX),
-            overdue: raft.election_timeout.1,
-            message: node.has(Feature::Operations).then(|| MessageLimits {
-                entries: if node.has(Feature::EntriesPerAppend) { raft.entries_per_append } else { u32::MAX },
-                bytes: raft
-                    .bytes_per_append
-                    .filter(|_| node.has(Feature::BytesPerAppend))
-                    .unwrap_or(u64::MAX),
-                chunk: if node.has(Feature::SnapshotChunks) { raft.snapshot_chunk } else { u32::MAX },
-            }),
+        send_limits: node.has(Feature::FlowControl).then(|| send_limits(node, raft)),
+    }
+}
+
+/// Returns how much a leader may send. An option limits only a node that has its feature.
+fn send_limits(node: &Declaration, raft: &RaftOptions) -> SendLimits {
+    let limit = |feature, option: Option<u64>| match option {
+        Some(most) if node.has(feature) => most,
+        _ => u64::MAX,
+    };
+
+    SendLimits {
+        messages: limit(Feature::InFlightMessages, Some(raft.in_flight_messages.into())),
+        bytes: limit(Feature::InFlightBytes, raft.in_flight_bytes),
+        overdue: raft.election_timeout.1,
+        message: node.has(Feature::Operations).then(|| MessageLimits {
+            entries: if node.has(Feature::EntriesPerAppend) { raft.entries_per_append } else { u32::MAX },
+            bytes: limit(Feature::BytesPerAppend, raft.bytes_per_append),
+            chunk: if node.has(Feature::SnapshotChunks) { raft.snapshot_chunk } else { u32::MAX },
         }),
     }
 }

@@ -1,8 +1,8 @@
 //! Finds the steps of a written scenario that did nothing, so that a pass says what it has not tested.
 //!
-//! The [`IdleTracker`] follows the records. This module tells it what the steps expect, and `doubts` finds the
-//! predicates that hold by accident. [`IdleStep::written`] adds what the file alone shows. Must not add a record
-//! or change the run.
+//! The [`IdleTracker`] follows the records. This module tells it what the steps expect, and `doubts` finds
+//! the predicates that hold by accident. [`IdleStep::written`] adds what the file alone shows. Must not add a
+//! record or change the run.
 
 mod doubts;
 
@@ -91,7 +91,11 @@ impl Driver<'_> {
 
     /// Returns the first idle step as a violation, if the scenario asks for that.
     pub(crate) fn idle_failure(&self, idle: &[IdleStep]) -> Option<Violation> {
-        let first = idle.first().filter(|_| self.scenario.check_steps)?;
+        if !self.scenario.check_steps {
+            return None;
+        }
+
+        let first = idle.first()?;
         let facts = Facts::StepImpossible { reason: first.to_string() };
         Some(Violation::of(facts, self.now(), None).in_step(&first.step))
     }

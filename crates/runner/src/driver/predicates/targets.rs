@@ -119,7 +119,7 @@ impl Evaluator<'_> {
     /// Draws a minimal quorum of voters. With `with_leader` the leader is always in it, needed or not.
     fn majority(&self, with_leader: bool, draws: &mut RandomStream) -> Result<Vec<ProcessId>, Unmet> {
         let order = self.drawn_voters(with_leader, draws)?;
-        let leader = order.first().copied().filter(|_| with_leader);
+        let leader = if with_leader { order.first().copied() } else { None };
         let mut chosen = order.clone();
         for voter in order.into_iter().rev().filter(|voter| Some(*voter) != leader) {
             if self.in_force().is_quorum(|node| node != voter && chosen.contains(&node)) {

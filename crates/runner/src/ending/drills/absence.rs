@@ -29,7 +29,7 @@ impl HealthyCluster<'_, '_> {
         let began = self.state(self.leader).log.last_index();
         let first_base = self.state(leader).log.base();
         self.crash(node)?;
-        self.pass(self.times.election.1.plus(self.times.heartbeat))?;
+        self.pass(self.times.election_max.plus(self.times.heartbeat))?;
         self.write_past_a_snapshot(Some(began))?;
 
         let before = chunks_sent(self.sim(), leader);
@@ -65,7 +65,7 @@ impl HealthyCluster<'_, '_> {
         let losses = self.lag() / (LOSES_ONE_IN - 1) + 1;
         let within = self
             .catch_up_time()
-            .plus(self.times.election.1.plus(self.times.heartbeat.times(2)).times(losses));
+            .plus(self.times.election_max.plus(self.times.heartbeat.times(2)).times(losses));
         let deadline = self.sim().now().after(within);
 
         let has_all = |sim: &Cluster<'_>| state_of(sim, node).log.last_index() >= last;
@@ -121,7 +121,7 @@ impl HealthyCluster<'_, '_> {
     /// Checks that the members take snapshots by themselves, and that those after the index `since` have
     /// shortened their logs.
     fn require_snapshots(&mut self, since: Option<u64>) -> Result<(), Abort> {
-        let deadline = self.sim().now().after(self.times.election.1.times(SNAPSHOT_PATIENCE));
+        let deadline = self.sim().now().after(self.times.election_max.times(SNAPSHOT_PATIENCE));
         for node in self.members.clone() {
             let Some(after) = self.snapshot_after(node) else { continue };
             let max = self.options(node).snapshot_keep;

@@ -53,7 +53,7 @@ impl HealthyCluster<'_, '_> {
                 self.sim().last_retransmission_to(*node),
             ]
         });
-        let effects = arrivals.flatten().max().map(|arrival| arrival.after(self.times.election.0));
+        let effects = arrivals.flatten().max().map(|arrival| arrival.after(self.times.election_min));
         calls.max(effects)
     }
 }

@@ -41,8 +41,8 @@ impl HealthyCluster<'_, '_> {
         self.load(max + UNCOMMITTED + 1)?;
         let unapplied = self.state(node).log.last_index().saturating_sub(self.state(node).applied);
         self.demand(unapplied <= max + UNCOMMITTED, node, Facts::TooManyUnapplied { count: unapplied, max })?;
-        if let Some(max) =
-            self.options(node).apply_window.map(u64::from).filter(|_| self.has(Feature::ApplyWindow))
+        if let Some(max) = self.options(node).apply_window.map(u64::from)
+            && self.has(Feature::ApplyWindow)
         {
             let count = running(self.sim(), node).map_or(0, |it| it.unapplied() as u64);
             self.demand(count <= max, node, Facts::KeepsTooMuch { kept: Kept::EntriesToApply, count, max })?;
@@ -143,7 +143,7 @@ impl HealthyCluster<'_, '_> {
                 files,
                 measures_memory: self.has_all_members(),
             };
-            self.wait(self.times.election.1.times(2), |sim| {
+            self.wait(self.times.election_max.times(2), |sim| {
                 idle.excess(sim).is_none() && sim.syncs_under_way(node) == 0
             })?;
 
@@ -196,16 +196,13 @@ impl IdleNode {
                 if state.durable.log.base() > self.base { entries.sum::<u64>() + FIXED } else { u64::MAX };
             let machine = node.store()?.snapshot().len() as u64;
             let items = length(&state.log) + 2 * u64::from(sim.count());
+            let memory = if self.measures_memory { node.footprint().unwrap_or(0) } else { 0 };
 
             let sizes = [
                 (Kept::BytesInTail, tail?, TAIL_MAX + FIXED),
                 (Kept::BytesInLog, log?, log_max),
                 (Kept::BytesInSnapshot, snapshot?, if self.compacts { machine + FIXED } else { 0 }),
-                (
-                    Kept::BytesInMemory,
-                    node.footprint().filter(|_| self.measures_memory).unwrap_or(0),
-                    FIXED + PER_ITEM * items,
-                ),
+                (Kept::BytesInMemory, memory, FIXED + PER_ITEM * items),
             ];
             sizes.into_iter().find(is_excess)
         })

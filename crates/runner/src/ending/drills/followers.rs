@@ -16,7 +16,7 @@ impl HealthyCluster<'_, '_> {
             self.on(*node, Step::HoldWrites)?;
         }
         self.propose()?;
-        self.pass(self.times.election.1.times(2))?;
+        self.pass(self.times.election_max.times(2))?;
         self.read(self.leader, ReadKind::ReadIndex, self.times.request())?;
         followers.iter().try_for_each(|node| self.on(*node, Step::ReleaseWrites))
     }
@@ -25,9 +25,9 @@ impl HealthyCluster<'_, '_> {
         require(self.all_have(|raft| raft.pre_vote && raft.check_quorum), "`pre_vote` and `check_quorum`")?;
         let process = self.follower(Self::can_spare, SPARE)?;
         self.executor.driver.inject(&Fault::Isolate { process, in_flight: InFlight::Drop })?;
-        self.pass(self.times.election.1.times(2))?;
+        self.pass(self.times.election_max.times(2))?;
         self.on(process, Step::Reconnect)?;
-        self.pass(self.times.election.1.plus(self.link_recovery()))?;
+        self.pass(self.times.election_max.plus(self.link_recovery()))?;
         self.write()
     }
 

@@ -18,8 +18,10 @@ pub(super) const SPARE: &str = "a quorum that survives the loss of one node";
 /// The times of a healthy cluster. Of options that differ between nodes, each is the least favourable.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Times {
-    /// The shortest and the longest election timeout.
-    pub(super) election: (Span, Span),
+    /// The shortest election timeout.
+    pub(super) election_min: Span,
+    /// The longest election timeout.
+    pub(super) election_max: Span,
     pub(super) heartbeat: Span,
     /// Two messages and four syncs.
     pub(super) round_trip: Span,
@@ -38,7 +40,8 @@ impl Times {
         let apply = longest(|raft| raft.apply_delay.map_or(Span::ZERO, |delay| delay.longest()));
         let stalls = apply > Span::ZERO && options.iter().any(|raft| raft.unapplied_entries.is_some());
         Self {
-            election: (shortest, longest(|raft| raft.election_timeout.1)),
+            election_min: shortest,
+            election_max: longest(|raft| raft.election_timeout.1),
             heartbeat,
             round_trip: Span::from_nanos(shortest.nanos().div_ceil(8)),
             batch,
@@ -48,7 +51,7 @@ impl Times {
 
     /// Returns this part of the shortest election timeout.
     const fn part(self, divisor: u64) -> Span {
-        Span::from_nanos(self.election.0.nanos() / divisor)
+        Span::from_nanos(self.election_min.nanos() / divisor)
     }
 
     /// Returns a link that is fast enough for these times.
@@ -138,7 +141,7 @@ impl<'r, 's> HealthyCluster<'r, 's> {
             for to in members.iter().copied().filter(|to| *to != process && quality != link) {
                 driver.inject(&Fault::SetQuality { from: process, to, quality })?;
             }
-            driver.sim.timer(process, crate::adapter::ELECTION).lengthen_pinned(times.election.0);
+            driver.sim.timer(process, crate::adapter::ELECTION).lengthen_pinned(times.election_min);
 
             let disk = healed_disk(driver, process);
             let quality = Box::new(times.disk(disk));

@@ -3,6 +3,9 @@
 //!
 //! `healthy.rs` sets the cluster up and derives the time limits, and `aftermath.rs` waits for the end of old
 //! faults. The other files have the drills.
+//!
+//! To add a drill, name it in `drill.rs` of `seaworthy-scenario`, and write it here. In `seaworthy-fuzz`, add
+//! its kinds in `fault_kinds/`, and list it in `RARE_DRILLS` of `swarm/service.rs` if few nodes can run it.
 
 mod absence;
 mod aftermath;

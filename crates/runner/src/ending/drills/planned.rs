@@ -20,7 +20,7 @@ impl HealthyCluster<'_, '_> {
         let successor = self.follower(Self::is_voter, "a second voter")?;
         self.ask_for_transfer(successor)?;
         let old = self.leader;
-        let within = self.times.election.0;
+        let within = self.times.election_min;
         self.await_successor(self.sim().now())?;
         let operation = "hand over to the node that it was given".to_string();
         self.demand(self.leader == successor, old, Facts::OperationNotDone { operation, within })?;
@@ -34,7 +34,7 @@ impl HealthyCluster<'_, '_> {
         let successor = self.follower(suits, SPARE)?;
         self.crash(successor)?;
         self.ask_for_transfer(successor)?;
-        self.pass(self.times.election.1.plus(self.times.heartbeat.times(2)))?;
+        self.pass(self.times.election_max.plus(self.times.heartbeat.times(2)))?;
         if self.has(Feature::HandOver) {
             // By now it knows that this cannot succeed.
             self.ask_for_transfer(successor)?;
@@ -103,7 +103,7 @@ impl HealthyCluster<'_, '_> {
         self.require_quiet_restarts()?;
         // Otherwise every follower looks stuck for as long as the leader can wait.
         require(
-            self.times.waiting.times(2) <= self.times.election.0,
+            self.times.waiting.times(2) <= self.times.election_min,
             "a state machine that is faster than half an election",
         )?;
         let old = self.leader;
@@ -121,7 +121,7 @@ impl HealthyCluster<'_, '_> {
         self.shut_down(old)?;
 
         let operation = "hand over to a node that can serve".to_string();
-        let within = self.times.election.0;
+        let within = self.times.election_min;
         self.demand(self.leader != node, old, Facts::OperationNotDone { operation, within })?;
 
         self.on(node, if holds_disk { Step::ReleaseWrites } else { Step::ReleaseApplies })?;
@@ -136,7 +136,8 @@ impl HealthyCluster<'_, '_> {
 
         // A dial to a machine that is off arrives with its retransmission. The node may campaign before that.
         let is_reached = !self.sim().is_listening(self.leader)
-            || RETRANSMISSION.plus(self.times.heartbeat).plus(self.times.round_trip) < self.times.election.0;
+            || RETRANSMISSION.plus(self.times.heartbeat).plus(self.times.round_trip)
+                < self.times.election_min;
         require(
             is_reached || self.all_have(|raft| raft.pre_vote),
             "`pre_vote`, or an election timeout that outlasts a retransmission of TCP",
@@ -201,7 +202,7 @@ impl HealthyCluster<'_, '_> {
 
     /// Waits until another node leads, at most for the shortest election timeout since the change `began`.
     fn await_successor(&mut self, began: VirtualTime) -> Result<(), Abort> {
-        let within = self.times.election.0;
+        let within = self.times.election_min;
         self.await_successor_until(began.after(within), Facts::NoSuccessor { within })
     }
 
@@ -215,7 +216,7 @@ impl HealthyCluster<'_, '_> {
         if successor(self.sim()).is_none() && self.sim().now() < deadline {
             self.executor.driver.run_to(deadline, |sim| successor(sim).is_some())?;
         }
-        let new = successor(self.sim()).filter(|_| self.sim().now() < deadline);
+        let new = if self.sim().now() < deadline { successor(self.sim()) } else { None };
         if let Some(new) = new {
             self.leader = new;
             self.term = self.state(new).term;

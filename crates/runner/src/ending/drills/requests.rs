@@ -30,7 +30,7 @@ impl HealthyCluster<'_, '_> {
         // A lease must last from one heartbeat until the answers to the next. Drift shortens it at both ends.
         let renewal = times.heartbeat.plus(times.round_trip);
         let drift = u64::from(self.options(self.leader).clock_drift_max.ppm());
-        let lease = Span::from_nanos(times.election.0.nanos() / 1_000_000 * (1_000_000 - 2 * drift));
+        let lease = Span::from_nanos(times.election_min.nanos() / 1_000_000 * (1_000_000 - 2 * drift));
         if renewal < lease && self.all_have(|raft| raft.lease_reads) {
             self.pass(renewal)?;
             self.read(self.leader, ReadKind::Lease, Span::from_micros(1))
@@ -110,11 +110,13 @@ impl HealthyCluster<'_, '_> {
 
     /// Waits until every read is served or refused. Other nodes may drop a read when the leader changes.
     pub(super) fn await_reads(&mut self) -> Result<(), Abort> {
-        for node in
-            self.members.clone().into_iter().filter(|_| self.has(Feature::Operations)).collect::<Vec<_>>()
-        {
+        if !self.has(Feature::Operations) {
+            return Ok(());
+        }
+
+        for node in self.members.clone() {
             let waiting = |sim: &Cluster<'_>| running(sim, node).map_or(0, |it| it.waiting_reads() as u64);
-            let are_answered = self.wait(self.times.election.1.times(2), |sim| waiting(sim) == 0)?;
+            let are_answered = self.wait(self.times.election_max.times(2), |sim| waiting(sim) == 0)?;
             self.demand(
                 are_answered,
                 node,

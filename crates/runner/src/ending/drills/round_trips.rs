@@ -125,7 +125,10 @@ impl HealthyCluster<'_, '_> {
     fn count_transfers(&mut self) -> Result<(), Abort> {
         let first = self.leader;
         let can_transfer = self.has(Feature::Transfer) && self.require_equal_priorities().is_ok();
-        let Some(second) = self.any_follower(Self::is_voter).filter(|_| can_transfer) else { return Ok(()) };
+        let Some(second) = self.any_follower(Self::is_voter) else { return Ok(()) };
+        if !can_transfer {
+            return Ok(());
+        }
 
         // A new leader first probes its followers.
         self.settle()?;

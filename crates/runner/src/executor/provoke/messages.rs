@@ -10,6 +10,16 @@ use sim_core::{MessageId, ProcessId};
 /// The most messages that one action delivers.
 const DELIVERIES_MAX: usize = 12;
 
+/// The number of operations while an old message is held, with its weight.
+const OPERATION_COUNTS: [(u32, u32); 2] = [(1, 3), (2, 1)];
+
+/// The numbers of reads before late messages arrive. Each entry is equally likely.
+const READS_BEFORE_DELIVERY: [u32; 4] = [0, 1, 1, 4];
+
+/// Shares of draws, in quarters.
+const MOSTLY: u64 = 3;
+const SELDOM: u64 = 1;
+
 /// The triggers that have requests and answers of their own.
 const EXCHANGES: [Trigger; 5] =
     [Trigger::Election, Trigger::Write, Trigger::Read, Trigger::Transfer, Trigger::Snapshot];
@@ -27,8 +37,8 @@ impl Chain<'_, '_> {
 
         // Most operations end the term, and the receiver then ignores the old message without looking at its
         // contents.
-        let keeps_term = self.one_in(3);
-        let duplicates = self.draws.below(4) < if keeps_term { 3 } else { 1 };
+        let keeps_term = self.draws.one_in(3);
+        let duplicates = self.in_quarters(if keeps_term { MOSTLY } else { SELDOM });
         self.react(if duplicates { Reaction::Duplicate } else { Reaction::Delay }, node)?;
 
         self.focus = id.to;
@@ -48,7 +58,7 @@ impl Chain<'_, '_> {
             self.trigger(operation)?;
         }
 
-        if !self.one_in(4) {
+        if !self.draws.one_in(4) {
             self.react(Reaction::Deliver, id.to)?;
         }
         Ok(Some(InvolvedNodes { node, peer: id.to }))
@@ -78,16 +88,23 @@ impl Chain<'_, '_> {
     fn other_operations(&mut self) -> Result<(), Halt> {
         let is_other = |one: &Trigger| ![Trigger::OldMessage, Trigger::Write, Trigger::Read].contains(one);
         let others = self.triggers_among(is_other, Trigger::NewLeader);
-        for _ in 0..=self.draws.weighted(&[3, 1]) {
+        for _ in 0..self.choose(OPERATION_COUNTS) {
             let other = *self.draws.pick(&others);
             self.trigger(other)?;
             self.sleep(self.round_trip)?;
-            if let Some(leader) = self.leader().filter(|_| !self.one_in(3)) {
+            if let Some(leader) = self.leader()
+                && !self.draws.one_in(3)
+            {
                 self.write(leader, 1)?;
                 self.sleep(self.round_trip)?;
             }
         }
         Ok(())
+    }
+
+    /// Returns true in this many of four draws.
+    fn in_quarters(&mut self, quarters: u64) -> bool {
+        self.draws.below(4) < quarters
     }
 
     fn newest_of(&self, node: ProcessId) -> Option<MessageId> {
@@ -101,7 +118,7 @@ impl Chain<'_, '_> {
             return Ok(false);
         };
 
-        let is_wide = !self.one_in(3);
+        let is_wide = !self.draws.one_in(3);
         let end =
             |end: ProcessId| (end == node || !is_wide).then(|| self.executor.driver.memory.clients.name(end));
         let pending = Pending { from: end(id.from), to: end(id.to), kind: None };
@@ -113,12 +130,13 @@ impl Chain<'_, '_> {
         self.step(&Step::HoldPending(pending))?;
 
         // Holding every heartbeat is rarely needed: a split does much the same.
-        let quarters = if MESSAGE_KINDS[usize::from(id.kind)].starts_with("AppendEntries") { 1 } else { 3 };
+        let quarters =
+            if MESSAGE_KINDS[usize::from(id.kind)].starts_with("AppendEntries") { SELDOM } else { MOSTLY };
         if reaction == Reaction::Duplicate {
             for id in self.sim().all_held(|id| (id.from == node || id.to == node) && !before.contains(id)) {
                 self.deliver(id, true)?;
             }
-        } else if self.draws.below(4) < quarters {
+        } else if self.in_quarters(quarters) {
             self.hold_repetitions(id)?;
         }
         Ok(true)
@@ -147,7 +165,7 @@ impl Chain<'_, '_> {
     /// Delivers held messages to a node, or else to any node that has some, with reads before and after.
     pub(super) fn deliver_late(&mut self, node: ProcessId) -> Result<bool, Halt> {
         // A newer term would end what the node is doing.
-        let spares = !self.one_in(4);
+        let spares = !self.draws.one_in(4);
         let running = self.nodes(|node| self.runs(node));
         let mut held = self
             .sim()
@@ -156,14 +174,14 @@ impl Chain<'_, '_> {
             held.retain(|id| id.to == node);
         }
 
-        if self.one_in(3) {
+        if self.draws.one_in(3) {
             self.draws.shuffle(&mut held);
         }
-        held.truncate(if self.one_in(4) { 1 } else { DELIVERIES_MAX });
+        held.truncate(if self.draws.one_in(4) { 1 } else { DELIVERIES_MAX });
         let Some(reader) = held.first().map(|id| id.to) else { return Ok(false) };
 
         let copy = self.draws.coin();
-        for _ in 0..*self.draws.pick(&[0, 1, 1, 4]) {
+        for _ in 0..*self.draws.pick(&READS_BEFORE_DELIVERY) {
             self.read(reader)?;
         }
         for id in held {

@@ -1,5 +1,9 @@
 //! Executes `provoke`: a chain of faults that react to the protocol instead of the clock.
 //!
+//! Each link of a chain has a trigger, a delay and up to two reactions. For example: start an election, wait
+//! until a vote is in flight, let three events pass, and crash the voter. At its end the chain undoes its
+//! faults in a random order.
+//!
 //! `triggers` brings about a state, `reactions` acts on it, and `traffic` sends the requests that show the
 //! damage. None of them knows a bug. They see only what the checker sees, and act only through ordinary
 //! steps. So they work with any node, and the log of a run has steps that the shrinker can remove one by one.
@@ -19,6 +23,34 @@ use traffic::Traffic;
 
 /// How often a trigger or an action is drawn again if it is not possible now.
 const ATTEMPTS: usize = 4;
+
+/// The number of reactions to one trigger, with its weight.
+const REACTION_COUNTS: [(u32, u32); 3] = [(0, 1), (1, 4), (2, 2)];
+
+/// How long a chain waits between a trigger and its reactions, and between repairs.
+#[derive(Clone, Copy)]
+enum Delay {
+    None,
+    /// Up to [`DELAY_EVENTS_MAX`] events.
+    Events,
+    /// Up to two round trips.
+    RoundTrips,
+    /// Up to two heartbeats.
+    Heartbeats,
+    /// An election timeout, after which operations in progress are given up.
+    Timeout,
+}
+
+/// The delays with their weights. Most races need the reaction at once.
+const DELAYS: [(Delay, u32); 5] = [
+    (Delay::None, 20),
+    (Delay::Events, 8),
+    (Delay::RoundTrips, 5),
+    (Delay::Heartbeats, 3),
+    (Delay::Timeout, 2),
+];
+
+const DELAY_EVENTS_MAX: u64 = 6;
 
 /// The nodes that take part in a trigger.
 #[derive(Clone, Copy)]
@@ -103,12 +135,12 @@ impl<'r, 's> Chain<'r, 's> {
         for _ in 0..length {
             let involved = self.any_trigger()?;
             self.delay()?;
-            for _ in 0..self.draws.weighted(&[1, 4, 2]) {
+            for _ in 0..self.choose(REACTION_COUNTS) {
                 self.any_reaction(involved)?;
             }
         }
         // Most damage shows only under another leader.
-        if self.triggers.contains(&Trigger::TwoLeaders) && !self.one_in(4) {
+        if self.triggers.contains(&Trigger::TwoLeaders) && !self.draws.one_in(4) {
             self.trigger(Trigger::TwoLeaders)?;
         }
         self.finish()
@@ -117,7 +149,7 @@ impl<'r, 's> Chain<'r, 's> {
     /// Draws the focus, in most cases after there is a leader.
     fn begin(&mut self) -> Result<(), Halt> {
         self.focus = self.any_node();
-        if self.leader().is_none() && !self.one_in(8) {
+        if self.leader().is_none() && !self.draws.one_in(8) {
             self.elect()?;
             self.sleep(self.round_trip.times(2))?;
         }
@@ -144,7 +176,7 @@ impl<'r, 's> Chain<'r, 's> {
             let reaction = self.reactions[self.draws.weighted(&weights)];
             let node = *self.draws.pick(&[involved.node, involved.node, involved.peer, self.focus]);
             if self.react(reaction, node)? {
-                if self.one_in(3) {
+                if self.draws.one_in(3) {
                     self.focus = node;
                 }
                 break;
@@ -162,7 +194,7 @@ impl<'r, 's> Chain<'r, 's> {
             }
         }
 
-        if self.one_in(4) {
+        if self.draws.one_in(4) {
             // What follows begins before the cluster has recovered.
             while self.repair_one()? {}
             return Ok(());
@@ -178,19 +210,19 @@ impl<'r, 's> Chain<'r, 's> {
         self.sleep(rest)
     }
 
-    /// Waits for no time, some events, a round trip, or until operations in progress are given up.
+    /// Waits for a drawn [`Delay`].
     fn delay(&mut self) -> Result<(), Halt> {
         let heartbeats = self.executor.driver.scenario.raft.heartbeat.times(2);
-        let span = match self.draws.weighted(&[20, 8, 5, 3, 2]) {
-            0 => return Ok(()),
-            1 => {
+        let span = match self.choose(DELAYS) {
+            Delay::None => return Ok(()),
+            Delay::Events => {
                 let executed = |stats: &Stats| stats.events + stats.polls;
-                let end = executed(self.sim().stats()) + self.draws.between(1, 6);
+                let end = executed(self.sim().stats()) + self.draws.between(1, DELAY_EVENTS_MAX);
                 return self.wait(self.round_trip, &|sim| executed(sim.stats()) >= end).map(drop);
             }
-            2 => self.draws.span(Span::ZERO, self.round_trip.times(2)),
-            3 => self.draws.span(Span::ZERO, heartbeats),
-            _ => self
+            Delay::RoundTrips => self.draws.span(Span::ZERO, self.round_trip.times(2)),
+            Delay::Heartbeats => self.draws.span(Span::ZERO, heartbeats),
+            Delay::Timeout => self
                 .draws
                 .span(self.executor.driver.scenario.raft.election_timeout.0, self.timeout.plus(heartbeats)),
         };
@@ -253,14 +285,16 @@ impl<'r, 's> Chain<'r, 's> {
         self.read_at_outdated_leaders().map(|()| true)
     }
 
-    /// Draws the rest of the chain anew if the run has switched to another seed.
+    /// Draws the rest of the chain again if the run has switched to another seed.
     fn follow_seed(&mut self) {
         if core::mem::replace(&mut self.seed, self.executor.driver.seed) != self.seed {
             self.draws = self.executor.driver.draws_for(&"provoke");
         }
     }
 
-    fn one_in(&mut self, count: u64) -> bool {
-        self.draws.below(count) == 0
+    /// Draws one of some choices, each with its weight.
+    fn choose<T: Copy, const N: usize>(&mut self, choices: [(T, u32); N]) -> T {
+        let weights = choices.map(|(_, weight)| weight);
+        choices[self.draws.weighted(&weights)].0
     }
 }

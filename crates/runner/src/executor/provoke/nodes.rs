@@ -6,6 +6,20 @@ use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_scenario::{Nodes, Target};
 use sim_core::ProcessId;
 
+/// The running nodes that an action on one node takes in.
+#[derive(Clone, Copy)]
+enum Width {
+    Alone,
+    All,
+    AllButLeader,
+    /// The node, and each other one by the toss of a coin.
+    RandomGroup,
+}
+
+/// The widths with their weights.
+const WIDTHS: [(Width, u32); 4] =
+    [(Width::Alone, 8), (Width::All, 1), (Width::AllButLeader, 3), (Width::RandomGroup, 2)];
+
 pub(super) fn target(nodes: &[ProcessId]) -> Target {
     match nodes {
         [node] => Target::Node(node.0),
@@ -69,7 +83,7 @@ impl Chain<'_, '_> {
 
     /// Draws one of these nodes, with a preference for the focus.
     pub(super) fn one_of(&mut self, nodes: &[ProcessId]) -> Option<ProcessId> {
-        if nodes.contains(&self.focus) && !self.one_in(4) {
+        if nodes.contains(&self.focus) && !self.draws.one_in(4) {
             return Some(self.focus);
         }
         (!nodes.is_empty()).then(|| *self.draws.pick(nodes))
@@ -80,11 +94,11 @@ impl Chain<'_, '_> {
     pub(super) fn widen(&mut self, node: ProcessId) -> Vec<ProcessId> {
         let mut nodes = self.nodes(|other| self.sim().is_up(other));
         let leader = self.leader();
-        match self.draws.weighted(&[8, 1, 3, 2]) {
-            0 => nodes.retain(|other| *other == node),
-            1 => {}
-            2 => nodes.retain(|other| Some(*other) != leader),
-            _ => nodes.retain(|other| *other == node || self.draws.coin()),
+        match self.choose(WIDTHS) {
+            Width::Alone => nodes.retain(|other| *other == node),
+            Width::All => {}
+            Width::AllButLeader => nodes.retain(|other| Some(*other) != leader),
+            Width::RandomGroup => nodes.retain(|other| *other == node || self.draws.coin()),
         }
         nodes
     }
@@ -93,7 +107,7 @@ impl Chain<'_, '_> {
     /// configuration.
     pub(super) fn minority_with(&mut self, node: ProcessId) -> Vec<ProcessId> {
         let mut side = vec![node];
-        if self.one_in(3) {
+        if self.draws.one_in(3) {
             return side;
         }
         let mut others = self.nodes(|other| other != node);

@@ -13,6 +13,20 @@ use sim_core::{InFlight, ProcessId, Span};
 /// How far a clock is set back.
 const JUMP: Span = Span::from_secs(3_600);
 
+/// The latest of the coming storage operations at which a node may crash.
+const CRASH_OPERATIONS_MAX: u64 = 6;
+
+/// The links of a side that a split breaks.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Direction {
+    Both,
+    Inward,
+    Outward,
+}
+
+/// The directions of splits. Each entry is equally likely.
+const DIRECTIONS: [Direction; 4] = [Direction::Both, Direction::Both, Direction::Inward, Direction::Outward];
+
 /// Returns how often an action is drawn. Those with more variants come more often.
 pub(super) const fn weight(reaction: Reaction) -> u32 {
     match reaction {
@@ -31,16 +45,15 @@ impl Chain<'_, '_> {
         match reaction {
             Reaction::Delay | Reaction::Duplicate | Reaction::Deliver if self.has_fifo => Ok(false),
             Reaction::Split => {
-                let side = if self.one_in(5) { self.widen(node) } else { self.minority_with(node) };
-                let directions =
-                    *self.draws.pick(&[[true, true], [true, true], [true, false], [false, true]]);
-                self.separate(&side, directions)
+                let side = if self.draws.one_in(5) { self.widen(node) } else { self.minority_with(node) };
+                let direction = *self.draws.pick(&DIRECTIONS);
+                self.separate(&side, direction)
             }
             Reaction::Delay | Reaction::Duplicate | Reaction::Drop => self.intercept(reaction, node),
             Reaction::Deliver => self.deliver_late(node),
 
-            Reaction::Crash if self.runs(node) && self.one_in(4) => {
-                let operation = OperationRef::Coming(self.draws.between(1, 6));
+            Reaction::Crash if self.runs(node) && self.draws.one_in(4) => {
+                let operation = OperationRef::Coming(self.draws.between(1, CRASH_OPERATIONS_MAX));
                 let when = *self.draws.pick(&[CrashPoint::Before, CrashPoint::Torn, CrashPoint::After]);
                 self.fault(
                     &Step::CrashAt(CrashAt { node: target(&[node]), operation, when, keep: None }),
@@ -87,13 +100,9 @@ impl Chain<'_, '_> {
     }
 
     /// Cuts or holds the links to a side, from it, or both. Clients still reach every node.
-    pub(super) fn separate(
-        &mut self,
-        side: &[ProcessId],
-        [inward, outward]: [bool; 2],
-    ) -> Result<bool, Halt> {
+    pub(super) fn separate(&mut self, side: &[ProcessId], direction: Direction) -> Result<bool, Halt> {
         let mut rest = self.nodes(|node| !side.contains(&node));
-        if rest.len() > 1 && self.one_in(8) {
+        if rest.len() > 1 && self.draws.one_in(8) {
             // A bridge, which reaches both sides.
             rest.remove(self.draws.index(rest.len()));
         }
@@ -101,12 +110,15 @@ impl Chain<'_, '_> {
             return Ok(false);
         }
 
-        for (from, to) in
-            [inward.then_some((&rest[..], side)), outward.then_some((side, &rest[..]))].into_iter().flatten()
-        {
-            let from = target(from);
-            let to = target(to);
-            let capture = !self.one_in(3);
+        let inward = (target(&rest), target(side));
+        let outward = (target(side), target(&rest));
+        let ways = match direction {
+            Direction::Both => vec![inward, outward],
+            Direction::Inward => vec![inward],
+            Direction::Outward => vec![outward],
+        };
+        for (from, to) in ways {
+            let capture = !self.draws.one_in(3);
             if self.draws.coin() {
                 let links = Held::OneWay { from, to };
                 self.fault(

@@ -15,8 +15,8 @@ const READS_MAX: u32 = 60;
 
 /// The traffic of a chain. Some chains leave a part of it out, because requests also repair things.
 pub(super) struct Traffic {
-    /// The [`progress`] that it has reacted to.
-    seen: (u64, u64, u64),
+    /// What it has reacted to.
+    seen: Milestones,
     writes_at_new_leaders: bool,
     reads_at_followers: bool,
     reads_left: u32,
@@ -30,18 +30,31 @@ pub(super) fn committed(sim: &Cluster<'_>) -> u64 {
     sim.observer().judge.committed_log().last_index()
 }
 
-/// Returns the numbers of elections and of committed entries, and the term of the focus.
-fn progress(sim: &Cluster<'_>, focus: ProcessId) -> (u64, u64, u64) {
-    (elections(sim), committed(sim), state_of(sim, focus).term)
+/// The numbers whose change calls for traffic.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct Milestones {
+    elections: u64,
+    committed: u64,
+    term_of_focus: u64,
+}
+
+impl Milestones {
+    fn of(sim: &Cluster<'_>, focus: ProcessId) -> Self {
+        Self {
+            elections: elections(sim),
+            committed: committed(sim),
+            term_of_focus: state_of(sim, focus).term,
+        }
+    }
 }
 
 impl Traffic {
     pub(super) fn new(draws: &mut RandomStream, sim: &Cluster<'_>) -> Self {
         Self {
-            seen: progress(sim, ProcessId(0)),
-            writes_at_new_leaders: draws.below(4) > 0,
+            seen: Milestones::of(sim, ProcessId(0)),
+            writes_at_new_leaders: !draws.one_in(4),
             reads_at_followers: draws.coin(),
-            reads_left: if draws.below(6) > 0 { READS_MAX } else { 0 },
+            reads_left: if draws.one_in(6) { 0 } else { READS_MAX },
         }
     }
 
@@ -50,21 +63,23 @@ impl Traffic {
     }
 
     pub(super) fn is_due(&self, sim: &Cluster<'_>, focus: ProcessId) -> bool {
-        self.seen != progress(sim, focus)
+        self.seen != Milestones::of(sim, focus)
     }
 }
 
 impl Chain<'_, '_> {
     /// Reacts to the elections and commits since the last call.
     pub(super) fn send_traffic(&mut self) -> Result<(), Halt> {
-        let now = progress(self.sim(), self.focus);
+        let now = Milestones::of(self.sim(), self.focus);
         let before = core::mem::replace(&mut self.traffic.seen, now);
         if now == before {
             return Ok(());
         }
 
         self.read_at_outdated_leaders()?;
-        if let Some(leader) = self.leader().filter(|_| now.0 > before.0 && self.traffic.writes_at_new_leaders)
+        if now.elections > before.elections
+            && self.traffic.writes_at_new_leaders
+            && let Some(leader) = self.leader()
         {
             self.write(leader, 1)?;
         }
@@ -88,13 +103,14 @@ impl Chain<'_, '_> {
 
     /// Requests a read of a kind that suits the node, and does not wait for it.
     pub(super) fn read(&mut self, node: ProcessId) -> Result<(), Halt> {
-        let Some(left) = self.traffic.reads_left.checked_sub(1).filter(|_| self.runs(node)) else {
+        if self.traffic.reads_left == 0 || !self.runs(node) {
             return Ok(());
-        };
-        self.traffic.reads_left = left;
-        let kind = if !self.state(node).leads() && !self.one_in(4) {
+        }
+
+        self.traffic.reads_left -= 1;
+        let kind = if !self.state(node).leads() && !self.draws.one_in(4) {
             ReadKind::Follower
-        } else if self.executor.driver.scenario.raft.lease_reads && !self.one_in(4) {
+        } else if self.executor.driver.scenario.raft.lease_reads && !self.draws.one_in(4) {
             ReadKind::Lease
         } else {
             ReadKind::ReadIndex

@@ -3,6 +3,7 @@
 //! To wait until such a state occurs by itself would spend most of a run on heartbeats.
 
 use super::nodes::{target, these};
+use super::reactions::Direction;
 use super::traffic::{committed, elections};
 use super::{Chain, InvolvedNodes};
 use crate::driver::Halt;
@@ -28,6 +29,16 @@ use Stage::{Begun, Committed, Elected, Sent};
 const ACKNOWLEDGED: Stage = Sent("AppendEntriesResponse");
 const VOTED: Stage = Sent("RequestVoteResponse");
 
+/// The most commands of a write, and the number of reads of a read. Each entry is equally likely.
+const WRITE_SIZES: [u64; 3] = [1, 3, 8];
+const READ_SIZES: [u32; 4] = [1, 1, 2, 6];
+
+/// The number of nodes in one change of the configuration, with its weight.
+const CHANGE_SIZES: [(u32, u32); 3] = [(1, 3), (2, 2), (3, 1)];
+
+/// The weight of adding a voter. Adding a learner and removing a node have 1 each.
+const ADD_VOTER_WEIGHT: u32 = 3;
+
 /// The nodes involved in a trigger; none if it is not possible now.
 pub(super) type Triggered = Result<Option<InvolvedNodes>, Halt>;
 
@@ -45,7 +56,7 @@ impl Chain<'_, '_> {
 
             (_, None) => Ok(None),
             (Trigger::Write, Some(leader)) => {
-                let most = *self.draws.pick(&[1, 3, 8]);
+                let most = *self.draws.pick(&WRITE_SIZES);
                 self.write(leader, most)?;
                 self.reach(leader, &[Begun, ACKNOWLEDGED, Committed])
             }
@@ -110,7 +121,7 @@ impl Chain<'_, '_> {
 
         while self.sim().now() < deadline {
             // A node with a bug may win although it should not.
-            let tries_any = self.one_in(6);
+            let tries_any = self.draws.one_in(6);
             let able = self.nodes(|node| {
                 self.runs(node) && !self.state(node).leads() && (tries_any || self.can_win(node))
             });
@@ -143,7 +154,7 @@ impl Chain<'_, '_> {
             let hearing = self.nodes(|node| self.carries(old, node));
             if self.state(old).members.is_quorum(|node| hearing.contains(&node)) {
                 let side = self.minority_with(old);
-                self.separate(&side, [true, true])?;
+                self.separate(&side, Direction::Both)?;
             }
             if self.draws.coin() {
                 self.write(old, 3)?;
@@ -162,9 +173,12 @@ impl Chain<'_, '_> {
 
     fn reading(&mut self, leader: ProcessId) -> Triggered {
         let followers = self.nodes(|node| self.runs(node) && node != leader);
-        let node = self.one_of(&followers).filter(|_| self.draws.coin()).unwrap_or(leader);
+        let node = match self.one_of(&followers) {
+            Some(follower) if self.draws.coin() => follower,
+            _ => leader,
+        };
         self.traffic.allow_reads();
-        for _ in 0..*self.draws.pick(&[1, 1, 2, 6]) {
+        for _ in 0..*self.draws.pick(&READ_SIZES) {
             self.read(node)?;
         }
         let answered = if self.state(node).leads() { ACKNOWLEDGED } else { Sent("ReadIndexResponse") };
@@ -193,8 +207,8 @@ impl Chain<'_, '_> {
 
         let faults = self.repairs.len();
         // Entries that are only held arrive in the end, and then the follower needs no snapshot.
-        if self.one_in(8) {
-            self.separate(&[node], [true, false])?;
+        if self.draws.one_in(8) {
+            self.separate(&[node], Direction::Inward)?;
         } else {
             self.cut(target(&self.nodes(|other| other != node)), target(&[node]), InFlight::Keep)?;
         }
@@ -227,12 +241,13 @@ impl Chain<'_, '_> {
         let mut nodes = self.nodes(|_| true);
         let mut changes = Vec::new();
         let mut peer = leader;
-        for _ in 0..=self.draws.weighted(&[3, 2, 1]) {
+        for _ in 0..self.choose(CHANGE_SIZES) {
             let Some(node) = self.one_of(&nodes) else { break };
             nodes.retain(|other| *other != node);
             let votes = members.is_voter(node);
             let belongs = members.contains(node);
-            let weights = [3 * u32::from(!votes), u32::from(votes || !belongs), u32::from(belongs)];
+            let weights =
+                [ADD_VOTER_WEIGHT * u32::from(!votes), u32::from(votes || !belongs), u32::from(belongs)];
             let change = [MemberChange::AddVoter, MemberChange::AddLearner, MemberChange::Remove]
                 [self.draws.weighted(&weights)];
             changes.push(change(target(&[node])));
@@ -245,7 +260,7 @@ impl Chain<'_, '_> {
             Transition::Implicit,
             Transition::Explicit,
         ]);
-        let step = if members.is_joint() && !self.one_in(4) {
+        let step = if members.is_joint() && !self.draws.one_in(4) {
             Step::LeaveJoint(LeaveJoint { to, expect: Answer::Any })
         } else {
             Step::Change(Change { to, transition, ..Change::of_leader(MemberChanges(changes)) })

@@ -51,7 +51,10 @@ impl Executor<'_> {
             if is_taken && let Some(earlier) = earlier {
                 self.driver.idle().repeat_proposal(earlier);
             }
-            if let Some((node, why)) = refusal.filter(|_| !is_taken && propose.expect == Answer::Any) {
+            if let Some((node, why)) = refusal
+                && !is_taken
+                && propose.expect == Answer::Any
+            {
                 self.driver.idle().refuse(IdleReason::Refused { node, why });
             }
         }

@@ -76,12 +76,12 @@ impl Executor<'_> {
             self.driver.run_to(self.driver.sim.now().after(longest.times(2)), |sim| leader(sim).is_some())?;
         }
         let to = Target::Node(node.0);
-        match leader(&self.driver.sim).filter(|_| hands_over) {
-            Some(old) if old == node => return Ok(()),
-            Some(old) => {
+        match leader(&self.driver.sim) {
+            Some(old) if hands_over && old == node => return Ok(()),
+            Some(old) if hands_over => {
                 self.step(&Step::Transfer(Transfer { from: Target::Node(old.0), to, expect: Answer::Any }))?;
             }
-            None => self.step(&Step::Campaign(to))?,
+            _ => self.step(&Step::Campaign(to))?,
         }
         self.await_votes(node)
     }

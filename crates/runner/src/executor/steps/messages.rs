@@ -169,7 +169,7 @@ impl Executor<'_> {
         );
 
         let is_like_it = |id: &MessageId| kind.is_none_or(|kind| kind == id.kind);
-        let Some(id) = self.message_to_deliver((from, to), |id| is_like_it(id) && which.has(id), is_like_it)
+        let Some(id) = self.message_to_deliver(from, to, |id| is_like_it(id) && which.has(id), is_like_it)
         else {
             let what = format!("no such message is held on {from}→{to}: {what}{which}");
             return Err(self.driver.impossible(format!("{what}; `hold` that link first")));

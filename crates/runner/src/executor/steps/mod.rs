@@ -2,6 +2,19 @@
 //! module.
 //!
 //! Owns what these modules share.
+//!
+//! # To add a step
+//!
+//! 1. In `seaworthy-scenario`: its row in `steps/mod.rs`, its value and checks in the module for its kind,
+//!    and an example in `read/advice/examples.rs`. Call its nodes `nodes`. If it needs only one field, give
+//!    it a `shorthand!` and a case in `shortest.rs`.
+//! 2. Here: its arm in `execute.rs`, its caption in `before_nodes`, and its kind in `marks.rs` if it injects
+//!    one kind of fault. It waits with `driver.advance`. Faults and requests give it its result. Other
+//!    effects call `result.add_effect`, and one that comes later needs a `Trigger` in `observers/idle/`.
+//! 3. In `seaworthy-fit`, if some nodes cannot do it.
+//! 4. In `seaworthy-fuzz`: its arm in `fault_kinds/`. Draw it, with its durations in `timing.rs`, or list it
+//!    in `NOT_DRAWN` of `swarm/tests.rs`.
+//! 5. In `tests/it/steps/`, an example that fails without it.
 
 mod clients;
 mod commands;

@@ -82,7 +82,10 @@ impl Executor<'_> {
             Some(ReadResult::Refused) => "refused".to_string(),
             None => format!("not answered within {}", read.within),
         });
-        let what = self.driver.evaluator().value_read(node, read.key.as_ref()).filter(|_| index.is_some());
+        let what = match index {
+            Some(_) => self.driver.evaluator().value_read(node, read.key.as_ref()),
+            None => None,
+        };
         // A step that neither waits nor expects anything has no result to show yet.
         if end.is_some() || read.within > Span::ZERO || read.expect != ReadAnswer::Any {
             self.driver.annotate(

@@ -248,9 +248,11 @@ impl Executor<'_> {
     /// removal, lets it start without one.
     fn prepare_blank_start(&mut self, node: ProcessId) -> Result<(), Halt> {
         let sim = &self.driver.sim;
-        let Some((_, led)) = leader(sim).filter(|_| self.driver.kinds[node].can_start_blank()) else {
+        let Some((_, led)) = leader(sim) else { return Ok(()) };
+        if !self.driver.kinds[node].can_start_blank() {
             return Ok(());
-        };
+        }
+
         let has_old_entries = |other: &ProcessId| {
             led.members.contains(*other)
                 && sim.is_up(*other)

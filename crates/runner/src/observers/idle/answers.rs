@@ -105,7 +105,8 @@ impl Answers {
     pub(crate) fn give_up(&mut self, node: Option<ProcessId>, may_come: bool) {
         for (number, request) in self.open.clone() {
             if node.is_none_or(|node| node == request.node) {
-                self.settle(number, request.result_of_silence().filter(|_| !may_come));
+                let result = if may_come { None } else { request.result_of_silence() };
+                self.settle(number, result);
             }
         }
     }

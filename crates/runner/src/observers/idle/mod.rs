@@ -197,7 +197,10 @@ impl IdleTracker {
 
     /// Adds the latest request, which its node has not refused so far.
     pub(crate) fn await_answer(&mut self) {
-        let Some(step) = self.current.as_mut().filter(|_| !self.is_round_taken) else { return };
+        let Some(step) = &mut self.current else { return };
+        if self.is_round_taken {
+            return;
+        }
         if !self.answers.await_latest(self.round) {
             return self.meet_expectation();
         }
@@ -276,7 +279,8 @@ impl IdleTracker {
         }
 
         core::mem::take(&mut self.steps).into_iter().filter_map(|(step, progress)| {
-            let reason = progress.refusal.or_else(|| progress.doubt.filter(|_| !progress.is_done))?;
+            let doubt = if progress.is_done { None } else { progress.doubt };
+            let reason = progress.refusal.or(doubt)?;
             Some(IdleStep { step, verb: progress.verb.to_string(), reason })
         })
     }

@@ -114,7 +114,8 @@ mod tests {
         meter.end(at(200), A, false);
         meter.call(at(900), A);
         let figures = meter.take(at(950));
-        assert_eq!((figures.outages, figures.latencies.count()), (Span::from_millis(250), 0));
+        assert_eq!(figures.outages, Span::from_millis(250));
+        assert_eq!(figures.latencies.count(), 0);
         assert_eq!(meter.take(at(960)).longest_gap, Span::from_millis(10));
     }
 

@@ -91,7 +91,7 @@ mod tests {
         VirtualTime::ZERO.after(Span::from_millis(millis))
     }
 
-    fn send(disruptions: &mut Disruptions, millis: u64, (from, to): (u16, u16)) -> MessageId {
+    fn send(disruptions: &mut Disruptions, millis: u64, from: u16, to: u16) -> MessageId {
         let id = MessageId {
             from: ProcessId(from),
             to: ProcessId(to),
@@ -109,14 +109,14 @@ mod tests {
         let mut disruptions = Disruptions::new(3);
         let crash =
             Record::Crashed { process: ProcessId(2), writes_lost: 0, synced_lost: 0, operation: None };
-        for (millis, link, reason) in
+        for (millis, (from, to), reason) in
             [(1, (0, 1), DropReason::Cut), (2, (0, 2), DropReason::Down), (3, (0, 1), DropReason::NoSocket)]
         {
-            let id = send(&mut disruptions, millis, link);
+            let id = send(&mut disruptions, millis, from, to);
             disruptions.observe(at(millis), &Record::Dropped { id, reason });
         }
 
-        let id = MessageId { copy: 1, ..send(&mut disruptions, 4, (0, 1)) };
+        let id = MessageId { copy: 1, ..send(&mut disruptions, 4, 0, 1) };
         disruptions.observe(at(4), &Record::Duplicated { id });
         disruptions.observe(at(4), &Record::Dropped { id, reason: DropReason::Loss });
         disruptions.observe(at(5), &crash);
@@ -128,7 +128,7 @@ mod tests {
     #[test]
     fn a_message_that_its_copy_overtakes_is_not_lost() {
         let mut disruptions = Disruptions::new(2);
-        let id = send(&mut disruptions, 0, (0, 1));
+        let id = send(&mut disruptions, 0, 0, 1);
         let copy = MessageId { copy: 1, ..id };
         disruptions.observe(at(0), &Record::Duplicated { id: copy });
         disruptions.observe(at(1), &Record::Delivered { id: copy, facts: FACTS });
@@ -140,14 +140,14 @@ mod tests {
     fn a_late_message_counts_when_it_arrives_unless_it_is_for_a_client() {
         let mut disruptions = Disruptions::new(3);
         for (sent, arrival, to) in [(0, 20, 1), (30, 80, 1), (90, 100, 1), (110, 111, 1), (120, 900, 3)] {
-            let id = send(&mut disruptions, sent, (0, to));
+            let id = send(&mut disruptions, sent, 0, to);
             disruptions.observe(at(arrival), &Record::Delivered { id, facts: FACTS });
         }
         let last = |limit| disruptions.last_late_arrival(ProcessId(1), Span::from_millis(limit));
         assert_eq!([5, 10, 30, 50].map(last), [Some(at(100)), Some(at(80)), Some(at(80)), None]);
         assert_eq!([2, 3].map(|to| disruptions.last_late_arrival(ProcessId(to), Span::ZERO)), [None, None]);
 
-        let id = send(&mut disruptions, 1_000, (0, 1));
+        let id = send(&mut disruptions, 1_000, 0, 1);
         let is_late = |arrival| disruptions.will_be_late(&id, at(arrival), Span::from_millis(10));
         assert_eq!([1_010, 1_011].map(is_late), [false, true]);
     }

@@ -304,7 +304,8 @@ mod tests {
         let truncated = run.clone().note(0, members(0)).commit(0, 3);
         assert_eq!(watch(&truncated.history).stats.changes, 0);
         let collector = watch(&run.commit(0, 2).commit(1, 3).history);
-        assert_eq!((collector.stats.changes, collector.stats.elections), (1, 1));
+        assert_eq!(collector.stats.changes, 1);
+        assert_eq!(collector.stats.elections, 1);
     }
 
     #[test]

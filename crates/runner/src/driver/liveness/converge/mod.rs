@@ -368,7 +368,10 @@ impl Liveness<'_, '_> {
 
         let members = leader.members.clone();
         let raft = |node: ProcessId| self.driver.options_of(node.0);
-        let undisturbed = core.neighbours(leadership.leader).all(|node| raft(node).check_quorum);
+        if core.neighbours(leadership.leader).all(|node| raft(node).check_quorum) {
+            return Ok(());
+        }
+
         let disturbs = |node: &ProcessId| {
             let own = state_of(&self.driver.sim, *node);
             // Another Raft may campaign without a vote, or may have dropped its removal from its memory only.
@@ -381,7 +384,7 @@ impl Liveness<'_, '_> {
 
         let gone: Vec<ProcessId> =
             core.nodes.iter().copied().filter(|node| self.driver.sim.is_up(*node)).filter(disturbs).collect();
-        for process in gone.into_iter().filter(|_| !undisturbed) {
+        for process in gone {
             self.driver.annotate(
                 MarkKind::Liveness,
                 format_args!("end: stop node {process}, which was removed and does not know it"),

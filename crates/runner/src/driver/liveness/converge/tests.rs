@@ -144,7 +144,8 @@ fn a_stopped_node_is_needed_again_if_a_linked_leader_has_it_in_its_configuration
     let sim = &driver.sim;
     let leader = current_leader(sim, &core).unwrap();
     let node = core.nodes.iter().copied().find(|node| *node != leader).unwrap();
-    assert_eq!((needed_again(sim, &core, &[node]), needed_again(sim, &core, &[])), (Some(node), None));
+    assert_eq!(needed_again(sim, &core, &[node]), Some(node));
+    assert_eq!(needed_again(sim, &core, &[]), None);
     let mut apart = core.clone();
     apart.links.remove(&(node, leader));
     assert_eq!(needed_again(sim, &apart, &[node]), None);

@@ -66,6 +66,14 @@ pub(super) struct Survey {
     pub(super) settled: Vec<Members>,
 }
 
+/// The one-way link between a node outside the core and one inside.
+#[derive(Clone, Copy)]
+enum Extra {
+    Inward,
+    Outward,
+    None,
+}
+
 /// The nodes that must make progress, and the links that work.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Core {
@@ -274,14 +282,18 @@ impl Survey {
         core.connectivity = Connectivity::OneWayExtras;
         for outside in self.all().filter(|node| !core.nodes.contains(node)).collect::<Vec<_>>() {
             let inside = core.nodes[stream.index(core.nodes.len())];
-            match stream.below(3) {
-                0 if guarded && self.facts(outside).is_guarded && self.is_harmless(outside, &core.nodes) => {
+            match *stream.pick(&[Extra::Inward, Extra::Outward, Extra::None]) {
+                Extra::Inward
+                    if guarded
+                        && self.facts(outside).is_guarded
+                        && self.is_harmless(outside, &core.nodes) =>
+                {
                     core.links.insert((outside, inside));
                 }
-                0 | 1 => {
+                Extra::Inward | Extra::Outward => {
                     core.links.insert((inside, outside));
                 }
-                _ => {}
+                Extra::None => {}
             }
         }
         core

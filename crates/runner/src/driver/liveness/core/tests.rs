@@ -86,7 +86,8 @@ fn a_node_that_cannot_start_is_left_out_unless_no_quorum_is_left() {
     assert!(draws(&rotten, Connectivity::Full).iter().all(|core| core.nodes == ids(&[0, 2])));
     rotten.nodes[2].boots = false;
     let core = rotten.draw(Connectivity::Full, &mut RandomStream::new(1, "test", 0));
-    assert_eq!((core.nodes.len(), core.instead), (3, Some("every node is needed")));
+    assert_eq!(core.nodes.len(), 3);
+    assert_eq!(core.instead, Some("every node is needed"));
 }
 
 #[test]
@@ -94,7 +95,8 @@ fn over_a_bridge_a_chain_or_a_ring_some_node_reaches_a_quorum() {
     let five = cluster(&[(1, 1); 5]);
     for (shape, links) in [(Connectivity::Bridge, 2), (Connectivity::Chain, 2), (Connectivity::Ring, 2)] {
         for core in draws(&five, shape) {
-            assert_eq!((core.connectivity, core.instead), (shape, None));
+            assert_eq!(core.connectivity, shape);
+            assert_eq!(core.instead, None);
             let reach = core.nodes.iter().map(|node| core.neighbours(*node).count()).max().unwrap();
             assert!(reach > links, "{core:?}");
         }
@@ -119,7 +121,8 @@ fn a_leader_at_the_end_of_a_bridge_is_allowed_if_the_middle_can_win_without_it()
     let cores = draws(&led, Connectivity::Bridge);
     assert!(cores.iter().filter(at_an_end).count() > 10);
     for core in cores.iter().filter(at_an_end) {
-        assert_eq!((core.connectivity, core.nodes.len()), (Connectivity::Bridge, 4), "{core:?}");
+        assert_eq!(core.connectivity, Connectivity::Bridge, "{core:?}");
+        assert_eq!(core.nodes.len(), 4, "{core:?}");
     }
     // Without the votes of two others, the middle needs the vote of node 2.
     led.nodes[4].last = (1, 6);

@@ -42,8 +42,8 @@ enum DiskFault {
 /// The state of a disk, as far as the counts need it.
 #[derive(Clone, Debug, Default)]
 struct Disk {
-    /// The initial settings.
-    initial: (DiskQuality, CrashMode),
+    initial_quality: DiskQuality,
+    initial_crash_mode: CrashMode,
     is_slow: bool,
     has_other_crash_mode: bool,
     is_stalled: bool,
@@ -77,7 +77,13 @@ impl Disks {
     /// Creates the counts for disks with these initial settings.
     pub(super) fn new(initial: impl Iterator<Item = (DiskQuality, CrashMode)>) -> Self {
         Self {
-            disks: initial.map(|initial| Disk { initial, ..Disk::default() }).collect(),
+            disks: initial
+                .map(|(initial_quality, initial_crash_mode)| Disk {
+                    initial_quality,
+                    initial_crash_mode,
+                    ..Disk::default()
+                })
+                .collect(),
             counts: [0; DISK_FAULTS.len()],
         }
     }
@@ -148,12 +154,12 @@ impl Disks {
         match fault {
             Fault::SetDisk { process, quality } => {
                 if let Some(disk) = self.disks.get_mut(disk(process)) {
-                    disk.is_slow = **quality != disk.initial.0;
+                    disk.is_slow = **quality != disk.initial_quality;
                 }
             }
             Fault::SetCrashMode { process, mode } => {
                 if let Some(disk) = self.disks.get_mut(disk(process)) {
-                    disk.has_other_crash_mode = *mode != disk.initial.1;
+                    disk.has_other_crash_mode = *mode != disk.initial_crash_mode;
                 }
             }
             Fault::StallDisk { process } => {
