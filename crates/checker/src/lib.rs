@@ -57,7 +57,8 @@ pub mod external;
 pub mod inference;
 pub mod linear;
 pub mod oracles;
-mod small_map;
+#[doc(hidden)]
+pub mod small_map;
 pub mod violation;
 
 #[doc(inline)]

@@ -5,7 +5,7 @@
 
 /// A map in the order of its keys.
 #[derive(Clone, Debug, Hash)]
-pub(crate) struct SmallMap<K, V>(Vec<(K, V)>);
+pub struct SmallMap<K, V>(Vec<(K, V)>);
 
 impl<K, V> Default for SmallMap<K, V> {
     fn default() -> Self {
@@ -14,30 +14,30 @@ impl<K, V> Default for SmallMap<K, V> {
 }
 
 impl<K: Copy + Ord, V> SmallMap<K, V> {
-    pub(crate) const fn len(&self) -> usize {
+    pub const fn len(&self) -> usize {
         self.0.len()
     }
 
-    pub(crate) const fn is_empty(&self) -> bool {
+    pub const fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    pub(crate) fn contains_key(&self, key: &K) -> bool {
+    pub fn contains_key(&self, key: &K) -> bool {
         self.position(key).is_ok()
     }
 
-    pub(crate) fn get(&self, key: &K) -> Option<&V> {
+    pub fn get(&self, key: &K) -> Option<&V> {
         let position = self.position(key).ok()?;
         Some(&self.0[position].1)
     }
 
-    pub(crate) fn get_mut(&mut self, key: &K) -> Option<&mut V> {
+    pub fn get_mut(&mut self, key: &K) -> Option<&mut V> {
         let position = self.position(key).ok()?;
         Some(&mut self.0[position].1)
     }
 
     /// Returns the value of `key`, after inserting `value` if the key had none.
-    pub(crate) fn get_or_insert(&mut self, key: K, value: V) -> &mut V {
+    pub fn get_or_insert(&mut self, key: K, value: V) -> &mut V {
         let position = match self.position(&key) {
             Ok(position) => position,
             Err(position) => {
@@ -48,8 +48,16 @@ impl<K: Copy + Ord, V> SmallMap<K, V> {
         &mut self.0[position].1
     }
 
+    /// Returns the value of `key`, after inserting the default if the key had none.
+    pub fn get_or_default(&mut self, key: K) -> &mut V
+    where
+        V: Default,
+    {
+        self.get_or_insert(key, V::default())
+    }
+
     /// Sets the value of `key`, and returns the earlier one.
-    pub(crate) fn insert(&mut self, key: K, value: V) -> Option<V> {
+    pub fn insert(&mut self, key: K, value: V) -> Option<V> {
         match self.position(&key) {
             Ok(position) => Some(core::mem::replace(&mut self.0[position].1, value)),
             Err(position) => {
@@ -59,31 +67,39 @@ impl<K: Copy + Ord, V> SmallMap<K, V> {
         }
     }
 
-    pub(crate) fn remove(&mut self, key: &K) -> Option<V> {
+    pub fn remove(&mut self, key: &K) -> Option<V> {
         let position = self.position(key).ok()?;
         Some(self.0.remove(position).1)
     }
 
     /// Removes the entry with the lowest key.
-    pub(crate) fn pop_first(&mut self) -> Option<(K, V)> {
+    pub fn pop_first(&mut self) -> Option<(K, V)> {
         if self.0.is_empty() { None } else { Some(self.0.remove(0)) }
     }
 
-    pub(crate) fn clear(&mut self) {
+    pub fn clear(&mut self) {
         self.0.clear();
     }
 
-    pub(crate) fn iter(&self) -> impl DoubleEndedIterator<Item = (&K, &V)> {
+    pub fn iter(&self) -> impl DoubleEndedIterator<Item = (&K, &V)> {
         self.0.iter().map(|(key, value)| (key, value))
     }
 
     /// Iterates over the entries whose keys are above `key`.
-    pub(crate) fn after(&self, key: &K) -> impl Iterator<Item = (&K, &V)> + use<'_, K, V> {
+    pub fn after(&self, key: &K) -> impl Iterator<Item = (&K, &V)> + use<'_, K, V> {
         let first = self.0.partition_point(|(other, _)| other <= key);
         self.0[first..].iter().map(|(key, value)| (key, value))
     }
 
-    pub(crate) fn values_mut(&mut self) -> impl Iterator<Item = &mut V> {
+    pub fn keys(&self) -> impl Iterator<Item = &K> {
+        self.0.iter().map(|(key, _)| key)
+    }
+
+    pub fn values(&self) -> impl Iterator<Item = &V> {
+        self.0.iter().map(|(_, value)| value)
+    }
+
+    pub fn values_mut(&mut self) -> impl Iterator<Item = &mut V> {
         self.0.iter_mut().map(|(_, value)| value)
     }
 
@@ -93,9 +109,26 @@ impl<K: Copy + Ord, V> SmallMap<K, V> {
     }
 }
 
+impl<K: Copy + Ord, V> core::ops::Index<&K> for SmallMap<K, V> {
+    type Output = V;
+
+    fn index(&self, key: &K) -> &V {
+        self.get(key).expect("the map has the key")
+    }
+}
+
+impl<K, V> IntoIterator for SmallMap<K, V> {
+    type Item = (K, V);
+    type IntoIter = std::vec::IntoIter<(K, V)>;
+
+    fn into_iter(self) -> Self::IntoIter {
+        self.0.into_iter()
+    }
+}
+
 /// A set in the order of its members.
 #[derive(Clone, Debug, Hash)]
-pub(crate) struct SmallSet<K>(SmallMap<K, ()>);
+pub struct SmallSet<K>(SmallMap<K, ()>);
 
 impl<K> Default for SmallSet<K> {
     fn default() -> Self {
@@ -104,16 +137,25 @@ impl<K> Default for SmallSet<K> {
 }
 
 impl<K: Copy + Ord> SmallSet<K> {
-    pub(crate) fn contains(&self, member: &K) -> bool {
+    pub fn contains(&self, member: &K) -> bool {
         self.0.contains_key(member)
     }
 
-    pub(crate) fn insert(&mut self, member: K) {
-        self.0.insert(member, ());
+    pub const fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = &K> {
+        self.0.keys()
+    }
+
+    /// Adds a member, and returns whether it is new.
+    pub fn insert(&mut self, member: K) -> bool {
+        self.0.insert(member, ()).is_none()
     }
 
     /// Removes a member, and returns whether the set had it.
-    pub(crate) fn remove(&mut self, member: &K) -> bool {
+    pub fn remove(&mut self, member: &K) -> bool {
         self.0.remove(member).is_some()
     }
 }
@@ -141,6 +183,8 @@ mod tests {
             let key = stream.below(12);
             assert_eq!(map.get(&key), tree.get(&key));
             assert!(map.iter().eq(&tree));
+            assert!(map.keys().eq(tree.keys()));
+            assert!(map.values().eq(tree.values()));
             assert!(map.after(&key).eq(tree.range(key + 1..)));
         }
     }

@@ -16,10 +16,10 @@ use crate::observers::requests::RequestTracker;
 use crate::observers::stats::StatsCollector;
 use crate::observers::{Cluster, Observers};
 use seaworthy_checker::oracles::Judge;
+use seaworthy_checker::small_map::SmallSet;
 use seaworthy_scenario::Scenario;
 use sim_core::{ProcessId, Simulation};
 use std::borrow::Cow;
-use std::collections::BTreeSet;
 
 /// The state of a run between two steps, in a form that threads can share.
 pub struct BranchPoint {
@@ -29,7 +29,7 @@ pub struct BranchPoint {
     requests: RequestTracker,
     stats: StatsCollector,
     damages: Damages,
-    held_applies: BTreeSet<ProcessId>,
+    held_applies: SmallSet<ProcessId>,
     operated: Operated,
     /// What runs on each node.
     pub kinds: Kinds,

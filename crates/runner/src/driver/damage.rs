@@ -5,9 +5,9 @@
 
 use super::{Cluster, Driver};
 use seaworthy_checker::record::{Cause, Damage, Directive};
+use seaworthy_checker::small_map::{SmallMap, SmallSet};
 use sim_core::record::MarkKind;
 use sim_core::{FileId, ProcessId};
-use std::collections::{BTreeMap, BTreeSet};
 
 type NodeFile = (ProcessId, FileId);
 
@@ -15,14 +15,14 @@ type NodeFile = (ProcessId, FileId);
 #[derive(Clone, Default, Hash)]
 pub struct Damages {
     /// The damaged files, and the number of the last replacement of each when it was damaged.
-    files: BTreeMap<NodeFile, u64>,
+    files: SmallMap<NodeFile, u64>,
     /// The files whose next append will be misdirected, and the number of misdirected appends that had
     /// reached each at the last count.
-    expected: BTreeMap<NodeFile, u64>,
+    expected: SmallMap<NodeFile, u64>,
     /// The nodes that are down and whose disks have lost durable data, with the fault.
-    pub losses: BTreeMap<ProcessId, Cause>,
+    pub losses: SmallMap<ProcessId, Cause>,
     /// The nodes that were down, with promises in flight, when a step added them to the configuration.
-    pub(crate) late_promises: BTreeSet<ProcessId>,
+    pub(crate) late_promises: SmallSet<ProcessId>,
 }
 
 impl Damages {

@@ -8,11 +8,11 @@ pub(crate) mod steps;
 
 use crate::driver::{Driver, Halt};
 use seaworthy_checker::record;
+use seaworthy_checker::small_map::{SmallMap, SmallSet};
 use seaworthy_scenario::Target;
 use seaworthy_scenario::{If, Predicate, Step};
 use sim_core::{ProcessId, Stamp};
 use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// A step that has begun.
 pub struct BegunStep {
@@ -29,9 +29,9 @@ pub struct Executor<'s> {
     /// The cluster on which the steps run.
     pub driver: Driver<'s>,
     /// The nodes whose state machines are held.
-    pub held_applies: BTreeSet<ProcessId>,
+    pub held_applies: SmallSet<ProcessId>,
     /// The number of calls that steps requested, by client.
-    pub(crate) calls_made: BTreeMap<ProcessId, u64>,
+    pub(crate) calls_made: SmallMap<ProcessId, u64>,
     /// The result of the last `call` step that waited.
     pub last_call: Option<record::Outcome>,
     /// The number of commands that all `provoke` steps have proposed.
@@ -48,11 +48,11 @@ pub struct Executor<'s> {
 
 impl<'s> Executor<'s> {
     /// Creates an executor that has run no step.
-    pub const fn new(driver: Driver<'s>) -> Self {
+    pub fn new(driver: Driver<'s>) -> Self {
         Self {
             driver,
-            held_applies: BTreeSet::new(),
-            calls_made: BTreeMap::new(),
+            held_applies: SmallSet::default(),
+            calls_made: SmallMap::default(),
             last_call: None,
             provoked_commands: 0,
             stopped_at: None,

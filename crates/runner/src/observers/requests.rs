@@ -7,6 +7,7 @@ use crate::observers::replies::Replies;
 use seaworthy_checker::record::{
     Action, Answer, ClientNote, Hash64, MessageFacts, Note, Outcome, ProgramNote, ReadKind, Record, Request,
 };
+use seaworthy_checker::small_map::SmallMap;
 use seaworthy_scenario::{CallOutcome, OperationKind, ReadOutcome};
 use sim_core::{Interest, Observer, ProcessId, RecordKind, Span, Stamp, VirtualTime};
 use std::collections::{BTreeMap, VecDeque};
@@ -118,15 +119,15 @@ pub struct RequestTracker {
     tracks_reads: bool,
     tracked_reads: Vec<TrackedRead>,
     calls: BTreeMap<CallGroup, u64>,
-    open_calls: BTreeMap<ProcessId, CallGroup>,
+    open_calls: SmallMap<ProcessId, CallGroup>,
     requested_calls: BTreeMap<(ProcessId, u64), ScriptedCall>,
     /// The requested calls that returned since [`take_returned`](Self::take_returned).
     returned: Vec<(ProcessId, u64)>,
     /// Whether to track which node answers each client.
     tracks_servers: bool,
-    servers: BTreeMap<ProcessId, ProcessId>,
+    servers: SmallMap<ProcessId, ProcessId>,
     /// The number of requests that each client has made to the log of a server.
-    log_calls: BTreeMap<ProcessId, u64>,
+    log_calls: SmallMap<ProcessId, u64>,
     /// The operator of opaque servers, whose calls are not those of the scenario.
     pub(crate) operator: Option<ProcessId>,
     /// The nodes that lost data which their disk had reported as durable.
@@ -151,12 +152,12 @@ impl RequestTracker {
             tracks_reads: false,
             tracked_reads: Vec::new(),
             calls: BTreeMap::new(),
-            open_calls: BTreeMap::new(),
+            open_calls: SmallMap::default(),
             requested_calls: BTreeMap::new(),
             returned: Vec::new(),
             tracks_servers,
-            servers: BTreeMap::new(),
-            log_calls: BTreeMap::new(),
+            servers: SmallMap::default(),
+            log_calls: SmallMap::default(),
             operator: None,
             lost: Vec::new(),
         }
@@ -327,7 +328,7 @@ impl RequestTracker {
 
     /// Tracks the node that a server's client asks, and counts its requests to a log as calls.
     fn note_of_client(&mut self, stamp: Stamp, process: ProcessId, note: &ClientNote) {
-        let number = self.log_calls.entry(process).or_default();
+        let number = self.log_calls.get_or_default(process);
         *number += u64::from(matches!(note, ClientNote::Request(_)));
         let number = *number;
 

@@ -24,7 +24,9 @@ impl Clients {
     /// Returns the clients of a scenario.
     pub fn of(scenario: &Scenario) -> Self {
         let workers = scenario.workload.as_ref().map_or(0, |workload| workload.clients);
-        Self { first: scenario.nodes, workers, callers: scenario.callers().into_iter().zip(0..).collect() }
+        let mut callers = BTreeMap::new();
+        callers.extend(scenario.callers().into_iter().zip(0..));
+        Self { first: scenario.nodes, workers, callers }
     }
 
     /// Returns the number of clients.

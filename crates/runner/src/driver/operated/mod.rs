@@ -10,25 +10,26 @@ use crate::observers::all_nodes;
 use crate::setup;
 use recovery::{Backup, ClusterBackup};
 use seaworthy_checker::record::Directive;
+use seaworthy_checker::small_map::{SmallMap, SmallSet};
 use seaworthy_scenario::{RaftOptions, RestartWith, Scenario, Version};
 use sim_core::ProcessId;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// What operators have changed since the run began.
 #[derive(Clone, Default)]
 pub struct Operated {
     /// The options that nodes were restarted with.
-    pub(crate) options: BTreeMap<ProcessId, RaftOptions>,
+    pub(crate) options: SmallMap<ProcessId, RaftOptions>,
     /// The settings that programs were restarted with.
-    settings: BTreeMap<ProcessId, BTreeMap<String, String>>,
+    settings: SmallMap<ProcessId, BTreeMap<String, String>>,
     /// The current version of each node that runs the previous one.
-    current: BTreeMap<ProcessId, Arc<dyn NodeKind>>,
+    current: SmallMap<ProcessId, Arc<dyn NodeKind>>,
     /// The only founder, after a new cluster was forced.
     pub(crate) founder: Option<ProcessId>,
     /// The nodes whose requests were redirected. Records no longer show what they mean to send to each
     /// follower.
-    pub(crate) redirected: BTreeSet<ProcessId>,
+    pub(crate) redirected: SmallSet<ProcessId>,
     /// The changes that were asked to stay joint until further notice.
     pub(crate) explicit_changes: Vec<Vec<Change>>,
     /// The former members that stay down until the replacement in progress is done.
@@ -36,8 +37,8 @@ pub struct Operated {
     /// The node that starts without a configuration until then.
     pub(crate) blank: Option<ProcessId>,
     /// The nodes whose backups may lack data that an fsync has reported as durable.
-    pub(crate) may_have_lied: BTreeSet<ProcessId>,
-    backups: BTreeMap<ProcessId, Backup>,
+    pub(crate) may_have_lied: SmallSet<ProcessId>,
+    backups: SmallMap<ProcessId, Backup>,
     cluster_backup: Option<ClusterBackup>,
 }
 
@@ -115,7 +116,9 @@ impl Driver<'_> {
                 kind.process(setup::node_config(node, &founders, &options, self.kinds.bug), true),
             );
             let mut own = setup::rules(kind, &options, self.scenario.strict);
-            own.send_limits.take_if(|_| self.operated.redirected.contains(&node));
+            if self.operated.redirected.contains(&node) {
+                own.send_limits = None;
+            }
             rules.push(own);
         }
         self.direct(Directive::Rules(rules));

@@ -4,13 +4,14 @@ use crate::adapter::{Durable, Request, SharedModel, contents, machine_in};
 use crate::driver::{Driver, Halt};
 use crate::observers::{all_nodes, state_of};
 use seaworthy_checker::record::{Bytes, Directive};
+use seaworthy_checker::small_map::SmallMap;
 use seaworthy_checker::violation::Property;
 use seaworthy_kv::Key;
 use sim_core::record::MarkKind;
 use sim_core::{Digest, Fault, FileId, ProcessId};
 use std::collections::BTreeMap;
 
-type DiskImage = BTreeMap<FileId, Vec<u8>>;
+type DiskImage = SmallMap<FileId, Vec<u8>>;
 
 /// A copy of the durable files of a node.
 #[derive(Clone)]
@@ -42,7 +43,11 @@ fn hash(files: &DiskImage) -> u64 {
 
 impl Driver<'_> {
     fn durable_files(&self, node: ProcessId) -> DiskImage {
-        self.kinds[node].files().iter().map(|file| (*file, self.sim.durable_file(node, *file))).collect()
+        let mut files = DiskImage::default();
+        for file in self.kinds[node].files() {
+            files.insert(*file, self.sim.durable_file(node, *file));
+        }
+        files
     }
 
     fn has_files(&self, node: ProcessId, files: &DiskImage) -> bool {
@@ -221,8 +226,8 @@ impl Driver<'_> {
     /// Returns the keys in the snapshot on a disk, under the names that calls use.
     fn values_on(&self, disk: &Durable) -> Vec<(String, Bytes)> {
         let machine = disk.snapshot.as_deref().and_then(machine_in).unwrap_or_default();
-        let names: BTreeMap<Key, &str> =
-            self.memory.keys.iter().map(|(name, key)| (*key, name.as_str())).collect();
+        let mut names = BTreeMap::new();
+        names.extend(self.memory.keys.iter().map(|(name, key)| (*key, name.as_str())));
         let workload_keys = self.scenario.workload.as_ref().map_or(0, |workload| workload.keys);
         let name = |key: Key| match names.get(&key) {
             Some(name) => Some(name.to_string()),

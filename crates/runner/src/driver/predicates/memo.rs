@@ -9,6 +9,7 @@ use core::cell::Cell;
 use core::fmt;
 use seaworthy_checker::cluster_state::LogState;
 use seaworthy_checker::record::Hash64;
+use seaworthy_checker::small_map::SmallMap;
 use sim_core::ProcessId;
 use std::collections::BTreeMap;
 
@@ -58,7 +59,7 @@ struct RecentSearch {
 /// What predicates remember between two evaluations.
 #[derive(Default)]
 pub(crate) struct Memo {
-    logs: Cell<BTreeMap<ProcessId, LogIndex>>,
+    logs: Cell<SmallMap<ProcessId, LogIndex>>,
     recent: Cell<BTreeMap<Hash64, RecentSearch>>,
     busy: Cell<Option<ProcessId>>,
 }
@@ -67,7 +68,7 @@ impl Memo {
     /// Returns the last index up to `applied` at which a log has a command, without compacted entries.
     pub(crate) fn find(&self, node: ProcessId, log: &LogState, applied: u64, command: Hash64) -> Option<u64> {
         let mut logs = self.logs.take();
-        let index = logs.entry(node).or_default();
+        let index = logs.get_or_default(node);
         index.extend(log, applied.min(log.last_index()));
         let found = index.by_command.get(&command).copied().filter(|index| *index > log.base());
         self.logs.set(logs);

@@ -5,11 +5,11 @@ use super::{Abort, HealthyCluster, require};
 use crate::kind::{RunningNode, running};
 use crate::observers::{Cluster, all_nodes, state_of};
 use seaworthy_checker::cluster_state::LogState;
+use seaworthy_checker::small_map::SmallMap;
 use seaworthy_checker::violation::{Facts, Kept};
 use seaworthy_node::Feature;
 use seaworthy_scenario::{File, RaftOptions, Step};
 use sim_core::{FileId, ProcessId};
-use std::collections::BTreeMap;
 
 /// The entries that a follower under a steady load may hold without knowing that they are committed.
 const UNCOMMITTED: u64 = 4;
@@ -95,7 +95,7 @@ impl HealthyCluster<'_, '_> {
         )?;
         require(self.has_all_members(), "all members")?;
 
-        let mut first = BTreeMap::new();
+        let mut first = SmallMap::default();
         for _ in 0..3 {
             self.load(8)?;
             self.propose_padded(Some(LARGE))?;
@@ -103,7 +103,7 @@ impl HealthyCluster<'_, '_> {
             self.idle()?;
             for node in self.members.clone() {
                 let count = running(self.sim(), node).and_then(RunningNode::footprint).unwrap_or(0);
-                let max = *first.entry(node).or_insert(count + NOISE);
+                let max = *first.get_or_insert(node, count + NOISE);
                 self.demand(
                     count <= max,
                     node,

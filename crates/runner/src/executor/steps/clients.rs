@@ -64,7 +64,7 @@ impl Executor<'_> {
         let client =
             self.driver.memory.clients.caller(&call.client).expect("every client of a `call` step exists");
 
-        let calls_made = self.calls_made.entry(client).or_default();
+        let calls_made = self.calls_made.get_or_default(client);
         *calls_made += 1;
         let open = OpenCall {
             client,

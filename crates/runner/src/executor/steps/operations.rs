@@ -84,7 +84,9 @@ impl Executor<'_> {
             .sum();
 
         self.driver.waive_for_redirect(to, receiver);
-        self.driver.operated.redirected.extend(&senders);
+        for sender in &senders {
+            self.driver.operated.redirected.insert(*sender);
+        }
         self.driver.declare_changes();
         senders
             .into_iter()

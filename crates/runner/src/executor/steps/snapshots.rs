@@ -74,7 +74,7 @@ impl Executor<'_> {
     /// Releases all held state machines, before the liveness check.
     pub(crate) fn release_applies(&mut self) -> Result<(), Halt> {
         self.finish_holding_applies()?;
-        for node in core::mem::take(&mut self.held_applies) {
+        for &node in core::mem::take(&mut self.held_applies).iter() {
             self.driver.log_action(Step::ReleaseApplies(Nodes { nodes: Target::Node(node.0) }));
             self.ask(node, Request::HoldApplies(false));
         }

@@ -1,6 +1,7 @@
 //! Keeps the times at which messages between nodes were last lost or late.
 
 use seaworthy_checker::record::Record;
+use seaworthy_checker::small_map::SmallMap;
 use sim_core::{DropReason, Interest, MessageId, ProcessId, RecordKind, Span, VirtualTime};
 use std::collections::BTreeMap;
 
@@ -12,9 +13,9 @@ pub(crate) struct Disruptions {
     /// The messages on their way, each with the time at which it was sent.
     sent: BTreeMap<MessageId, VirtualTime>,
     /// The time of the last loss, by sender and receiver. A node that has crashed is both.
-    losses: BTreeMap<(ProcessId, ProcessId), VirtualTime>,
+    losses: SmallMap<(ProcessId, ProcessId), VirtualTime>,
     /// By receiver: the delay and the arrival of each message that was slower than all later ones.
-    slowest: BTreeMap<ProcessId, Vec<(Span, VirtualTime)>>,
+    slowest: SmallMap<ProcessId, Vec<(Span, VirtualTime)>>,
 }
 
 impl Disruptions {
@@ -43,7 +44,7 @@ impl Disruptions {
                 self.sent.remove(&id.original());
 
                 let delay = now.since(sent);
-                let slowest = self.slowest.entry(id.to).or_default();
+                let slowest = self.slowest.get_or_default(id.to);
                 slowest.truncate(slowest.partition_point(|(earlier, _)| *earlier > delay));
                 slowest.push((delay, now));
             }

@@ -18,10 +18,10 @@ use seaworthy_checker::oracles::Judge;
 use seaworthy_checker::record::{
     ClientNote, Members, MessageFacts, Note, Outcome, ProgramNote, Record, Role,
 };
+use seaworthy_checker::small_map::SmallMap;
 use seaworthy_checker::violation::Property;
 use seaworthy_outcome::{RunStats, Situations};
 use sim_core::{CrashMode, DiskQuality, Interest, Observer, ProcessId, RecordKind, Stamp, VirtualTime};
-use std::collections::BTreeMap;
 
 /// The most records in [`RunStats::evidence`].
 const EVIDENCE_MAX: usize = 256;
@@ -38,7 +38,7 @@ pub struct StatsCollector {
     /// Lost and late messages. They are kept only for programs, where one holds up the next.
     pub(crate) disruptions: Option<Disruptions>,
     /// By node: the indexes of configurations in its log that are not known to be committed.
-    pending: BTreeMap<ProcessId, Vec<u64>>,
+    pending: SmallMap<ProcessId, Vec<u64>>,
     /// The latest configuration and its index, if nodes use one only once it is applied.
     applied: Option<(u64, Members)>,
     /// Whether the entry at index 1 is the initial configuration, and no change.
@@ -131,7 +131,7 @@ impl StatsCollector {
                     return;
                 }
 
-                let pending = self.pending.entry(process).or_default();
+                let pending = self.pending.get_or_default(process);
                 // A node that returns to an earlier configuration has truncated the later ones.
                 pending.retain(|other| other < index);
                 pending.push(*index);

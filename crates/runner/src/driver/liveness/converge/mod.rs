@@ -11,12 +11,12 @@ use crate::driver::Halt;
 use crate::kind::{RunningNode, running};
 use crate::observers::{Cluster, state_of};
 use seaworthy_checker::record::{Directive, Hash64, Members, Role};
+use seaworthy_checker::small_map::SmallMap;
 use seaworthy_checker::violation::{Facts, Goal, Property};
 use seaworthy_node::Feature;
 use seaworthy_scenario::{Propose, Step, Target};
 use sim_core::record::MarkKind;
 use sim_core::{Fault, ProcessId, Span, VirtualTime};
-use std::collections::BTreeMap;
 
 /// The leadership of a node of the core in one term.
 #[derive(Clone, Copy, Debug)]
@@ -57,11 +57,12 @@ fn needed_again(sim: &Cluster<'_>, core: &Core, stopped: &[ProcessId]) -> Option
 /// Returns whether a joint configuration can be the result of these changes. Of several for one node, the
 /// last one counts.
 fn could_make(changes: &[Change], joint: &Members) -> bool {
-    let votes = changes.iter().map(|change| match *change {
-        Change::AddVoter(node) => (ProcessId(node.0), true),
-        Change::AddLearner(node) | Change::Remove(node) => (ProcessId(node.0), false),
-    });
-    votes.collect::<BTreeMap<_, _>>().into_iter().all(|(node, votes)| joint.voters.contains(&node) == votes)
+    let mut votes = SmallMap::default();
+    for change in changes {
+        let (Change::AddVoter(node) | Change::AddLearner(node) | Change::Remove(node)) = *change;
+        votes.insert(ProcessId(node.0), matches!(change, Change::AddVoter(_)));
+    }
+    votes.iter().all(|(node, votes)| joint.voters.contains(node) == *votes)
 }
 
 impl<'a> Leadership<'a> {
