@@ -269,6 +269,15 @@ impl Scenario {
         captions
     }
 
+    /// Returns a copy in which these settings of a program replace those with the same names.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_program_settings(&self, settings: &BTreeMap<String, String>) -> Self {
+        let mut scenario = self.clone();
+        scenario.program.settings.extend(settings.clone());
+        scenario
+    }
+
     /// Returns the scenario as a file that [`Scenario::parse`] reads back.
     ///
     /// # Panics

@@ -11,7 +11,7 @@ use crate::setup;
 use recovery::{Backup, ClusterBackup};
 use seaworthy_checker::record::Directive;
 use seaworthy_checker::small_map::{SmallMap, SmallSet};
-use seaworthy_scenario::{RaftOptions, RestartWith, Scenario, Version};
+use seaworthy_scenario::{RaftOptions, RestartWith, Version};
 use sim_core::ProcessId;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -75,8 +75,7 @@ impl Driver<'_> {
         }
 
         let Some(settings) = self.operated.settings.get(&node) else { return Ok(()) };
-        let mut scenario = Scenario::clone(&self.scenario);
-        scenario.program.settings.extend(settings.clone());
+        let scenario = self.scenario.with_program_settings(settings);
         let changed =
             self.kinds[node].with_settings(&scenario).map_err(|why| self.impossible(why.message))?;
         if let Some(kind) = changed {
