@@ -111,12 +111,8 @@ pub(super) fn add_step(executor: &mut Executor<'_>, step: Step, steps: &mut Vec<
 /// Executes what is due now and not held. It would otherwise race with the next event, by a draw that no
 /// hash covers.
 pub(super) fn run_due_events(executor: &mut Executor<'_>, steps: &mut Vec<Step>) -> Result<(), Halt> {
-    if executor
-        .driver
-        .sim
-        .next_unheld(executor.driver.sim.count())
-        .is_some_and(|due| due <= executor.driver.sim.now())
-    {
+    let sim = &executor.driver.sim;
+    if sim.next_unheld(sim.count()).is_some_and(|due| due <= sim.now()) {
         add_step(executor, Step::Sleep(Sleep::For(Span::from_nanos(1))), steps)?;
     }
     Ok(())

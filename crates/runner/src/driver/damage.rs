@@ -91,7 +91,7 @@ impl Driver<'_> {
     pub(crate) fn note_wipe(&mut self, node: ProcessId) {
         self.follow_disks();
         for file in self.damages.of(node) {
-            self.note_repair((node, file));
+            self.note_repair(node, file);
         }
         if self.kinds.cluster.may_have_data(&self.sim, node) {
             self.note_loss(node, Cause::WipedDisk);
@@ -103,7 +103,7 @@ impl Driver<'_> {
     pub(crate) fn note_restore(&mut self, node: ProcessId, damaged: &[FileId], is_exact: bool) {
         self.follow_disks();
         for file in self.damages.of(node) {
-            self.note_repair((node, file));
+            self.note_repair(node, file);
         }
         for file in damaged.iter() {
             self.note_damage(node, *file);
@@ -161,13 +161,13 @@ impl Driver<'_> {
 
         // In this order, because new damage may be overwritten already.
         let replaced: Vec<NodeFile> = self.damages.replaced(&self.sim).collect();
-        for file in replaced {
-            self.note_repair(file);
+        for (node, file) in replaced {
+            self.note_repair(node, file);
         }
     }
 
     /// Notes that a damaged file was replaced.
-    fn note_repair(&mut self, (node, file): NodeFile) {
+    fn note_repair(&mut self, node: ProcessId, file: FileId) {
         self.damages.files.remove(&(node, file));
         self.declare_damage(node);
     }

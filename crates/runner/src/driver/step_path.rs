@@ -11,10 +11,20 @@ pub struct StepPath {
     texts: Vec<String>,
 }
 
-type Part = (Cow<'static, str>, Option<usize>);
+/// A step in a list, or a place outside the steps.
+#[derive(Clone, Debug)]
+struct Part {
+    name: Cow<'static, str>,
+    index: Option<usize>,
+}
 
-fn text((name, index): &Part) -> String {
-    index.map_or_else(|| name.to_string(), |index| format!("{name}[{index}]"))
+impl Part {
+    fn text(&self) -> String {
+        match self.index {
+            Some(index) => format!("{}[{index}]", self.name),
+            None => self.name.to_string(),
+        }
+    }
 }
 
 /// Removes the rounds of loops from a path: `repeat(2)` becomes `repeat`.
@@ -25,12 +35,12 @@ pub(crate) fn without_rounds(path: &str) -> String {
 impl StepPath {
     /// Returns a path outside the steps, such as `end`.
     pub(crate) fn named(name: impl Into<Cow<'static, str>>) -> Self {
-        Self { parts: vec![(name.into(), None)], texts: Vec::new() }
+        Self { parts: vec![Part { name: name.into(), index: None }], texts: Vec::new() }
     }
 
     /// Enters a step of a list.
     pub(crate) fn push(&mut self, list: Cow<'static, str>, index: usize) {
-        self.parts.push((list, Some(index)));
+        self.parts.push(Part { name: list, index: Some(index) });
     }
 
     /// Leaves the innermost step.
@@ -46,7 +56,7 @@ impl StepPath {
 
     /// Returns the text of each part, and keeps them for the next call.
     pub(crate) fn texts(&mut self) -> &[String] {
-        self.texts.extend(self.parts[self.texts.len()..].iter().map(text));
+        self.texts.extend(self.parts[self.texts.len()..].iter().map(Part::text));
         &self.texts
     }
 
@@ -57,7 +67,7 @@ impl StepPath {
 
     /// Returns the whole path.
     pub(crate) fn text(&self) -> String {
-        self.parts.iter().map(text).collect::<Vec<_>>().join(".")
+        self.parts.iter().map(Part::text).collect::<Vec<_>>().join(".")
     }
 }
 
