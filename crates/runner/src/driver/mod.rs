@@ -9,7 +9,7 @@
 //! | `cluster_kind.rs` | all in which the two kinds of cluster differ |
 //! | `advance.rs` | lets time pass |
 //! | `predicates/` | evaluates predicates and targets |
-//! | `fault_model.rs`, `damage.rs` | waived properties, and the damaged files that cause some |
+//! | `fault_model.rs`, `damage/` | waived properties, and the damaged files that cause some |
 //! | `operated/` | changed options and versions, backups and recoveries |
 //! | `open_calls.rs`, `replies.rs` | compares late answers with what their steps expect |
 //! | `step_results.rs`, `idle/` | whether a step did anything |

@@ -3,7 +3,8 @@
 #[cfg(test)]
 mod tests;
 
-use crate::{Run, build};
+use crate::build;
+use crate::run::Run;
 use seaworthy_fit::Runner;
 use seaworthy_node::{Builtin, Declaration, Implementation};
 use seaworthy_scenario::{Scenario, Step};
