@@ -60,12 +60,11 @@ pub(crate) fn page(job: &Job) -> Result<String> {
 
 /// Fills a template: replaces each `{{name}}` with `part(name)`.
 fn filled(template: &str, part: impl Fn(&str) -> String) -> String {
-    let mut text = String::new();
-    for (index, piece) in template.split("{{").enumerate() {
-        let (name, rest) = piece.split_once("}}").filter(|_| index > 0).unwrap_or(("", piece));
-        if index > 0 {
-            text.push_str(&part(name));
-        }
+    let mut pieces = template.split("{{");
+    let mut text = pieces.next().unwrap_or_default().to_string();
+    for piece in pieces {
+        let (name, rest) = piece.split_once("}}").unwrap_or(("", piece));
+        text.push_str(&part(name));
         text.push_str(rest);
     }
     text

@@ -17,7 +17,9 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     }
     let program = Program::new(job, &builds::seaworthy(job)?);
     write(job.temporary("own.json"), score(&program, "--format json")?)?;
-    let situations = "crates/cli/src/score/situations/leader_crash.json crates/cli/src/score/situations/flapping_link.json";
+    let situations = ["leader_crash", "flapping_link"]
+        .map(|name| format!("crates/cli/src/score/situations/{name}.json"))
+        .join(" ");
     let cards = "--load $TMP/own.json --load docs/scorecard/raft-rs.json --load docs/scorecard/openraft.json";
     let tables = [
         score(&program, &format!("{situations} --with pre_vote=false"))?,
