@@ -34,12 +34,6 @@
 //
 // To add a strategy, write its module. Add its row and its shares in `strategy.rs`, its arm in `portfolio.rs`
 // and in `fault_kinds/mod.rs`, and its row in `docs/fuzzing.md`.
-//
-// To add a step, give it its arm in `fault_kinds/mod.rs`. Then draw it, with its durations in `timing.rs`, or
-// list it in `NOT_DRAWN` of `swarm/tests.rs`.
-//
-// To add a drill, give it its kinds in `fault_kinds/mod.rs`. If few nodes can run it, list it in
-// `RARE_DRILLS` of `swarm/service.rs`.
 
 mod aimed;
 mod canary;

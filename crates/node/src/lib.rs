@@ -70,7 +70,7 @@
 //!
 //! A new feature or convention needs its row in `declaration/mod.rs` and in `docs/node-protocol.md`, and its
 //! constant in `go/node/`. A feature takes effect in the runner's `fit/` or in an oracle, and has a step in
-//! `node_check/declared.rs` of `seaworthy-cli`. A convention takes effect in `guest/conventions/`.
+//! `node_check/steps/declared.rs` of `seaworthy-cli`. A convention takes effect in `guest/conventions/`.
 
 mod abilities;
 mod builtin;

@@ -35,9 +35,7 @@
 //! | `read/` | reads a file, and reports errors with positions and advice |
 //! | `reference/` | writes the reference page |
 //!
-//! `steps/mod.rs` says how to add a step, and `steps/predicate/mod.rs` how to add a predicate. A new drill
-//! needs `drill.rs`, its execution in `drills/` of the runner, its kinds in `scope/kinds.rs` of
-//! `seaworthy-fuzz`, and `RARE_DRILLS` in `swarm/service.rs` there if few nodes can run it.
+//! `seaworthy-runner` says how to add a step, a predicate or a drill.
 
 mod answer;
 mod bounds;

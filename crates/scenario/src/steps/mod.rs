@@ -1,15 +1,7 @@
 //! Steps: one table with their verbs, and for each kind a module with their values and checks.
 //!
-//! To add a step, edit the files below. The schema and the reference follow from them.
-//!
-//! - Here: a row of [`steps`], its value with a [`StepValue`] in the module for its kind, and an example in
-//!   `read/advice/examples.rs`. Call its nodes `nodes`. If it needs only one field, give it a `shorthand!`
-//!   and a case in `shortest.rs`.
-//! - The runner: its arm in `steps/execute.rs`, its caption in `steps/mod.rs`, its kind in `steps/marks.rs`
-//!   if it injects one kind of fault, and `fit/` if some nodes cannot do it.
-//! - `seaworthy-fuzz`: its arm in `scope/kinds.rs`. Draw it, with its durations in `scope/timing.rs`, or list
-//!   it in `NOT_DRAWN` of `swarm/tests.rs`.
-//! - `tests/it/steps/`: an example that fails without it.
+//! The schema and the reference follow from these. `executor/steps/mod.rs` of the runner says how to add a
+//! step.
 
 pub(crate) mod checker;
 mod clients;

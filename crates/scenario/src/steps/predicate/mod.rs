@@ -1,10 +1,6 @@
 //! Predicates: conditions on the cluster at one moment.
 //!
-//! To add a predicate, edit:
-//!
-//! - here: its variant and value, `references.rs` and `check.rs`;
-//! - the runner: `predicates/`, and `idle/doubts.rs` and `idle/constants.rs` if it can hold by accident;
-//! - `tests/it/steps/`: its rows in `truth_table.rs` and `predicate_laws.rs`.
+//! `driver/predicates/mod.rs` of the runner says how to add one.
 
 mod check;
 mod counts;
