@@ -175,11 +175,10 @@ fn other_options(stream: &mut RandomStream, scenario: &mut Scenario) -> Groups {
     scenario.node_options.clear();
     let mut change = options::change(stream, &scenario.raft);
     change.snapshot_keep = stream.coin().then(|| *stream.pick(&[0, 2, 100]));
-    change.snapshot_after =
-        change.snapshot_after.or_else(|| (stream.one_in(3)).then(|| stream.between(1, 5)));
-    change.in_flight_messages = (stream.one_in(3)).then(|| *stream.pick(&[1, 256]));
-    change.apply_window = (stream.one_in(4)).then_some(2);
-    change.uncommitted_bytes = (stream.one_in(4)).then(|| stream.between(1, 200));
+    change.snapshot_after = change.snapshot_after.or_else(|| stream.one_in(3).then(|| stream.between(1, 5)));
+    change.in_flight_messages = stream.one_in(3).then(|| *stream.pick(&[1, 256]));
+    change.apply_window = stream.one_in(4).then_some(2);
+    change.uncommitted_bytes = stream.one_in(4).then(|| stream.between(1, 200));
 
     let mut order: Vec<u16> = (0..scenario.nodes).collect();
     stream.shuffle(&mut order);

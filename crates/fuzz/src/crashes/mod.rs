@@ -133,7 +133,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     ]);
 
     // What it writes after its recovery must fit what it has found.
-    let bytes = (stream.one_in(4)).then_some(LARGE);
+    let bytes = stream.one_in(4).then_some(LARGE);
     let after = if_led(vec![Step::Propose(Propose { bytes, ..Propose::to_leader("after") })]);
     for _ in 0..if bytes.is_some() { 3 } else { 1 } {
         steps.extend([after.clone(), sleep(*stream.pick(&[3, 60]))]);

@@ -52,7 +52,7 @@ pub(crate) fn uneven(stream: &mut RandomStream, features: Features, scenario: &m
             notice: stream.coin().then(|| latency(stream, 30)),
             crash: Some(*stream.pick(&[Keep::Lose, Keep::Prefix, Keep::Any])),
             torn: stream.coin().then(|| stream.coin()),
-            capacity: (stream.one_in(4)).then(|| stream.between(1_000, 20_000)),
+            capacity: stream.one_in(4).then(|| stream.between(1_000, 20_000)),
             ..DiskOptions::default()
         };
         scenario.storage.nodes.insert(NodeKey(random_node(stream, nodes)), disk);
