@@ -38,8 +38,7 @@ const FRUGAL_PASSES: [(Pass, u64); 3] = [
 /// The pass for an opaque node, whose messages cannot become steps.
 const OPAQUE_PASSES: [(Pass, u64); 1] = [(shrink_as_written, EVENTS_MAX)];
 
-/// How the failures of a node are shrunk. This is the only place where shrinking asks for the kind of a
-/// cluster.
+/// How the failures of a node are shrunk. The passes ask this, and not for the kind of the cluster.
 #[derive(Clone, Copy)]
 pub(super) struct Method {
     passes: &'static [(Pass, u64)],
