@@ -11,7 +11,7 @@
 //!
 //! Cost: one comparison per change of role, and a search in the configuration per election.
 
-use super::{Moment, Needs, Oracle, Seen, Violations};
+use super::{Moment, Oracle, Seen, Violations};
 use crate::record::{Note, Record, Role};
 use crate::violation::{Facts, Property};
 use sim_core::{Interest, RecordKind, Stamp};
@@ -28,7 +28,6 @@ impl CandidateIsVoter {
 
 impl Oracle for CandidateIsVoter {
     const PROPERTY: Property = Property::CandidateIsVoter;
-    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeRole];
 

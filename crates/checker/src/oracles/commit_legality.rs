@@ -18,7 +18,7 @@
 //!
 //! Cost: two hash comparisons per `Commit`, and one per node when the committed log grows.
 
-use super::{Moment, Needs, Oracle, Seen, Violations};
+use super::{Moment, Oracle, Seen, Violations};
 use crate::cluster_state::{LogState, NodeState};
 use crate::record::{Hash64, Note, Record};
 use crate::violation::{Facts, Mismatch, Property, Quorum};
@@ -36,7 +36,6 @@ impl CommitLegality {
 
 impl Oracle for CommitLegality {
     const PROPERTY: Property = Property::CommitLegality;
-    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeCommit];
     const RUNS_LAST: bool = true;

@@ -6,7 +6,7 @@
 //!
 //! Cost: one comparison per `Commit`.
 
-use super::{Moment, Needs, Oracle, Seen, Violations};
+use super::{Moment, Oracle, Seen, Violations};
 use crate::record::{Note, Record};
 use crate::violation::{Facts, Property};
 use sim_core::{Interest, RecordKind, Stamp};
@@ -23,7 +23,6 @@ impl CommitMonotonic {
 
 impl Oracle for CommitMonotonic {
     const PROPERTY: Property = Property::CommitMonotonic;
-    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeCommit];
 

@@ -26,7 +26,7 @@
 //!
 //! Cost: one branch per message; one comparison per voter at each crash, recovery and durable truncation.
 
-use super::{Moment, Needs, Oracle, Seen, Violations, late_truncation};
+use super::{Moment, Oracle, Seen, Violations, late_truncation};
 use crate::cluster_state::{DiskState, Finding};
 use crate::record::{Note, Record};
 use crate::small_map::{SmallMap, SmallSet};
@@ -155,7 +155,6 @@ fn difference(note: &Note, durable: &DiskState) -> Facts {
 
 impl Oracle for Durability {
     const PROPERTY: Property = Property::Durability;
-    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest =
         Interest::of(&[RecordKind::Noted, RecordKind::Crashed, RecordKind::WriteDurable, RecordKind::Sent]);
     const MOMENTS: &[Moment] = &[

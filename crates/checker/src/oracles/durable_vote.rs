@@ -22,7 +22,7 @@
 //! Cost: one branch per message of a stable leader; 48 bytes for each of at least the last 256 terms in which
 //! a node voted. Older terms are ignored.
 
-use super::{Moment, Needs, Oracle, Seen, Violations};
+use super::{Moment, Oracle, Seen, Violations};
 use crate::cluster_state::{ClusterState, NodeState};
 use crate::record::{MessageFacts, Note, Record, Role};
 use crate::violation::{DiskVote, Facts, Property};
@@ -214,7 +214,6 @@ pub(super) fn asks_with_durable_log(node: &NodeState, facts: &MessageFacts) -> b
 
 impl Oracle for DurableVote {
     const PROPERTY: Property = Property::DurableVote;
-    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Sent, RecordKind::WriteDurable, RecordKind::Noted]);
     const MOMENTS: &[Moment] =
         &[Moment::VoteSent, Moment::AfterVote, Moment::AfterWrite, Moment::AfterRecovery];

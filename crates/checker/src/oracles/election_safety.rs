@@ -16,7 +16,7 @@
 //! 24 bytes for each of the last 4,096 terms with a leader, 8 bytes for each vote of the last 256 terms with
 //! votes.
 
-use super::{Moment, Needs, Oracle, Seen, Violations, late_truncation};
+use super::{Moment, Oracle, Seen, Violations, late_truncation};
 use crate::cluster_state::{ClusterState, NodeState};
 use crate::record::{Members, Note, Record, Role};
 use crate::small_map::SmallMap;
@@ -50,7 +50,6 @@ impl ElectionSafety {
 
 impl Oracle for ElectionSafety {
     const PROPERTY: Property = Property::ElectionSafety;
-    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeRole, Moment::BeforeVote, Moment::AfterRecovery];
 

@@ -13,7 +13,7 @@
 //! Cost: one lookup per applied entry, and one tree lookup for each index where a command was done. All
 //! commands above the floor are remembered, and the last 8,192 below it.
 
-use super::{Check, Moment, Needs, Oracle, Seen, Violations};
+use super::{Check, Moment, Oracle, Seen, Violations};
 use crate::record::{Effect, Hash64, Note, Record};
 use crate::violation::{Facts, Property};
 use sim_core::{Interest, RecordKind, Stamp};
@@ -60,7 +60,6 @@ impl ExactlyOnce {
 
 impl Oracle for ExactlyOnce {
     const PROPERTY: Property = Property::ExactlyOnce;
-    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeApply];
 

@@ -11,7 +11,7 @@
 //!
 //! Cost: two comparisons per `Truncate` and `Append`.
 
-use super::{Moment, Needs, Oracle, Seen, Violations, late_truncation};
+use super::{Moment, Oracle, Seen, Violations, late_truncation};
 use crate::record::{Note, Record};
 use crate::violation::{Facts, LogChange, Property};
 use sim_core::{Interest, RecordKind, Stamp};
@@ -28,7 +28,6 @@ impl LeaderAppendOnly {
 
 impl Oracle for LeaderAppendOnly {
     const PROPERTY: Property = Property::LeaderAppendOnly;
-    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeOverwrite, Moment::BeforeTruncate, Moment::BeforeSnapshot];
 

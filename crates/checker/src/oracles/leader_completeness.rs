@@ -11,7 +11,7 @@
 //!
 //! Cost: one hash comparison per election.
 
-use super::{Moment, Needs, Oracle, Seen, Violations};
+use super::{Moment, Oracle, Seen, Violations};
 use crate::record::{Note, Record, Role};
 use crate::violation::{Facts, Property};
 use sim_core::{Interest, RecordKind, Stamp};
@@ -28,7 +28,6 @@ impl LeaderCompleteness {
 
 impl Oracle for LeaderCompleteness {
     const PROPERTY: Property = Property::LeaderCompleteness;
-    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeRole];
 

@@ -18,7 +18,7 @@
 //! terms have left entries. Entries below the floor are ignored.
 
 use super::log_window::LogWindow;
-use super::{Check, Moment, Needs, Oracle, Seen, Violations};
+use super::{Check, Moment, Oracle, Seen, Violations};
 use crate::cluster_state::{ClusterState, LogCell, NodeState};
 use crate::record::{Hash64, Note, Record, Role};
 use crate::violation::{Facts, Mismatch, Property};
@@ -206,7 +206,6 @@ fn differs(
 
 impl Oracle for LogMatching {
     const PROPERTY: Property = Property::LogMatching;
-    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::AfterRole, Moment::AfterSnapshot, Moment::AfterRecovery];
 

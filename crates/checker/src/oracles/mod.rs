@@ -174,6 +174,7 @@ pub trait Oracle {
     /// The property.
     const PROPERTY: Property;
     /// What a node must report for this check, whether it is simulated or wrote an event file.
+    /// The property decides that: [`Property::lacks`] does not read this constant.
     ///
     /// ```
     /// use seaworthy_checker::{external::EventKind, oracles::Reports, violation::Property};
@@ -182,7 +183,7 @@ pub trait Oracle {
     /// assert_eq!(Property::CommitLegality.lacks(reported).unwrap().to_string(), "role, commit");
     /// assert_eq!(Property::LogMatching.lacks(reported), None);
     /// ```
-    const NEEDS: Needs = Needs::all(&[]);
+    const NEEDS: Needs = Self::PROPERTY.needs();
     /// The kinds of record that can break the property, or that the oracle must remember.
     const INTEREST: Interest;
     /// When [`Judge`] calls the oracle. Oracles outside this crate, which no judge calls, leave it empty.

@@ -10,7 +10,7 @@
 //! Cost: one comparison per durable write.
 
 use super::durable_vote::may_move;
-use super::{Moment, Needs, Oracle, Seen, Violations};
+use super::{Moment, Oracle, Seen, Violations};
 use crate::record::{Note, Record};
 use crate::violation::{Facts, Property};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
@@ -35,7 +35,6 @@ impl MonotonicDurableTerm {
 
 impl Oracle for MonotonicDurableTerm {
     const PROPERTY: Property = Property::MonotonicDurableTerm;
-    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::WriteDurable, RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::AfterWrite, Moment::AfterRecovery];
 

@@ -9,7 +9,7 @@
 //!
 //! Cost: nothing until a process starts or panics.
 
-use super::{Moment, Needs, Oracle, Seen, Violations};
+use super::{Moment, Oracle, Seen, Violations};
 use crate::record::Record;
 use crate::violation::{Facts, Property};
 use sim_core::{Interest, RecordKind, Stamp};
@@ -26,7 +26,6 @@ impl NoPanic {
 
 impl Oracle for NoPanic {
     const PROPERTY: Property = Property::NoPanic;
-    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Booted, RecordKind::Panicked]);
     const MOMENTS: &[Moment] = &[Moment::Panicked, Moment::Booted];
 

@@ -13,7 +13,7 @@
 //!
 //! Cost: one comparison per `Truncate` and `Append`.
 
-use super::{Moment, Needs, Oracle, Seen, Violations};
+use super::{Moment, Oracle, Seen, Violations};
 use crate::record::{Note, Record};
 use crate::violation::{Facts, Property};
 use sim_core::{Interest, RecordKind, Stamp};
@@ -30,7 +30,6 @@ impl NoTruncationBelowCommit {
 
 impl Oracle for NoTruncationBelowCommit {
     const PROPERTY: Property = Property::NoTruncationBelowCommit;
-    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeOverwrite, Moment::BeforeTruncate, Moment::BeforeSnapshot];
 

@@ -14,7 +14,7 @@
 //!
 //! Cost: 16 bytes for each of the last 1,024 pending reads of a node.
 
-use super::{Moment, Needs, Oracle, Seen, Violations};
+use super::{Moment, Oracle, Seen, Violations};
 use crate::record::{Note, ReadKind, Record};
 use crate::violation::{Facts, Property};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
@@ -49,7 +49,6 @@ impl ReadSafety {
 
 impl Oracle for ReadSafety {
     const PROPERTY: Property = Property::ReadSafety;
-    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted, RecordKind::Booted]);
     const MOMENTS: &[Moment] = &[Moment::Read, Moment::Booted];
     const RUNS_LAST: bool = true;

@@ -14,7 +14,7 @@
 //!
 //! Cost: a few comparisons per snapshot.
 
-use super::{Applied, Check, Moment, Needs, Oracle, Seen, Violations};
+use super::{Applied, Check, Moment, Oracle, Seen, Violations};
 use crate::record::{Note, Record, SnapshotFacts};
 use crate::violation::{Facts, Mismatch, Property, SnapshotSource};
 use sim_core::{Interest, RecordKind, Stamp};
@@ -62,7 +62,6 @@ fn check(source: SnapshotSource, facts: &SnapshotFacts, seen: Seen<'_>) -> Check
 
 impl Oracle for SnapshotConsistency {
     const PROPERTY: Property = Property::SnapshotConsistency;
-    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeSnapshot];
 

@@ -14,7 +14,7 @@
 //! Cost: a few loads and comparisons per applied entry.
 //! The committed log holds the states, and forgets those below the floor.
 
-use super::{Moment, Needs, Oracle, Seen, Violations};
+use super::{Moment, Oracle, Seen, Violations};
 use crate::record::{Note, Record};
 use crate::violation::{Facts, Property};
 use sim_core::{Interest, RecordKind, Stamp};
@@ -31,7 +31,6 @@ impl StateMachineSafety {
 
 impl Oracle for StateMachineSafety {
     const PROPERTY: Property = Property::StateMachineSafety;
-    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeApply];
 

@@ -16,7 +16,7 @@
 //!
 //! Cost: four comparisons per snapshot, compaction or recovery; one per durable write.
 
-use super::{Moment, Needs, Oracle, Seen, Violations};
+use super::{Moment, Oracle, Seen, Violations};
 use crate::cluster_state::{DiskState, NodeState};
 use crate::record::{Note, Record};
 use crate::violation::{Facts, Mark, Property};
@@ -50,7 +50,6 @@ fn covered(durable: &DiskState) -> u64 {
 impl Oracle for StateOrder {
     const PROPERTY: Property = Property::StateOrder;
     // Without snapshots, every compaction would seem to have none.
-    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted, RecordKind::WriteDurable]);
     const MOMENTS: &[Moment] = &[Moment::AfterCompaction, Moment::AfterSnapshot, Moment::AfterRecovery];
     const RUNS_LAST: bool = true;

@@ -31,7 +31,7 @@ mod quorums;
 
 pub(super) use quorums::keeps_quorums;
 
-use super::{Check, CommittedLog, Moment, Needs, Oracle, Seen, Violations, late_truncation};
+use super::{Check, CommittedLog, Moment, Oracle, Seen, Violations, late_truncation};
 use crate::cluster_state::NodeState;
 use crate::record::{Members, Note, Record, Role};
 use crate::violation::{Facts, Mismatch, NodeAction, Property};
@@ -226,7 +226,6 @@ fn check_change(
 
 impl Oracle for ConfigSafety {
     const PROPERTY: Property = Property::ConfigSafety;
-    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[
         Moment::BeforeRole,

@@ -27,7 +27,7 @@
 //! Cost: three loads and comparisons per message; 16 bytes for each of the last 64 candidacies since a boot.
 
 use super::durable_vote::asks_with_durable_log;
-use super::{Moment, Needs, Oracle, Seen, Violations};
+use super::{Moment, Oracle, Seen, Violations};
 use crate::cluster_state::NodeState;
 use crate::record::{MESSAGE_KINDS, MessageFacts, Note, Record, Reply, Role};
 use crate::violation::{Facts, Property};
@@ -242,7 +242,6 @@ impl MessageSanity {
 
 impl Oracle for MessageSanity {
     const PROPERTY: Property = Property::MessageSanity;
-    const NEEDS: Needs = Self::PROPERTY.needs();
     const INTEREST: Interest = Interest::of(&[RecordKind::Sent, RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::Sent, Moment::BeforeRole];
 
