@@ -9,7 +9,7 @@
 //!
 //! | module | contents |
 //! |---|---|
-//! | [`raft`] | the values that both others hold: hashes, roles, configurations, logs, disks, differences |
+//! | [`raft`] | the values in records and violations: hashes, roles, configurations, logs, disks, differences |
 //! | [`violation`] | properties, rules, whether every Raft needs them, facts, and the texts made from them |
 //! | [`record`] | what nodes report and what the runner directs, in terms that fit any Raft |
 //! | `reference` | slow, obvious versions of the oracles, which share only the records with them |

@@ -4,8 +4,8 @@
 //! simulator, and for a trace from elsewhere.
 //!
 //! To add a kind of report, add its variant to [`Note`] or [`ProgramNote`], with a new number in its
-//! `encode`. In `seaworthy-view`, give it a class and levels in `selection/`, and words in `describe.rs` or
-//! `notes.rs`. The kinds of record that every simulation has are in `sim_core::Record`.
+//! `encode`. In `seaworthy-view`, give it a class and levels in `selection/`, and its text in `words/`. The
+//! kinds of record that every simulation has are in `sim_core::Record`.
 
 mod client;
 mod directive;

@@ -1,7 +1,8 @@
 //! Decides which facts separate one failure from another. Shrinking and the groups of a campaign rest on it.
 //!
-//! Two violations are of one kind if they break the same rule, in the same way and in the same step. Nodes,
-//! terms, indexes and times do not count: `steps[3]` and `steps[7]` both become `steps[#]`.
+//! Two violations are of one kind if they break the same rule, in the same way. Nodes, terms, indexes and
+//! times do not count. The path of a failed step counts without its numbers: `steps[3]` and `steps[7]` both
+//! become `steps[#]`.
 
 use super::{Facts, Response, RuleId, SecondLeader};
 use serde::Serialize;
