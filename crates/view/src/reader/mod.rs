@@ -2,7 +2,8 @@
 //!
 //! A cluster is seen from inside if its records have roles, terms and logs, reported or inferred. Otherwise
 //! only its clients see it, and its nodes are opaque. [`of`] chooses the [`Reader`] from the record with the
-//! rules of a run. Views ask that reader for what they show, and never for the kind of cluster.
+//! rules of a run. Views ask that reader for what they show. Two parts choose for themselves: `narration/`
+//! has an `Explainer` for each kind, and `page/` writes different JSON for opaque nodes.
 
 mod exchanges;
 
