@@ -101,7 +101,7 @@ const LAYERS: &[(&str, &str)] = &[
     ("crates/fit", "sim-core checker node scenario text"),
     ("crates/outcome", "sim-core checker scenario text"),
     ("crates/runner", "sim-core raft-node checker fit kv node outcome program scenario text"),
-    ("crates/server", "sim-core checker fit kv node program runner scenario text"),
+    ("crates/server", "sim-core checker fit kv linux node program runner scenario text"),
     ("crates/go-host", "sim-core checker kv linux node program runner scenario server text"),
     ("crates/operate", "sim-core checker node runner scenario text"),
     ("crates/fuzz", "sim-core checker kv node operate runner scenario"),

@@ -21,11 +21,12 @@
 //! It implements [`Engine`], and passes that to [`implementation`] with a [`Server`]. Each process of a node
 //! holds a [`ServerNode`], which says what to launch and which exits are no failure. Each process of a client
 //! holds a [`Caller`], passes its [`Task`]s to the user's client, and returns each [`ClientOutput`].
+//! Both get their files, sockets and clocks from `seaworthy-linux`, with [`MachineHost`] as its host.
 //!
 //! | module | job |
 //! |---|---|
 //! | `server.rs`, `connect.rs` | what a server and its client declare, and whether that is valid |
-//! | `engine.rs` | the interface to an engine |
+//! | `engine.rs`, `machine.rs` | the interface to an engine; the records of a simulated machine |
 //! | `node.rs` | how a node starts and ends |
 //! | `task.rs`, `client/` | the operations of a client; which it does when, and their records |
 //! | `knowledge.rs` | what the clients of a run have learnt: members, leaders, keys and positions |
@@ -42,6 +43,7 @@ mod cluster;
 mod connect;
 mod engine;
 mod knowledge;
+mod machine;
 mod node;
 mod server;
 mod task;
@@ -49,6 +51,7 @@ mod task;
 pub use client::Caller;
 pub use connect::{ConnectError, implementation};
 pub use engine::{ClientDescription, Engine, NoDescription};
+pub use machine::MachineHost;
 pub use node::ServerNode;
 pub use server::{Launch, Launcher, Placement, Server};
 pub use task::{ClientOutput, Job, Reply, Served, Task};

@@ -3,12 +3,12 @@
 use super::{LibraryProcess, evidence};
 use crate::frames::{ToProgram, UNREADABLE_CALL};
 use crate::packet::{Packet, PacketKind};
-use crate::program::MachineHost;
 use crate::value::{DEPTH_MAX, Value};
 use seaworthy_checker::record::MessageFacts;
 use seaworthy_linux::Host;
 use seaworthy_runner::adapter::Message;
 use seaworthy_runner::adapter::program::{ForeignMessage, Fx, beyond_limit, invalid};
+use seaworthy_server::MachineHost;
 use sim_core::ProcessId;
 use std::sync::Arc;
 

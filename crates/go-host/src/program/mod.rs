@@ -6,12 +6,10 @@
 //!
 //! Times are nanoseconds on the program's clock. The [`Role`] decides what a frame means.
 
-mod machine;
 mod steps;
 mod tcp;
 mod variants;
 
-pub(crate) use machine::{Files, MachineHost};
 pub(crate) use steps::{Role, run_steps};
 pub(crate) use variants::variant;
 
@@ -23,9 +21,12 @@ use seaworthy_linux::{Clock, FileCall, Handle, Sockets};
 use seaworthy_program::{Death, DeathKind, Instance, StallKind, Thread};
 use seaworthy_runner::adapter::LOG;
 use seaworthy_runner::adapter::program::{Fx, Notebook, die};
+use seaworthy_server::MachineHost;
 use sim_core::{DiskError, Span, WriteId};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use tcp::ReportedCalls;
+
+pub(crate) type Files = seaworthy_linux::Files<MachineHost>;
 
 /// An instance of a program, with its clocks, its stalled threads, its files and its sockets.
 #[derive(Clone, Debug)]

@@ -1,15 +1,13 @@
-//! Puts the machine of `seaworthy-linux` into a process of the runner.
+//! Puts the machine of `seaworthy-linux` into a process of the runner, for any engine.
 
 use seaworthy_checker::record::ProgramNote;
 use seaworthy_linux::{FileRecord, Host, Notebook};
 use seaworthy_runner::adapter::AnyProcess;
 use seaworthy_runner::adapter::program::{Fx, page};
 
-pub(crate) type Files = seaworthy_linux::Files<MachineHost>;
-
-/// Turns what a machine reports into the records of a node.
+/// The [`Host`] of every program in a run. It turns what a machine reports into the records of its process.
 #[derive(Clone, Debug)]
-pub(crate) struct MachineHost;
+pub struct MachineHost;
 
 impl Host for MachineHost {
     type Process = AnyProcess;
