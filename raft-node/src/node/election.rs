@@ -2,7 +2,8 @@
 //! (thesis §4.2.3).
 //!
 //! A voter whose election timer fires advances its term, and votes for itself. It asks the other voters once
-//! that is durable, and leads when a quorum has granted its vote.
+//! that is durable, and leads when a quorum has granted its vote. With the option `pre_vote`, it first asks
+//! whether they would vote for it, and keeps its term until a quorum would.
 //!
 //! A node grants one vote in a term, and only to a candidate whose log is at least as up to date as its own.
 //! The last terms decide, then the lengths: a log that ends at index 3 in term 2 beats one that ends at index
