@@ -1,4 +1,8 @@
 //! What the state machine of a node shows: applied entries and snapshots.
+//!
+//! An applied entry is committed, and so are all before it. A library need not apply an entry without a
+//! command, such as a leader's no-op. So if a node applies index 1 and then 3, and entry 2 has no command,
+//! the records show it applied in between.
 
 use super::{NodeInference, ObservedApply};
 use seaworthy_checker::inference::Evidence;
@@ -15,7 +19,8 @@ impl NodeInference<'_> {
 
     /// The node has applied the entries up to `index`, or says that it may.
     pub(super) fn commit(&mut self, index: u64) {
-        if !self.infer(Evidence::Applied { index, batch_end: index }) {
+        let has_advanced = self.infer(Evidence::Applied { index, batch_end: index });
+        if !has_advanced {
             return;
         }
         self.check_commit_is_on_voters(index);
@@ -44,7 +49,8 @@ impl NodeInference<'_> {
     /// Returns the term and the command at an index of the node's log, or below it.
     fn entry(&self, index: u64) -> Option<(u64, Hash64)> {
         let log = &self.node().log;
-        let cell = if index <= log.base() { &self.all.committed } else { log }.get(index)?;
+        let log = if index <= log.base() { &self.all.committed } else { log };
+        let cell = log.get(index)?;
         Some((cell.term, cell.command))
     }
 
@@ -74,7 +80,7 @@ impl NodeInference<'_> {
             self.find_applied(index, command);
         }
 
-        let last_empty = index - u64::from(command != Hash64::NOOP && index > 0);
+        let last_empty = if command == Hash64::NOOP { index } else { index.saturating_sub(1) };
         self.apply_empty_entries(last_empty, before);
         if command != Hash64::NOOP || index > self.node().applied {
             let term = self.entry(index).map_or_else(|| self.node().term, |(term, _)| term);
@@ -85,8 +91,8 @@ impl NodeInference<'_> {
         }
     }
 
-    /// The node may be in the term of a leader whose call it has not answered yet. If a commit seemed to be
-    /// of an earlier term, the leaders in between would be blamed for lacking it.
+    /// Advances the node to the term of a leader whose call it may not have answered yet. If a commit seemed
+    /// to be of an earlier term, the leaders in between would be blamed for lacking it.
     pub(super) fn follows(&mut self, leader_term: u64) {
         if leader_term > self.node().term {
             self.uses_term(leader_term);
@@ -114,8 +120,8 @@ impl NodeInference<'_> {
         }
     }
 
-    /// A snapshot ends at `index`, after all that was applied. That is right if the node has not reported
-    /// empty entries.
+    /// Commits the entries up to a snapshot that ends beyond every known commit, if all of them are empty. No
+    /// node need have reported those as applied.
     fn commit_empty_entries(&mut self, index: u64) {
         if self.all.sent.has_any_at(index) && self.all.sent.term_of(index, Hash64::NOOP).is_none() {
             return;
@@ -148,7 +154,11 @@ impl NodeInference<'_> {
         }
         let Some(state) = self.all.states.get(&index).copied() else { return };
         self.note(Note::Snapshot(self.snapshot_facts(index, state)));
+        self.forget_old_entries();
+    }
 
+    /// Forgets what lies more than [`OLD_ENTRIES`] below every log.
+    fn forget_old_entries(&mut self) {
         let floor = self.all.cluster.floor().saturating_sub(OLD_ENTRIES);
         if floor > self.all.committed.base() {
             let all = &mut self.all.configurations;
@@ -175,7 +185,7 @@ impl NodeInference<'_> {
         if index > node.applied.max(node.log.base()) || is_wrong {
             self.note(Note::Installed(self.snapshot_facts(index, state)));
             self.follow_configuration();
-        } else if had_state || (index, state) != (node.applied, node.state) {
+        } else if had_state || index != node.applied || state != node.state {
             self.note(ProgramNote::Rewound { index, state });
             // The log has caught up between the write of the snapshot and its use.
             if self.history().received.contains(&index) {

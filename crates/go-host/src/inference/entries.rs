@@ -1,7 +1,8 @@
 //! The entries that calls have carried, and the logs that follow from them.
 //!
 //! An index and a term name one entry, and with it the whole log before it. So entries can be learned in any
-//! order.
+//! order. For example, a follower accepts entry 5 of term 2. Its log then also has entries 1 to 4 of that
+//! leader, whichever calls have carried them.
 
 use super::{NodeInference, ObservedCall, TERMS_MAX};
 use seaworthy_checker::record::{Hash64, MessageFacts};
@@ -103,6 +104,7 @@ impl SentEntries {
         Cow::Owned(call)
     }
 
+    /// Notes that a follower has accepted the entries up to `last` from the leader of `leader_term`.
     pub(super) fn accept(&mut self, leader_term: u64, last: Position) {
         self.accepted.entry(leader_term).and_modify(|known| *known = last.max(*known)).or_insert(last);
         if self.accepted.len() > TERMS_MAX {
@@ -140,6 +142,7 @@ impl SentEntries {
 }
 
 impl NodeInference<'_> {
+    /// Returns whether calls are the only source of entries.
     pub(super) const fn reads_entries(&self) -> bool {
         self.shows.entries && !self.shows.stores
     }
@@ -199,8 +202,8 @@ impl NodeInference<'_> {
         }
     }
 
-    /// The log has none of its known entries after `index`. Returns false if that cannot be, because they are
-    /// committed.
+    /// Removes the entries after `index`. Returns false, and changes nothing, if one of them is committed or
+    /// compacted.
     pub(super) fn end_log_at(&mut self, index: u64) -> bool {
         assert!(self.reads_entries(), "only calls with entries show where a log ends");
         let node = self.node();

@@ -1,4 +1,8 @@
 //! What the calls and replies of a node show.
+//!
+//! A request for votes shows a candidate, and `AppendEntries` or `InstallSnapshot` shows a leader. A thread
+//! may make its call long after it has read the term. So a call for term 3 from a node in term 5 shows only
+//! that the node once led term 3, and its role stays as it is.
 
 use super::entries::Position;
 use super::{NodeInference, ObservedCall, remember};
@@ -15,7 +19,7 @@ impl NodeInference<'_> {
                 self.asks_for_votes(term, observed.has_position.then_some((last_index, last_term)));
             }
             MessageFacts::PreVote { term, .. } => {
-                let is_late = term < self.node().term + u64::from(self.node().leads());
+                let is_late = term < self.node().term || (term == self.node().term && self.node().leads());
                 if !is_late && self.may_campaign() {
                     self.set_role(Role::PreCandidate);
                 }
@@ -28,7 +32,7 @@ impl NodeInference<'_> {
                 }
             }
             MessageFacts::InstallSnapshot { term, .. } => self.leads(term, !self.shows.status),
-            // It may be a heartbeat. A node with a quorum of votes can be held to all that a leader must do.
+            // It may be a heartbeat. The rules for leaders apply to a node with a quorum of votes.
             MessageFacts::Other { term, .. } if !self.shows.status && self.is_elected(term) => {
                 self.leads(term, true)
             }
@@ -90,10 +94,10 @@ impl NodeInference<'_> {
     fn is_elected(&self, term: u64) -> bool {
         let has_voted = |voter| {
             let disk = &self.all.node(voter).durable;
-            (disk.term, disk.vote) == (term, Some(self.id))
+            disk.term == term && disk.vote == Some(self.id)
         };
-        (self.node().role, self.node().term) == (Role::Candidate, term)
-            && self.all.founders.is_quorum(has_voted)
+        let is_candidate = self.node().role == Role::Candidate && self.node().term == term;
+        is_candidate && self.all.founders.is_quorum(has_voted)
     }
 
     /// Reports a new leader that has needed its own vote, and has also voted for another node.
@@ -116,6 +120,7 @@ impl NodeInference<'_> {
         !self.shows.status || self.history().campaigns
     }
 
+    /// The node asks for votes. `last` is the end of its log, if the request shows it.
     fn asks_for_votes(&mut self, term: u64, last: Option<Position>) {
         // A store shows the node's own vote, which it may write after it asks.
         if self.shows.stores {
@@ -141,7 +146,7 @@ impl NodeInference<'_> {
             && self.follows_calls()
             && self.adopt_last_entry((last_index, self.all.sent.recorded_term(last_index, last_term)))
         {
-            self.history().exact_in = term;
+            self.history().log_shown_in = term;
         }
         if self.may_campaign() {
             self.set_role(Role::Candidate);
@@ -156,6 +161,7 @@ impl NodeInference<'_> {
         self.end_log_at(last.0)
     }
 
+    /// The node sends the entries after `before` as the leader of `term`.
     fn sends_entries(&mut self, term: u64, before: Position, call: &ObservedCall) {
         let (prev_index, prev_term) = before;
         self.all.sent.add(prev_index, prev_term, call);
@@ -169,8 +175,8 @@ impl NodeInference<'_> {
 
         let is_known = self.adopt_entries(before, &call.entries);
         if !is_known && !call.entries.is_empty() {
-            // The call has overtaken the one with the entries before it, so the known log is at best right up
-            // to there.
+            // The call has overtaken the one with the entries before it. The known entries after `prev_index`
+            // may be wrong.
             self.end_log_at(prev_index);
         }
     }

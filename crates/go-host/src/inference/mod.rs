@@ -1,9 +1,12 @@
-//! Infers all records of nodes that are only seen from outside: by their calls, replies, writes and applies.
+//! Infers the records of a library node from its calls, replies, writes, status and applied entries.
 //!
-//! Keeps the same [`ClusterState`] as the checks, and adds the notes that bring it in line with what is
-//! observed. Observations come late and out of order, because threads stall. So a note must be true of some
-//! moment, or give the node the benefit of the doubt. The source must switch off the checks for which that is
-//! not enough.
+//! It keeps the same [`ClusterState`] as the checks, and adds the notes that bring that state in line with
+//! each observation. For example, a node in term 2 calls `RequestVote` for term 3. The notes say that it has
+//! advanced to term 3, voted for itself and become a candidate.
+//!
+//! Observations come late and out of order, because threads stall. So a note must have been true at some
+//! moment, or give the node the benefit of the doubt. `library/connect.rs` switches off the checks for which
+//! that is not enough.
 //!
 //! This module decides what an observation is [`Evidence`] of; the [`Rules`] turn that into terms, votes,
 //! entries and commits. It must not know how a node runs or how it encodes anything. Its assertions hold for
@@ -11,6 +14,9 @@
 //!
 //! A node has one log here, which outlasts its crashes: the stored one if the node says what its writes mean
 //! (`writes.rs`), or else the one that its calls have shown (`messages.rs`, `entries.rs`).
+//!
+//! Each method of [`NodeInference`] that takes an observation is named and described as that observation:
+//! `calls`, `replies`, `wrote`, `applies`.
 
 mod applying;
 mod entries;
@@ -43,9 +49,9 @@ pub(crate) struct ClusterInference {
     cluster: ClusterState,
     histories: Vec<NodeHistory>,
     sent: SentEntries,
-    /// The entries that were committed first.
+    /// The committed entries. If nodes disagree about an index, the first commit counts.
     committed: LogState,
-    /// The first state after each of them.
+    /// The hash of the state machine after each index, from the first node that applied it.
     states: BTreeMap<u64, Hash64>,
     /// The configurations in any log, by index and term.
     configurations: BTreeMap<(u64, u64), Members>,
@@ -59,7 +65,7 @@ struct NodeHistory {
     written: u64,
     /// Whether it has shown a term since it started.
     has_term: bool,
-    /// Whether its state machine has applied or restored anything since then.
+    /// Whether its state machine has applied or restored anything since it started.
     has_state: bool,
     /// The indexes of the snapshots that it has stored before its state machine got that far.
     received: Vec<u64>,
@@ -73,8 +79,8 @@ struct NodeHistory {
     supporters: BTreeMap<ProcessId, u64>,
     /// The last term in which it asked for votes.
     asked_in: u64,
-    /// The last term in which it did so with a log that is known.
-    exact_in: u64,
+    /// The last term in which such a request showed where its log ends.
+    log_shown_in: u64,
     /// The term in which its status began to say that it leads.
     won: Option<u64>,
     /// The changes of the members that it was asked for since it started, and has neither stored nor refused.
@@ -83,9 +89,10 @@ struct NodeHistory {
     leader: Option<(u64, ProcessId)>,
 }
 
-fn remember(terms: &mut Vec<u64>, term: u64) {
-    terms.drain(..terms.len().saturating_sub(TERMS_MAX));
-    terms.push(term);
+/// Adds a term or an index to a list, and forgets all but the last [`TERMS_MAX`] before it.
+fn remember(recent: &mut Vec<u64>, number: u64) {
+    recent.drain(..recent.len().saturating_sub(TERMS_MAX));
+    recent.push(number);
 }
 
 impl Default for ClusterInference {
@@ -150,10 +157,8 @@ impl ClusterInference {
 
     /// Returns the leader of the node's term, if the node has heard from it.
     pub(crate) fn leader_of(&self, id: ProcessId) -> Option<ProcessId> {
-        self.histories[id.index()]
-            .leader
-            .filter(|(term, _)| *term == self.node(id).term)
-            .map(|(_, leader)| leader)
+        let (term, leader) = self.histories[id.index()].leader?;
+        (term == self.node(id).term).then_some(leader)
     }
 
     /// Returns the last configuration in a log up to `index`, with its index.
@@ -173,7 +178,7 @@ impl NodeInference<'_> {
     /// Returns the notes, in order.
     pub(crate) fn finish(mut self) -> Vec<Note> {
         assert!(self.node().up, "the first observation of a node is its start");
-        self.keep();
+        self.note_kept();
         self.notes
     }
 
@@ -220,12 +225,14 @@ impl NodeInference<'_> {
     }
 
     /// Notes that the node's state outlasts a crash, if it has changed.
-    fn keep(&mut self) {
+    fn note_kept(&mut self) {
         let NodeState { term, vote, log, snapshot, durable, .. } = self.node();
         let ends = |log: &LogState| (log.base(), log.last_index(), log.last_prefix());
-        if (*term, *vote, ends(log), snapshot)
-            != (durable.term, durable.vote, ends(&durable.log), &durable.snapshot)
-        {
+        let has_changed = *term != durable.term
+            || *vote != durable.vote
+            || ends(log) != ends(&durable.log)
+            || *snapshot != durable.snapshot;
+        if has_changed {
             self.note(ProgramNote::Kept);
         }
     }
@@ -254,6 +261,7 @@ impl NodeInference<'_> {
         self.note(Note::Members { index, members: Box::new(members) });
     }
 
+    /// Returns the last configuration in the node's log, with its index.
     fn configuration(&self) -> (u64, Members) {
         let log = &self.node().log;
         match self.all.configuration(log, log.last_index()) {
@@ -266,7 +274,7 @@ impl NodeInference<'_> {
     /// Notes the configuration in the log, if it has changed.
     fn follow_configuration(&mut self) {
         let (index, members) = self.configuration();
-        if (index, &members) != (self.node().members_index, &*self.node().members) {
+        if index != self.node().members_index || members != *self.node().members {
             self.note(Note::Members { index, members: Box::new(members) });
         }
     }
@@ -285,7 +293,8 @@ impl NodeInference<'_> {
         }
         let is_first = !core::mem::replace(&mut self.history().has_term, true);
         let evidence = if is_first { Evidence::CurrentTerm(term) } else { Evidence::Term(term) };
-        if self.infer(evidence) {
+        let has_new_term = self.infer(evidence);
+        if has_new_term {
             self.set_role(Role::Follower);
         }
     }
@@ -310,7 +319,7 @@ impl NodeInference<'_> {
         }
 
         // Unless it has shown where its log ends, it may have stored entries that no reply has shown.
-        if !self.shows.stores && self.history().exact_in != term {
+        if !self.shows.stores && self.history().log_shown_in != term {
             let committed = &self.all.committed;
             let earlier = (committed.base()..=committed.last_index())
                 .rfind(|index| committed.term_at(*index) < Some(term));
@@ -330,7 +339,7 @@ impl NodeInference<'_> {
     fn put(&mut self, index: u64, term: u64, command: Hash64) {
         let log = &self.node().log;
         if index <= log.base()
-            || log.get(index).is_some_and(|cell| (cell.term, cell.command) == (term, command))
+            || log.get(index).is_some_and(|cell| cell.term == term && cell.command == command)
         {
             return;
         }
@@ -342,7 +351,7 @@ impl NodeInference<'_> {
         self.infer(Evidence::Stored { from, count: 0 })
     }
 
-    /// Makes the log equal to the committed one up to `index`. Returns false if that lacks entries for it.
+    /// Makes the log equal to the committed one up to `index`. Returns false if entries are unknown.
     fn adopt_committed(&mut self, index: u64) -> bool {
         assert!(!self.shows.stores, "a log that writes show is never guessed");
         let own = &self.node().log;

@@ -1,4 +1,4 @@
-//! What a source can observe of a node from outside. Indexes count from 1.
+//! What the host can observe of a library node. Indexes count from 1.
 
 use seaworthy_checker::record::{Effect, Hash64, Members, MessageFacts};
 use sim_core::ProcessId;

@@ -1,7 +1,8 @@
 //! Checks that only voters lead and count, for a node whose writes show its configurations.
 //!
 //! The oracles for these rules need the configuration that the node has in memory. A thread may change that
-//! before or after its write. So here the node may use any configuration that it could still have.
+//! before or after its write. So here the node may use any configuration that it could still have. For
+//! example, a node whose log has its own removal may be elected until it knows that this entry is committed.
 
 use super::NodeInference;
 use seaworthy_checker::record::{Members, ProgramNote};
@@ -25,7 +26,7 @@ impl NodeInference<'_> {
         found
     }
 
-    /// Checks a new leader. One that has lost its vote may lead until it knows that this is committed.
+    /// Checks a new leader. One that is no longer a voter may lead until it knows that this is committed.
     pub(super) fn check_leader_is_voter(&mut self, term: u64) {
         if !self.shows.stores || !self.shows.status {
             return;
@@ -40,7 +41,7 @@ impl NodeInference<'_> {
     }
 
     /// The node is asked to change the members. It may use the new ones before any write shows them.
-    pub(crate) fn is_asked_to_change(&mut self) {
+    pub(crate) fn begins_change(&mut self) {
         self.history().unstored_changes += 1;
     }
 

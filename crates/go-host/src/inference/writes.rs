@@ -1,4 +1,8 @@
 //! What the writes and the status of a node show.
+//!
+//! If a node says what its writes mean, they alone decide its term and its log, and a write counts once it is
+//! durable. Its status shows its role. The commit index in a status counts only for such a node, because
+//! calls show a log too late to say which entries that index means.
 
 use super::{NodeInference, ObservedWrite, Status, remember};
 use seaworthy_checker::inference::Evidence;
@@ -77,23 +81,22 @@ impl NodeInference<'_> {
         // A leader that steps down may write its new term before it changes its role.
         let won = &mut self.history().won;
         *won = if status.leads { won.or(Some(status.term)) } else { None };
-        let status =
-            Status { leads: status.leads && (*won == Some(status.term) || self.shows.stores), ..status };
+        let has_won_term = *won == Some(status.term);
+        let leads = status.leads && (has_won_term || self.shows.stores);
         self.history().campaigns = status.campaigns;
 
-        // A leader that has just stepped down has committed before.
-        let is_stepping_down = self.node().role == Role::Leader && !status.leads;
-        if status.leads {
+        // A leader that has just stepped down made its last commit as the leader, so its role changes last.
+        let is_stepping_down = self.node().role == Role::Leader && !leads;
+        if leads {
             self.leads(status.term, true);
         }
 
-        // Calls show a log too late to say which entries a commit index means.
         if self.shows.stores {
             self.commit(status.commit.min(self.node().log.last_index()));
             self.apply_empty_entries(self.node().commit, state);
         }
 
-        if is_stepping_down || !(status.leads || status.campaigns) {
+        if is_stepping_down || !(leads || status.campaigns) {
             self.set_role(Role::Follower);
         }
     }

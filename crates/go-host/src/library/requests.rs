@@ -202,7 +202,7 @@ impl LibraryProcess {
                     _ => return program::answer(fx, Note::Refused { leader: None, why: Refusal::BadChange }),
                 };
 
-                self.observe(fx, |node| node.is_asked_to_change());
+                self.observe(fx, |node| node.begins_change());
                 let fields = [Value::Number(kind), process(node).into()];
                 self.ask(ToProgram::Change, OpenRequest::Change(request.changes[0]), fields, fx);
             }
