@@ -54,9 +54,8 @@ pub use sim_core;
 // For the program, and for programs that build their own simulation or views.
 #[doc(hidden)]
 pub use seaworthy_checker::cluster_state;
-#[cfg(feature = "cli")]
 #[doc(hidden)]
-pub use seaworthy_cli::{debug, score};
+pub use seaworthy_debug as debug;
 #[cfg(feature = "cli")]
 #[doc(hidden)]
 pub use seaworthy_failure::parallel;
@@ -64,6 +63,8 @@ pub use seaworthy_failure::parallel;
 pub use seaworthy_failure::{campaign_results, fingerprint, harm, point_of_no_return, report, stored};
 #[doc(hidden)]
 pub use seaworthy_runner::adapter;
+#[doc(hidden)]
+pub use seaworthy_score as score;
 #[doc(hidden)]
 pub use seaworthy_text as text;
 #[doc(hidden)]

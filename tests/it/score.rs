@@ -6,7 +6,7 @@ use seaworthy::score::{Figures, Score, Scorecard, Situation, Trial, Variant};
 use serde_json::Value;
 
 const MILLI: u64 = 1_000_000;
-const FLAPPING: &str = "crates/cli/src/score/situations/flapping_link.json";
+const FLAPPING: &str = "crates/score/src/situations/flapping_link.json";
 
 /// Returns all output of a command that must end with `code`.
 fn score(arguments: &[&str], code: i32) -> String {
@@ -153,7 +153,7 @@ fn invalid_input_is_explained() {
         (&["--node", "absent"], 2, "has no node `absent`"),
         (&["--load", "Cargo.toml"], 3, "expected the output of `score --format json`"),
         (&["scenarios/figure_8.json"], 3, "expected a `workload`"),
-        (&[FLAPPING, "crates/cli/src/score/situations"], 3, "a second scenario"),
+        (&[FLAPPING, "crates/score/src/situations"], 3, "a second scenario"),
     ] {
         let printed = score(arguments, code);
         assert!(printed.contains(part), "{arguments:?}: {printed}");

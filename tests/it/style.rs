@@ -147,7 +147,7 @@ fn no_code_asks_whether_a_node_is_a_program() {
 }
 
 /// The modules of `crates/cli`. Each may import only later ones.
-const CLI_LAYERS: [&str; 16] = [
+const CLI_LAYERS: [&str; 14] = [
     "commands",
     "limits",
     "reports",
@@ -161,9 +161,7 @@ const CLI_LAYERS: [&str; 16] = [
     "server",
     "code_coverage",
     "exit",
-    "debug",
     "node_check",
-    "score",
 ];
 
 #[test]

@@ -18,7 +18,7 @@ fn call(line: &str) -> (i32, String, String) {
 
 #[test]
 fn a_long_run_has_a_short_overview_and_a_long_table() {
-    let file = "crates/cli/src/score/situations/leader_crash.json";
+    let file = "crates/score/src/situations/leader_crash.json";
     let brief = call(&format!("run {file}")).1;
     let all = call(&format!("run {file} --view table")).1;
     assert!(
@@ -52,7 +52,7 @@ fn every_command_respects_the_width_and_leaves_json_alone() {
         "replay 7".to_string(),
         format!("replay {CAPSULE}"),
         format!("regress {CAPSULE}"),
-        "score crates/cli/src/score/situations/leader_crash.json --seeds 0..1".to_string(),
+        "score crates/score/src/situations/leader_crash.json --seeds 0..1".to_string(),
         "list scenarios/service".to_string(),
         format!("judge {FILES}/two_leaders.ndjson"),
         format!("check-history {FILES}/stale_read.ndjson"),

@@ -106,7 +106,12 @@ const LAYERS: &[(&str, &str)] = &[
     ("crates/operate", "sim-core checker node runner scenario text"),
     ("crates/fuzz", "sim-core checker kv node operate runner scenario"),
     ("crates/failure", "sim-core checker fuzz kv node process runner scenario text view"),
-    ("crates/cli", "sim-core checker failure fuzz kv node operate process runner scenario text view"),
+    ("crates/debug", "sim-core checker failure fuzz node runner scenario text view"),
+    ("crates/score", "sim-core checker failure node runner scenario text"),
+    (
+        "crates/cli",
+        "sim-core checker debug failure fuzz kv node operate process runner scenario score text view",
+    ),
 ];
 
 /// The crates above the root package.
@@ -177,10 +182,10 @@ fn only_the_adapter_uses_the_raft_node() {
 
 #[test]
 fn only_the_adapter_knows_our_server_and_its_files() {
-    let outside = |path: &str| {
-        path.starts_with("crates/runner/src/")
-            && !["/adapter/", "tests.rs", "compat.rs"].iter().any(|part| path.contains(part))
-    };
+    // The second and third implement `NodeKind`.
+    let inside = ["/adapter/", "kind/in_server.rs", "build/program.rs", "tests.rs", "compat.rs"];
+    let outside =
+        |path: &str| path.starts_with("crates/runner/src/") && !inside.iter().any(|part| path.contains(part));
     for (path, text) in texts(&[".rs"]).into_iter().filter(|(path, _)| outside(path)) {
         let mut words = text.split(|c: char| !c.is_alphanumeric() && c != '_');
         let known =

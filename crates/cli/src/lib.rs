@@ -25,9 +25,7 @@
 //! | `server` | the table of a whole server, which `seaworthy-go` builds |
 //! | `code_coverage` | the blocks of a Go program that have run |
 //! | `exit` | exit codes and errors |
-//! | [`debug`] | a session of the debugger, without a terminal |
 //! | `node_check` | the steps that check an adapter, and their advice |
-//! | [`score`] | the scorecard and its `situations/` |
 //!
 //! # To add X, edit these files
 //!
@@ -44,9 +42,7 @@ mod args;
 mod bundle;
 mod code_coverage;
 mod commands;
-mod compat;
 mod context;
-pub mod debug;
 mod edition;
 mod exit;
 mod input;
@@ -54,7 +50,6 @@ pub mod limits;
 mod node_check;
 mod nodes;
 mod reports;
-pub mod score;
 mod server;
 mod terminal;
 

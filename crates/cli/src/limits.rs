@@ -4,9 +4,9 @@ pub use seaworthy_failure::words::grouped;
 
 use crate::input::trace;
 
-use crate::debug::RECORDS_MAX;
 use seaworthy_checker::external;
 use seaworthy_checker::linear;
+use seaworthy_debug::RECORDS_MAX;
 use seaworthy_failure::campaign_results::{CHUNK, CHUNKS_MAX};
 use seaworthy_failure::report::page::KEPT_MAX;
 use seaworthy_failure::stored::CAPSULE_MAX;

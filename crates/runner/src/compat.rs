@@ -88,6 +88,8 @@ pub(crate) mod adapter {
 
 /// Old names in [`crate::build`].
 pub(crate) mod build {
+    pub use crate::resolved;
+
     /// Use [`abilities`](crate::build::abilities).
     #[must_use]
     pub fn is_program(scenario: &seaworthy_scenario::Scenario) -> bool {

@@ -4,11 +4,12 @@
 //! environment.
 
 /// Our packages, each with its directory in the repository. A registry and `cargo vendor` keep only the name.
-const PACKAGES: [(&str, &str); 24] = [
+const PACKAGES: [(&str, &str); 26] = [
     ("raft-node", "raft-node/"),
     ("seaworthy", ""),
     ("seaworthy-checker", "crates/checker/"),
     ("seaworthy-cli", "crates/cli/"),
+    ("seaworthy-debug", "crates/debug/"),
     ("seaworthy-failure", "crates/failure/"),
     ("seaworthy-fit", "crates/fit/"),
     ("seaworthy-fuzz", "crates/fuzz/"),
@@ -25,6 +26,7 @@ const PACKAGES: [(&str, &str); 24] = [
     ("seaworthy-runner", "crates/runner/"),
     ("seaworthy-runtime", "crates/runtime/"),
     ("seaworthy-scenario", "crates/scenario/"),
+    ("seaworthy-score", "crates/score/"),
     ("seaworthy-server", "crates/server/"),
     ("seaworthy-text", "crates/text/"),
     ("seaworthy-view", "crates/view/"),

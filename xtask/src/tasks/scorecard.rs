@@ -18,7 +18,7 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     let program = Program::new(job, &builds::seaworthy(job)?);
     write(job.temporary("own.json"), score(&program, "--format json")?)?;
     let situations = ["leader_crash", "flapping_link"]
-        .map(|name| format!("crates/cli/src/score/situations/{name}.json"))
+        .map(|name| format!("crates/score/src/situations/{name}.json"))
         .join(" ");
     let cards = "--load $TMP/own.json --load docs/scorecard/raft-rs.json --load docs/scorecard/openraft.json";
     let tables = [

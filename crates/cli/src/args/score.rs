@@ -1,9 +1,9 @@
 //! The options of `score`.
 
 use crate::args::{Format, Jobs, SeedRange};
-use crate::score::Variant;
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
+use seaworthy_score::Variant;
 use sim_core::Span;
 use std::path::PathBuf;
 

@@ -2,7 +2,6 @@
 
 use crate::args::Debug;
 use crate::context::Context;
-use crate::debug::{COMMANDS, Debugger, Renderer, Reply, STEPS};
 use crate::input::text_file;
 use crate::reports::output_paths;
 use crate::terminal::output::{Output, labelled};
@@ -14,6 +13,7 @@ use rustyline::hint::Hinter;
 use rustyline::history::DefaultHistory;
 use rustyline::validate::Validator;
 use rustyline::{Editor, Helper};
+use seaworthy_debug::{COMMANDS, Debugger, Renderer, Reply, STEPS};
 use seaworthy_failure::capsule;
 use seaworthy_failure::replay::Subject;
 use seaworthy_failure::words::shown;

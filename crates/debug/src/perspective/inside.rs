@@ -1,9 +1,9 @@
 //! A cluster whose records show the Raft state of each node.
 
 use super::{Fact, Listing, Perspective};
-use crate::debug::cell::{BOLD, DIM, PLAIN};
-use crate::debug::recording::{NodeStates, Recording};
-use crate::debug::snapshots::World;
+use crate::cell::{BOLD, DIM, PLAIN};
+use crate::recording::{NodeStates, Recording};
+use crate::snapshots::World;
 use seaworthy_checker::cluster_state::LogState;
 use seaworthy_runner::adapter::{LOG, SNAPSHOT, TAIL};
 use seaworthy_text::escaped;

@@ -55,7 +55,7 @@ impl FromStr for Variant {
 
 #[cfg(test)]
 mod tests {
-    use crate::score::Situation;
+    use crate::Situation;
     use seaworthy_scenario::RaftOptions;
     use sim_core::Span;
 

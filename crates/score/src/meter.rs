@@ -201,7 +201,7 @@ impl Observer<MessageFacts, Note> for Meter {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::score::Figures;
+    use crate::Figures;
     use seaworthy_runner::Run;
     use seaworthy_scenario::Scenario;
 

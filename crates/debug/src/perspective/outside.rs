@@ -1,9 +1,9 @@
 //! A cluster of whole servers, which only their clients see.
 
 use super::{Fact, Listing, Perspective};
-use crate::debug::cell::{Cell, DIM, PLAIN};
-use crate::debug::recording::{NodeStates, Recording};
-use crate::debug::snapshots::World;
+use crate::cell::{Cell, DIM, PLAIN};
+use crate::recording::{NodeStates, Recording};
+use crate::snapshots::World;
 use seaworthy_text::{escaped, time};
 use sim_core::ProcessId;
 

@@ -1,11 +1,9 @@
 //! Old names, kept for programs that use them. No other code of this crate may use them.
-//!
-//! The module `x` re-exports the names in `in_x`.
 
-use crate::debug::{Debugger, Recording, Reply};
+use crate::{Debugger, Recording, Reply};
 
-pub(crate) mod in_debug {
-    pub use crate::debug::{
+pub(crate) mod root {
+    pub use crate::{
         Direction as Way, FirstDifference as Parting, NodeStates as Picture, Recording as Tape,
         Renderer as Paper,
     };

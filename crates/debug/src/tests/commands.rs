@@ -153,10 +153,8 @@ fn all_records_of_an_event_have_the_same_time() {
         { "sleep": "1s" }, { "release": "all" }] }"#;
     for recording in drawn().chain([nested(), recording(Scenario::parse("called", called).unwrap(), 1)]) {
         for event in 0..recording.last() {
-            let happened = recording
-                .records(event)
-                .iter()
-                .filter(|(_, record)| !crate::debug::recording::is_order(record));
+            let happened =
+                recording.records(event).iter().filter(|(_, record)| !crate::recording::is_order(record));
             let times: Vec<_> = happened.map(|(stamp, _)| stamp.at).collect();
             assert!(
                 times.iter().all(|at| *at == times[0]),
@@ -196,9 +194,9 @@ fn the_cause_of_a_delivery_by_a_step_is_its_sending() {
 
 #[test]
 fn help_fits_one_screen_and_names_every_command() {
-    let help = crate::debug::help::HELP;
+    let help = crate::help::HELP;
     assert!(help.lines().count() <= 24 && help.lines().all(|line| line.chars().count() <= 80));
-    for command in crate::debug::COMMANDS.iter().filter(|command| **command != "exit") {
+    for command in crate::COMMANDS.iter().filter(|command| **command != "exit") {
         assert!(help.contains(command), "{command}");
     }
 }

@@ -12,6 +12,7 @@ mod branch;
 mod causes;
 mod cell;
 mod commands;
+mod compat;
 mod edit;
 mod find;
 mod help;
@@ -27,7 +28,7 @@ mod tests;
 mod what_if;
 
 #[doc(hidden)]
-pub use crate::compat::in_debug::*;
+pub use crate::compat::root::*;
 pub use branch::{Branch, FirstDifference};
 pub use find::{Direction, Goal};
 pub use help::{COMMANDS, STEPS};
