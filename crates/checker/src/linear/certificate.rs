@@ -167,7 +167,7 @@ fn carry_out(
             0
         };
         if cell == cells.len() {
-            cells.push(history.initial_of(&operation.key).or(model.initial()).cloned());
+            cells.push(history.initial_of(&operation.key).or_else(|| model.initial()).cloned());
         }
         let cell = &mut cells[cell];
         if !step(cell, &operation.action, &operation.outcome) {

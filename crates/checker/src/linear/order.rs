@@ -41,7 +41,7 @@ pub fn orders(history: &History, model: &Model, checked: &Checked, keys: usize, 
         Verdict::Undecided { keys, .. } => part.key.is_none_or(|key| keys.contains(key)),
     };
 
-    let initial = checked.assumed.initial.as_ref().or(model.initial());
+    let initial = checked.assumed.initial.as_ref().or_else(|| model.initial());
     let order = |part: &Part<'_>| {
         let initial = part.initial.or(initial);
         let items = relevant(&part.items);

@@ -71,7 +71,7 @@ pub(crate) struct Part<'h> {
 impl Part<'_> {
     /// Returns the value of the key before the first call.
     pub(crate) fn initial_in<'a>(&'a self, model: &'a Model) -> Option<&'a Value> {
-        self.initial.or(model.initial())
+        self.initial.or_else(|| model.initial())
     }
 }
 
