@@ -3,5 +3,5 @@
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    seaworthy_go_engine::main()
+    seaworthy_go::main()
 }
