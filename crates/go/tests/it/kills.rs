@@ -1,9 +1,8 @@
 //! What a kill keeps of a program's files, and Bolt under kills and power losses.
 
-use crate::linux::{command, on_one_node, printed};
+use crate::linux::{PROGRAM, command, on_one_node, printed};
 use crate::support::{bulk, go, skips_until_night};
 
-const BOLT: &str = "crates/go/tests/bolt";
 const RESTART: &str = r#"{ "restart": 0 }"#;
 const REBOOT: &str = r#"{ "reboot": 0 }"#;
 
@@ -84,14 +83,15 @@ fn views_tell_a_kill_from_a_crash_and_are_the_same_twice() {
 
 #[test]
 fn bolt_loses_no_committed_transaction_unless_it_does_not_sync() {
-    go(BOLT, &format!("run faults.json --seeds 0..{}", bulk(50, 10_000))).ends(0, &["PASS"]);
-    go(BOLT, "run faults.json --seeds 0..20 --mutation no_sync").ends(1, &["panicked: Bolt has"]);
+    let run = |arguments: &str| go(PROGRAM, &format!("run bolt/{arguments}"));
+
+    run(&format!("faults.json --seeds 0..{}", bulk(50, 10_000))).ends(0, &["PASS"]);
+    run("faults.json --seeds 0..20 --mutation no_sync").ends(1, &["panicked: Bolt has"]);
     if !skips_until_night("Bolt without a sync after a kill") {
         let texts = ["/db at offset", "the node was killed, and restarted with it still unsynced"];
-        go(BOLT, "run faults.json --seeds 0..600 --mutation no_sync_at_start").ends(1, &texts);
+        run("faults.json --seeds 0..600 --mutation no_sync_at_start").ends(1, &texts);
     }
 
-    go(BOLT, "run power_loss.json").ends(0, &["PASS"]);
-    go(BOLT, "run power_loss.json --mutation no_sync")
-        .ends(1, &["node 0 crashes", "Bolt has lost a transaction"]);
+    run("power_loss.json").ends(0, &["PASS"]);
+    run("power_loss.json --mutation no_sync").ends(1, &["node 0 crashes", "Bolt has lost a transaction"]);
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"example.com/linux/bolt"
 	"seaworthy/sim"
 )
 
@@ -52,9 +53,16 @@ func init() {
 	early := list(failureOf(os.Stat("settings")), os.Mkdir("d", 0o700), must(os.Getwd()))
 	sim.Register(sim.Program{
 		Name: "linux", Files: sim.CommonFiles, Methods: observedMethods,
-		Status:  func() sim.Status { return sim.Status{} },
-		Propose: func(command string) error { do(command); return sim.ErrNotLeader },
-		Start: func(sim.Node) {
+		Settings: []sim.Setting{{Name: "work", Values: []string{"commands", "bolt"}}},
+		Bugs:     bolt.Bugs,
+		Status:   func() sim.Status { return sim.Status{} },
+		Propose:  func(command string) error { do(command); return sim.ErrNotLeader },
+		Start: func(node sim.Node) {
+			if node.Settings["work"] == "bolt" {
+				go bolt.Run(node)
+				return
+			}
+
 			data, _ := os.ReadFile("/data")
 			fmt.Printf("found [%s] after %v\n", data, early)
 		},

@@ -17,6 +17,12 @@ const keys = 24
 
 var bucketName = []byte("values")
 
+// Bugs are the ways in which [Run] can lose a transaction.
+var Bugs = []sim.Bug{
+	{Name: "no_sync", Description: "Bolt has the option NoSync."},
+	{Name: "no_sync_at_start", Description: "The program does not sync what a killed process has left."},
+}
+
 func check(err error) {
 	if err != nil {
 		panic(err)
@@ -112,24 +118,12 @@ func commit(db *bbolt.DB) (number uint64) {
 	return number
 }
 
-func run(node sim.Node) {
+// Run checks the database, and then commits transactions for ever.
+func Run(node sim.Node) {
 	db := open(node)
 	check(db.View(verify))
 
 	for {
 		sim.Write(sim.Put("committed", sim.Encode(commit(db))))
 	}
-}
-
-func init() {
-	sim.Register(sim.Program{
-		Name: "bolt", Files: sim.CommonFiles,
-		Start:   func(node sim.Node) { go run(node) },
-		Status:  func() sim.Status { return sim.Status{} },
-		Propose: func(string) error { return sim.ErrNotLeader },
-		Bugs: []sim.Bug{
-			{Name: "no_sync", Description: "Bolt has the option NoSync."},
-			{Name: "no_sync_at_start", Description: "The program does not sync what a killed process has left."},
-		},
-	})
 }
