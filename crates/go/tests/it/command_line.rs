@@ -1,7 +1,8 @@
 //! How the command line chooses, names and describes a Go package.
 
-use crate::support::{CommandOutput, Package, go, program, skips_until_night};
-use std::process::Stdio;
+use crate::support::{self, CommandOutput, Package, skips_until_night};
+use std::path::Path;
+use std::process::{Command, Stdio};
 
 /// A Raft that does nothing, unless its bug is switched on.
 const IDLE: &str = r#"//go:build seaworthy
@@ -29,6 +30,22 @@ func init() {
 
 const SCENARIO: &str = r#"{ "name": "short", "nodes": 1, "steps": [{ "sleep": "10ms" }] }"#;
 
+/// The build tag of a user, which one test needs. Go writes the tags into a program, so all tests of
+/// [`IDLE`] set it.
+const TAGS: &str = "-tags=mine";
+
+/// Does the same as [`support::program`], with that tag.
+fn program(directory: impl AsRef<Path>, arguments: &str) -> Command {
+    let mut command = support::program(directory, arguments);
+    command.env("GOFLAGS", TAGS);
+    command
+}
+
+/// Does the same as [`support::go`], with that tag.
+fn go(directory: impl AsRef<Path>, arguments: &str) -> CommandOutput {
+    CommandOutput::of(&mut program(directory, arguments))
+}
+
 /// Returns a directory for one test that is no Go module, with the module of that Raft in `my raft`.
 fn idle(test: &str) -> Package {
     let files = [
@@ -44,7 +61,7 @@ fn idle(test: &str) -> Package {
 #[cfg(unix)]
 fn follow(package: &Package, ran: &CommandOutput, label: &str) -> CommandOutput {
     let line = ran.stdout.lines().find_map(|line| line.strip_prefix(label)).expect("the line is printed");
-    let mut shell = std::process::Command::new("sh");
+    let mut shell = Command::new("sh");
     shell.envs(program("", "").get_envs().filter_map(|(name, value)| Some((name, value?))));
     CommandOutput::of(shell.args(["-c", line]).current_dir(package.path()))
 }
@@ -157,26 +174,11 @@ fn concurrent_first_starts_compile_once_and_a_damaged_cache_is_repaired() {
     assert_eq!(repaired.stdout, again.stdout);
 }
 
-#[test]
-fn an_edit_is_noticed_and_a_campaign_then_starts_again() {
-    let package = idle("edit");
-    let fuzz = || {
-        go(
-            package.path().join("my raft"),
-            "fuzz --mutation dies --seed 1 --runs 2 --jobs 1 --results ../results",
-        )
-    };
-    fuzz().ends(1, &["as requested"]);
-    assert!(!fuzz().ends(1, &["resuming"]).stderr.contains("another build"));
-    package.write("my raft/seaworthy.go", &IDLE.replace("as requested", "as edited"));
-    fuzz().ends(1, &["results of another build", "as edited"]);
-}
-
 #[cfg(unix)]
 #[test]
 fn a_go_in_the_module_cache_and_flags_that_would_change_go_mod_do_no_harm() {
     let package = idle("flags");
-    let installed = CommandOutput::of(std::process::Command::new("go").args(["env", "GOROOT"])).stdout;
+    let installed = CommandOutput::of(Command::new("go").args(["env", "GOROOT"])).stdout;
     let modules = Package::new(&[]);
     let downloaded = modules.path().join("toolchain@v0.0.1");
     std::os::unix::fs::symlink(installed.trim_end(), &downloaded).unwrap();
@@ -184,14 +186,15 @@ fn a_go_in_the_module_cache_and_flags_that_would_change_go_mod_do_no_harm() {
     package.write("my raft/broken.go", "//go:build !mine\n\npackage idle\n\nvar _ int = nil\n");
     let before = package.files();
     let mut command = program(package.path().join("my raft"), "nodes");
-    command.env("GOROOT", downloaded).env("GOMODCACHE", modules.path()).env("GOFLAGS", "-mod=mod -tags=mine");
+    command.env("GOROOT", downloaded).env("GOMODCACHE", modules.path());
+    command.env("GOFLAGS", format!("-mod=mod {TAGS}"));
     CommandOutput::of(&mut command).ends(0, &["idle@3"]);
     assert!(package.files() == before);
 }
 
 #[test]
 fn a_module_that_uses_hashicorp_raft_needs_no_adapter_and_says_so() {
-    go("examples/hashicorp", "nodes")
+    support::go("examples/hashicorp", "nodes")
         .ends(0, &["hashicorp-raft@1.7.3\n", "has no adapter, so hashicorp/raft runs with"]);
 }
 
@@ -219,8 +222,7 @@ fn init_writes_the_module_for_an_editor() {
     }
     assert!(!package.files().keys().any(|path| path.to_string_lossy().ends_with("_test.go")));
     for arguments in ["work init . .seaworthy-go", "vet -tags=seaworthy ."] {
-        CommandOutput::of(std::process::Command::new("go").args(arguments.split(' ')).current_dir(&module))
-            .ends(0, &[]);
+        CommandOutput::of(Command::new("go").args(arguments.split(' ')).current_dir(&module)).ends(0, &[]);
     }
 }
 

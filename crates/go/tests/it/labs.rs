@@ -67,7 +67,9 @@ const INSTALL: &str = r#"{ "name": "install", "nodes": 3, "raft": { "snapshot_af
 #[test]
 fn a_whole_solution_of_any_year_passes_from_any_of_its_folders_and_stays_unchanged() {
     for year in bulk(&[2021, 2025][..], &[2021, 2023, 2025]) {
-        let package = lab("whole", *year, str::to_string);
+        // On 3 or 5 nodes, the solution with faults only polls. The gate has compiled it anyway.
+        let has_faults = bulk(*year == 2021, false);
+        let package = if has_faults { faulty("whole") } else { lab("whole", *year, str::to_string) };
         package.write("install.json", INSTALL);
         let before = package.files();
         let fuzz = |folder: &str| {
@@ -243,8 +245,10 @@ fn a_student_sees_whether_a_fix_has_worked() {
     go(package.path(), "fuzz twice.json --seed 1 --runs 1 --no-shrink").ends(1, &["voted twice"]);
     go(package.path(), "regress .seaworthy").ends(1, &["still there; reproduced"]);
 
-    let fixed = lab("fixed", 2021, str::to_string);
-    std::fs::copy(fixed.path().join(FAULTY), package.path().join(FAULTY)).unwrap();
+    // The fix is the correct solution that other tests have compiled, which has the layout of another year.
+    let fixed = lab("fixed", 2025, str::to_string);
+    std::fs::remove_dir_all(package.path().join("src")).unwrap();
+    std::fs::rename(fixed.path().join("src"), package.path().join("src")).unwrap();
     go(package.path(), "explain").ends(5, &["the code has changed", " regress "]);
     go(package.path(), "regress .seaworthy --nearby 30").ends(0, &["ok  ", "not found in 30 nearby runs\n"]);
 }

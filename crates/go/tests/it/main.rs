@@ -1,14 +1,23 @@
 //! Tests of `seaworthy-go` from outside. They need Go.
 //!
-//! Each distinct Go program costs seconds of compilation, so tests share programs. Equal code is compiled
-//! once, in whichever directory it is. Before you add a program, add a mode to one of these:
+//! Each distinct Go program costs seconds of compilation, so tests share programs. Equal code with equal
+//! build tags is compiled once, in whichever directory it is. A new test should use one of these, with a new
+//! mode if it needs one:
 //!
-//! | program | its mode is chosen by |
-//! |---|---|
-//! | `tests/linux` | the command that a step proposes |
-//! | `tests/promises`, `tests/bolt`, and `edited` in `threaded.rs` | the injected bug |
-//! | `tests/fsm`, and `faulty_stores` in `files.rs` | the option `entries_per_append` |
-//! | `faulty` in `labs.rs` | the size of the cluster |
+//! | program | for tests of | its mode is chosen by |
+//! |---|---|---|
+//! | `tests/linux` | files, sockets, clocks, Bolt | the proposed command; the setting `work` |
+//! | `idle` in `command_line.rs` | the command line, the cache | the injected bug |
+//! | `examples/threaded` | a Raft with an adapter | the injected bug |
+//! | `edited` in `threaded.rs` | a second build of it | the injected bug; `entries_per_append` |
+//! | `tests/promises` | what an adapter declares | the injected bug |
+//! | `examples/hashicorp` | hashicorp/raft | its settings |
+//! | `tests/fsm`, `faulty_stores` in `files.rs` | the user's code in it | `entries_per_append` |
+//! | `faulty` in `labs.rs` | the lab | the size of the cluster |
+//! | `examples/httpstore` | a server and its client | the arguments in its table |
+//!
+//! A program registers before it sees a scenario, so a mode cannot change what it declares. Only a test of
+//! another declaration, layout or build needs a program of its own.
 
 mod clocks;
 mod command_line;

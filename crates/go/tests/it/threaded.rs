@@ -51,23 +51,45 @@ fn the_default_search_finds_and_shrinks_each_bug() {
 /// The bug that only the edited copy declares. No line has it, so it stands for a bug that was fixed.
 const FIXED: &str = "fixed";
 
-/// Returns a copy of the example in which all lines have moved, all timeouts differ, and a candidate prints a
-/// line.
-fn edited() -> Package {
-    let package = Package::named("edited", &[]);
+/// The value of `entries_per_append` with which a candidate of the edited copy panics. The search never draws
+/// it.
+const PANICS: u32 = 101;
+
+/// Writes the files of the example to a package, each after `change`.
+fn copy_to(package: &Package, change: fn(&str) -> String) {
     for path in root().join(THREADED).read_dir().expect("it is there").flatten().map(|entry| entry.path()) {
         let Ok(text) = std::fs::read_to_string(&path) else { continue };
-        let text = text
-            .replace("\nfunc (", "\n\n\nfunc (")
-            .replace("\tn.deadline = ", "\trand.Int()\nn.deadline = ");
-        let text = text.replace(
-            "\tn.observe(n.state.Term + 1)",
-            "println(\"a candidate\")\nn.observe(n.state.Term + 1)",
-        );
-        let text = text.replace("\t{TornRecord, ", &format!("{{{FIXED:?}, \"Nothing.\"}}, {{TornRecord, "));
-        package.write(&path.file_name().unwrap_or_default().to_string_lossy(), &text);
+        package.write(&path.file_name().unwrap_or_default().to_string_lossy(), &change(&text));
     }
-    package
+}
+
+/// Returns a file of the edited copy, in which all lines have moved, all timeouts differ, and a candidate
+/// prints a line.
+fn edited(text: &str) -> String {
+    let campaign = "\tn.observe(n.state.Term + 1)";
+    let panics = format!("if n.config.BatchMax == {PANICS} {{ panic(\"as edited\") }}");
+
+    text.replace("\nfunc (", "\n\n\nfunc (")
+        .replace("\tn.deadline = ", "\trand.Int()\nn.deadline = ")
+        .replace(campaign, &format!("println(\"a candidate\")\n{panics}\n{campaign}"))
+        .replace("\t{TornRecord, ", &format!("{{{FIXED:?}, \"Nothing.\"}}, {{TornRecord, "))
+}
+
+#[test]
+fn an_edit_is_noticed_and_a_campaign_then_starts_again() {
+    let scenario = format!(
+        r#"{{ "name": "s", "nodes": 1, "raft": {{ "entries_per_append": {PANICS} }},
+        "steps": [{{ "sleep": "1s" }}, {{ "assert": "no_leader" }}] }}"#
+    );
+    let package = Package::named("campaign", &[("s.json", &scenario)]);
+    let fuzz = || go(package.path(), "fuzz s.json --seed 1 --runs 2 --jobs 1 --results results");
+
+    copy_to(&package, str::to_string);
+    fuzz().ends(1, &["node 0 leads term 1"]);
+    assert!(!fuzz().ends(1, &["resuming"]).stderr.contains("another build"));
+
+    copy_to(&package, edited);
+    fuzz().ends(1, &["results of another build", "as edited"]);
 }
 
 /// Makes the capsules in a directory inject [`FIXED`] in place of their bug.
@@ -92,7 +114,8 @@ fn fix(directory: &Path) {
 
 #[test]
 fn regress_finds_a_bug_again_after_an_edit_and_not_after_its_fix() {
-    let other = edited();
+    let other = Package::named("edited", &[]);
+    copy_to(&other, edited);
     let bugs = BUGS.iter().map(|(bug, ..)| *bug).filter(|bug| bulk(*bug == "racing_appliers", true));
     for bug in bugs {
         let found = other.path().join(bug);
