@@ -18,7 +18,6 @@ mod tests;
 
 #[doc(hidden)]
 pub use crate::compat::in_capsule::*;
-#[cfg(feature = "campaigns")]
 #[doc(hidden)]
 pub use keep::target;
 pub use keep::{KeepError, keep};
