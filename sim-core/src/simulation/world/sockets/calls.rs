@@ -32,7 +32,7 @@ impl<P: Process> Effects<'_, P> {
         }
     }
 
-    /// Takes an [incoming](super::Event::Incoming) socket out of the backlog.
+    /// Takes an [incoming](crate::tcp::Event::Incoming) socket out of the backlog.
     pub fn accept(&mut self, id: SocketId) {
         if let Some(socket) = self.socket(id).filter(|socket| matches!(socket.phase, Phase::Queued(_))) {
             socket.phase = Phase::Open;
