@@ -29,7 +29,7 @@ impl Artifacts {
         for library in self.of_kind("lib") {
             let is_same_package = |theirs: &&Value| theirs["package_id"] == library["package_id"];
             let builds: Vec<&Value> = other.of_kind("lib").filter(is_same_package).collect();
-            if builds.is_empty() || builds.iter().any(|build| build["filenames"] == library["filenames"]) {
+            if builds.is_empty() || builds.iter().any(|build| hashed_file(build) == hashed_file(library)) {
                 continue;
             }
 
@@ -47,6 +47,12 @@ impl Artifacts {
     fn of_kind(&self, kind: &str) -> impl Iterator<Item = &Value> {
         self.0.iter().filter(move |artifact| artifact["target"]["kind"][0] == kind)
     }
+}
+
+/// Returns the file whose name differs for each build of a library. The first has no hash in its name if the
+/// command has selected the library itself.
+fn hashed_file(library: &Value) -> Option<&Value> {
+    library["filenames"].as_array()?.last()
 }
 
 fn features(artifact: &Value) -> BTreeSet<&str> {
@@ -88,8 +94,9 @@ mod tests {
         let first = parse(&["shared", "serde", "runner", "unused"].map(|name| artifact(name, "lib", name)));
         let mut serde = artifact("serde", "lib", "serde-2");
         serde["features"] = json!(["rc", "std"]);
-        let second =
-            parse(&[artifact("shared", "lib", "shared"), serde, artifact("runner", "lib", "runner-2")]);
+        let mut selected = artifact("shared", "lib", "shared");
+        selected["filenames"] = json!(["without a hash", "shared"]);
+        let second = parse(&[selected, serde, artifact("runner", "lib", "runner-2")]);
 
         assert_eq!(first.compiled_again_in(&second), ["serde, for the features rc", "runner"]);
         assert!(first.compiled_again_in(&first).is_empty());
