@@ -22,10 +22,13 @@ fn clone_with(files: &[(&str, &str)]) -> TempDir {
     clone
 }
 
-fn mirror(clone: &TempDir, copy: &TempDir) {
+fn succeeds(clone: &Path, copy: &Path) -> bool {
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../.ci/mirror");
-    let status = Command::new(script).arg(clone.path()).arg(copy.path()).status();
-    assert!(status.expect("the script starts").success());
+    Command::new(script).arg(clone).arg(copy).status().expect("the script starts").success()
+}
+
+fn mirror(clone: &TempDir, copy: &TempDir) {
+    assert!(succeeds(clone.path(), copy.path()));
 }
 
 fn modified(path: PathBuf) -> SystemTime {
@@ -68,4 +71,14 @@ fn only_a_file_that_differs_gets_a_new_time() {
 
     assert!(modified(in_copy("same")) <= built);
     assert!(modified(in_copy("edited")) > built);
+}
+
+#[test]
+fn a_clone_in_the_copy_is_refused_and_keeps_its_files() {
+    let copy = clone_with(&[("clone/file", "1")]);
+    let clone = copy.path().join("clone");
+
+    assert!(!succeeds(&clone, copy.path()));
+    assert!(!succeeds(&clone, &clone));
+    assert!(clone.join("file").exists());
 }
