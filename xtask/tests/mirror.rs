@@ -82,3 +82,13 @@ fn a_clone_in_the_copy_is_refused_and_keeps_its_files() {
     assert!(!succeeds(&clone, &clone));
     assert!(clone.join("file").exists());
 }
+
+#[test]
+fn a_cache_in_the_clone_is_not_mirrored() {
+    let clone = clone_with(&[("file", "1"), (".cache/copy/old", "2"), (".cache/target/built", "3")]);
+    let copy = clone.path().join(".cache/copy");
+
+    assert!(succeeds(clone.path(), &copy));
+    assert!(copy.join("file").exists());
+    assert!(!copy.join(".cache").exists());
+}
