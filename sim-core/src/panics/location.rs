@@ -7,6 +7,7 @@
 const PACKAGES: [(&str, &str); 26] = [
     ("raft-node", "raft-node/"),
     ("seaworthy", ""),
+    ("seaworthy-binary", "crates/binary/"),
     ("seaworthy-checker", "crates/checker/"),
     ("seaworthy-cli", "crates/cli/"),
     ("seaworthy-debug", "crates/debug/"),
@@ -15,8 +16,10 @@ const PACKAGES: [(&str, &str); 26] = [
     ("seaworthy-fuzz", "crates/fuzz/"),
     ("seaworthy-go-host", "crates/go-host/"),
     ("seaworthy-import", "crates/import/"),
+    ("seaworthy-kernel", "crates/kernel/"),
     ("seaworthy-kv", "crates/kv/"),
     ("seaworthy-linux", "crates/linux/"),
+    ("seaworthy-native", "crates/native/"),
     ("seaworthy-node", "crates/node/"),
     ("seaworthy-operate", "crates/operate/"),
     ("seaworthy-outcome", "crates/outcome/"),
@@ -29,6 +32,7 @@ const PACKAGES: [(&str, &str); 26] = [
     ("seaworthy-score", "crates/score/"),
     ("seaworthy-server", "crates/server/"),
     ("seaworthy-text", "crates/text/"),
+    ("seaworthy-trap", "crates/trap/"),
     ("seaworthy-view", "crates/view/"),
     ("sim-core", "sim-core/"),
 ];

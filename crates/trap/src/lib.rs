@@ -1,0 +1,51 @@
+//! Runs machine code in a process of its own, and stops it at every system call. This is the only crate with
+//! `unsafe` code. It must not know what a system call means, or what a program is.
+//!
+//! # The model
+//!
+//! A [`Process`] is an empty address space with one real thread. Its owner maps code into it, and calls
+//! [`Process::run`] with the registers of a thread. The code runs at full speed until it makes a system call
+//! or faults, and `run` returns the registers. The call itself never reaches Linux. The owner and the process
+//! take turns, so several threads of a guest are only several [`Context`]s.
+//!
+//! The process contains no runtime and no library, only the *stub*: a page of assembly above [`GUEST_END`].
+//! Linux turns each call into a signal (*syscall user dispatch*, since 5.11), and the stub's handler hands
+//! over the turn. The stub also makes the few real calls that the owner needs, such as `mmap`.
+//!
+//! # What keeps a guest from the real machine
+//!
+//! - The dispatch stops every call outside the stub.
+//! - Below it, a seccomp filter stops every call except the stub's own. Those cannot create a socket, open a
+//!   file for writing, or write to a descriptor.
+//! - Linux kills every such process when its owner ends, also by SIGKILL.
+//!
+//! This prevents accidents. It is no sandbox for hostile code, which could jump into the stub.
+//!
+//! | module | job |
+//! |---|---|
+//! | `process` | runs, copies and maps a process |
+//! | `origin` | the first process, of which all others are copies |
+//! | `child` | the turns with one real process, its memory and its end |
+//! | `context` | registers, and the signal frame that carries them |
+//! | `control`, `stub`, `filter` | the memory that both sides share; the assembly; the seccomp filter |
+//! | `affinity` | keeps both sides on one core |
+
+#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+
+mod affinity;
+mod child;
+mod context;
+mod control;
+mod error;
+mod filter;
+mod origin;
+mod process;
+mod stub;
+#[cfg(test)]
+mod tests;
+
+pub use context::{Context, Registers, Vectors};
+pub use control::{GUEST_END, SharedClock};
+pub use error::HostError;
+pub use process::{Backing, Process, Stop};
+pub use stub::{ClockCode, clock_code};
