@@ -1,0 +1,191 @@
+//! The system calls that map, move and protect memory.
+
+use super::super::Current;
+use super::super::call::{Call, Incomplete, PAGE, Result, TRANSFER_MAX, fail_if, size};
+use super::regions::{Contents, Region};
+use super::space::READ_WRITE;
+use super::{ADDRESS_MIN, MAPPINGS, page_end, page_start};
+use core::ops::Range;
+use seaworthy_trap::GUEST_END;
+use syscalls::{Errno, Sysno};
+
+const PROTECTIONS: i32 = READ_WRITE | libc::PROT_EXEC;
+
+/// The largest writable mapping without `MAP_NORESERVE`. Linux refuses one that is far beyond its memory.
+const COMMITTED_MAX: u64 = 1 << 40;
+
+/// The addresses of `MAP_32BIT`.
+const LOW_MAPPINGS: Range<u64> = 1 << 30..1 << 31;
+
+/// The last advice of `madvise` that Linux knows.
+const ADVICE_MAX: i32 = 25;
+
+/// Returns the pages from an address that must begin one, up to the end of the guest's addresses.
+fn pages(address: u64, length: u64) -> Result<Range<u64>> {
+    fail_if(!address.is_multiple_of(PAGE), Errno::EINVAL)?;
+    let end = address.saturating_add(page_end(length));
+    fail_if(end > GUEST_END, Errno::ENOMEM)?;
+    Ok(address..end)
+}
+
+impl Current<'_> {
+    pub(in super::super) fn memory_call(&mut self, call: &Call) -> Option<Result> {
+        let address = call.word(0);
+        let length = call.word(1);
+        Some(match call.number {
+            Sysno::mmap => self.map(call),
+            Sysno::munmap => self.unmap(address, length),
+            Sysno::mprotect => self.protect(address, length, call.int(2)),
+            Sysno::mremap => self.remap(address, length, call.word(2), call.int(3), call.word(4)),
+            Sysno::brk => self.set_heap_end(address),
+            Sysno::madvise => self.advise(address, length, call.int(2)),
+            Sysno::mincore => self.report_residence(address, length, call.word(2)),
+            Sysno::msync => self.mapped_pages(address, length).and(Ok(0)),
+            // Nothing is ever swapped out.
+            Sysno::mlock | Sysno::mlock2 | Sysno::munlock | Sysno::mlockall | Sysno::munlockall => Ok(0),
+            _ => return None,
+        })
+    }
+
+    fn mapped_pages(&mut self, address: u64, length: u64) -> Result<Range<u64>> {
+        let range = pages(address, length)?;
+        fail_if(!self.space().regions.is_mapped(&range), Errno::ENOMEM)?;
+        Ok(range)
+    }
+
+    fn map(&mut self, call: &Call) -> Result {
+        let length = call.word(1);
+        let protection = call.int(2) & PROTECTIONS;
+        let flags = call.int(3);
+        let offset = call.word(5);
+        fail_if(length == 0 || !offset.is_multiple_of(PAGE), Errno::EINVAL)?;
+        fail_if(flags & (libc::MAP_SHARED | libc::MAP_PRIVATE) == 0, Errno::EINVAL)?;
+        fail_if(flags & libc::MAP_HUGETLB != 0, Errno::ENOMEM)?;
+
+        let range = self.place(call.word(0), length, flags)?;
+        let start = range.start;
+        let is_shared = flags & libc::MAP_SHARED != 0;
+        if flags & libc::MAP_ANONYMOUS == 0 {
+            return self.map_file(call.int(4), range, protection, is_shared, offset).and(Ok(start));
+        }
+
+        let is_committed = protection & libc::PROT_WRITE != 0 && flags & libc::MAP_NORESERVE == 0;
+        fail_if(is_committed && length > COMMITTED_MAX, Errno::ENOMEM)?;
+        let contents = if is_shared { Contents::Shared } else { Contents::Private };
+        self.space().map(Region { range, protection, contents }).and(Ok(start))
+    }
+
+    /// Chooses the addresses of a new mapping.
+    fn place(&mut self, wish: u64, length: u64, flags: i32) -> Result<Range<u64>> {
+        let regions = &self.space().regions;
+        if flags & (libc::MAP_FIXED | libc::MAP_FIXED_NOREPLACE) != 0 {
+            let range = pages(wish, length)?;
+            fail_if(wish < ADDRESS_MIN, Errno::EPERM)?;
+            fail_if(flags & libc::MAP_FIXED_NOREPLACE != 0 && !regions.is_free(&range), Errno::EEXIST)?;
+            return Ok(range);
+        }
+
+        match pages(page_start(wish), length) {
+            Ok(range) if range.start >= ADDRESS_MIN && regions.is_free(&range) => Ok(range),
+            _ => {
+                let within = if flags & libc::MAP_32BIT != 0 { LOW_MAPPINGS } else { MAPPINGS };
+                Ok(regions.find_free(page_end(length), within).ok_or(Errno::ENOMEM)?)
+            }
+        }
+    }
+
+    fn unmap(&mut self, address: u64, length: u64) -> Result {
+        fail_if(length == 0, Errno::EINVAL)?;
+        let range = pages(address, length).or(Err(Errno::EINVAL))?;
+        self.space().unmap(range).and(Ok(0))
+    }
+
+    fn protect(&mut self, address: u64, length: u64, protection: i32) -> Result {
+        fail_if(protection & !(PROTECTIONS | libc::PROT_GROWSDOWN) != 0, Errno::EINVAL)?;
+        let range = self.mapped_pages(address, length)?;
+        if !range.is_empty() {
+            self.space().protect(range, protection & PROTECTIONS)?;
+        }
+        Ok(0)
+    }
+
+    fn remap(&mut self, address: u64, old_length: u64, new_length: u64, flags: i32, wish: u64) -> Result {
+        let may_move = flags & libc::MREMAP_MAYMOVE != 0;
+        let is_fixed = flags & libc::MREMAP_FIXED != 0;
+        fail_if(flags & !(libc::MREMAP_MAYMOVE | libc::MREMAP_FIXED) != 0, Errno::EINVAL)?;
+        fail_if(old_length == 0 || new_length == 0 || (is_fixed && !may_move), Errno::EINVAL)?;
+        let old = pages(address, old_length)?;
+        fail_if(!self.space().regions.is_mapped(&old), Errno::EFAULT)?;
+
+        let kept = address..address + page_end(old_length.min(new_length));
+        let in_place = pages(address, new_length).ok();
+        let new = match in_place {
+            _ if is_fixed => self.place(wish, new_length, libc::MAP_FIXED)?,
+            Some(new) if new.end <= old.end || self.space().regions.is_free(&(old.end..new.end)) => new,
+            _ if may_move => self.place(0, new_length, 0)?,
+            _ => return Err(Errno::ENOMEM.into()),
+        };
+        fail_if(is_fixed && new.start < old.end && old.start < new.end, Errno::EINVAL)?;
+
+        if kept.end < old.end {
+            self.space().unmap(kept.end..old.end)?;
+        }
+        if new.start != address {
+            self.space().move_to(&kept, new.start)?;
+        }
+        self.extend_mapping(new.start + (kept.end - kept.start)..new.end).and(Ok(new.start))
+    }
+
+    /// Continues the region that ends where a range begins.
+    fn extend_mapping(&mut self, range: Range<u64>) -> Result<()> {
+        if range.is_empty() {
+            return Ok(());
+        }
+
+        let mut region = self.space().regions.at(range.start - 1).expect("the old pages are mapped").clone();
+        match &mut region.contents {
+            Contents::File { offset, .. } => *offset += range.start - region.range.start,
+            Contents::Shared => return Err(Incomplete::lacks("enlarges shared memory without a file")),
+            Contents::Private | Contents::Heap | Contents::Stack => {}
+        }
+        self.space().map(Region { range, ..region })
+    }
+
+    fn set_heap_end(&mut self, end: u64) -> Result {
+        let space = self.space();
+        let old = page_end(space.heap.end);
+        let new = page_end(end);
+        if end < space.heap.start || new > MAPPINGS.end || (new > old && !space.regions.is_free(&(old..new)))
+        {
+            return Ok(space.heap.end);
+        }
+
+        if new > old {
+            space.map(Region { range: old..new, protection: READ_WRITE, contents: Contents::Heap })?;
+        } else if new < old {
+            space.unmap(new..old)?;
+        }
+        space.heap.end = end;
+        Ok(end)
+    }
+
+    fn advise(&mut self, address: u64, length: u64, advice: i32) -> Result {
+        // A program that relies on the first finds out whether it works by trying a wrong advice.
+        fail_if(advice == libc::MADV_WIPEONFORK || !(0..=ADVICE_MAX).contains(&advice), Errno::EINVAL)?;
+        let range = self.mapped_pages(address, length)?;
+
+        // Linux may drop freed pages at any time, so we always do it at once.
+        if matches!(advice, libc::MADV_DONTNEED | libc::MADV_FREE) && !range.is_empty() {
+            self.space().real()?.discard(range)?;
+        }
+        Ok(0)
+    }
+
+    /// Says that every page is in memory, because the real machine decides which are.
+    fn report_residence(&mut self, address: u64, length: u64, result: u64) -> Result {
+        let range = self.mapped_pages(address, length)?;
+        let count = (range.end - range.start) / PAGE;
+        fail_if(count > TRANSFER_MAX, Errno::EAGAIN)?;
+        self.write_bytes(result, &vec![1; size(count)]).and(Ok(0))
+    }
+}

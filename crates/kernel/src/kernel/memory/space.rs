@@ -1,0 +1,157 @@
+//! An address space: a real process, and the map of its memory.
+
+use super::super::call::{Incomplete, Result, size};
+use super::super::processor::HALT;
+use super::regions::{Contents, Region, Regions};
+use crate::image::Image;
+use core::ops::Range;
+use seaworthy_trap::{Backing, Process};
+use std::sync::{Mutex, PoisonError};
+
+pub(super) const READ_WRITE: i32 = libc::PROT_READ | libc::PROT_WRITE;
+
+#[derive(Debug)]
+pub(in super::super) struct AddressSpace {
+    /// The real process, or why a copy has none. Only a copy needs the lock.
+    real: Mutex<core::result::Result<Process, String>>,
+    pub(in super::super) regions: Regions,
+    /// The addresses that `brk` has given out. The end need not be that of a page.
+    pub(super) heap: Range<u64>,
+    /// Whether the real processor lets `cpuid` run, so that it must be patched.
+    patches_cpuid: bool,
+}
+
+impl Clone for AddressSpace {
+    fn clone(&self) -> Self {
+        let mut copy = self.fork();
+        if self.has_shared_memory() {
+            copy.real = Mutex::new(Err("a machine whose programs share memory cannot be copied".into()));
+        }
+        copy
+    }
+}
+
+impl AddressSpace {
+    pub(super) fn new(traps_cpuid: bool) -> Result<Self> {
+        let mut real = Process::new()?;
+        let patches_cpuid = !(traps_cpuid && real.trap_cpuid());
+        Ok(Self { real: Mutex::new(Ok(real)), regions: Regions::default(), heap: 0..0, patches_cpuid })
+    }
+
+    /// Returns a copy that shares only the regions that are marked so. If it fails, the copy says so when it runs.
+    pub(super) fn fork(&self) -> Self {
+        let real = match &mut *self.real.lock().unwrap_or_else(PoisonError::into_inner) {
+            Ok(real) => real.fork().map_err(|error| error.to_string()),
+            Err(why) => Err(why.clone()),
+        };
+        Self { real: Mutex::new(real), regions: self.regions.clone(), heap: self.heap.clone(), ..*self }
+    }
+
+    pub(super) fn has_shared_memory(&self) -> bool {
+        self.regions.iter().any(|region| matches!(region.contents, Contents::Shared))
+    }
+
+    pub(in super::super) fn real(&mut self) -> Result<&mut Process> {
+        let real = self.real.get_mut().unwrap_or_else(PoisonError::into_inner);
+        real.as_mut().map_err(|why| Incomplete::Unsupported(why.clone()))
+    }
+
+    /// Reads up to the first page that the program may not read. Returns the number of bytes.
+    pub(in super::super) fn read(&self, address: u64, bytes: &mut [u8]) -> usize {
+        let real = self.real.lock().unwrap_or_else(PoisonError::into_inner);
+        real.as_ref().map_or(0, |real| real.read(address, bytes))
+    }
+
+    /// Writes up to the first page that the program may not write. Returns the number of bytes.
+    pub(in super::super) fn write(&mut self, address: u64, bytes: &[u8]) -> usize {
+        self.real().map_or(0, |real| real.write(address, bytes))
+    }
+
+    /// Writes to mapped memory, whatever its protection is.
+    pub(in super::super) fn patch(&mut self, address: u64, bytes: &[u8]) -> Result<()> {
+        let written = self.write(address, bytes);
+        if written == bytes.len() {
+            return Ok(());
+        }
+
+        let pages = super::page_start(address)..super::page_end(address + bytes.len() as u64);
+        self.real()?.protect(pages.clone(), READ_WRITE)?;
+        self.write(address, bytes);
+
+        let overlaps = |region: &&Region| region.range.start < pages.end && pages.start < region.range.end;
+        let regions: Vec<Region> = self.regions.iter().filter(overlaps).cloned().collect();
+        for Region { range, protection, .. } in regions {
+            self.real()?.protect(range.start.max(pages.start)..range.end.min(pages.end), protection)?;
+        }
+        Ok(())
+    }
+
+    /// Maps a region in place of what its range had.
+    pub(in super::super) fn map(&mut self, region: Region) -> Result<()> {
+        let range = region.range.clone();
+        match &region.contents {
+            Contents::Shared => self.real()?.map(range, region.protection, Backing::SharedZeros)?,
+            Contents::File { image, offset, .. } => {
+                self.map_image(range, region.protection, image, *offset)?
+            }
+            Contents::Private | Contents::Heap | Contents::Stack => {
+                self.real()?.map(range, region.protection, Backing::Zeros)?;
+            }
+        }
+        self.regions.insert(region);
+        Ok(())
+    }
+
+    fn map_image(&mut self, range: Range<u64>, protection: i32, image: &Image, offset: u64) -> Result<()> {
+        let in_file = offset..offset.saturating_add(range.end - range.start);
+        let patches: Vec<u64> = match &image.binary {
+            Ok(binary) if self.patches_cpuid && protection & libc::PROT_EXEC != 0 => {
+                binary.cpuid_offsets().iter().copied().filter(|position| in_file.contains(position)).collect()
+            }
+            _ => Vec::new(),
+        };
+
+        let must_write = image.real_path.is_none() || !patches.is_empty();
+        let backing =
+            image.real_path.as_deref().map_or(Backing::Zeros, |path| Backing::File { path, offset });
+        self.real()?.map(range.clone(), if must_write { READ_WRITE } else { protection }, backing)?;
+
+        if image.real_path.is_none() {
+            let [start, end] = [in_file.start, in_file.end].map(|position| size(position.min(image.size)));
+            self.write(range.start, &image.bytes()[start..end]);
+        }
+        for position in patches {
+            self.write(range.start + (position - offset), &[HALT]);
+        }
+        if must_write {
+            self.real()?.protect(range, protection)?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn unmap(&mut self, range: Range<u64>) -> Result<()> {
+        if !self.regions.remove(&range).is_empty() {
+            self.real()?.unmap(range)?;
+        }
+        Ok(())
+    }
+
+    /// Changes the protection of a range that is mapped.
+    pub(super) fn protect(&mut self, range: Range<u64>, protection: i32) -> Result<()> {
+        for region in self.regions.within(&range) {
+            region.protection = protection;
+        }
+        Ok(self.real()?.protect(range, protection)?)
+    }
+
+    /// Moves the memory of a range that is mapped, in place of what its target had.
+    pub(super) fn move_to(&mut self, range: &Range<u64>, target: u64) -> Result<()> {
+        for region in self.regions.remove(range) {
+            let moved = |address: u64| address - range.start + target;
+            let new_range = moved(region.range.start)..moved(region.range.end);
+            self.real()?.move_to(region.range.clone(), new_range.start)?;
+            self.regions.insert(Region { range: new_range, ..region });
+        }
+        Ok(())
+    }
+}

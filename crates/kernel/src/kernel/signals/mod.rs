@@ -1,0 +1,326 @@
+//! Signals: who gets one, and what it does.
+//!
+//! A signal is pending until a thread that does not block it computes again. If several threads could take a
+//! signal for their process, the first to run does. Two equal signals that are pending count as one, also those
+//! for real time. No process can be stopped: use the fault `pause`.
+
+mod calls;
+mod frames;
+
+use super::call::{Incomplete, Result, fail_if, word};
+use super::identity::USER;
+use super::tasks::{End, Thread};
+use super::{Current, Kernel, TaskId};
+use core::fmt;
+use frames::SignalStack;
+use seaworthy_trap::Vectors;
+use std::collections::BTreeMap;
+use syscalls::Errno;
+
+/// The names of the signals from 1 on, without `SIG`.
+const NAMES: [&str; 31] = [
+    "HUP", "INT", "QUIT", "ILL", "TRAP", "ABRT", "BUS", "FPE", "KILL", "USR1", "SEGV", "USR2", "PIPE",
+    "ALRM", "TERM", "STKFLT", "CHLD", "CONT", "STOP", "TSTP", "TTIN", "TTOU", "URG", "XCPU", "XFSZ",
+    "VTALRM", "PROF", "WINCH", "IO", "PWR", "SYS",
+];
+
+/// The number of a signal, from 1 to 64.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Signal(i32);
+
+impl Signal {
+    pub(super) const ALARM: Self = Self(libc::SIGALRM);
+    pub(super) const CHILD: Self = Self(libc::SIGCHLD);
+    pub(super) const PIPE: Self = Self(libc::SIGPIPE);
+    const SEGMENTATION_FAULT: Self = Self(libc::SIGSEGV);
+
+    /// The signals that no program can block or catch.
+    const UNBLOCKABLE: u64 = Self(libc::SIGKILL).bit() | Self(libc::SIGSTOP).bit();
+
+    pub(super) fn new(number: i32) -> Result<Self> {
+        fail_if(!(1..=64).contains(&number), Errno::EINVAL).and(Ok(Self(number)))
+    }
+
+    pub(super) const fn number(self) -> i32 {
+        self.0
+    }
+
+    /// Returns its bit in a set of signals.
+    const fn bit(self) -> u64 {
+        1 << (self.0 - 1)
+    }
+
+    const fn is_ignored_by_default(self) -> bool {
+        matches!(self.0, libc::SIGCHLD | libc::SIGCONT | libc::SIGURG | libc::SIGWINCH)
+    }
+
+    const fn stops_by_default(self) -> bool {
+        matches!(self.0, libc::SIGSTOP | libc::SIGTSTP | libc::SIGTTIN | libc::SIGTTOU)
+    }
+}
+
+impl fmt::Display for Signal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match NAMES.get(self.0.cast_unsigned() as usize - 1) {
+            Some(name) => write!(f, "SIG{name}"),
+            None => write!(f, "signal {}", self.0),
+        }
+    }
+}
+
+/// Who gets a signal.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Target {
+    Process(TaskId),
+    Thread(TaskId),
+}
+
+/// Why a signal is sent: the rest of its `siginfo_t`.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Cause {
+    Kernel,
+    Sent { code: i32, sender: TaskId, value: u64 },
+    Timer { timer: i32, value: u64 },
+    Child { child: TaskId, end: End },
+    Fault { code: i32, address: u64 },
+}
+
+impl Cause {
+    /// Returns the `siginfo_t` of a signal with this cause.
+    pub(super) fn info(self, signal: Signal) -> [u64; 16] {
+        let (code, first, second) = match self {
+            Self::Kernel => (libc::SI_KERNEL, 0, 0),
+            Self::Sent { code, sender, value } => (code, sender.word() | USER << 32, value),
+            Self::Timer { timer, value } => (libc::SI_TIMER, word(timer), value),
+            Self::Child { child, end: End::Exited(status) } => {
+                (libc::CLD_EXITED, child.word() | USER << 32, status.into())
+            }
+            Self::Child { child, end: End::Killed(by) } => {
+                (libc::CLD_KILLED, child.word() | USER << 32, word(by.0))
+            }
+            Self::Fault { code, address } => (code, address, 0),
+        };
+
+        let mut words = [0; 16];
+        words[..4].copy_from_slice(&[word(signal.0), code.cast_unsigned().into(), first, second]);
+        words
+    }
+}
+
+/// The signals that wait for a thread or a process.
+#[derive(Clone, Debug, Default)]
+struct Pending(BTreeMap<Signal, Cause>);
+
+impl Pending {
+    fn set(&self) -> u64 {
+        self.0.keys().fold(0, |set, signal| set | signal.bit())
+    }
+
+    fn first_in(&self, set: u64) -> Option<Signal> {
+        self.0.keys().copied().find(|signal| set & signal.bit() != 0)
+    }
+}
+
+/// What a process does at a signal: the fields of a `sigaction`.
+#[derive(Clone, Copy, Debug, Default)]
+struct Action {
+    handler: u64,
+    flags: u64,
+    restorer: u64,
+    mask: u64,
+}
+
+impl Action {
+    /// The two values of `handler` that are no address.
+    const DEFAULT: u64 = 0;
+    const IGNORE: u64 = 1;
+
+    fn has(&self, flag: i32) -> bool {
+        self.flags & u64::from(flag.cast_unsigned()) != 0
+    }
+
+    const fn ignores(&self, signal: Signal) -> bool {
+        self.handler == Self::IGNORE || (self.handler == Self::DEFAULT && signal.is_ignored_by_default())
+    }
+}
+
+/// What a process knows about signals.
+#[derive(Clone, Debug, Default)]
+pub(super) struct ProcessSignals {
+    actions: BTreeMap<Signal, Action>,
+    pending: Pending,
+}
+
+impl ProcessSignals {
+    fn action(&self, signal: Signal) -> Action {
+        self.actions.get(&signal).copied().unwrap_or_default()
+    }
+
+    /// Returns what a child begins with.
+    pub(super) fn for_child(&self) -> Self {
+        Self { actions: self.actions.clone(), pending: Pending::default() }
+    }
+
+    /// Forgets the handlers, whose code is gone.
+    pub(super) fn forget_handlers(&mut self) {
+        self.actions.retain(|_, action| action.handler == Action::IGNORE);
+    }
+
+    /// Returns whether the process has said that it will not wait for its children.
+    pub(super) fn abandons_children(&self) -> bool {
+        let action = self.action(Signal::CHILD);
+        action.handler == Action::IGNORE || action.has(libc::SA_NOCLDWAIT)
+    }
+}
+
+/// What a thread knows about signals.
+#[derive(Clone, Debug, Default)]
+pub(super) struct ThreadSignals {
+    /// The signals that it blocks.
+    mask: u64,
+    /// Its usual mask, while a call waits with another one.
+    saved_mask: Option<u64>,
+    pending: Pending,
+    stack: SignalStack,
+    /// The vector registers that each handler has interrupted, by the address of its frame.
+    interrupted: BTreeMap<u64, Vectors>,
+}
+
+impl ThreadSignals {
+    /// Returns what a new thread begins with. That of a new process also has the stack and the frames.
+    pub(super) fn for_child(&self, is_process: bool) -> Self {
+        let inherited = if is_process { self.clone() } else { Self::default() };
+        Self { mask: self.mask, pending: Pending::default(), ..inherited }
+    }
+
+    /// Forgets the stack and the frames, whose memory is gone.
+    pub(super) fn forget_handlers(&mut self) {
+        self.stack = SignalStack::default();
+        self.interrupted.clear();
+    }
+
+    /// Ends the effect of [`Current::mask_during_call`].
+    pub(super) fn restore_mask(&mut self) {
+        self.mask = self.saved_mask.take().unwrap_or(self.mask);
+    }
+}
+
+impl Kernel {
+    /// Sends SIGTERM to the first program.
+    pub fn terminate(&mut self) {
+        let cause = Cause::Sent { code: libc::SI_USER, sender: TaskId::INIT, value: 0 };
+        self.send_signal(Target::Process(TaskId::FIRST), Signal(libc::SIGTERM), cause);
+    }
+
+    /// Makes a signal pending, unless its target ignores it or has ended.
+    pub(super) fn send_signal(&mut self, target: Target, signal: Signal, cause: Cause) {
+        let (Target::Process(id) | Target::Thread(id)) = target;
+        let thread = self.threads.get_mut(&id);
+        let process_id = thread.as_ref().map_or(id, |thread| thread.process);
+        let Some(process) = self.processes.get_mut(&process_id) else { return };
+
+        // A signal that is blocked may get a handler before it is delivered.
+        let is_blocked = thread.as_ref().is_some_and(|thread| thread.signals.mask & signal.bit() != 0);
+        if process.signals.action(signal).ignores(signal) && !is_blocked {
+            return;
+        }
+
+        let pending = match (target, thread) {
+            (Target::Process(_), _) => &mut process.signals.pending,
+            (Target::Thread(_), Some(thread)) => &mut thread.signals.pending,
+            (Target::Thread(_), None) => return,
+        };
+        pending.0.entry(signal).or_insert(cause);
+        self.note_change();
+    }
+
+    /// Returns the signal that a thread would handle next.
+    pub(super) fn next_signal(&self, thread: &Thread) -> Option<Signal> {
+        let open = !thread.signals.mask;
+        let of_process = || self.processes[&thread.process].signals.pending.first_in(open);
+        thread.signals.pending.first_in(open).or_else(of_process)
+    }
+}
+
+impl Current<'_> {
+    /// Returns whether a signal waits that this thread does not block.
+    pub(super) fn has_signal(&self) -> bool {
+        self.kernel.next_signal(&self.kernel.threads[&self.thread]).is_some()
+    }
+
+    /// Returns whether the next signal lets a call begin again.
+    pub(super) fn next_signal_restarts(&mut self) -> bool {
+        let Some(signal) = self.kernel.next_signal(&self.kernel.threads[&self.thread]) else { return true };
+        let action = self.process().signals.action(signal);
+        action.ignores(signal) || action.has(libc::SA_RESTART)
+    }
+
+    /// Returns the set of the signals that wait for this thread or its process.
+    pub(super) fn pending_signals(&mut self) -> u64 {
+        self.thread().signals.pending.set() | self.process().signals.pending.set()
+    }
+
+    /// Removes and returns a pending signal of a set, whether the thread blocks it or not.
+    pub(super) fn take_signal(&mut self, set: u64) -> Option<(Signal, Cause)> {
+        let take = |pending: &mut Pending| pending.0.remove_entry(&pending.first_in(set)?);
+        take(&mut self.thread().signals.pending).or_else(|| take(&mut self.process().signals.pending))
+    }
+
+    /// Sends a signal to this thread, such as SIGPIPE after a write.
+    pub(super) fn raise(&mut self, signal: Signal) {
+        let cause = Cause::Sent { code: libc::SI_USER, sender: self.process, value: 0 };
+        self.kernel.send_signal(Target::Thread(self.thread), signal, cause);
+    }
+
+    /// Blocks the set of signals at an address until this call returns, as `ppoll` does. Null changes nothing.
+    pub(super) fn mask_during_call(&mut self, address: u64) -> Result<()> {
+        if address != 0 && !self.thread().attempt.is_repeated {
+            let [mask] = self.read_words(address)?;
+            let signals = &mut self.thread().signals;
+            signals.saved_mask = Some(signals.mask);
+            signals.mask = mask & !Signal::UNBLOCKABLE;
+        }
+        Ok(())
+    }
+
+    /// Acts on the signals that the thread does not block, before it computes.
+    pub(super) fn deliver_signals(&mut self) -> Result<()> {
+        loop {
+            let open = !self.thread().signals.mask;
+            let Some((signal, cause)) = self.take_signal(open) else { break };
+            let action = self.process().signals.action(signal);
+            if !action.ignores(signal) {
+                self.deliver(signal, cause, action)?;
+            }
+        }
+        self.thread().signals.restore_mask();
+        Ok(())
+    }
+
+    /// Acts on a fault of the thread. One that it blocks or ignores ends the process.
+    pub(super) fn raise_fault(&mut self, number: i32, code: i32, address: u64) -> Result<()> {
+        let signal = Signal(number);
+        let action = self.process().signals.action(signal);
+        if action.ignores(signal) || self.thread().signals.mask & signal.bit() != 0 {
+            return Err(self.end_process(End::Killed(signal)));
+        }
+        self.deliver(signal, Cause::Fault { code, address }, action)
+    }
+
+    fn deliver(&mut self, signal: Signal, cause: Cause, action: Action) -> Result<()> {
+        if action.handler == Action::DEFAULT && signal.stops_by_default() {
+            return Err(Incomplete::lacks(format_args!("stops a process with {signal}")));
+        }
+        if action.handler == Action::DEFAULT {
+            return Err(self.end_process(End::Killed(signal)));
+        }
+
+        if action.has(libc::SA_RESETHAND) {
+            self.process().signals.actions.remove(&signal);
+        }
+        match self.enter_handler(signal, cause, action) {
+            Err(Incomplete::Failed(_)) => Err(self.end_process(End::Killed(Signal::SEGMENTATION_FAULT))),
+            result => result,
+        }
+    }
+}

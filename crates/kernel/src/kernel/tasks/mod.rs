@@ -1,0 +1,217 @@
+//! Threads and processes: their state, and the calls that only read or set it.
+//!
+//! The machine ends when its first process does, as a container does. So a server must not make itself a daemon.
+
+mod clone;
+mod exec;
+mod exit;
+mod futex;
+
+pub(super) use exit::End;
+
+use super::call::{Attempt, Call, Incomplete, Result, Wait, fail_if};
+use super::identity::Limits;
+use super::memory::SpaceId;
+use super::signals::{ProcessSignals, Signal, ThreadSignals};
+use super::stalls::ThreadStall;
+use super::time::Timers;
+use super::{Current, TaskId};
+use futex::FutexWait;
+use seaworthy_trap::Context;
+use syscalls::{Errno, Sysno};
+
+const ARCH_SET_FS: i32 = 0x1002;
+const ARCH_GET_FS: i32 = 0x1003;
+
+/// What a thread does in its next turn.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum State {
+    /// It runs its code.
+    Computes,
+    /// It makes the call that its registers describe.
+    Calls,
+    /// It makes that call again, once this wait is over.
+    Waits(Wait),
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Thread {
+    pub(super) process: TaskId,
+    pub(super) name: Vec<u8>,
+    pub(super) context: Context,
+    pub(super) state: State,
+    pub(super) attempt: Attempt,
+    pub(super) signals: ThreadSignals,
+    /// It takes no turn before this time, because it yields, spins or stalls.
+    pub(super) paused_until: u64,
+    /// How often it has yielded or spun since it last did anything else.
+    pub(super) idle_rounds: u32,
+    pub(super) stall: ThreadStall,
+    pub(super) futex: Option<FutexWait>,
+    /// The futex that is cleared at its end, or 0.
+    exit_futex: u64,
+}
+
+impl Thread {
+    pub(super) fn first() -> Self {
+        Self::new(TaskId::FIRST, Vec::new(), Context::default(), ThreadSignals::default())
+    }
+
+    fn new(process: TaskId, name: Vec<u8>, context: Context, signals: ThreadSignals) -> Self {
+        Self {
+            process,
+            name,
+            context,
+            state: State::Computes,
+            attempt: Attempt::default(),
+            signals,
+            paused_until: 0,
+            idle_rounds: 0,
+            stall: ThreadStall::default(),
+            futex: None,
+            exit_futex: 0,
+        }
+    }
+
+    /// Lets the thread make its call again, if it waits.
+    pub(super) const fn wake(&mut self) {
+        if let State::Waits(_) = self.state {
+            self.state = State::Calls;
+        }
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Process {
+    pub(super) parent: TaskId,
+    pub(super) group: TaskId,
+    session: TaskId,
+    pub(super) space: SpaceId,
+    /// The path of its program, and the arguments and the environment with which that has started.
+    pub(super) program: Vec<u8>,
+    pub(super) arguments: Vec<Vec<u8>>,
+    pub(super) environment: Vec<Vec<u8>>,
+    pub(super) signals: ProcessSignals,
+    pub(super) timers: Timers,
+    pub(super) limits: Limits,
+    /// What it gets when its parent ends.
+    orphan_signal: Option<Signal>,
+    /// Whether the thread that has made it with `vfork` still waits.
+    holds_parent: bool,
+    /// How it has ended. It stays until its parent has asked.
+    end: Option<End>,
+}
+
+impl Process {
+    pub(super) fn first() -> Self {
+        Self {
+            parent: TaskId::INIT,
+            group: TaskId::FIRST,
+            session: TaskId::FIRST,
+            space: SpaceId::NONE,
+            program: Vec::new(),
+            arguments: Vec::new(),
+            environment: Vec::new(),
+            signals: ProcessSignals::default(),
+            timers: Timers::default(),
+            limits: Limits::default(),
+            orphan_signal: None,
+            holds_parent: false,
+            end: None,
+        }
+    }
+}
+
+impl Current<'_> {
+    pub(super) fn task_call(&mut self, call: &Call) -> Option<Result> {
+        Some(match call.number {
+            Sysno::futex => self.futex(call),
+            Sysno::clone | Sysno::clone3 | Sysno::fork | Sysno::vfork => self.clone_task(call),
+            Sysno::execve => self.execute(call.word(0), call.word(1), call.word(2)),
+            Sysno::exit => Err(self.end_thread(call.word(0).to_le_bytes()[0])),
+            Sysno::exit_group => Err(self.end_process(End::Exited(call.word(0).to_le_bytes()[0]))),
+            Sysno::wait4 => self.wait_for_status(call.int(0), call.word(1), call.int(2), call.word(3)),
+            Sysno::waitid => self.wait_for_info(call.int(0), call.int(1), call.word(2), call.int(3)),
+
+            Sysno::getpid => Ok(self.process.word()),
+            Sysno::gettid => Ok(self.thread.word()),
+            Sysno::getppid => Ok(self.process().parent.word()),
+            Sysno::getpgrp => Ok(self.process().group.word()),
+            Sysno::getpgid => self.process_or_own(call.int(0)).map(|process| process.group.word()),
+            Sysno::getsid => self.process_or_own(call.int(0)).map(|process| process.session.word()),
+            Sysno::setpgid => self.set_group(call.int(0), call.int(1)),
+            Sysno::setsid => self.begin_session(),
+
+            Sysno::set_tid_address => {
+                self.thread().exit_futex = call.word(0);
+                Ok(self.thread.word())
+            }
+            Sysno::arch_prctl => self.thread_storage(call.int(0), call.word(1)),
+            // No robust mutex learns that its owner has died.
+            Sysno::set_robust_list => Ok(0),
+            // Every thread is on core 0, and is never moved within a computation.
+            Sysno::rseq => self.write_words(call.word(0), &[0]).and(Ok(0)),
+            // Only one thread runs at a time, so every barrier holds. The command 0 asks which there are.
+            Sysno::membarrier => Ok(if call.int(0) == 0 { 0x1ff } else { 0 }),
+            _ => return None,
+        })
+    }
+
+    fn process_or_own(&mut self, id: i32) -> Result<&mut Process> {
+        let id = if id == 0 { self.process } else { TaskId(id) };
+        Ok(self.kernel.processes.get_mut(&id).ok_or(Errno::ESRCH)?)
+    }
+
+    /// Returns the processes that an id means in `kill` and `wait4`: one, a group, or with -1 all.
+    pub(super) fn select_processes(&mut self, id: i32) -> Vec<TaskId> {
+        let own_group = self.process().group;
+        let is_selected = |process_id: TaskId, process: &Process| match id {
+            -1 => true,
+            0 => process.group == own_group,
+            1.. => process_id.0 == id,
+            _ => process.group.0 == id.wrapping_neg(),
+        };
+        self.kernel.processes.iter().filter(|(id, it)| is_selected(**id, it)).map(|(id, _)| *id).collect()
+    }
+
+    fn set_group(&mut self, id: i32, group: i32) -> Result {
+        fail_if(group < 0, Errno::EINVAL)?;
+        let id = if id == 0 { self.process } else { TaskId(id) };
+        let group = if group == 0 { id } else { TaskId(group) };
+
+        let process = self.process_or_own(id.0)?;
+        fail_if(process.session == id, Errno::EPERM)?;
+        process.group = group;
+        Ok(0)
+    }
+
+    fn begin_session(&mut self) -> Result {
+        let id = self.process;
+        let process = self.process();
+        fail_if(process.group == id, Errno::EPERM)?;
+        process.group = id;
+        process.session = id;
+        Ok(id.word())
+    }
+
+    pub(super) fn set_orphan_signal(&mut self, number: i32) -> Result {
+        self.process().orphan_signal = if number == 0 { None } else { Some(Signal::new(number)?) };
+        Ok(0)
+    }
+
+    fn thread_storage(&mut self, code: i32, address: u64) -> Result {
+        match code {
+            ARCH_SET_FS => {
+                fail_if(address >= seaworthy_trap::GUEST_END, Errno::EPERM)?;
+                self.thread().context.fs_base = address;
+                Ok(0)
+            }
+            ARCH_GET_FS => {
+                let base = self.thread().context.fs_base;
+                self.write_words(address, &[base]).and(Ok(0))
+            }
+            // The C library asks for features that this processor lacks.
+            _ => Err(Incomplete::Failed(Errno::EINVAL)),
+        }
+    }
+}

@@ -1,0 +1,63 @@
+//! What a machine starts with.
+
+use crate::image::Library;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+/// A machine and its first program.
+#[derive(Clone, Debug)]
+pub struct Setup {
+    /// The path of the program on the machine, and then its arguments.
+    pub command: Vec<String>,
+    /// The name and the value of each environment variable. The machine adds none.
+    pub environment: Vec<(String, String)>,
+    /// The path and the contents of files that are not on the disk, and can only be read or run. A relative
+    /// path begins at `/`.
+    pub files: Vec<(String, String)>,
+    /// The real files and folders that programs may read, besides the system's programs and libraries.
+    pub mounts: Vec<Mount>,
+    /// The number of the machine, which gives it its name and its address: 0 is `node0` at 10.0.0.1.
+    pub machine: u16,
+    /// The number of machines whose names it knows.
+    pub nodes: u16,
+    /// Whether the first program reads [`Kernel::add_input`](crate::Kernel::add_input), and not `/dev/null`.
+    pub has_input: bool,
+    /// The most bytes of memory that its processes may write.
+    pub memory_max: u64,
+    /// Whether `cpuid` is trapped if the processor can do that. Otherwise it is patched in all files.
+    pub traps_cpuid: bool,
+    /// The real files that earlier machines have read.
+    pub library: Arc<Library>,
+}
+
+impl Setup {
+    /// The default of [`Self::memory_max`].
+    pub const MEMORY_MAX: u64 = 2 << 30;
+
+    /// Returns the only machine of a network, which runs a command without any environment.
+    #[must_use]
+    pub fn new(command: Vec<String>, library: Arc<Library>) -> Self {
+        Self {
+            command,
+            environment: Vec::new(),
+            files: Vec::new(),
+            mounts: Vec::new(),
+            machine: 0,
+            nodes: 1,
+            has_input: false,
+            memory_max: Self::MEMORY_MAX,
+            traps_cpuid: true,
+            library,
+        }
+    }
+}
+
+/// A real file or folder that a machine can read.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Mount {
+    /// Its absolute path on the machine. The program never learns the real one, so that a run does not depend
+    /// on where a project lies.
+    pub path: String,
+    /// Its absolute real path.
+    pub real: PathBuf,
+}

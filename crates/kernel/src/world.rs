@@ -1,0 +1,85 @@
+//! What a kernel needs from the simulation around it.
+
+use seaworthy_linux::{Errno, FileCall, FileResult, Handle, SocketAnswer, SocketCall};
+use seaworthy_program::{Frame, Site, Stall, Stalls};
+use std::sync::Arc;
+
+use crate::image::Image;
+
+/// The disk and the network of one machine, and the records of its run.
+pub trait World {
+    /// Makes a call as [`Files::call`](seaworthy_linux::Files::call) does. If it waits, the kernel later gets
+    /// [`on_sync`](crate::Kernel::on_sync) with `waiter`.
+    fn file(&mut self, waiter: u64, handle: Handle, call: FileCall<'_>) -> Option<FileResult>;
+
+    /// Sets the source line that the records of the next calls for files name.
+    fn set_place(&mut self, at: Option<Frame>);
+
+    /// Makes a call as [`Sockets::call`](seaworthy_linux::Sockets::call) does.
+    ///
+    /// # Errors
+    ///
+    /// As that does.
+    fn socket(&mut self, number: u64, call: SocketCall<'_>) -> Result<SocketAnswer, Errno>;
+
+    /// Returns the stalls that are still to come on this machine.
+    fn stalls(&mut self) -> &mut Stalls;
+
+    /// Takes note of something that has happened on the machine.
+    fn report(&mut self, report: Report<'_>);
+
+    /// Returns whether the machine has stopped, for example by a crash at a write. No thread runs after that.
+    fn has_stopped(&self) -> bool;
+}
+
+/// Something that has happened on a machine.
+#[derive(Clone, Debug)]
+pub enum Report<'a> {
+    /// A system call has returned.
+    Called(CallRecord),
+    /// A program has printed a line, here without its end.
+    Printed(Stream, &'a [u8]),
+    /// We have answered a call with the error of a Linux that lacks it, so that the program can take another
+    /// way. The text names the call, such as `io_uring_setup` or `socket(AF_INET6)`.
+    Refused(&'a str),
+    /// A program or a library has been mapped to run.
+    Loaded(&'a Arc<Image>),
+    /// A thread stalls.
+    Stalled(Stall),
+    /// It goes on.
+    Continued(Site),
+    /// Its stall ends in a kill. The world must stop the machine, and keep its disk running.
+    Killed,
+}
+
+/// Where a program prints.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Stream {
+    /// Standard output.
+    Output,
+    /// Standard error.
+    Error,
+}
+
+/// A system call that has returned. Two runs of a seed have the same ones.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct CallRecord {
+    /// The monotonic time of the machine, in nanoseconds.
+    pub time: u64,
+    /// The id of the thread.
+    pub thread: i32,
+    /// The number of the call.
+    pub number: u32,
+    /// The address after its instruction.
+    pub address: u64,
+    /// What it has returned: an error is negative.
+    pub result: i64,
+}
+
+impl CallRecord {
+    /// Returns the name of the call, such as `futex`.
+    #[must_use]
+    pub fn name(&self) -> &'static str {
+        syscalls::Sysno::new(self.number as usize).map_or("an unknown call", |call| call.name())
+    }
+}

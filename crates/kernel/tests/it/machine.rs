@@ -1,0 +1,238 @@
+//! The smallest process of a simulation that can contain a kernel.
+
+use seaworthy_kernel::{Kernel, Report, Setup, Step, World};
+use seaworthy_linux::{
+    Clock, Errno, FileCall, FileRecord, FileResult, Files, Handle, Host, Notebook, SocketAnswer, SocketCall,
+    Sockets,
+};
+use seaworthy_program::{Death, Frame, Stall, Stalls};
+use sim_core::tcp::{Event, Header, SocketId};
+use sim_core::{
+    Digest, DiskError, DiskView, Effects, FileId, Label, Process, ProcessId, Span, TimerId, WriteId,
+};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+const WAKE: TimerId = TimerId(0);
+const RANDOM: u32 = 19;
+
+#[derive(Clone, Debug)]
+struct TestHost;
+
+impl Host for TestHost {
+    type Process = Machine;
+
+    fn record(_: FileRecord, _: &mut Effects<'_, Machine>) {}
+
+    fn notebook<'a>(fx: &'a mut Effects<'_, Machine>) -> &'a mut Notebook {
+        fx.notebook()
+    }
+}
+
+/// What a test can ask of a machine.
+#[derive(Clone, Debug)]
+pub(crate) enum Request {
+    Terminate,
+    Input(Vec<u8>),
+    Stalls(Stalls),
+}
+
+/// What a machine has done since it started.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Log {
+    pub(crate) lines: Vec<String>,
+    pub(crate) refused: BTreeSet<String>,
+    pub(crate) stalled: Vec<Stall>,
+    pub(crate) calls: u64,
+    /// A hash of all calls and lines.
+    pub(crate) digest: Digest,
+    pub(crate) death: Option<Death>,
+}
+
+#[derive(Clone, Debug)]
+struct Parts {
+    files: Files<TestHost>,
+    sockets: Sockets<TestHost>,
+    clock: Clock,
+    stalls: Stalls,
+    steps: u64,
+    log: Log,
+}
+
+impl Parts {
+    fn step(&mut self, fx: &Effects<'_, Machine>) -> Step {
+        self.steps += 1;
+        self.stalls.set_time(fx.now().nanos());
+        let random = fx.draw(RANDOM, self.steps, u64::MAX);
+        Step { now: self.clock.read(fx), wall_offset: self.clock.wall_offset(), random }
+    }
+}
+
+struct TestWorld<'a, 'w> {
+    parts: &'a mut Parts,
+    fx: &'a mut Effects<'w, Machine>,
+}
+
+impl World for TestWorld<'_, '_> {
+    fn file(&mut self, waiter: u64, handle: Handle, call: FileCall<'_>) -> Option<FileResult> {
+        self.parts.files.call(waiter, handle, call, 0, self.fx)
+    }
+
+    fn set_place(&mut self, at: Option<Frame>) {
+        self.parts.files.at = at;
+    }
+
+    fn socket(&mut self, number: u64, call: SocketCall<'_>) -> Result<SocketAnswer, Errno> {
+        self.parts.sockets.call(number, call, self.fx)
+    }
+
+    fn stalls(&mut self) -> &mut Stalls {
+        &mut self.parts.stalls
+    }
+
+    #[expect(clippy::print_stderr, reason = "`SEAWORTHY_CALLS=1` shows the calls of a test that fails")]
+    fn report(&mut self, report: Report<'_>) {
+        let log = &mut self.parts.log;
+        match report {
+            Report::Called(call) => {
+                if std::env::var_os("SEAWORTHY_CALLS").is_some() {
+                    eprintln!("{} [{}] {} = {}", call.time, call.thread, call.name(), call.result);
+                }
+                log.calls += 1;
+                log.digest.pair(call.time, call.address);
+                log.digest.pair(call.thread.cast_unsigned().into(), call.result.cast_unsigned());
+            }
+            Report::Printed(_, line) => {
+                log.digest.bytes(line);
+                log.lines.push(String::from_utf8_lossy(line).into_owned());
+            }
+            Report::Refused(what) => drop(log.refused.insert(what.into())),
+            Report::Stalled(stall) => log.stalled.push(stall),
+            Report::Killed => {
+                self.fx.keep_machine_running();
+                self.fx.stop();
+            }
+            Report::Loaded(_) | Report::Continued(_) => {}
+        }
+    }
+
+    fn has_stopped(&self) -> bool {
+        self.fx.has_stopped()
+    }
+}
+
+/// A machine that stays up after its program has ended, so that a test can read its log.
+#[derive(Clone, Debug)]
+pub(crate) struct Machine {
+    pub(crate) kernel: Option<Kernel>,
+    parts: Parts,
+}
+
+impl Machine {
+    pub(crate) const fn log(&self) -> &Log {
+        &self.parts.log
+    }
+
+    /// Tells the kernel something, and lets it run.
+    fn run(&mut self, fx: &mut Effects<'_, Self>, tell: impl FnOnce(&mut Kernel)) {
+        let Some(kernel) = &mut self.kernel else { return };
+        tell(kernel);
+
+        let step = self.parts.step(fx);
+        match kernel.run(step, &mut TestWorld { parts: &mut self.parts, fx }) {
+            Ok(Some(time)) => fx.set_timer(WAKE, Span::from_nanos(time - step.now)),
+            Ok(None) => fx.cancel_timer(WAKE),
+            Err(death) => {
+                self.parts.log.death = Some(death);
+                self.kernel = None;
+            }
+        }
+    }
+
+    fn end_sync(&mut self, sync: WriteId, result: Result<(), DiskError>, fx: &mut Effects<'_, Self>) {
+        if let Some((waiter, result)) = self.parts.files.end_sync(sync, result, fx) {
+            self.run(fx, |kernel| kernel.on_sync(waiter, result));
+        }
+    }
+}
+
+impl Process for Machine {
+    type Config = Arc<Setup>;
+    /// The epoch of a segment.
+    type Message = u64;
+    type Facts = u64;
+    type Note = ();
+    type Request = Request;
+    const FILES: &'static [&'static str] = &["disk"];
+    const KINDS: &'static [&'static str] = &["Segment"];
+    const TIMERS: &'static [&'static str] = &["wake"];
+
+    fn label(epoch: &u64) -> Label {
+        Label { kind: 0, epoch: *epoch, bytes: 0 }
+    }
+
+    fn facts(epoch: &u64) -> u64 {
+        *epoch
+    }
+
+    fn segment(header: Header, _: Option<&u64>) -> u64 {
+        header.epoch
+    }
+
+    fn is_segment(_: &u64) -> bool {
+        true
+    }
+
+    fn boot(
+        _: ProcessId,
+        life: u32,
+        setup: &Arc<Setup>,
+        _: &DiskView<'_>,
+        fx: &mut Effects<'_, Self>,
+    ) -> Self {
+        let mut parts = Parts {
+            files: Files::mount(FileId(0), false, fx).0,
+            sockets: Sockets::default(),
+            clock: Clock::start::<TestHost>(life, fx),
+            stalls: Stalls::default(),
+            steps: u64::from(life) << 32,
+            log: Log::default(),
+        };
+
+        let step = parts.step(fx);
+        let booted = Kernel::boot(setup.clone(), step, &mut TestWorld { parts: &mut parts, fx });
+        parts.log.death = booted.as_ref().err().cloned();
+        fx.set_timer(WAKE, Span::from_micros(1));
+        Self { kernel: booted.ok(), parts }
+    }
+
+    fn on_message(&mut self, _: ProcessId, _: u64, _: &mut Effects<'_, Self>) {
+        unreachable!("every message is a segment");
+    }
+
+    fn on_timer(&mut self, _: TimerId, fx: &mut Effects<'_, Self>) {
+        self.run(fx, |_| {});
+    }
+
+    fn on_request(&mut self, request: Request, fx: &mut Effects<'_, Self>) {
+        match request {
+            Request::Terminate => self.run(fx, Kernel::terminate),
+            Request::Input(bytes) => self.run(fx, |kernel| kernel.add_input(&bytes)),
+            Request::Stalls(stalls) => self.parts.stalls = stalls,
+        }
+    }
+
+    fn on_durable(&mut self, sync: WriteId, fx: &mut Effects<'_, Self>) {
+        self.end_sync(sync, Ok(()), fx);
+    }
+
+    fn on_write_failed(&mut self, sync: WriteId, error: DiskError, fx: &mut Effects<'_, Self>) {
+        self.end_sync(sync, Err(error), fx);
+    }
+
+    fn on_socket(&mut self, id: SocketId, event: Event<u64>, fx: &mut Effects<'_, Self>) {
+        if let Some((number, event)) = self.parts.sockets.on_event(id, &event) {
+            self.run(fx, |kernel| kernel.on_socket(number, event));
+        }
+    }
+}

@@ -1,0 +1,87 @@
+//! A seed decides all that a program sees, and our own gaps give no verdict.
+
+use crate::machine::Request;
+use crate::programs::{FIRST, Program, finish, run, start};
+use seaworthy_kernel::Setup;
+use seaworthy_program::DeathKind;
+use sim_core::Span;
+use std::collections::BTreeSet;
+use std::sync::LazyLock;
+
+static PROGRAM: LazyLock<Program> = LazyLock::new(|| Program::compile("scheduler", &[]));
+
+#[test]
+fn a_seed_gives_the_same_run_twice_whether_the_program_is_static_or_dynamic() {
+    for flags in [&["-static"][..], &["-static-pie"], &["-no-pie"], &[]] {
+        let program = Program::compile("scheduler", flags);
+        let logs = [1, 1, 2].map(|seed| run(program.setup(&["race", "chance"]), seed));
+        assert_eq!(logs[0].output(), logs[1].output());
+        assert_eq!(logs[0].digest, logs[1].digest);
+        assert_ne!(logs[0].output(), logs[2].output());
+    }
+}
+
+#[test]
+fn seeds_give_many_orders_of_threads() {
+    let orders: BTreeSet<_> =
+        (0..12).map(|seed| run(PROGRAM.setup(&["race"]), seed).output().to_vec()).collect();
+    assert!(orders.len() >= 8, "{orders:?}");
+}
+
+#[test]
+fn a_patched_cpuid_gives_the_same_run_as_a_trapped_one() {
+    let logs = [true, false].map(|traps_cpuid| run(Setup { traps_cpuid, ..PROGRAM.setup(&["chance"]) }, 1));
+    assert_eq!(logs[0].digest, logs[1].digest);
+    assert_eq!(logs[1].output().last().unwrap(), "core 0, rdrand 0");
+}
+
+#[test]
+fn a_thread_that_spins_or_polls_the_clock_lets_time_pass_in_the_same_way_twice() {
+    let logs = [3, 3].map(|seed| run(PROGRAM.setup(&["spin", "poll"]), seed));
+    assert_eq!(logs[0].output(), logs[1].output());
+    assert_eq!(logs[0].digest, logs[1].digest);
+}
+
+#[test]
+fn a_copy_of_a_running_machine_continues_like_the_original() {
+    let mut original = start(vec![PROGRAM.setup(&["race", "sleep", "race", "chance"])], 1);
+    original.run_until(original.now().after(Span::from_secs(1)));
+    assert!(original.process(FIRST).unwrap().kernel.as_ref().unwrap().can_copy());
+    let mut copy = original.clone();
+
+    let expected = finish(&mut original);
+    drop(original);
+    let found = finish(&mut copy);
+    assert_eq!(found.output(), expected.output());
+    assert_eq!(found.digest, expected.digest);
+}
+
+#[test]
+fn each_end_of_a_program_has_its_kind_and_its_cause() {
+    let cases = [
+        ("fault", DeathKind::Fatal, "SIGSEGV"),
+        ("abort", DeathKind::Panic, "SIGABRT"),
+        ("unknown", DeathKind::Unsupported, "`reboot`"),
+        ("memory", DeathKind::Unsupported, "more than 16 MiB"),
+    ];
+    for (name, kind, cause) in cases {
+        let death = run(Setup { memory_max: 16 << 20, ..PROGRAM.setup(&[name]) }, 1).death.unwrap();
+        assert_eq!(death.kind, kind, "{death:?}");
+        assert!(death.message.contains(cause), "{death:?}");
+    }
+}
+
+#[test]
+fn sigterm_ends_a_program_that_does_not_catch_it() {
+    let mut sim = start(vec![PROGRAM.setup(&["sleep"])], 1);
+    sim.run_until(sim.now().after(Span::from_secs(1)));
+    assert!(sim.request(FIRST, Request::Terminate));
+    assert_eq!(finish(&mut sim).end(), "the program was ended by SIGTERM");
+}
+
+#[test]
+fn a_refused_call_is_reported() {
+    let log = run(PROGRAM.setup(&["refused"]), 1);
+    assert!(log.output().is_empty());
+    assert_eq!(Vec::from_iter(log.refused), ["io_uring_setup"]);
+}
