@@ -1,3 +1,5 @@
 //! Runs a server and its client as ordinary Linux programs in a simulation.
 
 #![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+
+mod protocol;

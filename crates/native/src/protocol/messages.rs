@@ -1,0 +1,136 @@
+//! Reads the messages of a client. Each error says what is wrong with the line.
+
+use super::fields::Fields;
+use super::{VERSION, name_of};
+use seaworthy_checker::record::{Action, Bytes, StreamEntry};
+use seaworthy_node::{ClientOperation, ServerOffer};
+use seaworthy_server::{ClientDescription, ClientOutput, Job, Reply, Served};
+use seaworthy_text::short;
+
+/// What a task returns if it succeeds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Expected {
+    Nothing,
+    /// Nothing, but events come before its result.
+    Events,
+    /// A revision, if the store has one.
+    Revision,
+    ValueAndRevision,
+    Position,
+    /// This number of values.
+    Values(usize),
+    State,
+    Leads,
+}
+
+impl Expected {
+    pub(super) fn of(job: &Job) -> Self {
+        match job {
+            Job::Setup | Job::Administer { .. } => Self::Nothing,
+            Job::Watch => Self::Events,
+            Job::Key(call) if matches!(call.action, Action::Get | Action::Cas(..)) => Self::ValueAndRevision,
+            Job::Key(_) => Self::Revision,
+            Job::Append(_) => Self::Position,
+            Job::Read { positions, .. } => Self::Values(positions.len()),
+            Job::State => Self::State,
+            Job::Leader => Self::Leads,
+        }
+    }
+}
+
+/// Reads the answer to the greeting.
+pub(super) fn description(mut fields: Fields) -> Result<ClientDescription, String> {
+    let version: u64 =
+        fields.required("protocol").map_err(|why| format!("the first message must answer `hello`: {why}"))?;
+    if version != VERSION {
+        return Err(format!("it has version {version} of the protocol, expected {VERSION}"));
+    }
+
+    let names: Vec<String> = fields.required("operations")?;
+    let mut known = ClientOperation::ALL.map(name_of).to_vec();
+    known.extend([ServerOffer::JOIN, ServerOffer::REMOVE]);
+    if let Some(unknown) = names.iter().find(|name| !known.contains(&name.as_str())) {
+        return Err(format!("there is no operation `{}`, expected {}", short(unknown), known.join(", ")));
+    }
+
+    let mut administration: Vec<String> = fields.optional("administer")?.unwrap_or_default();
+    administration.sort();
+    administration.dedup();
+
+    let has = |name: &str| names.iter().any(|own| own == name);
+    let description = ClientDescription {
+        operations: ClientOperation::ALL.into_iter().filter(|operation| has(name_of(*operation))).collect(),
+        administration,
+        can_join: has(ServerOffer::JOIN),
+        can_remove: has(ServerOffer::REMOVE),
+        has_stale_reads: fields.optional("stale_reads")?.unwrap_or(false),
+        is_dense: fields.optional("consecutive")?.unwrap_or(false),
+    };
+    fields.finish()?;
+    Ok(description)
+}
+
+/// Reads a failed assertion.
+pub(super) fn assertion(mut fields: Fields) -> Result<ClientOutput, String> {
+    let name = fields.required("assertion")?;
+    let details = fields.optional("details")?.unwrap_or_default();
+    fields.finish()?;
+    Ok(ClientOutput::Assertion { name, details })
+}
+
+/// Reads an event of a watch.
+pub(super) fn event(mut fields: Fields) -> Result<StreamEntry, String> {
+    let mut event: Fields = fields.required("event")?;
+    fields.finish()?;
+
+    let position = event.required("position")?;
+    let key = bytes(event.optional("key")?).unwrap_or_default();
+    let value = bytes(event.required("value")?);
+    event.finish()?;
+    Ok(StreamEntry { position, key, value })
+}
+
+/// Reads the result of a task.
+pub(super) fn reply(mut fields: Fields, expected: Expected) -> Result<Reply, String> {
+    let result: String = fields.required("result")?;
+    let reply = match result.as_str() {
+        "ok" => Reply::Served(served(&mut fields, expected)?),
+        "no_effect" => Reply::NoEffect(fields.optional("error")?.unwrap_or(result)),
+        "unconnected" => Reply::Unconnected(fields.optional("error")?.unwrap_or(result)),
+        "unknown" => Reply::Unknown(fields.optional("error")?.unwrap_or(result)),
+        other => {
+            let found = short(other);
+            return Err(format!("`result` is `{found}`, expected ok, no_effect, unconnected or unknown"));
+        }
+    };
+    fields.finish()?;
+    Ok(reply)
+}
+
+fn served(fields: &mut Fields, expected: Expected) -> Result<Served, String> {
+    let values = match expected {
+        Expected::Nothing | Expected::Events | Expected::Revision | Expected::Position => Vec::new(),
+        Expected::ValueAndRevision => vec![fields.required("value")?],
+        Expected::State => vec![Some(fields.required("value")?)],
+        Expected::Leads => vec![Some(fields.required::<bool>("leads")?.to_string())],
+        Expected::Values(count) => {
+            let values: Vec<Option<String>> = fields.required("values")?;
+            if values.len() != count {
+                return Err(format!("`values` has the length {}, expected {count}", values.len()));
+            }
+            values
+        }
+    };
+
+    let position = match expected {
+        Expected::Revision | Expected::ValueAndRevision => fields.optional("revision")?,
+        Expected::Position => Some(fields.required("position")?),
+        _ => None,
+    };
+    Ok(Served { values: values.into_iter().map(bytes).collect(), position })
+}
+
+/// Converts a value of the store. An empty one stands for none.
+fn bytes(text: Option<String>) -> Option<Bytes> {
+    text.filter(|text| !text.is_empty()).map(|text| Bytes(text.into_bytes().into()))
+}

@@ -1,0 +1,185 @@
+//! The client protocol: the JSON lines that a client reads on its standard input, and those that it prints.
+//! `docs/client-protocol.md` describes them for users. This module does no I/O.
+//!
+//! # The model
+//!
+//! The first line greets the client, which describes itself. Each further line is a task with a number. The
+//! client gives one result for each task, in any order and at any time: its [`Caller`] keeps the time limits.
+//!
+//! A printed line that begins with `{` is a message, and any other belongs to the client's log. A message
+//! must have exactly the fields that its task asks for, or it is a [`Mistake`]. A guess would accuse the
+//! server: a `get` whose `value` is misspelt would look like a lost write.
+//!
+//! [`Caller`]: seaworthy_server::Caller
+
+mod fields;
+mod messages;
+mod requests;
+#[cfg(test)]
+mod tests;
+
+use core::fmt;
+use fields::Fields;
+use messages::Expected;
+use seaworthy_node::ClientOperation;
+use seaworthy_server::{ClientDescription, ClientOutput, Task};
+use seaworthy_text::{escaped, short};
+use sim_core::ProcessId;
+use std::collections::BTreeMap;
+
+/// The version of the protocol.
+const VERSION: u64 = 1;
+
+/// The most bytes in a line that a client prints.
+const LINE_MAX: usize = 4 << 20;
+
+const SEE_MANUAL: &str = "see `seaworthy manual client-protocol`";
+
+/// What a client does if it never describes itself. It continues "the client …".
+pub(crate) const SILENT: &str = "does not answer the `hello` on its standard input: print one line of JSON, and \
+    flush it; see `seaworthy manual client-protocol`";
+
+/// A line that a client has printed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Line {
+    /// Its answer to the greeting.
+    Description(ClientDescription),
+    /// A result, an event or a failed assertion.
+    Output(ClientOutput),
+    /// A line of its log.
+    Log(String),
+}
+
+/// A breach of the protocol. Its text continues "the client …", and is safe in a terminal.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Mistake {
+    /// The beginning of the line.
+    line: String,
+    why: String,
+}
+
+impl Mistake {
+    fn new(line: &[u8], why: String) -> Self {
+        Self { line: short(&String::from_utf8_lossy(line)).into_owned(), why }
+    }
+}
+
+impl fmt::Display for Mistake {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "prints the invalid line `{}`: {}; {SEE_MANUAL}", escaped(&self.line), escaped(&self.why))
+    }
+}
+
+impl core::error::Error for Mistake {}
+
+/// The simulator's side of the protocol, for one process of a client.
+#[derive(Clone, Debug)]
+pub(crate) struct Conversation {
+    /// The lines that the client has not got yet.
+    input: Vec<u8>,
+    /// What it has printed since its last line break.
+    unfinished: Vec<u8>,
+    is_described: bool,
+    /// The tasks without a result, by their numbers.
+    open: BTreeMap<u64, Expected>,
+}
+
+impl Conversation {
+    /// Greets a client, and tells it the nodes with which the cluster begins.
+    pub(crate) fn begin(founders: &[ProcessId]) -> Self {
+        let mut input = Vec::new();
+        requests::write_greeting(founders, &mut input);
+        Self { input, unfinished: Vec::new(), is_described: false, open: BTreeMap::new() }
+    }
+
+    /// Adds a task to the client's input.
+    pub(crate) fn send(&mut self, number: u64, task: &Task) {
+        requests::write_task(number, task, &mut self.input);
+        self.open.insert(number, Expected::of(&task.job));
+    }
+
+    /// Removes and returns the bytes for the client's standard input.
+    pub(crate) fn take_input(&mut self) -> Vec<u8> {
+        core::mem::take(&mut self.input)
+    }
+
+    /// Returns whether the client has answered the greeting.
+    pub(crate) const fn is_described(&self) -> bool {
+        self.is_described
+    }
+
+    /// Returns what the client has printed since its last line break.
+    pub(crate) fn unfinished_line(&self) -> Option<String> {
+        (!self.unfinished.is_empty()).then(|| String::from_utf8_lossy(&self.unfinished).into_owned())
+    }
+
+    /// Reads more of the client's standard output, and returns the lines that are now complete.
+    ///
+    /// # Errors
+    ///
+    /// If a line breaks the protocol. The conversation cannot go on then.
+    pub(crate) fn receive(&mut self, output: &[u8]) -> Result<Vec<Line>, Mistake> {
+        let mut lines = Vec::new();
+        for piece in output.split_inclusive(|byte| *byte == b'\n') {
+            self.unfinished.extend_from_slice(piece);
+            if self.unfinished.len() > LINE_MAX {
+                let why = format!("it is longer than {} MiB", LINE_MAX >> 20);
+                return Err(Mistake::new(&core::mem::take(&mut self.unfinished), why));
+            }
+
+            if piece.ends_with(b"\n") {
+                let line = core::mem::take(&mut self.unfinished);
+                lines.extend(self.read_line(line.trim_ascii_end())?);
+            }
+        }
+        Ok(lines)
+    }
+
+    fn read_line(&mut self, line: &[u8]) -> Result<Option<Line>, Mistake> {
+        match line.first() {
+            None => Ok(None),
+            Some(b'{') => self.read_message(line).map(Some).map_err(|why| Mistake::new(line, why)),
+            Some(_) => Ok(Some(Line::Log(String::from_utf8_lossy(line).into_owned()))),
+        }
+    }
+
+    fn read_message(&mut self, line: &[u8]) -> Result<Line, String> {
+        let mut fields = Fields::parse(line)?;
+        if fields.has("assertion") {
+            return messages::assertion(fields).map(Line::Output);
+        }
+        if !self.is_described {
+            let description = messages::description(fields)?;
+            self.is_described = true;
+            return Ok(Line::Description(description));
+        }
+
+        let number: u64 = fields.required("task")?;
+        let Some(&expected) = self.open.get(&number) else {
+            return Err(format!("task {number} has a result already, or was never sent"));
+        };
+        let output = if expected == Expected::Events && fields.has("event") {
+            ClientOutput::Event(number, messages::event(fields)?)
+        } else {
+            self.open.remove(&number);
+            ClientOutput::Result(number, messages::reply(fields, expected)?)
+        };
+        Ok(Line::Output(output))
+    }
+}
+
+/// Returns the name of an operation in the protocol.
+const fn name_of(operation: ClientOperation) -> &'static str {
+    match operation {
+        ClientOperation::Setup => "setup",
+        ClientOperation::Put => "put",
+        ClientOperation::Get => "get",
+        ClientOperation::CompareAndSwap => "compare_and_swap",
+        ClientOperation::Delete => "delete",
+        ClientOperation::Append => "append",
+        ClientOperation::Read => "read",
+        ClientOperation::Watch => "watch",
+        ClientOperation::State => "state",
+        ClientOperation::Leader => "leader",
+    }
+}

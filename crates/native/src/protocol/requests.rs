@@ -1,0 +1,115 @@
+//! Writes the lines that a client reads.
+//!
+//! They are structs, because the client's input decides a run: the order of the fields in `json!` depends on
+//! a feature of `serde_json`, which any crate of a user's build can switch on.
+
+use super::{VERSION, name_of};
+use seaworthy_checker::record::{Action, Bytes};
+use seaworthy_node::ClientOperation;
+use seaworthy_server::{Job, Task};
+use serde::Serialize;
+use sim_core::ProcessId;
+use sim_core::tcp::address_of;
+
+const NANOS_PER_MILLI: u64 = 1_000_000;
+
+#[derive(Serialize)]
+struct Node {
+    index: u16,
+    id: u32,
+    host: String,
+    ip: String,
+}
+
+impl Node {
+    fn new(process: ProcessId) -> Self {
+        let ProcessId(index) = process;
+        let ip = address_of(process).to_string();
+        Self { index, id: u32::from(index) + 1, host: format!("node{index}"), ip }
+    }
+}
+
+#[derive(Serialize)]
+struct Greeting {
+    operation: &'static str,
+    protocol: u64,
+    founders: Vec<Node>,
+}
+
+#[derive(Serialize)]
+struct Request<'a> {
+    task: u64,
+    operation: &'a str,
+    node: Node,
+    timeout_ms: u64,
+    #[serde(flatten)]
+    arguments: Arguments<'a>,
+}
+
+#[derive(Serialize)]
+#[serde(untagged)]
+enum Arguments<'a> {
+    None {},
+    Key { key: String },
+    Put { key: String, value: String },
+    Swap { key: String, expected: Option<String>, value: String },
+    Append { value: String },
+    Read { positions: &'a [u64] },
+    Administer { name: &'a str },
+    Member { member: Node },
+}
+
+pub(super) fn write_greeting(founders: &[ProcessId], out: &mut Vec<u8>) {
+    let founders = founders.iter().copied().map(Node::new).collect();
+    write_line(&Greeting { operation: "hello", protocol: VERSION, founders }, out);
+}
+
+pub(super) fn write_task(number: u64, task: &Task, out: &mut Vec<u8>) {
+    let (operation, arguments) = operation_of(&task.job);
+    // For many libraries, a timeout of zero means none.
+    let timeout_ms = (task.client_limit().nanos() / NANOS_PER_MILLI).max(1);
+    write_line(&Request { task: number, operation, node: Node::new(task.node), timeout_ms, arguments }, out);
+}
+
+fn operation_of(job: &Job) -> (&str, Arguments<'_>) {
+    let (operation, arguments) = match job {
+        Job::Administer { name, subject: None } => return ("administer", Arguments::Administer { name }),
+        Job::Administer { name, subject: Some(member) } => {
+            return (name, Arguments::Member { member: Node::new(*member) });
+        }
+
+        Job::Key(call) => on_key(call.key_text(), &call.action),
+        Job::Append(value) => (ClientOperation::Append, Arguments::Append { value: text(value) }),
+        Job::Read { positions, .. } => (ClientOperation::Read, Arguments::Read { positions }),
+        Job::Setup => (ClientOperation::Setup, Arguments::None {}),
+        Job::Watch => (ClientOperation::Watch, Arguments::None {}),
+        Job::State => (ClientOperation::State, Arguments::None {}),
+        Job::Leader => (ClientOperation::Leader, Arguments::None {}),
+    };
+    (name_of(operation), arguments)
+}
+
+fn on_key(key: String, action: &Action) -> (ClientOperation, Arguments<'static>) {
+    match action {
+        Action::Get => (ClientOperation::Get, Arguments::Key { key }),
+        Action::Delete => (ClientOperation::Delete, Arguments::Key { key }),
+        Action::Put(value) => (ClientOperation::Put, Arguments::Put { key, value: text(value) }),
+        Action::Cas(expected, value) => {
+            let expected = expected.as_ref().map(text);
+            (ClientOperation::CompareAndSwap, Arguments::Swap { key, expected, value: text(value) })
+        }
+        Action::Append(_) | Action::Execute(_) | Action::Query(_) => {
+            unreachable!("a run refuses the calls that no client of a server has")
+        }
+    }
+}
+
+/// Converts a value. Those of workloads and scenarios are text.
+fn text(value: &Bytes) -> String {
+    String::from_utf8_lossy(&value.0).into_owned()
+}
+
+fn write_line(line: &impl Serialize, out: &mut Vec<u8>) {
+    serde_json::to_writer(&mut *out, line).expect("a line is plain data");
+    out.push(b'\n');
+}
