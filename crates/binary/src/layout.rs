@@ -119,6 +119,25 @@ impl Layout {
         })
     }
 
+    /// Returns the segment that has an address, unless the file has no byte for it.
+    pub(crate) fn segment_at(&self, address: u64) -> Option<&Segment> {
+        self.segments.iter().find(|it| it.address <= address && address - it.address < it.file_size)
+    }
+
+    /// Returns the position in the file of the byte at an address.
+    #[must_use]
+    pub fn offset_of(&self, address: u64) -> Option<u64> {
+        self.segment_at(address).map(|segment| segment.offset + (address - segment.address))
+    }
+
+    /// Returns the address of the code at a position in the file.
+    #[must_use]
+    pub fn address_of_code(&self, offset: u64) -> Option<u64> {
+        let has_it = |it: &&Segment| it.offset <= offset && offset - it.offset < it.file_size;
+        let segment = self.segments.iter().filter(|it| it.is_executable).find(has_it)?;
+        Some(segment.address + (offset - segment.offset))
+    }
+
     /// Returns the address after its last segment.
     #[must_use]
     pub fn end(&self) -> u64 {
