@@ -1,4 +1,4 @@
-//! Lists the example scenarios and the pages of the manual for `src/cli.rs`.
+//! Lists the example scenarios, the pages of the manual and the files of the Go module for `src/cli.rs`.
 //!
 //! The program contains them, with one exception: a build with the dev profile in a checkout reads the manual
 //! when it runs, so that a changed page rebuilds nothing.
@@ -45,6 +45,12 @@ fn example_name(path: &str) -> Option<&str> {
     path.strip_suffix(".json").filter(|name| !name.ends_with(".schema"))
 }
 
+/// Returns the name of a file of the Go module, unless only tests use it.
+fn go_name(path: &str) -> Option<&str> {
+    let is_for_tests = path.ends_with("_test.go") || path.contains("/testdata/");
+    ((path == "go.mod" || path.ends_with(".go")) && !is_for_tests).then_some(path)
+}
+
 /// Returns whether the sources are a checkout of the user. A package has no other crates in it, and Cargo
 /// marks the copies that it may delete.
 fn is_checkout() -> bool {
@@ -68,8 +74,13 @@ fn main() -> Result<(), Box<dyn Error>> {
         format!("Some({})", embed("docs", |path| path.strip_suffix(".md"))?)
     };
 
+    println!("cargo::rerun-if-changed=go");
+    let directory = PathBuf::from(env::var("OUT_DIR")?);
+    fs::write(directory.join("go_module.rs"), embed("go", go_name)?)?;
+
     let bundle = format!(
-        "Bundle {{ sources: {sources:?}, examples: {examples}, templates: TEMPLATES, manual: {manual} }}"
+        "Bundle {{ sources: {sources:?}, examples: {examples}, templates: TEMPLATES, manual: {manual}, \
+         go_module: GO_MODULE }}"
     );
-    Ok(fs::write(Path::new(&env::var("OUT_DIR")?).join("bundle.rs"), bundle)?)
+    Ok(fs::write(directory.join("bundle.rs"), bundle)?)
 }

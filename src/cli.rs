@@ -33,6 +33,10 @@ const TEMPLATES: Files = templates![
     "test_profile.toml"
 ];
 
+/// The path and the text of each file of the Go module.
+#[doc(hidden)]
+pub static GO_MODULE: Files = include!(concat!(env!("OUT_DIR"), "/go_module.rs"));
+
 /// The templates, and the example scenarios and the manual as `build.rs` has listed them.
 static BUNDLE: Bundle = include!(concat!(env!("OUT_DIR"), "/bundle.rs"));
 

@@ -1,7 +1,5 @@
-//! Lists the files of the Go module, which the program contains, and the sources that decide its builds
-//! and their machine code.
+//! Makes digests of the sources that decide the builds of Go packages, and their machine code.
 
-use std::fmt::Write;
 use std::hash::{Hash, Hasher};
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
@@ -13,6 +11,7 @@ const REWRITER: &str = "src/engine/rewrite";
 /// The prefixes of the names of the dependencies that decide it.
 const COMPILER_PACKAGES: [&str; 5] = ["cranelift", "regalloc", "wasm-encoder", "wasmparser", "wasmtime"];
 
+const GO_BUILD: &str = "../go-build/src";
 const LOCK_FILE: &str = "../../Cargo.lock";
 
 /// Returns the files in and below a directory, except tests, in the order of their paths.
@@ -21,7 +20,7 @@ fn files(directory: &Path) -> io::Result<Vec<PathBuf>> {
     for entry in fs::read_dir(directory)? {
         let path = entry?.path();
         let name = path.file_name().unwrap_or_default().to_string_lossy();
-        if matches!(&*name, "testdata" | "tests" | "tests.rs") || name.ends_with("_test.go") {
+        if matches!(&*name, "tests" | "tests.rs") {
             continue;
         }
         found.extend(if path.is_dir() { files(&path)? } else { vec![path] });
@@ -50,18 +49,8 @@ fn digest(files: &[PathBuf], further: impl Hash) -> io::Result<String> {
 
 #[expect(clippy::disallowed_methods, reason = "Cargo talks to a build script through the environment")]
 fn main() -> Result<(), Box<dyn std::error::Error>> {
-    let module = Path::new("../../go");
-    for input in [module, Path::new("src"), Path::new("overlay"), Path::new(LOCK_FILE)] {
-        println!("cargo::rerun-if-changed={}", input.display());
-    }
-
-    let mut list = String::new();
-    for file in files(module)? {
-        let name = file.strip_prefix(module)?.to_string_lossy().replace('\\', "/");
-        if name == "go.mod" || name.ends_with(".go") {
-            let path = format!("/../../go/{name}");
-            writeln!(list, "({name:?}, include_str!(concat!(env!(\"CARGO_MANIFEST_DIR\"), {path:?}))),")?;
-        }
+    for input in ["src", "overlay", GO_BUILD, LOCK_FILE] {
+        println!("cargo::rerun-if-changed={input}");
     }
 
     let directory = PathBuf::from(env::var("OUT_DIR")?);
@@ -69,8 +58,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let compiler = [COMPILER_SOURCES.map(PathBuf::from).to_vec(), files(Path::new(REWRITER))?].concat();
     fs::write(directory.join("compiler.digest"), digest(&compiler, compiler_versions(&lock))?)?;
 
-    let builder = [files(Path::new("src/guest"))?, files(Path::new("overlay"))?].concat();
-    fs::write(directory.join("builder.digest"), digest(&builder, ())?)?;
-
-    Ok(fs::write(directory.join("module.rs"), format!("&[{list}]"))?)
+    let builder =
+        [files(Path::new("src/guest"))?, files(Path::new(GO_BUILD))?, files(Path::new("overlay"))?].concat();
+    Ok(fs::write(directory.join("builder.digest"), digest(&builder, ())?)?)
 }

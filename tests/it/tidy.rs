@@ -92,6 +92,7 @@ const LAYERS: &[(&str, &str)] = &[
     ("crates/program", "sim-core"),
     ("crates/linux", "sim-core program"),
     ("crates/trap", ""),
+    ("crates/go-build", ""),
     ("crates/binary", "program"),
     ("crates/kernel", "sim-core binary linux program trap"),
     ("crates/record", "sim-core program text"),

@@ -1,4 +1,4 @@
-//! The files that come with the program: the example scenarios, the templates and the manual.
+//! The files that come with the program: the example scenarios, the templates, the manual and the Go module.
 //!
 //! They lie at the top of the repository, and a package contains only files below its own directory. So the
 //! package `seaworthy` has them, and passes a [`Bundle`] to [`run`](crate::run).
@@ -21,6 +21,8 @@ pub struct Bundle {
     pub templates: Files,
     /// The pages in `docs/`. `None` reads them from the sources, so that a changed page needs no build.
     pub manual: Option<Files>,
+    /// The Go module in `go/`, without its tests.
+    pub go_module: Files,
 }
 
 /// The name and the text of each file, in the order of their paths. A name is the path below the directory of
@@ -95,6 +97,7 @@ pub(crate) mod tests {
         examples: &[],
         templates: &[],
         manual: None,
+        go_module: &[],
     };
 
     #[test]

@@ -81,8 +81,9 @@ fn load_package(
             progress("compiling the Go package for WebAssembly; later commands reuse the result");
         }
     };
-    let guest = cache
-        .in_turn(&name, || guest::build(directory, options, &cache, &format!("{name}.wasm"), &mut busy))?;
+    let guest = cache::in_turn(&cache, &name, || {
+        guest::build(directory, options, &cache, &format!("{name}.wasm"), &mut busy)
+    })?;
 
     let Compiled { module, digest } = compiled(&guest, counting, &cache, &mut busy)?;
     report_cgo(&guest, progress);
@@ -128,7 +129,7 @@ fn load_code(
     let digest = cache::name(&[wasm]);
     let code = cache::name(&[&*digest, &*engine::version(), COMPILER_DIGEST].map(str::as_bytes)) + ".code";
 
-    let module = cache.in_turn(&code, || {
+    let module = cache::in_turn(cache, &code, || {
         if let Some(module) = cache.find(&code).and_then(|file| load(file).ok()) {
             return Ok(module);
         }

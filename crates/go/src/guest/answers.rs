@@ -51,21 +51,21 @@ impl Build<'_> {
         busy: Busy<'_>,
     ) -> Result<(), String> {
         // The build reports a file that cannot be read, or is no UTF-8.
-        let read = |path: PathBuf| Some((std::fs::read_to_string(self.on_disk(&path)).ok()?, path));
+        let read = |path: PathBuf| Some((std::fs::read_to_string(self.overlay.on_disk(&path)).ok()?, path));
         let sources: Vec<_> = files.filter_map(read).filter(|(source, _)| may_answer(source)).collect();
         if sources.is_empty() {
             return Ok(());
         }
 
-        let copies: Vec<PathBuf> = sources.iter().map(|(_, path)| self.on_disk(path)).collect();
+        let copies: Vec<PathBuf> = sources.iter().map(|(_, path)| self.overlay.on_disk(path)).collect();
         for ((source, path), outline) in sources.iter().zip(outline::of(&copies, self.cache, busy)?) {
             let text = marked(source, &outline);
             if text != *source {
-                self.unmarked.push((path.clone(), self.on_disk(path)));
-                self.write(path, &text)?;
+                self.unmarked.push((path.clone(), self.overlay.on_disk(path)));
+                self.overlay.write(path, &text)?;
             }
         }
-        self.write(&directory.join(DECLARATION), &declaration(name))
+        self.overlay.write(&directory.join(DECLARATION), &declaration(name))
     }
 
     /// Removes all marks. Returns whether there were any.
@@ -73,12 +73,12 @@ impl Build<'_> {
         let had_marks = !self.unmarked.is_empty();
         for (path, original) in core::mem::take(&mut self.unmarked) {
             if path == original {
-                self.overlay.remove(&path);
+                self.overlay.replaced.remove(&path);
             } else {
-                self.overlay.insert(path, original);
+                self.overlay.replaced.insert(path, original);
             }
         }
-        self.save_overlay().map(|()| had_marks)
+        self.overlay.save().map(|()| had_marks)
     }
 }
 

@@ -89,7 +89,7 @@ impl Build<'_> {
             return Ok(());
         }
 
-        let copies: Vec<PathBuf> = files.iter().map(|file| self.on_disk(&file.path)).collect();
+        let copies: Vec<PathBuf> = files.iter().map(|file| self.overlay.on_disk(&file.path)).collect();
         let outlines = outline::of(&copies, self.cache, busy)?;
 
         let first = self.blocks.len();
@@ -103,10 +103,11 @@ impl Build<'_> {
                 .ok_or_else(|| format!("`go tool cover` printed something unexpected for {file}"))?;
             name_functions(&mut blocks, outline);
             self.blocks.append(&mut blocks);
-            self.write(path, &code)?;
+            self.overlay.write(path, &code)?;
         }
 
-        self.write(&directory.join(REPORTER), &reporter(&package.name, first, self.blocks.len() - first))
+        self.overlay
+            .write(&directory.join(REPORTER), &reporter(&package.name, first, self.blocks.len() - first))
     }
 }
 

@@ -2,51 +2,14 @@
 
 use super::toolchain::Platform;
 use super::{Build, HASHICORP, HASHICORP_ADAPTER, Package, original_name};
+use seaworthy_go_build::errors::{of_modules, shown};
 use std::path::Path;
-
-/// The most lines of Go's output in a message.
-const LINES_MAX: usize = 20;
 
 /// How to keep code out of the build.
 const EXCLUDE: &str = "a file that begins with `//go:build !seaworthy`";
 
 const PLATFORM: &str =
     "it is built from the files for linux/arm64 with the tag `seaworthy`, without cgo or assembly";
-
-/// Returns Go's errors, with paths that start where the user does: Go's start in `directory`.
-fn shown(errors: &str, directory: &Path) -> String {
-    let path = |line: &str| {
-        let file = line.split_once(".go:").map(|(file, _)| file);
-        if file.is_some_and(|file| !file.contains(':') && !file.starts_with(['\t', '/']))
-            && directory != Path::new(".")
-        {
-            directory.join(line.trim_start_matches("./")).display().to_string()
-        } else {
-            line.to_string()
-        }
-    };
-    let mut lines: Vec<String> = errors.lines().filter(|line| !line.starts_with("# ")).map(path).collect();
-    if lines.len() > LINES_MAX {
-        let more = lines.split_off(LINES_MAX - 1).len();
-        lines.push(format!("and {more} more lines"));
-    }
-    lines.join("\n")
-}
-
-/// Returns the message for errors in `go.mod`, `go.sum`, `go.work` or the vendor directory.
-pub(super) fn of_modules(errors: &str, directory: &Path) -> String {
-    // Go's own advice would add a requirement for our module, which cannot be downloaded.
-    let problems: Vec<&str> =
-        errors.lines().filter(|line| !line.trim_start().starts_with("go get seaworthy")).collect();
-    let problems = shown(&problems.join("\n").replace("; to add:", ""), directory);
-    if errors.contains("missing go.sum entry") {
-        format!("go.sum is incomplete\n{problems}\nrun `go mod tidy` in your module")
-    } else if errors.contains("cannot find module providing package") {
-        format!("go.mod is incomplete\n{problems}\nrun `go mod tidy` in your module")
-    } else {
-        format!("Go cannot load the modules of this package\n{problems}")
-    }
-}
 
 /// Returns the message for errors in the user's code.
 pub(super) fn of_own_code(errors: &str, directory: &Path) -> String {
@@ -140,12 +103,12 @@ pub(super) fn of_build(build: &Build<'_>, target: &str, errors: &str) -> String 
 
 /// Replaces the paths of the overlay's files, which are gone when the user reads the errors.
 fn with_original_paths(build: &Build<'_>, errors: &str) -> String {
-    let scratch = build.scratch.path();
+    let scratch = build.overlay.scratch();
     let rename = |line: &str| {
         // Go makes a path relative if that is shorter.
         let (_, rest) = line.split_once(&*scratch.file_name()?.to_string_lossy())?;
         let (name, rest) = rest.get(1..)?.split_once(':')?;
-        let (path, _) = build.overlay.iter().find(|(_, copy)| **copy == scratch.join(name))?;
+        let (path, _) = build.overlay.replaced.iter().find(|(_, copy)| **copy == scratch.join(name))?;
 
         let name = original_name(&path.file_name()?.to_string_lossy());
         let below = path.parent()?.strip_prefix(&build.directory).ok();
@@ -158,20 +121,6 @@ fn with_original_paths(build: &Build<'_>, errors: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn long_output_is_cut_and_paths_start_at_the_user() {
-        let errors = format!(
-            "# a.example/m\n./a.go:1:2: one\n../b/b.go:3:4: two\n\thave x.go:1\n{}",
-            "/c.go:5:6: more\n".repeat(30)
-        );
-        let text = shown(&errors, Path::new("my/raft"));
-        assert!(
-            text.starts_with("my/raft/a.go:1:2: one\nmy/raft/../b/b.go:3:4: two\n\thave x.go:1\n/c.go:5:6"),
-            "{text}"
-        );
-        assert!(text.ends_with("more\nand 14 more lines") && text.lines().count() == LINES_MAX, "{text}");
-    }
 
     #[test]
     fn the_shortest_chain_of_imports_is_named() {

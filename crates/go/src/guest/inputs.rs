@@ -85,12 +85,13 @@ fn size_and_age(path: &Path) -> String {
 impl Build<'_> {
     /// Returns a digest of Go's settings, of ours, and of the overlay so far.
     pub(super) fn settings_digest(&self) -> String {
-        let workspace = contents(&self.scratch.path().join("go.work"));
+        let workspace = contents(&self.overlay.scratch().join("go.work"));
         let mut lines =
             vec![BUILDER_DIGEST.into(), self.go.environment.settings(), self.bolt_tag.into(), workspace];
         lines.push(format!("{:?} {}", self.rafts, self.is_counted));
-        lines
-            .extend(self.overlay.iter().map(|(path, copy)| format!("{} {}", path.display(), contents(copy))));
+        lines.extend(
+            self.overlay.replaced.iter().map(|(path, copy)| format!("{} {}", path.display(), contents(copy))),
+        );
         self.digest(&lines)
     }
 
@@ -109,7 +110,7 @@ impl Build<'_> {
     }
 
     fn digest(&self, lines: &[String]) -> String {
-        let scratch = self.scratch.path().file_name().unwrap_or_default().to_string_lossy();
+        let scratch = self.overlay.scratch().file_name().unwrap_or_default().to_string_lossy();
         cache::name(&[lines.join("\n").replace(&*scratch, "").as_bytes()])
     }
 }

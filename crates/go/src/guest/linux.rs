@@ -3,6 +3,7 @@
 //! Go's WebAssembly has pointers of 64 bits, so the structs of linux/arm64 fit it. Only the runtime, and
 //! packages that would need assembly, keep their own files.
 
+use super::modules;
 use super::toolchain::{Busy, Platform};
 use super::{Build, GENERATED, HOST, Package};
 use std::collections::{BTreeMap, BTreeSet};
@@ -148,7 +149,7 @@ impl Build<'_> {
 
         let mut roots = BTreeMap::new();
         for (path, module) in modules {
-            roots.insert(path, self.relocate(module)?);
+            roots.insert(path, modules::relocate(&self.go, &self.directory, module, &mut self.overlay)?);
         }
 
         for Choice { given, wanted } in choices.values() {
@@ -156,7 +157,7 @@ impl Build<'_> {
             let moved = roots.get(&wanted.module.path).zip(below).map(|(root, below)| root.join(below));
             if is_server(wanted) {
                 let path = moved.as_ref().unwrap_or(&wanted.dir).join(GENERATED);
-                self.write(&path, &format!("package main\nimport _ \"{SERVER}\"\n"))?;
+                self.overlay.write(&path, &format!("package main\nimport _ \"{SERVER}\"\n"))?;
             }
 
             let own = self.has_raft(wanted).then(|| self.own_files(given, wanted, moved.as_deref()));
@@ -170,7 +171,7 @@ impl Build<'_> {
                 self.instrument(wanted, moved.as_deref().unwrap_or(&wanted.dir), files, busy)?;
             }
         }
-        self.save_overlay()?;
+        self.overlay.save()?;
         Ok(choices.into_values().map(|choice| choice.wanted).collect())
     }
 
@@ -195,7 +196,7 @@ impl Build<'_> {
 
     /// Returns the files of a package that the user has written.
     fn own_files(&self, given: &Package, wanted: &Package, moved: Option<&Path>) -> Vec<OwnFile> {
-        let is_unchanged = |name: &&String| !self.overlay.contains_key(&wanted.dir.join(name));
+        let is_unchanged = |name: &&String| !self.overlay.replaced.contains_key(&wanted.dir.join(name));
         let file = |name: &String| {
             let built = if given.go_files.contains(name) { name.clone() } else { neutral_name(name) };
             OwnFile { path: moved.unwrap_or(&wanted.dir).join(built), name: name.clone() }
@@ -254,27 +255,28 @@ impl Build<'_> {
 
         if directory == wanted.dir {
             for name in given.go_files.iter().filter(|name| !shared.contains(name)).chain(&given.s_files) {
-                self.hide(&directory.join(name));
+                self.overlay.hide(&directory.join(name));
             }
         } else {
             for name in shared.into_iter().chain(&wanted.embed_files) {
-                self.link(&directory.join(name), &wanted.dir.join(name));
+                self.overlay.link(&directory.join(name), &wanted.dir.join(name));
             }
         }
 
         for name in added {
-            let source = with_dup2(&self.read(&wanted.dir.join(name))?);
-            self.write(&directory.join(neutral_name(name)), &without_conditions(&source))?;
+            let source = with_dup2(&self.overlay.read(&wanted.dir.join(name))?);
+            self.overlay.write(&directory.join(neutral_name(name)), &without_conditions(&source))?;
         }
-        system_calls(wanted).map_or(Ok(()), |source| self.write(&directory.join("seaworthy.go"), &source))
+        system_calls(wanted)
+            .map_or(Ok(()), |source| self.overlay.write(&directory.join("seaworthy.go"), &source))
     }
 
     fn hide_system(&mut self, runtime: &Package) -> Result<(), String> {
         for name in runtime.go_files.iter().filter(|name| !name.starts_with("seaworthy")) {
             let path = runtime.dir.join(name);
-            let source = self.read(&path)?;
+            let source = self.overlay.read(&path)?;
             if source.contains("GOOS") {
-                self.write(&path, &with_private_system(&source))?;
+                self.overlay.write(&path, &with_private_system(&source))?;
             }
         }
         Ok(())

@@ -2,7 +2,7 @@
 //!
 //! Every change is in an overlay: files that Go sees in place of those on the disk. A build has these steps:
 //!
-//! 1. `toolchain` finds Go, `modules` adds our module, and `go list` describes the package.
+//! 1. `seaworthy-go-build` finds Go and adds our module, and `go list` describes the package.
 //! 2. [`crate::overlay`] adapts the standard library. `course` connects the Raft lab and eliben/raft, and
 //!    `whole` builds a server and its client.
 //! 3. `inputs` skips the rest if nothing has changed since the last build.
@@ -15,27 +15,28 @@ mod answers;
 mod counting;
 mod course;
 mod diagnosis;
-mod files;
 mod inputs;
 mod linux;
-mod modules;
 mod outline;
 #[cfg(test)]
 mod tests;
-mod toolchain;
 pub(crate) mod whole;
 
 pub(crate) use course::Course;
 pub(crate) use linux::original_name;
-pub(crate) use modules::MODULE;
+pub(crate) use seaworthy::cli::GO_MODULE as MODULE;
+pub(crate) use toolchain::directory;
 
 use crate::cache::Cache;
 use inputs::Record;
 use modules::Module;
 use seaworthy::cli::CodeBlock;
+use seaworthy_go_build::client::{GENERATED, TARGET};
+use seaworthy_go_build::overlay::Overlay;
+use seaworthy_go_build::{errors, modules, toolchain};
 use serde::Deserialize;
 use serde_json::json;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -59,9 +60,6 @@ const BOLT_STORES: [(&str, &str); 2] = [
 
 /// The package that every adapter imports, directly or not.
 const HOST: &str = "seaworthy/internal/host";
-
-/// The name of the generated file, which the engine leaves out of stacks.
-const GENERATED: &str = "seaworthy_generated.go";
 
 const NO_FILES: &str = "there are no Go files in this directory";
 
@@ -146,21 +144,6 @@ struct LoadError {
     err: String,
 }
 
-/// Returns the directory of a package as an absolute path without links.
-pub(crate) fn directory(named: &Path) -> Result<PathBuf, String> {
-    if named.is_file() {
-        return Err("this is a file, expected the directory of a Go package".to_string());
-    }
-    if !named.exists() {
-        return Err("there is no such directory; expected that of a Go package, such as ./raft".to_string());
-    }
-    // Go cannot use the form that `canonicalize` gives on Windows.
-    let path = if cfg!(windows) { std::path::absolute(named) } else { named.canonicalize() };
-    let path = path.map_err(|error| error.to_string())?;
-    path.to_str().ok_or("Go needs a path in UTF-8; move or rename the directory")?;
-    Ok(path)
-}
-
 /// A package with all that Go needs to list or build it.
 struct Build<'a> {
     /// Our files for Go's standard library, until they are in the overlay.
@@ -170,11 +153,7 @@ struct Build<'a> {
     named: &'a Path,
     directory: PathBuf,
     cache: &'a Cache,
-    scratch: tempfile::TempDir,
-    /// For each path in the overlay, the file with its text, or an empty path to leave it out.
-    overlay: BTreeMap<PathBuf, PathBuf>,
-    /// The number of such files in `scratch`.
-    copies: usize,
+    overlay: Overlay<'a>,
     /// The packages outside the standard library that would use cgo on Linux.
     with_cgo: Vec<Package>,
     /// One of the tags in [`BOLT_STORES`], or empty.
@@ -198,23 +177,22 @@ impl<'a> Build<'a> {
     /// Begins to build the directory `copy`. Messages name the files in the user's directory instead.
     fn of_copy(named: &'a Path, copy: &Path, cache: &'a Cache, busy: Busy<'_>) -> Result<Self, String> {
         let directory = directory(copy)?;
-        let scratch = cache.scratch()?;
+        let mut overlay = Overlay::new(cache)?;
         let mut go = Toolchain::find(&directory, busy)?;
-        go.leave_module_cache(scratch.path()).map_err(|error| cache.unusable(&error))?;
-        let modules = modules::add(&mut go, &directory, scratch.path(), busy);
-        let modules = modules.map_err(|errors| diagnosis::of_modules(&errors, named))?;
+        go.leave_module_cache(overlay.scratch()).map_err(|error| cache.unusable(&error))?;
+        let modules = modules::add(&mut go, MODULE, &directory, overlay.scratch(), busy);
+        let modules = modules.map_err(|printed| errors::of_modules(&printed, named))?;
         let runtime = crate::overlay::files(&go.environment.goroot)
             .map_err(|why| format!("{why}\n{}", toolchain::INSTALL))?;
+        overlay.add(modules)?;
 
-        let mut build = Self {
+        Ok(Self {
             runtime,
             go,
             named,
             directory,
             cache,
-            scratch,
-            overlay: BTreeMap::new(),
-            copies: 0,
+            overlay,
             with_cgo: Vec::new(),
             bolt_tag: "",
             server: None,
@@ -222,23 +200,12 @@ impl<'a> Build<'a> {
             unmarked: Vec::new(),
             is_counted: false,
             blocks: Vec::new(),
-        };
-        build.add(modules)?;
-        Ok(build)
+        })
     }
 
     fn command(&self, arguments: &[&str]) -> Command {
-        let tags = self.go.environment.tags();
-        let mut command = self.go.command(arguments);
-        command.args([
-            "-mod=readonly",
-            "-buildvcs=false",
-            "-pgo=off",
-            &format!("-tags=seaworthy,seaworthy_linux,{},{tags}", self.bolt_tag),
-            "-overlay",
-        ]);
-        command.arg(self.overlay_file());
-        command
+        let tags = format!("seaworthy,seaworthy_linux,{}", self.bolt_tag);
+        self.go.command_with_overlay(arguments, &tags, &self.overlay.file())
     }
 
     /// Returns a package and all that it imports, each after its imports.
@@ -261,7 +228,7 @@ impl<'a> Build<'a> {
             let mut command = self.command(&["list", "-e", FIELDS]);
             command.args(flags).arg("--").args(some).envs(platform.variables());
             let listed = toolchain::values(&mut command, busy);
-            packages.extend(listed.map_err(|errors| diagnosis::of_modules(&errors, self.named))?);
+            packages.extend(listed.map_err(|printed| errors::of_modules(&printed, self.named))?);
         }
         Ok(packages)
     }
@@ -329,10 +296,9 @@ impl<'a> Build<'a> {
         if !is_main || !package.source().lines().any(|line| line.trim_start().starts_with("func main(")) {
             text += "func main() {}\n";
         }
-        // Only a package below the user's may import it if it is internal.
-        let target = if is_main { "." } else { "./seaworthy_generated" };
+        let target = if is_main { "." } else { TARGET };
         let path: PathBuf = self.directory.join(target).join(GENERATED).components().collect();
-        self.add(vec![(path, text)]).map(|()| target)
+        self.overlay.add(vec![(path, text)]).map(|()| target)
     }
 
     /// Reads the record of the program `name`, and adapts the standard library.
@@ -342,7 +308,7 @@ impl<'a> Build<'a> {
         let further = self.list_all(Platform::Linux, &[], &record.further, busy).unwrap_or_default();
 
         let runtime = core::mem::take(&mut self.runtime);
-        self.add(runtime)?;
+        self.overlay.add(runtime)?;
         Ok(Previous { name, record, further })
     }
 
@@ -389,12 +355,12 @@ impl<'a> Build<'a> {
     /// Returns the program. The cache has the previous one as `name`, which Go reuses if it is up to date.
     fn compile(&self, target: &str, name: &str, is_lab: bool, busy: Busy<'_>) -> Result<Vec<u8>, String> {
         let unusable = |error: io::Error| self.cache.unusable(&error);
-        let output = self.scratch.path().join("program.wasm");
+        let output = self.overlay.scratch().join("program.wasm");
         let previous = self.cache.read(name).unwrap_or_default();
         if !previous.is_empty() {
             fs::write(&output, &previous).map_err(unusable)?;
         }
-        let language = format!("-gcflags=seaworthy/...=-lang=go{}", modules::language());
+        let language = modules::language_flag(MODULE);
         // A solution of the lab has its state in a `Persister`, and uses files only for its debugging log.
         let lab = if is_lab { "-X seaworthy/internal/linux.printsFiles=yes" } else { "" };
         let link = format!("-ldflags=-s {lab} {}", self.go.environment.linker_flags());
@@ -445,7 +411,7 @@ pub(crate) fn build(
 
     let previous = build.begin(name, busy)?;
     if let Some(course) = course {
-        build.add(course.overlay(&build.directory, &package)?)?;
+        build.overlay.add(course.overlay(&build.directory, &package)?)?;
     }
     let target = build.generate(&package, has_adapter)?;
 

@@ -4,17 +4,12 @@
 //! storage. For etcd, that is `go.etcd.io/etcd`, `go.etcd.io/raft` and Bolt, but not its logger.
 
 use super::toolchain::{Busy, Platform};
-use super::{Build, GENERATED, Guest, Module, Package, diagnosis, is_own_or_raft};
+use super::{Build, Guest, Module, Package, diagnosis, is_own_or_raft};
 use crate::cache::Cache;
-use seaworthy::cli::Progress;
-use serde_json::json;
+use seaworthy_go_build::client;
+pub(crate) use seaworthy_go_build::with_progress;
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::mpsc::{self, RecvTimeoutError};
-use std::time::Duration;
-
-/// The package that a client file imports.
-const CLIENT: &str = "seaworthy/client";
 
 /// What the names of libraries for consensus and storage contain.
 const LIBRARIES: [&str; 6] = ["raft", "dragonboat", "bolt", "pebble", "badger", "leveldb"];
@@ -23,9 +18,6 @@ const LIBRARIES: [&str; 6] = ["raft", "dragonboat", "bolt", "pebble", "badger", 
 const FORGES: [&str; 5] = ["github.com", "gitlab.com", "bitbucket.org", "codeberg.org", "golang.org"];
 
 const SEE_SERVERS: &str = "see `seaworthy-go manual servers`";
-
-/// The time between two lines of progress.
-const PROGRESS_INTERVAL: Duration = Duration::from_secs(15);
 
 /// Returns the parts of a module's path that name its repository.
 fn repository(module: &str) -> Vec<&str> {
@@ -119,61 +111,21 @@ pub(crate) fn server(
 
 /// Builds the package with the client file. `name` is its file in the cache.
 pub(crate) fn client(directory: &Path, cache: &Cache, name: &str, busy: Busy<'_>) -> Result<Guest, String> {
-    const TARGET: &str = "./seaworthy_generated";
-
     let mut build = Build::new(directory, cache, busy)?;
     let (imported, package) = build.survey(busy)?;
-    if !imported.iter().any(|one| one.import_path == CLIENT) {
-        return Err(format!(
-            "this package has no client file\n\
-             add a file with the build tag `seaworthy` whose `init` calls `client.Register` of {CLIENT}\n\
-             {SEE_SERVERS}"
-        ));
-    }
-    if package.name == "main" {
-        return Err(format!(
-            "the client file is in the package `main`, expected another name\n{SEE_SERVERS}"
-        ));
-    }
+    let has_import = imported.iter().any(|one| one.import_path == client::IMPORT);
+    client::check(&package.name, has_import).map_err(|why| format!("{why}\n{SEE_SERVERS}"))?;
 
     let previous = build.begin(name, busy)?;
-    let text =
-        format!("package main\nimport _ {}\nfunc main() {{ select {{}} }}\n", json!(package.import_path));
-    build.add(vec![(build.directory.join(TARGET).join(GENERATED).components().collect(), text)])?;
+    build.overlay.add(client::main_package(
+        &build.directory,
+        &package.import_path,
+        "func main() { select {} }",
+    ))?;
 
     let surveyed: Vec<_> = imported.iter().chain([&package]).collect();
-    let built = build.finish(TARGET, previous, &surveyed, false, busy)?;
+    let built = build.finish(client::TARGET, previous, &surveyed, false, busy)?;
     Ok(Guest { own: own_modules(&surveyed, |one| package.imports.contains(&one.import_path)), ..built })
-}
-
-/// Does some work. From its first call of `busy` on, it shows `what` it does, and then for how long.
-#[expect(clippy::disallowed_types, reason = "the time of a build decides only when a line is shown")]
-pub(crate) fn with_progress<T: Send>(
-    what: &str,
-    progress: Progress<'_>,
-    work: impl FnOnce(Busy<'_>) -> T + Send,
-) -> T {
-    let (sender, steps) = mpsc::channel();
-    std::thread::scope(|scope| {
-        let worker = scope.spawn(move || work(&mut || sender.send(()).unwrap_or_default()));
-        if steps.recv().is_ok() {
-            progress(&format!("{what}; later commands reuse the result"));
-        }
-
-        let start = std::time::Instant::now();
-        let mut due = PROGRESS_INTERVAL;
-        loop {
-            match steps.recv_timeout(due.saturating_sub(start.elapsed())) {
-                Ok(()) => {}
-                Err(RecvTimeoutError::Timeout) => {
-                    progress(&format!("{what}: {} s so far", due.as_secs()));
-                    due += PROGRESS_INTERVAL;
-                }
-                Err(RecvTimeoutError::Disconnected) => break,
-            }
-        }
-        worker.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
-    })
 }
 
 #[cfg(test)]
@@ -187,13 +139,5 @@ mod tests {
         assert!(own.iter().all(of_etcd));
         assert!(!["go.etcd.io/gofail", "go.uber.org/zap", "github.com/tidwall/gjson"].iter().any(of_etcd));
         assert!(!belongs_to("github.com/nats-io/nats-server/v2", "github.com/nats-io/nuid"));
-    }
-
-    #[test]
-    fn only_work_that_is_busy_shows_progress() {
-        let mut lines = Vec::new();
-        assert_eq!(with_progress("reading", &mut |line| lines.push(line.to_string()), |_| 7), 7);
-        with_progress("compiling", &mut |line| lines.push(line.to_string()), |busy| busy());
-        assert_eq!(lines, ["compiling; later commands reuse the result"]);
     }
 }

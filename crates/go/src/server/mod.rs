@@ -75,7 +75,7 @@ fn build(
     let file = format!("{name}.wasm");
 
     let (guest, code) = whole::with_progress(&format!("compiling the {role}"), progress, |busy| {
-        let guest = cache.in_turn(&name, || match server {
+        let guest = cache::in_turn(&cache, &name, || match server {
             Some(server) => whole::server(directory, server, counting.is_some(), &cache, &file, busy),
             None => whole::client(directory, &cache, &file, busy),
         })?;

@@ -6,10 +6,10 @@
 
 use super::{connected, has_adapter, hidden, outlines, sources};
 use crate::cache::Cache;
-use crate::guest::modules::Overlay;
 use crate::guest::outline::Outline;
 use crate::guest::toolchain::Busy;
 use seaworthy::cli::Lab;
+use seaworthy_go_build::overlay::Files;
 use serde_json::json;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -129,7 +129,7 @@ impl Solution {
 
     /// Returns the files that connect the solution. `directory` is its absolute path, `name` the name of its
     /// package, and `path` its import path.
-    pub(super) fn overlay(&self, directory: &Path, name: &str, path: &str) -> Result<Overlay, String> {
+    pub(super) fn overlay(&self, directory: &Path, name: &str, path: &str) -> Result<Files, String> {
         if called(&self.own) == BTreeSet::from(["RequestVote"]) {
             return Err(
                 "there is nothing to test yet: no code sends AppendEntries, which part A needs".to_string()

@@ -6,12 +6,12 @@ mod lab;
 mod tutorial;
 
 use super::Package;
-use super::modules::Overlay;
 use super::outline::{self, Outline};
 use super::toolchain::Busy;
 use crate::cache::Cache;
 use lab::Solution;
 use seaworthy::cli::Lab;
+use seaworthy_go_build::overlay::Files;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -101,7 +101,7 @@ impl Course {
     }
 
     /// Returns the files that connect it. `directory` is the absolute path of what Go builds.
-    pub(super) fn overlay(&self, directory: &Path, package: &Package) -> Result<Overlay, String> {
+    pub(super) fn overlay(&self, directory: &Path, package: &Package) -> Result<Files, String> {
         match &self.solution {
             Some(solution) => solution.overlay(directory, &package.name, &package.import_path),
             None => tutorial::overlay(directory, &package.name),

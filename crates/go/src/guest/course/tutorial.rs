@@ -4,8 +4,8 @@
 
 use super::{connected, outlines, sources};
 use crate::cache::Cache;
-use crate::guest::modules::Overlay;
 use crate::guest::toolchain::Busy;
+use seaworthy_go_build::overlay::Files;
 use std::path::Path;
 
 const CONSTRUCTOR: &str = "NewConsensusModule";
@@ -24,7 +24,7 @@ pub(super) fn is_in(directory: &Path, cache: &Cache, busy: Busy<'_>) -> Result<b
 }
 
 /// Returns the files that connect the package `name` in a directory.
-pub(super) fn overlay(directory: &Path, name: &str) -> Result<Overlay, String> {
+pub(super) fn overlay(directory: &Path, name: &str) -> Result<Files, String> {
     let server = sources(directory).into_iter().find(|(_, text)| text.contains(CALL));
     let (path, source) = server.ok_or("expected `func (s *Server) Call(` in one line, as gofmt writes it")?;
 

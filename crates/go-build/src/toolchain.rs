@@ -1,4 +1,4 @@
-//! Finds the user's Go, and runs its commands for WebAssembly.
+//! Finds the user's Go, and runs its commands.
 
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -14,20 +14,22 @@ const MINOR_MIN: u32 = 24;
 const SETTINGS: [&str; 3] = ["GOEXPERIMENT", "GOFIPS140", "GOWASM"];
 
 /// What to do without a Go that fits.
-pub(super) const INSTALL: &str =
+pub const INSTALL: &str =
     "install Go 1.26 from go.dev, or let a Go since 1.21 download it: set GOTOOLCHAIN=go1.26.8";
 
 /// Tells the user that a step will take a while.
-pub(crate) type Busy<'a> = &'a mut dyn FnMut();
+pub type Busy<'a> = &'a mut dyn FnMut();
 
 /// What `go env` says in the directory of a package.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, rename_all = "UPPERCASE")]
-pub(super) struct Environment {
+pub struct Environment {
     goversion: String,
-    pub(super) goroot: PathBuf,
+    /// The directory of Go itself.
+    pub goroot: PathBuf,
     gomodcache: PathBuf,
-    pub(super) gomod: PathBuf,
+    /// The path of `go.mod`.
+    pub gomod: PathBuf,
     /// Empty or `off` outside a workspace.
     gowork: PathBuf,
     goflags: String,
@@ -38,33 +40,33 @@ pub(super) struct Environment {
 
 impl Environment {
     /// Returns all that decides what Go makes of given files.
-    pub(super) fn settings(&self) -> String {
+    pub fn settings(&self) -> String {
         format!("{:?}", [&self.goversion, &self.goflags, &self.goexperiment, &self.gofips140, &self.gowasm])
     }
 
     /// Returns the path of `go.work`, if the package is in a workspace.
-    pub(super) fn workspace(&self) -> Option<&Path> {
+    pub fn workspace(&self) -> Option<&Path> {
         Some(&*self.gowork).filter(|path| path.is_absolute())
     }
 
     /// Returns whether a path is in the module cache.
-    pub(super) fn is_cached(&self, path: &Path) -> bool {
+    pub fn is_cached(&self, path: &Path) -> bool {
         self.gomodcache.is_absolute() && path.starts_with(&self.gomodcache)
     }
 
     /// Returns the value that `GOFLAGS` gives to a flag.
-    pub(super) fn flag(&self, name: &str) -> Option<&str> {
+    pub fn flag(&self, name: &str) -> Option<&str> {
         let mut flags = words(&self.goflags).into_iter().rev();
         flags.find_map(|flag| flag.trim_start_matches('-').strip_prefix(name)?.strip_prefix('='))
     }
 
     /// Returns the build tags of `GOFLAGS`, with commas between them.
-    pub(super) fn tags(&self) -> String {
+    pub fn tags(&self) -> String {
         words(self.flag("tags").unwrap_or_default()).join(",")
     }
 
     /// Returns the linker's flags in `GOFLAGS`, without a pattern of packages before them.
-    pub(super) fn linker_flags(&self) -> &str {
+    pub fn linker_flags(&self) -> &str {
         let flags = self.flag("ldflags").unwrap_or_default().trim();
         if flags.starts_with('-') {
             return flags;
@@ -91,37 +93,45 @@ fn words(text: &str) -> Vec<&str> {
 
 /// What Go selects files for.
 #[derive(Clone, Copy)]
-pub(super) enum Platform {
+pub enum Platform {
+    /// WebAssembly, which is the default of each command.
     Wasm,
+    /// The Linux that the Go engine imitates.
     Linux,
+    /// The same with cgo.
     LinuxWithCgo,
     /// Linux on a processor with the same system calls, for which few libraries have assembly.
     PortableLinux,
+    /// The Linux of native programs.
+    Native,
 }
 
 impl Platform {
-    pub(super) const fn variables(self) -> [(&'static str, &'static str); 3] {
+    /// Returns the variables of the environment that select it.
+    pub const fn variables(self) -> [(&'static str, &'static str); 3] {
         let (system, processor, cgo) = match self {
             Self::Wasm => ("wasip1", "wasm", "0"),
             Self::Linux => ("linux", "arm64", "0"),
             Self::LinuxWithCgo => ("linux", "arm64", "1"),
             Self::PortableLinux => ("linux", "riscv64", "0"),
+            Self::Native => ("linux", "amd64", "0"),
         };
         [("GOOS", system), ("GOARCH", processor), ("CGO_ENABLED", cgo)]
     }
 }
 
 /// The `go` command, in the directory of a package.
-pub(super) struct Toolchain {
+pub struct Toolchain {
     program: PathBuf,
     directory: PathBuf,
     variables: Vec<(&'static str, OsString)>,
-    pub(super) environment: Environment,
+    /// What `go env` says there.
+    pub environment: Environment,
 }
 
 impl Toolchain {
     /// Finds the Go that builds the package in a directory. That may be another one than the first in `PATH`.
-    pub(super) fn find(directory: &Path, busy: Busy<'_>) -> Result<Self, String> {
+    pub fn find(directory: &Path, busy: Busy<'_>) -> Result<Self, String> {
         let environment = Environment::default();
         let mut go =
             Self { program: "go".into(), directory: directory.into(), variables: Vec::new(), environment };
@@ -144,7 +154,7 @@ impl Toolchain {
 
     /// Lets overlays reach the standard library. They do not apply to the module cache, where Go keeps the
     /// versions of itself that it downloads, so such a version gets a second path in `scratch`.
-    pub(super) fn leave_module_cache(&mut self, scratch: &Path) -> io::Result<()> {
+    pub fn leave_module_cache(&mut self, scratch: &Path) -> io::Result<()> {
         if !self.environment.is_cached(&self.environment.goroot) {
             return Ok(());
         }
@@ -162,17 +172,41 @@ impl Toolchain {
     }
 
     /// Sets a variable of the environment for all further commands.
-    pub(super) fn set(&mut self, name: &'static str, value: impl Into<OsString>) {
+    pub fn set(&mut self, name: &'static str, value: impl Into<OsString>) {
         self.variables.push((name, value.into()));
     }
 
-    pub(super) fn command(&self, arguments: &[&str]) -> Command {
+    /// Returns a command with these arguments.
+    pub fn command(&self, arguments: &[&str]) -> Command {
         let mut command = Command::new(&self.program);
         command.args(arguments).current_dir(&self.directory).env("PWD", &self.directory).stdin(Stdio::null());
         command.envs(Platform::Wasm.variables()).env("GO111MODULE", "on");
         command.envs(self.variables.iter().cloned());
         command
     }
+
+    /// Returns a command that lists or builds packages with an overlay, and with these tags before the user's.
+    pub fn command_with_overlay(&self, arguments: &[&str], tags: &str, overlay: &Path) -> Command {
+        let tags = format!("-tags={tags},{}", self.environment.tags());
+        let mut command = self.command(arguments);
+        command.args(["-mod=readonly", "-buildvcs=false", "-pgo=off", &tags, "-overlay"]).arg(overlay);
+        command
+    }
+}
+
+/// Returns the directory of a package as an absolute path without links.
+pub fn directory(named: &Path) -> Result<PathBuf, String> {
+    if named.is_file() {
+        return Err("this is a file, expected the directory of a Go package".to_string());
+    }
+    if !named.exists() {
+        return Err("there is no such directory; expected that of a Go package, such as ./raft".to_string());
+    }
+    // Go cannot use the form that `canonicalize` gives on Windows.
+    let path = if cfg!(windows) { std::path::absolute(named) } else { named.canonicalize() };
+    let path = path.map_err(|error| error.to_string())?;
+    path.to_str().ok_or("Go needs a path in UTF-8; move or rename the directory")?;
+    Ok(path)
 }
 
 /// Returns 26 for `go1.26.8`, `go1.26rc1` and `devel go1.26-5f3a`.
@@ -182,7 +216,7 @@ fn minor(version: &str) -> Option<u32> {
 
 /// Runs a command of Go, and returns its standard output. The error is its standard error, without the lines
 /// that only show progress.
-pub(super) fn run(command: &mut Command, busy: Busy<'_>) -> Result<String, String> {
+pub fn run(command: &mut Command, busy: Busy<'_>) -> Result<String, String> {
     let mut errors = String::new();
     let mut attempt = || {
         // A file never fills up while the errors are read.
@@ -225,7 +259,7 @@ fn has_go() -> bool {
 }
 
 /// Runs a command of Go that prints JSON values, and returns them.
-pub(super) fn values<T: DeserializeOwned>(command: &mut Command, busy: Busy<'_>) -> Result<Vec<T>, String> {
+pub fn values<T: DeserializeOwned>(command: &mut Command, busy: Busy<'_>) -> Result<Vec<T>, String> {
     let output = run(command, busy)?;
     let values: Result<_, _> = serde_json::Deserializer::from_str(&output).into_iter().collect();
     values.map_err(|error| format!("`go` printed something unexpected: {error}\n{INSTALL}"))

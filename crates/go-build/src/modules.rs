@@ -4,15 +4,15 @@
 //! The module exists only in an overlay, below the user's. Go writes the path of a replacement into the
 //! program, so a path in the cache would give each user another program.
 
-use super::Build;
-use super::toolchain::{Busy, Toolchain, values};
+use crate::overlay::{Files, Overlay, read};
+use crate::toolchain::{Busy, Toolchain, values};
 use serde::Deserialize;
 use std::fmt::Write;
 use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The path and the text of each file of the module.
-pub(crate) const MODULE: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/module.rs"));
+pub type Sources = &'static [(&'static str, &'static str)];
 
 /// The path of the module.
 const NAME: &str = "seaworthy";
@@ -20,24 +20,26 @@ const NAME: &str = "seaworthy";
 /// Its directory in the user's module.
 const DIRECTORY: &str = ".seaworthy_generated";
 
-/// Files that Go sees in place of those on the disk.
-pub(super) type Overlay = Vec<(PathBuf, String)>;
-
 /// A module, as Go describes it.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
-pub(super) struct Module {
-    pub(super) path: String,
-    pub(super) version: String,
+pub struct Module {
+    /// Its path, as `go.mod` has it.
+    pub path: String,
+    /// Its version. That of a directory is empty.
+    pub version: String,
     /// Whether it is the user's module, or another one of their workspace.
-    pub(super) main: bool,
-    pub(super) dir: PathBuf,
-    pub(super) go_mod: PathBuf,
+    pub main: bool,
+    /// The directory with its files.
+    pub dir: PathBuf,
+    /// The path of its `go.mod`.
+    pub go_mod: PathBuf,
     replace: Option<Box<Self>>,
 }
 
 impl Module {
-    pub(super) fn is_replaced_by_directory(&self) -> bool {
+    /// Returns whether a `replace` names a directory for it.
+    pub fn is_replaced_by_directory(&self) -> bool {
         self.replace.as_ref().is_some_and(|other| other.version.is_empty())
     }
 }
@@ -82,27 +84,23 @@ fn without(text: &str, is_unwanted: impl Fn(&Line<'_>) -> bool) -> String {
 }
 
 /// Returns whether a `go.mod` is that of the module `path`, or requires it.
-pub(super) fn uses(manifest: &str, path: &str) -> bool {
+pub fn uses(manifest: &str, path: &str) -> bool {
     lines(manifest).any(|line| matches!(line.verb, "module" | "require") && line.subject == path)
 }
 
-/// Returns the version of Go in which our module is written, such as `1.24`.
-pub(super) fn language() -> &'static str {
-    let (_, manifest) = MODULE.iter().find(|(name, _)| *name == "go.mod").expect("a module has a go.mod");
-    lines(manifest).find(|line| line.verb == "go").expect("it has a go line").subject
+/// Returns the flag that compiles our module in the version of Go in which it is written.
+pub fn language_flag(module: Sources) -> String {
+    let (_, manifest) = module.iter().find(|(name, _)| *name == "go.mod").expect("a module has a go.mod");
+    let line = lines(manifest).find(|line| line.verb == "go").expect("it has a go line");
+    format!("-gcflags={NAME}/...=-lang=go{}", line.subject)
 }
 
 /// Returns the path and the text of the user's `go.mod`.
-pub(super) fn manifest(go: &Toolchain, package: &Path) -> Result<(PathBuf, String), String> {
+pub fn manifest(go: &Toolchain, package: &Path) -> Result<(PathBuf, String), String> {
     let named = go.environment.flag("modfile").map(|file| package.join(file));
     let path = named.unwrap_or_else(|| go.environment.gomod.clone());
     let text = read(&path)?;
     Ok((path, text))
-}
-
-pub(super) fn read(path: &Path) -> Result<String, String> {
-    let bytes = fs::read(path).map_err(|error| format!("{}: {error}", path.display()))?;
-    Ok(String::from_utf8_lossy(&bytes).into_owned())
 }
 
 /// Returns a text as a string of `go.mod`.
@@ -131,12 +129,13 @@ fn vendored(list: &str) -> Vec<(&str, &str, Option<&str>)> {
 
 /// Returns the overlay that adds our module. In a workspace, it makes `go` use a copy of `go.work` in
 /// `scratch`, because Go updates the checksums next to that file.
-pub(super) fn add(
+pub fn add(
     go: &mut Toolchain,
+    module: Sources,
     package: &Path,
     scratch: &Path,
     busy: Busy<'_>,
-) -> Result<Overlay, String> {
+) -> Result<Files, String> {
     let environment = &go.environment;
     let parent = |file: &Path| file.parent().unwrap_or(file).to_path_buf();
     let workspace = environment.workspace().map(Path::to_path_buf);
@@ -150,8 +149,8 @@ pub(super) fn add(
     let mode = if list.is_some() { "-mod=vendor" } else { "-mod=readonly" };
     let members: Vec<Module> = values(&mut go.command(&["list", "-m", "-json", mode]), busy)?;
 
-    let sources = MODULE.iter().filter(|(name, _)| *name != "go.mod");
-    let mut overlay: Overlay = sources.map(|(name, text)| (ours.join(name), (*text).to_string())).collect();
+    let sources = module.iter().filter(|(name, _)| *name != "go.mod");
+    let mut overlay: Files = sources.map(|(name, text)| (ours.join(name), (*text).to_string())).collect();
     // Without a `go` line, it asks for no newer Go than the user's module does.
     let mut own_manifest = format!("module {NAME}\n");
     let mut replacements = String::new();
@@ -199,7 +198,9 @@ pub(super) fn add(
             );
         }
     }
-    let sums = read(&workspace.with_added_extension("sum")).unwrap_or_default();
+    let mut sums = workspace.into_os_string();
+    sums.push(".sum");
+    let sums = read(Path::new(&sums)).unwrap_or_default();
     for (name, text) in [("go.work", text + &replacements), ("go.work.sum", sums)] {
         fs::write(scratch.join(name), text).map_err(|error| format!("{}: {error}", scratch.display()))?;
     }
@@ -207,31 +208,34 @@ pub(super) fn add(
     Ok(overlay)
 }
 
-impl Build<'_> {
-    /// Replaces a module by a directory of the overlay, which has only its `go.mod` so far, and returns that.
-    pub(super) fn relocate(&mut self, module: &Module) -> Result<PathBuf, String> {
-        let (manifest, mut root) = match self.go.environment.workspace() {
-            Some(_) => (self.scratch.path().join("go.work"), self.scratch.path().to_path_buf()),
-            None => (manifest(&self.go, &self.directory)?.0, self.go.environment.gomod.with_file_name("")),
-        };
+/// Replaces a module by a directory of the overlay, which has only its `go.mod` so far, and returns that.
+pub fn relocate(
+    go: &Toolchain,
+    package: &Path,
+    module: &Module,
+    overlay: &mut Overlay<'_>,
+) -> Result<PathBuf, String> {
+    let (manifest, mut root) = match go.environment.workspace() {
+        Some(_) => (overlay.scratch().join("go.work"), overlay.scratch().to_path_buf()),
+        None => (manifest(go, package)?.0, go.environment.gomod.with_file_name("")),
+    };
 
-        // `seaworthy/hashicorp` learns from the path whether the library is the original.
-        let is_original = |other: &Module| other.path.ends_with(&format!("/vendor/{}", module.path));
-        let kind = if module.replace.as_deref().is_none_or(is_original) { "vendor" } else { "replaced" };
-        let below = format!("{DIRECTORY}/{kind}/{}", module.path);
-        root.extend(below.split('/'));
-        self.link(&root.join("go.mod"), &module.go_mod);
+    // `seaworthy/hashicorp` learns from the path whether the library is the original.
+    let is_original = |other: &Module| other.path.ends_with(&format!("/vendor/{}", module.path));
+    let kind = if module.replace.as_deref().is_none_or(is_original) { "vendor" } else { "replaced" };
+    let below = format!("{DIRECTORY}/{kind}/{}", module.path);
+    root.extend(below.split('/'));
+    overlay.link(&root.join("go.mod"), &module.go_mod);
 
-        // A replacement of one version comes before one of all versions, but may not stand twice.
-        let is_same = |line: &Line<'_>| {
-            let old = line.text.split("=>").next().unwrap_or_default();
-            line.verb == "replace" && line.subject == module.path && old.trim_end().ends_with(&module.version)
-        };
-        let mut text = without(&self.read(&manifest)?, is_same);
-        let target = quoted(format!("./{below}"));
-        let _ = writeln!(text, "replace {} {} => {target}", quoted(&module.path), module.version);
-        self.write(&manifest, &text).map(|()| root)
-    }
+    // A replacement of one version comes before one of all versions, but may not stand twice.
+    let is_same = |line: &Line<'_>| {
+        let old = line.text.split("=>").next().unwrap_or_default();
+        line.verb == "replace" && line.subject == module.path && old.trim_end().ends_with(&module.version)
+    };
+    let mut text = without(&overlay.read(&manifest)?, is_same);
+    let target = quoted(format!("./{below}"));
+    let _ = writeln!(text, "replace {} {} => {target}", quoted(&module.path), module.version);
+    overlay.write(&manifest, &text).map(|()| root)
 }
 
 #[cfg(test)]
