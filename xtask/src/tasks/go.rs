@@ -31,6 +31,10 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     job.run(vet.env("GOOS", "linux").env("GOARCH", "arm64"))?;
     job.run(in_workspace("vet ./go/internal/host").env("GOOS", "wasip1").env("GOARCH", "wasm"))?;
     job.run(&mut in_workspace("vet -tags seaworthy templates/server/client.go"))?;
+    job.run(in_workspace("vet -tags seaworthy_native ./go/client").env("GOOS", "linux"))?;
+    if cfg!(target_os = "linux") {
+        job.run(&mut in_workspace("test -tags seaworthy_native ./go/client"))?;
+    }
     if job.size >= Size::Night {
         for module in LARGE_MODULES {
             vet_alone(job, &go, module)?;

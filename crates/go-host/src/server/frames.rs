@@ -1,4 +1,4 @@
-//! The frames that launch a server or a client, and those of a client's tasks. `go/client/serve.go` is the
+//! The frames that launch a server or a client, and those of a client's tasks. `go/client/frames.go` is the
 //! other end.
 
 use crate::frames::ToProgram;

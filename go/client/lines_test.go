@@ -1,0 +1,94 @@
+//go:build seaworthy_native
+
+package client
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+)
+
+// converse sends the first line of each exchange to a client, and expects the others.
+func converse(t *testing.T, c Client[int], exchanges [][]string) {
+	printed, writer := io.Pipe()
+	output = writer
+	lines := bufio.NewScanner(printed)
+	serve(c)
+
+	for _, exchange := range exchanges {
+		go receive(strings.NewReader(exchange[0]))
+		for _, expected := range exchange[1:] {
+			if lines.Scan(); lines.Text() != expected {
+				t.Fatalf("%s\ngets %s\nexpected %s", exchange[0], lines.Text(), expected)
+			}
+		}
+	}
+}
+
+func connect(_ context.Context, node Node) (int, error) {
+	if node.Index == 2 {
+		return 0, errors.New("refused")
+	}
+	return node.Index, nil
+}
+
+func TestAStoreAnswersEachKindOfResult(t *testing.T) {
+	c := Client[int]{
+		Connect: connect,
+		Put: func(ctx context.Context, _ int, _, _ string) error {
+			<-ctx.Done()
+			return ctx.Err()
+		},
+		CompareAndSwap: func(ctx context.Context, _ int, key, expected, value string) (string, error) {
+			Revision(ctx, 7)
+			return key + expected + value + Founders()[0].Host, nil
+		},
+		Leader: func(_ context.Context, node int) (bool, error) { return node == 1, nil },
+		Join:   func(_ context.Context, _ int, node Node) error { return fmt.Errorf("%s: %w", node.IP, ErrNoEffect) },
+		Administer: map[string]func(context.Context, int) error{"put": func(ctx context.Context, _ int) error {
+			Revision(ctx, 8)
+			Assert(false, "sorted", 2, 1)
+			return nil
+		}},
+	}
+
+	converse(t, c, [][]string{
+		{
+			`{"operation":"hello","protocol":1,"founders":[{"index":0,"id":1,"host":"node0","ip":"10.0.0.1"}]}`,
+			`{"administer":["put"],"consecutive":false,"operations":["compare_and_swap","join","leader","put"],` +
+				`"protocol":1,"stale_reads":false}`,
+		},
+		{`{"task":1,"operation":"put","timeout_ms":1}`, `{"error":"context deadline exceeded","result":"unknown","task":1}`},
+		{
+			`{"task":2,"operation":"compare_and_swap","key":"k","expected":null,"value":"v"}`,
+			`{"result":"ok","revision":7,"task":2,"value":"kvnode0"}`,
+		},
+		{`{"task":3,"operation":"leader","node":{"index":1}}`, `{"leads":true,"result":"ok","task":3}`},
+		{`{"task":4,"operation":"leader","node":{"index":2}}`, `{"error":"connect: refused","result":"unconnected","task":4}`},
+		{`{"task":5,"operation":"join","member":{"index":3}}`, `{"error":"10.0.0.4: no effect","result":"no_effect","task":5}`},
+		{`{"task":6,"operation":"administer","name":"put"}`, `{"assertion":"sorted","details":"2 1"}`, `{"result":"ok","task":6}`},
+	})
+}
+
+func TestALogIsWatchedWhileOtherTasksRun(t *testing.T) {
+	c := Client[int]{
+		Connect: connect,
+		Append:  func(context.Context, int, string) (uint64, error) { return 0, nil },
+		Read:    func(_ context.Context, _ int, position uint64) (string, error) { return "ab"[:position], nil },
+		Watch: func(_ context.Context, _ int, report func(Event)) error {
+			report(Event{Position: 1, Value: "a"})
+			select {}
+		},
+	}
+
+	converse(t, c, [][]string{
+		{`{"task":1,"operation":"watch"}`, `{"event":{"key":"","position":1,"value":"a"},"task":1}`},
+		{`{"task":2,"operation":"append","value":"a"}`, `{"position":0,"result":"ok","task":2}`},
+		{`{"task":3,"operation":"read","positions":[0,2]}`, `{"result":"ok","task":3,"values":["","ab"]}`},
+		{`{"task":4,"operation":"read","positions":[]}`, `{"result":"ok","task":4,"values":[]}`},
+	})
+}
