@@ -23,6 +23,8 @@ pub struct Abilities {
     pub is_sensitive_to_edits: bool,
     /// It sends calls that the simulator encodes, pairs with their replies and times out.
     pub makes_calls: bool,
+    /// It runs on the real processor, so two runs of a seed can differ. A replay must confirm its verdicts.
+    pub may_diverge: bool,
     /// It may not be written for one or two voters, so shrinking keeps three.
     pub needs_three_voters: bool,
     /// It has only the injected bugs that it declares, and switches them on itself.
@@ -31,11 +33,25 @@ pub struct Abilities {
     pub owns_state_machine: bool,
     /// It draws and runs its timers, so no step can hold, fire or pin them.
     pub owns_timers: bool,
+    /// Its cluster takes so long to start that runs share one start: see [`Self::start_seed`].
+    pub shares_starts: bool,
     /// Where it keeps its durable state.
     pub storage: Storage,
 }
 
 impl Abilities {
+    /// Returns the number of consecutive seeds whose runs have the same start.
+    #[must_use]
+    pub const fn seeds_per_start(self) -> u64 {
+        if self.shares_starts { 4 } else { 1 }
+    }
+
+    /// Returns the seed with which the cluster of a run starts. The run's own seed takes over after that.
+    #[must_use]
+    pub const fn start_seed(self, seed: u64) -> u64 {
+        seed - seed % self.seeds_per_start()
+    }
+
     /// Returns whether the simulator decides the order of all that the node does, as `explore` requires.
     #[must_use]
     pub const fn can_be_explored(self) -> bool {

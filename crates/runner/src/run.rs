@@ -1,5 +1,6 @@
 //! Configures and starts a run.
 
+use crate::branch::KeptStart;
 use crate::build::{self, Purpose};
 use crate::driver::Driver;
 use crate::driver::advance::Reseed;
@@ -45,6 +46,7 @@ pub struct Run<'a> {
     steps: Option<&'a mut Vec<Done>>,
     reseed: Option<Reseed>,
     inspector: Option<Inspector<'a>>,
+    kept_start: Option<&'a KeptStart>,
     failure: Option<Facts>,
     invalid: Option<InvalidScenario>,
 }
@@ -69,6 +71,7 @@ impl<'a> Run<'a> {
             steps: None,
             reseed: None,
             inspector: None,
+            kept_start: None,
             failure: None,
             invalid: None,
         }
@@ -128,6 +131,14 @@ impl<'a> Run<'a> {
         self
     }
 
+    /// Begins with a copy of the cluster in `kept` if that fits, and otherwise leaves its own start there.
+    /// This does not change the run.
+    #[doc(hidden)]
+    pub fn sharing(mut self, kept: &'a KeptStart) -> Self {
+        self.kept_start = Some(kept);
+        self
+    }
+
     /// Fails the run with `facts` after its last step, instead of running its end. Has no effect if the run
     /// ends earlier.
     #[doc(hidden)]
@@ -165,7 +176,11 @@ impl<'a> Run<'a> {
         driver.inspector = inspector;
 
         let mut executor = Executor::new(driver);
-        let mut played = executor.start(&scenario.steps);
+        let started = match self.kept_start {
+            Some(kept) => kept.start(&mut executor, scenario),
+            None => executor.start_cluster(&scenario.steps),
+        };
+        let mut played = started.and_then(|()| executor.go_on_from_start(&scenario.steps));
         if played.is_ok()
             && let Some(facts) = self.failure
         {

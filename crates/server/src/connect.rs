@@ -71,6 +71,8 @@ pub fn implementation(server: Server, engine: Arc<dyn Engine>) -> Result<Impleme
     program.bugs.clone_from(&server.bugs);
     program.has_files = true;
     program.has_sockets = true;
+    program.may_diverge = engine.may_diverge();
+    program.shares_starts = engine.shares_starts();
     program.recognition = recognition(&offer, client.has_stale_reads);
     program.server = Some(offer.clone());
 

@@ -23,6 +23,16 @@ pub trait Engine: Send + Sync {
 
     /// Starts the process of a client.
     fn start_client(&self, caller: Caller, life: u32, fx: Fx<'_, '_>) -> Box<dyn ForeignProcess>;
+
+    /// Returns whether its programs [may diverge](seaworthy_node::Abilities::may_diverge).
+    fn may_diverge(&self) -> bool {
+        false
+    }
+
+    /// Returns whether runs on it [share starts](seaworthy_node::Abilities::shares_starts).
+    fn shares_starts(&self) -> bool {
+        false
+    }
 }
 
 /// What the client of a server offers.

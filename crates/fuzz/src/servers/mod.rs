@@ -3,6 +3,9 @@
 //! A campaign has hundreds of such runs, not millions. Faults hide each other's bugs, because a cluster
 //! without a leader writes nothing. So each run repeats one to three kinds of fault under load. Their
 //! times are shares of the shortest election timeout. Every fault is within Raft's model.
+//!
+//! If the server shares starts, all that decides a start is drawn from the start seed: the size, the settings,
+//! the version, the environment and the workload. Only the steps differ between the runs of one start.
 
 mod faults;
 mod operations;
@@ -33,18 +36,22 @@ struct Drawing<'a> {
 /// Draws the scenario of a seed.
 pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &ServerOffer) -> Scenario {
     let mut stream = stream_for(seed, "server");
-    let mut scenario = Scenario::new("fuzz_portfolio", nodes.unwrap_or_else(|| size(&mut stream, server)));
+    let start_seed = node.abilities().start_seed(seed);
+    let mut of_start = node.abilities().shares_starts.then(|| stream_for(start_seed, "start"));
+
+    let nodes = nodes.unwrap_or_else(|| size(of_start.as_mut().unwrap_or(&mut stream), server));
+    let mut scenario = Scenario::new("fuzz_portfolio", nodes);
     scenario.seed = Seed(seed);
     scenario.origin = crate::Strategy::Portfolio.origin().into();
     // This sets the timeouts.
     seaworthy_runner::adapt(&mut scenario, node);
 
     for setting in node.settings() {
-        let value = stream_for(seed, &format!("setting {}", setting.name)).pick(&setting.values);
+        let value = stream_for(start_seed, &format!("setting {}", setting.name)).pick(&setting.values);
         scenario.program.settings.insert(setting.name.clone(), value.clone());
     }
 
-    let wants_upgrade = node.previous().is_some() && !stream_for(seed, "versions").one_in(4);
+    let wants_upgrade = node.previous().is_some() && !stream_for(start_seed, "versions").one_in(4);
 
     let faults = Fault::draw_kinds(&mut stream, scenario.nodes);
     let horizon = scenario.raft.election_timeout.0.times(stream.between(6, 12));
@@ -55,12 +62,18 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &S
     {
         drawing.upgrade(previous.declaration());
     }
+
+    let of_steps = of_start.map(|stream| core::mem::replace(&mut drawing.stream, stream));
     drawing.environment();
     drawing.workload();
+    if let Some(stream) = of_steps {
+        drawing.stream = stream;
+    }
+
     drawing.stalls();
     drawing.administration();
     drawing.replacement();
-    let back = drawing.absence(&mut stream_for(seed, "absence"));
+    let back = drawing.absence(&mut stream_for(start_seed, "absence"));
     drawing.add_faults(back);
 
     let mut scenario = Scenario { steps: drawing.timeline.steps(horizon), ..drawing.scenario };

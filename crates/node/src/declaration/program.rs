@@ -46,6 +46,10 @@ pub struct Program {
     pub ends_heartbeats: bool,
     /// Whether each of its voters starts an election when it hears from no node.
     pub starts_elections: bool,
+    /// Whether it [may diverge](Abilities::may_diverge).
+    pub may_diverge: bool,
+    /// Whether its runs [share starts](Abilities::shares_starts).
+    pub shares_starts: bool,
     /// What its client offers, if it is a whole server.
     pub server: Option<ServerOffer>,
 }
@@ -72,10 +76,12 @@ impl Program {
             is_sensitive_to_edits: true,
             has_sockets: self.has_sockets,
             makes_calls: self.server.is_none(),
+            may_diverge: self.may_diverge,
             needs_three_voters: self.server.is_none(),
             owns_bugs: true,
             owns_state_machine: true,
             owns_timers: true,
+            shares_starts: self.shares_starts,
             storage: if self.has_files || self.real_parts.is_some() {
                 Storage::OwnFiles
             } else {

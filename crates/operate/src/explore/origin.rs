@@ -66,7 +66,8 @@ impl Origin {
         let played = played.and_then(|()| hold_everything(&mut executor, &mut steps));
         let violation = verdict(&mut executor, played, true).err();
 
-        let point = BranchPoint::of(executor);
+        let point = BranchPoint::of(&executor);
+        drop(executor);
         scenario.steps.extend(steps);
         Ok(Self { scenario, point, violation })
     }

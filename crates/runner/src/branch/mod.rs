@@ -7,9 +7,11 @@
 
 mod hash;
 mod point;
+mod start;
 
 pub use hash::pair_hash;
 pub use point::BranchPoint;
+pub use start::KeptStart;
 
 use crate::adapter::{AnyProcess, Message};
 use crate::driver::Driver;

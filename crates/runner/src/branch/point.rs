@@ -36,29 +36,47 @@ pub struct BranchPoint {
 }
 
 impl BranchPoint {
-    /// Takes the state of a run.
+    /// Copies the state of a run.
     #[must_use]
-    pub fn of(executor: Executor<'_>) -> Self {
-        let Executor { driver: Driver { sim, damages, operated, kinds, .. }, held_applies, .. } = executor;
-        let unwatched = sim.unwatched();
-        let Observers { judge, requests, stats, .. } = sim.into_observer();
-        Self { sim: unwatched, judge, requests, stats, damages, held_applies, operated, kinds }
+    pub fn of(executor: &Executor<'_>) -> Self {
+        let Driver { sim, damages, operated, kinds, .. } = &executor.driver;
+        let Observers { judge, requests, stats, .. } = sim.observer();
+        Self {
+            sim: sim.unwatched(),
+            judge: judge.clone(),
+            requests: requests.clone(),
+            stats: stats.clone(),
+            damages: damages.clone(),
+            held_applies: executor.held_applies.clone(),
+            operated: operated.clone(),
+            kinds: kinds.clone(),
+        }
     }
 
-    fn cluster(&self) -> Cluster<'_> {
+    fn cluster<'w>(&self, idle: IdleTracker) -> Cluster<'w> {
         self.sim.watched_by(Observers {
             judge: self.judge.clone(),
             requests: self.requests.clone(),
             stats: self.stats.clone(),
-            idle: IdleTracker::default(),
+            idle,
             caller: DynObserver::new(()),
         })
+    }
+
+    /// Puts a run that has not begun into this state. It loses the caller's observer.
+    pub(super) fn restore(&self, executor: &mut Executor<'_>) {
+        let driver = &mut executor.driver;
+        driver.sim = self.cluster(core::mem::take(driver.idle()));
+        driver.damages.clone_from(&self.damages);
+        driver.operated.clone_from(&self.operated);
+        driver.kinds.clone_from(&self.kinds);
+        executor.held_applies.clone_from(&self.held_applies);
     }
 
     /// Returns the first state of a new branch.
     #[must_use]
     pub fn state(&self) -> BranchState<'_> {
-        let sim = self.cluster();
+        let sim = self.cluster(IdleTracker::default());
         BranchState { parts: PartHashes::of(&sim), sim, damages: self.damages.clone() }
     }
 
@@ -67,7 +85,8 @@ impl BranchPoint {
     pub fn executor<'s>(&'s self, scenario: &'s Scenario) -> Executor<'s> {
         let seed = scenario.seed.0;
         let limits = Limits::of(scenario);
-        let driver = Driver::new(Cow::Borrowed(scenario), seed, limits, self.kinds.clone(), self.cluster());
+        let sim = self.cluster(IdleTracker::default());
+        let driver = Driver::new(Cow::Borrowed(scenario), seed, limits, self.kinds.clone(), sim);
 
         let mut executor = Executor::new(driver);
         executor.held_applies.clone_from(&self.held_applies);

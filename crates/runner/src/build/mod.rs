@@ -55,6 +55,7 @@ pub fn cluster<'w>(
     observer: DynObserver<'w>,
     purpose: Purpose,
 ) -> Result<Cluster<'w>, Unavailable> {
+    let seed = kinds.start_seed(seed);
     let founders = first_membership(scenario);
     let (nodes, node_rules): (Vec<_>, Vec<_>) = ProcessId::all(scenario.nodes)
         .map(|node| {

@@ -195,8 +195,22 @@ impl<'s> Driver<'s> {
 
     /// Starts the processes.
     pub fn boot(&mut self) -> Result<(), Halt> {
+        self.start_cluster()?;
+        self.leave_start();
+        Ok(())
+    }
+
+    /// Does the part of [`Self::boot`] that runs with other seeds may share.
+    pub(crate) fn start_cluster(&mut self) -> Result<(), Halt> {
         self.waive_unlisted();
         self.cluster_kind().start(self)
+    }
+
+    /// Lets the run's own seed take over from that of a shared start.
+    pub(crate) fn leave_start(&mut self) {
+        if self.kinds.share_starts() {
+            self.sim.reseed(self.seed);
+        }
     }
 
     /// Returns the kind of the cluster, in a form that can change the driver.
@@ -339,6 +353,14 @@ impl Kinds {
     /// Returns whether the nodes stop by themselves when they are shut down.
     pub(crate) fn stop_themselves(&self) -> bool {
         self.declarations().all(Declaration::stops_itself)
+    }
+
+    pub(crate) fn share_starts(&self) -> bool {
+        self.nodes[0].abilities().shares_starts
+    }
+
+    pub(crate) fn start_seed(&self, seed: u64) -> u64 {
+        self.nodes[0].abilities().start_seed(seed)
     }
 
     pub(crate) fn all_have(&self, feature: Feature) -> bool {

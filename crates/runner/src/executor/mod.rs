@@ -64,12 +64,23 @@ impl<'s> Executor<'s> {
 
     /// Starts the processes, and executes the steps of a scenario.
     pub fn start(&mut self, steps: &[Step]) -> Result<(), Halt> {
+        self.start_cluster(steps)?;
+        self.go_on_from_start(steps)
+    }
+
+    /// Starts the processes for these steps. Only the first one can have an effect on that.
+    pub(crate) fn start_cluster(&mut self, steps: &[Step]) -> Result<(), Halt> {
         if let Some(step) = steps.first()
             && let Some(restart) = self.driver.kinds.cluster.restart_before_start(step)
         {
             self.begin_with(step, restart)?;
         }
-        self.driver.boot()?;
+        self.driver.start_cluster()
+    }
+
+    /// Executes the steps of a scenario on a cluster that has just started.
+    pub(crate) fn go_on_from_start(&mut self, steps: &[Step]) -> Result<(), Halt> {
+        self.driver.leave_start();
         self.all(steps, "steps")
     }
 

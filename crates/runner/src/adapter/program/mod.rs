@@ -37,6 +37,11 @@ pub trait ForeignProcess: Debug + Send + Sync {
     /// Returns a process that continues exactly like this one.
     fn copy(&self) -> Box<dyn ForeignProcess>;
 
+    /// Returns whether a [copy](Self::copy) can be made now.
+    fn can_copy(&self) -> bool {
+        true
+    }
+
     /// Returns the node, if this is one.
     fn node(&self) -> Option<&dyn RunningNode> {
         None
