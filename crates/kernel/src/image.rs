@@ -2,11 +2,12 @@
 
 use core::fmt;
 use seaworthy_binary::{Binary, InvalidBinary};
+use sim_core::Digest;
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 /// The bytes at the start of a file in which Linux looks for the interpreter of a script.
 const HEAD: u64 = 256;
@@ -21,6 +22,7 @@ pub struct Image {
     pub(crate) size: u64,
     /// The bytes of a file that is no binary. Of a real file, only the first ones.
     others: Vec<u8>,
+    digest: OnceLock<u64>,
 }
 
 impl fmt::Debug for Image {
@@ -35,7 +37,7 @@ impl Image {
         let size = bytes.len() as u64;
         let binary = Binary::parse(bytes.clone());
         let others = if binary.is_ok() { Vec::new() } else { bytes };
-        Self { real_path: None, binary, size, others }
+        Self { real_path: None, binary, size, others, digest: OnceLock::new() }
     }
 
     fn read(path: &Path) -> io::Result<Self> {
@@ -48,7 +50,18 @@ impl Image {
         if head.starts_with(b"\x7fELF") {
             file.read_to_end(&mut bytes)?;
         }
-        Ok(Self { real_path: Some(path.into()), binary: Binary::parse(bytes), size, others: head })
+        let binary = Binary::parse(bytes);
+        Ok(Self { real_path: Some(path.into()), binary, size, others: head, digest: OnceLock::new() })
+    }
+
+    /// Returns a hash of a binary, by which a rebuilt one is recognized. Only the first call computes it.
+    pub fn digest(&self) -> u64 {
+        *self.digest.get_or_init(|| {
+            // Unlike a cryptographic hash, this one is optimised in every build. A binary may have 200 MB.
+            let mut digest = Digest::new();
+            digest.bytes(self.bytes());
+            digest.value()
+        })
     }
 
     /// Returns its bytes: all of a binary or a file of the simulation, and otherwise the first ones.

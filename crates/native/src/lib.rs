@@ -2,4 +2,6 @@
 
 #![cfg(all(target_os = "linux", target_arch = "x86_64"))]
 
+#[expect(dead_code, reason = "the engine does not use it yet")]
+mod audit;
 mod protocol;

@@ -10,16 +10,19 @@
 //! | `sum/` | the caveats of many runs |
 //! | `idle/` | steps that did not do what they say, and those that the file alone shows |
 //! | `stats/` | what happened in a run; the runner's `observers/stats/` counts it |
+//! | `audit/` | the system calls and the binaries of native programs |
 //!
 //! To add a kind of caveat, add its row in `caveat/kind.rs`, its key in `sum/mod.rs` and its sentence in
 //! `caveat/print.rs`. Then add an example in `tests/it/caveats/forms.rs`, and its row in `docs/checks.md`.
 
+mod audit;
 mod caveat;
 mod idle;
 mod outcome;
 mod stats;
 mod sum;
 
+pub use audit::{CallDifference, CallLog, LoadedFile, LoadedFiles, SystemCall};
 pub use caveat::{Caveat, CaveatFacts, CaveatKind, CaveatLine, gather, some_names};
 pub use idle::{IdleReason, IdleStep, refusal_reason};
 pub use outcome::{Outcome, Verdict};

@@ -103,6 +103,7 @@ pub use {
     observers::requests::RequestTracker,
     observers::stats::{CallMeter, StatsCollector},
     observers::{Cluster, Observers},
+    seaworthy_outcome::{CallDifference, CallLog, LoadedFile, LoadedFiles, SystemCall},
 };
 
 #[doc(hidden)]

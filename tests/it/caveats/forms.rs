@@ -83,6 +83,10 @@ fn example(kind: CaveatKind) -> (Source, &'static str) {
             let facts = CaveatFacts::OpenCall { node, call: "Apply".into() };
             (Source::Constructed(facts), "Apply had not returned on node 1")
         }
+        CaveatKind::RefusedCall => {
+            let facts = CaveatFacts::RefusedCall { call: "io_uring_setup".into() };
+            (Source::Constructed(facts), "does not offer: io_uring_setup")
+        }
         CaveatKind::NotChecked => {
             let facts = CaveatFacts::NotChecked { because: "it hides its votes".into() };
             (Source::Constructed(facts), "not checked, because it hides its votes")

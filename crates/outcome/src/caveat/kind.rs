@@ -170,6 +170,10 @@ kinds! {
         /// The name of the call.
         call: String,
     },
+    RefusedCall "a system call was refused" {
+        /// The call, such as `io_uring_setup` or `socket(AF_INET6)`.
+        call: String,
+    },
     UnusedOption "an option has no effect" {
         /// The option and what it needs, as a sentence.
         what: String,
@@ -199,7 +203,7 @@ impl CaveatKind {
     /// Returns whether it can help to explain a failure.
     #[must_use]
     pub const fn explains_failure(self) -> bool {
-        self.is_warning() || matches!(self, Self::LivenessSkipped)
+        self.is_warning() || matches!(self, Self::LivenessSkipped | Self::RefusedCall)
     }
 
     /// Returns whether it is the same for all runs of a node, so that a report needs it only once.
@@ -232,6 +236,7 @@ impl CaveatKind {
             | Self::IdleStep
             | Self::Note
             | Self::OpaqueEntries
+            | Self::RefusedCall
             | Self::UnusedOption
             | Self::NotChecked => false,
         }

@@ -14,6 +14,9 @@ pub(crate) const NAMED_MAX: usize = 3;
 /// The most idle steps that get a line each.
 const IDLE_LINES_MAX: usize = 20;
 
+/// What the names of refused calls follow.
+const REFUSED: &str = "system calls that the simulated Linux does not offer";
+
 /// A line of a report about caveats of one kind.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CaveatLine {
@@ -41,6 +44,16 @@ impl CaveatLine {
             None => caveat.to_string(),
         };
         Self::new(caveat.kind(), &caveat.properties, sentence)
+    }
+
+    /// Returns the one line about all refused calls among these caveats, unless there is none.
+    pub(crate) fn of_refusals<'a>(caveats: impl Iterator<Item = &'a Caveat>) -> Option<Self> {
+        let calls = caveats.filter_map(|caveat| match &caveat.facts {
+            CaveatFacts::RefusedCall { call } => Some(call.as_str()),
+            _ => None,
+        });
+        let calls = Vec::from_iter(calls).join(", ");
+        (!calls.is_empty()).then(|| Self::new(CaveatKind::RefusedCall, &[], format!("{REFUSED}: {calls}")))
     }
 
     pub(crate) fn in_runs(self, runs: u64, seed: Option<Seed>, total: u64) -> Self {
@@ -113,6 +126,7 @@ impl fmt::Display for Caveat {
             CaveatFacts::OpenCall { node, call } => {
                 write!(f, "{call} had not returned on node {node} when the run ended")
             }
+            CaveatFacts::RefusedCall { call } => write!(f, "{REFUSED}: {call}"),
             CaveatFacts::NotChecked { because } => {
                 f.write_str(&Recognition::sentence(&self.properties, because))
             }

@@ -41,6 +41,7 @@ impl Outcome {
                     }
                     lines.extend(first_idle_lines(idle.map(line).collect()));
                 }
+                CaveatKind::RefusedCall => lines.extend(CaveatLine::of_refusals(of_kind(kind))),
                 _ => lines.extend(of_kind(kind).map(line)),
             }
         }

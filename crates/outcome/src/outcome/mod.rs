@@ -2,6 +2,7 @@
 
 mod lines;
 
+use crate::audit::{CallLog, LoadedFiles};
 use crate::caveat::{Caveat, CaveatFacts, CaveatKind};
 use crate::idle::IdleStep;
 use crate::stats::RunStats;
@@ -100,6 +101,10 @@ pub struct Outcome {
     pub checkpoints: Vec<Checkpoint>,
     /// Counts of events and traffic.
     pub stats: Stats,
+    /// For native programs: their system calls, to show where another run differs. They take megabytes.
+    pub system_calls: CallLog,
+    /// For native programs: the binaries that have run.
+    pub files: LoadedFiles,
 }
 
 impl Outcome {
@@ -152,8 +157,11 @@ impl Outcome {
     /// [`Self::caveat_lines`] has all of them.
     #[must_use]
     pub fn caveats(&self, scenario: &Scenario) -> Vec<String> {
-        let is_left_out =
-            |kind: CaveatKind| kind.explains_failure() || kind.is_about_node() || kind == CaveatKind::Note;
+        let is_left_out = |kind: CaveatKind| {
+            kind.is_warning()
+                || kind.is_about_node()
+                || matches!(kind, CaveatKind::Note | CaveatKind::LivenessSkipped)
+        };
         let lines = self.caveat_lines(Some(scenario)).into_iter();
         lines.filter(|line| !is_left_out(line.kind)).map(|line| line.sentence).collect()
     }

@@ -51,6 +51,13 @@ pub enum ProgramNote {
     Origin(Vec<Frame>),
     /// The program's own state machine differs from that of another node after the same commands.
     States(StateTexts),
+    /// The program has made system calls since its last such note. There are too many for a record of each.
+    SystemCalls {
+        /// Their number.
+        count: u64,
+        /// The hash of the calls, and of all bytes that the program has sent or written with them.
+        hash: Hash64,
+    },
 }
 
 /// Two states as a program writes them, without their middle if they are long.
@@ -121,6 +128,7 @@ impl Encode for ProgramNote {
             Self::Exited(_) => digest.word(21),
             Self::Origin(_) => digest.word(23),
             Self::States(_) => digest.word(24),
+            Self::SystemCalls { count, hash } => digest.pair(25 | count << 8, hash.0),
             Self::Broke(broken) => {
                 digest.word(22);
                 digest.text(broken.0.rule_id().name());

@@ -38,6 +38,9 @@ pub(crate) fn caveats(sim: &Cluster<'_>, cluster: &dyn ClusterKind) -> Vec<Cavea
     for what in cluster.untested(sim).into_iter().chain(notebook.warnings.iter().cloned()) {
         caveats.push(Caveat::new(CaveatFacts::ServerProblem { what }, &[]));
     }
+    for call in notebook.refused_calls.iter().cloned() {
+        caveats.push(Caveat::new(CaveatFacts::RefusedCall { call }, &[]));
+    }
     caveats
 }
 
@@ -61,7 +64,7 @@ impl Driver<'_> {
 
         let message = format!(
             "cannot simulate node {node} in the run with seed {:#x}: {}\n\
-             this is a limit of Seaworthy or of this machine, so it counts as no failure of the Raft",
+             this may be a limit of Seaworthy or of this machine, so it counts as no failure of the Raft",
             self.seed,
             seaworthy_text::escaped(what)
         );

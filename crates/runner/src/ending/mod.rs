@@ -2,6 +2,7 @@
 
 mod drills;
 
+use crate::adapter::program::Notebook;
 use crate::driver::liveness::{Deviations, Liveness};
 use crate::driver::log::Done;
 use crate::driver::step_path::StepPath;
@@ -167,6 +168,9 @@ impl Ending {
         let at = sim.now();
         let digest = sim.digest();
         let program_caveats = crate::driver::notebook::caveats(&sim, &*kinds.cluster);
+        let notebook = sim.notebook::<Notebook>();
+        let system_calls = notebook.map(|it| it.system_calls.clone()).unwrap_or_default();
+        let loaded = notebook.map(|it| it.files.clone()).unwrap_or_default();
         let checkpoints = sim.checkpoints().to_vec();
         let stats = sim.stats().clone();
         let files =
@@ -224,6 +228,8 @@ impl Ending {
             digest,
             checkpoints,
             stats,
+            system_calls,
+            files: loaded,
         }
         .with_caveats(caveats)
     }

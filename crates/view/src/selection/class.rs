@@ -219,9 +219,11 @@ impl Class {
             ProgramNote::File(_) => Self::FileOperation,
             ProgramNote::FileFailed(_) => Self::FileFailure,
             ProgramNote::Stack(_) => Self::Stack,
-            ProgramNote::Kept | ProgramNote::Threads(_) | ProgramNote::Origin(_) | ProgramNote::States(_) => {
-                Self::Inspection
-            }
+            ProgramNote::Kept
+            | ProgramNote::Threads(_)
+            | ProgramNote::Origin(_)
+            | ProgramNote::States(_)
+            | ProgramNote::SystemCalls { .. } => Self::Inspection,
             ProgramNote::Client(ClientNote::Answer(_) | ClientNote::AssertionFailed { .. }) => {
                 Self::CallReturned
             }

@@ -30,6 +30,7 @@ impl Words {
                 "runs code with no known source line".to_string()
             }
             ProgramNote::States(texts) => format!("has a different state from node {}", texts.other),
+            ProgramNote::SystemCalls { count, .. } => format!("has made {}", many(*count, "system call")),
             ProgramNote::Stack(frames) | ProgramNote::Origin(frames) => {
                 let frames: Vec<String> = frames.iter().map(frame_in_words).collect();
                 format!("is at {}", frames.join(", called from "))

@@ -5,6 +5,7 @@
 
 use super::Fx;
 use core::any::Any;
+use seaworthy_outcome::{CallLog, LoadedFiles};
 use seaworthy_program::{PlannedStall, Stalls};
 use sim_core::ProcessId;
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,6 +19,12 @@ pub struct Notebook {
     pub has_opaque_entries: bool,
     /// What was excused or left out, in words.
     pub warnings: BTreeSet<String>,
+    /// The system calls that have failed as on a Linux that lacks them.
+    pub refused_calls: BTreeSet<String>,
+    /// The system calls of native programs.
+    pub system_calls: CallLog,
+    /// Their binaries.
+    pub files: LoadedFiles,
     stalls: Vec<Stalls>,
     installs: BTreeMap<ProcessId, Installs>,
     pages: Vec<Box<dyn Page>>,

@@ -254,6 +254,7 @@ impl Observer<MessageFacts, Note> for StatsCollector {
                         | ProgramNote::File(_)
                         | ProgramNote::Origin(_)
                         | ProgramNote::States(_)
+                        | ProgramNote::SystemCalls { .. }
                 ) {
                     self.keep_as_evidence(stamp, record);
                 }

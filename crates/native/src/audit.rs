@@ -1,0 +1,106 @@
+//! Keeps what is needed to trust the verdict of a program that runs on the real processor.
+//!
+//! - All system calls, and all bytes that a program sends, writes or prints, enter the digest. One record
+//!   has the hash of all that a machine does in an event, so a replay notices the first event that differs.
+//! - The calls themselves go into a log, which then shows the call that differs.
+//! - Refused calls become a caveat, and the hashes of binaries go into capsules.
+
+use seaworthy_checker::record::{Hash64, ProgramNote};
+use seaworthy_kernel::{CallRecord, Image, Report};
+use seaworthy_linux::{FileCall, SocketCall, Update};
+use seaworthy_runner::adapter::program::{Fx, Notebook};
+use seaworthy_runner::{LoadedFile, SystemCall};
+use sim_core::Digest;
+use std::collections::BTreeSet;
+
+/// The most refused calls that a run lists. A name may have a number that the program has chosen.
+const REFUSED_MAX: usize = 64;
+
+/// What one machine has done during one event.
+#[derive(Default)]
+pub(crate) struct Audit {
+    /// The hash of its calls and bytes.
+    digest: Digest,
+    /// The hash of the bytes since the last call has returned.
+    bytes: Option<Digest>,
+    calls: Vec<SystemCall>,
+    refused: BTreeSet<String>,
+    files: Vec<LoadedFile>,
+}
+
+impl Audit {
+    /// Takes note of a report of the kernel.
+    pub(crate) fn on_report(&mut self, report: &Report<'_>) {
+        match report {
+            Report::Called(call) => self.add_call(call),
+            Report::Printed(_, line) => self.on_bytes(line),
+            Report::Refused(call) if self.refused.len() < REFUSED_MAX => {
+                self.refused.insert((*call).to_string());
+            }
+            Report::Loaded(image) => self.files.extend(loaded_file(image)),
+            _ => {}
+        }
+    }
+
+    /// Takes note of a call for a file.
+    pub(crate) fn on_file(&mut self, call: &FileCall<'_>) {
+        if let FileCall::Update(Update::Write { bytes, .. }, _) = call {
+            self.on_bytes(bytes);
+        }
+    }
+
+    /// Takes note of a call for a socket.
+    pub(crate) fn on_socket(&mut self, call: &SocketCall<'_>) {
+        if let SocketCall::Send(bytes) = call {
+            self.on_bytes(bytes);
+        }
+    }
+
+    /// Takes note of bytes that leave the program, such as those of a datagram.
+    pub(crate) fn on_bytes(&mut self, bytes: &[u8]) {
+        self.bytes.get_or_insert_default().bytes(bytes);
+    }
+
+    fn take_bytes(&mut self) -> u64 {
+        self.bytes.take().map_or(0, |digest| digest.value())
+    }
+
+    fn add_call(&mut self, call: &CallRecord) {
+        let CallRecord { time, thread, number, address, result } = *call;
+        let bytes = self.take_bytes();
+
+        self.digest.pair(time, u64::from(thread.cast_unsigned()) << 32 | u64::from(number));
+        self.digest.pair(address, result.cast_unsigned());
+        self.digest.word(bytes);
+        self.calls.push(SystemCall { time, thread, name: call.name(), address, result, bytes });
+    }
+
+    /// Adds all that to the run.
+    pub(crate) fn finish(mut self, fx: Fx<'_, '_>) {
+        if !self.calls.is_empty() || self.bytes.is_some() {
+            // A call that has written may still wait.
+            let bytes = self.take_bytes();
+            self.digest.word(bytes);
+
+            let count = self.calls.len() as u64;
+            fx.note(ProgramNote::SystemCalls { count, hash: Hash64(self.digest.value()) }.into());
+        }
+
+        let process = fx.id();
+        let now = fx.now();
+        let notebook = fx.notebook::<Notebook>();
+        notebook.system_calls.add(process, now, &self.calls);
+        notebook.files.extend(self.files);
+        for call in self.refused {
+            if notebook.refused_calls.len() < REFUSED_MAX {
+                notebook.refused_calls.insert(call);
+            }
+        }
+    }
+}
+
+/// Returns the name and the hash of a real binary. One that a guest has written follows from the seed.
+fn loaded_file(image: &Image) -> Option<LoadedFile> {
+    let name = image.real_path.as_ref()?.file_name()?.to_string_lossy().into_owned();
+    Some(LoadedFile { name, hash: Hash64(image.digest()) })
+}
