@@ -11,6 +11,7 @@
 //!   sync takes time. A fault can fail a read, a change or a sync, or fill the disk.
 //! - **Sockets** ([`Sockets`]). TCP over IPv4: bytes arrive once and in order, in pieces of any size. No call
 //!   blocks. What happens later arrives as a [`SocketEvent`].
+//! - **Datagrams** ([`Datagram`]). UDP over IPv4: each may arrive late, twice, out of order or never.
 //! - **Time** ([`Clock`]). The monotonic clock follows the faults of the process's clock, but never goes
 //!   back. The wall clocks of two machines differ by some milliseconds.
 //!
@@ -39,6 +40,7 @@
 //! and a test in `tests/`. Each engine decodes the call and encodes its answer.
 
 mod clock;
+mod datagrams;
 mod errno;
 mod files;
 mod host;
@@ -48,6 +50,7 @@ mod sockets;
 mod tests;
 
 pub use clock::Clock;
+pub use datagrams::Datagram;
 pub use errno::Errno;
 pub use files::{
     Access, DirectoryEntry, FileAnswer, FileCall, FileKind, FileResult, Files, Flags, Handle, Query, Status,
