@@ -1,6 +1,6 @@
 //! What a kernel needs from the simulation around it.
 
-use seaworthy_linux::{Errno, FileCall, FileResult, Handle, SocketAnswer, SocketCall};
+use seaworthy_linux::{Datagram, Errno, FileCall, FileResult, Handle, SocketAnswer, SocketCall};
 use seaworthy_program::{Frame, Site, Stall, Stalls};
 use std::sync::Arc;
 
@@ -21,6 +21,14 @@ pub trait World {
     ///
     /// As that does.
     fn socket(&mut self, number: u64, call: SocketCall<'_>) -> Result<SocketAnswer, Errno>;
+
+    /// Sends a datagram to another machine, as [`Datagram::send`] does. The kernel of that machine may later get
+    /// [`on_datagram`](crate::Kernel::on_datagram).
+    ///
+    /// # Errors
+    ///
+    /// As that does.
+    fn send_datagram(&mut self, datagram: Datagram) -> Result<(), Errno>;
 
     /// Returns the stalls that are still to come on this machine.
     fn stalls(&mut self) -> &mut Stalls;

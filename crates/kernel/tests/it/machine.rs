@@ -2,8 +2,8 @@
 
 use seaworthy_kernel::{Kernel, Report, Setup, Step, World};
 use seaworthy_linux::{
-    Clock, Errno, FileCall, FileRecord, FileResult, Files, Handle, Host, Notebook, SocketAnswer, SocketCall,
-    Sockets,
+    Clock, Datagram, Errno, FileCall, FileRecord, FileResult, Files, Handle, Host, Notebook, SocketAnswer,
+    SocketCall, Sockets,
 };
 use seaworthy_program::{Death, Frame, Stall, Stalls};
 use sim_core::tcp::{Event, Header, SocketId};
@@ -35,6 +35,14 @@ pub(crate) enum Request {
     Terminate,
     Input(Vec<u8>),
     Stalls(Stalls),
+}
+
+/// What travels between machines.
+#[derive(Clone, Debug)]
+pub(crate) enum Message {
+    /// A segment of TCP with this epoch.
+    Segment(u64),
+    Datagram(Datagram),
 }
 
 /// What a machine has done since it started.
@@ -84,6 +92,10 @@ impl World for TestWorld<'_, '_> {
 
     fn socket(&mut self, number: u64, call: SocketCall<'_>) -> Result<SocketAnswer, Errno> {
         self.parts.sockets.call(number, call, self.fx)
+    }
+
+    fn send_datagram(&mut self, datagram: Datagram) -> Result<(), Errno> {
+        datagram.send::<TestHost>(Message::Datagram, self.fx)
     }
 
     fn stalls(&mut self) -> &mut Stalls {
@@ -158,29 +170,31 @@ impl Machine {
 
 impl Process for Machine {
     type Config = Arc<Setup>;
-    /// The epoch of a segment.
-    type Message = u64;
+    type Message = Message;
     type Facts = u64;
     type Note = ();
     type Request = Request;
     const FILES: &'static [&'static str] = &["disk"];
-    const KINDS: &'static [&'static str] = &["Segment"];
+    const KINDS: &'static [&'static str] = &["Segment", "Datagram"];
     const TIMERS: &'static [&'static str] = &["wake"];
 
-    fn label(epoch: &u64) -> Label {
-        Label { kind: 0, epoch: *epoch, bytes: 0 }
+    fn label(message: &Message) -> Label {
+        match message {
+            Message::Segment(epoch) => Label { kind: 0, epoch: *epoch, bytes: 0 },
+            Message::Datagram(_) => Label { kind: 1, epoch: 0, bytes: 0 },
+        }
     }
 
-    fn facts(epoch: &u64) -> u64 {
-        *epoch
+    fn facts(message: &Message) -> u64 {
+        Self::label(message).epoch
     }
 
-    fn segment(header: Header, _: Option<&u64>) -> u64 {
-        header.epoch
+    fn segment(header: Header, _: Option<&Message>) -> Message {
+        Message::Segment(header.epoch)
     }
 
-    fn is_segment(_: &u64) -> bool {
-        true
+    fn is_segment(message: &Message) -> bool {
+        matches!(message, Message::Segment(_))
     }
 
     fn boot(
@@ -206,8 +220,10 @@ impl Process for Machine {
         Self { kernel: booted.ok(), parts }
     }
 
-    fn on_message(&mut self, _: ProcessId, _: u64, _: &mut Effects<'_, Self>) {
-        unreachable!("every message is a segment");
+    fn on_message(&mut self, _: ProcessId, message: Message, fx: &mut Effects<'_, Self>) {
+        if let Message::Datagram(datagram) = message {
+            self.run(fx, |kernel| kernel.on_datagram(&datagram));
+        }
     }
 
     fn on_timer(&mut self, _: TimerId, fx: &mut Effects<'_, Self>) {
@@ -230,7 +246,7 @@ impl Process for Machine {
         self.end_sync(sync, Err(error), fx);
     }
 
-    fn on_socket(&mut self, id: SocketId, event: Event<u64>, fx: &mut Effects<'_, Self>) {
+    fn on_socket(&mut self, id: SocketId, event: Event<Message>, fx: &mut Effects<'_, Self>) {
         if let Some((number, event)) = self.parts.sockets.on_event(id, &event) {
             self.run(fx, |kernel| kernel.on_socket(number, event));
         }

@@ -29,7 +29,7 @@ impl Current<'_> {
     /// Starts the command of the setup in the first process.
     pub(in super::super) fn start_first_program(&mut self) -> Result<()> {
         self.start_files()?;
-        self.open_standard_streams();
+        self.open_standard_streams()?;
 
         let setup = self.kernel.setup.clone();
         let arguments: Vec<Vec<u8>> = setup.command.iter().map(|it| it.clone().into_bytes()).collect();

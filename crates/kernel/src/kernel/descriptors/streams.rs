@@ -1,0 +1,82 @@
+//! Standard input, output and error. A program sees them as pipes, and its output never fills.
+
+use super::super::call::Result;
+use super::super::{Current, Kernel};
+use super::Resource;
+use super::buffers::Source;
+use super::pipes::PipeId;
+use crate::world::{Report, Stream};
+
+/// The most bytes of a line. A longer one is reported in pieces.
+const LINE_MAX: usize = 2 << 20;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Streams {
+    input: Option<PipeId>,
+    /// The line of each stream that has no end yet.
+    unfinished: [Vec<u8>; 2],
+}
+
+/// Returns the inode of a stream, which is above that of any other pipe.
+pub(super) const fn inode(stream: Stream) -> u64 {
+    (1 << 31) + stream as u64
+}
+
+impl Kernel {
+    /// Adds bytes to the standard input of the first program, if it [has one](crate::Setup::has_input).
+    pub fn add_input(&mut self, bytes: &[u8]) {
+        if let Some(pipe) = self.descriptors.streams.input {
+            self.fill_pipe(pipe, bytes);
+        }
+    }
+}
+
+impl Current<'_> {
+    /// Gives the first process its descriptors 0 to 2.
+    pub(in super::super) fn open_standard_streams(&mut self) -> Result<()> {
+        if self.kernel.setup.has_input {
+            let pipe = self.add_pipe(true);
+            self.kernel.descriptors.streams.input = Some(pipe);
+            let end = self.open_pipe_end(pipe, libc::O_RDONLY);
+            self.install(end, 0)?;
+        } else {
+            let null = self.open_null()?;
+            self.install_file(null, libc::O_RDONLY)?;
+        }
+
+        for stream in [Stream::Output, Stream::Error] {
+            let id = self.kernel.descriptors.open(Resource::Output(stream), libc::O_WRONLY);
+            self.install(id, 0)?;
+        }
+        Ok(())
+    }
+
+    /// Reports each line that some bytes finish.
+    pub(super) fn print(&mut self, stream: Stream, source: Source<'_>) -> Result {
+        let bytes = self.fetch(source, usize::MAX)?;
+        let line = &mut self.kernel.descriptors.streams.unfinished[stream as usize];
+
+        for piece in bytes.split_inclusive(|byte| *byte == b'\n') {
+            let finished = piece.strip_suffix(b"\n");
+            line.extend(finished.unwrap_or(piece));
+            while line.len() > LINE_MAX {
+                self.world.report(Report::Printed(stream, &line[..LINE_MAX]));
+                line.drain(..LINE_MAX);
+            }
+            if finished.is_some() {
+                self.world.report(Report::Printed(stream, line));
+                line.clear();
+            }
+        }
+        Ok(bytes.len() as u64)
+    }
+
+    pub(super) fn print_unfinished_lines(&mut self) {
+        for stream in [Stream::Output, Stream::Error] {
+            let line = core::mem::take(&mut self.kernel.descriptors.streams.unfinished[stream as usize]);
+            if !line.is_empty() {
+                self.world.report(Report::Printed(stream, &line));
+            }
+        }
+    }
+}
