@@ -64,6 +64,8 @@ pub enum FileAnswer {
 /// The type of a file, with its number in the entry of a directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FileKind {
+    /// `DT_CHR`. Only an engine has devices.
+    Device = 2,
     /// `DT_DIR`.
     Directory = 4,
     /// `DT_REG`.

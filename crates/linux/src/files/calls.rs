@@ -134,6 +134,14 @@ pub enum Update<'a> {
         /// The data.
         bytes: &'a [u8],
     },
+    /// Writes bytes that the program has stored in a shared mapping. Only a full disk fails it, and no crash
+    /// falls on it: the program has made the store already, so a kill must keep it.
+    Store {
+        /// Where it begins.
+        offset: u64,
+        /// The data.
+        bytes: &'a [u8],
+    },
     /// `ftruncate` to this size.
     Resize(i64),
     /// `fallocate`.
@@ -150,6 +158,8 @@ pub enum Update<'a> {
         /// Its permissions.
         mode: u16,
     },
+    /// Creates a directory that the program expects at its start. It is durable at once, and no fault fails it.
+    ProvideDirectory(&'a [u8]),
     /// `unlinkat`.
     Remove {
         /// The name to remove.

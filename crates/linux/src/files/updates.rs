@@ -30,6 +30,10 @@ impl<H: Host> Files<H> {
             Update::Write { offset, flags, bytes } => {
                 return self.write(handle, offset, flags, bytes, fx);
             }
+            Update::Store { offset, bytes } => {
+                fx.spare_next_change();
+                return self.write(handle, Some(offset), flags, bytes, fx);
+            }
             Update::Resize(length) => {
                 Errno::Invalid.when(length < 0 || !flags.access.writes())?;
                 let length = length.cast_unsigned();
@@ -44,6 +48,10 @@ impl<H: Host> Files<H> {
 
             Update::MakeDirectory { path, mode } => {
                 self.create(name(path)?, true, Attributes::new(mode, self.time), fx)?;
+            }
+            Update::ProvideDirectory(path) => {
+                let entry = name(path)?.vacant(tree, true)?;
+                fx.provide_directory(entry);
             }
             Update::SymbolicLink { path, target } => {
                 Errno::NotFound.when(target.is_empty())?;

@@ -1,11 +1,11 @@
 //! What files keep after a crash, and what calls return when the disk fails.
 
-use super::{FIRST, TIME, World, bytes, read_write, sockets};
+use super::{Call, FIRST, TIME, World, bytes, read_write, sockets};
 use crate::{
     Errno, FileAnswer, FileCall, FileRecord, Flags, Handle, Query, SocketCall, SyncCall, Update, WriteSync,
 };
 use seaworthy_program::Unsynced;
-use sim_core::{CrashKeeps, Fault};
+use sim_core::{CrashKeeps, CrashPoint, Fault};
 
 /// Returns a world whose file `log` holds a durable `a` and a pending `b`.
 fn with_pending_write() -> (World, Handle) {
@@ -122,4 +122,28 @@ fn a_nearly_full_disk_takes_a_part_of_a_write_and_then_none() {
     assert_eq!(world.write(log, &[1; 8_192]), Ok(FileAnswer::Written { offset: 0, count: PAGE }));
     assert!(world.machine(FIRST).files.has_failed());
     assert_eq!(world.write(log, b"more"), Err(Errno::NoSpace));
+}
+
+#[test]
+fn a_crash_or_an_error_that_is_due_at_a_store_hits_the_next_call() {
+    let store = Update::Store { offset: 0, bytes: b"s" };
+    let (mut world, log) = with_pending_write();
+    world.inject(Fault::FailOperation { process: FIRST, nth: 1 });
+    assert_eq!(world.update(log, store), Ok(FileAnswer::Written { offset: 0, count: 1 }));
+    assert_eq!(world.write(log, b"c"), Err(Errno::Device));
+
+    world.inject(Fault::CrashAtComing { process: FIRST, coming: 1, when: CrashPoint::Before });
+    world.update(log, store).unwrap();
+    assert_eq!(world.contents("log"), Ok(bytes("sb")));
+    world.sim.request(FIRST, Call::File(log, FileCall::Sync(SyncCall::File)));
+    assert!(!world.sim.is_up(FIRST));
+}
+
+#[test]
+fn a_provided_directory_is_durable_and_has_no_record() {
+    let mut world = World::new();
+    assert_eq!(world.update(Handle::ROOT, Update::ProvideDirectory(b"etc")), Ok(FileAnswer::Done));
+    world.crash_and_restart();
+    assert_eq!(world.update(Handle::ROOT, Update::ProvideDirectory(b"etc")), Err(Errno::Exists));
+    assert_eq!(world.records(), []);
 }

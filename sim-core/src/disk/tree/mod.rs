@@ -21,8 +21,8 @@ use core::ops::Range;
 use journal::Commit;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The most bytes in the files of a tree, and in its pending changes.
-const BYTES_MAX: u64 = 64 << 20;
+/// The most bytes in the pending changes.
+const PENDING_BYTES_MAX: u64 = 64 << 20;
 
 /// The most pending changes. Older ones become durable by themselves, as an operating system writes them
 /// back.
@@ -202,6 +202,8 @@ pub struct Tree {
     pub(crate) errors: errors::SyncErrors,
     attributes: BTreeMap<Inode, Attributes>,
     last_inode: Inode,
+    /// The most bytes in its files.
+    pub(crate) limit: u64,
     /// Oldest first.
     pending: Vec<PendingChange>,
     /// The age at which a change becomes durable by itself, if any.
@@ -219,6 +221,10 @@ pub struct Tree {
 }
 
 impl Tree {
+    /// The most bytes in the files of a tree, unless its process [sets](crate::Effects::set_tree_limit) another
+    /// limit.
+    pub const DEFAULT_LIMIT: u64 = 64 << 20;
+
     /// Returns a tree whose root has these empty directories.
     pub(crate) fn new(file: FileId, directories: &[&str]) -> Self {
         let inodes = || (Inode::ROOT.0 + 1..).map(Inode).take(directories.len());
@@ -234,6 +240,7 @@ impl Tree {
             errors: errors::SyncErrors::default(),
             attributes: BTreeMap::new(),
             last_inode: inodes().last().unwrap_or(Inode::ROOT),
+            limit: Self::DEFAULT_LIMIT,
             pending: Vec::new(),
             age_max: None,
             next_due: None,
@@ -336,12 +343,12 @@ impl Tree {
         }
     }
 
-    /// Returns whether the tree has at most 64 MiB of data after a write. The caller keeps this limit of the
+    /// Returns whether the tree is within its limit of data after a write. The caller keeps this limit of the
     /// simulator, which must not look like a full disk.
     #[must_use]
     pub fn can_hold(&self, inode: Inode, offset: u64, count: u64) -> bool {
         let held: usize = self.current.0.values().flat_map(Contents::written).map(Vec::len).sum();
-        held as u64 + self.contents(inode).file().map_or(0, |file| file.added(offset, count, 0)) <= BYTES_MAX
+        held as u64 + self.contents(inode).file().map_or(0, |file| file.added(offset, count, 0)) <= self.limit
     }
 
     /// Makes the change of the operation `number`. `landed` is where it lands if it is misdirected.
@@ -372,10 +379,17 @@ impl Tree {
 
         let bytes =
             |all: &[PendingChange]| all.iter().map(|one| one.change.bytes().len() as u64).sum::<u64>();
-        while self.pending.len() > PENDING_MAX || bytes(&self.pending) > BYTES_MAX {
+        while self.pending.len() > PENDING_MAX || bytes(&self.pending) > PENDING_BYTES_MAX {
             let oldest = self.pending.remove(0);
             self.store(&oldest);
         }
+    }
+
+    /// Creates a directory, and makes it durable together with all that is pending.
+    pub(crate) fn provide_directory(&mut self, entry: Entry) {
+        // No record shows the number, because the change is never pending at a crash.
+        self.change(0, self.next_inode(), Change::Create { entry, is_directory: true }, None);
+        self.write_back();
     }
 
     /// Frees what has no name, cannot get one back in a crash, and is not open.

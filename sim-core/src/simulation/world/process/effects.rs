@@ -1,7 +1,7 @@
 //! What a process can do: the only way in which a protocol affects the simulated world.
 
 use crate::disk::WriteKind;
-use crate::disk::tree::{Attributes, Change, Coverage, ErrorCursor, Inode, Tree};
+use crate::disk::tree::{Attributes, Change, Coverage, Entry, ErrorCursor, Inode, Tree};
 use crate::simulation::world::{DynObserver, MOUNTED, World};
 use crate::{
     DiskError, FileId, Latency, LocalTime, Process, ProcessId, Reply, Span, TimerId, VirtualTime, WriteId,
@@ -195,6 +195,19 @@ impl<P: Process> Effects<'_, P> {
         is_new
     }
 
+    /// Sets the most bytes of data that the tree [can hold](Tree::can_hold).
+    pub fn set_tree_limit(&mut self, bytes: u64) {
+        self.tree_mut().limit = bytes;
+    }
+
+    /// Adds an empty directory at a free entry, as if it had been there from the start: durably at once, in no
+    /// storage operation. All pending changes become durable too.
+    pub fn provide_directory(&mut self, entry: Entry) {
+        if self.world.halted.is_none() {
+            self.tree_mut().provide_directory(entry);
+        }
+    }
+
     /// Returns the tree, including changes that are not durable yet.
     #[must_use]
     pub fn tree(&self) -> &Tree {
@@ -232,6 +245,22 @@ impl<P: Process> Effects<'_, P> {
     /// Announces that the next change and a sync after it are one system call, which a kill cannot divide.
     pub fn bind_sync(&mut self, coverage: impl Into<Coverage>) {
         self.tree_mut().bound_sync = Some((self.next_operation() + 1, coverage.into()));
+    }
+
+    /// Announces that the next change is no system call. A crash or an error of the device that is due at it
+    /// hits the next operation instead.
+    pub fn spare_next_change(&mut self) {
+        let next = self.next_operation();
+        self.world.disks[self.process.index()].set_faults(|faults| {
+            if let Some((operation, _)) = &mut faults.crash
+                && *operation == next
+            {
+                *operation += 1;
+            }
+            if faults.fail_in == 1 {
+                faults.fail_in += 1;
+            }
+        });
     }
 
     /// Starts a sync as [`Self::sync`] does, for one file or directory, or for a part of a file.
