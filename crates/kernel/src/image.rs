@@ -1,13 +1,12 @@
-//! Files that programs map into their memory, and the cache of the real ones.
+//! Files that programs map into their memory.
 
 use core::fmt;
 use seaworthy_binary::{Binary, InvalidBinary};
 use sim_core::Digest;
-use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::OnceLock;
 
 /// The bytes at the start of a file in which Linux looks for the interpreter of a script.
 const HEAD: u64 = 256;
@@ -40,7 +39,7 @@ impl Image {
         Self { real_path: None, binary, size, others, digest: OnceLock::new() }
     }
 
-    fn read(path: &Path) -> io::Result<Self> {
+    pub(crate) fn read(path: &Path) -> io::Result<Self> {
         let mut file = File::open(path)?;
         let size = file.metadata()?.len();
         let mut head = Vec::new();
@@ -67,29 +66,5 @@ impl Image {
     /// Returns its bytes: all of a binary or a file of the simulation, and otherwise the first ones.
     pub(crate) fn bytes(&self) -> &[u8] {
         self.binary.as_ref().map_or(&self.others, Binary::bytes)
-    }
-}
-
-/// The real files that the machines of a campaign have mapped. Each is read once.
-#[derive(Debug, Default)]
-pub struct Library {
-    images: Mutex<BTreeMap<PathBuf, Arc<Image>>>,
-}
-
-impl Library {
-    /// Returns the image of a real file.
-    ///
-    /// # Errors
-    ///
-    /// If it cannot be read.
-    pub fn image(&self, path: &Path) -> io::Result<Arc<Image>> {
-        let mut images = self.images.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(image) = images.get(path) {
-            return Ok(image.clone());
-        }
-
-        let image = Arc::new(Image::read(path)?);
-        images.insert(path.into(), image.clone());
-        Ok(image)
     }
 }

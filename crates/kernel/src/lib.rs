@@ -35,10 +35,12 @@
 
 mod image;
 mod kernel;
+mod library;
 mod setup;
 mod world;
 
-pub use image::{Image, Library};
+pub use image::Image;
 pub use kernel::{Kernel, Step};
+pub use library::Library;
 pub use setup::{Mount, Setup};
 pub use world::{CallRecord, Report, Stream, World};

@@ -1,6 +1,6 @@
 //! What a machine starts with.
 
-use crate::image::Library;
+use crate::library::Library;
 use std::path::PathBuf;
 use std::sync::Arc;
 

@@ -20,7 +20,6 @@ mod buffers;
 mod epoll;
 mod notifiers;
 mod pipes;
-mod placeholders;
 mod poll;
 mod sockets;
 mod streams;

@@ -1,20 +1,80 @@
 //! Paths and files.
+//!
+//! # The model
+//!
+//! The tree of a machine is its simulated disk, with *covers* on it. A cover is a file or a folder that can
+//! only be read, and that no fault reaches. It hides what the disk has at its path, as a mount does on Linux.
+//!
+//! | cover | comes from |
+//! |---|---|
+//! | `/usr`, `/lib`, `/lib64`, `/bin`, `/sbin`, a part of `/etc` | the real system |
+//! | `/proc`, `/sys`, the devices in `/dev`, `/etc/hosts` and the like | us |
+//! | the [mounts](crate::Setup::mounts) and [files](crate::Setup::files) of the setup | the user |
+//!
+//! We resolve every path name by name, and the target of a symbolic link is a path of the machine. So no link
+//! leads to a real file that is not mounted. For example, `/opt/python -> /usr/bin/python3` works, and
+//! `/opt/home -> /home` leads nowhere.
+//!
+//! A program sees no real path, owner, inode or order of names. It sees the real times of the system's files,
+//! because Python checks its compiled modules by them.
+//!
+//! | file | contents |
+//! |---|---|
+//! | `node.rs`, `paths.rs` | what a path names, and how it is found |
+//! | `covers.rs`, `generated.rs`, `processes.rs` | the covers; the texts that we provide; `/proc/PID` |
+//! | `disk.rs` | the calls to `seaworthy-linux`, and the wait for a sync |
+//! | `open.rs`, `status.rs`, `names.rs` | opening; `stat` and listings; changes of names and attributes |
+//! | `transfers.rs`, `requests.rs` | reads, writes and syncs; the same with Linux AIO |
+//! | `locks.rs`, `mappings.rs` | `flock` and `fcntl`; `mmap` |
 
-use super::call::{Call, Incomplete, Result};
+mod covers;
+mod disk;
+mod generated;
+mod locks;
+mod mappings;
+mod names;
+mod node;
+mod open;
+mod paths;
+mod processes;
+mod requests;
+mod status;
+mod transfers;
+
+use super::call::{Call, Incomplete, Result, int};
+use super::descriptors::FileId;
 use super::{Current, Kernel, TaskId};
-use crate::image::Image;
-use core::ops::Range;
-use seaworthy_linux::FileResult;
+use covers::Covers;
+use locks::Locks;
+use open::{OpenFile, ProcessFiles};
+use requests::Requests;
+use seaworthy_linux::{FileResult, Handle};
+use sim_core::disk::tree::Inode;
+use std::collections::BTreeMap;
 use std::sync::Arc;
-use syscalls::Errno;
+use syscalls::{Errno, Sysno};
 
+/// All that a machine knows about files, besides its disk.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Files {}
+pub(super) struct Files {
+    /// They never change after the start.
+    covers: Arc<Covers>,
+    open: BTreeMap<FileId, OpenFile>,
+    /// The number of files that have been opened.
+    opened: u64,
+    processes: BTreeMap<TaskId, ProcessFiles>,
+    locks: Locks,
+    /// A handle of our own for each file of the disk that is mapped.
+    mapped: BTreeMap<Inode, Handle>,
+    requests: Requests,
+}
 
 impl Kernel {
     /// Takes the result of a call for a file that has waited for a sync.
     pub fn on_sync(&mut self, waiter: u64, result: FileResult) {
-        if let Some(thread) = self.threads.get_mut(&TaskId(super::call::int(waiter))) {
+        if waiter >= requests::FIRST_WAITER {
+            self.files.requests.note_sync(waiter, result);
+        } else if let Some(thread) = self.threads.get_mut(&TaskId(int(waiter))) {
             thread.attempt.synced = Some(result);
             thread.wake();
         }
@@ -23,44 +83,31 @@ impl Kernel {
 
 impl Current<'_> {
     pub(super) fn file_call(&mut self, call: &Call) -> Option<Result> {
-        use syscalls::Sysno::*;
-        matches!(call.number, readlink | readlinkat | newfstatat).then(|| Err(Errno::ENOENT.into()))
+        let parts = [
+            Self::contents_call,
+            Self::status_call,
+            Self::open_call,
+            Self::name_call,
+            Self::request_call,
+            Self::unoffered_file_call,
+        ];
+        parts.into_iter().find_map(|part| part(self, call))
     }
 
-    /// Prepares the files of the machine, and gives the first process the directory `/`.
-    pub(super) fn start_files(&mut self) -> Result<()> {
-        Ok(())
-    }
-
-    /// Gives a new child the directory and the umask of this process.
-    pub(super) fn pass_on_files(&mut self, _child: TaskId) {}
-
-    /// Stores what this process has written to mapped files, before it ends.
-    pub(super) fn before_exit(&mut self) -> Result<()> {
-        Ok(())
-    }
-
-    /// Releases the directory and the locks of this process, which ends.
-    pub(super) fn end_files(&mut self) {}
-
-    /// Returns the absolute path without links, and the contents, of a file that may be executed.
-    pub(super) fn open_program(&mut self, path: &[u8]) -> Result<(Vec<u8>, Arc<Image>)> {
-        let mut real = String::from_utf8_lossy(path).into_owned();
-        for mount in &self.kernel.setup.mounts {
-            real = real.replace(&mount.path, &mount.real.to_string_lossy());
-        }
-        Ok((path.to_vec(), self.kernel.setup.library.image(real.as_ref()).or(Err(Errno::ENOENT))?))
-    }
-
-    /// Maps the file of a descriptor at a range, in place of what that had.
-    pub(super) fn map_file(
-        &mut self,
-        _: i32,
-        _: Range<u64>,
-        _protection: i32,
-        _is_shared: bool,
-        _offset: u64,
-    ) -> Result<()> {
-        Err(Incomplete::lacks("maps a file"))
+    fn unoffered_file_call(&mut self, call: &Call) -> Option<Result> {
+        use Sysno::*;
+        let name = call.number.name();
+        Some(Err(match call.number {
+            // Many file systems have no extended attributes, and `ls` asks for those of every file.
+            getxattr | lgetxattr | fgetxattr | listxattr | llistxattr | flistxattr => {
+                Errno::EOPNOTSUPP.into()
+            }
+            setxattr | lsetxattr | fsetxattr | removexattr | lremovexattr | fremovexattr
+            | name_to_handle_at => self.refuse(name, Errno::EOPNOTSUPP),
+            inotify_init | inotify_init1 | fanotify_init | memfd_create | openat2 | fchmodat2 | cachestat
+            | io_pgetevents => self.refuse(name, Errno::ENOSYS),
+            mknod | mknodat => Incomplete::lacks("creates a named pipe or a device"),
+            _ => return None,
+        }))
     }
 }

@@ -2,7 +2,7 @@
 
 use super::super::Current;
 use super::super::call::{Call, Incomplete, PAGE, Result, TRANSFER_MAX, fail_if, size};
-use super::regions::{Contents, Region};
+use super::regions::{Contents, DiskFile, Region};
 use super::space::READ_WRITE;
 use super::{ADDRESS_MIN, MAPPINGS, page_end, page_start};
 use core::ops::Range;
@@ -40,7 +40,7 @@ impl Current<'_> {
             Sysno::brk => self.set_heap_end(address),
             Sysno::madvise => self.advise(address, length, call.int(2)),
             Sysno::mincore => self.report_residence(address, length, call.word(2)),
-            Sysno::msync => self.mapped_pages(address, length).and(Ok(0)),
+            Sysno::msync => self.sync_memory(address, length, call.int(2)),
             // Nothing is ever swapped out.
             Sysno::mlock | Sysno::mlock2 | Sysno::munlock | Sysno::mlockall | Sysno::munlockall => Ok(0),
             _ => return None,
@@ -75,6 +75,17 @@ impl Current<'_> {
         self.space().map(Region { range, protection, contents }).and(Ok(start))
     }
 
+    /// Maps zeros that the program can read and write, and returns their address.
+    pub(in super::super) fn map_zeros(&mut self, length: u64) -> Result {
+        let range = self.place(0, length, 0)?;
+        let start = range.start;
+        self.space().map(Region { range, protection: READ_WRITE, contents: Contents::Private }).and(Ok(start))
+    }
+
+    fn map_region(&mut self, region: Region) -> Result<()> {
+        if region.disk_file().is_some() { self.map_disk_file(region) } else { self.space().map(region) }
+    }
+
     /// Chooses the addresses of a new mapping.
     fn place(&mut self, wish: u64, length: u64, flags: i32) -> Result<Range<u64>> {
         let regions = &self.space().regions;
@@ -94,10 +105,21 @@ impl Current<'_> {
         }
     }
 
-    fn unmap(&mut self, address: u64, length: u64) -> Result {
+    pub(in super::super) fn unmap(&mut self, address: u64, length: u64) -> Result {
         fail_if(length == 0, Errno::EINVAL)?;
         let range = pages(address, length).or(Err(Errno::EINVAL))?;
-        self.space().unmap(range).and(Ok(0))
+        self.space().unmap(range)?;
+        self.release_unmapped_files();
+        Ok(0)
+    }
+
+    fn sync_memory(&mut self, address: u64, length: u64, flags: i32) -> Result {
+        let is_valid = [0, libc::MS_SYNC, libc::MS_ASYNC].contains(&(flags & !libc::MS_INVALIDATE));
+        fail_if(!is_valid, Errno::EINVAL)?;
+        // Another thread may remove the mapping during a sync.
+        let is_repeated = self.thread().attempt.is_repeated;
+        let range = if is_repeated { pages(address, length) } else { self.mapped_pages(address, length) }?;
+        if flags & libc::MS_SYNC == 0 { Ok(0) } else { self.sync_mappings(range) }
     }
 
     fn protect(&mut self, address: u64, length: u64, protection: i32) -> Result {
@@ -131,9 +153,26 @@ impl Current<'_> {
             self.space().unmap(kept.end..old.end)?;
         }
         if new.start != address {
-            self.space().move_to(&kept, new.start)?;
+            self.move_memory(&kept, new.start)?;
         }
         self.extend_mapping(new.start + (kept.end - kept.start)..new.end).and(Ok(new.start))
+    }
+
+    fn move_memory(&mut self, range: &Range<u64>, target: u64) -> Result<()> {
+        if self.space().stores.private.range(range.clone()).next().is_some() {
+            return Err(Incomplete::lacks("moves a private mapping of a file to which it has written"));
+        }
+
+        for region in self.space().regions.parts(range) {
+            let [start, end] = [region.range.start, region.range.end].map(|it| it - range.start + target);
+            if region.disk_file().is_some() {
+                self.space().unmap(region.range.clone())?;
+                self.map_disk_file(Region { range: start..end, ..region })?;
+            } else {
+                self.space().move_to(&region.range, start)?;
+            }
+        }
+        Ok(())
     }
 
     /// Continues the region that ends where a range begins.
@@ -144,11 +183,13 @@ impl Current<'_> {
 
         let mut region = self.space().regions.at(range.start - 1).expect("the old pages are mapped").clone();
         match &mut region.contents {
-            Contents::File { offset, .. } => *offset += range.start - region.range.start,
+            Contents::File { offset, .. } | Contents::Disk(DiskFile { offset, .. }) => {
+                *offset += range.start - region.range.start;
+            }
             Contents::Shared => return Err(Incomplete::lacks("enlarges shared memory without a file")),
             Contents::Private | Contents::Heap | Contents::Stack => {}
         }
-        self.space().map(Region { range, ..region })
+        self.map_region(Region { range, ..region })
     }
 
     fn set_heap_end(&mut self, end: u64) -> Result {
@@ -176,9 +217,27 @@ impl Current<'_> {
 
         // Linux may drop freed pages at any time, so we always do it at once.
         if matches!(advice, libc::MADV_DONTNEED | libc::MADV_FREE) && !range.is_empty() {
-            self.space().real()?.discard(range)?;
+            self.discard(range)?;
         }
         Ok(0)
+    }
+
+    /// Gives private pages their first contents again.
+    fn discard(&mut self, range: Range<u64>) -> Result<()> {
+        let parts = self.space().regions.parts(&range);
+        if !parts.iter().any(|part| matches!(part.contents, Contents::File { .. } | Contents::Disk(_))) {
+            return Ok(self.space().real()?.discard(range)?);
+        }
+
+        for part in parts {
+            let has_copies = self.space().stores.private.range(part.range.clone()).next().is_some();
+            match part.contents {
+                Contents::Disk(_) if !has_copies => {}
+                Contents::Disk(_) | Contents::File { .. } => self.map_region(part)?,
+                _ => self.space().real()?.discard(part.range)?,
+            }
+        }
+        Ok(())
     }
 
     /// Says that every page is in memory, because the real machine decides which are.

@@ -5,19 +5,21 @@
 //! it is written. A machine that has written more than its limit ends the run without a verdict.
 
 mod calls;
+mod disk_files;
 mod loader;
 mod regions;
 mod space;
 mod vdso;
 
 pub(super) use loader::Start;
-pub(super) use regions::{Contents, Region};
+pub(super) use regions::{Contents, DiskFile, Region, Sharing};
 pub(super) use space::AddressSpace;
 
 use super::call::{Incomplete, PAGE, Result};
 use super::{Current, Kernel};
 use core::ops::Range;
 use seaworthy_trap::GUEST_END;
+use sim_core::disk::tree::Inode;
 use std::collections::BTreeMap;
 
 /// The top of the first thread's stack.
@@ -52,6 +54,8 @@ pub(super) enum Location {
     Private(SpaceId, u64),
     /// A child has shared memory at the same address as its parent.
     Shared(u64),
+    /// A position in a file of the disk.
+    File(Inode, u64),
 }
 
 /// The address spaces of a machine.
@@ -104,6 +108,9 @@ impl Current<'_> {
     pub(super) fn locate(&mut self, address: u64) -> Location {
         match self.space().regions.at(address) {
             Some(Region { contents: Contents::Shared, .. }) => Location::Shared(address),
+            Some(Region { range, contents: Contents::Disk(file), .. }) if file.is_shared() => {
+                Location::File(file.inode, file.offset + (address - range.start))
+            }
             _ => Location::Private(self.process().space, address),
         }
     }
@@ -120,6 +127,7 @@ impl Current<'_> {
         let id = core::mem::replace(&mut self.process().space, SpaceId::NONE);
         if self.kernel.processes.values().all(|process| process.space != id) {
             self.kernel.spaces.all.remove(&id);
+            self.release_unmapped_files();
         }
         Ok(())
     }

@@ -2,6 +2,7 @@
 
 use crate::image::Image;
 use core::ops::Range;
+use sim_core::disk::tree::Inode;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -24,6 +25,37 @@ pub(in super::super) enum Contents {
         /// The position in the file of the region's first byte.
         offset: u64,
     },
+    /// It shows a file of the disk.
+    Disk(DiskFile),
+}
+
+/// The part of a file of the disk that a region shows.
+#[derive(Clone, Debug)]
+pub(in super::super) struct DiskFile {
+    pub(in super::super) inode: Inode,
+    pub(in super::super) path: Arc<[u8]>,
+    /// The position in the file of the region's first byte.
+    pub(in super::super) offset: u64,
+    /// The size that the whole file has now.
+    pub(in super::super) size: u64,
+    pub(in super::super) sharing: Sharing,
+}
+
+impl DiskFile {
+    pub(in super::super) fn is_shared(&self) -> bool {
+        self.sharing != Sharing::Private
+    }
+}
+
+/// What a store to a mapped file does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in super::super) enum Sharing {
+    /// It changes a copy of its page.
+    Private,
+    /// It is impossible, because the file was opened only for reading.
+    ReadOnly,
+    /// It changes the file.
+    Writable,
 }
 
 /// Pages that one call has mapped, and that have one protection.
@@ -35,10 +67,14 @@ pub(in super::super) struct Region {
 }
 
 impl Region {
+    pub(super) const fn disk_file(&self) -> Option<&DiskFile> {
+        if let Contents::Disk(file) = &self.contents { Some(file) } else { None }
+    }
+
     /// Keeps the addresses below `address`, and returns the others.
     fn split_off(&mut self, address: u64) -> Self {
         let mut upper = Self { range: address..self.range.end, ..self.clone() };
-        if let Contents::File { offset, .. } = &mut upper.contents {
+        if let Contents::File { offset, .. } | Contents::Disk(DiskFile { offset, .. }) = &mut upper.contents {
             *offset += address - self.range.start;
         }
         self.range.end = address;
@@ -60,6 +96,21 @@ impl Regions {
     pub(in super::super) fn at(&self, address: u64) -> Option<&Region> {
         let (_, region) = self.0.range(..=address).next_back()?;
         (address < region.range.end).then_some(region)
+    }
+
+    /// Returns the parts of the regions that lie in a range, in ascending order.
+    pub(in super::super) fn parts(&self, range: &Range<u64>) -> Vec<Region> {
+        if range.is_empty() {
+            return Vec::new();
+        }
+
+        let first = self.at(range.start).map_or(range.start, |region| region.range.start);
+        let clip = |(_, region): (_, &Region)| {
+            let mut part = region.clone().split_off(range.start.max(region.range.start));
+            part.range.end = part.range.end.min(range.end);
+            part
+        };
+        self.0.range(first..range.end).map(clip).collect()
     }
 
     pub(super) fn is_free(&self, range: &Range<u64>) -> bool {
@@ -148,6 +199,9 @@ mod tests {
             assert_eq!(regions.is_free(&range), is_free(&range));
             assert_eq!(regions.is_mapped(&range), model[indexes(&range)].iter().all(Option::is_some));
             assert_eq!(regions.at(start).map(|it| it.protection), model[indexes(&range)][0]);
+            let parts = regions.parts(&range).into_iter();
+            let protections = parts.flat_map(|part| part.range.map(move |_| part.protection));
+            assert!(protections.eq(model[indexes(&range)].iter().flatten().copied()));
             let size = range.end - range.start;
             let highest = (2..=30 - size).rev().map(|start| start..start + size).find(is_free);
             assert_eq!(regions.find_free(size, 2..30), highest);

@@ -1,20 +1,44 @@
 //! An address space: a real process, and the map of its memory.
 
-use super::super::call::{Incomplete, Result, size};
+use super::super::call::{Incomplete, Result, fail_if, size};
 use super::super::processor::HALT;
-use super::regions::{Contents, Region, Regions};
+use super::regions::{Contents, Region, Regions, Sharing};
 use crate::image::Image;
 use core::ops::Range;
 use seaworthy_trap::{Backing, Process};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};
+use syscalls::Errno;
 
 pub(super) const READ_WRITE: i32 = libc::PROT_READ | libc::PROT_WRITE;
+
+/// The pages of mapped files of the disk that are really writable, by address.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Stores {
+    /// Each has the number of checks since its last change.
+    pub(super) shared: BTreeMap<u64, u8>,
+    pub(super) private: BTreeSet<u64>,
+}
+
+impl Stores {
+    pub(super) fn within(&self, range: Range<u64>) -> impl Iterator<Item = u64> {
+        self.shared.range(range.clone()).map(|(page, _)| page).chain(self.private.range(range)).copied()
+    }
+
+    pub(super) fn forget(&mut self, range: &Range<u64>) {
+        for page in Vec::from_iter(self.within(range.clone())) {
+            self.shared.remove(&page);
+            self.private.remove(&page);
+        }
+    }
+}
 
 #[derive(Debug)]
 pub(in super::super) struct AddressSpace {
     /// The real process, or why a copy has none. Only a copy needs the lock.
     real: Mutex<core::result::Result<Process, String>>,
     pub(in super::super) regions: Regions,
+    pub(super) stores: Stores,
     /// The addresses that `brk` has given out. The end need not be that of a page.
     pub(super) heap: Range<u64>,
     /// Whether the real processor lets `cpuid` run, so that it must be patched.
@@ -35,7 +59,13 @@ impl AddressSpace {
     pub(super) fn new(traps_cpuid: bool) -> Result<Self> {
         let mut real = Process::new()?;
         let patches_cpuid = !(traps_cpuid && real.trap_cpuid());
-        Ok(Self { real: Mutex::new(Ok(real)), regions: Regions::default(), heap: 0..0, patches_cpuid })
+        Ok(Self {
+            real: Mutex::new(Ok(real)),
+            regions: Regions::default(),
+            stores: Stores::default(),
+            heap: 0..0,
+            patches_cpuid,
+        })
     }
 
     /// Returns a copy that shares only the regions that are marked so. If it fails, the copy says so when it runs.
@@ -44,7 +74,13 @@ impl AddressSpace {
             Ok(real) => real.fork().map_err(|error| error.to_string()),
             Err(why) => Err(why.clone()),
         };
-        Self { real: Mutex::new(real), regions: self.regions.clone(), heap: self.heap.clone(), ..*self }
+        Self {
+            real: Mutex::new(real),
+            regions: self.regions.clone(),
+            stores: self.stores.clone(),
+            heap: self.heap.clone(),
+            ..*self
+        }
     }
 
     pub(super) fn has_shared_memory(&self) -> bool {
@@ -64,35 +100,40 @@ impl AddressSpace {
 
     /// Writes up to the first page that the program may not write. Returns the number of bytes.
     pub(in super::super) fn write(&mut self, address: u64, bytes: &[u8]) -> usize {
-        self.real().map_or(0, |real| real.write(address, bytes))
+        let mut count = 0;
+        loop {
+            count += self.real().map_or(0, |real| real.write(address + count as u64, &bytes[count..]));
+            if count == bytes.len() || !self.allow_store(address + count as u64).unwrap_or(false) {
+                return count;
+            }
+        }
     }
 
-    /// Writes to mapped memory, whatever its protection is.
+    /// Writes to mapped memory, whatever its protection is. That is no store of the program.
     pub(in super::super) fn patch(&mut self, address: u64, bytes: &[u8]) -> Result<()> {
-        let written = self.write(address, bytes);
-        if written == bytes.len() {
+        if self.real()?.write(address, bytes) == bytes.len() {
             return Ok(());
         }
 
         let pages = super::page_start(address)..super::page_end(address + bytes.len() as u64);
         self.real()?.protect(pages.clone(), READ_WRITE)?;
         self.write(address, bytes);
-
-        let overlaps = |region: &&Region| region.range.start < pages.end && pages.start < region.range.end;
-        let regions: Vec<Region> = self.regions.iter().filter(overlaps).cloned().collect();
-        for Region { range, protection, .. } in regions {
-            self.real()?.protect(range.start.max(pages.start)..range.end.min(pages.end), protection)?;
-        }
-        Ok(())
+        self.restore_protection(&pages)
     }
 
     /// Maps a region in place of what its range had.
     pub(in super::super) fn map(&mut self, region: Region) -> Result<()> {
         let range = region.range.clone();
+        self.stores.forget(&range);
         match &region.contents {
             Contents::Shared => self.real()?.map(range, region.protection, Backing::SharedZeros)?,
             Contents::File { image, offset, .. } => {
                 self.map_image(range, region.protection, image, *offset)?
+            }
+            Contents::Disk(_) => {
+                self.real()?.map(range.clone(), libc::PROT_NONE, Backing::Zeros)?;
+                self.regions.insert(region);
+                return self.restore_protection(&range);
             }
             Contents::Private | Contents::Heap | Contents::Stack => {
                 self.real()?.map(range, region.protection, Backing::Zeros)?;
@@ -130,6 +171,7 @@ impl AddressSpace {
     }
 
     pub(super) fn unmap(&mut self, range: Range<u64>) -> Result<()> {
+        self.stores.forget(&range);
         if !self.regions.remove(&range).is_empty() {
             self.real()?.unmap(range)?;
         }
@@ -138,17 +180,27 @@ impl AddressSpace {
 
     /// Changes the protection of a range that is mapped.
     pub(super) fn protect(&mut self, range: Range<u64>, protection: i32) -> Result<()> {
+        let parts = self.regions.parts(&range);
+        let files = Vec::from_iter(parts.iter().filter_map(Region::disk_file));
+        let is_read_only = files.iter().any(|file| file.sharing == Sharing::ReadOnly);
+        fail_if(is_read_only && protection & libc::PROT_WRITE != 0, Errno::EACCES)?;
+
         for region in self.regions.within(&range) {
             region.protection = protection;
         }
-        Ok(self.real()?.protect(range, protection)?)
+        if files.is_empty() {
+            return Ok(self.real()?.protect(range, protection)?);
+        }
+        self.stores.shared.retain(|page, _| !range.contains(page));
+        self.restore_protection(&range)
     }
 
-    /// Moves the memory of a range that is mapped, in place of what its target had.
+    /// Moves the memory of a range that is mapped, in place of what its target had. It shows no file of the disk.
     pub(super) fn move_to(&mut self, range: &Range<u64>, target: u64) -> Result<()> {
         for region in self.regions.remove(range) {
             let moved = |address: u64| address - range.start + target;
             let new_range = moved(region.range.start)..moved(region.range.end);
+            self.stores.forget(&new_range);
             self.real()?.move_to(region.range.clone(), new_range.start)?;
             self.regions.insert(Region { range: new_range, ..region });
         }

@@ -79,7 +79,7 @@ impl Current<'_> {
         let kernel = &mut *self.kernel;
         let thread = kernel.threads.get_mut(&self.thread).expect("the current thread exists");
         let space = kernel.spaces.get_mut(kernel.processes[&self.process].space);
-        Ok(space.real()?.run(&mut thread.context, clock)?)
+        space.run(&mut thread.context, clock)
     }
 
     fn check_limits(&mut self, ticks: u64) -> Result<()> {

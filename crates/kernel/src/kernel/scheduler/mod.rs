@@ -65,6 +65,7 @@ impl Kernel {
         self.wall_offset = time::FIRST_DAY + step.wall_offset;
         self.random = RandomStream::new(step.random, "step", 0);
         let limit = step.now.saturating_add(LEAD_MAX);
+        self.complete_requests(world);
 
         loop {
             if let Some(death) = &self.death {
@@ -163,7 +164,9 @@ impl Current<'_> {
     fn compute(&mut self) -> Result<()> {
         self.deliver_signals()?;
         self.before_compute()?;
-        let Some(stop) = self.run_code()? else { return Ok(()) };
+        let stop = self.run_code()?;
+        self.write_stores()?;
+        let Some(stop) = stop else { return Ok(()) };
 
         self.kernel.now += CALL_NANOS;
         match stop {

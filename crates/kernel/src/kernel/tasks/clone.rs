@@ -130,7 +130,7 @@ impl Current<'_> {
 
         self.kernel.processes.insert(id, child);
         self.pass_on_descriptors(id);
-        self.pass_on_files(id);
+        self.pass_on_files(id)?;
         Ok(id)
     }
 

@@ -58,9 +58,6 @@ impl Current<'_> {
     /// Ends this process with all its threads. The caller must return the result at once.
     pub(in super::super) fn end_process(&mut self, end: End) -> Incomplete {
         let id = self.process;
-        if let Err(error @ Incomplete::Unsupported(_)) = self.before_exit() {
-            return error;
-        }
         if id == TaskId::FIRST {
             let (kind, message) = end.death();
             self.die(kind, message);
