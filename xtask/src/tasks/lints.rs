@@ -9,6 +9,9 @@ use std::process::Command;
 /// The directories of all Cargo workspaces.
 const WORKSPACES: [&str; 3] = [".", "benches/peers", "tests/fuzz"];
 
+/// The clients in Rust, which belong to no package.
+const CLIENTS: [&str; 2] = ["templates/server/client.rs", "crates/native/tests/clients/probe.rs"];
+
 pub(crate) fn format(job: &Job) -> Result<()> {
     tools::component(job, "fmt", "rustfmt")?;
     for directory in WORKSPACES {
@@ -16,7 +19,7 @@ pub(crate) fn format(job: &Job) -> Result<()> {
         let arguments = if directory == "." { "fmt --check --all" } else { "fmt --check" };
         job.run(job.command("cargo", arguments).current_dir(root().join(directory)))?;
     }
-    Ok(())
+    job.run(job.command("rustfmt", "--check --edition 2024").args(CLIENTS)).map(drop)
 }
 
 /// Runs a `cargo clippy` command on all targets. A warning fails it.
@@ -29,7 +32,15 @@ pub(crate) fn clippy(job: &Job) -> Result<()> {
     // Cargo locks its target directory, and more tasks wait for the build than for the lints.
     builds::tests(job)?;
     tools::program(job, "protoc", "protobuf-compiler")?;
-    deny_warnings(job, job.command("cargo", "clippy --quiet --locked --workspace"))
+    deny_warnings(job, job.command("cargo", "clippy --quiet --locked --workspace"))?;
+
+    // A client is a guest: its clock and its threads are simulated.
+    let lints = "-D warnings -A clippy::disallowed_types -A clippy::disallowed_methods";
+    for client in CLIENTS {
+        let arguments = format!("--edition 2021 {lints} --emit metadata --out-dir $TMP/ {client}");
+        job.run(&mut job.command("clippy-driver", &arguments))?;
+    }
+    Ok(())
 }
 
 pub(crate) fn features(job: &Job) -> Result<()> {

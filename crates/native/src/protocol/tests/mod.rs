@@ -1,5 +1,7 @@
 //! Tests of the lines that the simulator writes, and of its reader.
 
+mod libraries;
+
 use super::*;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;

@@ -1,0 +1,187 @@
+//! Runs the client libraries of `templates/server/`, and the client in the manual, as real processes.
+
+use super::*;
+use std::io::{BufRead, BufReader, Write};
+use std::path::{Path, PathBuf};
+use std::process::{Child, ChildStdout, Command, Stdio};
+
+fn path(below_crate: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join(below_crate)
+}
+
+/// Returns the command for Python, or says that the test is skipped.
+#[track_caller]
+fn python() -> Option<Command> {
+    if !Command::new("python3").arg("--version").output().is_ok_and(|output| output.status.success()) {
+        // The test harness would hide the output of `eprintln!`, because the test passes.
+        let line = format!("SKIPPED: {}: there is no python3\n", std::panic::Location::caller());
+        std::io::stderr().write_all(line.as_bytes()).unwrap();
+        return None;
+    }
+
+    let mut python = Command::new("python3");
+    python.args(["-S", "-B"]).env("PYTHONPATH", path("../../templates/server"));
+    Some(python)
+}
+
+struct Client {
+    process: Child,
+    output: BufReader<ChildStdout>,
+    conversation: Conversation,
+    last_number: u64,
+}
+
+impl Client {
+    fn start(command: &mut Command) -> Self {
+        let mut process =
+            command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
+        let output = BufReader::new(process.stdout.take().unwrap());
+        Self { process, output, conversation: Conversation::begin(&[ProcessId(4)]), last_number: 0 }
+    }
+
+    fn send(&mut self, task: &Task) -> u64 {
+        self.last_number += 1;
+        self.conversation.send(self.last_number, task);
+        self.last_number
+    }
+
+    /// Returns the next message, or none if the client has ended.
+    fn next(&mut self) -> Option<Line> {
+        self.process.stdin.as_ref().unwrap().write_all(&self.conversation.take_input()).unwrap();
+        loop {
+            let mut line = Vec::new();
+            if self.output.read_until(b'\n', &mut line).unwrap() == 0 {
+                return None;
+            }
+            match self.conversation.receive(&line).unwrap().pop() {
+                None | Some(Line::Log(_)) => {}
+                message => return message,
+            }
+        }
+    }
+
+    fn reply(&mut self, task: &Task) -> Reply {
+        let sent = self.send(task);
+        match self.next() {
+            Some(Line::Output(ClientOutput::Result(number, reply))) if number == sent => reply,
+            other => panic!("{task:?} gets {other:?}"),
+        }
+    }
+}
+
+fn put(key: &str) -> Job {
+    on_key(key, Action::Put(bytes("why")))
+}
+
+fn check_probe(command: &mut Command) {
+    let mut client = Client::start(command);
+    let description = ClientDescription {
+        operations: ClientOperation::ALL.to_vec(),
+        administration: vec!["compact".into()],
+        can_join: true,
+        can_remove: true,
+        has_stale_reads: true,
+        is_dense: false,
+    };
+    assert_eq!(client.next(), Some(Line::Description(description)));
+
+    check_successes(&mut client);
+    check_failures(&mut client);
+    check_watch(&mut client);
+
+    client.send(&task(administer("compact", None)));
+    let assertion = ClientOutput::Assertion { name: "sorted".into(), details: "21".into() };
+    assert_eq!(client.next(), Some(Line::Output(assertion)));
+    assert!(matches!(client.next(), Some(Line::Output(ClientOutput::Result(_, Reply::Served(_))))));
+
+    // A bug of the client ends it, in any thread.
+    client.send(&task(on_key("k", Action::Delete)));
+    assert_eq!(client.next(), None);
+    assert!(!client.process.wait().unwrap().success());
+}
+
+fn check_successes(client: &mut Client) {
+    let odd = "\"\\/\u{8}\u{c}\n\r\t\u{1}é🦀}],";
+    let cases = [
+        (Job::Setup, served(&[], None)),
+        (put("k"), served(&[], Some(7))),
+        (on_key(odd, Action::Get), served(&[odd], None)),
+        (on_key("", Action::Get), served(&[""], None)),
+        (on_key("k", Action::Cas(None, bytes("b"))), served(&["k none b"], None)),
+        (on_key("k", Action::Cas(Some(bytes("a")), bytes("b"))), served(&["k a b"], None)),
+        (read(&[0, 2]), served(&["", "ab"], None)),
+        (read(&[]), served(&[], None)),
+        (Job::Leader, served(&["true"], None)),
+    ];
+    for (job, expected) in cases {
+        assert_eq!(client.reply(&task(job)), expected);
+    }
+}
+
+/// Checks that only an unknown outcome replaces the connection.
+fn check_failures(client: &mut Client) {
+    let member = Some(ProcessId(3));
+    let refusals = [
+        (put("follower"), "why"),
+        (administer("join", member), "10.0.0.4"),
+        (administer("remove", member), "node3"),
+    ];
+    for (job, expected) in refusals {
+        assert!(matches!(client.reply(&task(job)), Reply::NoEffect(why) if why.ends_with(expected)));
+    }
+    let elsewhere = Task { node: ProcessId(2), ..task(put("k")) };
+    assert!(matches!(client.reply(&elsewhere), Reply::Unconnected(why) if why.ends_with("refused")));
+    assert_eq!(client.reply(&task(Job::State)), served(&["connection 1 of node4"], None));
+
+    let slow = Task { limit: Span::from_millis(3), ..task(put("slow")) };
+    assert!(matches!(client.reply(&slow), Reply::Unknown(why) if why.ends_with("timed out")));
+    assert_eq!(client.reply(&task(Job::State)), served(&["connection 2 of node4"], None));
+}
+
+/// Checks that a task runs next to a watch, which only that task ends.
+fn check_watch(client: &mut Client) {
+    let watch = client.send(&task(Job::Watch));
+    let entry = StreamEntry { position: 1, key: bytes("k"), value: None };
+    assert_eq!(client.next(), Some(Line::Output(ClientOutput::Event(watch, entry))));
+
+    let append = client.send(&task(Job::Append(bytes("abc"))));
+    let lines = [client.next(), client.next()];
+    for (number, reply) in [(watch, served(&[], None)), (append, served(&[], Some(3)))] {
+        assert!(lines.contains(&Some(Line::Output(ClientOutput::Result(number, reply)))), "{lines:?}");
+    }
+}
+
+#[test]
+fn the_python_library_has_every_operation() {
+    let Some(mut python) = python() else { return };
+    check_probe(python.arg(path("tests/clients/probe.py")));
+}
+
+#[test]
+fn the_rust_library_has_every_operation() {
+    let directory = tempfile::tempdir().unwrap();
+    let mut rustc = Command::new("rustc");
+    rustc.args(["--edition=2024", "--out-dir"]).arg(directory.path()).arg(path("tests/clients/probe.rs"));
+    assert!(rustc.status().unwrap().success());
+    check_probe(&mut Command::new(directory.path().join("probe")));
+}
+
+#[test]
+fn the_client_in_the_manual_needs_no_library() {
+    let Some(mut python) = python() else { return };
+    let page = std::fs::read_to_string(path("../../docs/client-protocol.md")).unwrap();
+    let (_, code) = page.split_once("```python\n").unwrap();
+    let (code, _) = code.split_once("```").unwrap();
+    assert!(code.lines().count() <= 30);
+
+    // A dictionary takes the place of the user's own client library.
+    let store = "import sys, types\nkeys = {}\nstore = sys.modules['store'] = types.ModuleType('store')\n\
+        store.put = lambda host, key, value, timeout: keys.update({key: value})\n\
+        store.get = lambda host, key, timeout: keys.get(key)\n";
+    let mut client = Client::start(python.arg("-c").arg(format!("{store}{code}")));
+    assert!(matches!(client.next(), Some(Line::Description(_))));
+    assert_eq!(client.reply(&task(on_key("k", Action::Get))), served(&[""], None));
+    assert_eq!(client.reply(&task(put("k"))), served(&[], None));
+    assert_eq!(client.reply(&task(on_key("k", Action::Get))), served(&["why"], None));
+    assert!(client.process.wait().unwrap().success());
+}
