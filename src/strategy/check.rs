@@ -10,6 +10,7 @@ use crate::testing::{FOLDER, environment, folder, warnings};
 use core::fmt::Display;
 use core::panic::Location;
 use proptest::test_runner::TestCaseError;
+use seaworthy_failure::determinism::confirm;
 use std::path::Path;
 
 /// Runs `scenario` with its own seed. All safety properties must hold, and the cluster must converge after
@@ -42,6 +43,7 @@ pub fn check_in(scenario: &Scenario, folder: &Path) -> Result<(), TestCaseError>
     }
 
     let outcome = Run::unchecked(&scenario).run().map_err(failed)?;
+    confirm(&scenario, Limits::of(&scenario), &outcome).map_err(failed)?;
     let failure = Failure {
         scenario: &scenario,
         limits: Limits::of(&scenario),

@@ -11,6 +11,7 @@ use crate::scenario::{Scenario, Seed};
 use crate::stored::{self, Fitted, Stored};
 use crate::text::escaped;
 use core::error::Error;
+use seaworthy_failure::determinism::confirm;
 use std::path::Path;
 
 /// The most files that a message lists after the first, which it explains.
@@ -83,6 +84,7 @@ fn check_scenario(path: &Path, mut scenario: Scenario, test: &Scenario) -> Resul
     }
 
     let outcome = Run::unchecked(&scenario).run()?;
+    confirm(&scenario, Limits::of(&scenario), &outcome)?;
     if outcome.verdict.as_expected()
         && let Some(lines) = determinism::finding(&scenario, Limits::of(&scenario), &outcome)
     {

@@ -17,8 +17,8 @@ pub enum Exit {
     Violation = 1,
     /// The command line is invalid.
     Usage = 2,
-    /// An input file is invalid or cannot be read, an output file cannot be written, or `explain` got a run
-    /// that passes.
+    /// An input file is invalid or cannot be read, an output file cannot be written, a run has no verdict, or
+    /// `explain` got a run that passes.
     BadInput = 3,
     /// There was nothing to run.
     NothingSelected = 4,

@@ -11,6 +11,7 @@
 // | `search/` | campaigns and sweeps of seeds; accepted failures and their `evidence/` |
 // | `campaign_results/`, `fingerprint.rs` | the results and digests that are kept |
 // | `replay/` | one run with its records |
+// | `determinism.rs` | two runs of one seed; the replay that confirms a verdict |
 // | `shrink/`, `cost.rs` | minimal reproductions; what a run costs the budget of a search |
 // | `capsule/`, `save.rs` | the file of a failure and its replay; the one way to save a failure |
 // | `harm/` | searches on from a broken rule for a lost write, a wrong answer or two states |
@@ -26,6 +27,8 @@ pub mod campaign_results;
 pub mod capsule;
 mod compat;
 mod cost;
+#[doc(hidden)]
+pub mod determinism;
 #[doc(hidden)]
 pub mod fingerprint;
 #[doc(hidden)]
@@ -50,6 +53,9 @@ pub mod shrink;
 pub mod stored;
 #[doc(hidden)]
 pub mod words;
+
+#[cfg(all(test, feature = "campaigns"))]
+mod tests;
 
 /// The version of what a seed means. It rises whenever the digest of any run changes, so that seeds and
 /// digests of other versions are recognized.

@@ -22,6 +22,7 @@ use core::fmt;
 use core::marker::PhantomData;
 use core::ops::Range;
 use core::panic::Location;
+use seaworthy_failure::determinism::confirm;
 use sim_core::{RandomStream, Span};
 use std::path::Path;
 
@@ -229,6 +230,9 @@ impl<M> Cluster<M> {
         let Some(recorder) = self.recorder.take() else { return };
         let has_ended = recorder.has_ended();
         let (scenario, outcome) = recorder.finish();
+        if let Err(no_verdict) = confirm(&scenario, Limits::of(&scenario), &outcome) {
+            panic!("{no_verdict}");
+        }
         if !outcome.verdict.as_expected() {
             let heading = if has_ended {
                 String::new()

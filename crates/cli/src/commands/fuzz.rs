@@ -29,7 +29,8 @@ const TIME_DEFAULT: Span = Span::from_secs(30);
 /// The same for a whole server, whose runs take about a second.
 const SERVER_TIME_DEFAULT: Span = Span::from_secs(120);
 
-/// The runs in a chunk for such a node: threads, shards, progress and results all go by chunks.
+/// The runs in a chunk for such a node: threads, shards and results go by chunks.
+/// A chunk then has the seeds of one shared start.
 const SERVER_CHUNK: Option<NonZeroU8> = NonZeroU8::new(4);
 
 pub(crate) fn fuzz(args: &Fuzz, context: &Context, output: &mut Output) -> Result<Exit, Failure> {

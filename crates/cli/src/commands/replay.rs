@@ -5,13 +5,16 @@ use crate::context::Context;
 use crate::input::file_kind::FileKind;
 use crate::input::{files, subject};
 use crate::nodes::Nodes;
-use crate::reports::capsules;
 use crate::reports::play::{Play, next_command};
+use crate::reports::seeds::FurtherSeeds;
 use crate::reports::suite::Suite;
+use crate::reports::{capsules, nearby};
 use crate::terminal::output::{Output, print_result};
 use crate::{Exit, Failure};
-use seaworthy_failure::capsule::Answer;
-use seaworthy_failure::replay::Subject;
+use seaworthy_failure::capsule::{
+    Answer, Capsule, NearbySearch, RegressError, Regression, Replayed, Standing,
+};
+use seaworthy_failure::replay::{ReplayError, Subject};
 use seaworthy_failure::report;
 use seaworthy_failure::search::failed_run;
 use seaworthy_failure::words::shown;
@@ -23,6 +26,9 @@ use std::path::Path;
 
 /// The number of records to draw before and after a violation.
 const AROUND: u64 = 60;
+
+/// Why a seed that passes says little about a native server.
+const NO_FIX: &str = "after a change of a binary, a seed gives another run: its pass does not show a fix";
 
 pub(crate) fn replay(args: &Args, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
     let usage = |message: &str| Err(Failure::new(Exit::Usage, message));
@@ -79,7 +85,8 @@ fn prepare<'a>(subject: &'a Subject, args: &'a Args, output: &mut Output) -> Res
     }
     let trace = args.trace.as_deref();
     let html = args.html.as_deref();
-    Ok(Play { subject, trace, html, view: args.view, format: args.format, around: Some(AROUND) })
+    let expected = args.digest.as_ref();
+    Ok(Play { subject, trace, html, view: args.view, format: args.format, around: Some(AROUND), expected })
 }
 
 fn replay_seed(seed: u64, args: &Args, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
@@ -92,6 +99,7 @@ fn replay_seed(seed: u64, args: &Args, context: &Context, output: &mut Output) -
     let outcome = &played.outcome;
 
     let is_same = args.digest.as_ref().map(|fingerprint| fingerprint.check(outcome).is_ok());
+    let may_hide_failure = abilities(&subject.scenario).may_diverge && outcome.verdict.as_expected();
     let (note, next) = match is_same {
         Some(true) => {
             (Some("reproduced: the digest is the same".to_string()), next_command(&subject, outcome))
@@ -111,25 +119,66 @@ fn replay_seed(seed: u64, args: &Args, context: &Context, output: &mut Output) -
         None => (None, next_command(&subject, outcome)),
     };
 
-    play.print(&played, note.as_slice(), next, context, output)?;
+    let mut notes = Vec::from_iter(note);
+    if may_hide_failure && is_same != Some(true) {
+        notes.push(NO_FIX.to_string());
+    }
+    play.print(&played, &notes, next, context, output)?;
+
+    let compared = args.digest.as_ref().map_or(Ok(()), |expected| subject.compare(outcome, expected));
+    let further = match &compared {
+        Err(ReplayError::OtherDigest { .. }) if may_hide_failure => {
+            Some(FurtherSeeds::of(&subject, context, output)?)
+        }
+        _ => None,
+    };
+
     if args.format == Format::Json {
         let run = report::run_json(&subject.scenario, outcome, &subject.replay_line(outcome));
-        context.print_json(report::document(vec![run], json!({ "digest_matches": is_same })), output)?;
+        let mut extra = json!({ "digest_matches": is_same });
+        if let Some(further) = &further {
+            extra["further_seeds"] = further.json();
+        }
+        context.print_json(report::document(vec![run], extra), output)?;
+    } else if let Some(further) = &further {
+        further.print(&subject, context, output)?;
     }
 
-    if let Some(expected) = &args.digest {
-        subject.compare(outcome, expected)?;
+    if further.is_some_and(|further| further.has_failure()) {
+        return Ok(Exit::Violation);
     }
+    compared?;
     Ok(if outcome.verdict.as_expected() { Exit::Clean } else { Exit::Violation })
+}
+
+/// What has become of the failure in a capsule.
+struct Finding {
+    replayed: Replayed,
+    /// The result in words.
+    what: String,
+    search: Option<NearbySearch>,
+}
+
+/// Replays a capsule. One with binaries is checked as by `regress`, because any build changes its run.
+fn look_for_failure(capsule: &Capsule, args: &Args, output: &mut Output) -> Result<Finding, RegressError> {
+    if capsule.files.is_empty() {
+        let replayed = if args.approximate { capsule.replay_approximately() } else { capsule.replay() }?;
+        return Ok(Finding { what: replayed.answer.describe(capsule), replayed, search: None });
+    }
+
+    let search = || nearby::search_in_parallel(capsule, &NearbyOptions::default(), output);
+    let Regression { reason, replayed, search, .. } = capsule.regress_with(search)?;
+    let what = if replayed.answer == Answer::Reproduced { replayed.answer.describe(capsule) } else { reason };
+    Ok(Finding { replayed, what, search })
 }
 
 /// Replays a capsule. If it is reproduced, the drawing and the verdict are those of its minimal reproduction.
 fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
     let nodes = Nodes::new(&args.node, context, output)?;
     let capsule = files::read_capsule(path, &nodes)?;
-    let replayed = if args.approximate { capsule.replay_approximately() } else { capsule.replay() };
-    let replayed = replayed.map_err(|error| Failure::file(path, error))?;
-    let (what, exit) = capsules::explained(&replayed.answer, &capsule);
+    let finding = look_for_failure(&capsule, args, output).map_err(|error| Failure::file(path, error))?;
+    let Finding { replayed, what, search } = finding;
+    let exit = capsules::exit_of(Standing::of(&replayed.answer, false));
 
     // Without the entries that exist, so that the proposal can replace a wide one.
     let Scenario { implementation, mutation, name, .. } = &capsule.scenario;
@@ -151,7 +200,10 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
     let played = if needs_run { Some(play.play(context, output)?) } else { None };
 
     let next = match exit {
+        // That writes a capsule of the run that still fails.
+        Exit::Violation if search.is_some() => Some("regress"),
         Exit::Violation => Some("explain"),
+        _ if search.is_some() => None,
         // The program may have been edited.
         _ => abilities(&capsule.scenario).is_sensitive_to_edits.then_some("regress"),
     };
@@ -166,6 +218,7 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
             "entry": entry,
             "violations": replayed.outcome.violations,
         });
+        nearby::add_json(&mut document, &capsule, &replayed.outcome, search.as_ref());
         report::add_caveats(&mut document, None, &replayed.outcome);
         context.print_json(document, output)?;
     } else if is_drawn && let Some(played) = played {

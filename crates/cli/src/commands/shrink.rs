@@ -10,11 +10,13 @@ use crate::terminal::interrupt;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use seaworthy_failure::capsule::{self, Answer, Capsule, MinimalReproduction};
+use seaworthy_failure::determinism;
 use seaworthy_failure::replay::Subject;
 use seaworthy_failure::report::{Replay, page};
 use seaworthy_failure::words::{counted, shown};
 use seaworthy_runner::{self as execute, Unavailable};
 use seaworthy_scenario::{Expect, Scenario};
+use seaworthy_text::escaped;
 use seaworthy_view::printable;
 use std::path::Path;
 
@@ -28,7 +30,11 @@ pub(crate) fn shrink(args: &Shrink, context: &Context, output: &mut Output) -> R
             ));
         }
 
-        match capsule.replay().map_err(|error| Failure::file(path, error))?.answer {
+        let replayed = capsule.replay().map_err(|error| Failure::file(path, error))?;
+        if let Some(note) = capsule.binary_note(&replayed.outcome) {
+            output.info(&escaped(&note));
+        }
+        match replayed.answer {
             // Shrinking replaces a reproduction that does not match.
             Answer::Edited { field } if !field.starts_with("story.") => {
                 let message = format!("{}: {}", shown(path), Answer::Edited { field }.describe(&capsule));
@@ -63,6 +69,7 @@ pub(crate) fn shrink(args: &Shrink, context: &Context, output: &mut Output) -> R
 
     let unknown = |error: Unavailable| Failure::file(path, error);
     let outcome = execute::Run::unchecked(&scenario).seed(seed).limits(limits).run().map_err(unknown)?;
+    determinism::confirm(&scenario, limits, &outcome).map_err(unknown)?;
     let Some(mut capsule) = Capsule::of(&scenario, &outcome, limits).map_err(unknown)? else {
         return Err(Failure { exit: Exit::NotReproduced, ..Failure::file(path, no_violation(path, seed)) });
     };

@@ -92,11 +92,6 @@ pub(crate) fn about(path: Option<&Path>, capsule: &Capsule) -> Value {
     })
 }
 
-/// Returns the result of a replay in words, and its exit code.
-pub(crate) fn explained(answer: &Answer, capsule: &Capsule) -> (String, Exit) {
-    (answer.describe(capsule), exit_of(Standing::of(answer, false)))
-}
-
 /// Returns the exit code for the result of a replay.
 pub(crate) const fn exit_of(standing: Standing) -> Exit {
     match standing {

@@ -4,11 +4,12 @@ pub(crate) mod campaign;
 pub(crate) mod capsules;
 pub(crate) mod harm;
 pub(crate) mod junit;
-mod nearby;
+pub(crate) mod nearby;
 pub(crate) mod output_paths;
 pub(crate) mod overview;
 pub(crate) mod pages;
 pub(crate) mod play;
+pub(crate) mod seeds;
 pub(crate) mod suite;
 #[cfg(test)]
 mod tests;

@@ -8,7 +8,8 @@ use crate::terminal::progress::Progress;
 use seaworthy_failure::capsule::{Capsule, NearbySearch};
 use seaworthy_failure::save::{Destination, save};
 use seaworthy_failure::search::Watch;
-use seaworthy_runner::Unavailable;
+use seaworthy_runner::build::abilities;
+use seaworthy_runner::{Outcome, Unavailable};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -43,12 +44,16 @@ pub(crate) fn search(
 }
 
 /// Makes the runs on several threads, and shows the progress.
-fn search_in_parallel(
+pub(crate) fn search_in_parallel(
     capsule: &Capsule,
     options: &NearbyOptions,
     output: &mut Output,
 ) -> Result<NearbySearch, Unavailable> {
     let runs = options.nearby.unwrap_or_else(|| capsule.nearby_runs());
+    if abilities(&capsule.scenario).may_diverge {
+        output.info(&format!("the seed of the capsule gives another run; trying up to {runs} similar ones"));
+    }
+
     let mut progress = Progress::new(Some(runs), output);
     let watch = Watch::start();
 
@@ -58,12 +63,22 @@ fn search_in_parallel(
     search
 }
 
-/// Returns the result of a search as JSON has it.
-pub(crate) fn json(search: &NearbySearch) -> Value {
-    json!({
-        "runs": search.runs,
-        "is_found": search.found.is_some(),
-        "capsule": search.capsule.as_ref().map(|path| path.to_string_lossy()),
-        "other_failures": search.other_failures,
-    })
+/// Adds the result of a search, and the binaries of a run that are not those of its capsule.
+pub(crate) fn add_json(
+    document: &mut Value,
+    capsule: &Capsule,
+    run: &Outcome,
+    search: Option<&NearbySearch>,
+) {
+    if let Some(search) = search {
+        document["nearby"] = json!({
+            "runs": search.runs,
+            "is_found": search.found.is_some(),
+            "capsule": search.capsule.as_ref().map(|path| path.to_string_lossy()),
+            "other_failures": search.other_failures,
+        });
+    }
+    if !capsule.files.is_empty() {
+        document["changed_files"] = json!(run.files.changed_since(&capsule.files));
+    }
 }

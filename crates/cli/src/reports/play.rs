@@ -6,10 +6,11 @@ use crate::context::Context;
 use crate::reports::pages;
 use crate::terminal::output::{Output, print_result};
 use core::ops::RangeInclusive;
+use seaworthy_failure::determinism;
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::replay::{RecordedRun, Subject};
 use seaworthy_failure::report::{self, Likelihood, Replay, Sentences};
-use seaworthy_runner::{CaveatKind, Caveats, Outcome, resolved};
+use seaworthy_runner::{CaveatKind, Caveats, Outcome, Unavailable, resolved};
 use seaworthy_scenario::{Expect, Scenario, Seed};
 use seaworthy_text::escaped;
 use seaworthy_view::{About, Heading, Records, TableOptions};
@@ -25,6 +26,8 @@ pub(crate) struct Play<'a> {
     pub(crate) format: Format,
     /// The number of records to draw before and after the violation; none for all.
     pub(crate) around: Option<u64>,
+    /// The digest of an earlier run, if this one replays it.
+    pub(crate) expected: Option<&'a Fingerprint>,
 }
 
 /// A failed run with more records than this is drawn only around its violation.
@@ -143,6 +146,7 @@ impl Play<'_> {
         let trace = self.trace.map(File::create).transpose().map_err(file)?;
         let keeps_records = self.draws(output) || self.html.is_some();
         let mut run = RecordedRun::of(self.subject, keeps_records, trace)?;
+        self.confirm(&run.outcome, output)?;
 
         let likelihood = match self.html.or(self.trace) {
             Some(_) => Likelihood::of(scenario, &run.outcome, *limits)?,
@@ -167,6 +171,27 @@ impl Play<'_> {
             }
         }
         Ok(run)
+    }
+
+    /// Replays the run if its verdict needs that, and no earlier run confirms it.
+    fn confirm(&self, outcome: &Outcome, output: &mut Output) -> Result<(), Unavailable> {
+        let Subject { scenario, limits, capsule, .. } = self.subject;
+        let mut earlier = Vec::from_iter(self.expected);
+        if let Some(capsule) = capsule {
+            earlier.push(&capsule.digest);
+            earlier.extend(capsule.story.as_ref().map(|reproduction| &reproduction.digest));
+            if let Some(note) = capsule.binary_note(outcome) {
+                output.info(&format!("{}; to check a fix, use `regress`", escaped(&note)));
+            }
+        }
+
+        let is_replay = earlier.iter().any(|digest| digest.check(outcome).is_ok());
+        if is_replay || !determinism::needs_replay(scenario, outcome) {
+            return Ok(());
+        }
+
+        output.info("replaying the run to confirm its verdict");
+        determinism::confirm(scenario, *limits, outcome)
     }
 
     fn draws(&self, output: &Output) -> bool {

@@ -153,9 +153,7 @@ fn check(
         "answer": word(&replayed.answer),
         "as_it_should": exit == Exit::Clean,
     });
-    if let Some(search) = &search {
-        row["nearby"] = nearby::json(search);
-    }
+    nearby::add_json(&mut row, &capsule, &replayed.outcome, search.as_ref());
     let mut caveats = Caveats::default();
     if replayed.answer == Answer::Fixed && exit == Exit::Clean {
         caveats.add(&replayed.outcome);

@@ -119,8 +119,14 @@ impl Campaign {
     /// Returns whether this program has its node, and only clients see that.
     #[cfg(feature = "campaigns")]
     pub fn is_of_opaque_node(&self) -> bool {
+        self.abilities().is_opaque
+    }
+
+    /// Returns the abilities of its node, if this program has that.
+    #[cfg(feature = "campaigns")]
+    pub fn abilities(&self) -> seaworthy_node::Abilities {
         let node = self.implementation.as_deref().and_then(seaworthy_node::find);
-        node.is_some_and(|node| node.declaration().abilities().is_opaque)
+        node.map(|node| node.declaration().abilities()).unwrap_or_default()
     }
 
     /// Returns whether it draws faults that Raft need not survive.

@@ -35,7 +35,7 @@ use crate::shrink::{EVENTS_MAX, Progress, Shrunk, Size, shrink_within, stalling_
 use basis::Basis;
 use seaworthy_checker::violation::{Signature, Violation};
 use seaworthy_runner::build::abilities;
-use seaworthy_runner::{Limits, Outcome, Unavailable};
+use seaworthy_runner::{Limits, LoadedFiles, Outcome, Unavailable};
 use seaworthy_scenario::{Origin, Scenario, Seed};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -83,6 +83,9 @@ pub struct Capsule {
     /// The function of each line at which a thread stalls. An edit moves the lines.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub functions: BTreeMap<String, String>,
+    /// For a native server: the hashes of the programs and libraries that have run.
+    #[serde(default, skip_serializing_if = "LoadedFiles::is_empty")]
+    pub files: LoadedFiles,
     /// The minimal reproduction, or `None` if there was no search for one, or the search failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub story: Option<MinimalReproduction>,
@@ -147,6 +150,7 @@ impl Capsule {
             } else {
                 BTreeMap::new()
             },
+            files: outcome.files.clone(),
             scenario,
             story: None,
         }))

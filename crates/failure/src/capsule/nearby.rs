@@ -6,6 +6,7 @@
 
 use super::Capsule;
 use super::basis::Basis;
+use crate::determinism;
 use crate::shrink::as_it_ran;
 use core::fmt;
 use seaworthy_checker::violation::Property;
@@ -123,8 +124,9 @@ impl Capsule {
     pub fn run_nearby(&self, number: u64) -> Result<Nearby, Unavailable> {
         let scenario = self.nearby(number);
         let limits = self.limits();
-        let outcome =
-            Run::unchecked(&scenario).limits(limits).manner(Manner::AsNear(Nearest::Oldest)).run()?;
+        let run = || Run::unchecked(&scenario).limits(limits).manner(Manner::AsNear(Nearest::Oldest));
+        let outcome = run().run()?;
+        determinism::confirm_by(run(), &scenario, &outcome)?;
         if !self.breaks(&outcome) {
             // The expectations of a file need not hold in a varied run.
             let other =
@@ -136,6 +138,7 @@ impl Capsule {
         for scenario in [Some(scenario.clone()), as_it_ran(&scenario, limits)?].into_iter().flatten() {
             let outcome = Run::unchecked(&scenario).limits(limits).run()?;
             if self.breaks(&outcome) {
+                determinism::confirm(&scenario, limits, &outcome)?;
                 return Ok(Nearby::StillFails(Box::new((outcome, Some(scenario)))));
             }
         }

@@ -99,6 +99,7 @@ impl Capsule {
         }
 
         let mut replayed = self.replay_after_changes()?;
+        let binary_note = self.binary_note(&replayed.outcome);
         let is_same_run = matches!(replayed.answer, Answer::Reproduced | Answer::OtherViolation);
         let needs_search = abilities(&self.scenario).is_sensitive_to_edits && !is_same_run;
         let search = needs_search.then(search).transpose()?;
@@ -119,6 +120,9 @@ impl Capsule {
         if standing != Standing::AsExpected
             && let Some(note) = self.version_note()
         {
+            reason = format!("{reason} ({})", escaped(&note));
+        }
+        if let Some(note) = binary_note {
             reason = format!("{reason} ({})", escaped(&note));
         }
 

@@ -9,6 +9,7 @@ use super::Capsule;
 use super::basis::Basis;
 use super::schedule::Rerun;
 use crate::SIM_VERSION;
+use crate::determinism;
 use crate::fingerprint::Divergence;
 use crate::shrink::run_reproduction;
 use seaworthy_checker::record::{MessageFacts, Note, ProgramNote, Record};
@@ -117,6 +118,7 @@ impl Capsule {
                 None => self.replay_reproduction()?,
             },
             Err(divergence) => {
+                determinism::confirm_always(&self.scenario, self.limits(), &rerun.outcome)?;
                 let has_one = !self.has_no_schedule();
                 let event = has_one.then(|| self.schedule.first_difference(&rerun.schedule)).flatten();
                 Answer::Differs { divergence, event }
@@ -148,7 +150,10 @@ impl Capsule {
             Ok(()) if found.is_none() => Answer::Edited { field: "story.violation" },
             Ok(()) if size != reproduction.size => Answer::Edited { field: "story.size" },
             Ok(()) => Answer::Reproduced,
-            Err(divergence) => Answer::StoryDiffers { divergence },
+            Err(divergence) => {
+                determinism::confirm_always(&reproduction.scenario, self.limits(), &outcome)?;
+                Answer::StoryDiffers { divergence }
+            }
         })
     }
 
@@ -180,6 +185,7 @@ impl Capsule {
         // Liveness violations and failed expectations may depend on more than the schedule.
         let scenario = self.expecting_nothing(&self.scenario);
         let whole = Run::unchecked(&scenario).seed(self.seed.0).limits(self.limits()).run()?;
+        determinism::confirm(&scenario, self.limits(), &whole)?;
         if self.breaks(&whole) {
             return Ok(Replayed { answer: Answer::StillFails, outcome: whole });
         }
@@ -230,12 +236,10 @@ impl Capsule {
         let manner = Manner::AsNear(Nearest::Oldest);
         let mut done = Vec::new();
         let mut stalls = Stalls::default();
-        let outcome = Run::unchecked(&scenario)
-            .limits(self.limits())
-            .manner(manner)
-            .log(&mut done)
-            .observer(&mut stalls)
-            .run()?;
+        let run = || Run::unchecked(&scenario).limits(self.limits()).manner(manner);
+        let outcome = run().log(&mut done).observer(&mut stalls).run()?;
+        determinism::confirm_by(run(), &scenario, &outcome)?;
+
         let events = done.iter().filter(|done| !crate::shrink::is_set_up(&done.step));
         let impossible =
             events.enumerate().find(|(_, done)| done.how == How::Skipped || stalls.lack(&done.step));
@@ -265,6 +269,13 @@ impl Capsule {
         let recorded = self.scenario.implementation.as_deref().filter(|label| label.contains('@'))?;
         let running = self.running_label()?;
         (running != recorded).then(|| format!("the capsule has {recorded}, this program has {running}"))
+    }
+
+    /// Names the binaries of a run that are not those of the capsule, if there are any.
+    #[must_use]
+    pub fn binary_note(&self, outcome: &Outcome) -> Option<String> {
+        let changed = Vec::from_iter(outcome.files.changed_since(&self.files)).join(", ");
+        (!changed.is_empty()).then(|| format!("the capsule has another build of {changed}"))
     }
 
     /// Returns the name and the version that the capsule's node has in this program.

@@ -1,37 +1,10 @@
 //! Why a run is not reproduced.
 
-use crate::fingerprint::{Divergence, Fingerprint};
+use crate::determinism::{ADVICE, Nondeterminism};
+use crate::fingerprint::Divergence;
 use core::fmt;
-use seaworthy_runner::{Outcome, Unavailable};
+use seaworthy_runner::Unavailable;
 use seaworthy_scenario::Seed;
-use seaworthy_text::escaped;
-
-/// Advice for a node that gives different runs for one seed.
-const DETERMINISM: &str = "look for a clock, unseeded randomness, the order of a hash map, or global state";
-
-/// A node has given two different runs for one seed.
-#[derive(Debug)]
-pub struct Nondeterminism {
-    node: String,
-    seed: Seed,
-    divergence: Divergence,
-}
-
-impl Nondeterminism {
-    /// Compares two runs of one seed.
-    pub fn between(node: &str, first: &Outcome, second: &Outcome) -> Option<Self> {
-        let divergence = Fingerprint::of(first).check(second).err()?;
-        Some(Self { node: node.to_string(), seed: Seed(first.seed), divergence })
-    }
-}
-
-impl fmt::Display for Nondeterminism {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { node, seed, divergence } = self;
-        write!(f, "{} is not deterministic: ", escaped(node))?;
-        write!(f, "seed {seed} gives two different runs: {divergence}\n  {DETERMINISM}")
-    }
-}
 
 /// Why a run is not reproduced.
 #[derive(Debug)]
@@ -65,7 +38,7 @@ impl fmt::Display for ReplayError {
                 let Some(node) = node else { return Ok(()) };
 
                 write!(f, "\n  {node} has changed since that run (seed {seed}), or is not deterministic")?;
-                write!(f, "\n  {DETERMINISM}")
+                write!(f, "\n  {ADVICE}")
             }
         }
     }

@@ -5,10 +5,11 @@
 mod error;
 mod record;
 
-pub use error::{Nondeterminism, ReplayError};
+pub use error::ReplayError;
 pub use record::RecordedRun;
 
 use crate::capsule::Capsule;
+use crate::determinism::{self, Nondeterminism};
 use crate::fingerprint::Fingerprint;
 use crate::report::Replay;
 use seaworthy_checker::violation::Property;
@@ -94,8 +95,8 @@ impl Subject {
         let Err(divergence) = expected.check(outcome) else { return Ok(()) };
 
         let again = self.run()?;
-        let node = self.scenario.implementation.as_deref();
-        let cause = node.and_then(|node| Nondeterminism::between(node, outcome, &again));
+        determinism::compare(&self.scenario, outcome, &again)?;
+        let cause = Nondeterminism::between(&self.scenario, outcome, &again);
         Err(ReplayError::OtherDigest { found: outcome.digest, expected: expected.digest, divergence, cause })
     }
 }

@@ -5,16 +5,18 @@
 
 use crate::campaign_results::file::{FileError, ResultsFile};
 use crate::campaign_results::{Campaign, CampaignResults, Chunk, FailedRun};
+use crate::determinism::{self, Nondeterminism};
 use crate::parallel::{Flow, in_order};
-use crate::replay::{Nondeterminism, ReplayError};
+use crate::replay::ReplayError;
 use crate::search::clock::Clock;
+use crate::search::counter::RunCounter;
 use crate::search::failure::failed_run;
 use crate::search::shard::PendingChunks;
 use crate::search::{Accepted, Shard, StopFlag, Watch, scenario_of};
 use core::time::Duration;
 use seaworthy_fuzz::{Coverage, States, Strategy, Tally, run_seed};
 use seaworthy_process::{Pipeline, Program};
-use seaworthy_runner::{self as execute, Unavailable};
+use seaworthy_runner::{self as execute, KeptStart, Unavailable};
 use seaworthy_scenario::End;
 use std::sync::Arc;
 
@@ -96,13 +98,14 @@ struct FinishedRun {
 impl Plan<'_> {
     /// Runs the chunks that `results` lacks, and adds them to it and to the `file`.
     ///
-    /// After each chunk, `on_progress` gets the numbers of runs and of new failures so far.
+    /// `on_progress` gets the numbers of runs and of new failures so far: after each chunk, and for an opaque
+    /// node after each run.
     pub fn run(
         &self,
         results: &mut CampaignResults,
         mut file: Option<ResultsFile>,
         watch: &Watch,
-        on_progress: impl FnMut(u64, u64),
+        on_progress: impl FnMut(u64, u64) + Send,
     ) -> Result<Summary, Unavailable> {
         let clock = Clock::new(watch, self.stop, self.time_limit);
         let mut summary = self.run_chunks(results, &mut file, &clock, on_progress)?;
@@ -121,7 +124,7 @@ impl Plan<'_> {
         results: &mut CampaignResults,
         file: &mut Option<ResultsFile>,
         clock: &Clock<'_>,
-        mut on_progress: impl FnMut(u64, u64),
+        mut on_progress: impl FnMut(u64, u64) + Send,
     ) -> Result<Summary, Unavailable> {
         let mut summary = Summary::default();
         let mut failed = self.count_new(results.failed());
@@ -129,13 +132,14 @@ impl Plan<'_> {
             return Ok(summary);
         }
 
+        let mut runs = results.runs();
+        let counter = RunCounter::new(runs, failed, &mut on_progress);
         let (wanted, pending) = self.pending(results);
         let work = |position: u64| {
             let chunk = pending.chunk(position);
-            clock.may_begin(position).then(|| self.chunk(chunk, wanted.length(chunk), clock))
+            clock.may_begin(position).then(|| self.chunk(chunk, wanted.length(chunk), clock, &counter))
         };
 
-        let mut runs = results.runs();
         let mut unavailable = None;
         let mut was_cut = false;
         in_order(pending.count, self.threads, work, |_, result| {
@@ -163,7 +167,7 @@ impl Plan<'_> {
                 before.map_or((0, 0), |it| (it.runs, self.count_new(&it.failed)));
             runs = runs - runs_before + chunk.runs.max(runs_before);
             failed = failed - failed_before + self.count_new(&chunk.failed).max(failed_before);
-            on_progress(runs, failed);
+            counter.add_chunk(chunk.runs, runs, failed);
 
             was_cut |= chunk.runs < wanted.length(chunk.number);
             // Cannot fail: the results do not have this chunk, or another part of it.
@@ -187,7 +191,12 @@ impl Plan<'_> {
 
     fn seed_of(&self, run: u64) -> u64 {
         match self.seeds {
-            Seeds::DerivedFrom(seed) => run_seed(seed, run),
+            // Consecutive runs get the seeds of one start, so that a chunk needs only that one.
+            Seeds::DerivedFrom(seed) => {
+                let abilities = self.campaign.abilities();
+                let count = abilities.seeds_per_start();
+                abilities.start_seed(run_seed(seed, run / count)) + run % count
+            }
             Seeds::CountedFrom(first) => first + run,
         }
     }
@@ -254,7 +263,10 @@ impl Plan<'_> {
 
     /// Makes the first runs on another node twice. If they differ, no failure could be replayed or shrunk.
     pub fn check_determinism(&self) -> Result<(), ReplayError> {
-        let Some(node) = &self.campaign.implementation else { return Ok(()) };
+        // A node that may diverge is checked all through the campaign, from its first run on.
+        if self.campaign.implementation.is_none() || self.campaign.abilities().may_diverge {
+            return Ok(());
+        }
 
         let runs = if self.campaign.is_of_opaque_node() { 1 } else { RUNS_TWICE };
         for seed in (0..self.bound.unwrap_or(u64::MAX).min(runs)).map(|run| self.seed_of(run)) {
@@ -272,7 +284,7 @@ impl Plan<'_> {
             }
 
             let Some(second) = run()? else { break };
-            if let Some(cause) = Nondeterminism::between(node, &first, &second) {
+            if let Some(cause) = Nondeterminism::between(&scenario, &first, &second) {
                 return Err(ReplayError::NotDeterministic(cause));
             }
         }
@@ -280,15 +292,24 @@ impl Plan<'_> {
     }
 
     /// Runs a chunk, until it has `failures_max` new failures or `clock` ends it.
-    fn chunk(&self, number: u64, length: u64, clock: &Clock<'_>) -> Result<(Chunk, States), Unavailable> {
+    fn chunk(
+        &self,
+        number: u64,
+        length: u64,
+        clock: &Clock<'_>,
+        counter: &RunCounter<'_>,
+    ) -> Result<(Chunk, States), Unavailable> {
         let mut chunk = Chunk { number, runs: 0, tally: Tally::default(), failed: Vec::new() };
         let mut states = States::default();
         let mut new = 0;
         let mut error = None;
 
         let first = number * self.campaign.runs_per_chunk();
+        let is_slow = self.campaign.is_of_opaque_node();
+        let kept = KeptStart::default();
         let run = |offset| {
-            let finished = (offset == 0 || !clock.is_urgent()).then(|| self.run_one(first + offset))?;
+            let finished =
+                (offset == 0 || !clock.is_urgent()).then(|| self.run_one(first + offset, &kept))?;
             self.stop.unless_abandoned(finished).transpose()
         };
 
@@ -312,22 +333,32 @@ impl Plan<'_> {
                 }
             }
             chunk.runs += 1;
+            if is_slow {
+                counter.add_run();
+            }
             if new < self.failures_max { Flow::Continue } else { Flow::Stop }
         });
 
         error.map_or(Ok((chunk, states)), Err)
     }
 
-    fn run_one(&self, run: u64) -> Result<FinishedRun, Unavailable> {
+    fn run_one(&self, run: u64, kept: &KeptStart) -> Result<FinishedRun, Unavailable> {
         let seed = self.seed_of(run);
         let (scenario, limits) = scenario_of(self.campaign, self.strategy, seed);
-        let plain = execute::Run::unchecked(&scenario).seed(seed).limits(limits);
+        let plain = execute::Run::unchecked(&scenario).seed(seed).limits(limits).sharing(kept);
         let (outcome, states) = if self.counts_states {
             let mut coverage = Coverage::new(scenario.nodes);
             (plain.observer(&mut coverage).run()?, Some(coverage.states()))
         } else {
             (plain.run()?, None)
         };
+
+        if run == 0 {
+            determinism::confirm_always(&scenario, limits, &outcome)?;
+        } else {
+            determinism::confirm(&scenario, limits, &outcome)?;
+        }
+
         let failed = (!outcome.verdict.as_expected())
             .then(|| failed_run(run, &scenario, limits, &outcome, self.campaign.mutation.is_some()))
             .transpose()?;

@@ -2,6 +2,7 @@
 
 use crate::SIM_VERSION;
 use crate::campaign_results::{Campaign, Evidence, FailedRun};
+use crate::determinism;
 use crate::fingerprint::Fingerprint;
 use crate::replay::ReplayError;
 use crate::search::{StopFlag, evidence, scenario_of};
@@ -83,6 +84,7 @@ impl ReplayedFailure {
         let Some(outcome) = stop.unless_abandoned(outcome)? else { return Ok(None) };
 
         if let Err(divergence) = found.digest.check(&outcome) {
+            determinism::confirm_always(&scenario, limits, &outcome)?;
             let node = scenario.implementation;
             return Err(ReplayError::OtherRun { run: found.run, seed: found.seed, node, divergence });
         }

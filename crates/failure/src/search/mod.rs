@@ -6,6 +6,7 @@
 pub mod accepted;
 mod campaign;
 mod clock;
+mod counter;
 pub mod evidence;
 mod failure;
 mod known;

@@ -1,5 +1,6 @@
 //! The runs of one scenario with one seed or a range of them, and their sums.
 
+use crate::determinism;
 use crate::parallel::{Flow, in_order};
 use crate::replay::Subject;
 use crate::search::failure::failed_run;
@@ -8,7 +9,8 @@ use core::ops::Range;
 use indexmap::IndexMap;
 use seaworthy_checker::record::Recognition;
 use seaworthy_checker::violation::Property;
-use seaworthy_runner::{self as execute, CaveatLine, Caveats, Outcome, Unavailable};
+use seaworthy_runner::build::abilities;
+use seaworthy_runner::{CallLog, CaveatLine, Caveats, KeptStart, Outcome, Run, Unavailable};
 use sim_core::Digest;
 
 /// At most this many failed runs are reported in full.
@@ -104,21 +106,45 @@ impl<'a> Sweep<'a> {
         Ok(())
     }
 
-    /// Makes and adds the runs of these seeds.
+    /// Makes and adds the runs of these seeds. `on_progress` gets the numbers of runs and of failures so far.
     pub fn run(
         &mut self,
         seeds: Range<u64>,
         jobs: usize,
         mut observe: impl FnMut(&Outcome),
+        mut on_progress: impl FnMut(u64, u64),
     ) -> Result<(), Unavailable> {
-        let scenario = &self.subject.scenario;
+        let subject = self.subject;
+        let abilities = abilities(&subject.scenario);
+        let first = abilities.start_seed(seeds.start);
+        let size = abilities.seeds_per_start();
 
-        let work = |index: u64| Some(execute::Run::unchecked(scenario).seed(seeds.start + index).run());
+        // One thread makes all runs of a start.
+        let work = |index: u64| {
+            let start = first + index * size;
+            Some(runs_of_start(subject, start.max(seeds.start)..start.saturating_add(size).min(seeds.end)))
+        };
+
         let mut result = Ok(());
-        in_order(seeds.end - seeds.start, jobs, work, |_, run| {
-            result = run.and_then(|outcome| self.add(outcome, &mut observe));
+        in_order((seeds.end - first).div_ceil(size), jobs, work, |_, runs| {
+            result = runs.and_then(|runs| runs.into_iter().try_for_each(|run| self.add(run, &mut observe)));
+            on_progress(self.runs(), self.failed());
             if result.is_ok() { Flow::Continue } else { Flow::Stop }
         });
         result
     }
+}
+
+/// Makes and confirms the runs of seeds that share a start.
+fn runs_of_start(subject: &Subject, seeds: Range<u64>) -> Result<Vec<Outcome>, Unavailable> {
+    let Subject { scenario, limits, .. } = subject;
+    let kept = KeptStart::default();
+
+    let run = |seed| {
+        let outcome = Run::unchecked(scenario).seed(seed).limits(*limits).sharing(&kept).run()?;
+        determinism::confirm(scenario, *limits, &outcome)?;
+        // Many outcomes may wait for an earlier one.
+        Ok(Outcome { system_calls: CallLog::default(), ..outcome })
+    };
+    seeds.map(run).collect()
 }

@@ -94,7 +94,8 @@ pub struct Progress {
 ///
 /// # Errors
 ///
-/// When the scenario names a node or an injected bug that this build does not have.
+/// When the scenario names a node or an injected bug that this build does not have, or when a native program
+/// gives two different runs of the reproduction.
 pub fn shrink(scenario: &Scenario, seed: u64, limits: Limits) -> Result<Option<Shrunk>, Unavailable> {
     shrink_with_progress(scenario, seed, limits, |_| {})
 }
@@ -210,6 +211,9 @@ impl Original {
     ) -> Result<Option<Shrunk>, Unavailable> {
         let reproductions = passes::reproductions(self.method, reducer, scenario, run);
         self.replays += reducer.budget.runs;
+        if let Some(divergence) = reducer.divergence.take() {
+            return Err(divergence);
+        }
 
         // Each check of a livelock takes as long as the original run, so only two are checked.
         for Reproduction { plan, outcome, size, is_minimal } in reproductions.into_iter().take(2) {

@@ -4,8 +4,8 @@
 //! without a leader writes nothing. So each run repeats one to three kinds of fault under load. Their
 //! times are shares of the shortest election timeout. Every fault is within Raft's model.
 //!
-//! If the server shares starts, all that decides a start is drawn from the start seed: the size, the settings,
-//! the version, the environment and the workload. Only the steps differ between the runs of one start.
+//! If the server shares starts, all that decides a start is drawn from the start seed: the size, the
+//! settings, the version, the environment and the workload. Its runs differ only in their steps and seeds.
 
 mod faults;
 mod operations;

@@ -11,6 +11,7 @@ use crate::nodes::Nodes;
 use crate::reports::junit::{self, Package, Properties};
 use crate::reports::overview::CaveatOverview;
 use crate::reports::play::{Play, announce, next_command, verdict};
+use crate::reports::seeds;
 use crate::terminal::output::{Output, print_result};
 use crate::{Exit, Failure};
 use core::time::Duration;
@@ -190,7 +191,7 @@ fn run_one(
 
     if let Some(seeds) = &args.seeds {
         announce(&subject.scenario, &format!("seeds {}..{}", seeds.0.start, seeds.0.end), output);
-        sweep.run(seeds.0.clone(), args.jobs.count(), observe)?;
+        seeds::run(sweep, seeds.0.clone(), args.jobs.count(), observe, output)?;
         totals.documents.extend(sweep::json(sweep, &seeds.0));
         if args.format == Format::Text && !is_brief {
             sweep::print(sweep, !is_list, context, output)?;
@@ -198,7 +199,7 @@ fn run_one(
     } else {
         let trace = args.trace.as_deref();
         let html = args.html.as_deref();
-        let play = Play { subject, trace, html, view, format: args.format, around: None };
+        let play = Play { subject, trace, html, view, format: args.format, around: None, expected: None };
         let played = play.play(context, output)?;
         sweep.add(played.outcome.clone(), observe)?;
 

@@ -91,6 +91,7 @@ fn run_and_trace(args: &Show, context: &Context, output: &mut Output) -> Result<
         view: View::None,
         format: Format::Text,
         around: None,
+        expected: args.run.digest.as_ref(),
     }
     .play(context, output)?;
     output.take_unwritten().map_or(Ok(Some(path)), Err)

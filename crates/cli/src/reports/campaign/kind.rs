@@ -228,6 +228,9 @@ pub(super) fn replay<'a>(
 ) -> Result<FailureKind<'a>, Failure> {
     let found = group.shortest;
     let mut replay = replay_command(campaign, input);
+    if campaign.abilities().may_diverge {
+        output.info(&format!("replaying the failure with seed {}", found.seed));
+    }
     let Some(mut run) = ReplayedFailure::of(found, campaign, input.strategy, input.stop)? else {
         return Ok(FailureKind::recorded(group, &replay, input.accepted));
     };

@@ -12,11 +12,12 @@ use super::floor::Floor;
 use super::lead_up::LeadUp;
 use super::plan::{Form, Plan, since_begin};
 use super::{Progress, Recorded, Size};
+use crate::determinism;
 use seaworthy_checker::record::{MessageFacts, Note};
 use seaworthy_checker::violation::{Property, RuleId, Signature, Violation};
 use seaworthy_node::{Abilities, Declaration};
 use seaworthy_runner::build::{abilities, node_of};
-use seaworthy_runner::{Done, Limits, Manner, Nearest, Outcome, Run, adapt_written};
+use seaworthy_runner::{Done, KeptStart, Limits, Manner, Nearest, Outcome, Run, Unavailable, adapt_written};
 use seaworthy_scenario::{self as scenario, Expect, InitialMembers, RaftOptions, Scenario, Seed};
 use sim_core::{Digest, Observer, RandomStream, Span, Stamp};
 use std::collections::BTreeSet;
@@ -78,6 +79,10 @@ pub(super) struct Reducer {
     /// Learns the progress after each candidate.
     pub(super) observer: Box<dyn FnMut(Progress)>,
     progress: Progress,
+    /// Most candidates differ only in their steps, and so begin with a copy of one cluster.
+    kept_start: KeptStart,
+    /// Why the failure has no verdict, if two runs of a reproduction have diverged.
+    pub(super) divergence: Option<Unavailable>,
 }
 
 impl Reducer {
@@ -108,6 +113,8 @@ impl Reducer {
             budget: Budget::of(scenario),
             observer: Box::new(|_| {}),
             progress: Progress::default(),
+            kept_start: KeptStart::default(),
+            divergence: None,
         }
     }
 
@@ -237,6 +244,7 @@ impl Reducer {
             .manner(manner)
             .log(&mut done)
             .observer(observer)
+            .sharing(&self.kept_start)
             .run()
             .ok()?;
 
@@ -308,6 +316,11 @@ impl Reducer {
         let once = Recorded::run(&read, read.seed.0, self.limits).ok()?;
         let again = Run::unchecked(&read).limits(self.limits).run().ok()?;
         self.budget.runs += 2;
+        if let Err(divergence) = determinism::compare(&read, &once.outcome, &again) {
+            self.divergence = Some(divergence);
+            return None;
+        }
+
         // The bug in the state machine of a test is often that it is not deterministic.
         let is_repeated =
             once.outcome == again || (!read.test_code.is_empty() && self.found(&once.outcome).is_some());

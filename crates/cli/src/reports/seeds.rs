@@ -1,0 +1,106 @@
+//! Runs one scenario with many seeds: for `run --seeds`, and after a replay line has lost its run.
+
+use crate::Failure;
+use crate::args::NearbyOptions;
+use crate::context::Context;
+use crate::reports::capsules::{self, SavedCapsule};
+use crate::terminal::output::{Output, print_result};
+use crate::terminal::progress::Progress;
+use core::ops::Range;
+use seaworthy_failure::replay::Subject;
+use seaworthy_failure::report;
+use seaworthy_failure::save::{Destination, save};
+use seaworthy_failure::search::{Accepted, Sweep, Watch};
+use seaworthy_failure::words::shown;
+use seaworthy_runner::build::abilities;
+use seaworthy_runner::{Outcome, Unavailable};
+use seaworthy_scenario::Seed;
+use serde_json::{Value, json};
+use std::path::PathBuf;
+
+/// The number of seeds that are tried in place of that of a replay line.
+const FURTHER_SEEDS: u64 = 20;
+
+/// Adds the runs of these seeds to a sweep. Shows the progress if each takes about a second.
+pub(crate) fn run(
+    sweep: &mut Sweep<'_>,
+    seeds: Range<u64>,
+    jobs: usize,
+    observe: impl FnMut(&Outcome),
+    output: &Output,
+) -> Result<(), Unavailable> {
+    if !abilities(&sweep.subject.scenario).is_opaque {
+        return sweep.run(seeds, jobs, observe, |_, _| {});
+    }
+
+    let mut progress = Progress::new(Some(seeds.end - seeds.start), output);
+    let watch = Watch::start();
+    let result = sweep.run(seeds, jobs, observe, |runs, failed| progress.at(runs, failed, &watch));
+    progress.finish();
+    result
+}
+
+/// What further seeds show about the scenario of a replay line.
+///
+/// A line does not say which failure it had, so any failure counts.
+pub(crate) struct FurtherSeeds {
+    failed: u64,
+    /// The first run that has failed.
+    first: Option<Outcome>,
+    /// Its capsule. A line with its seed would draw another scenario.
+    capsule: Option<PathBuf>,
+}
+
+impl FurtherSeeds {
+    /// Runs the scenario of a subject with the seeds after its own.
+    pub(crate) fn of(subject: &Subject, context: &Context, output: &mut Output) -> Result<Self, Failure> {
+        output.info(&format!("trying the scenario with {FURTHER_SEEDS} further seeds"));
+        let options = NearbyOptions::default();
+        let accepted = Accepted::default();
+        let mut sweep = Sweep::new(subject, &accepted);
+        let from = if subject.seed < u64::MAX - FURTHER_SEEDS { subject.seed + 1 } else { 0 };
+        run(&mut sweep, from..from + FURTHER_SEEDS, options.jobs.count(), |_| {}, output)?;
+
+        let first = sweep.failures.first().cloned();
+        let mut capsule = None;
+        if let Some(outcome) = &first {
+            let heading = &capsules::headings(context);
+            let destination = Destination { folder: &options.capsules, name: None, heading };
+            let saved = save(&subject.scenario, outcome, subject.limits, destination, |_| Ok(()))?;
+            capsule = saved.and_then(|saved| SavedCapsule::of(saved, output).path);
+        }
+        Ok(Self { failed: sweep.failed(), first, capsule })
+    }
+
+    pub(crate) const fn has_failure(&self) -> bool {
+        self.failed > 0
+    }
+
+    pub(crate) fn print(
+        &self,
+        subject: &Subject,
+        context: &Context,
+        output: &mut Output,
+    ) -> std::io::Result<()> {
+        let Some(outcome) = &self.first else {
+            return output.line(&format!("the scenario also passes with {FURTHER_SEEDS} further seeds"));
+        };
+
+        let mut lines = report::verdict_lines(&subject.scenario, outcome);
+        lines.push(format!("  the scenario fails with {} of {FURTHER_SEEDS} further seeds", self.failed));
+        lines.extend(self.capsule.as_deref().map(|path| format!("capsule: {}", shown(path))));
+        print_result(&lines.join("\n"), true, output)?;
+
+        let Some(path) = &self.capsule else { return Ok(()) };
+        output.next(&context.replay_of(path).command("shrink", None))
+    }
+
+    pub(crate) fn json(&self) -> Value {
+        json!({
+            "runs": FURTHER_SEEDS,
+            "failed": self.failed,
+            "seed": self.first.as_ref().map(|outcome| Seed(outcome.seed)),
+            "capsule": self.capsule.as_ref().map(|path| path.to_string_lossy()),
+        })
+    }
+}

@@ -1,0 +1,121 @@
+//! Compares two runs of one seed, and confirms the verdicts of nodes that may diverge.
+//!
+//! A native program runs on the real processor, which has a few sources of randomness that no simulator can
+//! intercept. So each of its failures is replayed before it is reported, and so is a sample of its passes.
+//! The seed chooses that sample, so threads and shards do not change it. If the replay differs, the run has
+//! no verdict. A replay makes its own start, so it also checks a run that began with a copy.
+
+use crate::fingerprint::{Divergence, Fingerprint};
+use core::fmt;
+use seaworthy_runner::build::abilities;
+use seaworthy_runner::{CallLog, Limits, Outcome, Run, Unavailable};
+use seaworthy_scenario::{Scenario, Seed};
+use seaworthy_text::escaped;
+use sim_core::RandomStream;
+
+/// One in this many passes is replayed.
+const PASSES_PER_REPLAY: u64 = 20;
+
+/// Advice for a node that gives different runs for one seed.
+pub(crate) const ADVICE: &str =
+    "look for a clock, unseeded randomness, the order of a hash map, or global state";
+
+/// The same for a native program, whose clocks and random numbers are simulated.
+const NATIVE_ADVICE: &str = "look for `rdrand`, `rdseed` or a real file that changes; \
+    this may also be a gap in Seaworthy, so the run has no verdict";
+
+/// A node has given two different runs for one seed.
+#[derive(Debug)]
+pub struct Nondeterminism {
+    node: String,
+    seed: Seed,
+    divergence: Divergence,
+    /// For a node that may diverge: what its system calls show.
+    calls: Option<String>,
+}
+
+impl Nondeterminism {
+    /// Compares two runs of one seed on another node than the built-in one.
+    pub fn between(scenario: &Scenario, first: &Outcome, second: &Outcome) -> Option<Self> {
+        let node = scenario.implementation.clone()?;
+        let divergence = Fingerprint::of(first).check(second).err()?;
+
+        let calls = abilities(scenario).may_diverge.then(|| {
+            match first.system_calls.first_difference(&second.system_calls, scenario.nodes) {
+                Some(difference) => difference.to_string(),
+                None if first.system_calls.is_full() => {
+                    format!("the first {} system calls are equal, and no more were kept", CallLog::CALLS_MAX)
+                }
+                None => "all system calls that have returned are equal".to_string(),
+            }
+        });
+        Some(Self { node, seed: Seed(first.seed), divergence, calls })
+    }
+}
+
+impl fmt::Display for Nondeterminism {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { seed, divergence, .. } = self;
+        let node = escaped(&self.node);
+
+        match &self.calls {
+            Some(calls) => {
+                write!(f, "seed {seed} gives two different runs of {node}: {divergence}")?;
+                write!(f, "\n  {calls}\n  {NATIVE_ADVICE}")
+            }
+            None => {
+                write!(f, "{node} is not deterministic: ")?;
+                write!(f, "seed {seed} gives two different runs: {divergence}\n  {ADVICE}")
+            }
+        }
+    }
+}
+
+impl From<Nondeterminism> for Unavailable {
+    fn from(cause: Nondeterminism) -> Self {
+        Self { message: cause.to_string(), name: cause.node }
+    }
+}
+
+/// Returns whether the verdict of a run needs a replay.
+#[must_use]
+pub fn needs_replay(scenario: &Scenario, outcome: &Outcome) -> bool {
+    let has_failed = outcome.violation().is_some() || !outcome.verdict.as_expected();
+    let is_sampled = || RandomStream::new(outcome.seed, "replayed passes", 0).one_in(PASSES_PER_REPLAY);
+    abilities(scenario).may_diverge && (has_failed || is_sampled())
+}
+
+/// Replays a run if its verdict [needs that](needs_replay).
+///
+/// # Errors
+///
+/// If the replay differs, or cannot be made. The run then has no verdict.
+pub fn confirm(scenario: &Scenario, limits: Limits, outcome: &Outcome) -> Result<(), Unavailable> {
+    if needs_replay(scenario, outcome) { confirm_always(scenario, limits, outcome) } else { Ok(()) }
+}
+
+/// Replays a run if its node may diverge, whatever its verdict.
+///
+/// # Errors
+///
+/// As [`confirm`].
+pub fn confirm_always(scenario: &Scenario, limits: Limits, outcome: &Outcome) -> Result<(), Unavailable> {
+    if !abilities(scenario).may_diverge {
+        return Ok(());
+    }
+    let again = Run::unchecked(scenario).seed(outcome.seed).limits(limits).run()?;
+    compare(scenario, outcome, &again)
+}
+
+/// Does the same as [`confirm`] for a run with other options, which `again` has too.
+pub(crate) fn confirm_by(again: Run<'_>, scenario: &Scenario, outcome: &Outcome) -> Result<(), Unavailable> {
+    if needs_replay(scenario, outcome) { compare(scenario, outcome, &again.run()?) } else { Ok(()) }
+}
+
+/// Fails if two runs of a node that may diverge differ.
+pub(crate) fn compare(scenario: &Scenario, first: &Outcome, second: &Outcome) -> Result<(), Unavailable> {
+    match Nondeterminism::between(scenario, first, second) {
+        Some(cause) if abilities(scenario).may_diverge => Err(cause.into()),
+        _ => Ok(()),
+    }
+}

@@ -1,0 +1,180 @@
+//! An engine that behaves like the native one, without any program. Its store is in the notebook.
+
+use seaworthy_checker::record::timers::WAKE;
+use seaworthy_checker::record::{Action, Bytes, Hash64, ProgramNote};
+use seaworthy_node::{ClientOperation, Setting, TimeoutRange};
+use seaworthy_program::Thread;
+use seaworthy_runner::adapter::program::{ClientStatus, ForeignProcess, Fx, Notebook, page};
+use seaworthy_runner::adapter::{Message, Request, RunningNode};
+use seaworthy_runner::{LoadedFile, SystemCall};
+use seaworthy_server::{
+    Caller, ClientDescription, ClientOutput, Engine, Job, Launch, NoDescription, Reply, Served, Server,
+    ServerNode,
+};
+use sim_core::tcp::{Event, SocketId};
+use sim_core::{DiskError, Span, WriteId};
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard};
+
+/// What a test sets and counts.
+#[derive(Debug, Default)]
+pub(super) struct Switches {
+    /// The hash of the server's binary. It changes the addresses of calls.
+    pub(super) build: u64,
+    /// Whether the restart of a node empties the store.
+    pub(super) forgets: bool,
+    /// Whether a call of node 1 returns the number of clusters so far.
+    pub(super) diverges: bool,
+    pub(super) refuses_copies: bool,
+    /// The number of clusters that have started.
+    pub(super) clusters: i64,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Fake(Arc<Mutex<Switches>>);
+
+impl Fake {
+    /// Registers a server. Each test needs its own name.
+    pub(super) fn register(name: &str) -> Self {
+        let server = Server {
+            name: name.into(),
+            version: "1".into(),
+            settings: vec![Setting { name: "sync".into(), values: vec!["on".into(), "off".into()] }],
+            bugs: Vec::new(),
+            sizes: vec![3, 5],
+            timing: (100_000_000, TimeoutRange { min_ns: 500_000_000, max_ns: 1_000_000_000 }),
+            start_interval: Span::from_millis(1),
+            launch: Arc::new(|_| Ok(Launch::default())),
+        };
+
+        let fake = Self::default();
+        seaworthy_node::register(seaworthy_server::implementation(server, Arc::new(fake.clone())).unwrap());
+        fake
+    }
+
+    pub(super) fn switches(&self) -> MutexGuard<'_, Switches> {
+        self.0.lock().unwrap()
+    }
+
+    /// Returns the number of clusters that have started since the last call.
+    pub(super) fn take_clusters(&self) -> i64 {
+        core::mem::take(&mut self.switches().clusters)
+    }
+}
+
+impl Engine for Fake {
+    fn describe_client(&self) -> Result<ClientDescription, NoDescription> {
+        let operations = vec![ClientOperation::Put, ClientOperation::Get];
+        Ok(ClientDescription { operations, ..ClientDescription::default() })
+    }
+
+    fn start_node(&self, _: ServerNode, life: u32, fx: Fx<'_, '_>) -> Box<dyn ForeignProcess> {
+        let mut switches = self.switches();
+        let node = fx.id().0;
+        switches.clusters += i64::from(node == 0 && life == 1);
+        if switches.forgets && life > 1 {
+            page::<Store>(fx).0.clear();
+        }
+
+        let result = if switches.diverges && node == 1 { switches.clusters } else { 0 };
+        let call =
+            SystemCall { time: 0, thread: 100, name: "getpid", address: switches.build, result, bytes: 0 };
+        let hash = Hash64(switches.build << 32 | result.cast_unsigned());
+        fx.note(ProgramNote::SystemCalls { count: 1, hash }.into());
+
+        let now = fx.now();
+        let process = fx.id();
+        let notebook = fx.notebook::<Notebook>();
+        notebook.system_calls.add(process, now, &[call]);
+        notebook.refused_calls.insert(if life == 1 { "io_uring_setup" } else { "fallocate" }.into());
+        let files = [("libc.so.6", 7), ("server", switches.build)];
+        notebook.files.extend(files.map(|(name, hash)| LoadedFile { name: name.into(), hash: Hash64(hash) }));
+
+        Box::new(Process { caller: None, can_copy: !switches.refuses_copies })
+    }
+
+    fn start_client(&self, caller: Caller, _: u32, _: Fx<'_, '_>) -> Box<dyn ForeignProcess> {
+        Box::new(Process { caller: Some(caller), can_copy: true })
+    }
+
+    fn may_diverge(&self) -> bool {
+        true
+    }
+
+    fn shares_starts(&self) -> bool {
+        true
+    }
+}
+
+#[derive(Clone, Default)]
+struct Store(BTreeMap<u64, Bytes>);
+
+impl Store {
+    fn serve(&mut self, job: Job) -> Reply {
+        let Job::Key(call) = job else { panic!("the client has no {}", job.name()) };
+        let found = self.0.get(&call.key).cloned();
+        if let Action::Put(value) = call.action {
+            self.0.insert(call.key, value);
+        }
+        Reply::Served(Served { values: vec![found], position: None })
+    }
+}
+
+/// A client, or a node that does nothing.
+#[derive(Clone, Debug)]
+struct Process {
+    caller: Option<Caller>,
+    can_copy: bool,
+}
+
+impl ForeignProcess for Process {
+    fn copy(&self) -> Box<dyn ForeignProcess> {
+        assert!(self.can_copy);
+        Box::new(self.clone())
+    }
+
+    fn can_copy(&self) -> bool {
+        self.can_copy
+    }
+
+    fn node(&self) -> Option<&dyn RunningNode> {
+        self.caller.is_none().then_some(self)
+    }
+
+    fn client_status(&self) -> Option<ClientStatus> {
+        self.caller.as_ref().map(Caller::status)
+    }
+
+    fn threads(&self) -> Vec<Thread> {
+        Vec::new()
+    }
+
+    fn on_socket(&mut self, _: SocketId, _: &Event<Message>, _: Fx<'_, '_>) {}
+
+    fn on_wake(&mut self, fx: Fx<'_, '_>) {
+        let Some(caller) = &mut self.caller else { return };
+        let now = fx.now().nanos();
+
+        caller.on_time(now, fx);
+        for (number, task) in caller.take_tasks() {
+            let reply = page::<Store>(fx).serve(task.job);
+            caller.on_output(ClientOutput::Result(number, reply), now, fx);
+        }
+        if let Some(deadline) = caller.deadline() {
+            fx.set_timer(WAKE, Span::from_nanos(deadline.saturating_sub(now).max(1)));
+        }
+    }
+
+    fn on_sync(&mut self, _: WriteId, _: Result<(), DiskError>, _: Fx<'_, '_>) -> bool {
+        true
+    }
+
+    fn on_request(&mut self, request: Request, fx: Fx<'_, '_>) {
+        if let Some(caller) = &mut self.caller {
+            caller.on_request(request, fx.now().nanos(), fx);
+            fx.set_timer(WAKE, Span::from_micros(1));
+        }
+    }
+}
+
+impl RunningNode for Process {}

@@ -1,0 +1,84 @@
+//! Tests of the replays that confirm verdicts, and of the caveat about refused calls.
+
+use super::engine::Fake;
+use super::{IDLE, RESTART, campaign, run, scenario, sweep};
+use crate::capsule::Capsule;
+use crate::determinism::needs_replay;
+use crate::report::verdict_lines;
+use crate::shrink::shrink;
+use seaworthy_runner::{CaveatKind, Caveats, Limits, Outcome, Unavailable};
+
+#[track_caller]
+fn assert_names_the_call(error: &Unavailable) {
+    let lines = Vec::from_iter(error.message.lines().map(str::trim));
+    assert!(lines[0].contains("gives two different runs of "), "{error}");
+    assert_eq!(lines[1], "system call 2 is the first that differs");
+    for line in &lines[2..4] {
+        assert!(line.contains(" node 1, thread 100, at ") && line.contains("`getpid`"), "{error}");
+    }
+    assert_ne!(lines[2].rsplit(' ').next(), lines[3].rsplit(' ').next());
+}
+
+#[test]
+fn a_failure_that_does_not_repeat_has_no_verdict() {
+    let fake = Fake::register("failing");
+    fake.switches().forgets = true;
+    let scenario = scenario("failing", RESTART);
+    let limits = Limits::of(&scenario);
+    let outcome = sweep(&scenario, 1..2, 1).unwrap().remove(0);
+    let capsule = Capsule::of(&scenario, &outcome, limits).unwrap().expect("the run fails");
+
+    fake.switches().diverges = true;
+    assert_names_the_call(&sweep(&scenario, 1..2, 1).unwrap_err());
+    assert_names_the_call(&shrink(&scenario, 1, limits).unwrap_err());
+    assert_names_the_call(&capsule.replay().unwrap_err());
+    assert_names_the_call(&capsule.run_nearby(2).unwrap_err());
+}
+
+#[test]
+fn the_seed_chooses_the_passes_that_are_replayed() {
+    let fake = Fake::register("passing");
+    fake.switches().diverges = true;
+    let scenario = scenario("passing", IDLE);
+    let pass = run(&scenario, 0);
+
+    let is_replayed = |seed: &u64| needs_replay(&scenario, &Outcome { seed: *seed, ..pass.clone() });
+    let replayed = Vec::from_iter((0..1_000).filter(is_replayed));
+    assert!((30..70).contains(&replayed.len()), "{replayed:?}");
+
+    let seed = replayed[1];
+    assert!(sweep(&scenario, replayed[0] + 1..seed.min(replayed[0] + 5), 1).is_ok());
+    assert_names_the_call(&sweep(&scenario, seed..seed + 1, 1).unwrap_err());
+}
+
+#[test]
+fn a_campaign_replays_its_first_run() {
+    Fake::register("first").switches().diverges = true;
+    assert_names_the_call(&campaign("first", 1).unwrap_err());
+}
+
+#[test]
+fn refused_calls_get_one_line_in_a_pass_in_a_failure_and_in_a_sum() {
+    const LINE: &str = "system calls that the simulated Linux does not offer: fallocate, io_uring_setup";
+    let fake = Fake::register("refusing");
+    let restart = scenario("refusing", RESTART);
+    let pass = run(&restart, 1);
+    fake.switches().forgets = true;
+    let failure = run(&restart, 1);
+
+    assert!(pass.verdict.as_expected() && !failure.verdict.as_expected());
+    for outcome in [&pass, &failure] {
+        let lines = verdict_lines(&restart, outcome);
+        assert_eq!(
+            Vec::from_iter(lines.iter().filter(|line| line.contains("Linux"))),
+            [&format!("  {LINE}")]
+        );
+    }
+
+    let mut sum = Caveats::of(&run(&scenario("refusing", IDLE), 0));
+    sum.add(&pass);
+    let read: Caveats = serde_json::from_str(&serde_json::to_string(&sum).unwrap()).unwrap();
+    let lines = read.lines(None, 2).into_iter().filter(|line| line.kind == CaveatKind::RefusedCall);
+    assert_eq!(Vec::from_iter(lines.map(|line| line.to_string())), [LINE]);
+    assert!(!read.is_urgent());
+}
