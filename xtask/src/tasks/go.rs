@@ -33,7 +33,7 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     job.run(&mut in_workspace("vet -tags seaworthy templates/server/client.go"))?;
     job.run(in_workspace("vet -tags seaworthy_native ./go/client").env("GOOS", "linux"))?;
     if cfg!(target_os = "linux") {
-        job.run(&mut in_workspace("test -tags seaworthy_native ./go/client"))?;
+        job.run(&mut in_workspace("test -trimpath -tags seaworthy_native ./go/client"))?;
     }
     if job.size >= Size::Night {
         for module in LARGE_MODULES {

@@ -237,3 +237,25 @@ fn a_build_is_skipped_until_an_input_changes() {
     marked.store(&cache, "app.wasm").unwrap();
     assert_eq!(again().without_cgo, ["skipped"]);
 }
+
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[test]
+fn a_native_client_is_the_same_program_in_any_directory() {
+    const CLIENT: &str = "//go:build seaworthy\n\npackage app\n\nimport \"context\"\n\
+        import \"seaworthy/client\"\n\n\
+        func connect(context.Context, client.Node) (int, error) { return 0, nil }\n\
+        func init() { client.Register(client.Client[int]{Connect: connect, StaleReads: true}) }\n";
+    let native = |client: &str| {
+        let files = Files::new(&[("go.mod", "module example.com/app\n\ngo 1.24\n"), ("client.go", client)]);
+        seaworthy_go_build::native_client(files.path(), MODULE, &mut |_| ())
+    };
+
+    let program = native(CLIENT).unwrap();
+    assert_eq!(native(CLIENT).unwrap(), program);
+    let greeted =
+        Command::new("sh").args(["-c", r#"echo '{"operation":"hello"}' | "$0""#]).arg(program).output();
+    assert!(String::from_utf8_lossy(&greeted.unwrap().stdout).contains(r#""protocol":1,"stale_reads":true"#));
+
+    assert!(native("package app\n").unwrap_err().contains("has no client file"));
+    assert!(native(&CLIENT.replace("0, nil", "nil")).unwrap_err().contains("client.go:8:"));
+}
