@@ -6,6 +6,7 @@
 
 mod engine;
 mod files;
+pub mod go_names;
 mod site;
 mod stalls;
 
@@ -13,4 +14,4 @@ pub use engine::{Death, Input, Instance, Module, Output};
 pub use files::{FileAction, FileOperation, Unsynced, UnsyncedOperation};
 pub use sim_core::DeathKind;
 pub use site::{Frame, Site, Thread};
-pub use stalls::{PlannedStall, RandomStalls, Stall, StallKind, Stalls};
+pub use stalls::{PlannedStall, RandomLines, RandomStalls, Stall, StallKind, Stalls};

@@ -8,7 +8,6 @@ use crate::Site;
 use serde::{Deserialize, Serialize};
 use sim_core::{Digest, Ratio, Span};
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 /// A thread that stalls.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -65,10 +64,12 @@ pub struct PlannedStall {
 }
 
 impl PlannedStall {
+    fn matches_call(&self, call: &str, is_after: bool) -> bool {
+        self.call.as_ref().is_none_or(|own| own == call) && self.is_after.is_none_or(|own| own == is_after)
+    }
+
     fn matches(&self, site: &Site) -> bool {
-        self.call.as_ref().is_none_or(|call| *call == site.call)
-            && self.is_after.is_none_or(|is_after| is_after == site.is_after)
-            && site.has_frames(&self.frames)
+        self.matches_call(&site.call, site.is_after) && site.has_frames(&self.frames)
     }
 }
 
@@ -86,6 +87,17 @@ pub struct RandomStalls {
     pub longest: Span,
     /// The share of the stalls that end in a kill.
     pub kills: Ratio,
+}
+
+/// The source lines at which an engine lets threads stall at random.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RandomLines {
+    /// Chooses the lines.
+    pub seed: u64,
+    /// The share of the lines.
+    pub share: Ratio,
+    /// The [name](crate::Frame::is) of the only line or function to choose from.
+    pub only: Option<String>,
 }
 
 /// Random stalls at the sites that have certain frames.
@@ -181,6 +193,28 @@ impl Stalls {
         self.planned.is_empty() && self.random.is_none() && self.drags.is_empty()
     }
 
+    /// Returns whether a thread can stall before or after a call with this name, at any site.
+    #[must_use]
+    pub fn can_stall_at(&self, call: &str, is_after: bool) -> bool {
+        self.random.is_some()
+            || (!self.drags.is_empty() && !is_after)
+            || self.planned.iter().any(|stall| stall.matches_call(call, is_after))
+    }
+
+    /// Returns the [names](crate::Frame::is) of the lines and functions at whose start a stall is planned.
+    pub fn planned_lines(&self) -> impl Iterator<Item = &String> {
+        let at_lines = self.planned.iter().filter(|stall| stall.matches_call(Site::LINE, false));
+        at_lines.filter_map(|stall| stall.frames.first())
+    }
+
+    /// Returns from what an engine draws the lines for random stalls. It must do that in advance, because a
+    /// line is only visited if it has a breakpoint.
+    #[must_use]
+    pub fn random_lines(&self) -> Option<RandomLines> {
+        let StallsAt { random, frames } = self.random.as_ref()?;
+        Some(RandomLines { seed: random.sites_seed, share: random.sites, only: frames.first().cloned() })
+    }
+
     /// Sets the true time of the next visits.
     pub fn set_time(&mut self, now: u64) {
         if self.instant.0 != now {
@@ -190,13 +224,27 @@ impl Stalls {
     }
 
     /// Counts a visit of a site with this [key](Site::key). Returns the stall if the thread must wait.
-    pub fn visit(&mut self, key: u64, site: &Arc<Site>) -> Option<Stall> {
+    pub fn visit(&mut self, key: u64, site: &Site) -> Option<Stall> {
         self.instant.1.push(key);
-        let once = self.planned_span(site).or_else(|| self.random_span(key, site));
+        let once =
+            self.planned_span(site).or_else(|| self.random_span(key, |random| random.chooses(key, site)));
         let (kind, span) = once.or_else(|| Some((StallKind::Drag, self.drag_span(key, site)?)))?;
+        Some(self.stall(key, site, kind, span))
+    }
 
+    /// Like [`Self::visit`], for the start of a line. It stalls at random only if the engine has
+    /// [drawn](Self::random_lines) it, and never drags: a line can be in a hot loop.
+    pub fn visit_line(&mut self, site: &Site, is_drawn: bool) -> Option<Stall> {
+        let key = site.key();
+        self.instant.1.push(key);
+        let is_chosen = |random: &StallsAt| is_drawn && site.has_frames(&random.frames);
+        let (kind, span) = self.planned_span(site).or_else(|| self.random_span(key, is_chosen))?;
+        Some(self.stall(key, site, kind, span))
+    }
+
+    fn stall(&self, key: u64, site: &Site, kind: StallKind, span: Span) -> Stall {
         let visits = self.instant.1.iter().filter(|other| **other == key).count();
-        Some(Stall { site: Site::clone(site), nth: u32::try_from(visits).unwrap_or(u32::MAX), span, kind })
+        Stall { site: site.clone(), nth: u32::try_from(visits).unwrap_or(u32::MAX), span, kind }
     }
 
     fn planned_span(&mut self, site: &Site) -> Option<(StallKind, Span)> {
@@ -213,8 +261,8 @@ impl Stalls {
         span
     }
 
-    fn random_span(&mut self, key: u64, site: &Site) -> Option<(StallKind, Span)> {
-        let random = self.random.as_ref().filter(|random| random.chooses(key, site))?.random;
+    fn random_span(&mut self, key: u64, is_chosen: impl Fn(&StallsAt) -> bool) -> Option<(StallKind, Span)> {
+        let random = self.random.as_ref().filter(|random| is_chosen(random))?.random;
         let visits = self.visits.entry(key).or_default();
         *visits += 1;
 
@@ -244,9 +292,9 @@ mod tests {
     use super::*;
     use crate::Frame;
 
-    fn site(lines: &[u32]) -> Arc<Site> {
+    fn site(lines: &[u32]) -> Site {
         let frame = |line: &u32| Frame { function: format!("f{line}"), file: "a.go".into(), line: *line };
-        Arc::new(Site { call: "Lock".into(), is_after: false, frames: lines.iter().map(frame).collect() })
+        Site { call: "Lock".into(), is_after: false, frames: lines.iter().map(frame).collect() }
     }
 
     fn random(percent: u32, longest: Span) -> RandomStalls {

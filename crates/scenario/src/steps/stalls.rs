@@ -167,6 +167,8 @@ fn check_frames(frames: &Frames, c: &mut Checker) {
 fn check_frame(name: &str, c: &mut Checker) {
     c.line(name, 300);
     let is_frame = match name.rsplit_once(':') {
+        // A path such as `Store::apply`.
+        Some((path, function)) if path.ends_with(':') => !function.is_empty(),
         Some((file, line)) => !file.is_empty() && !file.contains('/') && line.parse::<u32>().is_ok(),
         None => !name.is_empty() && !name.ends_with(".go"),
     };
