@@ -1,33 +1,70 @@
 //! Reads Linux programs for x86-64: their segments, their functions and source lines, and their stacks. It
 //! must not know how a program runs.
+//!
+//! Every answer is a function of the file's bytes. It is computed on first use, and then kept. A part that is
+//! damaged counts as absent. Addresses are those in the file, wherever it is loaded.
+//!
+//! | module | job |
+//! |---|---|
+//! | `layout`, `file` | segments and sections |
+//! | `symbols`, `call_frames`, `dwarf`, `go` | one table each; `tables` has them all |
+//! | `names`, `ownership` | what a function is called, and whose code it is |
+//! | `place`, `rule` | what an address stands for, and the way to its caller |
+//! | `cpuid`, `breakpoints` | the instructions to patch |
 
 #![cfg(all(target_os = "linux", target_arch = "x86_64"))]
 
+mod breakpoints;
 mod call_frames;
 mod cpuid;
+mod dwarf;
 mod file;
 mod go;
 mod layout;
+mod names;
+mod ownership;
+mod place;
 mod rule;
 mod symbols;
+mod tables;
 
 pub use layout::{InvalidBinary, Layout, Segment};
+pub use ownership::Owner;
+pub use place::{Call, Place};
 pub use rule::{Cursor, Rule};
 
-use call_frames::CallFrames;
-use core::ops::Range;
+use breakpoints::Lines;
 use file::File;
-use go::GoTable;
-use std::sync::OnceLock;
-use symbols::Symbols;
+use seaworthy_program::Frame;
+use std::collections::BTreeMap;
+use std::sync::{Arc, OnceLock, PoisonError, RwLock};
+use tables::Tables;
+
+/// The answers to one kind of question.
+struct Cache<K, V>(RwLock<BTreeMap<K, Arc<V>>>);
+
+impl<K: Ord, V> Cache<K, V> {
+    const fn new() -> Self {
+        Self(RwLock::new(BTreeMap::new()))
+    }
+
+    fn get(&self, key: K, compute: impl FnOnce() -> V) -> Arc<V> {
+        if let Some(known) = self.0.read().unwrap_or_else(PoisonError::into_inner).get(&key) {
+            return known.clone();
+        }
+        let value = Arc::new(compute());
+        self.0.write().unwrap_or_else(PoisonError::into_inner).entry(key).or_insert(value).clone()
+    }
+}
 
 /// A program or a shared library.
 pub struct Binary {
-    file: File,
-    call_frames: OnceLock<Option<CallFrames>>,
-    go: OnceLock<Option<GoTable>>,
-    symbols: OnceLock<Symbols>,
+    tables: Tables,
     cpuid_offsets: OnceLock<Vec<u64>>,
+    own_lines: OnceLock<Lines>,
+    lines_of_dependencies: OnceLock<Lines>,
+    places: Cache<u64, Place>,
+    starts: Cache<String, Vec<u64>>,
 }
 
 impl Binary {
@@ -38,48 +75,68 @@ impl Binary {
     /// If it is no program or library for Linux on x86-64.
     pub fn parse(bytes: Vec<u8>) -> Result<Self, InvalidBinary> {
         Ok(Self {
-            file: File::parse(bytes)?,
-            call_frames: OnceLock::new(),
-            go: OnceLock::new(),
-            symbols: OnceLock::new(),
+            tables: Tables::new(File::parse(bytes)?),
             cpuid_offsets: OnceLock::new(),
+            own_lines: OnceLock::new(),
+            lines_of_dependencies: OnceLock::new(),
+            places: Cache::new(),
+            starts: Cache::new(),
         })
     }
 
     /// Returns the whole file.
     #[must_use]
     pub fn bytes(&self) -> &[u8] {
-        &self.file.bytes
+        &self.tables.file.bytes
     }
 
     /// Returns what a loader needs.
     #[must_use]
     pub const fn layout(&self) -> &Layout {
-        &self.file.layout
+        &self.tables.file.layout
     }
 
     /// Returns the position in the file of each `cpuid` instruction, in ascending order.
     #[must_use]
     pub fn cpuid_offsets(&self) -> &[u64] {
-        self.cpuid_offsets.get_or_init(|| cpuid::offsets(&self.file, |address| self.function(address)))
+        let function = |address| self.tables.function(address);
+        self.cpuid_offsets.get_or_init(|| cpuid::offsets(&self.tables.file, function))
     }
 
-    fn call_frames(&self) -> Option<&CallFrames> {
-        self.call_frames.get_or_init(|| CallFrames::read(&self.file)).as_ref()
+    /// Returns what an address of code stands for.
+    #[must_use]
+    pub fn place(&self, address: u64) -> Arc<Place> {
+        self.places.get(address, || Place::look_up(&self.tables, address))
     }
 
-    fn go(&self) -> Option<&GoTable> {
-        self.go.get_or_init(|| GoTable::read(&self.file)).as_ref()
+    fn own_lines(&self) -> &Lines {
+        self.own_lines.get_or_init(|| Lines::read(&self.tables, Owner::Program))
     }
 
-    fn symbols(&self) -> &Symbols {
-        self.symbols.get_or_init(|| Symbols::read(&self.file))
+    /// Returns the number of the program's own source lines that have code.
+    #[must_use]
+    pub fn line_count(&self) -> usize {
+        self.own_lines().count()
     }
 
-    /// Returns the addresses of the function that contains one.
-    fn function(&self, address: u64) -> Option<Range<u64>> {
-        let of_go = || Some(self.go()?.function(&self.file, address)?.addresses);
-        let of_symbol = || Some(self.symbols().at(address)?.addresses.clone());
-        self.call_frames().and_then(|it| it.function(&self.file, address)).or_else(of_go).or_else(of_symbol)
+    /// Returns the name of one of those, such as `store.rs:88`.
+    #[must_use]
+    pub fn line_name(&self, index: usize) -> Option<String> {
+        self.own_lines().name(index)
+    }
+
+    /// Returns the addresses at which the line or the functions with a [name](Frame::is) begin, in ascending
+    /// order. A line of the program hides one of a dependency with the same name.
+    #[must_use]
+    pub fn starts(&self, name: &str) -> Arc<Vec<u64>> {
+        self.starts.get(name.into(), || {
+            let Some((file, line)) = Frame::line_named(name) else {
+                return breakpoints::function_starts(&self.tables, name);
+            };
+            let others =
+                || self.lines_of_dependencies.get_or_init(|| Lines::read(&self.tables, Owner::Dependency));
+            let own = self.own_lines().starts(&self.tables, file, line);
+            own.or_else(|| others().starts(&self.tables, file, line)).unwrap_or_default()
+        })
     }
 }
