@@ -23,6 +23,7 @@ use memory::Spaces;
 use scheduler::Scheduler;
 use seaworthy_program::{Death, DeathKind};
 use sim_core::RandomStream;
+use stalls::AllBreakpoints;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tasks::{Process, Thread};
@@ -71,6 +72,7 @@ pub struct Kernel {
     spaces: Spaces,
     descriptors: Descriptors,
     files: Files,
+    breakpoints: AllBreakpoints,
     /// How the machine has ended.
     death: Option<Death>,
 }
@@ -98,6 +100,7 @@ impl Kernel {
             spaces: Spaces::default(),
             descriptors: Descriptors::default(),
             files: Files::default(),
+            breakpoints: AllBreakpoints::default(),
             death: None,
         };
 

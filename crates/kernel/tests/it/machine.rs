@@ -8,7 +8,8 @@ use seaworthy_linux::{
 use seaworthy_program::{Death, Frame, Stall, Stalls};
 use sim_core::tcp::{Event, Header, SocketId};
 use sim_core::{
-    Digest, DiskError, DiskView, Effects, FileId, Label, Process, ProcessId, Span, TimerId, WriteId,
+    Digest, DiskError, DiskView, Effects, FileId, Label, Process, ProcessId, Span, TimerId, VirtualTime,
+    WriteId,
 };
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -35,6 +36,7 @@ pub(crate) enum Request {
     Terminate,
     Input(Vec<u8>),
     Stalls(Stalls),
+    EndStalls,
 }
 
 /// What travels between machines.
@@ -51,6 +53,8 @@ pub(crate) struct Log {
     pub(crate) lines: Vec<String>,
     pub(crate) refused: BTreeSet<String>,
     pub(crate) stalled: Vec<Stall>,
+    /// The instant of each of those.
+    pub(crate) stalled_at: Vec<VirtualTime>,
     pub(crate) calls: u64,
     /// A hash of all calls and lines.
     pub(crate) digest: Digest,
@@ -119,7 +123,10 @@ impl World for TestWorld<'_, '_> {
                 log.lines.push(String::from_utf8_lossy(line).into_owned());
             }
             Report::Refused(what) => drop(log.refused.insert(what.into())),
-            Report::Stalled(stall) => log.stalled.push(stall),
+            Report::Stalled(stall) => {
+                log.stalled.push(stall);
+                log.stalled_at.push(self.fx.now());
+            }
             Report::Killed => {
                 self.fx.keep_machine_running();
                 self.fx.stop();
@@ -235,6 +242,7 @@ impl Process for Machine {
             Request::Terminate => self.run(fx, Kernel::terminate),
             Request::Input(bytes) => self.run(fx, |kernel| kernel.add_input(&bytes)),
             Request::Stalls(stalls) => self.parts.stalls = stalls,
+            Request::EndStalls => self.run(fx, |kernel| assert!(kernel.end_stalls())),
         }
     }
 

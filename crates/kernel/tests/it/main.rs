@@ -7,3 +7,4 @@ mod linux;
 mod machine;
 mod programs;
 mod scheduler;
+mod stalls;

@@ -9,6 +9,7 @@
 
 use super::super::Current;
 use super::super::call::{Incomplete, PAGE, Result, size};
+use super::super::stalls::AfterStop;
 use seaworthy_trap::{Process, Registers, SharedClock, Stop};
 use sim_core::Digest;
 
@@ -42,40 +43,49 @@ enum Finding {
 }
 
 impl Current<'_> {
-    /// Runs the thread up to a call or a fault. Returns `None` if it spins and pauses instead.
+    /// Runs the thread up to a call or a fault. Returns `None` if it stalls, or spins and pauses.
     pub(super) fn run_code(&mut self) -> Result<Option<Stop>> {
         let reads_left = self.kernel.random.between(CLOCK_READS[0], CLOCK_READS[1]);
         let mut clock =
             SharedClock { now: self.kernel.now, wall_offset: self.kernel.wall_offset, reads_left };
 
+        loop {
+            let stop = self.run_to_stop(&mut clock)?;
+            self.kernel.now = clock.now;
+            let Some(stop) = stop else { return self.pause().and(Ok(None)) };
+
+            match self.on_stop(stop, &mut clock)? {
+                AfterStop::Continues => {}
+                AfterStop::Stalls => return Ok(None),
+                AfterStop::Stops(stop) => return Ok(Some(stop)),
+            }
+        }
+    }
+
+    /// Runs the thread up to a call, a fault or a breakpoint. Returns `None` if it spins.
+    fn run_to_stop(&mut self, clock: &mut SharedClock) -> Result<Option<Stop>> {
         let mut ticks: u64 = 0;
-        let stop = loop {
-            match self.resume(&mut clock)? {
+        loop {
+            match self.resume(clock)? {
                 Stop::Tick => ticks += 1,
                 // The program has restored flags that it saved during our single steps.
                 stop if is_single_step(stop) => continue,
-                stop => break Some(stop),
+                stop => return Ok(Some(stop)),
             }
 
             self.check_limits(ticks)?;
             // The first tick can come at once.
             if ticks > 1 && ticks.is_power_of_two() {
-                match self.look_for_cycle(&mut clock)? {
-                    Finding::Spins => break None,
-                    Finding::Stops(stop) => break Some(stop),
+                match self.look_for_cycle(clock)? {
+                    Finding::Spins => return Ok(None),
+                    Finding::Stops(stop) => return Ok(Some(stop)),
                     Finding::Works => {}
                 }
             }
-        };
-
-        self.kernel.now = clock.now;
-        if stop.is_none() {
-            self.pause()?;
         }
-        Ok(stop)
     }
 
-    fn resume(&mut self, clock: &mut SharedClock) -> Result<Stop> {
+    pub(in super::super) fn resume(&mut self, clock: &mut SharedClock) -> Result<Stop> {
         let kernel = &mut *self.kernel;
         let thread = kernel.threads.get_mut(&self.thread).expect("the current thread exists");
         let space = kernel.spaces.get_mut(kernel.processes[&self.process].space);

@@ -182,11 +182,7 @@ impl Current<'_> {
     }
 
     fn on_fault(&mut self, number: i32, code: i32, address: u64) -> Result<()> {
-        let is_ours = match number {
-            libc::SIGSEGV if code == libc::SI_KERNEL => self.emulate_instruction(),
-            libc::SIGTRAP => self.on_breakpoint()?,
-            _ => false,
-        };
+        let is_ours = number == libc::SIGSEGV && code == libc::SI_KERNEL && self.emulate_instruction();
         if is_ours { Ok(()) } else { self.raise_fault(number, code, address) }
     }
 

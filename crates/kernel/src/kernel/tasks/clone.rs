@@ -112,6 +112,8 @@ impl Current<'_> {
 
     fn add_process(&mut self, id: TaskId, request: Request) -> Result<TaskId> {
         let space = if request.has(libc::CLONE_VM) { self.process().space } else { self.fork_space()? };
+        let parent_space = self.process().space;
+        self.kernel.breakpoints.pass_on(parent_space, space);
 
         let parent_id = self.process;
         let parent = self.process();
