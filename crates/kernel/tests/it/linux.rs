@@ -27,3 +27,13 @@ pub(crate) fn compare(name: &str, cases_min: usize) {
         assert_eq!(log.output().len(), expected.lines().count(), "seed {seed}");
     }
 }
+
+#[test]
+fn signals_timers_and_clocks_work_as_on_linux() {
+    compare("signals", 55);
+}
+
+#[test]
+fn threads_processes_and_memory_work_as_on_linux() {
+    compare("tasks", 50);
+}
