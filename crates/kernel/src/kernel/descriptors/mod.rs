@@ -192,8 +192,7 @@ impl Current<'_> {
             Self::pipe_call,
             Self::notifier_call,
         ];
-        let result = modules.into_iter().find_map(|module| module(self, call))?;
-        Some(self.end_attempt(result))
+        modules.into_iter().find_map(|module| module(self, call))
     }
 
     /// Returns the file and the flags of a descriptor.

@@ -116,7 +116,8 @@ impl Current<'_> {
     }
 
     fn select(&mut self, call: &Call, until: Option<u64>) -> Result {
-        let count = u64::try_from(call.int(0)).or(Err(Errno::EINVAL))?.min(DESCRIPTORS_MAX);
+        // Linux looks no further than its table goes. Programs rely on that when they pass their limit.
+        let count = u64::try_from(call.int(0)).or(Err(Errno::EINVAL))?.min(self.table_size());
         let mut answers = Vec::new();
         let mut watched = Vec::new();
 

@@ -25,11 +25,20 @@ struct Slot {
 
 /// The descriptors of a process.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Table(BTreeMap<i32, Slot>);
+pub(super) struct Table {
+    slots: BTreeMap<i32, Slot>,
+    /// The highest descriptor that it has ever had.
+    highest: i32,
+}
 
 impl Table {
+    fn insert(&mut self, number: i32, slot: Slot) {
+        self.slots.insert(number, slot);
+        self.highest = self.highest.max(number);
+    }
+
     fn lowest_free(&self, least: i32) -> Result<i32> {
-        let taken = self.0.range(least..).zip(least..).take_while(|((number, _), next)| *number == next);
+        let taken = self.slots.range(least..).zip(least..).take_while(|((number, _), next)| *number == next);
         let free = taken.last().map_or(least, |(_, last)| last + 1);
         fail_if(!NUMBERS.contains(&free), Errno::EMFILE).and(Ok(free))
     }
@@ -62,7 +71,7 @@ impl Current<'_> {
     }
 
     fn slot(&mut self, descriptor: i32) -> Result<&mut Slot> {
-        Ok(self.table().0.get_mut(&descriptor).ok_or(Errno::EBADF)?)
+        Ok(self.table().slots.get_mut(&descriptor).ok_or(Errno::EBADF)?)
     }
 
     pub(super) fn find_description(&mut self, descriptor: i32) -> Result<DescriptionId> {
@@ -74,9 +83,14 @@ impl Current<'_> {
         self.table().lowest_free(0)
     }
 
+    /// Returns the number of descriptors for which Linux would have made room in this process.
+    pub(super) fn table_size(&mut self) -> u64 {
+        word(self.table().highest + 1).next_multiple_of(64)
+    }
+
     /// Returns the descriptors of this process, in order.
     pub(in super::super) fn descriptor_numbers(&mut self) -> Vec<i32> {
-        self.table().0.keys().copied().collect()
+        self.table().slots.keys().copied().collect()
     }
 
     /// Returns a descriptor for a file that was opened with `flags`. Releases the file if there is none.
@@ -88,7 +102,7 @@ impl Current<'_> {
     /// Turns a reference into a descriptor, or else drops it. Of the flags, only `O_CLOEXEC` counts.
     pub(super) fn install(&mut self, id: DescriptionId, flags: i32) -> Result {
         let number = self.free_descriptor().inspect_err(|_| self.release(id))?;
-        self.table().0.insert(number, Slot { id, closes_on_exec: flags & libc::O_CLOEXEC != 0 });
+        self.table().insert(number, Slot { id, closes_on_exec: flags & libc::O_CLOEXEC != 0 });
         Ok(word(number))
     }
 
@@ -108,7 +122,7 @@ impl Current<'_> {
     /// Gives a new child the descriptors of this process.
     pub(in super::super) fn pass_on_descriptors(&mut self, child: TaskId) {
         let table = self.table().clone();
-        for slot in table.0.values() {
+        for slot in table.slots.values() {
             self.kernel.descriptors.share(slot.id);
         }
         self.kernel.descriptors.tables.insert(child, table);
@@ -116,7 +130,7 @@ impl Current<'_> {
 
     pub(in super::super) fn close_descriptors_on_exec(&mut self) {
         self.end_waits_of_process();
-        for (descriptor, slot) in self.table().0.clone() {
+        for (descriptor, slot) in self.table().slots.clone() {
             if slot.closes_on_exec {
                 self.close_if_open(descriptor);
             }
@@ -142,7 +156,7 @@ impl Current<'_> {
     }
 
     fn close_if_open(&mut self, descriptor: i32) {
-        let Some(Slot { id, .. }) = self.table().0.remove(&descriptor) else { return };
+        let Some(Slot { id, .. }) = self.table().slots.remove(&descriptor) else { return };
         if let Resource::File(file) = self.description(id).resource {
             self.on_file_closed(file);
         }
@@ -177,7 +191,7 @@ impl Current<'_> {
         let number = self.table().lowest_free(least)?;
 
         self.kernel.descriptors.share(id);
-        self.table().0.insert(number, Slot { id, closes_on_exec });
+        self.table().insert(number, Slot { id, closes_on_exec });
         Ok(word(number))
     }
 
@@ -211,7 +225,8 @@ impl Current<'_> {
             }
             (libc::F_GETPIPE_SZ | libc::F_SETPIPE_SZ, _) => Err(Errno::EBADF.into()),
             (_, Resource::File(file)) => self.control_file(file, flags, call),
-            _ => Err(self.refuse(&format!("fcntl({command})"), Errno::EINVAL)),
+            (libc::F_GET_SEALS | libc::F_ADD_SEALS, _) => Err(Errno::EINVAL.into()),
+            _ => Err(Incomplete::lacks(format_args!("uses `fcntl({command})` on a pipe or a socket"))),
         }
     }
 

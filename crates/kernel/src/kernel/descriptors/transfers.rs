@@ -64,9 +64,7 @@ impl Current<'_> {
     pub(in super::super) fn send_bytes(&mut self, descriptor: i32, bytes: &[u8]) -> Result {
         let id = self.held_description(descriptor)?;
         fail_if(!self.description(id).can_write(), Errno::EBADF)?;
-
-        let result = self.write_some(id, Source::Kernel(bytes));
-        self.end_attempt(result)
+        self.write_some(id, Source::Kernel(bytes))
     }
 
     /// Writes as many bytes as fit, and waits if none do.

@@ -91,12 +91,6 @@ impl Current<'_> {
 
     /// Returns the wait of a call that is made again, if nothing has happened that could end it.
     pub(super) fn unchanged_wait(&mut self) -> Option<Incomplete> {
-        if !self.thread().attempt.is_repeated {
-            // A call of the module `files` may have left one.
-            self.end_wait(self.thread);
-            return None;
-        }
-
         let Waiter { watched, until, on_signal, .. } =
             self.kernel.descriptors.waiters.get(&self.thread)?.clone();
         if self.is_due(until) || self.has_signal() {
@@ -110,14 +104,6 @@ impl Current<'_> {
         Some(self.wait_for_change(until, on_signal))
     }
 
-    /// Forgets the wait of this call, unless its result lets it wait on.
-    pub(super) fn end_attempt(&mut self, result: Result) -> Result {
-        if !matches!(result, Err(Incomplete::Waits(_))) || self.has_signal() {
-            self.end_wait(self.thread);
-        }
-        result
-    }
-
     /// Forgets the waits of the threads of this process, which end.
     pub(super) fn end_waits_of_process(&mut self) {
         let waiters = self.kernel.descriptors.waiters.iter();
@@ -127,7 +113,8 @@ impl Current<'_> {
         }
     }
 
-    fn end_wait(&mut self, thread: TaskId) {
+    /// Forgets the wait of a thread whose call has ended.
+    pub(in super::super) fn end_wait(&mut self, thread: TaskId) {
         if let Some(Waiter { held: Some(id), .. }) = self.kernel.descriptors.waiters.remove(&thread) {
             self.release(id);
         }

@@ -238,6 +238,7 @@ impl Current<'_> {
     }
 
     fn end_call(&mut self, call: Sysno, result: Option<u64>) {
+        self.end_wait(self.thread);
         let is_interrupted = result == Some(word(-Errno::EINTR.into_raw()));
         let thread = self.thread();
         thread.state = State::Computes;

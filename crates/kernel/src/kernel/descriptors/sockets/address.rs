@@ -1,8 +1,8 @@
 //! The addresses of sockets, and their form in the memory of a program.
 
-use super::super::super::call::{Result, fail_if, int, size, word};
-use super::super::super::{Current, Kernel};
 use super::super::field;
+use crate::kernel::call::{Result, fail_if, int, size, word};
+use crate::kernel::{Current, Kernel};
 use core::net::{Ipv4Addr, SocketAddrV4};
 use sim_core::ProcessId;
 use sim_core::tcp::address_of;

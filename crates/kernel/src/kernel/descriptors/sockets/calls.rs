@@ -1,10 +1,10 @@
 //! The calls that open, name, connect and end a socket of any protocol.
 
-use super::super::super::Current;
-use super::super::super::call::{Call, Result, fail_if};
 use super::super::{ANY, DescriptionId, READABLE};
 use super::address::Address;
 use super::{Phase, Protocol, Socket};
+use crate::kernel::Current;
+use crate::kernel::call::{Call, Result, fail_if};
 use syscalls::{Errno, Sysno};
 
 /// The longest backlog: `net.core.somaxconn`.

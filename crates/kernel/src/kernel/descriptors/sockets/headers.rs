@@ -1,9 +1,9 @@
 //! The structures of `sendmsg` and `recvmsg`.
 
-use super::super::super::Current;
-use super::super::super::call::{Incomplete, Result, fail_if, int, size};
 use super::super::buffers::{Buffers, PARTS_MAX};
 use super::super::field;
+use crate::kernel::Current;
+use crate::kernel::call::{Incomplete, Result, fail_if, int, size};
 use syscalls::Errno;
 
 /// The size of a `cmsghdr`.

@@ -2,13 +2,13 @@
 //!
 //! Netlink answers the dumps of links, addresses and routes. It sends no notices, because none of these change.
 
-use super::super::super::Current;
-use super::super::super::call::{Incomplete, Result, fail_if, int, size, word};
 use super::super::buffers::Source;
 use super::super::{DescriptionId, READABLE, field};
 use super::address::{Address, NETWORK_MASK, family_of};
 use super::inbox::Packet;
 use super::{Phase, Protocol, ints};
+use crate::kernel::Current;
+use crate::kernel::call::{Incomplete, Result, fail_if, int, size, word};
 use core::net::{Ipv4Addr, SocketAddrV4};
 use syscalls::Errno;
 

@@ -197,7 +197,8 @@ impl Sockets {
         let socket = &self.all[&id];
         let has_room = match (socket.protocol, socket.phase) {
             (_, Phase::Listening | Phase::Connecting) => false,
-            (Protocol::Tcp, Phase::Connected) => socket.room > 0 || socket.is_write_shut,
+            _ if socket.is_write_shut => true,
+            (Protocol::Tcp, Phase::Connected) => socket.room > 0,
             _ => socket.peer.and_then(|peer| self.all.get(&peer)).is_none_or(|peer| !peer.is_full()),
         };
         let is_unconnected = socket.needs_connection() && socket.phase == Phase::Unconnected;

@@ -3,12 +3,12 @@
 //! An option has an effect, or is only remembered because it tunes what the world does not model, or is refused
 //! as by an older Linux. Setting any other one leaves the run without a verdict.
 
-use super::super::super::Current;
-use super::super::super::call::{Call, Incomplete, Result, fail_if, int, size, word};
-use super::super::super::identity::USER;
-use super::super::super::time::{MICROSECOND, from_words, to_words};
 use super::super::DescriptionId;
 use super::{Phase, Protocol, Socket, ints};
+use crate::kernel::Current;
+use crate::kernel::call::{Call, Incomplete, Result, fail_if, int, size, word};
+use crate::kernel::identity::USER;
+use crate::kernel::time::{MICROSECOND, from_words, to_words};
 use core::fmt;
 use core::ops::RangeInclusive;
 use libc::{IPPROTO_IP, IPPROTO_TCP, IPPROTO_UDP, SOL_SOCKET};

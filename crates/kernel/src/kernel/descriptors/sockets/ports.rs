@@ -2,12 +2,12 @@
 //!
 //! A port is free as soon as its socket is closed: there is no `TIME_WAIT`. A socket from `accept` holds none.
 
-use super::super::super::Current;
-use super::super::super::call::{Result, fail_if, size};
 use super::super::DescriptionId;
 use super::address::{Address, parse_internet};
 use super::options::{REUSE_ADDRESS, REUSE_PORT};
 use super::{Phase, Protocol, Socket, Sockets};
+use crate::kernel::Current;
+use crate::kernel::call::{Result, fail_if, size};
 use core::net::{Ipv4Addr, SocketAddrV4};
 use core::ops::Range;
 use std::collections::BTreeSet;

@@ -1,7 +1,5 @@
 //! The calls that receive.
 
-use super::super::super::Current;
-use super::super::super::call::{Call, Incomplete, Result, fail_if, int, size};
 use super::super::buffers::Buffers;
 use super::super::{DescriptionId, READABLE};
 use super::address::Address;
@@ -10,6 +8,8 @@ use super::inbox::Packet;
 use super::interfaces::packet_info;
 use super::options::PACKET_INFO;
 use super::{Phase, Protocol};
+use crate::kernel::Current;
+use crate::kernel::call::{Call, Incomplete, Result, fail_if, int, size};
 use core::net::Ipv4Addr;
 use seaworthy_linux::SocketCall;
 use syscalls::Errno;
@@ -118,8 +118,12 @@ impl Current<'_> {
 
     fn receive(&mut self, id: DescriptionId, buffers: &Buffers, flags: i32) -> Result<Received> {
         fail_if(flags & libc::MSG_OOB != 0, Errno::EINVAL)?;
-        fail_if(flags & libc::MSG_ERRQUEUE != 0, Errno::EAGAIN)?;
         let socket = self.socket(id);
+        if flags & libc::MSG_ERRQUEUE != 0 {
+            fail_if(socket.protocol != Protocol::Udp || socket.error.is_none(), Errno::EAGAIN)?;
+            return Err(Incomplete::lacks("reads the queue of errors of a socket"));
+        }
+
         if flags & libc::MSG_WAITALL == 0 || !socket.is_stream() {
             return self.receive_some(id, buffers, flags);
         }

@@ -1,12 +1,12 @@
 //! The calls that send. On a stream that blocks, they return when all bytes are sent.
 
-use super::super::super::Current;
-use super::super::super::call::{Call, Incomplete, Result, fail_if};
-use super::super::super::signals::Signal;
 use super::super::buffers::{Buffers, Source};
 use super::super::{DescriptionId, WRITABLE, field};
 use super::headers::{Control, Header};
 use super::{Envelope, Protocol};
+use crate::kernel::Current;
+use crate::kernel::call::{Call, Incomplete, Result, fail_if};
+use crate::kernel::signals::Signal;
 use core::net::Ipv4Addr;
 use syscalls::Errno;
 

@@ -1,12 +1,12 @@
 //! TCP. The world moves the bytes, also within this machine, and [says](Kernel::on_socket) what has arrived.
 
-use super::super::super::call::{Incomplete, Result, fail_if, int};
-use super::super::super::{Current, Kernel};
 use super::super::buffers::Source;
 use super::super::{ANY, DescriptionId, READABLE, WRITABLE};
 use super::address::{Address, family_of, parse_destination};
 use super::inbox::Packet;
 use super::{Phase, Protocol, Socket};
+use crate::kernel::call::{Incomplete, Result, fail_if, int};
+use crate::kernel::{Current, Kernel};
 use core::net::SocketAddrV4;
 use seaworthy_linux::{SocketCall, SocketEvent};
 use sim_core::tcp::WINDOW;

@@ -3,14 +3,14 @@
 //! A datagram for a closed port is dropped. Only a sender on the same machine learns of that, as if a firewall
 //! dropped ICMP.
 
-use super::super::super::call::{Incomplete, Result, fail_if};
-use super::super::super::{Current, Kernel};
 use super::super::buffers::Source;
 use super::super::{DescriptionId, READABLE};
 use super::address::{Address, NETWORK_BROADCAST, family_of, parse_destination};
 use super::inbox::Packet;
 use super::options::{BROADCAST, RECEIVE_ERRORS};
 use super::{Envelope, Protocol};
+use crate::kernel::call::{Incomplete, Result, fail_if};
+use crate::kernel::{Current, Kernel};
 use core::net::SocketAddrV4;
 use seaworthy_linux::Datagram;
 use syscalls::Errno;

@@ -2,13 +2,13 @@
 //!
 //! A socket that is bound to a path is found by the file there, so `unlink` and `rename` act as on Linux.
 
-use super::super::super::call::{Incomplete, Result, fail_if};
-use super::super::super::{Current, TaskId};
 use super::super::buffers::Source;
 use super::super::{ANY, DescriptionId, READABLE, WRITABLE};
 use super::address::{Address, family_of, parse_unix};
 use super::inbox::Packet;
 use super::{Envelope, Phase, Protocol, Socket};
+use crate::kernel::call::{Incomplete, Result, fail_if};
+use crate::kernel::{Current, TaskId};
 use syscalls::Errno;
 
 /// What a socket is found by.
