@@ -1,11 +1,11 @@
-//! Programs find the files that they need, the disk keeps what Linux would, and the real machine stays hidden.
+//! Programs find their files, the disk keeps what Linux would, and the real machine stays hidden.
 
 use crate::linux::compare;
 use crate::machine::Machine;
 use crate::programs::{FIRST, Program, command, finish, run, start};
 use seaworthy_kernel::{Mount, Setup};
 use seaworthy_program::DeathKind;
-use sim_core::{CrashKeeps, CrashMode, CrashPoint, Fault, Simulation, Span};
+use sim_core::{CrashKeeps, CrashMode, CrashPoint, Fault, Simulation, Span, Unsynced};
 use std::fs;
 use std::os::unix::fs::symlink;
 use std::sync::LazyLock;
@@ -28,16 +28,16 @@ fn settle(sim: &mut Simulation<Machine>) {
 
 /// Starts the machine again, and returns what its mapped file has.
 fn restart(sim: &mut Simulation<Machine>) -> String {
-    sim.inject(&Fault::Restart { process: FIRST }).unwrap();
+    sim.inject(&Fault::Restart { process: FIRST }).expect("the machine is down");
     settle(sim);
-    sim.process(FIRST).unwrap().log().lines.concat()
+    sim.process(FIRST).expect("the machine is up").log().lines.concat()
 }
 
 /// Returns a machine that has stored 1 to three pages, and synced the first.
 fn with_stores() -> Simulation<Machine> {
     let mut sim = start(vec![MAPPINGS.setup(&["store"])], 1);
     let mode = CrashMode { kept: CrashKeeps::Nothing, ..CrashMode::default() };
-    sim.inject(&Fault::SetCrashMode { process: FIRST, mode }).unwrap();
+    sim.inject(&Fault::SetCrashMode { process: FIRST, mode }).expect("the machine exists");
     settle(&mut sim);
     sim
 }
@@ -50,6 +50,23 @@ fn calls_for_files_return_what_they_do_on_linux() {
 #[test]
 fn mappings_of_files_behave_as_on_linux() {
     compare("mappings", 40);
+}
+
+#[test]
+fn a_seed_gives_the_same_run_with_mappings_twice() {
+    let logs = [4, 4].map(|seed| run(MAPPINGS.setup(&[]), seed));
+    assert_eq!(logs[0].output(), logs[1].output());
+    assert_eq!(logs[0].digest, logs[1].digest);
+}
+
+#[test]
+fn a_failed_sync_and_an_unaligned_direct_write_are_errors_of_their_calls() {
+    let script = "for options in conv=fsync conv=fsync 'oflag=direct bs=100' 'oflag=direct bs=512'; do
+            dd if=/dev/zero of=file count=1 $options 2> /dev/null; echo $?
+        done";
+    let mut sim = start(vec![shell(script)], 1);
+    sim.inject(&Fault::FailSync { process: FIRST, nth: 1, unsynced: Unsynced::Gone }).unwrap();
+    assert_eq!(finish(&mut sim).output(), ["1", "0", "1", "0"]);
 }
 
 #[test]
@@ -99,7 +116,7 @@ fn a_shell_runs_pipes_redirections_and_programs_on_the_disk() {
     let script = "mkdir -p data/logs && cd data
         printf 'b\\na\\n' | sort > logs/sorted; echo c >> logs/sorted
         while read -r line; do echo \"<$line>\"; done < logs/sorted 2> /dev/null
-        cp /bin/sh own && ./own -c 'echo $(pwd) logs/*' > /dev/stderr
+        cp /bin/sh . && ./sh -c 'echo $(pwd) logs/*' > /dev/stderr
         cat /etc/hosts";
     let expected = ["<a>", "<b>", "<c>", "/data logs/sorted", "127.0.0.1 localhost", "10.0.0.1 node0"];
     assert_eq!(run(shell(script), 1).output(), expected);

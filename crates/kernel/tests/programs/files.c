@@ -48,7 +48,9 @@ static const char *names(const char *path) {
     struct dirent **entries;
     int count = MUST(scandir(path, &entries, NULL, alphasort));
     int length = 0;
-    for (int index = 0; index < count; index++) length += sprintf(buffer + length, "%s ", entries[index]->d_name);
+    for (int index = 0; index < count; index++) {
+        length += sprintf(buffer + length, "%s ", entries[index]->d_name);
+    }
     return buffer;
 }
 

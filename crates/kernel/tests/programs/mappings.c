@@ -6,6 +6,7 @@
 #include <setjmp.h>
 #include <signal.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 
 #define PAGE 4096
@@ -150,6 +151,7 @@ static void processes(void) {
         MUST(sem_post(&shared->turns[!is_child]));
     }
     if (is_child) {
+        MUST(setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0}));
         strcpy((char *)shared + 1000, "last words");
         __builtin_trap();
     }

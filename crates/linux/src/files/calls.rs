@@ -158,7 +158,7 @@ pub enum Update<'a> {
         /// Its permissions.
         mode: u16,
     },
-    /// Creates a directory that the program expects at its start. It is durable at once, and no fault fails it.
+    /// Creates a directory that the program expects at its start: durably at once, and without any fault.
     ProvideDirectory(&'a [u8]),
     /// `unlinkat`.
     Remove {

@@ -147,3 +147,12 @@ fn a_provided_directory_is_durable_and_has_no_record() {
     assert_eq!(world.update(Handle::ROOT, Update::ProvideDirectory(b"etc")), Err(Errno::Exists));
     assert_eq!(world.records(), []);
 }
+
+#[test]
+fn a_machine_sets_how_much_data_its_disk_can_hold() {
+    let (mut world, log) = with_pending_write();
+    world.sim.request(FIRST, Call::SetLimit(3));
+    assert_eq!(world.write(log, b"cd"), Err(Errno::BeyondLimit));
+    world.sim.request(FIRST, Call::SetLimit(4));
+    assert_eq!(world.write(log, b"cd"), Ok(FileAnswer::Written { offset: 2, count: 2 }));
+}

@@ -57,6 +57,7 @@ enum Call {
     Socket(u64, SocketCall<'static>),
     ReadClock,
     Skip(u64),
+    SetLimit(u64),
 }
 
 /// A process that makes the calls of a test, and keeps their results.
@@ -131,6 +132,7 @@ impl Process for Machine {
             Call::File(handle, call) => self.file_result = self.files.call(WAITER, handle, call, EPOCH, fx),
             Call::Socket(number, call) => self.socket_result = Some(self.sockets.call(number, call, fx)),
             Call::ReadClock => _ = self.clock.read(fx),
+            Call::SetLimit(bytes) => fx.set_tree_limit(bytes),
             Call::Skip(nanos) => self.clock.skip(nanos),
         }
     }

@@ -221,8 +221,8 @@ pub struct Tree {
 }
 
 impl Tree {
-    /// The most bytes in the files of a tree, unless its process [sets](crate::Effects::set_tree_limit) another
-    /// limit.
+    /// The most bytes in the files of a tree, unless its process [sets](crate::Effects::set_tree_limit)
+    /// another limit.
     pub const DEFAULT_LIMIT: u64 = 64 << 20;
 
     /// Returns a tree whose root has these empty directories.

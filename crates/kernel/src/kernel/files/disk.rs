@@ -76,7 +76,7 @@ impl Current<'_> {
             FileCall::Update(..) | FileCall::Sync(_) => true,
         };
         if has_record {
-            let place = self.stack().into_iter().next();
+            let place = self.innermost_frame();
             self.world.set_place(place);
         }
         self.world.file(waiter, handle, call).map(answer_of).transpose()

@@ -89,8 +89,8 @@ fn machine() -> Sources {
     let processor = |core| {
         format!(
             "processor\t: {core}\nvendor_id\t: GenuineIntel\ncpu family\t: 6\nmodel\t\t: 60\n\
-             model name\t: Simulated processor\ncpu MHz\t\t: 2000.000\nphysical id\t: 0\nsiblings\t: {CORES}\n\
-             core id\t\t: {core}\ncpu cores\t: {CORES}\nflags\t\t: {FEATURES}\n\n"
+             model name\t: Simulated processor\ncpu MHz\t\t: 2000.000\nphysical id\t: 0\n\
+             siblings\t: {CORES}\ncore id\t\t: {core}\ncpu cores\t: {CORES}\nflags\t\t: {FEATURES}\n\n"
         )
     };
     let amount = |name, bytes: u64| format!("{name}: {} kB\n", bytes >> 10);

@@ -1,8 +1,8 @@
 //! Maps files, and keeps the mappings of the disk's files equal to those files.
 //!
 //! A mapping of such a file is a copy in the memory of the program. Each change of the file is copied to all
-//! its mappings. Each time that a thread stops computing, what it has stored in shared mappings becomes a write
-//! to the file. So a kill keeps every store, and a loss of power may lose those that no sync has covered.
+//! its mappings. Each time that a thread stops computing, what it has stored in shared mappings becomes a
+//! write to the file. So a kill keeps every store, and a power loss may lose those that no sync has covered.
 //!
 //! For example, a program stores a byte, and then calls `read`. The byte is written before that call, and the
 //! record of the write names the line of the call. A second mapping of the byte shows it from then on.

@@ -215,7 +215,7 @@ impl Current<'_> {
         self.kernel.files.open.get_mut(&file).expect("a file with a descriptor is open")
     }
 
-    /// Returns the file of a descriptor for a call that uses its contents. Fails with `otherwise` if it is no file.
+    /// Returns the file of a descriptor without `O_PATH`. Fails with `otherwise` if it is no file.
     pub(super) fn file_of(&mut self, number: i32, otherwise: Errno) -> Result<Description> {
         let entry = self.entry(number)?;
         fail_if(entry.flags & libc::O_PATH != 0, Errno::EBADF)?;

@@ -199,7 +199,7 @@ impl Current<'_> {
         self.write_words(address, &words).and(Ok(0))
     }
 
-    /// Answers as for the user root, who may read and write all files, because the disk checks no permissions.
+    /// Answers as for the user root, because the disk checks no permissions.
     fn check_access(&mut self, subject: Subject, wanted: i32) -> Result {
         fail_if(wanted & !(libc::R_OK | libc::W_OK | libc::X_OK) != 0, Errno::EINVAL)?;
         let node = self.find_subject(subject)?;
@@ -291,7 +291,7 @@ impl Current<'_> {
         Ok(bytes)
     }
 
-    /// Returns the entries of an open directory: those of the disk in their drawn order, and the others by name.
+    /// Returns the entries of an open directory: those of the disk in drawn order, then the others by name.
     fn all_entries(&mut self, directory: &Node) -> Result<Vec<DirectoryEntry>> {
         let entry = |name: &[u8], node: &Node| DirectoryEntry {
             name: name.to_vec(),

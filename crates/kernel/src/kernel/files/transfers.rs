@@ -163,7 +163,7 @@ impl Current<'_> {
         }
     }
 
-    /// Writes at an offset or the position. Returns `None` if a sync follows, whose result comes with `waiter`.
+    /// Writes at an offset or the position. Returns `None` if a sync follows, which ends with `waiter`.
     pub(super) fn begin_write(
         &mut self,
         waiter: u64,

@@ -1,8 +1,9 @@
 //! The memory of a mapped file of the disk. `files/mappings.rs` has the model.
 //!
-//! The real protection of such a page is less than the program has asked for. We then learn of the first store
-//! to it by a fault, allow that page, and repeat the instruction. The program cannot notice that: no time
-//! passes, and no other thread runs. A page beyond the end of the file allows nothing, and its fault is a SIGBUS.
+//! The real protection of such a page is less than the program has asked for. We learn of the first store to
+//! it by a fault, allow that page, and repeat the instruction. The program cannot notice that: no time
+//! passes, and no other thread runs. A page beyond the end of the file allows nothing, and its fault is a
+//! SIGBUS.
 
 use super::super::call::{PAGE, Result, size};
 use super::regions::{Contents, DiskFile, Region};
@@ -15,8 +16,8 @@ use sim_core::disk::tree::Inode;
 /// The `si_code` of a SIGSEGV at a page that is mapped.
 const FORBIDDEN: i32 = 2;
 
-/// A shared page stays writable until this many checks in a row have found no change. A check costs a tenth of
-/// what a fault and two changes of the protection cost.
+/// A shared page stays writable until this many checks in a row have found no change. A check costs much
+/// less than a fault and two changes of the protection.
 const IDLE_CHECKS_MAX: u8 = 8;
 
 /// A shared page to which the program may have stored.
@@ -66,7 +67,7 @@ impl Spaces {
 }
 
 impl AddressSpace {
-    /// Runs a thread as [`Process::run`](seaworthy_trap::Process::run) does, and hides the faults that we cause.
+    /// Runs a thread in the real process until it stops, and hides the faults that we cause.
     pub(in super::super) fn run(&mut self, context: &mut Context, clock: &mut SharedClock) -> Result<Stop> {
         let single_step = context.registers.flags & Registers::SINGLE_STEP;
         loop {

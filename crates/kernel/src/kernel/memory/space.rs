@@ -68,7 +68,8 @@ impl AddressSpace {
         })
     }
 
-    /// Returns a copy that shares only the regions that are marked so. If it fails, the copy says so when it runs.
+    /// Returns a copy that shares only the regions that are marked so. If it fails, the copy says so when it
+    /// runs.
     pub(super) fn fork(&self) -> Self {
         let real = match &mut *self.real.lock().unwrap_or_else(PoisonError::into_inner) {
             Ok(real) => real.fork().map_err(|error| error.to_string()),
@@ -195,7 +196,8 @@ impl AddressSpace {
         self.restore_protection(&range)
     }
 
-    /// Moves the memory of a range that is mapped, in place of what its target had. It shows no file of the disk.
+    /// Moves the memory of a range that is mapped, in place of what its target had. It must show no file of
+    /// the disk.
     pub(super) fn move_to(&mut self, range: &Range<u64>, target: u64) -> Result<()> {
         for region in self.regions.remove(range) {
             let moved = |address: u64| address - range.start + target;

@@ -200,8 +200,8 @@ impl<P: Process> Effects<'_, P> {
         self.tree_mut().limit = bytes;
     }
 
-    /// Adds an empty directory at a free entry, as if it had been there from the start: durably at once, in no
-    /// storage operation. All pending changes become durable too.
+    /// Adds an empty directory at a free entry, as if it had been there from the start: durably at once, in
+    /// no storage operation. All pending changes become durable too.
     pub fn provide_directory(&mut self, entry: Entry) {
         if self.world.halted.is_none() {
             self.tree_mut().provide_directory(entry);
