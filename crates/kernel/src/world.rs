@@ -22,8 +22,8 @@ pub trait World {
     /// As that does.
     fn socket(&mut self, number: u64, call: SocketCall<'_>) -> Result<SocketAnswer, Errno>;
 
-    /// Sends a datagram to another machine, as [`Datagram::send`] does. The kernel of that machine may later get
-    /// [`on_datagram`](crate::Kernel::on_datagram).
+    /// Sends a datagram to another machine, as [`Datagram::send`] does. The kernel of that machine may later
+    /// get [`on_datagram`](crate::Kernel::on_datagram).
     ///
     /// # Errors
     ///

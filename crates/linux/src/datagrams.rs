@@ -1,7 +1,7 @@
 //! UDP between machines.
 //!
-//! A datagram is an ordinary message of the simulation. So a link can delay, lose, repeat or reorder it, a paused
-//! machine gets it later, and a machine that is down never does. The sender learns nothing of that.
+//! A datagram is an ordinary message of the simulation. So a link can delay, lose, repeat or reorder it, a
+//! paused machine gets it later, and a machine that is down never does. The sender learns nothing of that.
 //!
 //! The engine keeps the ports and their buffers, and delivers the datagrams that a machine sends to itself.
 

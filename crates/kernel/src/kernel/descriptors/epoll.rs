@@ -1,8 +1,8 @@
 //! `epoll`, which works as on Linux.
 //!
-//! A wake of a description makes it a candidate of each epoll that watches it. A wait asks only the candidates
-//! what they are ready for. One that has answered stays a candidate, unless it is edge-triggered. The seed
-//! decides the order of the events.
+//! A wake of a description makes it a candidate of each epoll that watches it. A wait asks only the
+//! candidates what they are ready for. One that has answered stays a candidate, unless it is edge-triggered.
+//! The seed decides the order of the events.
 
 use super::super::Current;
 use super::super::call::{Call, OnSignal, Result, fail_if, int};

@@ -1,11 +1,11 @@
 //! Descriptors, and all that they can stand for except files.
 //!
-//! A descriptor is a number in the table of a process. It names a [`Description`], which `dup` and `fork` share.
-//! That has the flags, and names a [`Resource`] such as a pipe. It lasts until its last descriptor is closed, no
-//! call waits on it, and no message of a Unix socket carries it.
+//! A descriptor is a number in the table of a process. It names a [`Description`], which `dup` and `fork`
+//! share. That has the flags, and names a [`Resource`] such as a pipe. It lasts until its last descriptor is
+//! closed, no call waits on it, and no message of a Unix socket carries it.
 //!
-//! No resource blocks: it fails with `EAGAIN`, and [`waiting`] turns that into a wait. When a resource changes,
-//! it [wakes](Kernel::wake) its description, which is also an edge for `epoll`.
+//! No resource blocks: it fails with `EAGAIN`, and [`waiting`] turns that into a wait. When a resource
+//! changes, it [wakes](Kernel::wake) its description, which is also an edge for `epoll`.
 //!
 //! | module | job |
 //! |---|---|

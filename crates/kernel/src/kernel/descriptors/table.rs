@@ -57,7 +57,7 @@ impl Current<'_> {
             Sysno::close => self.close_descriptor(descriptor).and(Ok(0)),
             Sysno::close_range => self.close_range(descriptor, call.int(1), call.int(2)),
             Sysno::dup => self.duplicate(descriptor, 0, false),
-            Sysno::dup2 if descriptor == call.int(1) => self.slot(descriptor).and(Ok(word(descriptor))),
+            Sysno::dup2 if descriptor == call.int(1) => self.slot(descriptor).map(|_| word(descriptor)),
             Sysno::dup2 => self.duplicate_to(descriptor, call.int(1), 0),
             Sysno::dup3 => self.duplicate_to(descriptor, call.int(1), call.int(2)),
             Sysno::fcntl => self.control_descriptor(call),

@@ -63,7 +63,8 @@ impl Address {
 
 /// Returns the family of a `sockaddr`.
 pub(super) fn family_of(bytes: &[u8]) -> Result<i32> {
-    fail_if(bytes.len() < 2, Errno::EINVAL).and(Ok(u16::from_le_bytes(field(bytes, 0)).into()))
+    fail_if(bytes.len() < 2, Errno::EINVAL)?;
+    Ok(u16::from_le_bytes(field(bytes, 0)).into())
 }
 
 /// Reads a `sockaddr_in`.

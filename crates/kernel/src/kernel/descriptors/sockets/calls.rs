@@ -56,6 +56,9 @@ impl Current<'_> {
             (AF_NETLINK, SOCK_RAW | SOCK_DGRAM, libc::NETLINK_ROUTE) => Protocol::Route,
 
             (libc::AF_INET6, ..) => return Err(self.refuse("socket(AF_INET6)", Errno::EAFNOSUPPORT)),
+            (AF_INET, SOCK_STREAM, libc::IPPROTO_MPTCP) => {
+                return Err(self.refuse("socket(IPPROTO_MPTCP)", Errno::EPROTONOSUPPORT));
+            }
             (AF_INET, SOCK_RAW, _) | (libc::AF_PACKET, ..) => {
                 return Err(self.refuse("socket(SOCK_RAW)", Errno::EPERM));
             }

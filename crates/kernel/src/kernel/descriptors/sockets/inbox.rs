@@ -56,7 +56,8 @@ impl Inbox {
         self.length -= self.packets.pop_front().map_or(0, |packet| packet.bytes.len());
     }
 
-    /// Returns the next bytes of a stream, at most `count_max`. They end with the first packet that has rights.
+    /// Returns the next bytes of a stream, at most `count_max`. They end with the first packet that has
+    /// rights.
     pub(super) fn next_bytes(&self, count_max: usize) -> Packet {
         let mut joined = Packet::default();
         let mut offset = self.offset;

@@ -1,6 +1,7 @@
 //! The interfaces `lo` and `eth0`, as netlink and `ioctl` describe them.
 //!
-//! Netlink answers the dumps of links, addresses and routes. It sends no notices, because none of these change.
+//! Netlink answers the dumps of links, addresses and routes. It sends no notices, because none of these
+//! change.
 
 use super::super::buffers::Source;
 use super::super::{DescriptionId, READABLE, field};

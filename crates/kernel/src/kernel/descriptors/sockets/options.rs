@@ -1,7 +1,7 @@
 //! The options of sockets.
 //!
-//! An option has an effect, or is only remembered because it tunes what the world does not model, or is refused
-//! as by an older Linux. Setting any other one leaves the run without a verdict.
+//! An option has an effect, or is only remembered because it tunes what the world does not model, or is
+//! refused as by an older Linux. Setting any other one leaves the run without a verdict.
 
 use super::super::DescriptionId;
 use super::{Phase, Protocol, Socket, ints};

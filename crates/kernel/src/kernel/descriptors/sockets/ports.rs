@@ -1,6 +1,7 @@
 //! The ports of TCP and UDP.
 //!
-//! A port is free as soon as its socket is closed: there is no `TIME_WAIT`. A socket from `accept` holds none.
+//! A port is free as soon as its socket is closed: there is no `TIME_WAIT`. A socket from `accept` holds
+//! none.
 
 use super::super::DescriptionId;
 use super::address::{Address, parse_internet};

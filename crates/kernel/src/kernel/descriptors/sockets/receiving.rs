@@ -86,7 +86,8 @@ impl Current<'_> {
         self.write_bytes(address + Header::CONTROL_LENGTH, &end).and(Ok(received.count))
     }
 
-    /// Returns the control messages that fit into `room` bytes. Turns the rights into descriptors, or drops them.
+    /// Returns the control messages that fit into `room` bytes. Turns the rights into descriptors, or drops
+    /// them.
     fn controls(&mut self, id: DescriptionId, received: &mut Received, room: usize, flags: i32) -> Vec<u8> {
         let data_room = room.saturating_sub(CONTROL_HEADER_SIZE);
         let open_flags = if flags & libc::MSG_CMSG_CLOEXEC == 0 { 0 } else { libc::O_CLOEXEC };
@@ -211,7 +212,8 @@ impl Current<'_> {
         socket.take_error()?;
         let Some(packet) = socket.inbox.next_datagram().cloned() else {
             let has_ended = socket.is_read_shut && (is_blocking || socket.needs_connection());
-            return fail_if(!has_ended, Errno::EAGAIN).and(Ok(Received::default()));
+            fail_if(!has_ended, Errno::EAGAIN)?;
+            return Ok(Received::default());
         };
 
         let length = packet.bytes.len() as u64;

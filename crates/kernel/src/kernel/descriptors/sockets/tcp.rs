@@ -113,7 +113,8 @@ impl Current<'_> {
         Ok(())
     }
 
-    /// Tells the world what listens at an address. With `SO_REUSEPORT`, several sockets are one listener there.
+    /// Tells the world what listens at an address. With `SO_REUSEPORT`, several sockets are one listener
+    /// there.
     fn tell_listeners(&mut self, address: SocketAddrV4) {
         let sockets = self.sockets().at_port(Protocol::Tcp, address.port()).map(|(_, socket)| socket);
         let listeners = sockets.filter(|it| it.phase == Phase::Listening && it.local.internet() == address);

@@ -1,7 +1,7 @@
 //! UDP. The world carries a datagram to another machine, and the kernel delivers one to this machine at once.
 //!
-//! A datagram for a closed port is dropped. Only a sender on the same machine learns of that, as if a firewall
-//! dropped ICMP.
+//! A datagram for a closed port is dropped. Only a sender on the same machine learns of that, as if a
+//! firewall dropped ICMP.
 
 use super::super::buffers::Source;
 use super::super::{DescriptionId, READABLE};
