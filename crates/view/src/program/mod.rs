@@ -68,7 +68,7 @@ pub(crate) fn clipped(line: &str) -> String {
 
 /// Returns a frame in words: "raft.go:312 in (*Raft).runLeader".
 pub(crate) fn frame_in_words(frame: &Frame) -> String {
-    format!("{frame} in {}", frame.function)
+    if frame.has_line() { format!("{frame} in {}", frame.function) } else { frame.to_string() }
 }
 
 /// Returns at most `most` frames of a stack, each in a line that is indented by `indent` columns.
@@ -79,6 +79,9 @@ pub(crate) fn stack(frames: &[Frame], most: usize, indent: usize) -> Vec<String>
     let places: Vec<String> = shown.iter().map(|frame| escaped(&frame.to_string())).collect();
     let widest = places.iter().map(|place| width(place)).max().unwrap_or(0);
     let line = |(place, frame): (&String, &Frame)| {
+        if !frame.has_line() {
+            return place.clone();
+        }
         format!("{place}{:1$}  {2}", "", widest - width(place), escaped(&frame.function))
     };
     let more = (!rest.is_empty()).then(|| format!("and {} more calls", rest.len()));
