@@ -7,7 +7,8 @@ const LIBRARIES: [&str; 6] = ["raft", "dragonboat", "bolt", "pebble", "badger", 
 const FORGES: [&str; 5] = ["github.com", "gitlab.com", "bitbucket.org", "codeberg.org", "golang.org"];
 
 /// Returns the parts of a module's path that name its repository.
-fn repository(module: &str) -> Vec<&str> {
+#[must_use]
+pub fn repository(module: &str) -> Vec<&str> {
     let has_owner = module.split('/').next().is_some_and(|host| FORGES.contains(&host));
     let parts = if has_owner { 3 } else { 2 };
     module.split('/').take(parts).collect()

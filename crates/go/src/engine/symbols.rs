@@ -5,6 +5,7 @@
 
 use super::memory::{half, words};
 use seaworthy_program::Frame;
+use seaworthy_program::go_names::without_package;
 use std::sync::OnceLock;
 
 const MAGIC: u32 = 0xffff_fff1;
@@ -251,18 +252,6 @@ impl Symbols {
             std::ffi::CStr::from_bytes_until_nul(self.data.get(usize::try_from(address).ok()?..)?).ok()?;
         Some(text.to_string_lossy().into_owned())
     }
-}
-
-/// Turns `example.com/a.(*List[go.shape.int]).Add` into `(*List).Add`.
-fn without_package(name: &str) -> String {
-    let mut depth = 0;
-    let is_outside_brackets = |letter: &char| {
-        depth += i32::from(*letter == '[') - i32::from(*letter == ']');
-        depth == 0 && *letter != ']'
-    };
-    let name: String = name.chars().filter(is_outside_brackets).collect();
-    let name = name.rsplit_once('/').map_or(&*name, |(_, rest)| rest);
-    name.split_once('.').map_or(name, |(_, rest)| rest).to_string()
 }
 
 /// Returns the name of a function without package and receiver. A closure has that of the function around it.

@@ -8,31 +8,11 @@ use super::{Build, Guest, Module, Package, diagnosis, is_own_or_raft};
 use crate::cache::Cache;
 use seaworthy_go_build::client;
 pub(crate) use seaworthy_go_build::with_progress;
+use seaworthy_program::go_names::{belongs_to, repository};
 use std::collections::BTreeSet;
 use std::path::Path;
 
-/// What the names of libraries for consensus and storage contain.
-const LIBRARIES: [&str; 6] = ["raft", "dragonboat", "bolt", "pebble", "badger", "leveldb"];
-
-/// The hosts on which a repository has an owner and a name.
-const FORGES: [&str; 5] = ["github.com", "gitlab.com", "bitbucket.org", "codeberg.org", "golang.org"];
-
 const SEE_SERVERS: &str = "see `seaworthy-go manual servers`";
-
-/// Returns the parts of a module's path that name its repository.
-fn repository(module: &str) -> Vec<&str> {
-    let has_owner = module.split('/').next().is_some_and(|host| FORGES.contains(&host));
-    let parts = if has_owner { 3 } else { 2 };
-    module.split('/').take(parts).collect()
-}
-
-/// Returns whether stacks and stalls show a module that the module `server` uses.
-fn belongs_to(server: &str, module: &str) -> bool {
-    let name = module.to_lowercase();
-    repository(module) == repository(server)
-        || LIBRARIES.iter().any(|word| name.contains(word))
-        || name.split(['/', '-']).any(|word| word == "wal")
-}
 
 /// Returns the user's modules, and those of the packages that are `chosen`.
 fn own_modules(packages: &[&Package], chosen: impl Fn(&Package) -> bool) -> Vec<String> {
