@@ -6,7 +6,7 @@
 
 use crate::names::Name;
 use crate::ownership::Owner;
-use crate::place::{Place, file_name};
+use crate::place::{self, file_name};
 use crate::tables::Tables;
 use iced_x86::{Decoder, DecoderOptions};
 use memchr::memmem;
@@ -69,7 +69,7 @@ impl Lines {
 
         for address in self.lines[index.ok()?].pieces.iter().copied().filter(|it| can_stop(tables, *it)) {
             // Several lines can claim one address. A stack shows only one of them.
-            let calls = Place::look_up(tables, address).calls;
+            let calls = place::calls(tables, address);
             let frames: Vec<Frame> = calls.into_iter().map(|call| call.frame).collect();
             let is_shown = frames.first().is_some_and(|it| it.file == file && it.line == number);
             if is_shown && copies.insert((tables.function(address).map(|it| it.start), frames)) {
@@ -127,7 +127,7 @@ pub(crate) fn function_starts(tables: &Tables, name: &str) -> Vec<u64> {
     }
 
     let is_shown = |address: &u64| {
-        let calls = Place::look_up(tables, *address).calls;
+        let calls = place::calls(tables, *address);
         calls.last().is_some_and(|call| call.owner != Owner::System && call.frame.is(name))
     };
     starts.into_iter().filter(|it| can_stop(tables, *it)).filter(is_shown).take(ADDRESSES_MAX).collect()

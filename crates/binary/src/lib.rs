@@ -9,7 +9,7 @@
 //! | `layout`, `file` | segments and sections |
 //! | `symbols`, `call_frames`, `dwarf`, `go` | one table each; `tables` has them all |
 //! | `names`, `ownership` | what a function is called, and whose code it is |
-//! | `place`, `rule` | what an address stands for, and the way to its caller |
+//! | `place`, `rule`, `inference` | what an address stands for, and the way to its caller |
 //! | `cpuid`, `breakpoints` | the instructions to patch |
 
 #![cfg(all(target_os = "linux", target_arch = "x86_64"))]
@@ -20,6 +20,7 @@ mod cpuid;
 mod dwarf;
 mod file;
 mod go;
+mod inference;
 mod layout;
 mod names;
 mod ownership;
@@ -63,7 +64,7 @@ pub struct Binary {
     cpuid_offsets: OnceLock<Vec<u64>>,
     own_lines: OnceLock<Lines>,
     lines_of_dependencies: OnceLock<Lines>,
-    places: Cache<u64, Place>,
+    places: Cache<(u64, bool), Place>,
     starts: Cache<String, Vec<u64>>,
 }
 
@@ -103,10 +104,17 @@ impl Binary {
         self.cpuid_offsets.get_or_init(|| cpuid::offsets(&self.tables.file, function))
     }
 
-    /// Returns what an address of code stands for.
+    /// Returns what an address of code stands for: the first byte of an instruction, or the last one of a call
+    /// that is [in progress](Cursor::is_in_call).
     #[must_use]
-    pub fn place(&self, address: u64) -> Arc<Place> {
-        self.places.get(address, || Place::look_up(&self.tables, address))
+    pub fn place(&self, address: u64, is_in_call: bool) -> Arc<Place> {
+        self.places.get((address, is_in_call), || Place::look_up(&self.tables, address, is_in_call))
+    }
+
+    /// Returns whether it lacks a symbol table. Otherwise only small pieces of its code have no name.
+    #[must_use]
+    pub fn is_stripped(&self) -> bool {
+        self.tables.symbols().is_stripped
     }
 
     fn own_lines(&self) -> &Lines {

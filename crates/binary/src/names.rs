@@ -34,7 +34,8 @@ impl Name {
 
         let parts: Vec<&str> = path.split("::").filter(|part| !part.is_empty()).collect();
         let path = if parts.is_empty() { symbol.into() } else { parts.join("::") };
-        Self { language, path: path.chars().take(LENGTH_MAX).collect() }
+        let path: String = path.chars().take(LENGTH_MAX).collect();
+        Self { language, path: path.trim_end_matches(':').into() }
     }
 
     /// Returns its crate or its outermost namespace.

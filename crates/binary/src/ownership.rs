@@ -95,7 +95,7 @@ const RUNTIMES: [&str; 31] = [
 const CPP_LIBRARIES: [&str; 6] = ["folly", "google", "grpc", "grpc_core", "leveldb", "rocksdb"];
 
 /// The functions of the C library that the linker puts before its others, and those that start Go's threads.
-const SYSTEM_FUNCTIONS: [&str; 4] = ["abort", "crosscall", "threadentry", "x_cgo_"];
+const SYSTEM_FUNCTIONS: [&str; 5] = ["abort", "crosscall", "libc_start", "threadentry", "x_cgo_"];
 
 /// The folders of other people's packages, each with the number of folders between it and a package.
 const PACKAGE_FOLDERS: [(&str, usize); 6] = [

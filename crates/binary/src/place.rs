@@ -1,6 +1,7 @@
 //! Says what an address of code stands for: its functions and lines, and the way to its caller.
 
 use crate::go::{GoCall, GoFunction};
+use crate::inference;
 use crate::names::Name;
 use crate::ownership::Owner;
 use crate::rule::Rule;
@@ -71,19 +72,35 @@ fn frame(function: String, path: &str, line: u32) -> Frame {
 }
 
 impl Place {
-    pub(crate) fn look_up(tables: &Tables, address: u64) -> Self {
-        let Some([_, next @ ..]) = tables.file.at(address) else {
-            return Self { calls: Vec::new(), rule: Rule::Outermost };
-        };
-        if next.starts_with(&SIGNAL_RETURN) {
+    /// Looks up an address. If it `is_in_call`, it is the last byte of its instruction, and else the first.
+    pub(crate) fn look_up(tables: &Tables, address: u64, is_in_call: bool) -> Self {
+        let next = address.saturating_add(is_in_call.into());
+        if tables.file.at(next).is_some_and(|code| code.starts_with(&SIGNAL_RETURN)) {
             return Self { calls: Vec::new(), rule: Rule::Signal };
         }
-        if let Some(function) = tables.go_function(address) {
-            return Self { calls: go_calls(tables, &function, address), rule: function.rule(address) };
-        }
+        Self { calls: calls(tables, address), rule: rule(tables, address, next) }
+    }
+}
 
-        let rule = tables.call_frames().and_then(|frames| frames.rule(&tables.file, address));
-        Self { calls: calls(tables, address), rule: rule.unwrap_or(Rule::FRAME_POINTER) }
+fn rule(tables: &Tables, address: u64, next: u64) -> Rule {
+    let file = &tables.file;
+    if let Some(function) = tables.go_function(address) {
+        return function.rule(address);
+    }
+
+    let from_table = tables.call_frames().and_then(|frames| frames.rule(file, address));
+    from_table
+        .or_else(|| inference::from_start(file, &tables.function(address)?, address))
+        .or_else(|| inference::up_to_return(file, next))
+        .unwrap_or(Rule::FRAME_POINTER)
+}
+
+/// Returns the functions at an address, innermost first.
+pub(crate) fn calls(tables: &Tables, address: u64) -> Vec<Call> {
+    match tables.go_function(address) {
+        Some(function) => go_calls(tables, &function, address),
+        None if tables.file.at(address).is_some() => other_calls(tables, address),
+        None => Vec::new(),
     }
 }
 
@@ -95,7 +112,7 @@ fn go_calls(tables: &Tables, function: &GoFunction<'_>, address: u64) -> Vec<Cal
     function.calls(address).into_iter().map(call).collect()
 }
 
-fn calls(tables: &Tables, address: u64) -> Vec<Call> {
+fn other_calls(tables: &Tables, address: u64) -> Vec<Call> {
     let symbol =
         tables.symbols().at(address).map(|symbol| String::from_utf8_lossy(symbol.name(&tables.file)));
     let mut lines = tables.debug_info().map(|info| info.calls(address)).unwrap_or_default();

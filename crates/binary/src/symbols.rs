@@ -20,16 +20,21 @@ impl Symbol {
 }
 
 /// The functions of a file, in the order of their addresses.
-pub(crate) struct Symbols(Vec<Symbol>);
+pub(crate) struct Symbols {
+    all: Vec<Symbol>,
+    /// Whether they are only those that it exports.
+    pub(crate) is_stripped: bool,
+}
 
 impl Symbols {
     pub(crate) fn read(file: &File) -> Self {
         let mut symbols = Self::table(file, elf::SHT_SYMTAB).unwrap_or_default();
-        if symbols.is_empty() {
+        let is_stripped = symbols.is_empty();
+        if is_stripped {
             symbols = Self::table(file, elf::SHT_DYNSYM).unwrap_or_default();
         }
         symbols.sort_by_key(|symbol| symbol.addresses.start);
-        Self(symbols)
+        Self { all: symbols, is_stripped }
     }
 
     fn table(file: &File, kind: elf::SectionType) -> Option<Vec<Symbol>> {
@@ -48,12 +53,12 @@ impl Symbols {
     }
 
     pub(crate) fn all(&self) -> &[Symbol] {
-        &self.0
+        &self.all
     }
 
     /// Returns the function that contains an address.
     pub(crate) fn at(&self, address: u64) -> Option<&Symbol> {
-        let count = self.0.partition_point(|symbol| symbol.addresses.start <= address);
-        self.0[..count].last().filter(|symbol| symbol.addresses.contains(&address))
+        let count = self.all.partition_point(|symbol| symbol.addresses.start <= address);
+        self.all[..count].last().filter(|symbol| symbol.addresses.contains(&address))
     }
 }

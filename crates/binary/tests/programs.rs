@@ -24,7 +24,7 @@ fn compile(command: &[&str], source: &str) -> Binary {
 /// Returns the calls at each address at which a line or a function begins.
 fn calls_at(binary: &Binary, name: &str) -> Vec<String> {
     let calls = |address: &u64| {
-        let place = binary.place(*address);
+        let place = binary.place(*address, false);
         assert!(matches!(place.rule, Rule::Frame { .. }), "{place:?}");
         let calls = place.calls.iter().map(|it| format!("{} {} {:?}", it.frame.function, it.frame, it.owner));
         calls.collect::<Vec<_>>().join(", ")
@@ -75,6 +75,20 @@ fn a_line_of_c_begins_once_wherever_it_is_inlined() {
         assert_eq!(calls_at(&binary, "store.c:6"), inlined);
         assert!(lines(&binary).iter().all(|line| line.starts_with("store.c:")) && binary.line_count() > 2);
         assert!(binary.starts("store.c:1").is_empty() && binary.starts("_start").is_empty());
+    }
+}
+
+#[test]
+fn without_a_table_the_instructions_give_the_same_rules() {
+    let with_table = compile(&["cc", "-O1", "-g"], "frames.c");
+    let calls = ["frames.c:11", "frames.c:18", "frames.c:24"].map(|line| with_table.starts(line)[0]);
+    let rules = |binary: &Binary| calls.map(|address| binary.place(address, false).rule);
+    assert!(matches!(rules(&with_table)[0], Rule::Frame { from_rbp: false, saved_rbp: Some(_), .. }));
+    assert_eq!(rules(&with_table)[2], Rule::FRAME_POINTER);
+
+    for symbols in ["-g0", "-s"] {
+        let without = compile(&["cc", "-O1", "-fno-asynchronous-unwind-tables", symbols], "frames.c");
+        assert_eq!(rules(&without), rules(&with_table), "{symbols}");
     }
 }
 
@@ -140,7 +154,7 @@ fn use_damaged(original: &Binary, rounds: u64, changes_max: u64) {
         for name in lines(&binary).iter().take(8).map(String::as_str).chain(["main", "other.c:1"]) {
             assert!(binary.starts(name).iter().all(|start| binary.layout().offset_of(*start).is_some()));
         }
-        let places = [0, main, main + 9, u64::MAX].map(|address| binary.place(address));
+        let places = [0, main, main + 9, u64::MAX].map(|address| binary.place(address, seed % 2 == 0));
         with_frames += u64::from(places[1].calls.iter().any(|call| call.owner == Owner::Program));
     }
     assert!(with_frames > rounds / 10, "{with_frames}");

@@ -93,6 +93,12 @@ fn without_debug_information_a_stack_has_functions_and_a_stall_can_name_one() {
 }
 
 #[test]
+fn a_stack_leads_through_functions_without_tables() {
+    let program = Program::compile("stalls", &["-static", "-g0", "-fno-asynchronous-unwind-tables"]);
+    assert_eq!(last_stack(&program, &["handle", "fault"]), ["give_up", "fault", "main"]);
+}
+
+#[test]
 fn a_stripped_program_has_sites_that_a_stall_can_name() {
     let program = Program::compile("stalls", &["-static", "-s"]);
     let before_write = |stall| PlannedStall { call: Some("write".into()), ..stall };

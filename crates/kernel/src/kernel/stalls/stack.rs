@@ -92,12 +92,12 @@ impl Walk {
         }
     }
 
-    /// Adds the functions at an address. Returns the way to their caller, if that is still of interest.
-    fn visit(&mut self, code: Code<'_>, address: u64) -> Option<Rule> {
-        let address = code.address_in_file(address)?;
-        let place = code.binary.place(address);
+    /// Adds the functions at a cursor. Returns the way to their caller, if that is still of interest.
+    fn visit(&mut self, code: Code<'_>, cursor: Cursor) -> Option<Rule> {
+        let address = code.address_in_file(cursor.address())?;
+        let place = code.binary.place(address, cursor.is_in_call);
         let most = code.owner();
-        if place.calls.is_empty() && place.rule != Rule::Signal {
+        if place.calls.is_empty() && place.rule != Rule::Signal && code.binary.is_stripped() {
             self.add(most.min(Owner::Dependency), || {
                 Frame::without_line(format!("{}+{address:#x}", code.name()))
             });
@@ -131,7 +131,7 @@ impl Stack {
         for _ in 0..DEPTH_MAX {
             let region = space.regions.at(cursor.address()).filter(|region| is_executable(region));
             let rule = match region.map(Code::of) {
-                Some(Some(code)) => walk.visit(code, cursor.address()),
+                Some(Some(code)) => walk.visit(code, cursor),
                 // The program has generated this code.
                 Some(None) => Some(Rule::FRAME_POINTER),
                 // It has called a pointer that leads nowhere.
