@@ -35,7 +35,7 @@ impl DebugInfo {
         Some(Self { context: Mutex::new(Context::from_arc_dwarf(sections.clone()).ok()?), sections })
     }
 
-    /// Returns the lines that an address is in, innermost first. Code that the compiler has made up has line 0.
+    /// Returns the lines that an address is in, innermost first. Generated code has line 0.
     pub(crate) fn calls(&self, address: u64) -> Vec<SourceCall> {
         let context = self.context.lock().unwrap_or_else(PoisonError::into_inner);
         let Ok(mut frames) = context.find_frames(address).skip_all_loads() else { return Vec::new() };

@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 /// The most instructions that we look at.
 const INSTRUCTIONS_MAX: usize = 2_000;
 
-/// What the instructions on a path have done. A position on the stack counts from the first `rsp` of the path.
+/// What the instructions on a path have done. A position counts from the first `rsp` of the path.
 #[derive(Clone, Copy, Default)]
 struct Effect {
     /// The position of `rsp`.

@@ -104,8 +104,8 @@ impl Binary {
         self.cpuid_offsets.get_or_init(|| cpuid::offsets(&self.tables.file, function))
     }
 
-    /// Returns what an address of code stands for: the first byte of an instruction, or the last one of a call
-    /// that is [in progress](Cursor::is_in_call).
+    /// Returns what an address of code stands for: the first byte of an instruction, or the last one of a
+    /// call that is [in progress](Cursor::is_in_call).
     #[must_use]
     pub fn place(&self, address: u64, is_in_call: bool) -> Arc<Place> {
         self.places.get((address, is_in_call), || Place::look_up(&self.tables, address, is_in_call))

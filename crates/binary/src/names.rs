@@ -1,4 +1,4 @@
-//! Turns the symbol of a function into the name that a user would write: its path, without types and closures.
+//! Turns the symbol of a function into its path, without types and closures, as a user would write it.
 
 use gimli::{DW_LANG_C_plus_plus, DW_LANG_Rust};
 

@@ -41,7 +41,7 @@ pub enum Rule {
 }
 
 impl Rule {
-    /// The guess for code that we cannot read: `rbp` points to the caller's, which lies below the return address.
+    /// The guess for code that we cannot read: `rbp` points to the caller's, next to the return address.
     pub const FRAME_POINTER: Self = Self::Frame { from_rbp: true, size: 16, saved_rbp: Some(-16) };
 
     /// Returns the caller. `word` reads the memory of the program.

@@ -7,7 +7,7 @@ use sim_core::Digest;
 /// One call on a stack. It prints as `raft.go:312`, or as its function if it has no line.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Frame {
-    /// The function without its package, such as `(*Raft).runLeader`, or a path such as `store::Store::apply`.
+    /// The function without its package, such as `(*Raft).runLeader`, or its path: `store::Store::apply`.
     pub function: String,
     /// The name of the file, without its directory. It is empty for a program without debug information.
     pub file: String,

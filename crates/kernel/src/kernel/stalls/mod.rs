@@ -1,9 +1,9 @@
 //! Stacks, and threads that stall.
 //!
-//! A thread can stall before and after a system call, and before a source line that has a breakpoint. Each time
-//! it gets there, it visits the [`Stalls`](seaworthy_program::Stalls) of its machine, which decide. A stall at
-//! a line can expose a data race, since threads otherwise switch only at calls. While no stall is to come, no
-//! stack is read and no breakpoint is set.
+//! A thread can stall before and after a system call, and before a source line that has a breakpoint. Each
+//! time it gets there, it visits the [`Stalls`](seaworthy_program::Stalls) of its machine, which decide. A
+//! stall at a line can expose a data race, since threads otherwise switch only at calls. While no stall is to
+//! come, no stack is read and no breakpoint is set.
 
 mod breakpoints;
 mod code;
@@ -166,7 +166,7 @@ impl Current<'_> {
 
     /// Sets the breakpoints at which the thread may stall.
     pub(super) fn before_compute(&mut self) -> Result<()> {
-        // After the handler of a signal, the thread comes to the line anew.
+        // After the handler of a signal, the thread comes to the line again.
         let thread = self.thread();
         thread.stall.visited.take_if(|address| *address != thread.context.registers.rip);
 

@@ -1,7 +1,7 @@
 //! Reads the stack of a thread.
 //!
-//! A stack shows the frames of the program's own code. If it has none, it shows those of dependencies, so that
-//! a thread of RocksDB or a task of openraft has a place too. A function in a stripped file counts as a
+//! A stack shows the frames of the program's own code. If it has none, it shows those of dependencies, so
+//! that a thread of RocksDB or a task of openraft has a place too. A function in a stripped file counts as a
 //! dependency, and is named by its address there, such as `store+0x1a2b`.
 
 use super::super::call::size;
