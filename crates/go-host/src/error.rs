@@ -29,20 +29,13 @@ pub enum ConnectError {
     InvalidDeclaration(String),
     /// It has the name of the built-in node.
     ReservedName,
-    /// The client of a server is invalid: it does this.
-    InvalidClient(String),
+    /// It is a server, or the client of one, and cannot be a node for this reason.
+    Server(ServerError),
 }
 
 impl From<ServerError> for ConnectError {
     fn from(error: ServerError) -> Self {
-        match error {
-            ServerError::ReservedName => Self::ReservedName,
-            ServerError::EmptySetting(name) => Self::EmptySetting(name),
-            ServerError::InvalidTiming => Self::InvalidTiming,
-            ServerError::InvalidDeclaration(reason) => Self::InvalidDeclaration(reason),
-            ServerError::ClientDied(death) => Self::Died(death),
-            ServerError::InvalidClient(does) => Self::InvalidClient(does),
-        }
+        Self::Server(error)
     }
 }
 
@@ -82,7 +75,7 @@ impl fmt::Display for ConnectError {
                 write!(f, "`Program.Lacks` has `{}`: expected commands or persistence", escaped(name))
             }
             Self::InvalidDeclaration(reason) => f.write_str(reason),
-            Self::InvalidClient(does) => write!(f, "the client {does}"),
+            Self::Server(error) => error.fmt(f),
             Self::ReservedName => write!(f, "the name `{BUILTIN}` belongs to Seaworthy's own node"),
         }
     }

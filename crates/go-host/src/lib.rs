@@ -15,7 +15,7 @@
 //! | module | job |
 //! |---|---|
 //! | `value.rs`, `frames/`, `description.rs` | the protocol, and what a library declares in it |
-//! | `program/` | what all three share: steps, stalls, deaths, and a machine of `seaworthy-linux` |
+//! | `program/` | what all three share: steps, stalls, deaths, and a `Machine` of `seaworthy-server` |
 //! | `library/`, `packet.rs` | a library node, and the calls between such nodes |
 //! | `inference/` | the records of a library node, from what it is seen to do |
 //! | `server/` | a server and a client: Go as an engine of `seaworthy-server` |

@@ -4,6 +4,7 @@ use crate::cluster::ThroughClients;
 use crate::engine::{ClientDescription, Engine, NoDescription, OnEngine};
 use crate::node::ServerNode;
 use crate::server::{ConnectedServer, Server};
+use core::fmt;
 use seaworthy_node::{
     BUILTIN, ClientOperation, Declaration, Difference, Implementation, Program, Recognition, ServerOffer,
 };
@@ -21,7 +22,7 @@ use std::sync::Arc;
 /// The most clients of a server. Each needs tens of megabytes.
 const CLIENTS_MAX: u16 = 32;
 
-/// Why a server cannot be a node. Its engine words that, with the names that its users know.
+/// Why a server cannot be a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ConnectError {
     /// It has the name of the built-in node.
@@ -37,6 +38,24 @@ pub enum ConnectError {
     /// Its client is invalid: it does this.
     InvalidClient(String),
 }
+
+impl fmt::Display for ConnectError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::ReservedName => write!(f, "the name `{BUILTIN}` belongs to Seaworthy's own node"),
+            Self::EmptySetting(name) => write!(f, "the setting `{}` has no values", escaped(name)),
+            Self::InvalidTiming => f.write_str("expected a `heartbeat` below the `election_timeout`"),
+            Self::InvalidDeclaration(reason) => f.write_str(reason),
+            Self::ClientDied(Death { message, stack, .. }) => {
+                let place = stack.first().map(|frame| format!(" at {frame}")).unwrap_or_default();
+                f.write_str(&escaped(&format!("the client ended before its start{place}: {message}")))
+            }
+            Self::InvalidClient(does) => write!(f, "the client {does}"),
+        }
+    }
+}
+
+impl core::error::Error for ConnectError {}
 
 impl From<NoDescription> for ConnectError {
     fn from(error: NoDescription) -> Self {

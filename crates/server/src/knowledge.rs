@@ -64,6 +64,8 @@ pub(crate) struct Knowledge {
     pub(crate) unconnected: BTreeSet<(ProcessId, u64)>,
 
     pub(crate) is_set_up: bool,
+    /// Whether the cluster has served its first write, or a call of a client.
+    pub(crate) has_served: bool,
     /// The number of writes that the operator has tried.
     pub(crate) probes: u64,
     /// The result of the operator's last task.

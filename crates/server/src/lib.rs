@@ -18,15 +18,16 @@
 //!
 //! # How an engine uses it
 //!
-//! It implements [`Engine`], and passes that to [`implementation`] with a [`Server`]. Each process of a node
-//! holds a [`ServerNode`], which says what to launch and which exits are no failure. Each process of a client
-//! holds a [`Caller`], passes its [`Task`]s to the user's client, and returns each [`ClientOutput`].
-//! Both get their files, sockets and clocks from `seaworthy-linux`, with [`MachineHost`] as its host.
+//! It implements [`Engine`], and passes that to [`implementation`] with a [`Server`].
+//! Each of its programs has a [`Machine`] for its files, sockets and clocks. A [`NodeProgram`] asks its
+//! [`ServerNode`] what to launch and which exits are no failure. A [`ClientProgram`] passes the [`Task`]s of its
+//! [`Caller`] to the user's client, and returns each [`ClientOutput`].
 //!
 //! | module | job |
 //! |---|---|
 //! | `server.rs`, `connect.rs` | what a server and its client declare, and whether that is valid |
-//! | `engine.rs`, `machine.rs` | the interface to an engine; the records of a simulated machine |
+//! | `engine.rs`, `process.rs` | the interface to an engine; the events of its programs |
+//! | `machine.rs` | the files, sockets, clocks and timer of a program |
 //! | `node.rs` | how a node starts and ends |
 //! | `task.rs`, `client/` | the operations of a client; which it does when, and their records |
 //! | `knowledge.rs` | what the clients of a run have learnt: members, leaders, keys and positions |
@@ -36,7 +37,8 @@
 //!
 //! Add it to `ClientOperation` in `seaworthy-node`, to [`Job`], and to `client/records.rs`. Then each engine
 //! encodes it: for Go, in `server/frames.rs` of `seaworthy-go-host`, and in `client.go` and `serve.go` of
-//! `go/client/`.
+//! `go/client/`; for Linux programs, in `protocol/` of `seaworthy-native`, and in the libraries of
+//! `templates/server/`.
 
 mod client;
 mod cluster;
@@ -45,13 +47,15 @@ mod engine;
 mod knowledge;
 mod machine;
 mod node;
+mod process;
 mod server;
 mod task;
 
 pub use client::Caller;
 pub use connect::{ConnectError, implementation};
 pub use engine::{ClientDescription, Engine, NoDescription};
-pub use machine::MachineHost;
+pub use machine::{Machine, MachineHost, stalls};
 pub use node::ServerNode;
+pub use process::{ClientProgram, NodeProgram, Program, client_process, node_process};
 pub use server::{Launch, Launcher, Placement, Server};
 pub use task::{ClientOutput, Job, Reply, Served, Task};

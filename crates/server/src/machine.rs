@@ -1,9 +1,23 @@
 //! Puts the machine of `seaworthy-linux` into a process of the runner, for any engine.
+//!
+//! A process has one timer, which is set for the earliest of all that its program waits for. Times are
+//! nanoseconds on the program's clock.
 
-use seaworthy_checker::record::ProgramNote;
-use seaworthy_linux::{FileRecord, Host, Notebook};
-use seaworthy_runner::adapter::AnyProcess;
-use seaworthy_runner::adapter::program::{Fx, page};
+use seaworthy_checker::record::timers::WAKE;
+use seaworthy_checker::record::{Note, ProgramNote};
+use seaworthy_linux::{Clock, FileRecord, Files, Host, Notebook, Sockets};
+use seaworthy_program::{Death, DeathKind, Stalls};
+use seaworthy_runner::adapter::program::{self, Fx, die, page};
+use seaworthy_runner::adapter::{AnyProcess, LOG};
+use sim_core::Span;
+
+/// The purpose of the draw for a step.
+const RANDOM: u32 = 19;
+
+/// The first wake-ups in a row without any output count as events, and then one in `IDLE_ONE_IN`. If all
+/// counted, a program that polls would reach the limit of a run, and get few runs in a shrink.
+const IDLE_COUNTED: u64 = 2;
+const IDLE_ONE_IN: u64 = 16;
 
 /// The [`Host`] of every program in a run. It turns what a machine reports into the records of its process.
 #[derive(Clone, Debug)]
@@ -24,4 +38,130 @@ impl Host for MachineHost {
     fn notebook<'a>(fx: Fx<'a, '_>) -> &'a mut Notebook {
         page(fx)
     }
+}
+
+/// The files, the sockets, the clocks and the timer of a running program. An engine can keep a `T` with each
+/// connection.
+#[derive(Clone, Debug)]
+pub struct Machine<T = ()> {
+    /// Its files.
+    pub files: Files<MachineHost>,
+    /// Its connections.
+    pub sockets: Sockets<MachineHost, T>,
+    clock: Clock,
+    /// The number of steps at the last reading of that clock.
+    steps: u64,
+    /// The number of its wake-ups since the program was last active.
+    idle_wake_ups: u64,
+    /// The time for which [`WAKE`] is set.
+    wake: Option<u64>,
+}
+
+impl<T> Machine<T> {
+    /// Mounts the disk and starts the clocks. Also returns whether the disk is new.
+    pub fn start(has_strict_files: bool, life: u32, fx: Fx<'_, '_>) -> (Self, bool) {
+        let (files, is_new_disk) = Files::mount(LOG, has_strict_files, fx);
+        let clock = Clock::start::<MachineHost>(life, fx);
+        let sockets = Sockets::default();
+        (Self { files, sockets, clock, steps: 0, idle_wake_ups: 0, wake: None }, is_new_disk)
+    }
+
+    /// Returns the time at which its clock was last read.
+    #[must_use]
+    pub const fn now(&self) -> u64 {
+        self.clock.now()
+    }
+
+    /// Returns what its wall clock adds to that, apart from the date.
+    #[must_use]
+    pub const fn wall_offset(&self) -> u64 {
+        self.clock.wall_offset()
+    }
+
+    /// Sets its clock from that of the process, and returns its time.
+    pub fn read_clock(&mut self, fx: Fx<'_, '_>) -> u64 {
+        let before = self.clock.now();
+        let now = self.clock.read(fx);
+        if now > before {
+            self.steps = 0;
+        }
+        now
+    }
+
+    /// Sets its clock ahead, without any time passing in the simulation.
+    pub const fn skip(&mut self, nanos: u64) {
+        self.clock.skip(nanos);
+        self.wake = None;
+    }
+
+    /// Draws the source of all randomness in the program's next step.
+    pub fn draw_step(&mut self, fx: Fx<'_, '_>) -> u64 {
+        // Keyed by the time, so that the program draws the same after an earlier event is removed.
+        let random = fx.draw(RANDOM, self.now() ^ self.steps.reverse_bits(), u64::MAX);
+        self.steps += 1;
+        random
+    }
+
+    /// Sets the timer of the process for a time, or cancels it.
+    pub fn set_wake(&mut self, next: Option<u64>, fx: Fx<'_, '_>) {
+        if next == self.wake {
+            return;
+        }
+
+        self.wake = next;
+        match next {
+            Some(next) => fx.set_timer(WAKE, Span::from_nanos(next.saturating_sub(self.now()).max(1))),
+            None => fx.cancel_timer(WAKE),
+        }
+    }
+
+    /// Notes that the timer of the process has fired.
+    pub const fn note_wake(&mut self) {
+        self.idle_wake_ups += 1;
+        self.wake = None;
+    }
+
+    /// Notes that the program has got or done something besides a wake-up.
+    pub const fn note_activity(&mut self) {
+        self.idle_wake_ups = 0;
+    }
+
+    /// Leaves most idle wake-ups out of the events of the run. Call it at the end of a wake-up.
+    pub const fn discount_idle_wake_up(&self, fx: Fx<'_, '_>) {
+        if self.idle_wake_ups > IDLE_COUNTED && !self.idle_wake_ups.is_multiple_of(IDLE_ONE_IN) {
+            fx.count_as_poll();
+        }
+    }
+
+    /// Returns whether its disk has given the program a reason to end in this way.
+    pub fn excuses(&self, death: &Death, fx: Fx<'_, '_>) -> bool {
+        let has_reason = fx.tree().is_damaged() || (self.files.excuses_exit() && death.kind.is_on_purpose());
+        has_reason && death.kind != DeathKind::Unsupported
+    }
+
+    /// Ends the process after the program has ended. That is a failure, unless its disk excuses it.
+    pub fn on_death(&self, death: Death, fx: Fx<'_, '_>) {
+        if !self.excuses(&death, fx) {
+            die(death, fx);
+        }
+        self.stop_after_disk_error(&death, fx);
+    }
+
+    /// Stops the process after an end of the program that its disk excuses.
+    pub fn stop_after_disk_error(&self, death: &Death, fx: Fx<'_, '_>) {
+        let why = if self.files.excuses_exit() { "an error of its disk" } else { "damage to its files" };
+        let what = format!("the program ended after {why}: {}", death.message);
+        fx.note(Note::StorageFailed { what: what.into() });
+        fx.keep_machine_running();
+        fx.stop();
+    }
+}
+
+/// Returns the stalls that are still to come in the current process.
+pub fn stalls<'a>(fx: Fx<'a, '_>) -> &'a mut Stalls {
+    let id = fx.id();
+    let true_time = fx.now().nanos();
+    let stalls = fx.notebook::<program::Notebook>().stalls(id);
+    stalls.set_time(true_time);
+    stalls
 }

@@ -4,9 +4,11 @@
 //! reaches no member. A node that may be no member may also panic: some servers do so when they are removed.
 
 use crate::knowledge::{Standing, knowledge};
+use crate::machine::MachineHost;
 use crate::server::{ConnectedServer, Launch, Placement};
 use core::fmt;
 use seaworthy_checker::record::ProgramNote;
+use seaworthy_linux::Files;
 use seaworthy_program::{Death, DeathKind};
 use seaworthy_runner::adapter::program::{Fx, Notebook, beyond_limit};
 use seaworthy_runner::internals::Choices;
@@ -33,7 +35,7 @@ impl fmt::Debug for ServerNode {
 impl ServerNode {
     /// The age by which Linux has stored a change, by default. Pages become due after 30 s, the flusher wakes
     /// every 5 s, and ext4 commits its journal every 5 s.
-    pub const WRITE_BACK: Span = Span::from_secs(40);
+    const WRITE_BACK: Span = Span::from_secs(40);
 
     pub(crate) const fn new(
         server: Arc<ConnectedServer>,
@@ -55,8 +57,12 @@ impl ServerNode {
         self.choices.nodes
     }
 
-    /// Returns what the program starts with. If the launcher fails, the run ends without a verdict.
+    /// Prepares the disk of a machine that has started, and returns what the program starts with. If the
+    /// launcher fails, the run ends without a verdict.
     pub fn launch(&self, is_new_disk: bool, fx: Fx<'_, '_>) -> Launch {
+        fx.write_back_after(Self::WRITE_BACK);
+        Files::<MachineHost>::report_crash(fx);
+
         let launch = (self.server.server.launch)(&self.placement(is_new_disk, fx));
         launch.unwrap_or_else(|why| beyond_limit(&why, fx))
     }
@@ -82,8 +88,13 @@ impl ServerNode {
         }
     }
 
+    /// Returns whether the cluster has served in this run, which shows that the server can run at all.
+    pub fn has_cluster_served(fx: Fx<'_, '_>) -> bool {
+        knowledge(fx).has_served
+    }
+
     /// Notes that the program gets SIGTERM.
-    pub const fn note_sigterm(&mut self) {
+    pub(crate) const fn note_sigterm(&mut self) {
         self.is_terminating = true;
     }
 

@@ -53,15 +53,11 @@ use seaworthy_kv::Machine;
 use seaworthy_program::{Death, Frame, Thread};
 use seaworthy_runner::adapter::program::{ForeignProcess, Fx, Notebook, die, invalid, page};
 use seaworthy_runner::adapter::{Acknowledgements, LOG, Message, Request, RunningNode};
+use seaworthy_server::Program;
 use sim_core::tcp::{Event, SocketId};
 use sim_core::{DiskError, DiskView, ProcessId, VirtualTime, WriteId};
 use std::collections::BTreeMap;
 use std::sync::Arc;
-
-/// The first wake-ups in a row without any output count as events, and then one in `IDLE_ONE_IN`. If all
-/// counted, a Raft that polls would reach the limit of a run, and get few runs in a shrink.
-const IDLE_COUNTED: u64 = 2;
-const IDLE_ONE_IN: u64 = 16;
 
 /// The longest election timeouts by which a `campaign` sets the program's clock ahead.
 const CAMPAIGN_TIMEOUTS: u64 = 3;
@@ -185,7 +181,7 @@ impl LibraryProcess {
 
     /// Runs the program until it waits, and sets the timer for its next deadline.
     fn run(&mut self, fx: Fx<'_, '_>) {
-        let now = self.program.read_clock(fx);
+        let now = self.program.machine.read_clock(fx);
         self.check_watches(now, fx);
         while let Some(number) = self.calls.expire(now) {
             ToProgram::Reply.write(&mut self.program.frames, [number.into(), false.into(), Value::Nil]);
@@ -204,7 +200,7 @@ impl LibraryProcess {
     }
 
     fn is_writing(&self) -> bool {
-        self.journal.is_writing() || self.program.files.is_syncing()
+        self.journal.is_writing() || self.program.machine.files.is_syncing()
     }
 
     /// Runs the program's clock ahead until it asks for votes. Does nothing if the node leads, is no voter,
@@ -213,7 +209,7 @@ impl LibraryProcess {
         self.is_to_campaign = self.is_writing();
         let before = self.campaigns;
         let longest = self.config.election_timeout_max().saturating_mul(CAMPAIGN_TIMEOUTS);
-        let end = self.program.read_clock(fx).saturating_add(longest);
+        let end = self.program.machine.read_clock(fx).saturating_add(longest);
 
         while self.campaigns == before && !known(fx).leads() && !fx.has_stopped() && !self.is_writing() {
             let Some(next) = self.program.timer().filter(|next| *next <= end) else { break };
@@ -275,7 +271,7 @@ impl Role for LibraryProcess {
     }
 
     fn on_death(&self, death: Death, fx: Fx<'_, '_>) {
-        self.program.on_death(death, fx);
+        self.program.machine.on_death(death, fx);
     }
 }
 
@@ -301,7 +297,7 @@ impl ForeignProcess for LibraryProcess {
     }
 
     fn on_socket(&mut self, socket: SocketId, event: &Event<Message>, fx: Fx<'_, '_>) {
-        if let Some((number, seen)) = self.program.sockets.on_event(socket, event) {
+        if let Some((number, seen)) = self.program.machine.sockets.on_event(socket, event) {
             self.observe_socket(number, socket.peer(), event, fx);
             self.program.add_socket_event(number, seen);
             self.run(fx);
@@ -309,13 +305,9 @@ impl ForeignProcess for LibraryProcess {
     }
 
     fn on_wake(&mut self, fx: Fx<'_, '_>) {
-        self.program.note_wake();
+        self.program.machine.note_wake();
         self.run(fx);
-
-        let idle = self.program.idle_wake_ups();
-        if idle > IDLE_COUNTED && !idle.is_multiple_of(IDLE_ONE_IN) {
-            fx.count_as_poll();
-        }
+        self.program.machine.discount_idle_wake_up(fx);
     }
 
     fn on_sync(&mut self, sync: WriteId, result: Result<(), DiskError>, fx: Fx<'_, '_>) -> bool {
@@ -350,7 +342,7 @@ impl RunningNode for LibraryProcess {
     }
 
     fn has_disk_error(&self) -> bool {
-        self.program.files.has_failed()
+        self.program.machine.files.has_failed()
     }
 
     fn watched_call(&self) -> Option<(&str, VirtualTime)> {

@@ -42,7 +42,7 @@ impl LibraryProcess {
         }
 
         let kind = self.observe_request(to, method, after, arguments, fx);
-        self.calls.begin(number, self.program.now().saturating_add(self.config.call_timeout()));
+        self.calls.begin(number, self.program.machine.now().saturating_add(self.config.call_timeout()));
         send(to, Packet { call: (self.life, number), kind, bytes: arguments.to_vec() }, fx);
     }
 
@@ -118,7 +118,7 @@ impl LibraryProcess {
 
     /// Returns the highest term of a leader whose request the program handles.
     pub(super) fn leader_term(&self) -> u64 {
-        let reported = self.program.sockets.all_data().flat_map(|calls| &calls.unanswered);
+        let reported = self.program.machine.sockets.all_data().flat_map(|calls| &calls.unanswered);
         let requests = self.calls.unanswered().chain(reported);
         let terms = requests.filter_map(|request| match request.facts() {
             MessageFacts::AppendEntries { term, .. } | MessageFacts::InstallSnapshot { term, .. } => {

@@ -8,6 +8,7 @@ use crate::frames::ToProgram;
 use seaworthy_checker::record::{MessageFacts, ProgramNote, Role};
 use seaworthy_checker::violation::{BrokenRule, Facts};
 use seaworthy_runner::adapter::program::Fx;
+use seaworthy_server::Program;
 use sim_core::{ProcessId, Span};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -12,6 +12,7 @@ use seaworthy_checker::record::{Hash64, Note, ReadKind, Refusal};
 use seaworthy_kv::{self as kv, Answer, Body};
 use seaworthy_runner::adapter::program::{self, Fx, Reader, answer_to, process, read_kind};
 use seaworthy_runner::adapter::{Answered, Change, Reading, Request};
+use seaworthy_server::Program;
 use sim_core::{ProcessId, Reply, VirtualTime};
 use std::collections::BTreeMap;
 
@@ -183,7 +184,7 @@ impl LibraryProcess {
     pub(super) fn serve_request(&mut self, request: Request, fx: Fx<'_, '_>) {
         match request {
             Request::EndStalls => {
-                let had_stalls = self.program.end_stalls();
+                let had_stalls = self.program.release_stalled_threads();
                 if had_stalls {
                     self.run(fx);
                 }

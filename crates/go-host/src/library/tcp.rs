@@ -37,7 +37,8 @@ impl LibraryProcess {
                 self.tag_next_write(number, id, kind, fx);
             }
             (SocketFrame::Reply { id, reply }, Some(caller)) => {
-                let request = self.program.sockets.data_mut(number).and_then(|calls| calls.answer(id));
+                let request =
+                    self.program.machine.sockets.data_mut(number).and_then(|calls| calls.answer(id));
                 let Some(request) = request else { invalid(REPLY_TO_NO_REQUEST, fx) };
                 let kind = self.observe_reply(caller, &request, !reply.is_empty(), reply, fx);
                 self.tag_next_write(number, id, kind, fx);
@@ -51,7 +52,7 @@ impl LibraryProcess {
             // The request may wait for this connection.
             SocketCall::Connect { server, .. } => !server.ip().is_loopback(),
             SocketCall::Send(_) if peer.is_some() => {
-                self.program.sockets.data_mut(number).is_some_and(|calls| calls.unsent.is_empty())
+                self.program.machine.sockets.data_mut(number).is_some_and(|calls| calls.unsent.is_empty())
             }
             _ => false,
         }
@@ -59,7 +60,7 @@ impl LibraryProcess {
 
     fn tag_next_write(&mut self, number: u64, id: u64, kind: PacketKind, fx: Fx<'_, '_>) {
         let packet = Packet { call: (self.life, id), kind, bytes: Vec::new() };
-        if let Some(calls) = self.program.sockets.data_mut(number) {
+        if let Some(calls) = self.program.machine.sockets.data_mut(number) {
             enqueue(&mut calls.unsent, Arc::new(packet), fx);
         }
     }
@@ -79,7 +80,7 @@ impl LibraryProcess {
         let packet = Packet::of(packet.clone());
         self.receive(peer, &packet);
         if let PacketKind::Request { method, .. } = packet.kind
-            && let Some(calls) = self.program.sockets.data_mut(number)
+            && let Some(calls) = self.program.machine.sockets.data_mut(number)
         {
             enqueue(&mut calls.unanswered, packet.clone(), fx);
             write_reported_request(number, packet.call.1, method, &mut self.program.frames);

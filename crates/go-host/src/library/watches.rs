@@ -6,6 +6,7 @@
 use super::LibraryProcess;
 use seaworthy_program::{Death, DeathKind, Frame};
 use seaworthy_runner::adapter::program::{Fx, beyond_limit, die};
+use seaworthy_server::Program;
 use sim_core::{Span, VirtualTime};
 
 /// The most calls at a time.
@@ -39,7 +40,7 @@ impl LibraryProcess {
             self.watches.push(Watch {
                 number,
                 name,
-                at: self.program.files.at.take(),
+                at: self.program.machine.files.at.take(),
                 began: fx.now(),
                 limit,
                 taken: 0,

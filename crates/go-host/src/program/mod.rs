@@ -13,38 +13,27 @@ mod variants;
 pub(crate) use steps::{Role, run_steps};
 pub(crate) use variants::variant;
 
-use crate::frames::{ToProgram, file_answer};
+use crate::frames::{ToProgram, file_answer, write_socket_event};
 use core::fmt;
-use seaworthy_checker::record::timers::WAKE;
 use seaworthy_checker::record::{Note, ProgramNote, Site};
-use seaworthy_linux::{Clock, FileCall, Handle, Sockets};
-use seaworthy_program::{Death, DeathKind, Instance, StallKind, Thread};
-use seaworthy_runner::adapter::LOG;
-use seaworthy_runner::adapter::program::{Fx, Notebook, die};
-use seaworthy_server::MachineHost;
-use sim_core::{DiskError, Span, WriteId};
+use seaworthy_linux::{FileCall, FileResult, Handle, SocketEvent};
+use seaworthy_program::{Instance, StallKind, Thread};
+use seaworthy_runner::adapter::program::{Fx, Notebook};
+use seaworthy_server::{Machine, MachineHost, Program};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use tcp::ReportedCalls;
 
 pub(crate) type Files = seaworthy_linux::Files<MachineHost>;
 
-/// An instance of a program, with its clocks, its stalled threads, its files and its sockets.
+/// An instance of a program, with its machine and its stalled threads.
 #[derive(Clone, Debug)]
 pub(crate) struct RunningProgram {
     instance: CloneableInstance,
     /// The frames for its next step.
     pub(crate) frames: Vec<u8>,
-    pub(crate) files: Files,
-    pub(crate) sockets: Sockets<MachineHost, ReportedCalls>,
-    clock: Clock,
-    /// The number of steps at the last reading of that clock.
-    steps: u64,
-    /// The number of its wake-ups since a step had frames or outputs.
-    idle_wake_ups: u64,
+    pub(crate) machine: Machine<ReportedCalls>,
     /// The program's next timer.
     timer: Option<u64>,
-    /// The time for which [`WAKE`] is set.
-    wake: Option<u64>,
     stalled: Vec<StalledThread>,
 }
 
@@ -85,25 +74,9 @@ impl RunningProgram {
         life: u32,
         fx: Fx<'_, '_>,
     ) -> (Self, bool) {
-        let (files, is_new_disk) = Files::mount(LOG, has_strict_files, fx);
-        let program = Self {
-            instance: CloneableInstance(Mutex::new(instance)),
-            frames: Vec::new(),
-            files,
-            sockets: Sockets::default(),
-            clock: Clock::start::<MachineHost>(life, fx),
-            steps: 0,
-            idle_wake_ups: 0,
-            timer: None,
-            wake: None,
-            stalled: Vec::new(),
-        };
-        (program, is_new_disk)
-    }
-
-    /// Returns the time at which its clock was last read.
-    pub(crate) const fn now(&self) -> u64 {
-        self.clock.now()
+        let (machine, is_new_disk) = Machine::start(has_strict_files, life, fx);
+        let instance = CloneableInstance(Mutex::new(instance));
+        (Self { instance, frames: Vec::new(), machine, timer: None, stalled: Vec::new() }, is_new_disk)
     }
 
     /// Returns the time of the program's own next timer.
@@ -111,50 +84,20 @@ impl RunningProgram {
         self.timer
     }
 
-    /// Sets the program's clock from that of the process, and returns its time.
-    pub(crate) fn read_clock(&mut self, fx: Fx<'_, '_>) -> u64 {
-        let before = self.clock.now();
-        let now = self.clock.read(fx);
-        if now > before {
-            self.steps = 0;
-        }
-        now
-    }
-
     /// Sets the program's clock ahead to `time`, and at least by 1 ns. No stall gets shorter by that.
     pub(crate) fn skip_to(&mut self, time: u64) {
-        let skipped = time.saturating_sub(self.now()).max(1);
-        self.clock.skip(skipped);
+        let skipped = time.saturating_sub(self.machine.now()).max(1);
+        self.machine.skip(skipped);
         for thread in &mut self.stalled {
             thread.until += skipped;
         }
-        self.wake = None;
     }
 
     /// Sets the timer of the process for the program's next deadline, or for that of its role.
     pub(crate) fn set_wake(&mut self, of_role: Option<u64>, fx: Fx<'_, '_>) {
         let stalls = self.stalled.iter().map(|thread| thread.until);
         let next = stalls.chain(self.timer).chain(of_role).min();
-        if next == self.wake {
-            return;
-        }
-
-        self.wake = next;
-        match next {
-            Some(next) => fx.set_timer(WAKE, Span::from_nanos(next.saturating_sub(self.now()).max(1))),
-            None => fx.cancel_timer(WAKE),
-        }
-    }
-
-    /// Notes that the timer of the process has fired.
-    pub(crate) const fn note_wake(&mut self) {
-        self.idle_wake_ups += 1;
-        self.wake = None;
-    }
-
-    /// Returns the number of its wake-ups since a step had frames or outputs.
-    pub(crate) const fn idle_wake_ups(&self) -> u64 {
-        self.idle_wake_ups
+        self.machine.set_wake(next, fx);
     }
 
     /// Answers the call with this number in the next step.
@@ -171,16 +114,9 @@ impl RunningProgram {
         epoch: u64,
         fx: Fx<'_, '_>,
     ) {
-        if let Some(result) = self.files.call(number, handle, call, epoch, fx) {
-            self.done(number, &file_answer(result));
+        if let Some(result) = self.machine.files.call(number, handle, call, epoch, fx) {
+            self.add_file_result(number, result);
         }
-    }
-
-    /// Answers the call that waits for a sync. Returns false if the sync is not that of a file.
-    pub(crate) fn end_sync(&mut self, sync: WriteId, result: Result<(), DiskError>, fx: Fx<'_, '_>) -> bool {
-        let Some((waiter, result)) = self.files.end_sync(sync, result, fx) else { return false };
-        self.done(waiter, &file_answer(result));
-        true
     }
 
     pub(crate) const fn has_stalled_threads(&self) -> bool {
@@ -188,21 +124,40 @@ impl RunningProgram {
     }
 
     /// Lets all stalled threads go on in the next step. Returns whether there are any.
-    pub(crate) fn end_stalls(&mut self) -> bool {
+    pub(crate) fn release_stalled_threads(&mut self) -> bool {
         for thread in &mut self.stalled {
             thread.until = 0;
             thread.kind = StallKind::Plain;
         }
         self.has_stalled_threads()
     }
+}
 
-    /// Returns what the program's threads do.
-    pub(crate) fn threads(&self) -> Vec<Thread> {
+impl Program for RunningProgram {
+    type SocketData = ReportedCalls;
+
+    fn machine(&self) -> &Machine<ReportedCalls> {
+        &self.machine
+    }
+
+    fn machine_mut(&mut self) -> &mut Machine<ReportedCalls> {
+        &mut self.machine
+    }
+
+    fn add_socket_event(&mut self, number: u64, event: SocketEvent<'_>) {
+        write_socket_event(number, event, &mut self.frames);
+    }
+
+    fn add_file_result(&mut self, waiter: u64, result: FileResult) {
+        self.done(waiter, &file_answer(result));
+    }
+
+    fn threads(&self) -> Vec<Thread> {
         self.instance.get().threads()
     }
 
-    /// Records the threads of a run that is stuck. If the engine has slowed one, the run gets no verdict.
-    pub(crate) fn show_threads(&self, fx: Fx<'_, '_>) {
+    /// If the engine has slowed a thread, the run gets no verdict.
+    fn show_threads(&self, fx: Fx<'_, '_>) {
         let threads = self.threads();
         if self.instance.get().is_slowed() {
             let looping = threads.iter().filter(|thread| thread.waits_in == "for");
@@ -216,20 +171,5 @@ impl RunningProgram {
             fx.notebook::<Notebook>().unsupported.get_or_insert((id, what));
         }
         fx.note(Note::from(ProgramNote::Threads(threads)));
-    }
-
-    /// Ends the process after the program has ended. That is a failure, unless its disk excuses it.
-    pub(crate) fn on_death(&self, death: Death, fx: Fx<'_, '_>) {
-        let has_disk_error = self.files.excuses_exit();
-        let is_excused = fx.tree().is_damaged() || (has_disk_error && death.kind.is_on_purpose());
-        if death.kind == DeathKind::Unsupported || !is_excused {
-            die(death, fx);
-        }
-
-        let why = if has_disk_error { "an error of its disk" } else { "damage to its files" };
-        let what = format!("the program ended after {why}: {}", death.message);
-        fx.note(Note::StorageFailed { what: what.into() });
-        fx.keep_machine_running();
-        fx.stop();
     }
 }

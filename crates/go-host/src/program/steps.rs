@@ -4,10 +4,8 @@ use super::{RunningProgram, StalledThread};
 use crate::frames::ToProgram;
 use seaworthy_checker::record::ProgramNote;
 use seaworthy_program::{Death, DeathKind, Frame, Input, Output, StallKind};
-use seaworthy_runner::adapter::program::{Fx, Notebook, die};
-
-/// The purpose of the draw of [`Input::random`].
-const RANDOM: u32 = 19;
+use seaworthy_runner::adapter::program::{Fx, die};
+use seaworthy_server::stalls;
 
 /// The most steps per event. The simulator answers some frames at once, so a program could ask for ever.
 const STEPS_MAX: u32 = 100_000;
@@ -44,7 +42,7 @@ pub(crate) fn run_steps(role: &mut dyn Role, fx: Fx<'_, '_>) -> bool {
         }
     }
 
-    let stack = Vec::from_iter(role.program().files.at.take());
+    let stack = Vec::from_iter(role.program().machine.files.at.take());
     let message = format!("the program makes {STEPS_MAX} calls at once, and may be in an endless loop");
     die(Death { kind: DeathKind::Unsupported, message, stack }, fx)
 }
@@ -58,12 +56,12 @@ fn step(role: &mut dyn Role, fx: Fx<'_, '_>) {
             // It has crashed at a write.
             _ if fx.has_stopped() => return,
             Output::Frame(frame) => role.on_frame(&frame, fx),
-            Output::At(frame) => role.program().files.at = frame,
+            Output::At(frame) => role.program().machine.files.at = frame,
             Output::Origin(frames) => role.on_origin(frames),
             Output::Line(line) => fx.note(ProgramNote::Printed(line.into()).into()),
             Output::Stalled { id, stall } => {
                 let program = role.program();
-                let until = program.now().saturating_add(stall.span.nanos());
+                let until = program.machine.now().saturating_add(stall.span.nanos());
                 program.stalled.push(StalledThread { id, until, site: stall.site.clone(), kind: stall.kind });
                 fx.note(ProgramNote::Stalled(stall).into());
             }
@@ -80,7 +78,7 @@ fn step(role: &mut dyn Role, fx: Fx<'_, '_>) {
 impl RunningProgram {
     /// Lets the threads go on whose stalls are over. Returns false if one of those ends in a kill.
     fn continue_threads(&mut self, fx: Fx<'_, '_>) -> bool {
-        let now = self.now();
+        let now = self.machine.now();
         for thread in self.stalled.extract_if(.., |thread| thread.until <= now) {
             if thread.kind == StallKind::Kill {
                 fx.keep_machine_running();
@@ -95,20 +93,12 @@ impl RunningProgram {
 
     /// Gives the instance its frames for one step. Returns its next timer.
     fn step(&mut self, outputs: &mut Vec<Output>, fx: Fx<'_, '_>) -> Result<Option<u64>, Death> {
-        // Keyed by the time, so that the program draws the same after an earlier event is removed.
-        let random = fx.draw(RANDOM, self.now() ^ self.steps.reverse_bits(), u64::MAX);
-        self.steps += 1;
-
-        let id = fx.id();
-        let true_time = fx.now().nanos();
-        let stalls = fx.notebook::<Notebook>().stalls(id);
-        stalls.set_time(true_time);
-
-        let input =
-            Input { now: self.now(), wall_offset: self.clock.wall_offset(), random, frames: &self.frames };
-        let result = self.instance.get().step(input, stalls, outputs);
+        let random = self.machine.draw_step(fx);
+        let wall_offset = self.machine.wall_offset();
+        let input = Input { now: self.machine.now(), wall_offset, random, frames: &self.frames };
+        let result = self.instance.get().step(input, stalls(fx), outputs);
         if !self.frames.is_empty() || !outputs.is_empty() {
-            self.idle_wake_ups = 0;
+            self.machine.note_activity();
         }
         self.frames.clear();
         result

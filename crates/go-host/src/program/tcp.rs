@@ -4,11 +4,11 @@
 //! bytes, and travels as the tag of that write.
 
 use super::RunningProgram;
-use crate::frames::write_socket_event;
 use crate::packet::Packet;
 use seaworthy_linux::{Errno, SocketCall, SocketEvent};
 use seaworthy_runner::adapter::Message;
 use seaworthy_runner::adapter::program::Fx;
+use seaworthy_server::Program;
 use sim_core::ProcessId;
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -35,7 +35,7 @@ impl RunningProgram {
     pub(crate) fn call_socket(&mut self, number: u64, call: SocketCall<'_>, fx: Fx<'_, '_>) {
         let result = match call {
             SocketCall::Send(bytes) => self.send(number, bytes, fx),
-            call => self.sockets.call(number, call, fx).map(drop),
+            call => self.machine.sockets.call(number, call, fx).map(drop),
         };
 
         // The program waits for no answer. It may still name a socket that it has failed to connect.
@@ -49,23 +49,18 @@ impl RunningProgram {
         // Each call in a write needs a message, and where it begins is unknown. So all but the last get one
         // byte.
         while !bytes.is_empty()
-            && let Some(calls) = self.sockets.data_mut(number)
+            && let Some(calls) = self.machine.sockets.data_mut(number)
             && let Some(packet) = calls.unsent.pop_front()
         {
             let (part, rest) = bytes.split_at(if calls.unsent.is_empty() { bytes.len() } else { 1 });
-            self.sockets.send(number, part, Some(Message::Program(packet)), fx)?;
+            self.machine.sockets.send(number, part, Some(Message::Program(packet)), fx)?;
             bytes = rest;
         }
-        self.sockets.call(number, SocketCall::Send(bytes), fx).map(drop)
+        self.machine.sockets.call(number, SocketCall::Send(bytes), fx).map(drop)
     }
 
     /// Returns the process at the other end of a socket, unless that is the program's own.
     pub(crate) fn remote_peer(&self, number: u64, fx: Fx<'_, '_>) -> Option<ProcessId> {
-        self.sockets.peer(number).filter(|peer| *peer != fx.id())
-    }
-
-    /// Passes on an event of the socket with this number in the next step.
-    pub(crate) fn add_socket_event(&mut self, number: u64, event: SocketEvent<'_>) {
-        write_socket_event(number, event, &mut self.frames);
+        self.machine.sockets.peer(number).filter(|peer| *peer != fx.id())
     }
 }

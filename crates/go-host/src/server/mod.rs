@@ -12,12 +12,12 @@ use crate::error::ConnectError;
 use crate::frames::{FromProgram, REPLY_TO_NO_REQUEST, SocketFrame, UNREADABLE_CALL};
 use crate::program::RunningProgram;
 use crate::value::Value;
-use client::ClientProcess;
-use node::ServerProcess;
 use seaworthy_node::Implementation;
 use seaworthy_program::{Death, Module};
 use seaworthy_runner::adapter::program::{ForeignProcess, Fx, invalid_action};
-use seaworthy_server::{Caller, ClientDescription, Engine, NoDescription, Server, ServerNode};
+use seaworthy_server::{
+    Caller, ClientDescription, Engine, NoDescription, Server, ServerNode, client_process, node_process,
+};
 use std::sync::Arc;
 
 /// The epoch of every sync. No record shows the term of a server.
@@ -48,11 +48,13 @@ impl Engine for GoEngine {
     }
 
     fn start_node(&self, node: ServerNode, life: u32, fx: Fx<'_, '_>) -> Box<dyn ForeignProcess> {
-        Box::new(ServerProcess::boot(&*self.main, node, life, fx))
+        let program = node::start(&*self.main, &node, life, fx);
+        node_process(program, node, fx)
     }
 
     fn start_client(&self, caller: Caller, life: u32, fx: Fx<'_, '_>) -> Box<dyn ForeignProcess> {
-        Box::new(ClientProcess::boot(&*self.client, caller, life, fx))
+        let program = client::start(&*self.client, &caller, life, fx);
+        client_process(program, caller, fx)
     }
 }
 

@@ -318,6 +318,7 @@ impl Caller {
                 return;
             }
         }
+        knowledge(fx).has_served |= reply.error().is_none();
         knowledge(fx).count(&job, reply.error());
     }
 

@@ -57,7 +57,10 @@ fn await_first_write(
     let within = patience(driver, server);
     let mut service = Service::new(driver, server, nodes, within);
     match service.await_write().and_then(|probe| service.await_nodes(&probe)) {
-        Ok(()) => driver.annotate(MarkKind::Check, "waited until the cluster serves"),
+        Ok(()) => {
+            knowledge(driver).has_served = true;
+            driver.annotate(MarkKind::Check, "waited until the cluster serves");
+        }
         Err(Outage::Halted(halt)) => return Err(halt),
         Err(Outage::Unserved { node, error }) if must_serve => {
             return Err(driver.failed_at("", node, Facts::NoFirstWrite { within, error }));

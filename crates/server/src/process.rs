@@ -1,0 +1,255 @@
+//! The processes of nodes and clients: what each event of the simulator means for a program of any engine.
+//!
+//! A program is told of an event, and then runs until it waits. For example, the end of a sync becomes the
+//! result of the call that waits for it, and in the run after that the program answers its client.
+
+use crate::client::Caller;
+use crate::machine::Machine;
+use crate::node::ServerNode;
+use core::fmt::Debug;
+use seaworthy_checker::record::ProgramNote;
+use seaworthy_linux::{FileResult, SocketEvent};
+use seaworthy_program::Thread;
+use seaworthy_runner::adapter::program::{ClientStatus, ForeignProcess, Fx};
+use seaworthy_runner::adapter::{Message, Request, RunningNode};
+use sim_core::tcp::{Event, SocketId};
+use sim_core::{DiskError, ProcessId, WriteId};
+
+/// A running program of an engine. Its clone continues exactly like it.
+pub trait Program: Clone + Debug + Send + Sync + 'static {
+    /// What the engine keeps with each connection.
+    type SocketData: Default;
+
+    /// Returns its machine.
+    fn machine(&self) -> &Machine<Self::SocketData>;
+
+    /// Returns its machine to change it.
+    fn machine_mut(&mut self) -> &mut Machine<Self::SocketData>;
+
+    /// Returns whether a clone can be made now.
+    fn can_copy(&self) -> bool {
+        true
+    }
+
+    /// Returns what its threads do.
+    fn threads(&self) -> Vec<Thread>;
+
+    /// Passes on an event of the socket with this number in the next run.
+    fn add_socket_event(&mut self, number: u64, event: SocketEvent<'_>);
+
+    /// Passes on the result of a call that has waited for a sync in the next run.
+    fn add_file_result(&mut self, waiter: u64, result: FileResult);
+
+    /// Passes on a message that has not come over TCP in the next run. Returns false if it is not for programs.
+    fn add_message(&mut self, _: &Message) -> bool {
+        false
+    }
+
+    /// Acts at the end of each wake-up.
+    fn end_wake_up(&self, _: Fx<'_, '_>) {}
+
+    /// Records the threads of a run that is stuck.
+    fn show_threads(&self, fx: Fx<'_, '_>) {
+        fx.note(ProgramNote::Threads(self.threads()).into());
+    }
+
+    /// Takes an event of a socket. Returns false if the program has closed that socket.
+    fn take_socket_event(&mut self, socket: SocketId, event: &Event<Message>) -> bool {
+        let Some((number, seen)) = self.machine_mut().sockets.on_event(socket, event) else { return false };
+        self.add_socket_event(number, seen);
+        true
+    }
+
+    /// Answers the call that waits for a sync. Returns false if the sync is not that of a file.
+    fn end_sync(&mut self, sync: WriteId, result: Result<(), DiskError>, fx: Fx<'_, '_>) -> bool {
+        let Some((waiter, result)) = self.machine_mut().files.end_sync(sync, result, fx) else {
+            return false;
+        };
+        self.add_file_result(waiter, result);
+        true
+    }
+}
+
+/// The program of a node.
+pub trait NodeProgram: Program {
+    /// Runs it until it waits, and sets the timer of the process. The clock is up to date.
+    fn run_node(&mut self, node: &ServerNode, fx: Fx<'_, '_>);
+
+    /// Gives it SIGTERM in the next run.
+    fn terminate(&mut self);
+
+    /// Lets all stalled threads go on in the next run. Returns whether there are any.
+    fn end_stalls(&mut self) -> bool;
+}
+
+/// The program of a client.
+pub trait ClientProgram: Program {
+    /// Runs it with the tasks of its caller until it waits, and sets the timer of the process. The clock is up
+    /// to date.
+    fn run_client(&mut self, caller: &mut Caller, fx: Fx<'_, '_>);
+}
+
+/// Runs the program of a node for the first time, and returns its process.
+pub fn node_process(program: impl NodeProgram, node: ServerNode, fx: Fx<'_, '_>) -> Box<dyn ForeignProcess> {
+    let mut process = NodeProcess { program, node };
+    process.run(fx);
+    Box::new(process)
+}
+
+/// Runs the program of a client for the first time, and returns its process.
+pub fn client_process(
+    program: impl ClientProgram,
+    caller: Caller,
+    fx: Fx<'_, '_>,
+) -> Box<dyn ForeignProcess> {
+    let mut process = ClientProcess { program, caller };
+    process.run(fx);
+    Box::new(process)
+}
+
+#[derive(Clone, Debug)]
+struct NodeProcess<P> {
+    program: P,
+    node: ServerNode,
+}
+
+impl<P: NodeProgram> NodeProcess<P> {
+    fn run(&mut self, fx: Fx<'_, '_>) {
+        self.program.machine_mut().read_clock(fx);
+        self.program.run_node(&self.node, fx);
+    }
+}
+
+impl<P: NodeProgram> ForeignProcess for NodeProcess<P> {
+    fn copy(&self) -> Box<dyn ForeignProcess> {
+        Box::new(self.clone())
+    }
+
+    fn can_copy(&self) -> bool {
+        self.program.can_copy()
+    }
+
+    fn node(&self) -> Option<&dyn RunningNode> {
+        Some(self)
+    }
+
+    fn threads(&self) -> Vec<Thread> {
+        self.program.threads()
+    }
+
+    fn on_message(&mut self, _: ProcessId, message: Message, fx: Fx<'_, '_>) {
+        if self.program.add_message(&message) {
+            self.run(fx);
+        }
+    }
+
+    fn on_socket(&mut self, socket: SocketId, event: &Event<Message>, fx: Fx<'_, '_>) {
+        if self.program.take_socket_event(socket, event) {
+            self.run(fx);
+        }
+    }
+
+    fn on_wake(&mut self, fx: Fx<'_, '_>) {
+        self.program.machine_mut().note_wake();
+        self.run(fx);
+        self.program.end_wake_up(fx);
+    }
+
+    fn on_sync(&mut self, sync: WriteId, result: Result<(), DiskError>, fx: Fx<'_, '_>) -> bool {
+        let is_handled = self.program.end_sync(sync, result, fx) || result.is_ok();
+        if is_handled {
+            self.run(fx);
+        }
+        is_handled
+    }
+
+    fn on_request(&mut self, request: Request, fx: Fx<'_, '_>) {
+        match request {
+            Request::EndStalls => {
+                let had_stalls = self.program.end_stalls();
+                if had_stalls {
+                    self.run(fx);
+                }
+            }
+            Request::ShowThreads => self.program.show_threads(fx),
+            Request::Terminate => {
+                self.node.note_sigterm();
+                self.program.terminate();
+                self.run(fx);
+            }
+            // A server takes all other requests from its clients. Its clock still sees the time.
+            _ => {
+                self.program.machine_mut().read_clock(fx);
+            }
+        }
+    }
+}
+
+impl<P: NodeProgram> RunningNode for NodeProcess<P> {
+    fn has_disk_error(&self) -> bool {
+        self.program.machine().files.has_failed()
+    }
+}
+
+#[derive(Clone, Debug)]
+struct ClientProcess<P> {
+    program: P,
+    caller: Caller,
+}
+
+impl<P: ClientProgram> ClientProcess<P> {
+    fn run(&mut self, fx: Fx<'_, '_>) {
+        self.program.machine_mut().read_clock(fx);
+        self.program.run_client(&mut self.caller, fx);
+    }
+}
+
+impl<P: ClientProgram> ForeignProcess for ClientProcess<P> {
+    fn copy(&self) -> Box<dyn ForeignProcess> {
+        Box::new(self.clone())
+    }
+
+    fn can_copy(&self) -> bool {
+        self.program.can_copy()
+    }
+
+    fn client_status(&self) -> Option<ClientStatus> {
+        Some(self.caller.status())
+    }
+
+    fn threads(&self) -> Vec<Thread> {
+        self.program.threads()
+    }
+
+    fn on_message(&mut self, _: ProcessId, message: Message, fx: Fx<'_, '_>) {
+        if self.program.add_message(&message) {
+            self.run(fx);
+        }
+    }
+
+    fn on_socket(&mut self, socket: SocketId, event: &Event<Message>, fx: Fx<'_, '_>) {
+        if self.program.take_socket_event(socket, event) {
+            self.run(fx);
+        }
+    }
+
+    fn on_wake(&mut self, fx: Fx<'_, '_>) {
+        self.program.machine_mut().note_wake();
+        self.run(fx);
+        self.program.end_wake_up(fx);
+    }
+
+    fn on_sync(&mut self, sync: WriteId, result: Result<(), DiskError>, fx: Fx<'_, '_>) -> bool {
+        let is_handled = self.program.end_sync(sync, result, fx) || result.is_ok();
+        if is_handled {
+            self.run(fx);
+        }
+        is_handled
+    }
+
+    fn on_request(&mut self, request: Request, fx: Fx<'_, '_>) {
+        let now = self.program.machine_mut().read_clock(fx);
+        self.caller.on_request(request, now, fx);
+        self.run(fx);
+    }
+}
