@@ -75,6 +75,7 @@ pub struct Kernel {
     breakpoints: AllBreakpoints,
     /// How the machine has ended.
     death: Option<Death>,
+    exit_status: Option<u8>,
 }
 
 impl Kernel {
@@ -102,6 +103,7 @@ impl Kernel {
             files: Files::default(),
             breakpoints: AllBreakpoints::default(),
             death: None,
+            exit_status: None,
         };
 
         let started = kernel.current(TaskId::FIRST, world).start_first_program();
@@ -117,6 +119,12 @@ impl Kernel {
     #[must_use]
     pub fn can_copy(&self) -> bool {
         self.spaces.can_copy()
+    }
+
+    /// Returns the status of the first program, if the machine has ended because that has exited.
+    #[must_use]
+    pub const fn exit_status(&self) -> Option<u8> {
+        self.exit_status
     }
 
     fn current<'a>(&'a mut self, thread: TaskId, world: &'a mut dyn World) -> Current<'a> {

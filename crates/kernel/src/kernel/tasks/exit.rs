@@ -59,6 +59,9 @@ impl Current<'_> {
     pub(in super::super) fn end_process(&mut self, end: End) -> Incomplete {
         let id = self.process;
         if id == TaskId::FIRST {
+            if let (End::Exited(status), None) = (end, &self.kernel.death) {
+                self.kernel.exit_status = Some(status);
+            }
             let (kind, message) = end.death();
             self.die(kind, message);
         }
