@@ -29,7 +29,13 @@ const TEMPLATES: Files = templates![
     "rust/profile.toml",
     "rust/raft.rs",
     "server/client.go",
-    "server/seaworthy.toml",
+    "server/client.py",
+    "server/client.rs",
+    "server/package.toml",
+    "server/program.toml",
+    "server/seaworthy_client.py",
+    "server/seaworthy_client.rs",
+    "server/start.toml",
     "test_profile.toml"
 ];
 
@@ -65,7 +71,7 @@ pub fn main_with_loaders(go: Go, loaders: Loaders) -> ExitCode {
     run(Edition::Go(go, Some(loaders)), &BUNDLE)
 }
 
-/// Runs that program without whole servers and code coverage.
+/// Runs that program without servers in Go and code coverage.
 #[must_use]
 pub fn main_with_go(go: Go) -> ExitCode {
     run(Edition::Go(go, None), &BUNDLE)

@@ -147,7 +147,7 @@ fn no_code_asks_whether_a_node_is_a_program() {
 }
 
 /// The modules of `crates/cli`. Each may import only later ones.
-const CLI_LAYERS: [&str; 14] = [
+const CLI_LAYERS: [&str; 13] = [
     "commands",
     "limits",
     "reports",
@@ -158,7 +158,6 @@ const CLI_LAYERS: [&str; 14] = [
     "args",
     "bundle",
     "edition",
-    "server",
     "code_coverage",
     "exit",
     "node_check",

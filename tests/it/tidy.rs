@@ -115,7 +115,8 @@ const LAYERS: &[(&str, &str)] = &[
     ("crates/score", "sim-core checker failure node runner scenario text"),
     (
         "crates/cli",
-        "sim-core checker debug failure fuzz kv node operate process runner scenario score text view",
+        "sim-core checker debug failure fuzz go-build kv native node operate process runner scenario score \
+         server text view",
     ),
 ];
 

@@ -19,7 +19,7 @@ pub(crate) struct Started {
     pub(crate) node: Implementation,
     /// The program of its command, if it has one.
     pub(crate) program: Option<Arc<Program>>,
-    /// The hash of its Go package, if it has one.
+    /// The hash of its Go package or its server, if it has one.
     pub(crate) package_digest: Option<String>,
 }
 
@@ -111,7 +111,7 @@ impl Context {
         if self.previous.get().is_some() { None } else { self.node_program() }
     }
 
-    /// Returns the hash of the first Go package that was built.
+    /// Returns the hash of the first Go package or server that was loaded.
     pub(crate) fn package_digest(&self) -> Option<&str> {
         self.connections().find_map(|connection| connection.started.package_digest.as_deref())
     }

@@ -1,8 +1,8 @@
 //! Which of the two programs runs. Only `seaworthy-go` can build a Go package, and passes a [`Go`] for that.
 
-use crate::server::{ServerError, ServerTable};
 use crate::{CodeCoverage, Exit, Failure};
 use seaworthy_node::Implementation;
+use seaworthy_server::{ServerError, ServerTable};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -25,7 +25,7 @@ pub type Counting<'a> = Option<&'a Arc<CodeCoverage>>;
 pub struct Loaders {
     /// Takes the place of [`Go::load`].
     pub package: fn(&Path, Option<Lab>, Counting<'_>, Progress<'_>) -> Result<GoNode, String>,
-    /// Builds a server, and the client in a directory.
+    /// Builds a server in Go, and the client in a directory.
     pub server: fn(&Path, &ServerTable, Counting<'_>, Progress<'_>) -> Result<GoNode, ServerError>,
 }
 
@@ -48,7 +48,7 @@ pub enum Lab {
     AllFaults,
 }
 
-/// A package that was built.
+/// A package that was built, or a server that was loaded.
 #[derive(Debug)]
 pub struct GoNode {
     /// Its node.
@@ -90,7 +90,7 @@ impl Edition {
         Ok(go)
     }
 
-    /// Does the same for whole servers and code coverage.
+    /// Does the same for servers in Go and code coverage.
     pub(crate) fn loaders(self, what: &str) -> Result<Loaders, Failure> {
         let Self::Go(_, Some(loaders)) = self else { return Err(Self::needs_go(what)) };
         Ok(loaders)

@@ -22,7 +22,6 @@
 //! | `args` | the options and their help |
 //! | `bundle` | the examples, the templates and the manual |
 //! | `edition` | `seaworthy` or `seaworthy-go` |
-//! | `server` | the table of a whole server, which `seaworthy-go` builds |
 //! | `code_coverage` | the blocks of a Go program that have run |
 //! | `exit` | exit codes and errors |
 //! | `node_check` | the steps that check an adapter, and their advice |
@@ -34,9 +33,9 @@
 //! | a flag | `args/`, and the module in `commands/`. `args/help/options.rs` says whether `-h` shows it |
 //! | a command | the same, its arm in `commands/mod.rs`, and its group and an example in `args/help/mod.rs` |
 //! | an option that names an output file | also `reports/output_paths.rs` |
-//! | a key of the project file | `nodes/project/read.rs`; for a server, `server.rs` there and here |
+//! | a key of the project file | `nodes/project/read.rs`; for a server, `server/` there and `table/` of its crate |
 //! | a step of `check-node` for a feature or convention | `node_check/steps/declared.rs` |
-//! | a file that `init` writes | `commands/init.rs`, and its path in `src/cli.rs` of the root package |
+//! | a file that `init` writes | `commands/init/`, and its path in `src/cli.rs` of the root package |
 
 mod args;
 mod bundle;
@@ -50,7 +49,6 @@ pub mod limits;
 mod node_check;
 mod nodes;
 mod reports;
-mod server;
 mod terminal;
 
 pub use bundle::{Bundle, Files};
@@ -58,13 +56,14 @@ pub use code_coverage::{CodeBlock, CodeCoverage};
 pub use edition::{Counting, Edition, Go, GoNode, Lab, Loaders, Progress};
 pub use exit::Exit;
 pub(crate) use exit::Failure;
-pub use server::{ServerError, ServerTable, Template};
+pub use seaworthy_server::{ServerError, ServerTable, Template};
 
 use args::{Cli, help};
-use clap::FromArgMatches;
+use clap::{ArgMatches, FromArgMatches};
 use context::Context;
 use reports::{junit, output_paths};
 use std::io::Write;
+use std::path::PathBuf;
 use std::process::ExitCode;
 use terminal::interrupt;
 use terminal::output::Output;
@@ -74,8 +73,7 @@ use terminal::output::Output;
 pub fn run(edition: Edition, bundle: &'static Bundle) -> ExitCode {
     bundle.install();
 
-    let parsed = help::command(edition).try_get_matches().and_then(|matches| Cli::from_arg_matches(&matches));
-    let cli = match parsed {
+    let cli = match parse(edition) {
         Ok(cli) => cli,
         Err(error) => {
             junit::refuse(&error);
@@ -108,6 +106,19 @@ pub fn run(edition: Edition, bundle: &'static Bundle) -> ExitCode {
         }
     };
     exit.into()
+}
+
+/// Reads the command line. A bug that this program does not know is an error, unless the project has a server.
+fn parse(edition: Edition) -> Result<Cli, clap::Error> {
+    let has_server = |matches: &ArgMatches| {
+        let named = matches.subcommand().and_then(|(_, own)| own.try_get_one::<PathBuf>("project").ok()?);
+        nodes::project::has_server(named.map(PathBuf::as_path))
+    };
+
+    let matches = help::command(edition).try_get_matches().or_else(|error| {
+        help::command_with_any_bug(edition).try_get_matches().ok().filter(has_server).ok_or(error)
+    })?;
+    Cli::from_arg_matches(&matches)
 }
 
 /// Prints the help or the version to standard output, or an error in the command line to standard error.

@@ -1,7 +1,37 @@
-//! Runs a server and its client as ordinary Linux programs in a simulation.
+//! Runs a server and its client as ordinary Linux programs in a simulation: the engine of `seaworthy-server`
+//! on the kernel of `seaworthy-kernel`.
+//!
+//! # The model
+//!
+//! Each node and each client is a machine with a kernel of its own. Besides its disk and the system's
+//! programs, it sees only the real files that the table names, at paths that do not depend on where the
+//! project lies. For example, `program = "target/debug/store"` runs as `/opt/store`.
+//!
+//! | module | job |
+//! |---|---|
+//! | `table/` | finds and checks the files that a table names, and makes a node of it |
+//! | `engine.rs`, `installation.rs` | the engine; what its machines start with |
+//! | `node.rs` | the commands before a server, and which of its deaths have no verdict |
+//! | `client.rs`, `protocol/` | the program of a client; its JSON lines |
+//! | `audit.rs` | the calls and binaries of a run, by which a replay is compared |
+//! | `trial.rs` | runs one program outside any run |
+//! | `running.rs`, `world.rs`, `udp.rs` | a kernel in a process; its disk and its network |
+//! | `log.rs`, `deaths.rs` | what it prints; the words for its end |
 
 #![cfg(all(target_os = "linux", target_arch = "x86_64"))]
 
-#[expect(dead_code, reason = "the engine does not use it yet")]
 mod audit;
+mod client;
+mod deaths;
+mod engine;
+mod installation;
+mod log;
+mod node;
 mod protocol;
+mod running;
+mod table;
+mod trial;
+mod udp;
+mod world;
+
+pub use table::{Loaded, Surroundings, load};

@@ -18,13 +18,14 @@
 //!
 //! # How an engine uses it
 //!
-//! It implements [`Engine`], and passes that to [`implementation`] with a [`Server`].
+//! It implements [`Engine`], and passes that to [`implementation`] with the [`Server`] of a [`ServerTable`].
 //! Each of its programs has a [`Machine`] for its files, sockets and clocks. A [`NodeProgram`] asks its
 //! [`ServerNode`] what to launch and which exits are no failure. A [`ClientProgram`] passes the [`Task`]s of its
 //! [`Caller`] to the user's client, and returns each [`ClientOutput`].
 //!
 //! | module | job |
 //! |---|---|
+//! | `table/` | the table of the project file, and its templates |
 //! | `server.rs`, `connect.rs` | what a server and its client declare, and whether that is valid |
 //! | `engine.rs`, `process.rs` | the interface to an engine; the events of its programs |
 //! | `machine.rs` | the files, sockets, clocks and timer of a program |
@@ -49,6 +50,7 @@ mod machine;
 mod node;
 mod process;
 mod server;
+mod table;
 mod task;
 
 pub use client::Caller;
@@ -58,4 +60,5 @@ pub use machine::{Machine, MachineHost, stalls};
 pub use node::ServerNode;
 pub use process::{ClientProgram, NodeProgram, Program, client_process, node_process};
 pub use server::{Launch, Launcher, Placement, Server};
+pub use table::{Command, Folder, NativeTable, ServerError, ServerTable, Template, Templates};
 pub use task::{ClientOutput, Job, Reply, Served, Task};

@@ -57,6 +57,8 @@ pub struct Launch {
     pub environment: Vec<(String, String)>,
     /// The path and the contents of each configuration file.
     pub files: Vec<(String, String)>,
+    /// The arguments of each command that prepares a new disk.
+    pub before: Vec<Vec<String>>,
 }
 
 /// A server whose client has described itself.

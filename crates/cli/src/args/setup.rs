@@ -2,6 +2,7 @@
 
 use crate::args::{Format, NodeArgs};
 use crate::node_check;
+use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, ValueEnum};
 use seaworthy_text::diagnostics::did_you_mean;
 use std::path::PathBuf;
@@ -21,10 +22,13 @@ pub(crate) struct Init {
     /// Write an adapter around a small Raft for you to replace. For Go, write one file into your package
     #[arg(long, value_name = "LANGUAGE", conflicts_with_all = ["from", "proptest"])]
     pub(crate) adapter: Option<Language>,
-    /// Connect a whole server, by the path or import path of its main package
-    #[arg(long, value_name = "PACKAGE", value_parser = super::node::main_package)]
+    /// Connect a whole server: a Linux program, or the main package of one in pure Go
+    #[arg(long, value_name = "PROGRAM", value_parser = NonEmptyStringValueParser::new())]
     #[arg(conflicts_with_all = ["from", "proptest", "adapter", "go_module"])]
     pub(crate) server: Option<String>,
+    /// Language of the client for that program: python, rust or go [default: python]
+    #[arg(long, value_name = "LANGUAGE", requires = "server", hide_possible_values = true)]
+    pub(crate) client: Option<Language>,
     /// Write or update the Go module that adapters import, for your editor; a build does not need it
     #[arg(long, conflicts_with_all = ["from", "proptest", "adapter"])]
     pub(crate) go_module: bool,

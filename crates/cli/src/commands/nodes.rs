@@ -7,6 +7,7 @@ use crate::nodes::implied::Implied;
 use crate::nodes::project::{NamedNode, Source};
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
+use seaworthy_failure::report::quoted;
 use seaworthy_node::{Declaration, Difference, Feature};
 use seaworthy_text::{escaped, wrap};
 
@@ -51,6 +52,27 @@ fn feature_rows(node: &Declaration) -> Vec<(&'static str, String)> {
     rows
 }
 
+/// Returns the keys of the project file that say where a node comes from, each with its value.
+fn source_rows(source: &Source) -> Vec<(&'static str, String)> {
+    let (directory, table) = match source {
+        Source::Command { command, .. } => return vec![("command", command.clone())],
+        Source::Go(package) => return vec![("go", package.clone())],
+        Source::Server { directory, table } => (directory, table),
+    };
+
+    let mut rows = Vec::from_iter(directory.clone().map(|directory| ("go", directory)));
+    let Some(native) = &table.native else {
+        rows.push(("server", table.package.clone()));
+        return rows;
+    };
+    rows.insert(0, ("program", native.program.text.clone()));
+    if let Some(client) = &native.client {
+        let words = [&client.program].into_iter().chain(&client.arguments).map(|word| quoted(&word.text));
+        rows.push(("client", words.collect::<Vec<_>>().join(" ")));
+    }
+    rows
+}
+
 pub(crate) fn nodes(args: &NodeArgs, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
     const LABEL: usize = 12;
 
@@ -78,20 +100,14 @@ pub(crate) fn nodes(args: &NodeArgs, context: &Context, output: &mut Output) -> 
 
     let not_started = if args.is_used() { &[] } else { nodes.project.nodes.as_slice() };
     for NamedNode { name, source } in not_started {
-        let (label, text) = match source {
-            Source::Command { command, .. } => ("  command", command),
-            Source::Go(package) => ("  go", package),
-            Source::Server { directory, .. } => ("  go", directory),
-        };
         let default = if matches!(&nodes.implied, Implied::Named(implied) if implied == name) {
             "default, "
         } else {
             ""
         };
         output.line(&format!("{name}  ({default}in {})", nodes.project.name()))?;
-        output.line(&format!("{label:<LABEL$}{}", escaped(text)))?;
-        if let Source::Server { table, .. } = source {
-            output.line(&format!("{:<LABEL$}{}", "  server", escaped(&table.package)))?;
+        for (label, text) in source_rows(source) {
+            output.line(&format!("{:<LABEL$}{}", format!("  {label}"), escaped(&text)))?;
         }
     }
 
@@ -103,7 +119,6 @@ pub(crate) fn nodes(args: &NodeArgs, context: &Context, output: &mut Output) -> 
     } else {
         "node-protocol"
     };
-    output
-        .next(&format!("{} manual {page}", seaworthy_failure::report::quoted(&crate::edition::program())))?;
+    output.next(&format!("{} manual {page}", quoted(&crate::edition::program())))?;
     Ok(Exit::Clean)
 }

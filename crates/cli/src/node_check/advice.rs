@@ -238,17 +238,19 @@ mistakes! {
     // Of whole servers.
     ServerEnds "server_ends"
         "Compare `arguments`, `environment` and `files` in the project file with the log. If a node exits \
-         because it cannot join yet, set `start_interval`. On localhost, its peers cannot reach it.";
+         because it cannot join yet, set `start_interval`. On localhost, its peers cannot reach it. A \
+         `program` sees only the real files in `folders`, and `before` can prepare its empty disk.";
     NoService "no_service"
         "Let each node listen on its `host` or on 0.0.0.0, not on localhost, and at the ports that its \
-         peers and `Connect` use. If a follower refuses reads, return `client.ErrNoEffect`. If the server \
-         needs more time, raise `election_timeout`. If a node has failed to join, set `start_interval`.";
+         peers and the client use. If a follower refuses reads, let the client say that they had no effect. \
+         If the server needs more time, raise `election_timeout`. If a node has failed to join, set \
+         `start_interval`.";
     UnnamedLeader "unnamed_leader"
         "Let `Leader` return whether the node of its connection leads, not whether it knows a leader.";
     FailingOperation "failing_operation"
         "Fix that operation in the client file, or remove it. A key or a position without a value is no \
-         error: return an empty string. `State` must not return one. `Watch` must keep running, and call \
-         `report` for the changes of all keys.";
+         error: return no value, which in Go is an empty string. `State` must return one. `Watch` must keep \
+         running, and report the changes of all keys.";
     WrongAnswer "wrong_answer"
         "Return values as they were written, and never send a write twice. Set `StaleReads` if a read may \
          be old. If the log shows that a node has failed to join, set `start_interval`. Otherwise you \
@@ -258,6 +260,9 @@ mistakes! {
     NoRestart "no_restart"
         "Give the server a directory for its data. If a flag is only for the first start, make it depend on \
          the variable `restart`. If the table is right, you have found a bug in the server.";
+    BadSetting "bad_setting"
+        "The server passes with the first value of that setting. Correct this value in `settings`, or the \
+         template that uses it. If both are right, you have found a bug in the server.";
 }
 
 #[cfg(test)]

@@ -60,7 +60,7 @@ impl<'a> Check<'a> {
     pub(crate) fn steps(self) -> Vec<&'static Step> {
         match self {
             Self::Adapter(node) => steps::all().filter(|step| step.applies_to(node.declaration())).collect(),
-            Self::Server(..) => server::STEPS.iter().collect(),
+            Self::Server(node, _) => server::steps(node).collect(),
         }
     }
 

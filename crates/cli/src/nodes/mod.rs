@@ -327,10 +327,10 @@ impl<'a> Nodes<'a> {
             Some(NamedNode { name, source }) => format!(
                 "this needs the node {label}, and a file never chooses a program\nadd `--node {name}` to {} \
                  in {}",
-                if matches!(source, Source::Command { .. }) {
-                    "run its command"
-                } else {
-                    "build its package"
+                match source {
+                    Source::Command { .. } => "run its command",
+                    Source::Server { table, .. } if table.native.is_some() => "run its program",
+                    Source::Go(_) | Source::Server { .. } => "build its package",
                 },
                 self.project.name()
             ),

@@ -1,35 +1,75 @@
-//! Finds the server that a directory stands for, and builds servers.
+//! Finds the server that a directory stands for, and loads servers.
 
 use super::go;
 use super::project::{NamedNode, Project, Source, main_node};
 use crate::context::{Context, Started};
-use crate::edition::GoNode;
-use crate::server::{ServerError, ServerTable};
+use crate::edition::{GoNode, Progress};
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use seaworthy_failure::words::shown;
+use seaworthy_server::{NativeTable, ServerError, ServerTable};
 use seaworthy_text::escaped;
 use std::path::Path;
 
-/// Builds a server of the project, and the client in `directory`. `what` names the option that asks for it.
+/// Loads a server of the project. `directory` has its client, if that is in Go. `what` names the option that
+/// asks for it.
 pub(super) fn load(
     what: &str,
     project: &Project,
-    directory: &str,
+    directory: Option<&str>,
     table: &ServerTable,
     context: &Context,
     output: &mut Output,
 ) -> Result<Started, Failure> {
-    let build = context.edition.loaders(what)?.server;
-    match build(&project.resolve(directory), table, context.counting(), &mut |line| {
-        output.info(&escaped(line))
-    }) {
+    let client = project.resolve(directory.unwrap_or("."));
+    let progress = &mut |line: &str| output.info(&escaped(line));
+    let loaded = match &table.native {
+        Some(native) => load_program(&project.resolve("."), &client, table, native, progress),
+        None => (context.edition.loaders(what)?.server)(&client, table, context.counting(), progress),
+    };
+
+    match loaded {
         Ok(GoNode { node, digest }) => Ok(Started { node, program: None, package_digest: Some(digest) }),
-        Err(ServerError::Build(why)) => Err(go::failure(what, &why)),
         Err(ServerError::Template { template, part, message }) => {
             Err(project.template_failure(&template, part, &message, output))
         }
+        Err(ServerError::Build(why)) => Err(go::failure(what, &why)),
     }
+}
+
+/// Loads a server that is a Linux program. `directory` is that of the project file.
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+fn load_program(
+    directory: &Path,
+    go_client: &Path,
+    table: &ServerTable,
+    native: &NativeTable,
+    progress: Progress<'_>,
+) -> Result<GoNode, ServerError> {
+    use seaworthy_native::{Loaded, Surroundings};
+
+    let module = crate::bundle::Bundle::installed().go_module;
+    let build_client = &mut || seaworthy_go_build::native_client(go_client, module, progress);
+    let traps_cpuid = std::env::var_os("SEAWORTHY_TRAP_CPUID").is_none_or(|value| value != "0");
+    let surroundings = Surroundings { directory, build_client, traps_cpuid };
+    let Loaded { node, digest } = seaworthy_native::load(table, native, surroundings)?;
+    Ok(GoNode { node, digest })
+}
+
+#[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
+fn load_program(
+    _: &Path,
+    _: &Path,
+    _: &ServerTable,
+    native: &NativeTable,
+    _: Progress<'_>,
+) -> Result<GoNode, ServerError> {
+    use std::env::consts::{ARCH, OS};
+
+    Err(native.program.error(format!(
+        "a `program` runs only on Linux on x86-64, and this is {OS} on {ARCH}\n\
+         use a virtual machine; a server in pure Go also runs here, as a `server` of `seaworthy-go`"
+    )))
 }
 
 /// Returns the servers whose client is in a directory. Without any, the directory of the project file stands
@@ -37,8 +77,7 @@ pub(super) fn load(
 pub(super) fn all_in<'a>(project: &'a Project, directory: &Path) -> Vec<&'a NamedNode> {
     let Ok(directory) = directory.canonicalize() else { return Vec::new() };
     let is_here = |path: &str| project.resolve(path).canonicalize().is_ok_and(|path| path == directory);
-    let has_client_here =
-        |node: &&NamedNode| matches!(&node.source, Source::Server { directory, .. } if is_here(directory));
+    let has_client_here = |node: &&NamedNode| matches!(&node.source, Source::Server { directory: Some(directory), .. } if is_here(directory));
     let with_client: Vec<_> = project.nodes.iter().filter(has_client_here).collect();
 
     let is_node = directory.join("seaworthy.go").exists()

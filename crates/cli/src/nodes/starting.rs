@@ -1,4 +1,4 @@
-//! Starts the command of a node, or builds its Go package or its server.
+//! Starts the command of a node, builds its Go package, or loads its server.
 
 use super::project::{NamedNode, Project, Source};
 use super::{go, server};
@@ -13,7 +13,7 @@ use std::io::Write;
 use std::path::Path;
 use std::time::Duration;
 
-/// Builds the server that a directory stands for, if there is one.
+/// Loads the server that a directory stands for, if there is one.
 pub(crate) fn start_server_in(
     project: &Project,
     directory: &Path,
@@ -66,7 +66,7 @@ pub(super) fn start_entry(
         Source::Go(package) => go::load(&what(package), &project.resolve(package), None, context, output),
         Source::Server { directory, table } => {
             let what = format!("the server {name} in {}", project.name());
-            server::load(&what, project, directory, table, context, output)
+            server::load(&what, project, directory.as_deref(), table, context, output)
         }
     }
 }

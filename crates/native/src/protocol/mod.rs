@@ -103,16 +103,6 @@ impl Conversation {
         core::mem::take(&mut self.input)
     }
 
-    /// Returns whether the client has answered the greeting.
-    pub(crate) const fn is_described(&self) -> bool {
-        self.is_described
-    }
-
-    /// Returns what the client has printed since its last line break.
-    pub(crate) fn unfinished_line(&self) -> Option<String> {
-        (!self.unfinished.is_empty()).then(|| String::from_utf8_lossy(&self.unfinished).into_owned())
-    }
-
     /// Reads more of the client's standard output, and returns the lines that are now complete.
     ///
     /// # Errors

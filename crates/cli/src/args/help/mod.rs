@@ -27,7 +27,7 @@ const EXAMPLES: &[(&str, &str, &str)] = &[
     ("init", "--proptest", "write the package raft-tests"),
     ("init", "--adapter python", "write an adapter into my-raft"),
     ("init", "--adapter go", "add an adapter to this Go package"),
-    ("init", "--server .", "connect this main package as a server"),
+    ("init", "--server ./store", "write the table and a client for a server"),
     ("check-node", "--node-command ./my-raft", "check an adapter"),
     ("run", "scenarios/first.jsonc", "draw one run"),
     ("run", "scenarios --seeds 0..100", "run a directory with 100 seeds"),
@@ -137,6 +137,11 @@ pub(crate) fn command(edition: Edition) -> Command {
     program.help_template(template).after_help(short).after_long_help(long)
 }
 
+/// Returns the command line of a project with a server, whose table may have bugs of its own.
+pub(crate) fn command_with_any_bug(edition: Edition) -> Command {
+    command(edition).mut_subcommands(|command| command.mut_args(options::with_any_bug))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -213,7 +218,7 @@ mod tests {
 
     #[test]
     fn only_the_go_edition_offers_go() {
-        let offers = ["--go", "--lab ", "Go package", "Go program", "for Go", "server", "python, go"];
+        let offers = ["--go", "--lab ", "Go package", "Go program", "for Go", "pure Go", "python, go"];
         let plain = helps(Edition::Plain, "--help").concat() + &helps(Edition::Plain, "-h").concat();
         let with_go = helps(GO, "--help").concat();
         for offer in offers {

@@ -36,16 +36,14 @@ const GROUPS: [(&str, &[&str]); 4] = [
 ];
 
 /// The options that only `seaworthy-go` can follow. Other programs still read them, to name that program.
-const ONLY_WITH_GO: [&str; 6] = ["go", "lab", "cover-profile", "nearby", "server", "go-module"];
+const ONLY_WITH_GO: [&str; 5] = ["go", "lab", "cover-profile", "nearby", "go-module"];
 
 /// The parts of help texts that are true only for `seaworthy-go`.
-const ABOUT_GO: [&str; 6] = [
-    "; 2min for a server",
+const ABOUT_GO: [&str; 4] = [
     ", or . for Go",
-    "; with --server, .; with --go-module, .seaworthy-go",
+    "; with --go-module, .seaworthy-go",
     ". For Go, write one file into your package",
-    ", server setup",
-    " or server setup",
+    ", or the main package of one in pure Go",
 ];
 
 /// Returns a text as this program shows it.
@@ -75,7 +73,7 @@ pub(super) fn laid_out(mut option: Arg, command: &str, edition: Edition) -> Arg 
 
     match long {
         // The bugs of a Go package are known only once it is built.
-        "mutation" if edition.has_go() => option = option.value_parser(clap::value_parser!(String)),
+        "mutation" if edition.has_go() => option = with_any_bug(option),
         "adapter" => option = option.value_parser(languages(edition)),
         _ => {}
     }
@@ -92,6 +90,15 @@ pub(super) fn laid_out(mut option: Arg, command: &str, edition: Edition) -> Arg 
         option = option.help_heading(group.unwrap_or("Other options"));
     }
     option.hide_short_help(true)
+}
+
+/// Lets `--mutation` take the name of a bug that this program does not know.
+pub(super) fn with_any_bug(option: Arg) -> Arg {
+    if option.get_long() == Some("mutation") {
+        option.value_parser(clap::value_parser!(String))
+    } else {
+        option
+    }
 }
 
 /// Returns the parser of `--adapter`, which lists only the languages of this program.

@@ -7,15 +7,22 @@ use super::steps::{START, Step};
 use super::{Report, Verdict};
 use seaworthy_checker::record::Record;
 use seaworthy_checker::violation::{Property, RuleId, Violation};
+use seaworthy_failure::determinism::confirm_always;
 use seaworthy_failure::report::Replay;
 use seaworthy_node::{ClientOperation, Declaration, ServerOffer};
-use seaworthy_runner::{Run, Unavailable, adapt_written};
+use seaworthy_runner::{Limits, Run, Unavailable, adapt_written};
 use seaworthy_scenario::{NODES_MAX, Scenario};
+use seaworthy_text::escaped;
+use serde_json::json;
 use sim_core::Stamp;
-use transcript::Transcript;
+use transcript::{FirstDeath, Transcript};
 
-/// The group of examples that holds the scenarios. The number of nodes and the name of a step follow.
+/// The group of examples that holds the scenarios. The number of nodes and the name of a step follow,
+/// and perhaps a setting.
 const GROUP: &str = "check-server/";
+
+/// What follows that setting. The name of an example loses a `/` or a `.json` at its end, and a value must not.
+const END: &str = "/run";
 
 const STOP: &str = r#""end": { "stop": "the step is done" },"#;
 
@@ -24,6 +31,14 @@ const CLIENTS: &str = "clients";
 
 /// The step for a client that names the leader.
 const LEADER: &str = "leader";
+
+/// The step that runs once for each value of each setting, besides the default.
+const SETTINGS: &str = "settings";
+
+/// The writes before a restart, and that restart.
+const WRITES: &str = r#""workload": { "clients": 1, "operations": 10, "mix": { "put": 1 } },"#;
+const RESTART: &str =
+    r#"{ "await_clients": { "within": "5min" } }, { "shutdown": "all" }, { "restart": "all" }"#;
 
 /// The steps of a scenario begin after the first write.
 pub(super) const STEPS: &[Step] = &[
@@ -40,26 +55,45 @@ pub(super) const STEPS: &[Step] = &[
         )
         .run(r#"{ "await_clients": { "within": "5min" } }"#),
     Step::new("restart", "after SIGTERM every node starts again, and no write is lost", Mistake::NoRestart)
-        .with(r#""workload": { "clients": 1, "operations": 10, "mix": { "put": 1 } },"#)
-        .run(r#"{ "await_clients": { "within": "5min" } }, { "shutdown": "all" }, { "restart": "all" }"#),
+        .with(WRITES)
+        .run(RESTART),
+    Step::new(SETTINGS, "the cluster serves and restarts with each value of each setting", Mistake::BadSetting)
+        .with(WRITES)
+        .run(RESTART),
 ];
+
+/// Returns the steps that a server takes.
+pub(super) fn steps(node: &Declaration) -> impl Iterator<Item = &'static Step> {
+    let has_values = other_values(node).next().is_some();
+    STEPS.iter().filter(move |step| step.name != SETTINGS || has_values)
+}
+
+/// Returns `NAME=VALUE` for each value of each setting, besides the default.
+fn other_values(node: &Declaration) -> impl Iterator<Item = String> {
+    let settings = node.settings().iter();
+    settings.flat_map(|it| it.values.iter().skip(1).map(move |value| format!("{}={value}", it.name)))
+}
+
+/// One run of a step.
+struct Attempt<'a> {
+    step: &'a Step,
+    nodes: u16,
+    /// The setting that differs from its default, as `NAME=VALUE`.
+    setting: Option<&'a str>,
+}
 
 /// Returns the scenario of the step that the name of an example stands for.
 pub(super) fn example(name: &str) -> Option<String> {
-    let (nodes, name) = name.strip_prefix(GROUP)?.split_once('/')?;
-    let nodes = nodes.parse().ok().filter(|nodes| (1..=NODES_MAX).contains(nodes))?;
-    STEPS.iter().find(|step| step.name == name).map(|step| text(step, nodes))
-}
+    let mut parts = name.strip_prefix(GROUP)?.splitn(3, '/');
+    let nodes = parts.next()?.parse().ok().filter(|nodes| (1..=NODES_MAX).contains(nodes))?;
+    let name = parts.next()?;
+    let step = STEPS.iter().find(|step| step.name == name)?;
 
-fn text(Step { name, shows, fields, steps, .. }: &Step, nodes: u16) -> String {
-    format!(
-        r#"{{
-  "name": "check_server_{name}", "shows": "{shows}", "nodes": {nodes},
-  {fields}
-  "steps": [{steps}]
-}}
-"#
-    )
+    let setting = match parts.next() {
+        Some(setting) => Some(setting.strip_suffix(END).filter(|setting| setting.contains('='))?),
+        None => None,
+    };
+    Some(Attempt { step, nodes, setting }.text())
 }
 
 /// Takes a cluster of the usual size through one step.
@@ -74,33 +108,104 @@ pub(super) fn take(
     }
 
     let nodes = *offer.sizes.first().expect("a server has a size");
-    let mut scenario = Scenario::parse(step.name, &text(step, nodes)).expect("the steps are valid");
-    adapt_written(&mut scenario, node);
-    let mut records: Vec<(Stamp, Record)> = Vec::new();
-    let outcome = Run::unchecked(&scenario).observer(&mut records).run()?;
-    let transcript = Transcript::new(records.iter().map(|(_, record)| record), nodes);
+    if step.name != SETTINGS {
+        return Attempt { step, nodes, setting: None }.run(node, replay);
+    }
 
-    // What the client gets is the subject of the next step.
-    let belongs_here = |violation: &&Violation| step.name != START || violation.property == Property::NoPanic;
-    let violation = outcome.violation().filter(belongs_here);
-    let failing = if step.name == CLIENTS { transcript.failing_operation() } else { None };
-    let (mistake, what) = match (violation, failing) {
-        (_, Some(what)) if violation.is_none_or(|one| one.property == Property::Convergence) => {
-            (Mistake::FailingOperation, what)
+    let mut notes = Vec::new();
+    for setting in other_values(node) {
+        match (Attempt { step, nodes, setting: Some(&setting) }).run(node, replay)? {
+            Verdict::Passed(more) => notes.extend(more),
+            failed => return Ok(failed),
         }
-        (Some(violation), _) => (mistake(step, violation), violation.what.clone()),
-        (None, _) => return Ok(Verdict::Passed(outcome.notes)),
-    };
+    }
+    Ok(Verdict::Passed(notes))
+}
 
-    let run =
-        Replay { scenario: Some(format!("example:{GROUP}{nodes}/{}", step.name).into()), ..replay.clone() };
-    Ok(Verdict::Failed(Report {
-        mistake,
-        what,
-        log: transcript.log(violation.and_then(|violation| violation.node)),
-        advice: vec![mistake.advice(Interface::Protocol)],
-        command: format!("{} --view table", run.command("run", None)),
-    }))
+impl Attempt<'_> {
+    fn text(&self) -> String {
+        let Step { name, shows, fields, steps, .. } = self.step;
+        let nodes = self.nodes;
+        let setting = self.setting.and_then(|setting| setting.split_once('='));
+        let program = setting.map(|(name, value)| json!({ "settings": { name: value } }));
+        let program = program.map(|program| format!("\n  \"program\": {program},")).unwrap_or_default();
+
+        format!(
+            r#"{{
+  "name": "check_server_{name}", "shows": "{shows}", "nodes": {nodes},{program}
+  {fields}
+  "steps": [{steps}]
+}}
+"#
+        )
+    }
+
+    fn run(&self, node: &Declaration, replay: &Replay) -> Result<Verdict, Unavailable> {
+        let step = self.step;
+        let mut scenario = Scenario::parse(step.name, &self.text()).expect("the steps are valid");
+        adapt_written(&mut scenario, node);
+        let mut records: Vec<(Stamp, Record)> = Vec::new();
+        let result = Run::unchecked(&scenario).observer(&mut records).run();
+        let transcript = Transcript::new(records.iter().map(|(_, record)| record), self.nodes);
+
+        let outcome = match (result, transcript.first_death()) {
+            (Ok(outcome), _) => outcome,
+            // Such a death has no verdict in a search, because its cause may be in the table.
+            (Err(error), Some(FirstDeath { process, is_limit: false })) if process.0 < self.nodes => {
+                let what = error.message.lines().next().unwrap_or_default().to_string();
+                return Ok(self.failed(Mistake::ServerEnds, what, transcript.log(Some(process)), replay));
+            }
+            (Err(error), Some(FirstDeath { process, .. })) => {
+                let log = transcript.log(Some(process)).iter().map(|line| escaped(line)).collect::<Vec<_>>();
+                return Err(Unavailable {
+                    message: format!("{}\n{}", error.message, log.join("\n")),
+                    ..error
+                });
+            }
+            (Err(error), None) => return Err(error),
+        };
+
+        if step.name == CLIENTS {
+            confirm_always(&scenario, Limits::default(), &outcome)?;
+        }
+
+        // What the client gets is the subject of the next step.
+        let belongs_here =
+            |violation: &&Violation| step.name != START || violation.property == Property::NoPanic;
+        let violation = outcome.violation().filter(belongs_here);
+        let failing = if step.name == CLIENTS { transcript.failing_operation() } else { None };
+        let (mistake, what) = match (violation, failing) {
+            (_, Some(what)) if violation.is_none_or(|one| one.property == Property::Convergence) => {
+                (Mistake::FailingOperation, what)
+            }
+            (Some(violation), _) => (mistake(step, violation), violation.what.clone()),
+            (None, _) => return Ok(Verdict::Passed(outcome.notes)),
+        };
+
+        let suspect = violation.and_then(|violation| violation.node).filter(|node| node.0 < self.nodes);
+        Ok(self.failed(mistake, what, transcript.log(suspect), replay))
+    }
+
+    fn failed(&self, mistake: Mistake, what: String, log: Vec<String>, replay: &Replay) -> Verdict {
+        let example = format!("example:{GROUP}{}/{}", self.nodes, self.step.name);
+        // The same runs have passed with the default.
+        let (mistake, what, example) = match self.setting {
+            Some(setting) => {
+                (self.step.suspect, format!("with {setting}: {what}"), format!("{example}/{setting}{END}"))
+            }
+            None => (mistake, what, example),
+        };
+
+        let run = Replay { scenario: Some(example.into()), ..replay.clone() };
+        let command = format!("{} --view table", run.command("run", None));
+        Verdict::Failed(Report {
+            mistake,
+            what,
+            log,
+            advice: vec![mistake.advice(Interface::Protocol)],
+            command,
+        })
+    }
 }
 
 fn mistake(step: &Step, violation: &Violation) -> Mistake {

@@ -2,7 +2,7 @@
 
 use seaworthy_checker::record::{Action, Answer, ClientNote, Note, Outcome, ProgramNote, Record, Request};
 use seaworthy_failure::words::counted;
-use sim_core::ProcessId;
+use sim_core::{DeathKind, ProcessId};
 use std::collections::BTreeMap;
 
 /// How many of its first lines a log shows. The error about a flag comes before a long list of all flags.
@@ -22,10 +22,20 @@ struct Attempts<'a> {
     last_error: Option<&'a str>,
 }
 
+/// The first node or client whose program has died.
+#[derive(Clone, Copy)]
+pub(super) struct FirstDeath {
+    pub(super) process: ProcessId,
+    /// Whether it has met a limit of the simulator.
+    pub(super) is_limit: bool,
+}
+
 /// The records of a run, by node and by operation.
 pub(super) struct Transcript<'a> {
-    /// For each node, its lines since its last start.
-    logs: Vec<Vec<&'a str>>,
+    nodes: u16,
+    /// For each node and client, its lines since its last start.
+    logs: BTreeMap<ProcessId, Vec<&'a str>>,
+    first_death: Option<FirstDeath>,
     /// By the field of `client.Client`.
     operations: BTreeMap<&'static str, Attempts<'a>>,
     /// The open operation of each client.
@@ -34,12 +44,19 @@ pub(super) struct Transcript<'a> {
 
 impl<'a> Transcript<'a> {
     pub(super) fn new(records: impl IntoIterator<Item = &'a Record>, nodes: u16) -> Self {
-        let logs = vec![Vec::new(); nodes.into()];
-        let mut transcript = Self { logs, operations: BTreeMap::new(), open: BTreeMap::new() };
+        let mut transcript = Self {
+            nodes,
+            logs: BTreeMap::new(),
+            first_death: None,
+            operations: BTreeMap::new(),
+            open: BTreeMap::new(),
+        };
         for record in records {
             match record {
-                Record::Booted { process, .. } if process.0 < nodes => {
-                    transcript.logs[process.index()].clear()
+                Record::Booted { process, .. } => drop(transcript.logs.remove(process)),
+                Record::Panicked { process, report, .. } => {
+                    let is_limit = report.kind == Some(DeathKind::Unsupported);
+                    transcript.first_death.get_or_insert(FirstDeath { process: *process, is_limit });
                 }
                 Record::Noted { process, note } => transcript.add(*process, note),
                 _ => {}
@@ -63,9 +80,9 @@ impl<'a> Transcript<'a> {
                 self.end(process, !is_refused && end.outcome != Outcome::Unknown);
             }
 
-            Note::Program(note) => match (&**note, self.logs.get_mut(process.index())) {
-                (ProgramNote::Printed(line), Some(log)) => log.push(line),
-                (ProgramNote::Client(note), _) => self.add_of_client(process, note),
+            Note::Program(note) => match &**note {
+                ProgramNote::Printed(line) => self.logs.entry(process).or_default().push(line),
+                ProgramNote::Client(note) => self.add_of_client(process, note),
                 _ => {}
             },
             _ => {}
@@ -117,15 +134,19 @@ impl<'a> Transcript<'a> {
         Some(format!("`{name}` gave no result in {}{error}", counted(attempts.count, "attempt")))
     }
 
-    /// Returns both ends of the log of a node, or of every node if `suspect` is none of them.
+    pub(super) const fn first_death(&self) -> Option<FirstDeath> {
+        self.first_death
+    }
+
+    /// Returns both ends of the log of a node or a client, or else of every node.
     pub(super) fn log(&self, suspect: Option<ProcessId>) -> Vec<String> {
-        let suspect = suspect.map(ProcessId::index).filter(|node| *node < self.logs.len());
         let mut shown = Vec::new();
-        for (node, log) in
-            self.logs.iter().enumerate().filter(|(node, _)| suspect.is_none_or(|it| it == *node))
-        {
+        for process in suspect.map_or_else(|| ProcessId::all(self.nodes).collect(), |suspect| vec![suspect]) {
+            let log = self.logs.get(&process).map_or(&[][..], Vec::as_slice);
+            let who =
+                if process.0 < self.nodes { format!("node {}", process.0) } else { "the client".into() };
             let what = if log.is_empty() { " nothing" } else { ":" };
-            shown.push(format!("since its last start, node {node} has printed{what}"));
+            shown.push(format!("since its last start, {who} has printed{what}"));
 
             let mut lines: Vec<String> = log.iter().map(|line| format!("| {line}")).collect();
             let middle = FIRST_LINES..lines.len().saturating_sub(LAST_LINES);

@@ -11,7 +11,6 @@ mod server;
 mod tests;
 mod values;
 
-use crate::server::{ServerTable, Template};
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use core::ops::Range;
@@ -20,6 +19,7 @@ use seaworthy_failure::report::{argument, quoted};
 use seaworthy_failure::search::accepted::{Accepted, Finding};
 use seaworthy_failure::words::shown;
 use seaworthy_node::BUILTIN;
+use seaworthy_server::{ServerTable, Template};
 use seaworthy_text::diagnostics::FileError;
 use seaworthy_text::file;
 use sim_core::Span;
@@ -58,9 +58,9 @@ pub(crate) enum Source {
     },
     /// The directory of a Go package, from that of the file.
     Go(String),
-    /// A whole server, with the directory of its client.
+    /// A whole server, with the directory of its client if that is in Go.
     Server {
-        directory: String,
+        directory: Option<String>,
         table: Box<ServerTable>,
     },
 }
@@ -98,6 +98,15 @@ pub(crate) fn locate(named: Option<&Path>) -> Option<PathBuf> {
 
 fn find(named: Option<&Path>) -> Option<Nearest> {
     named.map(|path| Nearest::Trusted(path.to_path_buf())).or_else(|| nearest(Path::new("")))
+}
+
+/// Returns whether the file that [`locate`] finds has a server.
+pub(crate) fn has_server(named: Option<&Path>) -> bool {
+    locate(named).is_some_and(|path| is_file_with_server(&path))
+}
+
+fn is_file_with_server(path: &Path) -> bool {
+    path.is_file() && file::read_text(path, SIZE_MAX).is_ok_and(|text| read::has_server(&text))
 }
 
 impl Unread {
@@ -163,13 +172,11 @@ impl Project {
 
     /// Reads the file that a command in `directory` would find, if it has a server.
     pub(super) fn with_servers_near(directory: &Path, output: &Output) -> Result<Option<Self>, Failure> {
-        let has_server = |path: &Path| {
-            path.is_file() && file::read_text(path, SIZE_MAX).is_ok_and(|text| read::has_server(&text))
-        };
-
         match nearest(directory) {
-            Some(Nearest::Trusted(path)) if has_server(&path) => Self::open(Some(&path), output).map(Some),
-            Some(Nearest::Unread(unread)) if has_server(&unread.path) => {
+            Some(Nearest::Trusted(path)) if is_file_with_server(&path) => {
+                Self::open(Some(&path), output).map(Some)
+            }
+            Some(Nearest::Unread(unread)) if is_file_with_server(&unread.path) => {
                 unread.warn(output);
                 Ok(None)
             }

@@ -87,11 +87,13 @@ fn node(name: Text<'_>, value: &Value<'_>, nodes: &DeTable<'_>) -> Result<NamedN
         return Ok(NamedNode { name: node_name(name.clone())?, source: server::read(name, own, nodes)? });
     }
 
-    let [command, timeout, go, server] = fields(own, ["command", "timeout", "go", "server"])?;
-    if let Some(server) = server {
-        return Err((server.span(), "a node has a `command` or a `server`, not both".to_string()));
+    for key in ["server", "program"] {
+        if let Some(value) = own.get(key) {
+            return Err((value.span(), format!("a node has a `command` or a `{key}`, not both")));
+        }
     }
 
+    let [command, timeout, go, ..] = fields(own, ["command", "timeout", "go", "server", "program"])?;
     let source = match (go.map(string).transpose()?, command.or(timeout)) {
         (Some(_), Some(other)) => {
             return Err((other.span(), "a Go package has no `command` and no `timeout`".to_string()));

@@ -15,9 +15,9 @@ fn project(arguments: &str, more: &str) -> Package {
 
 #[test]
 fn the_example_passes_all_steps() {
-    httpstore("check-node").ends(0, &["httpstore@local passed 5 steps"]);
+    httpstore("check-node").ends(0, &["httpstore@local passed 6 steps"]);
     if !skips_until_night("the client for a log") {
-        httpstore("check-node --node httplog").ends(0, &["passed 4 steps; 1 skipped"]);
+        httpstore("check-node --node httplog").ends(0, &["passed 5 steps; 1 skipped"]);
     }
 }
 

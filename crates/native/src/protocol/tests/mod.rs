@@ -141,7 +141,7 @@ fn events_assertions_and_the_log_come_between_results() {
         Line::Output(ClientOutput::Result(1, served(&[], None))),
     ];
     assert_eq!(conversation.receive(printed.as_bytes()), Ok(expected));
-    assert_eq!(conversation.unfinished_line().as_deref(), Some("half"));
+    assert_eq!(conversation.receive(b" a line\n"), Ok(vec![Line::Log("half a line".into())]));
 }
 
 #[test]

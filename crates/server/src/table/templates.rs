@@ -1,13 +1,13 @@
 //! Fills in the arguments, the environment and the configuration files of a node.
 
+use super::{ServerError, ServerTable, Template};
+use crate::server::{Launch, Placement};
 use core::net::Ipv4Addr;
 use core::ops::Range;
 use minijinja::syntax::SyntaxConfig;
 use minijinja::{AutoEscape, Environment, ErrorKind, UndefinedBehavior, Value};
-use seaworthy::cli::{ServerError, ServerTable, Template};
-use seaworthy::text::diagnostics::did_you_mean;
-use seaworthy::text::short;
-use seaworthy_server::{Launch, Placement};
+use seaworthy_text::diagnostics::did_you_mean;
+use seaworthy_text::short;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
@@ -18,7 +18,7 @@ const FUEL: u64 = 100_000;
 const SIZE_MAX: usize = 1 << 20;
 
 /// The templates of a table, compiled. The name of each is its text.
-pub(super) struct Templates {
+pub struct Templates {
     table: ServerTable,
     compiled: Environment<'static>,
 }
@@ -52,8 +52,12 @@ impl From<Mistake<'_>> for ServerError {
 }
 
 impl Templates {
-    /// Compiles the templates, and tries them for the nodes of [`samples`].
-    pub(super) fn checked(table: &ServerTable) -> Result<Self, ServerError> {
+    /// Compiles the templates, and tries them for each node, each kind of start, each value and each bug.
+    ///
+    /// # Errors
+    ///
+    /// If one of them fails.
+    pub fn checked(table: &ServerTable) -> Result<Self, ServerError> {
         let mut compiled = Environment::new();
         let syntax = SyntaxConfig::builder().keep_trailing_newline(true).build();
         compiled.set_syntax(syntax.expect("the delimiters are the usual ones"));
@@ -63,7 +67,8 @@ impl Templates {
         compiled.set_debug(true);
 
         let named = table.environment.iter().chain(&table.files).map(|(_, template)| template);
-        for template in table.arguments.iter().chain(named) {
+        let before = table.before().iter().flat_map(|command| &command.arguments);
+        for template in table.arguments.iter().chain(named).chain(before) {
             let mistake = |error| Mistake::new(template, &error);
             compiled.add_template_owned(template.text.clone(), template.text.clone()).map_err(mistake)?;
             let used = compiled.get_template(&template.text).map_err(mistake)?.undeclared_variables(true);
@@ -78,6 +83,13 @@ impl Templates {
             templates.fill(&placement)?;
         }
         Ok(templates)
+    }
+
+    /// Returns what the first node of the usual cluster starts with.
+    #[must_use]
+    pub fn first_launch(&self) -> Launch {
+        let first = samples(&self.table).next().expect("a table has a size");
+        self.launch(&first).expect("the templates were tried for that node")
     }
 
     /// Returns what a node starts with.
@@ -111,6 +123,13 @@ impl Templates {
         }
         for (path, template) in &self.table.files {
             launch.files.extend(kept(template, render(template)?).map(|text| (path.clone(), text)));
+        }
+        for command in self.table.before() {
+            let mut arguments = Vec::new();
+            for template in &command.arguments {
+                arguments.extend(word(template, render(template)?)?);
+            }
+            launch.before.push(arguments);
         }
         Ok(launch)
     }
@@ -198,7 +217,7 @@ fn samples(table: &ServerTable) -> impl Iterator<Item = Placement> {
     starts.chain(varied).chain(with_bug)
 }
 
-/// Returns what a template sees. `go/internal/linux` gives the machines these names and addresses.
+/// Returns what a template sees. Each engine gives its machines these names and addresses.
 fn variables(table: &ServerTable, placement: &Placement) -> BTreeMap<&'static str, Value> {
     const FIRST_ADDRESS: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 1);
     const NANOS_PER_MILLI: u64 = 1_000_000;

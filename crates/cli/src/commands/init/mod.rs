@@ -2,6 +2,8 @@
 //!
 //! It never replaces a user's file.
 
+mod server;
+
 use crate::args::{Init, Language};
 use crate::bundle::Bundle;
 use crate::edition::{Edition, program};
@@ -10,7 +12,6 @@ use crate::nodes::go;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use seaworthy_failure::report::{Replay, argument, quoted};
-use seaworthy_failure::search::accepted::toml_string;
 use seaworthy_failure::stored::FOLDER;
 use seaworthy_failure::words::shown;
 use std::path::{Path, PathBuf};
@@ -116,9 +117,8 @@ pub(crate) fn init(args: &Init, edition: Edition, output: &mut Output) -> Result
     }
 
     let package = args.folder.as_deref().unwrap_or_else(|| Path::new("."));
-    if let Some(main) = &args.server {
-        edition.loaders("--server")?;
-        return server(package, main, output);
+    if let Some(server) = &args.server {
+        return server::init(package, server, args.client, edition, output);
     }
 
     let copy = args.from.as_deref().map(copy_of).transpose()?;
@@ -173,45 +173,6 @@ pub(crate) fn init(args: &Init, edition: Edition, output: &mut Output) -> Result
             Replay { program: program(), scenario: Some(first), ..Replay::default() }.command("run", None)
         }
     })?;
-    Ok(Exit::Clean)
-}
-
-/// Writes the project file and the client for the main package `main`.
-fn server(folder: &Path, main: &str, output: &mut Output) -> Result<Exit, Failure> {
-    let is_local = main.starts_with('.') || folder.join(main).is_dir();
-    if is_local && !go::is_package(&folder.join(main)) {
-        return Err(Failure::file(&folder.join(main), "expected the directory of a main package in Go"));
-    }
-
-    // The client is one directory below the project file.
-    let names = main.split('/').filter(|name| !matches!(*name, "" | "."));
-    let mut from_client = if is_local { vec![".."] } else { Vec::new() };
-    from_client.extend(names);
-    let table =
-        template("server/seaworthy.toml").replace("\"PACKAGE\"", &toml_string(&from_client.join("/")));
-    let project = folder.join("seaworthy.toml");
-    let has_project = project.is_file();
-
-    let mut new = Vec::new();
-    if !has_project {
-        new.push((project.clone(), table.clone()));
-    }
-    new.push((folder.join("seaworthy/client.go"), template("server/client.go")));
-    check_new(&new)?;
-    write_all(&new, output)?;
-
-    if has_project {
-        output.line(&format!("add this to {}:\n", shown(&project)))?;
-        output.raw(format!("{table}\n").as_bytes())?;
-    }
-    if !output.quiet {
-        output.line("change the table to the flags of your server, and the client to its API")?;
-        if !is_local {
-            output
-                .line(&format!("if the server is in another module, run: go get -tool {}", quoted(main)))?;
-        }
-    }
-    output.next(&format!("{} check-node --go {}", quoted(&program()), quoted(&argument(folder))))?;
     Ok(Exit::Clean)
 }
 

@@ -1,20 +1,24 @@
 //! Reads the `[node.NAME]` table of a whole server.
 
+mod native;
+
 use super::Source;
 use super::values::{SpannedError, Text, Value, expected, fields, parsed, string, table};
 use crate::args;
-use crate::server::{ServerTable, Template};
 use seaworthy_node::{Declaration, Setting};
 use seaworthy_scenario::NODES_MAX;
+use seaworthy_server::{ServerTable, Template};
 use seaworthy_text::diagnostics::did_you_mean;
 use seaworthy_text::short;
 use sim_core::Span;
 use toml::de::{DeTable, DeValue};
 
 /// The keys of the table. Only `go` also belongs to other nodes.
-const KEYS: [&str; 13] = [
+const KEYS: [&str; 20] = [
     "go",
     "server",
+    "program",
+    "client",
     "like",
     "version",
     "arguments",
@@ -26,7 +30,15 @@ const KEYS: [&str; 13] = [
     "heartbeat",
     "election_timeout",
     "start_interval",
+    "before",
+    "folders",
+    "client_folders",
+    "memory",
+    "disk",
 ];
+
+/// The keys of which a table has only one. If it has one, it takes neither from the table that it is `like`.
+const ALTERNATIVES: [[&str; 2]; 2] = [["server", "program"], ["go", "client"]];
 
 const SIZE_DEFAULT: u16 = 3;
 const ELECTION_TIMEOUT_DEFAULT: Span = Span::from_secs(1);
@@ -46,37 +58,73 @@ pub(super) fn read<'a>(
 ) -> Result<Source, SpannedError> {
     fields(own, KEYS)?;
     let base = own.get("like").map(|like| base(like, nodes)).transpose()?;
-    let get = |key: &str| own.get(key).or_else(|| base?.1.get(key));
+    let keys = Keys { own, base: base.map(|(_, table)| table) };
+    let get = |key: &str| keys.get(key);
     Declaration::try_new(name, "0").map_err(|why| (span.clone(), why))?;
 
-    let missing = || (span.clone(), "this node has no `server`: name its main package".to_string());
-    let package = package(get("server").ok_or_else(missing)?)?;
-    let directory = match get("go").map(string).transpose()? {
-        None => return Err((span, "this node has no `go`: name the directory of its client".to_string())),
-        Some(Text { span, text: "" }) => {
-            return Err((span, "expected a directory, such as \".\"".to_string()));
+    for [one, other] in ALTERNATIVES {
+        if let (Some(_), Some(value)) = (get(one), get(other)) {
+            return Err((value.span(), format!("a node has a `{one}` or a `{other}`, not both")));
         }
-        Some(Text { text: directory, .. }) => directory.to_string(),
-    };
+    }
+    if get("server").or_else(|| get("program")).is_none() {
+        return Err((
+            span,
+            "this node has no `server` and no `program`: name what its nodes run".to_string(),
+        ));
+    }
 
-    let election_timeout_ns = election_timeout(get("election_timeout"))?;
-    let arguments = get("arguments").map(|value| list(value, "a list of strings")).transpose()?;
-    let server = ServerTable {
-        name: base.map_or(name, |(name, _)| name).to_string(),
-        variant: base.is_some().then(|| name.to_string()),
-        version: own.get("version").map(version).transpose()?,
-        package,
-        arguments: arguments.into_iter().flatten().map(template).collect::<Result<_, _>>()?,
-        environment: entries(get("environment"), check_variable, template)?,
-        files: files(get("files"))?,
-        sizes: get("sizes").map_or_else(|| Ok(vec![SIZE_DEFAULT]), |sizes| alternatives(sizes, size))?,
-        settings: settings(get("settings"))?,
-        bugs: entries(get("bugs"), check_name, |text| Ok(string(text)?.text.to_string()))?,
-        heartbeat_ns: heartbeat(get("heartbeat"), election_timeout_ns[0])?,
-        election_timeout_ns,
-        start_interval: Span::from_nanos(get("start_interval").map_or(Ok(0), interval_ns)?),
-    };
+    let mut server = ServerTable::default();
+    server.package = get("server").map(package).transpose()?.unwrap_or_default();
+    server.native = native::read(keys)?;
+    let directory = get("go").map(directory).transpose()?;
+    if directory.is_none() && get("client").is_none() {
+        let what = match server.native {
+            Some(_) => "`client`: name its command, or with `go` the directory of a client in Go",
+            None => "`go`: name the directory of its client",
+        };
+        return Err((span, format!("this node has no {what}")));
+    }
+
+    server.name = base.map_or(name, |(name, _)| name).to_string();
+    server.variant = base.is_some().then(|| name.to_string());
+    server.version = own.get("version").map(version).transpose()?;
+    read_shared_keys(keys, &mut server)?;
     Ok(Source::Server { directory, table: Box::new(server) })
+}
+
+/// A table, and the one that it is `like`.
+#[derive(Clone, Copy)]
+struct Keys<'a> {
+    own: &'a DeTable<'a>,
+    base: Option<&'a DeTable<'a>>,
+}
+
+impl<'a> Keys<'a> {
+    fn get(self, key: &str) -> Option<&'a Value<'a>> {
+        let alternatives = ALTERNATIVES.iter().find(|pair| pair.contains(&key));
+        let has_alternative = alternatives.into_iter().flatten().any(|other| self.own.contains_key(*other));
+        let inherited = if has_alternative { None } else { self.base };
+        self.own.get(key).or_else(|| inherited?.get(key))
+    }
+}
+
+/// Reads the keys that mean the same for a program and for a Go package.
+fn read_shared_keys(keys: Keys<'_>, server: &mut ServerTable) -> Result<(), SpannedError> {
+    let arguments = keys.get("arguments").map(|value| list(value, "a list of strings")).transpose()?;
+    server.arguments = arguments.into_iter().flatten().map(template).collect::<Result<_, _>>()?;
+    server.environment = entries(keys.get("environment"), check_variable, template)?;
+    server.files = files(keys.get("files"))?;
+
+    server.sizes =
+        keys.get("sizes").map_or_else(|| Ok(vec![SIZE_DEFAULT]), |sizes| alternatives(sizes, size))?;
+    server.settings = settings(keys.get("settings"))?;
+    server.bugs = entries(keys.get("bugs"), check_name, |text| Ok(string(text)?.text.to_string()))?;
+
+    server.election_timeout_ns = election_timeout(keys.get("election_timeout"))?;
+    server.heartbeat_ns = heartbeat(keys.get("heartbeat"), server.election_timeout_ns[0])?;
+    server.start_interval = Span::from_nanos(keys.get("start_interval").map_or(Ok(0), interval_ns)?);
+    Ok(())
 }
 
 /// Returns the name and the table that `like` refers to.
@@ -89,7 +137,7 @@ fn base<'a>(like: &'a Value<'a>, nodes: &'a DeTable<'a>) -> Result<(&'a str, &'a
 
     let node = table(node, "`[node.NAME]`")?;
     if node.contains_key("like") || !is_server(node) {
-        return Err((span, "expected a node that has a `server` and no `like`".to_string()));
+        return Err((span, "expected a node that has a `program` or a `server`, and no `like`".to_string()));
     }
     Ok((name, node))
 }
@@ -97,6 +145,13 @@ fn base<'a>(like: &'a Value<'a>, nodes: &'a DeTable<'a>) -> Result<(&'a str, &'a
 fn package(value: &Value<'_>) -> Result<String, SpannedError> {
     let Text { span, text: package } = string(value)?;
     args::node::main_package(package).map_err(|why| (span, why))
+}
+
+fn directory(value: &Value<'_>) -> Result<String, SpannedError> {
+    match string(value)? {
+        Text { span, text: "" } => Err((span, "expected a directory, such as \".\"".to_string())),
+        Text { text, .. } => Ok(text.to_string()),
+    }
 }
 
 fn version(value: &Value<'_>) -> Result<String, SpannedError> {

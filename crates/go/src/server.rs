@@ -1,21 +1,12 @@
 //! Makes a node of a whole server, from its table in the project file.
 
-mod templates;
-#[cfg(test)]
-mod tests;
-
 use crate::cache::{self, Cache};
 use crate::guest::{self, Guest, whole};
 use crate::{Compiled, compiled};
-use seaworthy::cli::{Counting, GoNode, Progress, ServerError, ServerTable, Template};
+use seaworthy::cli::{Counting, GoNode, Progress};
 use seaworthy_go_host::server_implementation;
-use seaworthy_server::Server;
+use seaworthy_server::{ServerError, ServerTable, Templates};
 use std::path::Path;
-use std::sync::Arc;
-use templates::Templates;
-
-/// The version of a server in the user's own module.
-const LOCAL: &str = "local";
 
 /// Builds a server, and the client in `directory`.
 pub(crate) fn load(
@@ -39,21 +30,10 @@ fn connect(
     let (_, client) = build(directory, None, None, progress)?;
     let (guest, server) = build(directory, Some(&table.package), counting, progress)?;
 
-    let of_module = guest.version.strip_prefix('v');
-    let version = table.version.as_deref().or(of_module).or(table.variant.as_deref()).unwrap_or(LOCAL);
-    let declared = Server {
-        name: table.name.clone(),
-        version: version.to_string(),
-        settings: table.settings.clone(),
-        bugs: table.bugs.clone(),
-        sizes: table.sizes.clone(),
-        timing: table.timing(),
-        start_interval: table.start_interval,
-        launch: Arc::new(move |placement| templates.launch(placement)),
-    };
+    let declared = table.server(templates, guest.version.strip_prefix('v'));
     let node = server_implementation(declared, server.module, client.module);
 
-    let digest = cache::name(&[&server.digest, &client.digest, &essence(table)].map(String::as_bytes));
+    let digest = cache::name(&[&server.digest, &client.digest, &table.essence()].map(String::as_bytes));
     Ok(GoNode { node: node.map_err(|why| format!("{why}\nsee `seaworthy-go manual servers`"))?, digest })
 }
 
@@ -83,23 +63,4 @@ fn build(
     })?;
     crate::report_cgo(&guest, progress);
     Ok((guest, code))
-}
-
-/// Returns all of a table that decides a run. Its position in the file does not.
-fn essence(table: &ServerTable) -> String {
-    let texts = |named: &[(String, Template)]| -> Vec<[String; 2]> {
-        named.iter().map(|(name, template)| [name.clone(), template.text.clone()]).collect()
-    };
-    let arguments: Vec<_> = table.arguments.iter().map(|template| &template.text).collect();
-    let settings: Vec<_> = table.settings.iter().map(|setting| (&setting.name, &setting.values)).collect();
-    let timing = (table.heartbeat_ns, table.election_timeout_ns, table.start_interval.nanos());
-    serde_json::json!([
-        arguments,
-        texts(&table.environment),
-        texts(&table.files),
-        settings,
-        table.sizes,
-        timing
-    ])
-    .to_string()
 }

@@ -1,22 +1,22 @@
-//! What the templates give. `tests/it/servers/project.rs` has their errors.
+//! What the templates give. `crates/go/tests/it/servers/project.rs` has their errors.
 
 use super::*;
-use seaworthy::node::Setting;
-use seaworthy_server::{Launch, Placement};
+use crate::server::{Launch, Placement};
 
 fn template(text: &str) -> Template {
     Template { text: text.into(), span: 0..0 }
 }
 
 fn table(arguments: &[&str]) -> ServerTable {
-    let mut table = ServerTable::default();
-    table.arguments = arguments.iter().copied().map(template).collect();
-    table.sizes = vec![3];
-    table.settings = vec![Setting { name: "mode".into(), values: vec!["a".into(), "<b>".into()] }];
-    table.bugs = ["on", "off"].map(|name| (name.to_string(), String::new())).to_vec();
-    table.heartbeat_ns = 50_000_000;
-    table.election_timeout_ns = [700_000_000, 900_000_000];
-    table
+    ServerTable {
+        arguments: arguments.iter().copied().map(template).collect(),
+        sizes: vec![3],
+        settings: vec![Setting { name: "mode".into(), values: vec!["a".into(), "<b>".into()] }],
+        bugs: ["on", "off"].map(|name| (name.to_string(), String::new())).to_vec(),
+        heartbeat_ns: 50_000_000,
+        election_timeout_ns: [700_000_000, 900_000_000],
+        ..ServerTable::default()
+    }
 }
 
 /// Starts the last node, which has joined node 0.
@@ -62,7 +62,8 @@ fn an_empty_result_is_left_out_and_an_empty_string_is_kept() {
     table.files.clone_from(&table.environment);
 
     let kept = vec![("b".to_string(), String::new())];
-    let expected = Launch { arguments: vec![String::new()], environment: kept.clone(), files: kept };
+    let arguments = vec![String::new()];
+    let expected = Launch { arguments, environment: kept.clone(), files: kept, before: Vec::new() };
     assert_eq!(launch(&table, 3), Ok(expected));
 }
 
@@ -76,6 +77,6 @@ fn a_template_that_fails_only_for_an_unlisted_size_is_an_error_of_that_start() {
 fn the_digest_covers_the_text_of_a_template_but_not_its_position() {
     let mut moved = table(&["a"]);
     moved.arguments[0].span = 7..10;
-    assert_eq!(essence(&moved), essence(&table(&["a"])));
-    assert_ne!(essence(&moved), essence(&table(&["b"])));
+    assert_eq!(moved.essence(), table(&["a"]).essence());
+    assert_ne!(moved.essence(), table(&["b"]).essence());
 }

@@ -1,0 +1,153 @@
+//! `init --server`: writes the table and the client of a Linux program, or of a main package in Go.
+
+use super::{check_new, template, write_all};
+use crate::args::Language;
+use crate::args::node::main_package;
+use crate::edition::{Edition, program};
+use crate::nodes::go;
+use crate::terminal::output::Output;
+use crate::{Exit, Failure};
+use seaworthy_failure::report::{argument, quoted};
+use seaworthy_failure::search::accepted::toml_string;
+use seaworthy_failure::words::shown;
+use std::path::{Component, Path, PathBuf};
+
+/// The directory of the client, below that of the project file.
+const CLIENT: &str = "seaworthy";
+
+/// Writes the files for `server` into `folder`. A language asks for the client of a program.
+pub(super) fn init(
+    folder: &Path,
+    server: &str,
+    language: Option<Language>,
+    edition: Edition,
+    output: &mut Output,
+) -> Result<Exit, Failure> {
+    if language.is_none() && is_package(folder, server, edition) {
+        edition.loaders(&format!("--server {}", quoted(server)))?;
+        return for_package(folder, server, output);
+    }
+    for_program(folder, server, language.unwrap_or(Language::Python), output)
+}
+
+/// Returns whether the argument is meant as a Go package. For `seaworthy-go`, all is that names no program.
+fn is_package(folder: &Path, server: &str, edition: Edition) -> bool {
+    if !edition.has_go() {
+        return go::is_package(&folder.join(server));
+    }
+
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let is_installed = std::env::split_paths(&path).any(|directory| directory.join(server).is_file());
+    let is_program = folder.join(server).is_file() || Path::new(server).is_file() || is_installed;
+    folder.join(server).is_dir() || !is_program
+}
+
+fn for_package(folder: &Path, main: &str, output: &mut Output) -> Result<Exit, Failure> {
+    main_package(main)
+        .map_err(|why| Failure::new(Exit::Usage, format!("--server {}: {why}", quoted(main))))?;
+    let is_local = main.starts_with('.') || folder.join(main).is_dir();
+    if is_local && !go::is_package(&folder.join(main)) {
+        let what = "expected a program, or the directory of a main package in Go";
+        return Err(Failure::file(&folder.join(main), what));
+    }
+
+    // The client is one directory below the project file.
+    let names = main.split('/').filter(|name| !matches!(*name, "" | "."));
+    let mut from_client = if is_local { vec![".."] } else { Vec::new() };
+    from_client.extend(names);
+    let keys = template("server/package.toml").replace("\"PACKAGE\"", &toml_string(&from_client.join("/")));
+    write_files(folder, &keys, &["client.go"], output)?;
+
+    if !is_local && !output.quiet {
+        output.line(&format!("if the server is in another module, run: go get -tool {}", quoted(main)))?;
+    }
+    output.next(&format!("{} check-node --go {}", quoted(&program()), quoted(&argument(folder))))?;
+    Ok(Exit::Clean)
+}
+
+fn for_program(
+    folder: &Path,
+    server: &str,
+    language: Language,
+    output: &mut Output,
+) -> Result<Exit, Failure> {
+    if folder.join(server).is_dir() {
+        return Err(Failure::file(&folder.join(server), "this is a directory, expected a program"));
+    }
+
+    let (client, files): (&str, &[&str]) = match language {
+        Language::Python => (
+            "client = [\"python3\", \"-S\", \"seaworthy/client.py\"]\n\
+             client_folders = [\"seaworthy/seaworthy_client.py\"]",
+            &["client.py", "seaworthy_client.py"],
+        ),
+        Language::Rust => ("client = \"seaworthy/client\"", &["client.rs", "seaworthy_client.rs"]),
+        Language::Go => ("go = \"seaworthy\"", &["client.go"]),
+    };
+    let keys = template("server/program.toml")
+        .replace("# CLIENT", client)
+        .replace("\"PROGRAM\"", &toml_string(&from_project(folder, server)));
+    write_files(folder, &keys, files, output)?;
+
+    let word = |path: PathBuf| quoted(&argument(path.strip_prefix(".").unwrap_or(&path)));
+    let mut next = format!("{} check-node", quoted(&program()));
+    if folder != Path::new(".") {
+        next += &format!(" --project {}", word(folder.join("seaworthy.toml")));
+    }
+    if language == Language::Rust {
+        let [source, built] = ["client.rs", "client"].map(|name| word(folder.join(CLIENT).join(name)));
+        next = format!("rustc --edition 2021 -O {source} -o {built} && {next}");
+    }
+    output.next(&next)?;
+    Ok(Exit::Clean)
+}
+
+/// Returns how the table in `folder` names a program. The argument is a name, or a path from that folder or
+/// else from the current directory.
+fn from_project(folder: &Path, server: &str) -> String {
+    let path = Path::new(server);
+    if path.is_absolute() {
+        return server.into();
+    }
+    if folder.join(path).is_file() {
+        return if server.contains('/') { server.into() } else { format!("./{server}") };
+    }
+    if !path.is_file() {
+        return server.into();
+    }
+
+    let depth = folder.components().filter(|part| *part != Component::CurDir);
+    let up: Option<String> =
+        depth.map(|part| matches!(part, Component::Normal(_)).then_some("../")).collect();
+    match up {
+        Some(up) => up + server.trim_start_matches("./"),
+        None => std::path::absolute(path).map_or_else(|_| server.into(), |path| path.display().to_string()),
+    }
+}
+
+/// Writes the files of the client, and a table that begins with `keys`. If there is a project file already,
+/// prints the table instead.
+fn write_files(folder: &Path, keys: &str, client: &[&str], output: &mut Output) -> Result<(), Failure> {
+    let table = format!("{keys}\n{}", template("server/start.toml"));
+    let project = folder.join("seaworthy.toml");
+    let has_project = project.is_file();
+
+    let mut new = Vec::new();
+    if !has_project {
+        new.push((project.clone(), table.clone()));
+    }
+    for name in client {
+        new.push((folder.join(CLIENT).join(name), template(&format!("server/{name}"))));
+    }
+    check_new(&new)?;
+    write_all(&new, output)?;
+
+    if has_project {
+        output.line(&format!("add this to {}:\n", shown(&project)))?;
+        output.raw(format!("{table}\n").as_bytes())?;
+    }
+    if !output.quiet {
+        output.line("change the table to the flags of your server, and the client to its API")?;
+    }
+    Ok(())
+}

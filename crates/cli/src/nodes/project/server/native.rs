@@ -1,0 +1,112 @@
+//! Reads the keys that only a server with a `program` has. It looks at no other file.
+
+use super::super::values::{SpannedError, Text, Value, expected, string};
+use super::{Keys, entries, list, template};
+use core::ops::RangeInclusive;
+use seaworthy_server::{Command, Folder, NativeTable, Template};
+use toml::de::DeValue;
+
+/// The keys besides `program`.
+const KEYS: [&str; 6] = ["client", "before", "folders", "client_folders", "memory", "disk"];
+
+/// The most commands of `before`, and the most folders in a list.
+const ITEMS_MAX: usize = 256;
+
+/// The limits of memory and disk that a table can set, in bytes.
+const LIMITS: RangeInclusive<u64> = 1 << 20..=1 << 40;
+
+/// Returns `None` for a table without a `program`.
+pub(super) fn read(keys: Keys<'_>) -> Result<Option<NativeTable>, SpannedError> {
+    let Some(program) = keys.get("program") else {
+        return match KEYS.into_iter().find_map(|key| Some((key, keys.get(key)?))) {
+            Some((key, value)) => {
+                Err((value.span(), format!("`{key}` needs a `program` in place of `server`")))
+            }
+            None => Ok(None),
+        };
+    };
+
+    Ok(Some(NativeTable {
+        program: path(program)?,
+        before: keys.get("before").map(commands).transpose()?.unwrap_or_default(),
+        folders: keys.get("folders").map(folders).transpose()?.unwrap_or_default(),
+        client: keys.get("client").map(client).transpose()?,
+        client_folders: keys.get("client_folders").map(folders).transpose()?.unwrap_or_default(),
+        memory: keys.get("memory").map(limit).transpose()?,
+        disk: keys.get("disk").map(limit).transpose()?,
+    }))
+}
+
+/// Reads a real path, or the name of a program.
+fn path(value: &Value<'_>) -> Result<Template, SpannedError> {
+    let Text { span, text } = string(value)?;
+    if text.is_empty() || text.contains('\0') || text.contains("{{") || text.contains("{%") {
+        return Err((span, "expected a path or a name, without a template".to_string()));
+    }
+    template(value)
+}
+
+fn items<'a>(value: &'a Value<'a>, what: &str) -> Result<&'a [Value<'a>], SpannedError> {
+    let items = list(value, what)?;
+    if items.len() > ITEMS_MAX {
+        return Err((value.span(), format!("expected at most {ITEMS_MAX} items in this list")));
+    }
+    Ok(items)
+}
+
+fn command(value: &Value<'_>) -> Result<Command, SpannedError> {
+    const WHAT: &str = r#"a program and its arguments, such as ["mkdir", "-p", "/data"]"#;
+
+    let empty = || (value.span(), format!("expected {WHAT}"));
+    let (program, arguments) = items(value, WHAT)?.split_first().ok_or_else(empty)?;
+    Ok(Command {
+        program: path(program)?,
+        arguments: arguments.iter().map(template).collect::<Result<_, _>>()?,
+    })
+}
+
+fn commands(value: &Value<'_>) -> Result<Vec<Command>, SpannedError> {
+    items(value, "a list of commands")?.iter().map(command).collect()
+}
+
+fn client(value: &Value<'_>) -> Result<Command, SpannedError> {
+    let client = match value.get_ref() {
+        DeValue::String(_) => Command { program: path(value)?, arguments: Vec::new() },
+        _ => command(value)?,
+    };
+    if let Some(argument) = client.arguments.iter().find(|argument| argument.text.contains('\0')) {
+        return Err((argument.span.clone(), "an argument cannot have a zero byte".to_string()));
+    }
+    Ok(client)
+}
+
+fn folders(value: &Value<'_>) -> Result<Vec<Folder>, SpannedError> {
+    const WHAT: &str = r#"a list of real paths, or a table such as { "/opt/kafka" = "vendor/kafka" }"#;
+
+    match value.get_ref() {
+        DeValue::Table(_) => {
+            let all = entries(Some(value), check_path_on_machine, path)?;
+            Ok(all.into_iter().map(|(path, real)| Folder { path: Some(path), real }).collect())
+        }
+        DeValue::Array(_) => {
+            items(value, WHAT)?.iter().map(|item| Ok(Folder { path: None, real: path(item)? })).collect()
+        }
+        _ => Err(expected(value, WHAT)),
+    }
+}
+
+fn check_path_on_machine(path: &str) -> Result<(), &'static str> {
+    let is_name = |name: &str| !matches!(name, "" | "." | "..") && !name.contains(['\0', '{']);
+    let is_valid = path.strip_prefix('/').is_some_and(|rest| rest.split('/').all(is_name));
+    is_valid.then_some(()).ok_or("expected an absolute path on the machine, such as \"/opt/kafka\"")
+}
+
+fn limit(value: &Value<'_>) -> Result<u64, SpannedError> {
+    let Text { span, text } = string(value)?;
+    let in_unit =
+        |unit: &str, bytes: u64| text.strip_suffix(unit)?.trim_end().parse::<u64>().ok()?.checked_mul(bytes);
+    let bytes = in_unit("MiB", 1 << 20).or_else(|| in_unit("GiB", 1 << 30));
+    bytes
+        .filter(|bytes| LIMITS.contains(bytes))
+        .ok_or_else(|| (span, "expected 1MiB to 1024GiB, such as \"512MiB\" or \"4GiB\"".to_string()))
+}

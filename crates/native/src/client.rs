@@ -1,0 +1,122 @@
+//! The machine of a client: passes tasks to its standard input, and results from its standard output.
+
+use crate::installation::{Installation, Position};
+use crate::protocol::{Conversation, Line, SILENT};
+use crate::running::{RunningKernel, State};
+use crate::trial::Trial;
+use seaworthy_kernel::Setup;
+use seaworthy_program::{Death, DeathKind};
+use seaworthy_runner::adapter::program::Fx;
+use seaworthy_server::{Caller, ClientDescription, ClientProgram, Launch, Machine};
+use seaworthy_text::escaped;
+
+/// How many of its last lines an error shows of a client that has not described itself.
+const LAST_LINES: usize = 12;
+
+/// What the clients of a server run. The paths are those on their machines.
+#[derive(Debug)]
+pub(crate) struct NativeClient {
+    pub(crate) installation: Installation,
+    pub(crate) program: String,
+    pub(crate) arguments: Vec<String>,
+}
+
+impl NativeClient {
+    fn setup(&self, at: Position) -> Setup {
+        let setup = self.installation.setup(&self.program, &self.arguments, &Launch::default(), at);
+        Setup { has_input: true, ..setup }
+    }
+
+    /// Runs the client until it has answered the greeting. An error continues "the client …".
+    pub(crate) fn describe(&self) -> Result<ClientDescription, String> {
+        let mut conversation = Conversation::begin(&[]);
+        let mut trial = Trial::start(self.setup(Position::ALONE), conversation.take_input());
+        let mut log = Vec::new();
+        while let Some(output) = trial.next_output() {
+            for line in conversation.receive(&output).map_err(|mistake| mistake.to_string())? {
+                match line {
+                    Line::Description(description) => return Ok(description),
+                    Line::Log(line) => log.push(line),
+                    Line::Output(_) => {}
+                }
+            }
+        }
+
+        let mut error = match trial.death() {
+            Some(Death { kind: DeathKind::Unsupported, message, .. }) => {
+                format!("cannot be simulated: {}", escaped(message))
+            }
+            Some(Death { message, .. }) => format!(
+                "ends before it describes itself: {}\n\
+                 it sees only the system, the files in `client`, and `client_folders`",
+                escaped(message)
+            ),
+            None => SILENT.to_string(),
+        };
+        log.extend(trial.log());
+        for line in &log[log.len().saturating_sub(LAST_LINES)..] {
+            error += &format!("\n| {}", escaped(line));
+        }
+        Err(error)
+    }
+
+    pub(crate) fn start(&self, caller: &Caller, life: u32, fx: Fx<'_, '_>) -> RunningKernel<Conversation> {
+        let (machine, _) = Machine::start(false, life, fx);
+        let mut program = RunningKernel::new(machine, Conversation::begin(caller.founders()));
+        program.begin(self.setup(Position { machine: fx.id().0, nodes: caller.node_count() }).into());
+        program
+    }
+}
+
+impl ClientProgram for RunningKernel<Conversation> {
+    fn run_client(&mut self, caller: &mut Caller, fx: Fx<'_, '_>) {
+        let mut input = self.due_input(caller, fx);
+
+        // This ends: a result takes a call, and the kernel makes only a few of those at one time.
+        loop {
+            let (state, seen) = self.step(&input, fx);
+            if fx.has_stopped() {
+                return;
+            }
+            self.take_output(&seen.output, caller, fx);
+
+            let timer = match state {
+                State::Waits(timer) => timer,
+                State::Ended { death, .. } => {
+                    let message = death.message + &self.log.last_words();
+                    Caller::die(Death { message, ..death }, fx)
+                }
+            };
+            input = self.due_input(caller, fx);
+            if input.is_empty() {
+                return self.machine.set_wake(timer.into_iter().chain(caller.deadline()).min(), fx);
+            }
+        }
+    }
+}
+
+impl RunningKernel<Conversation> {
+    /// Returns the lines for all tasks that are due.
+    fn due_input(&mut self, caller: &mut Caller, fx: Fx<'_, '_>) -> Vec<u8> {
+        caller.on_time(self.machine.now(), fx);
+        for (number, task) in caller.take_tasks() {
+            self.role.send(number, &task);
+        }
+        self.role.take_input()
+    }
+
+    fn take_output(&mut self, output: &[u8], caller: &mut Caller, fx: Fx<'_, '_>) {
+        let lines = self.role.receive(output).unwrap_or_else(|mistake| {
+            let message = format!("it {mistake}");
+            Caller::die(Death { kind: DeathKind::InvalidAction, message, stack: Vec::new() }, fx)
+        });
+
+        for line in lines {
+            match line {
+                Line::Output(output) => caller.on_output(output, self.machine.now(), fx),
+                Line::Log(line) => self.log.add(line.as_bytes(), self.machine.now(), fx),
+                Line::Description(_) => {}
+            }
+        }
+    }
+}

@@ -1,0 +1,38 @@
+//! Linux programs as an engine of `seaworthy-server`.
+
+use crate::client::NativeClient;
+use crate::node::NativeServer;
+use seaworthy_runner::adapter::program::{ForeignProcess, Fx};
+use seaworthy_server::{
+    Caller, ClientDescription, Engine, NoDescription, ServerNode, client_process, node_process,
+};
+
+/// A server and its client.
+pub(crate) struct NativeEngine {
+    pub(crate) server: NativeServer,
+    pub(crate) client: NativeClient,
+}
+
+impl Engine for NativeEngine {
+    fn describe_client(&self) -> Result<ClientDescription, NoDescription> {
+        self.client.describe().map_err(NoDescription::Invalid)
+    }
+
+    fn start_node(&self, node: ServerNode, life: u32, fx: Fx<'_, '_>) -> Box<dyn ForeignProcess> {
+        let program = self.server.start(&node, life, fx);
+        node_process(program, node, fx)
+    }
+
+    fn start_client(&self, caller: Caller, life: u32, fx: Fx<'_, '_>) -> Box<dyn ForeignProcess> {
+        let program = self.client.start(&caller, life, fx);
+        client_process(program, caller, fx)
+    }
+
+    fn may_diverge(&self) -> bool {
+        true
+    }
+
+    fn shares_starts(&self) -> bool {
+        true
+    }
+}

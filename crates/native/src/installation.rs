@@ -1,0 +1,60 @@
+//! What every machine of one kind has: its programs, its real files, its environment and its limits.
+
+use seaworthy_kernel::{Library, Mount, Setup};
+use seaworthy_server::Launch;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// The directory in which a machine sees the real files that the table names.
+pub(crate) const NAMED: &str = "/opt";
+
+/// The directories with the system's programs, in the order of `PATH`.
+pub(crate) const SYSTEM_PATH: [&str; 6] =
+    ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"];
+
+/// The variables of every machine, besides the paths for programs and libraries. Python would otherwise fill the disk with its caches.
+const ENVIRONMENT: [(&str, &str); 5] =
+    [("HOME", "/"), ("LANG", "C.UTF-8"), ("PYTHONDONTWRITEBYTECODE", "1"), ("TZ", "UTC"), ("USER", "user")];
+
+/// The machines of the nodes, or those of the clients.
+#[derive(Clone, Debug)]
+pub(crate) struct Installation {
+    pub(crate) mounts: Vec<Mount>,
+    pub(crate) memory_max: u64,
+    pub(crate) traps_cpuid: bool,
+    pub(crate) library: Arc<Library>,
+}
+
+/// The number of a machine, and the number of nodes whose names it knows.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Position {
+    pub(crate) machine: u16,
+    pub(crate) nodes: u16,
+}
+
+impl Position {
+    /// That of the only machine of a trial.
+    pub(crate) const ALONE: Self = Self { machine: 0, nodes: 1 };
+}
+
+impl Installation {
+    /// Returns a machine that runs a program with the environment and the files of `launch`.
+    pub(crate) fn setup(&self, program: &str, arguments: &[String], launch: &Launch, at: Position) -> Setup {
+        let mut environment = BTreeMap::from(ENVIRONMENT.map(|(name, value)| (name.into(), value.into())));
+        environment.insert("PATH".to_string(), format!("{NAMED}:{}", SYSTEM_PATH.join(":")));
+        environment.insert("LD_LIBRARY_PATH".to_string(), format!("{NAMED}:{NAMED}/lib"));
+        environment.extend(launch.environment.iter().cloned());
+
+        let command = [&[program.to_string()], arguments].concat();
+        Setup {
+            environment: environment.into_iter().collect(),
+            files: launch.files.clone(),
+            mounts: self.mounts.clone(),
+            machine: at.machine,
+            nodes: at.nodes,
+            memory_max: self.memory_max,
+            traps_cpuid: self.traps_cpuid,
+            ..Setup::new(command, self.library.clone())
+        }
+    }
+}

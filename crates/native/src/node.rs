@@ -1,0 +1,203 @@
+//! The machine of a node: the commands that prepare its disk, and then its server.
+//!
+//! # Commands
+//!
+//! Each command of `before` runs on a kernel of its own, and the disk is synced after it. The disk is prepared
+//! once the last sync has ended. If the node stops earlier, its next start runs all commands again.
+//!
+//! # Deaths without a verdict
+//!
+//! Our kernel lacks parts of Linux, and a program that misses one may simply exit. So these deaths end the run
+//! without a verdict, unless the disk excuses them:
+//!
+//! - that of a command;
+//! - that of a server in its first life, before the cluster has served;
+//! - that of a server in its first life, soon after a refused call that no node of the run has made before.
+
+use crate::installation::{Installation, Position};
+use crate::running::{RunningKernel, State};
+use crate::world::EPOCH;
+use seaworthy_kernel::{Kernel, Setup};
+use seaworthy_linux::{FileCall, Handle, SyncCall};
+use seaworthy_program::{Death, DeathKind};
+use seaworthy_runner::adapter::program::{Fx, die, page, withhold_verdict};
+use seaworthy_server::{Machine, NodeProgram, ServerNode};
+use sim_core::{ProcessId, Span};
+use std::collections::{BTreeSet, VecDeque};
+use std::sync::Arc;
+
+/// How long after a new refusal a death may be its result.
+const SUSPICION: Span = Span::from_secs(1);
+
+/// The waiter of the sync after a command. No kernel gets its result.
+const NO_THREAD: u64 = 0;
+
+/// What the nodes of a server run. The paths are those on their machines.
+#[derive(Debug)]
+pub(crate) struct NativeServer {
+    pub(crate) installation: Installation,
+    pub(crate) program: String,
+    /// The program of each command of `before`.
+    pub(crate) before: Vec<String>,
+    /// The most bytes on a disk.
+    pub(crate) disk_max: u64,
+}
+
+/// What outlasts the crashes of the nodes in a run.
+#[derive(Clone, Debug, Default)]
+struct History {
+    /// The nodes on whose disks the commands have not succeeded yet.
+    unprepared: BTreeSet<ProcessId>,
+    /// The calls that the kernel of any node has refused.
+    refused: BTreeSet<String>,
+}
+
+/// The role of a node.
+#[derive(Clone, Debug)]
+pub(crate) struct Node {
+    /// The commands that have not begun. The last one is the server.
+    waiting: VecDeque<Arc<Setup>>,
+    /// The program of the last one that has begun.
+    current: String,
+    is_first_life: bool,
+    /// Whether it has got SIGTERM before its server has begun.
+    is_cancelled: bool,
+    /// The last call that the run has seen refused on this node first, and until when that is suspect.
+    new_refusal: Option<(String, u64)>,
+}
+
+impl NativeServer {
+    pub(crate) fn start(&self, node: &ServerNode, life: u32, fx: Fx<'_, '_>) -> RunningKernel<Node> {
+        let (machine, is_new_disk) = Machine::start(false, life, fx);
+        fx.set_tree_limit(self.disk_max);
+
+        let id = fx.id();
+        let is_unprepared = is_new_disk || page::<History>(fx).unprepared.contains(&id);
+        let launch = node.launch(is_unprepared, fx);
+        let at = Position { machine: id.0, nodes: node.node_count() };
+
+        let mut waiting = VecDeque::new();
+        if is_unprepared {
+            page::<History>(fx).unprepared.insert(id);
+            for (program, arguments) in self.before.iter().zip(&launch.before) {
+                waiting.push_back(Arc::new(self.installation.setup(program, arguments, &launch, at)));
+            }
+        }
+        waiting.push_back(Arc::new(self.installation.setup(&self.program, &launch.arguments, &launch, at)));
+
+        let is_first_life = life == 1;
+        let role =
+            Node { waiting, current: String::new(), is_first_life, is_cancelled: false, new_refusal: None };
+        RunningKernel::new(machine, role)
+    }
+}
+
+impl NodeProgram for RunningKernel<Node> {
+    fn run_node(&mut self, node: &ServerNode, fx: Fx<'_, '_>) {
+        if self.role.is_cancelled {
+            return self.end(exit("SIGTERM has ended the commands of `before`"), node, fx);
+        }
+        if self.is_idle() {
+            if self.machine.files.is_syncing() {
+                return;
+            }
+            if self.machine.files.has_failed() {
+                return self.end(exit("the commands of `before` cannot prepare the disk"), node, fx);
+            }
+            self.begin_next(fx);
+        }
+
+        let (state, seen) = self.step(&[], fx);
+        for call in seen.refused {
+            if page::<History>(fx).refused.insert(call.clone()) {
+                self.role.new_refusal = Some((call, self.machine.now().saturating_add(SUSPICION.nanos())));
+            }
+        }
+
+        match state {
+            // It has crashed at a write, or a stall has killed it.
+            _ if fx.has_stopped() => {}
+            State::Waits(timer) => self.machine.set_wake(timer, fx),
+            State::Ended { has_succeeded: true, .. } if self.is_preparing() => self.sync_disk(fx),
+            State::Ended { death, .. } => self.end(death, node, fx),
+        }
+    }
+
+    fn terminate(&mut self) {
+        self.role.is_cancelled = self.is_preparing();
+        if let Some(kernel) = &mut self.kernel {
+            kernel.terminate();
+        }
+    }
+
+    fn end_stalls(&mut self) -> bool {
+        self.kernel.as_mut().is_some_and(Kernel::end_stalls)
+    }
+}
+
+impl RunningKernel<Node> {
+    fn is_preparing(&self) -> bool {
+        !self.role.waiting.is_empty()
+    }
+
+    fn begin_next(&mut self, fx: Fx<'_, '_>) {
+        let setup = self.role.waiting.pop_front().expect("the process ends with its server");
+        self.role.current.clone_from(&setup.command[0]);
+        self.begin(setup);
+
+        if !self.is_preparing() {
+            let id = fx.id();
+            page::<History>(fx).unprepared.remove(&id);
+        }
+    }
+
+    fn sync_disk(&mut self, fx: Fx<'_, '_>) {
+        self.machine.set_wake(None, fx);
+        self.machine.files.at = None;
+        let sync = FileCall::Sync(SyncCall::FileSystem);
+        let result = self.machine.files.call(NO_THREAD, Handle::ROOT, sync, EPOCH, fx);
+        assert!(result.is_none(), "a sync of the root waits for the disk");
+    }
+
+    /// Ends the process after a command or the server has ended.
+    fn end(&self, death: Death, node: &ServerNode, fx: Fx<'_, '_>) {
+        let has_failed_command = self.is_preparing() && !self.role.is_cancelled;
+        if !has_failed_command && node.accept_end(&death, fx) {
+            return;
+        }
+
+        // A full disk ends a program with SIGBUS if it stores to a mapped file.
+        let may_be_bus_error = death.kind == DeathKind::Fatal && self.machine.files.excuses_exit();
+        if may_be_bus_error || self.machine.excuses(&death, fx) {
+            return self.machine.stop_after_disk_error(&death, fx);
+        }
+
+        if let Some(doubt) = self.doubt(&death, fx) {
+            let message = format!("{doubt}: {}{}", death.message, self.log.last_words());
+            withhold_verdict(&Death { message, ..death.clone() }, fx);
+        }
+        die(death, fx)
+    }
+
+    /// Returns why a death may not be the fault of the server.
+    fn doubt(&self, death: &Death, fx: Fx<'_, '_>) -> Option<String> {
+        let Node { current, is_first_life, new_refusal, .. } = &self.role;
+        if self.is_preparing() {
+            let again = if *is_first_life { "" } else { ", perhaps because it has run on this disk already" };
+            return Some(format!("`{current}` of `before` has failed{again}"));
+        }
+        if !is_first_life || death.kind == DeathKind::Unsupported {
+            return None;
+        }
+
+        if !ServerNode::has_cluster_served(fx) {
+            return Some("it ended before the cluster had served".into());
+        }
+        let (call, _) = new_refusal.as_ref().filter(|(_, until)| self.machine.now() <= *until)?;
+        Some(format!("it ended just after Seaworthy had refused `{call}`"))
+    }
+}
+
+fn exit(message: &str) -> Death {
+    Death { kind: DeathKind::Exit, message: message.into(), stack: Vec::new() }
+}

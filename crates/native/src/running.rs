@@ -1,0 +1,134 @@
+//! A kernel in a process of the simulation: what a node, a client and a trial have in common.
+
+use crate::log::Log;
+use crate::udp;
+use crate::world::{ProcessWorld, Seen};
+use core::fmt::Debug;
+use seaworthy_kernel::{Kernel, Setup, Step};
+use seaworthy_linux::{FileResult, SocketEvent};
+use seaworthy_program::{Death, DeathKind, Thread};
+use seaworthy_runner::adapter::Message;
+use seaworthy_runner::adapter::program::Fx;
+use seaworthy_server::{Machine, Program};
+use sim_core::PanicReport;
+use std::sync::Arc;
+
+/// A machine with the kernel of its current command, and what its role `R` adds.
+#[derive(Clone, Debug)]
+pub(crate) struct RunningKernel<R> {
+    pub(crate) machine: Machine,
+    pub(crate) log: Log,
+    pub(crate) role: R,
+    /// The command that starts in the next step.
+    next: Option<Arc<Setup>>,
+    /// There is none before a command has started, and after it has ended.
+    pub(crate) kernel: Option<Kernel>,
+    /// Whether the command reads its standard input, and answers on its standard output.
+    has_answers: bool,
+}
+
+/// What a step has led to.
+#[derive(Debug)]
+pub(crate) enum State {
+    /// The machine waits for an event, or at most until this time.
+    Waits(Option<u64>),
+    /// Its command has ended, perhaps with the status 0.
+    Ended { death: Death, has_succeeded: bool },
+}
+
+impl<R> RunningKernel<R> {
+    /// Returns a machine that has no command yet.
+    pub(crate) fn new(machine: Machine, role: R) -> Self {
+        Self { machine, log: Log::default(), role, next: None, kernel: None, has_answers: false }
+    }
+
+    /// Lets the next step start a command on a new kernel.
+    pub(crate) fn begin(&mut self, setup: Arc<Setup>) {
+        self.has_answers = setup.has_input;
+        self.next = Some(setup);
+    }
+
+    /// Returns whether no command runs, or is about to.
+    pub(crate) const fn is_idle(&self) -> bool {
+        self.next.is_none() && self.kernel.is_none()
+    }
+
+    /// Adds bytes to the standard input of the command, and runs it until it waits.
+    pub(crate) fn step(&mut self, input: &[u8], fx: Fx<'_, '_>) -> (State, Seen) {
+        let random = self.machine.draw_step(fx);
+        let step = Step { now: self.machine.now(), wall_offset: self.machine.wall_offset(), random };
+        let mut world = ProcessWorld::new(&mut self.machine, &mut self.log, self.has_answers, fx);
+
+        let result = sim_core::catch(|| {
+            if let Some(setup) = self.next.take() {
+                self.kernel = Some(Kernel::boot(setup, step, &mut world)?);
+            }
+            let Some(kernel) = &mut self.kernel else { return Ok(None) };
+            if !input.is_empty() {
+                kernel.add_input(input);
+            }
+            kernel.run(step, &mut world)
+        });
+        let seen = world.finish();
+
+        let state = match result.unwrap_or_else(|report| Err(own_failure(&report))) {
+            Ok(timer) => State::Waits(timer),
+            Err(death) => {
+                let status = self.kernel.take().and_then(|kernel| kernel.exit_status());
+                let death = self.log.last_panic.word(death, status, step.now);
+                State::Ended { death, has_succeeded: status == Some(0) }
+            }
+        };
+        (state, seen)
+    }
+}
+
+/// Returns the death for a panic of the kernel, which says nothing about its program.
+fn own_failure(PanicReport { message, place, .. }: &PanicReport) -> Death {
+    let message = format!("internal error, a bug in seaworthy: {message} (at {place})");
+    Death { kind: DeathKind::Unsupported, message, stack: Vec::new() }
+}
+
+impl<R: Clone + Debug + Send + Sync + 'static> Program for RunningKernel<R> {
+    type SocketData = ();
+
+    fn machine(&self) -> &Machine {
+        &self.machine
+    }
+
+    fn machine_mut(&mut self) -> &mut Machine {
+        &mut self.machine
+    }
+
+    fn can_copy(&self) -> bool {
+        self.kernel.as_ref().is_none_or(Kernel::can_copy)
+    }
+
+    fn threads(&self) -> Vec<Thread> {
+        self.kernel.as_ref().map(Kernel::threads).unwrap_or_default()
+    }
+
+    fn add_socket_event(&mut self, number: u64, event: SocketEvent<'_>) {
+        self.machine.note_activity();
+        if let Some(kernel) = &mut self.kernel {
+            kernel.on_socket(number, event);
+        }
+    }
+
+    fn add_message(&mut self, message: &Message) -> bool {
+        let (Some(kernel), Some(datagram)) = (&mut self.kernel, udp::datagram(message)) else { return false };
+        kernel.on_datagram(datagram);
+        self.machine.note_activity();
+        true
+    }
+
+    fn add_file_result(&mut self, waiter: u64, result: FileResult) {
+        if let Some(kernel) = &mut self.kernel {
+            kernel.on_sync(waiter, result);
+        }
+    }
+
+    fn end_wake_up(&self, fx: Fx<'_, '_>) {
+        self.machine.discount_idle_wake_up(fx);
+    }
+}

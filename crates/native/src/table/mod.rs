@@ -1,0 +1,134 @@
+//! Makes a node of a table with a `program`. This is the only part of the engine that knows real paths.
+
+mod digest;
+mod mounts;
+mod programs;
+
+use crate::client::NativeClient;
+use crate::engine::NativeEngine;
+use crate::installation::{Installation, NAMED};
+use crate::node::NativeServer;
+use mounts::{Located, Mounts};
+use seaworthy_kernel::{Library, Setup};
+use seaworthy_node::Implementation;
+use seaworthy_server::{
+    ConnectError, Launch, NativeTable, ServerError, ServerTable, Templates, implementation,
+};
+use sim_core::disk::tree::Tree;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+/// The keys that name the folders of the two kinds of machine.
+const FOLDERS: &str = "folders";
+const CLIENT_FOLDERS: &str = "client_folders";
+
+/// What a table does not say.
+pub struct Surroundings<'a> {
+    /// The directory of the project file.
+    pub directory: &'a Path,
+    /// Builds the client of a table that has no `client`, and returns the real path of that program.
+    pub build_client: &'a mut dyn FnMut() -> Result<PathBuf, String>,
+    /// Whether `cpuid` is trapped if the processor can do that. Otherwise it is patched.
+    pub traps_cpuid: bool,
+}
+
+/// The node of a table.
+#[derive(Debug)]
+pub struct Loaded {
+    /// Its implementation.
+    pub node: Implementation,
+    /// A hash of the table and its programs.
+    pub digest: String,
+}
+
+/// Finds and checks the programs of a table, and asks its client what it offers. `native` belongs to `table`.
+///
+/// # Errors
+///
+/// If a template is wrong, a program cannot start, or the client does not describe itself.
+pub fn load(
+    table: &ServerTable,
+    native: &NativeTable,
+    mut surroundings: Surroundings<'_>,
+) -> Result<Loaded, ServerError> {
+    let templates = Templates::checked(table)?;
+    let bare = Installation {
+        mounts: Vec::new(),
+        memory_max: Setup::MEMORY_MAX,
+        traps_cpuid: surroundings.traps_cpuid,
+        library: Arc::new(Library::default()),
+    };
+
+    let mounts = Mounts::new(surroundings.directory, FOLDERS, &table.files);
+    let (server, programs) = server(native, mounts, &bare, &templates.first_launch())?;
+    let (client, client_program) = client(native, &mut surroundings, &bare)?;
+
+    let programs: Vec<_> = programs.iter().chain([&client_program]).collect();
+    let mounts: Vec<_> = server.installation.mounts.iter().chain(&client.installation.mounts).collect();
+    let digest = digest::of(table, native, &programs, &mounts, &bare.library)?;
+
+    let node = implementation(table.server(templates, None), Arc::new(NativeEngine { server, client }));
+    let node = node.map_err(|error| match (&error, &native.client) {
+        (ConnectError::InvalidClient(_), Some(client)) => client.program.error(error.to_string()),
+        _ => ServerError::Build(error.to_string()),
+    })?;
+    Ok(Loaded { node, digest })
+}
+
+/// Returns what the nodes run, and their programs: the server, and then those of `before`.
+fn server(
+    native: &NativeTable,
+    mut mounts: Mounts<'_>,
+    bare: &Installation,
+    launch: &Launch,
+) -> Result<(NativeServer, Vec<Located>), ServerError> {
+    for folder in &native.folders {
+        mounts.add_folder(folder)?;
+    }
+    let written =
+        || [&native.program].into_iter().chain(native.before.iter().map(|command| &command.program));
+    let programs = written().map(|program| mounts.add_program(program)).collect::<Result<Vec<_>, _>>()?;
+
+    let memory_max = native.memory.unwrap_or(bare.memory_max);
+    let installation = Installation { mounts: mounts.list, memory_max, ..bare.clone() };
+    for (program, written) in programs.iter().zip(written()) {
+        programs::check(program, &installation, launch, FOLDERS).map_err(|why| written.error(why))?;
+    }
+
+    let server = NativeServer {
+        installation,
+        program: programs[0].path.clone(),
+        before: programs[1..].iter().map(|program| program.path.clone()).collect(),
+        disk_max: native.disk.unwrap_or(Tree::DEFAULT_LIMIT),
+    };
+    Ok((server, programs))
+}
+
+/// Returns what the clients run, and their program.
+fn client(
+    native: &NativeTable,
+    surroundings: &mut Surroundings<'_>,
+    bare: &Installation,
+) -> Result<(NativeClient, Located), ServerError> {
+    let mut mounts = Mounts::new(surroundings.directory, CLIENT_FOLDERS, &[]);
+    for folder in &native.client_folders {
+        mounts.add_folder(folder)?;
+    }
+
+    let program = match &native.client {
+        Some(command) => mounts.add_program(&command.program)?,
+        None => {
+            let real = (surroundings.build_client)().map_err(ServerError::Build)?;
+            mounts.add(format!("{NAMED}/client"), real).map_err(ServerError::Build)?
+        }
+    };
+    let written = native.client.iter().flat_map(|command| &command.arguments);
+    let arguments = written.map(|argument| mounts.add_argument(argument)).collect::<Result<_, _>>()?;
+
+    let installation = Installation { mounts: mounts.list, ..bare.clone() };
+    if let Some(command) = &native.client {
+        let checked = programs::check(&program, &installation, &Launch::default(), CLIENT_FOLDERS);
+        checked.map_err(|why| command.program.error(why))?;
+    }
+    Ok((NativeClient { installation, program: program.path.clone(), arguments }, program))
+}

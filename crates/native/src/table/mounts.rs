@@ -1,0 +1,198 @@
+//! Decides which real files a machine sees, and at which paths.
+//!
+//! A machine sees the system's directories, and only those other files that the table names. Each of these
+//! is at `/opt/NAME`, unless the table chooses a path, or it lies in a folder that the machine sees. So no
+//! run depends on the path of the project, or on the files next to a client.
+
+use crate::installation::{NAMED, SYSTEM_PATH};
+use seaworthy_kernel::Mount;
+use seaworthy_server::{Folder, ServerError, Template};
+use seaworthy_text::escaped;
+use std::path::{Component, Path, PathBuf};
+
+/// The real directories with programs that every machine sees.
+const SYSTEM: [&str; 3] = ["/usr", "/bin", "/sbin"];
+
+/// A file that a machine sees.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Located {
+    /// Its path there.
+    pub(super) path: String,
+    /// Its real path, unless it is made from a template.
+    pub(super) real: Option<PathBuf>,
+}
+
+/// The files of one kind of machine.
+pub(super) struct Mounts<'a> {
+    /// The directory of the project file.
+    directory: &'a Path,
+    /// The key of the table that names its folders.
+    key: &'static str,
+    /// The absolute paths of the files that are made from templates.
+    generated: Vec<String>,
+    pub(super) list: Vec<Mount>,
+}
+
+impl<'a> Mounts<'a> {
+    /// Returns a machine that has only the files of templates, with these paths as the table writes them.
+    pub(super) fn new(directory: &'a Path, key: &'static str, generated: &[(String, Template)]) -> Self {
+        let absolute = |path: &str| format!("/{}", path.trim_start_matches("./").trim_start_matches('/'));
+        let generated = generated.iter().map(|(path, _)| absolute(path)).collect();
+        Self { directory, key, generated, list: Vec::new() }
+    }
+
+    pub(super) fn add_folder(&mut self, Folder { path, real: written }: &Folder) -> Result<(), ServerError> {
+        let real = self.real_path(written)?;
+        let real =
+            real.canonicalize().map_err(|error| missing(written, &real, &error, "correct the path"))?;
+        if self.project().starts_with(&real) {
+            let message = "this folder contains the project file, and so each new capsule would change the \
+                 runs\nname the files and folders in it that the machine needs";
+            return Err(written.error(message.into()));
+        }
+
+        let path = path.clone().map_or_else(|| self.usual_path(written), Ok)?;
+        self.add(path, real).map(drop).map_err(|why| written.error(why))
+    }
+
+    /// Finds a program by its path on the machine, its real path or its name, and lets the machine see it.
+    pub(super) fn add_program(&mut self, written: &Template) -> Result<Located, ServerError> {
+        let text = written.text.as_str();
+        if !text.contains('/') && !text.starts_with('$') {
+            return self.add_by_name(written);
+        }
+        if let Some(seen) = self.find(text) {
+            return Ok(seen);
+        }
+
+        let real = self.real_path(written)?;
+        real.metadata().map_err(|error| missing(written, &real, &error, "build it, or correct the path"))?;
+        self.add_file(written, &real)
+    }
+
+    /// Returns an argument of the client. If it names a real file, that is its path on the machine.
+    pub(super) fn add_argument(&mut self, written: &Template) -> Result<String, ServerError> {
+        match self.real_path(written) {
+            Ok(real) if real.is_file() && self.find(&written.text).is_none() => {
+                Ok(self.add_file(written, &real)?.path)
+            }
+            _ => Ok(written.text.clone()),
+        }
+    }
+
+    /// Lets the machine see a real file or folder at a path.
+    pub(super) fn add(&mut self, path: String, real: PathBuf) -> Result<Located, String> {
+        let mount = Mount { path: path.clone(), real: real.clone() };
+        if !self.list.contains(&mount) {
+            let mut taken = self.list.iter().map(|other| &other.path).chain(&self.generated);
+            let overlaps =
+                |other: &&String| Path::new(other).starts_with(&path) || Path::new(&path).starts_with(other);
+            if let Some(other) = taken.find(overlaps) {
+                return Err(format!(
+                    "the machine would see this at {}, but already has {}\n{}",
+                    escaped(&path),
+                    escaped(other),
+                    self.how_to_choose_a_path()
+                ));
+            }
+            self.list.push(mount);
+        }
+        Ok(Located { path, real: Some(real) })
+    }
+
+    /// Returns the file that the machine already sees at an absolute path.
+    fn find(&self, path: &str) -> Option<Located> {
+        if self.generated.iter().any(|own| own == path) {
+            return Some(Located { path: path.into(), real: None });
+        }
+
+        let within = |mount: &Mount| {
+            let rest = Path::new(path).strip_prefix(&mount.path).ok()?;
+            Some(mount.real.iter().chain(rest).collect::<PathBuf>())
+        };
+        let is_system = SYSTEM.iter().any(|directory| Path::new(path).starts_with(directory));
+        let real = self.list.iter().find_map(within).or_else(|| is_system.then(|| path.into()))?;
+        real.is_file().then(|| Located { path: path.into(), real: Some(real) })
+    }
+
+    /// Looks where the machine's `PATH` does, and then in that of the user. So `python3` is that of the system,
+    /// which finds its library on the machine, and not that of a virtual environment or of pyenv.
+    fn add_by_name(&mut self, written: &Template) -> Result<Located, ServerError> {
+        let name = &written.text;
+        let mut directories = [NAMED].into_iter().chain(SYSTEM_PATH);
+        if let Some(seen) = directories.find_map(|directory| self.find(&format!("{directory}/{name}"))) {
+            return Ok(seen);
+        }
+
+        let of_user = std::env::var_os("PATH").unwrap_or_default();
+        let mut candidates = std::env::split_paths(&of_user).map(|directory| directory.join(name));
+        if let Some(real) = candidates.find(|real| real.is_absolute() && real.is_file()) {
+            return self.add_file(written, &real);
+        }
+
+        let name = escaped(name);
+        let remedy = if self.directory.join(&written.text).is_file() {
+            format!("for the file next to the project file, write \"./{name}\"")
+        } else {
+            "install it, or write its path from the project file".to_string()
+        };
+        Err(written.error(format!("neither the system nor your PATH has a program `{name}`\n{remedy}")))
+    }
+
+    fn add_file(&mut self, written: &Template, real: &Path) -> Result<Located, ServerError> {
+        let resolved =
+            real.canonicalize().map_err(|error| missing(written, real, &error, "correct the path"))?;
+        let within = |mount: &Mount| {
+            let rest = resolved.strip_prefix(&mount.real).ok()?;
+            Path::new(&mount.path).iter().chain(rest).collect::<PathBuf>().to_str().map(String::from)
+        };
+        if let Some(path) = self.list.iter().find_map(within) {
+            return Ok(Located { path, real: Some(resolved) });
+        }
+
+        let path = self.usual_path(written)?;
+        self.add(path, resolved).map_err(|why| written.error(why))
+    }
+
+    /// Returns `/opt/NAME`. The name is that in the table, which is the same for every user.
+    fn usual_path(&self, written: &Template) -> Result<String, ServerError> {
+        match Path::new(&written.text).file_name().and_then(|name| name.to_str()) {
+            Some(name) if !name.starts_with('$') => Ok(format!("{NAMED}/{name}")),
+            _ => {
+                Err(written
+                    .error(format!("this path does not end in a name\n{}", self.how_to_choose_a_path())))
+            }
+        }
+    }
+
+    fn how_to_choose_a_path(&self) -> String {
+        format!("choose its path on the machine: {} = {{ \"{NAMED}/other\" = \"…\" }}", self.key)
+    }
+
+    /// Returns a path from the project file, or from the variable with which it begins.
+    fn real_path(&self, written: &Template) -> Result<PathBuf, ServerError> {
+        let Some(text) = written.text.strip_prefix('$') else {
+            return Ok(self.directory.join(&written.text));
+        };
+        let (name, rest) = text.split_once('/').unwrap_or((text, ""));
+
+        let value = std::env::vars_os().find(|(own, value)| own == name && !value.is_empty());
+        let (_, value) =
+            value.ok_or_else(|| written.error(format!("the variable `{}` is not set", escaped(name))))?;
+        Ok(Path::new(&value).iter().chain(Path::new(rest.trim_start_matches('/'))).collect())
+    }
+
+    fn project(&self) -> PathBuf {
+        self.directory.canonicalize().unwrap_or_else(|_| self.directory.into())
+    }
+}
+
+fn missing(written: &Template, real: &Path, error: &std::io::Error, remedy: &str) -> ServerError {
+    written.error(format!("cannot read {}: {error}\n{remedy}", shown(real)))
+}
+
+/// Returns a real path for a message.
+pub(super) fn shown(real: &Path) -> String {
+    let short: PathBuf = real.components().filter(|part| *part != Component::CurDir).collect();
+    escaped(&short.to_string_lossy())
+}

@@ -1,0 +1,96 @@
+//! Checks that a program of a table can start, so that an error can name its line.
+
+use super::mounts::{Located, shown};
+use crate::installation::{Installation, NAMED, Position};
+use crate::trial::Trial;
+use seaworthy_program::{Death, DeathKind};
+use seaworthy_server::Launch;
+use seaworthy_text::escaped;
+use std::fs::File;
+use std::io::{self, Read};
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+
+/// The bytes at the start of a file in which Linux looks for the interpreter of a script.
+const HEAD: u64 = 256;
+
+/// The permissions to execute, for the owner, the group and others.
+const EXECUTABLE: u32 = 0o111;
+
+/// With this variable, the loader of glibc lists the libraries of a program and exits, as for `ldd`.
+const LIST_LIBRARIES: &str = "LD_TRACE_LOADED_OBJECTS";
+
+/// Returns the cause and the remedy if a program cannot start with the environment and the files of `launch`.
+/// `key` names the folders of its machine.
+pub(super) fn check(
+    program: &Located,
+    installation: &Installation,
+    launch: &Launch,
+    key: &str,
+) -> Result<(), String> {
+    if let Some(real) = &program.real {
+        let shown = shown(real);
+        let is_script = check_file(real).map_err(|why| format!("{shown} {why}"))?;
+        if !is_script {
+            let image = installation.library.image(real).map_err(|error| format!("{shown}: {error}"))?;
+            let invalid = |why| format!("{shown} {why}\nbuild it for Linux on x86-64");
+            if image.binary.as_ref().map_err(invalid)?.layout().interpreter.is_none() {
+                return Ok(());
+            }
+        }
+    }
+    check_libraries(&program.path, installation, launch, key)
+}
+
+/// Returns whether a file that may be executed is a script. An error continues its path.
+fn check_file(real: &Path) -> Result<bool, String> {
+    let unreadable = |error: io::Error| format!("cannot be read: {error}");
+    let status = real.metadata().map_err(unreadable)?;
+    if !status.is_file() {
+        return Err("is no file\nname the program itself".into());
+    }
+    if status.permissions().mode() & EXECUTABLE == 0 {
+        return Err("is not executable\nuse `chmod +x`, or name its interpreter as the program".into());
+    }
+
+    let mut head = Vec::new();
+    File::open(real).and_then(|file| file.take(HEAD).read_to_end(&mut head)).map_err(unreadable)?;
+    let is_script = head.starts_with(b"#!");
+    if is_script && head.split(|byte| *byte == b'\n').next().is_some_and(|line| line.ends_with(b"\r")) {
+        return Err("has Windows line ends (CRLF)\nsave it with LF".into());
+    }
+    Ok(is_script)
+}
+
+/// Lets the loader look for the libraries of a program, or of the interpreter of a script.
+fn check_libraries(
+    path: &str,
+    installation: &Installation,
+    launch: &Launch,
+    key: &str,
+) -> Result<(), String> {
+    let mut setup = installation.setup(path, &[], launch, Position::ALONE);
+    setup.environment.push((LIST_LIBRARIES.into(), "1".into()));
+    let mut trial = Trial::start(setup, Vec::new());
+    while trial.next_output().is_some() {}
+
+    if let Some(Death { kind: DeathKind::Unsupported, message, .. }) = trial.death() {
+        return Err(format!("this program cannot start: {}", escaped(message)));
+    }
+    for line in trial.log() {
+        if let Some(library) = line.strip_suffix(" => not found") {
+            return Err(format!(
+                "this program needs the library {}, which its machine lacks\nadd it to `{key}`: programs find \
+                 the libraries in {NAMED} and {NAMED}/lib",
+                escaped(library.trim())
+            ));
+        }
+        if line.contains(": version `") && line.contains("' not found") {
+            return Err(format!(
+                "this program needs a newer library: {}\nbuild it on this system",
+                escaped(&line)
+            ));
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,142 @@
+//! What the project file says about a whole server, and the [`Server`] that follows from it.
+
+mod native;
+mod templates;
+#[cfg(test)]
+mod tests;
+
+pub use native::{Command, Folder, NativeTable};
+pub use templates::Templates;
+
+use crate::server::Server;
+use core::ops::Range;
+use seaworthy_node::{Setting, TimeoutRange};
+use serde_json::json;
+use sim_core::Span;
+use std::sync::Arc;
+
+/// The version of a server that has no other.
+const LOCAL: &str = "local";
+
+/// A `[node.NAME]` table with a `program` or a `server`. `docs/servers.md` explains the keys.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct ServerTable {
+    /// The name that the node declares.
+    pub name: String,
+    /// The name of the table, if it is `like` the one with that name.
+    pub variant: Option<String>,
+    /// The version, if the table has one.
+    pub version: Option<String>,
+    /// The main package in Go: an import path, or a path from the directory of the client. It is empty if the
+    /// table has a program.
+    pub package: String,
+    /// The program, and the keys that only a program has.
+    pub native: Option<NativeTable>,
+    /// The arguments, without the name of the program.
+    pub arguments: Vec<Template>,
+    /// The name and the value of each variable.
+    pub environment: Vec<(String, Template)>,
+    /// The path and the contents of each configuration file.
+    pub files: Vec<(String, Template)>,
+    /// The numbers of nodes that a search tries. The first is the usual one.
+    pub sizes: Vec<u16>,
+    /// What a search varies.
+    pub settings: Vec<Setting>,
+    /// The name and the description of each injected bug.
+    pub bugs: Vec<(String, String)>,
+    /// The interval of heartbeats.
+    pub heartbeat_ns: u64,
+    /// The shortest and the longest election timeout.
+    pub election_timeout_ns: [u64; 2],
+    /// The time between the first starts of two nodes.
+    pub start_interval: Span,
+}
+
+impl ServerTable {
+    /// Returns the interval of heartbeats in nanoseconds, and the election timeouts.
+    #[must_use]
+    pub const fn timing(&self) -> (u64, TimeoutRange) {
+        let [min_ns, max_ns] = self.election_timeout_ns;
+        (self.heartbeat_ns, TimeoutRange { min_ns, max_ns })
+    }
+
+    /// Returns all of the keys that both engines have, as far as it decides a run. Positions in the file do not.
+    #[must_use]
+    pub fn essence(&self) -> String {
+        let texts = |named: &[(String, Template)]| -> Vec<[String; 2]> {
+            named.iter().map(|(name, template)| [name.clone(), template.text.clone()]).collect()
+        };
+        let arguments: Vec<_> = self.arguments.iter().map(|template| &template.text).collect();
+        let settings: Vec<_> = self.settings.iter().map(|setting| (&setting.name, &setting.values)).collect();
+        let timing = (self.heartbeat_ns, self.election_timeout_ns, self.start_interval.nanos());
+        json!([arguments, texts(&self.environment), texts(&self.files), settings, self.sizes, timing])
+            .to_string()
+    }
+
+    /// Returns the server of this table. `built` is the version that its build shows, if any.
+    #[must_use]
+    pub fn server(&self, templates: Templates, built: Option<&str>) -> Server {
+        let version = self.version.as_deref().or(built).or(self.variant.as_deref()).unwrap_or(LOCAL);
+        Server {
+            name: self.name.clone(),
+            version: version.to_string(),
+            settings: self.settings.clone(),
+            bugs: self.bugs.clone(),
+            sizes: self.sizes.clone(),
+            timing: self.timing(),
+            start_interval: self.start_interval,
+            launch: Arc::new(move |placement| templates.launch(placement)),
+        }
+    }
+
+    fn before(&self) -> &[Command] {
+        self.native.as_ref().map_or(&[], |native| &native.before)
+    }
+}
+
+/// A string of the project file, with its position. Most are filled in for each node.
+#[derive(Clone, Debug, Default)]
+pub struct Template {
+    /// The value of the string.
+    pub text: String,
+    /// Its bytes in the file, with the quotes.
+    pub span: Range<usize>,
+}
+
+impl Template {
+    /// Returns where a part of the text is in the file. If the string has escapes, that is all of it.
+    #[must_use]
+    pub fn locate(&self, part: Option<Range<usize>>, file: &str) -> Range<usize> {
+        let offset = file.get(self.span.clone()).and_then(|written| written.find(&self.text));
+        match (part.filter(|part| self.text.get(part.clone()).is_some()), offset) {
+            (Some(part), Some(offset)) => {
+                let start = self.span.start + offset;
+                start + part.start..start + part.end
+            }
+            _ => self.span.clone(),
+        }
+    }
+
+    /// Returns an error about the whole string.
+    #[must_use]
+    pub fn error(&self, message: String) -> ServerError {
+        ServerError::Template { template: self.clone(), part: None, message }
+    }
+}
+
+/// Why a server cannot be a node. A text may have several lines, and need not be escaped.
+#[derive(Clone, Debug)]
+pub enum ServerError {
+    /// A template or another string of the table is wrong.
+    Template {
+        /// The string.
+        template: Template,
+        /// The wrong bytes of its text, if they are known.
+        part: Option<Range<usize>>,
+        /// What is wrong.
+        message: String,
+    },
+    /// The server or its client cannot be built or started.
+    Build(String),
+}

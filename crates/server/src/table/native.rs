@@ -1,0 +1,40 @@
+//! The keys of a table whose server is a Linux program. Paths are as the user has written them.
+
+use super::Template;
+
+/// The keys that only a table with a `program` has.
+#[derive(Clone, Debug, Default)]
+pub struct NativeTable {
+    /// The path or the name of the server.
+    pub program: Template,
+    /// The commands that prepare a new disk. Their arguments are templates.
+    pub before: Vec<Command>,
+    /// What the server and those commands may read.
+    pub folders: Vec<Folder>,
+    /// The client, unless it is a Go package. Its arguments are no templates.
+    pub client: Option<Command>,
+    /// What the client may read.
+    pub client_folders: Vec<Folder>,
+    /// The most bytes of memory of a node, if the table sets them.
+    pub memory: Option<u64>,
+    /// The most bytes on its disk, if the table sets them.
+    pub disk: Option<u64>,
+}
+
+/// A program with its arguments.
+#[derive(Clone, Debug, Default)]
+pub struct Command {
+    /// Its path or its name.
+    pub program: Template,
+    /// The words after that.
+    pub arguments: Vec<Template>,
+}
+
+/// A real file or folder that a machine may read.
+#[derive(Clone, Debug, Default)]
+pub struct Folder {
+    /// Its absolute path on the machine, if the table chooses one.
+    pub path: Option<String>,
+    /// Its real path.
+    pub real: Template,
+}
