@@ -61,6 +61,8 @@ mod scenario_semantics;
 mod score;
 #[cfg(feature = "mutations")]
 mod scoreboard;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod servers;
 mod short_output;
 mod show_invalid_traces;
 #[cfg(feature = "mutations")]

@@ -1,0 +1,82 @@
+//! Servers that are Linux programs, through the program `seaworthy`. `store.c` is the server and its client.
+
+mod runs;
+mod setup;
+mod tables;
+
+use crate::support::{directory_with, printed, root, succeeds};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::LazyLock;
+
+/// The keys of a table that works, each with its value.
+const TABLE: [(&str, &str); 5] = [
+    ("program", "'./store'"),
+    ("client", "['./store', 'client']"),
+    ("before", "[['mkdir', '/data'], ['store', 'format', '/data']]"),
+    ("arguments", "['serve', '/data', 'on']"),
+    ("sizes", "[1]"),
+];
+
+static STORE: LazyLock<PathBuf> = LazyLock::new(|| {
+    let program = directory_with("servers", &[]).join("store");
+    let source = root().join("tests/it/servers/store.c");
+    assert!(succeeds(Command::new("cc").args(["-O1", "-o"]).arg(&program).arg(source)), "the store compiles");
+    program
+});
+
+/// A directory with the store and a project file.
+struct Project(PathBuf);
+
+impl Project {
+    /// Returns a project whose table begins with `keys`, from line 2 on, and has the others of [`TABLE`].
+    fn new(name: &str, keys: &str) -> Self {
+        let project = Self(directory_with(&format!("servers-{name}"), &[]));
+        // A copy could not be executed while another thread's child has it open for writing.
+        std::fs::hard_link(&*STORE, project.0.join("store")).expect("a link can be made");
+        project.set(keys);
+        project
+    }
+
+    fn set(&self, keys: &str) {
+        let has = |key: &str| keys.lines().any(|line| line.starts_with(&format!("{key} =")));
+        let others =
+            TABLE.iter().filter(|(key, _)| !has(key)).map(|(key, value)| format!("{key} = {value}\n"));
+        self.write("seaworthy.toml", &format!("[node.store]\n{keys}\n{}", String::from_iter(others)));
+    }
+
+    fn path(&self) -> &Path {
+        &self.0
+    }
+
+    fn write(&self, name: &str, text: &str) {
+        let path = self.0.join(name);
+        std::fs::create_dir_all(path.parent().expect("a file has a parent"))
+            .expect("a directory can be made");
+        std::fs::write(path, text).expect("a file can be written");
+    }
+
+    fn write_program(&self, name: &str, text: &str) {
+        use std::os::unix::fs::PermissionsExt;
+
+        self.write(name, text);
+        let executable = std::fs::Permissions::from_mode(0o755);
+        std::fs::set_permissions(self.0.join(name), executable).expect("the file is ours");
+    }
+
+    /// Writes `story.json`, with one node and these further fields.
+    fn write_scenario(&self, fields: &str) {
+        self.write("story.json", &format!(r#"{{ "name": "story", "nodes": 1, {fields} }}"#));
+    }
+
+    /// Runs a command, which must end with `code` and print each of `texts`. Returns what it has printed.
+    #[track_caller]
+    fn ends(&self, arguments: &str, code: i32, texts: &[&str]) -> String {
+        let output = printed(&self.0, arguments, code);
+        let in_one_line = output.split_whitespace().collect::<Vec<_>>().join(" ");
+        for text in texts {
+            assert!(in_one_line.contains(text), "`{text}` is missing in:\n{output}");
+        }
+        output
+    }
+}

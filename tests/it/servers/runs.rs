@@ -1,0 +1,128 @@
+//! Scenarios on a server: its faults, its commands, and which of its deaths have a verdict.
+
+use super::Project;
+use crate::support::{program, text};
+use serde_json::Value;
+
+const FAULTS: &str = r#""workload": { "clients": 2, "operations": 12, "mix": { "get": 1, "put": 2 } },
+    "steps": [{ "sleep": "20ms" }, { "kill": 0 }, { "restart": 0 }, { "sleep": "20ms" }, { "crash": 0 }, { "restart": 0 }]"#;
+
+const POWER_LOSS: &str = r#""steps": [{ "call": { "put": { "key": "a", "value": "1" }, "expect": "ok" } }, { "crash": { "nodes": 0, "keep": "lose" } },
+    { "restart": 0 }]"#;
+
+/// Returns the digest of the scenario of a project, with `cpuid` trapped or not.
+fn digest(project: &Project, seed: u32, traps_cpuid: bool) -> String {
+    let mut command = program();
+    command.current_dir(project.path()).env("SEAWORTHY_TRAP_CPUID", u8::from(traps_cpuid).to_string());
+    command.args(["run", "story.json", "--format", "json", "--seed", &seed.to_string()]);
+    let output = command.output().expect("the program starts");
+    assert!(output.status.success(), "{}{}", text(&output.stdout), text(&output.stderr));
+
+    let report: Value = serde_json::from_slice(&output.stdout).expect("it prints JSON");
+    report["runs"][0]["digest"].as_str().expect("a run has a digest").to_string()
+}
+
+#[test]
+fn a_run_with_a_kill_and_a_crash_repeats_in_another_folder_and_next_to_other_files() {
+    // The listing of /opt enters the digest.
+    let keys = "before = [['mkdir', '/data'], ['store', 'format', '/data'], ['sh', '-c', 'echo /opt/* $0']]";
+    let [one, other] = ["repeats", "repeats-elsewhere"].map(|name| Project::new(name, keys));
+    one.write_scenario(FAULTS);
+    other.write_scenario(FAULTS);
+    other.write("capsule.json", "{}");
+
+    let first = digest(&one, 1, true);
+    assert_eq!(digest(&one, 1, true), first);
+    assert_eq!(digest(&other, 1, true), first);
+    assert_ne!(digest(&one, 2, true), first);
+    assert_eq!(digest(&one, 1, false), digest(&other, 1, false));
+}
+
+#[test]
+fn a_write_without_a_sync_is_lost_in_a_crash() {
+    let keys = "arguments = ['serve', '/data', '{{ \"off\" if bugs.no_sync else \"on\" }}']\nbugs.no_sync = 'no sync'";
+    let project = Project::new("lost", keys);
+    project.write_scenario(POWER_LOSS);
+
+    project.ends("run story.json --seed 1", 0, &["PASS"]);
+    project.ends("run story.json --seed 1 --mutation no_sync", 1, &["linearizability"]);
+}
+
+#[test]
+fn the_commands_run_once_for_each_disk_and_are_durable() {
+    // A second `format` would fail, and the server cannot start without the first.
+    let project = Project::new("before", "");
+    project.write_scenario(POWER_LOSS);
+    let output = project.ends("run story.json --seed 1 --view full", 0, &["serving 0 records"]);
+    assert_eq!(output.matches("formatted").count(), 1, "{output}");
+}
+
+#[test]
+fn commands_that_a_crash_has_interrupted_run_again() {
+    let keys = "before = [['mkdir', '-p', '/data'], ['sh', '-c', 'echo prepares {{ restart }}; sleep 1; : >/data/log']]";
+    let project = Project::new("interrupted", keys);
+    project.write_scenario(
+        r#""down": [0], "steps": [{ "restart": 0 }, { "sleep": "500ms" }, { "crash": 0 }, { "restart": 0 },
+            { "sleep": "2s" }, { "kill": 0 }, { "restart": 0 }]"#,
+    );
+    let output = project.ends("run story.json --seed 1 --view full", 0, &["serving 0 records"]);
+    assert_eq!(output.to_lowercase().matches("prepares false").count(), 2, "{output}");
+    assert_eq!(output.matches("prepares").count(), 2, "{output}");
+}
+
+#[test]
+fn a_start_script_finds_its_folder_and_runs_children() {
+    let keys = "program = 'app/bin/start'\nfolders = ['app', 'store']\nbefore = []\narguments = []";
+    let project = Project::new("script", keys);
+    project.write("app/mode", "on\n");
+    project.write_program(
+        "app/bin/start",
+        "#!/bin/sh\necho \"runs as $0\"\n[ -d /data ] || { mkdir /data && store format /data && sync; }\n\
+         store serve /data $(cat \"${0%/bin/*}/mode\" | tr -d x) &\nwait\n",
+    );
+    project.write_scenario(POWER_LOSS);
+    project.ends("run story.json --seed 1 --view full", 0, &["runs as /opt/app/bin/start"]);
+}
+
+#[test]
+fn a_death_has_a_verdict_only_after_the_cluster_has_served() {
+    let project = Project::new("deaths", "arguments = ['serve', '/data', 'abort']");
+    project.write_scenario(r#""steps": [{ "call": { "get": "bug" } }]"#);
+    project.ends("run story.json --seed 1", 1, &["no_panic", "panicked: Assertion `strcmp"]);
+
+    project.set("before = []");
+    project.ends("run story.json --seed 1", 3, &["before the cluster had served", "cannot open the log"]);
+    project.set("before = [['store', 'format', '/missing']]");
+    project.ends("run story.json --seed 1", 3, &["`/opt/store` of `before` has failed: exit with status 1"]);
+}
+
+#[test]
+fn the_table_sets_the_limit_of_the_disk() {
+    let project = Project::new("disk", "");
+    project.write_scenario(r#""steps": []"#);
+    let before =
+        "before = [['sh', '-c', 'mkdir /data; : >/data/log; dd if=/dev/urandom of=/large bs=1500k count=1']]";
+
+    project.set(&format!("{before}\ndisk = '1MiB'"));
+    project.ends("run story.json --seed 1", 3, &["raise `disk`"]);
+    project.set(&format!("{before}\ndisk = '2MiB'"));
+    project.ends("run story.json --seed 1", 0, &["PASS"]);
+}
+
+#[test]
+fn a_previous_version_takes_its_keys_from_the_table_that_it_is_like() {
+    let project = Project::new("previous", "");
+    let table = std::fs::read_to_string(project.path().join("seaworthy.toml")).unwrap();
+    project.write(
+        "seaworthy.toml",
+        &format!("{table}[node.old]\nlike = 'store'\narguments = ['serve', '/data', 'off']"),
+    );
+    project.write_scenario(POWER_LOSS);
+
+    project.ends("nodes", 0, &["store (default, in", "program ./store", "client ./store client"]);
+    project.ends("run story.json --seed 1 --node old", 1, &["linearizability"]);
+    project.write_scenario(
+        r#""steps": [{ "sleep": "1ms" }, { "restart_with": { "nodes": 0, "version": "previous" } }]"#,
+    );
+    project.ends("run story.json --seed 1 --previous old", 0, &["PASS"]);
+}

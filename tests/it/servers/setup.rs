@@ -1,0 +1,76 @@
+//! `init --server` and `check-node`, with right and wrong tables.
+
+use super::Project;
+use crate::support::{skipped, skips_until_night, succeeds};
+use std::path::Path;
+use std::process::Command;
+
+const WITH_SETTING: &str = "arguments = ['serve', '/data', '{{ settings.sync }}']\nsettings.sync =";
+
+#[test]
+fn a_right_table_passes_all_steps() {
+    let project = Project::new("passes", &format!("{WITH_SETTING} ['on', 'off']"));
+    project.ends("check-node", 0, &["PASS settings", "store@local passed 5 steps; 1 skipped"]);
+}
+
+#[test]
+fn a_wrong_table_fails_its_step_with_the_log_of_the_server() {
+    let project = Project::new("wrong", "arguments = ['--help']");
+    project.ends("check-node", 1, &["FAIL start", "server_ends", "status 2", "| usage: store"]);
+    project.set("before = [['store', 'format', '/missing']]");
+    project.ends("check-node", 1, &["FAIL start", "of `before` has failed", "| cannot open the log"]);
+}
+
+#[test]
+fn every_value_of_a_setting_is_tried() {
+    let project = Project::new("values", &format!("{WITH_SETTING} ['on', 'off', 'of/']"));
+    let texts = ["FAIL settings", "with sync=of/:", "| unknown mode of/", "bad_setting"];
+    let output = project.ends("check-node --skip start,write,clients,restart", 1, &texts);
+
+    let (_, shown) = output.trim_end().rsplit_once(" run ").expect("a command shows the run");
+    project.ends(&format!("run {}", shown.replace('\'', "")), 3, &["unknown mode of/"]);
+}
+
+/// Runs `init` for the store, and gives the table its command line.
+fn initialised(name: &str, options: &str, texts: &[&str]) -> Project {
+    let project = Project::new(name, "");
+    let file = project.path().join("seaworthy.toml");
+    std::fs::remove_file(&file).unwrap();
+    project.ends(&format!("init --server store{options}"), 0, texts);
+
+    let table = std::fs::read_to_string(&file).unwrap();
+    let (before, rest) = table.split_once("arguments = [").expect("the table has arguments");
+    let (_, after) = rest.split_once("\n]").expect("they end");
+    let own = "arguments = ['serve', '/', 'on']\nbefore = [['store', 'format', '/']]";
+    project.write("seaworthy.toml", &format!("{before}{own}{}", after.replace("sizes = [3]", "sizes = [1]")));
+    project
+}
+
+#[test]
+fn the_python_client_of_init_leads_to_a_first_write() {
+    let project = initialised("python", "", &["seaworthy/client.py", "check-node"]);
+    project.ends("init --server store", 3, &["exists already"]);
+    project.ends("init other --server store", 0, &["--project other/seaworthy.toml"]);
+    project.ends("nodes --project other/seaworthy.toml", 0, &["program ../store"]);
+
+    let is_new = "import sys; sys.exit(sys.version_info < (3, 10))";
+    if !Path::new("/usr/bin/python3").exists()
+        || !succeeds(Command::new("/usr/bin/python3").args(["-c", is_new]))
+    {
+        return skipped("the system has no Python 3.10");
+    }
+    project.ends("check-node --skip start,clients,restart", 0, &["PASS write"]);
+}
+
+#[test]
+fn the_rust_client_of_init_leads_to_a_first_write() {
+    const BUILD: &str = "--edition 2021 -O seaworthy/client.rs -o seaworthy/client";
+
+    let project = initialised("rust", " --client rust", &[BUILD]);
+    project.ends("check-node", 3, &["seaworthy/client", "build it"]);
+    if skips_until_night("the build of the client") {
+        return;
+    }
+    assert!(succeeds(Command::new("rustc").args(BUILD.split(' ')).current_dir(project.path())));
+    project.ends("check-node", 0, &["PASS restart"]);
+}

@@ -1,0 +1,118 @@
+//! Errors in the table of a program: each has its position, its cause and its remedy.
+
+use super::{Project, STORE};
+use crate::support::{program, root, succeeds, text};
+use std::process::Command;
+
+#[track_caller]
+fn refuses(project: &Project, errors: &[(&str, &str, &str)]) {
+    for (keys, position, message) in errors {
+        // The usual commands need the usual program.
+        let before = if keys.starts_with("program =") { "\nbefore = []" } else { "" };
+        project.set(&format!("{keys}{before}"));
+        project.ends("check-node", 3, &[&format!("seaworthy.toml:{position}"), message]);
+    }
+}
+
+#[test]
+fn a_wrong_key_is_refused() {
+    let errors = [
+        ("server = '.'", "3:11", "a `server` or a `program`, not both"),
+        ("go = '.'", "4:10", "a `go` or a `client`, not both"),
+        ("command = 'a'", "3:11", "a `command` or a `program`, not both"),
+        ("program = '{{ host }}'", "2:11", "without a template"),
+        ("before = ['mkdir', '/data']", "2:11", "a program and its arguments"),
+        ("before = [[]]", "2:11", "a program and its arguments"),
+        ("before = [['sh', '{{ hots }}']]", "2:22", "undefined variable `hots`"),
+        ("folders = 'lib'", "2:11", "a list of real paths"),
+        ("folders = { '/a/../b' = 'store' }", "2:13", "an absolute path on the machine"),
+        ("memory = '4GB'", "2:10", "such as \"512MiB\""),
+        ("disk = '99999999999999999GiB'", "2:8", "expected 1MiB to 1024GiB"),
+    ];
+    let project = Project::new("keys", "");
+    refuses(&project, &errors);
+
+    project.write("seaworthy.toml", "[node.a]\nprogram = 'a'");
+    project.ends("check-node", 3, &["seaworthy.toml:1:7", "has no `client`"]);
+    project.write("seaworthy.toml", "[node.a]\nserver = '.'\ngo = '.'\ndisk = '1GiB'");
+    project.ends("check-node", 3, &["seaworthy.toml:4:8", "`disk` needs a `program`"]);
+}
+
+#[test]
+fn a_file_that_cannot_be_used_is_refused() {
+    const MACHINE: usize = 18;
+    const ARM: u8 = 183;
+
+    let project = Project::new("files", "");
+    project.write("plain", "#!/bin/sh\n");
+    project.write("other/store", "");
+    project.write_program("windows", "#!/bin/sh\r\nexit\r\n");
+    project.write_program("no-shell", "#!/bin/no-such-shell\n");
+    project.write_program("text", "exit\n");
+    project.write_program("arm", "");
+    let mut bytes = std::fs::read(&*STORE).unwrap();
+    bytes[MACHINE] = ARM;
+    std::fs::write(project.path().join("arm"), bytes).unwrap();
+
+    let errors = [
+        ("program = 'target/missing'", "2:11", "build it, or correct the path"),
+        ("program = 'windows'", "2:11", "write \"./windows\""),
+        ("program = './plain'", "2:11", "chmod +x"),
+        ("program = './other'", "2:11", "is no file"),
+        ("program = './windows'", "2:11", "Windows line ends"),
+        ("program = './no-shell'", "2:11", "`/bin/no-such-shell` cannot run"),
+        ("program = './text'", "2:11", "neither a Linux program nor a script"),
+        ("program = './arm'", "2:11", "another processor"),
+        ("before = [['no-such-program']]", "2:12", "neither the system nor your PATH"),
+        ("folders = ['missing']", "2:12", "cannot read missing"),
+        ("folders = ['$SEAWORTHY_NOT_SET/a']", "2:12", "`SEAWORTHY_NOT_SET` is not set"),
+        ("folders = { '/app' = '.' }", "2:22", "contains the project file"),
+        ("folders = ['other/store']", "3:11", "already has /opt/store"),
+    ];
+    refuses(&project, &errors);
+}
+
+#[test]
+fn the_tables_of_the_guide_are_valid() {
+    let guide = std::fs::read_to_string(root().join("docs/servers.md")).unwrap();
+    let blocks = guide.split("```").filter_map(|block| block.strip_prefix("toml\n"));
+    let project = Project::new("guide", "");
+    project
+        .write("seaworthy.toml", &String::from_iter(blocks.filter(|block| block.contains("\nprogram = "))));
+
+    // This error comes after all those of the table.
+    project.ends("check-node", 3, &["cannot read target/debug/store"]);
+    project.ends("check-node --node old", 3, &["cannot read releases/1.9/store"]);
+}
+
+#[test]
+fn a_missing_library_is_named_and_found_in_a_folder() {
+    let project = Project::new("library", "");
+    project.write("lib/own.c", "int own(void) { return 0; }");
+    project.write("uses.c", "int own(void); int main(void) { return own(); }");
+    for arguments in ["-shared -fPIC -o lib/libown.so lib/own.c", "-o uses uses.c -Llib -lown"] {
+        assert!(succeeds(Command::new("cc").args(arguments.split(' ')).current_dir(project.path())));
+    }
+
+    let before = "before = [['./uses'], ['store', 'format', '/']]\narguments = ['serve', '/', 'on']";
+    refuses(&project, &[(before, "2:12", "needs the library libown.so")]);
+
+    project.set(&format!("{before}\nfolders = ['$OWN/lib']"));
+    let mut command = program();
+    command.current_dir(project.path()).env("OWN", project.path());
+    let output = command.args(["check-node", "--skip", "start,clients,restart"]).output().unwrap();
+    assert!(output.status.success(), "{}{}", text(&output.stdout), text(&output.stderr));
+}
+
+#[test]
+fn a_client_that_does_not_describe_itself_is_refused_with_its_log() {
+    let project = Project::new("clients", "");
+    project.write("client.sh", "echo \"I am $0\" >&2; exit 7");
+    let errors = [
+        ("client = ['sh', 'client.sh']", "2:11", "exit with status 7"),
+        ("client = ['sh', 'client.sh']", "2:11", "| I am /opt/client.sh"),
+        ("client = ['sh', '-c', 'read a; read b']", "2:11", "does not answer the `hello`"),
+        ("client = ['echo', '{}']", "2:11", "prints the invalid line"),
+    ];
+    refuses(&project, &errors);
+}
