@@ -152,7 +152,7 @@ impl ControlArea {
 
     /// Returns a pointer to `length` bytes. Panics unless they lie in the area, after its first word.
     fn pointer(&self, offset: usize, length: usize) -> *mut u8 {
-        assert!(offset >= offset::COMMAND && offset <= SIZE && length <= SIZE - offset);
+        assert!((offset::COMMAND..=SIZE).contains(&offset) && length <= SIZE - offset);
         ptr::with_exposed_provenance_mut(self.0.address + offset)
     }
 

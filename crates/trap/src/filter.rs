@@ -1,7 +1,7 @@
 //! The seccomp filter of every guest's process: the guard below the interception.
 //!
-//! A call that it stops becomes the same signal as one that the dispatch stops. That also catches the calls of
-//! the legacy `vsyscall` page, which the dispatch does not see.
+//! A call that it stops becomes the same signal as one that the dispatch stops. That also catches the calls
+//! of the legacy `vsyscall` page, which the dispatch does not see.
 
 use crate::control::GUEST_END;
 use libc::{BPF_ABS, BPF_JEQ, BPF_JMP, BPF_K, BPF_LD, BPF_RET, BPF_W, c_long};

@@ -149,6 +149,16 @@ impl Process {
         })
     }
 
+    /// Checks that the real process exists. Otherwise a read or a write has failed through no fault of the
+    /// guest.
+    ///
+    /// # Errors
+    ///
+    /// If it has ended.
+    pub fn check(&mut self) -> Result<(), HostError> {
+        self.0.call("reach a guest", libc::SYS_getppid, &[]).map(drop)
+    }
+
     /// Reads memory up to the first page that the guest may not read. Returns the number of bytes.
     #[must_use]
     pub fn read(&self, address: u64, bytes: &mut [u8]) -> usize {

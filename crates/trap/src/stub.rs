@@ -29,11 +29,13 @@ global_asm!(
     "2: movabs rbx, {control}",
     "   mov rdi, rbx; mov esi, {control_size}; mov edx, {read_write}; mov r10d, {shared_fixed}; xor r8d, r8d",
     "   mov eax, {mmap}; syscall",
+    // Without its own area, a copy would answer the commands of the original.
+    "   cmp rax, rbx; jne 9f",
     // Die with the owner, also if that has ended just now.
     "   mov edi, {set_death_signal}; mov esi, {kill}; mov eax, {prctl}; syscall",
     "   mov eax, {getppid}; syscall",
     "   cmp rax, [rbx + {owner}]; je 3f",
-    "   mov edi, 1; mov eax, {exit_group}; syscall",
+    "9: mov edi, 1; mov eax, {exit_group}; syscall",
     // The handler of all signals.
     ".org seaworthy_trap_stub + {handler}",
     "   movabs rbx, {control}",
@@ -45,7 +47,8 @@ global_asm!(
     "4: cmp dword ptr [rbx], {owner_turn}; jne 5f",
     "   mov esi, {futex_wait}; mov edx, {owner_turn}; xor r10d, r10d; mov eax, {futex}; syscall",
     "   jmp 4b",
-    // Resume a thread of the guest, by returning from the signal through the frame that the owner has written.
+    // Resume a thread of the guest, by returning from the signal through the frame that the owner has
+    // written.
     "5: cmp qword ptr [rbx + {command}], {resume}; jne 6f",
     "   mov rax, [rbx + {fs_base}]; wrfsbase rax",
     "   lea rsp, [rbx + {frame}]; mov eax, {rt_sigreturn}; syscall",

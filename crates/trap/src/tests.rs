@@ -1,7 +1,7 @@
 //! Runs a few instructions in real processes.
 
-use crate::child::BUFFER;
-use crate::control::offset;
+use crate::child::{BUFFER, Child};
+use crate::control::{ControlArea, command, offset};
 use crate::{Backing, Context, GUEST_END, Process, Registers, SharedClock, Stop, clock_code};
 use std::io::{BufRead, BufReader};
 use std::process::{Command, Stdio};
@@ -164,6 +164,19 @@ fn not_even_the_stub_can_create_a_socket_or_write_a_file() {
         assert!(error.to_string().contains("SIGSYS"), "{error}");
     }
     assert!(!path.exists());
+}
+
+#[test]
+fn a_copy_that_cannot_map_its_control_area_ends() {
+    let mut original = Process::new().unwrap();
+    let area = ControlArea::new().unwrap();
+    // Linux maps only from the start of a page.
+    original.0.area.set_word(offset::CALL, area.position() + 1);
+    original.0.command(command::FORK).unwrap();
+
+    let error = Child::adopt(original.0.area.word(offset::RESULT) as i32, area).unwrap_err();
+    assert!(error.to_string().contains("exit status: 1"), "{error}");
+    assert_eq!(original.check(), Ok(()));
 }
 
 /// The other half of the next test: runs a guest that never stops.
