@@ -24,6 +24,7 @@ pub(super) const DESCRIPTORS_MAX: u64 = 65_536;
 
 const UNLIMITED: u64 = u64::MAX;
 const RESOURCES: usize = 16;
+const LAST_CAPABILITY: u64 = 40;
 
 /// The soft and the hard limit of each resource of a process. None of them is enforced.
 #[derive(Clone, Debug)]
@@ -46,9 +47,9 @@ impl Current<'_> {
             getrandom => self.get_random(call.word(0), call.word(1)),
             uname => self.name_machine(call.word(0)),
             sysinfo => self.describe_machine(call.word(0)),
-            getrlimit => self.limit(call.int(0), 0, call.word(1)),
-            setrlimit => self.limit(call.int(0), call.word(1), 0),
-            prlimit64 => self.limit(call.int(1), call.word(2), call.word(3)),
+            getrlimit => self.limit(0, call.int(0), 0, call.word(1)),
+            setrlimit => self.limit(0, call.int(0), call.word(1), 0),
+            prlimit64 => self.limit(call.int(0), call.int(1), call.word(2), call.word(3)),
             prctl => self.control_process(call.int(0), call.word(1)),
 
             getuid | geteuid | getgid | getegid => Ok(USER),
@@ -76,7 +77,8 @@ impl Current<'_> {
             sched_setaffinity | sched_setscheduler | sched_getscheduler | sched_setparam | setpriority
             | ioprio_set | ioprio_get | personality => Ok(0),
 
-            // Programs have another way, because Linux can be built without these, or a container forbids them.
+            // Programs have another way, because Linux can be built without these, or a container forbids
+            // them.
             io_uring_setup
             | perf_event_open
             | bpf
@@ -144,14 +146,14 @@ impl Current<'_> {
         self.write_words(address, &words).and(Ok(0))
     }
 
-    fn limit(&mut self, resource: i32, new: u64, old: u64) -> Result {
+    fn limit(&mut self, process: i32, resource: i32, new: u64, old: u64) -> Result {
         let index = size(word(resource));
-        let before = *self.process().limits.0.get(index).ok_or(Errno::EINVAL)?;
+        let before = *self.process_or_own(process)?.limits.0.get(index).ok_or(Errno::EINVAL)?;
         if new != 0 {
             let [soft, hard] = self.read_words(new)?;
             fail_if(soft > hard, Errno::EINVAL)?;
             fail_if(hard > before[1], Errno::EPERM)?;
-            self.process().limits.0[index] = [soft, hard];
+            self.process_or_own(process)?.limits.0[index] = [soft, hard];
         }
         self.offer_words(old, &before).and(Ok(0))
     }
@@ -185,8 +187,9 @@ impl Current<'_> {
             | libc::PR_SET_NO_NEW_PRIVS
             | libc::PR_SET_THP_DISABLE
             | libc::PR_GET_THP_DISABLE
-            | libc::PR_SET_VMA
-            | libc::PR_CAPBSET_READ => Ok(0),
+            | libc::PR_SET_VMA => Ok(0),
+            // Programs count the capabilities by asking until this fails.
+            libc::PR_CAPBSET_READ => fail_if(argument > LAST_CAPABILITY, Errno::EINVAL).and(Ok(0)),
             libc::PR_SET_CHILD_SUBREAPER => {
                 Err(Incomplete::lacks("adopts orphans with `PR_SET_CHILD_SUBREAPER`"))
             }

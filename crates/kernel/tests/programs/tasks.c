@@ -62,6 +62,7 @@ static void threads(void) {
     SHOW(prctl(PR_SET_NAME, "a name that is too long"));
     MUST(prctl(PR_GET_NAME, name));
     SHOW_TEXT(name);
+    SHOW(prctl(PR_CAPBSET_READ, 999));
 }
 
 static long futex(int *word, int operation, int value, const void *timeout, int *other, int last) {
@@ -106,6 +107,8 @@ static void children(void) {
 
     if (!(child = fork())) sleep_for_ever(NULL);
     SHOW(waitpid(child, NULL, WNOHANG));
+    struct rlimit limit = {77, 77};
+    SHOW(prlimit(child, RLIMIT_NOFILE, &limit, NULL) + getrlimit(RLIMIT_NOFILE, &limit) + (limit.rlim_max == 77));
     SHOW(setpgid(child, child));
     SHOW(getpgid(child) == child);
     SHOW(kill(-child, SIGKILL));
@@ -133,6 +136,34 @@ static void children(void) {
     if (!fork()) _exit(0);
     SHOW(wait(NULL));
     signal(SIGCHLD, SIG_DFL);
+}
+
+static void *lock_and_end(void *robust) { return (void *)(long)pthread_mutex_lock(robust); }
+
+static void robust_mutexes(void) {
+    pthread_mutex_t *robust = mmap(NULL, PAGE, READ_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    pthread_mutexattr_t attributes;
+    pthread_mutexattr_init(&attributes);
+    pthread_mutexattr_setrobust(&attributes, PTHREAD_MUTEX_ROBUST);
+    pthread_mutexattr_setpshared(&attributes, PTHREAD_PROCESS_SHARED);
+    pthread_mutex_init(robust, &attributes);
+
+    pthread_t thread;
+    pthread_create(&thread, NULL, lock_and_end, robust);
+    pthread_join(thread, NULL);
+    SHOW(pthread_mutex_trylock(robust));
+    SHOW(pthread_mutex_consistent(robust) + pthread_mutex_unlock(robust));
+
+    // The owner is a process, which ends while this one waits.
+    volatile int *is_held = (int *)(robust + 1);
+    pid_t child = fork();
+    if (!child) {
+        *is_held = pthread_mutex_lock(robust) == 0;
+        _exit(usleep(5000));
+    }
+    while (!*is_held) usleep(100);
+    SHOW(pthread_mutex_lock(robust));
+    SHOW(status_of(child));
 }
 
 static void programs(void) {
@@ -192,6 +223,7 @@ int main(void) {
     threads();
     futexes();
     children();
+    robust_mutexes();
     programs();
     memory();
     return 0;

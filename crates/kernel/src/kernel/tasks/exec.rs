@@ -58,14 +58,18 @@ impl Current<'_> {
         self.replace_program(start).and(Err(Incomplete::Leaves))
     }
 
-    /// Reads a list of strings that ends with a null pointer.
+    /// Reads a list of strings that ends with a null pointer. The list itself may be null.
     fn read_strings(&mut self, address: u64) -> Result<Vec<Vec<u8>>> {
         let mut strings = Vec::new();
+        if address == 0 {
+            return Ok(strings);
+        }
+
         let mut total = 0;
-        while address != 0 {
+        loop {
             let [pointer] = self.read_words(address.wrapping_add(8 * strings.len() as u64))?;
             if pointer == 0 {
-                break;
+                return Ok(strings);
             }
 
             let string = self.read_string(pointer, ARGUMENT_MAX).map_err(|error| match error {
@@ -76,7 +80,6 @@ impl Current<'_> {
             fail_if(total > ARGUMENTS_MAX, Errno::E2BIG)?;
             strings.push(string);
         }
-        Ok(strings)
     }
 
     /// Finds the binary that runs a path, and its dynamic loader.
@@ -121,8 +124,8 @@ impl Current<'_> {
     }
 
     fn replace_program(&mut self, start: Start) -> Result<()> {
-        let (process, thread) = (self.process, self.thread);
-        self.kernel.threads.retain(|id, other| other.process != process || *id == thread);
+        self.abandon_all_mutexes()?;
+        self.kernel.threads.retain(|id, other| other.process != self.process || *id == self.thread);
         self.leave_space()?;
         self.close_descriptors_on_exec();
 

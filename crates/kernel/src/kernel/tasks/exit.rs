@@ -22,7 +22,8 @@ impl End {
         }
     }
 
-    /// Returns what it means for the first program. Its message has no address, so equal deaths compare equal.
+    /// Returns what it means for the first program. Its message has no address, so equal deaths compare
+    /// equal.
     fn death(self) -> (DeathKind, String) {
         match self {
             Self::Exited(status) => (DeathKind::Exit, format!("the program exited with status {status}")),
@@ -47,6 +48,9 @@ impl Current<'_> {
             return self.end_process(End::Exited(status));
         }
 
+        if let Err(gap) = self.abandon_mutexes() {
+            return gap;
+        }
         let futex = self.thread().exit_futex;
         if futex != 0 && self.write_int(futex, 0).is_ok() {
             self.wake_one(futex);
@@ -66,6 +70,7 @@ impl Current<'_> {
             self.die(kind, message);
         }
 
+        let abandoned = self.abandon_all_mutexes();
         self.close_all_descriptors();
         self.end_files();
         let left = self.leave_space();
@@ -73,7 +78,7 @@ impl Current<'_> {
 
         self.orphan_children();
         self.tell_parent(end);
-        left.err().unwrap_or(Incomplete::Leaves)
+        abandoned.and(left).err().unwrap_or(Incomplete::Leaves)
     }
 
     fn orphan_children(&mut self) {

@@ -114,7 +114,8 @@ impl Current<'_> {
         waiters.len() as u64
     }
 
-    /// Changes a futex as the last argument of `FUTEX_WAKE_OP` says, and returns the result of its comparison.
+    /// Changes a futex as the last argument of `FUTEX_WAKE_OP` says, and returns the result of its
+    /// comparison.
     fn operate(&mut self, address: u64, encoded: i32) -> Result<bool> {
         // From the top: 4 bits for the operation, 4 for the comparison, and 12 with a sign for each operand.
         let operation = encoded >> 28 & 15;

@@ -1,11 +1,13 @@
 //! Threads and processes: their state, and the calls that only read or set it.
 //!
-//! The machine ends when its first process does, as a container does. So a server must not make itself a daemon.
+//! The machine ends when its first process does, as a container does. So a server must not make itself a
+//! daemon.
 
 mod clone;
 mod exec;
 mod exit;
 mod futex;
+mod robust;
 
 pub(super) use exit::End;
 
@@ -20,6 +22,7 @@ use futex::FutexWait;
 use seaworthy_trap::Context;
 use syscalls::{Errno, Sysno};
 
+const ARCH_SET_GS: i32 = 0x1001;
 const ARCH_SET_FS: i32 = 0x1002;
 const ARCH_GET_FS: i32 = 0x1003;
 
@@ -50,6 +53,8 @@ pub(super) struct Thread {
     pub(super) futex: Option<FutexWait>,
     /// The futex that is cleared at its end, or 0.
     exit_futex: u64,
+    /// The head of the list of its robust mutexes, or 0.
+    robust_list: u64,
 }
 
 impl Thread {
@@ -70,6 +75,7 @@ impl Thread {
             stall: ThreadStall::default(),
             futex: None,
             exit_futex: 0,
+            robust_list: 0,
         }
     }
 
@@ -147,8 +153,10 @@ impl Current<'_> {
                 Ok(self.thread.word())
             }
             Sysno::arch_prctl => self.thread_storage(call.int(0), call.word(1)),
-            // No robust mutex learns that its owner has died.
-            Sysno::set_robust_list => Ok(0),
+            Sysno::set_robust_list => {
+                self.thread().robust_list = call.word(0);
+                Ok(0)
+            }
             // Every thread is on core 0, and is never moved within a computation.
             Sysno::rseq => self.write_words(call.word(0), &[0]).and(Ok(0)),
             // Only one thread runs at a time, so every barrier holds. The command 0 asks which there are.
@@ -157,7 +165,8 @@ impl Current<'_> {
         })
     }
 
-    fn process_or_own(&mut self, id: i32) -> Result<&mut Process> {
+    /// Returns the process with an id, or for 0 this one.
+    pub(super) fn process_or_own(&mut self, id: i32) -> Result<&mut Process> {
         let id = if id == 0 { self.process } else { TaskId(id) };
         Ok(self.kernel.processes.get_mut(&id).ok_or(Errno::ESRCH)?)
     }
@@ -210,8 +219,9 @@ impl Current<'_> {
                 let base = self.thread().context.fs_base;
                 self.write_words(address, &[base]).and(Ok(0))
             }
+            ARCH_SET_GS => Err(Incomplete::lacks("sets the base of the segment `gs`")),
             // The C library asks for features that this processor lacks.
-            _ => Err(Incomplete::Failed(Errno::EINVAL)),
+            _ => Err(Errno::EINVAL.into()),
         }
     }
 }
