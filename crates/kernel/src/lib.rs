@@ -3,10 +3,10 @@
 //!
 //! # The model
 //!
-//! A [`Kernel`] is all that one machine has in memory: processes, threads, descriptors and signals. It is plain
-//! data in the simulator. Only the memory of a program is real, in a process of `seaworthy-trap`, and a clone
-//! of the kernel copies that too. The disk and the network are those of `seaworthy-linux`, which it reaches
-//! through its [`World`].
+//! A [`Kernel`] is all that one machine has in memory: processes, threads, descriptors and signals. It is
+//! plain data in the simulator. Only the memory of a program is real, in a process of `seaworthy-trap`, and a
+//! clone of the kernel copies that too. The disk and the network are those of `seaworthy-linux`, which it
+//! reaches through its [`World`].
 //!
 //! One thread runs at a time, until its next system call. There the seed decides which thread goes on. A call
 //! that must wait is tried again when something has changed. For example, a thread reads an empty pipe and

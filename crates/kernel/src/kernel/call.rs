@@ -193,7 +193,8 @@ impl Current<'_> {
         Incomplete::Waits(Wait { event: Event::Change(self.kernel.scheduler.changes), until, on_signal })
     }
 
-    /// Answers like a Linux that lacks something, and reports that. Use it only where programs have another way.
+    /// Answers like a Linux that lacks something, and reports that. Use it only where programs have another
+    /// way.
     pub(super) fn refuse(&mut self, what: &str, error: Errno) -> Incomplete {
         self.world.report(Report::Refused(what));
         error.into()
@@ -224,7 +225,8 @@ impl Current<'_> {
         Ok(i32::from_le_bytes(bytes))
     }
 
-    /// Reads a string without its final zero. Fails with `ENAMETOOLONG` if it has more than `length_max` bytes.
+    /// Reads a string without its final zero. Fails with `ENAMETOOLONG` if it has more than `length_max`
+    /// bytes.
     pub(super) fn read_string(&mut self, address: u64, length_max: usize) -> Result<Vec<u8>> {
         let mut string = Vec::new();
         while string.len() <= length_max {

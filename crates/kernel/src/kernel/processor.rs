@@ -1,8 +1,8 @@
 //! The processor that programs see: the same on every real machine and core.
 //!
-//! It is an x86-64-v3 with AES, and runs at 2 GHz. It lacks what would bring in chance or a trait of the real
-//! machine: `rdrand`, `rdseed`, `rdpid`, transactions and AVX-512. `rdtsc` always faults. `cpuid` faults if the
-//! real processor can do that, and otherwise because the loader has patched it.
+//! It is an x86-64-v3 with AES, and runs at 2 GHz. It lacks what would reveal randomness or a trait of the
+//! real machine: `rdrand`, `rdseed`, `rdpid`, transactions and AVX-512. `rdtsc` always faults. `cpuid` faults
+//! if the real processor can do that, and otherwise because the loader has patched it.
 
 use super::Current;
 

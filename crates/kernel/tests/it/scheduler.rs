@@ -1,6 +1,6 @@
 //! A seed decides all that a program sees, and our own gaps give no verdict.
 
-use crate::machine::Request;
+use crate::machine::{Log, Request};
 use crate::programs::{FIRST, Program, finish, run, start};
 use seaworthy_kernel::Setup;
 use seaworthy_program::DeathKind;
@@ -43,6 +43,25 @@ fn a_thread_that_spins_or_polls_the_clock_lets_time_pass_in_the_same_way_twice()
 }
 
 #[test]
+fn a_loop_that_counts_in_memory_takes_no_time() {
+    // The names have the same length, so the stacks are equal.
+    let logs = ["count", "other"].map(|name| run(PROGRAM.setup(&[name, "chance"]), 1));
+    let time = |log: &Log| log.output().iter().find(|line| line.starts_with("time")).unwrap().clone();
+    assert_eq!(time(&logs[0]), time(&logs[1]));
+}
+
+#[test]
+fn a_signal_for_a_program_without_a_real_process_gives_no_verdict() {
+    let mut original = start(vec![PROGRAM.setup(&["share", "catch", "sleep"])], 1);
+    original.run_until(original.now().after(Span::from_secs(1)));
+    let mut copy = original.clone();
+
+    assert!(copy.request(FIRST, Request::Terminate));
+    let death = finish(&mut copy).death.unwrap();
+    assert_eq!(death.kind, DeathKind::Unsupported, "{death:?}");
+}
+
+#[test]
 fn a_copy_of_a_running_machine_continues_like_the_original() {
     let mut original = start(vec![PROGRAM.setup(&["race", "sleep", "race", "chance"])], 1);
     original.run_until(original.now().after(Span::from_secs(1)));
@@ -63,6 +82,10 @@ fn each_end_of_a_program_has_its_kind_and_its_cause() {
         ("abort", DeathKind::Panic, "SIGABRT"),
         ("unknown", DeathKind::Unsupported, "`reboot`"),
         ("memory", DeathKind::Unsupported, "more than 16 MiB"),
+        ("memory in calls", DeathKind::Unsupported, "more than 16 MiB"),
+        ("nest", DeathKind::Unsupported, "signal frame"),
+        ("flood", DeathKind::Unsupported, "1024 pending signals"),
+        ("segment", DeathKind::Unsupported, "`gs`"),
     ];
     for (name, kind, cause) in cases {
         let death = run(Setup { memory_max: 16 << 20, ..PROGRAM.setup(&[name]) }, 1).death.unwrap();
@@ -73,7 +96,7 @@ fn each_end_of_a_program_has_its_kind_and_its_cause() {
 
 #[test]
 fn sigterm_ends_a_program_that_does_not_catch_it() {
-    let mut sim = start(vec![PROGRAM.setup(&["sleep"])], 1);
+    let mut sim = start(vec![PROGRAM.setup(&["for ever"])], 1);
     sim.run_until(sim.now().after(Span::from_secs(1)));
     assert!(sim.request(FIRST, Request::Terminate));
     assert_eq!(finish(&mut sim).end(), "the program was ended by SIGTERM");

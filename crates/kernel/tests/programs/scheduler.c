@@ -1,9 +1,12 @@
 // Does what a seed must decide, or what no seed can: each argument names one case.
 
 #define _GNU_SOURCE
+#include <asm/prctl.h>
 #include <cpuid.h>
+#include <limits.h>
 #include <pthread.h>
 #include <sched.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -62,6 +65,12 @@ static void spin(void) {
     chance();
 }
 
+// Counts in memory for many ticks, while its registers and flags repeat.
+static void count_in_memory(void) {
+    static long left = 256 * 120000000L;
+    __asm__ volatile("1: subq $256, %0; jnz 1b" : "+m"(left));
+}
+
 static void poll_clock(void) {
     struct timespec start, now;
     clock_gettime(CLOCK_MONOTONIC, &start);
@@ -73,6 +82,28 @@ static void use_memory(void) {
     for (;;) memset(mmap(NULL, 1 << 20, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0), 1, 1 << 20);
 }
 
+// Lets the kernel write 32 MiB, so that the program has hardly any ticks.
+static void use_memory_in_calls(void) {
+    char *pages = malloc(32 << 20);
+    for (int page = 0; page < 8192; page++) syscall(SYS_time, pages + 4096 * page);
+}
+
+static void nest_handlers(int number) {
+    static int depth;
+    if (++depth < 70) raise(number);
+}
+
+static void catch_nested(int number) {
+    sigaction(number, &(struct sigaction){.sa_handler = nest_handlers, .sa_flags = SA_NODEFER}, NULL);
+}
+
+static void flood(void) {
+    sigset_t all;
+    sigfillset(&all);
+    sigprocmask(SIG_BLOCK, &all, NULL);
+    for (pid_t own = getpid();;) kill(own, SIGRTMIN);
+}
+
 int main(int count, char **arguments) {
     for (int index = 1; index < count; index++) {
         const char *name = arguments[index];
@@ -82,6 +113,14 @@ int main(int count, char **arguments) {
         if (!strcmp(name, "poll")) poll_clock();
         if (!strcmp(name, "sleep")) sleep(60);
         if (!strcmp(name, "memory")) use_memory();
+        if (!strcmp(name, "memory in calls")) use_memory_in_calls();
+        if (!strcmp(name, "count")) count_in_memory();
+        if (!strcmp(name, "for ever")) nanosleep(&(struct timespec){LONG_MAX, 0}, NULL);
+        if (!strcmp(name, "share")) mmap(NULL, 1, PROT_READ, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+        if (!strcmp(name, "catch")) catch_nested(SIGTERM);
+        if (!strcmp(name, "nest")) catch_nested(SIGUSR1), raise(SIGUSR1);
+        if (!strcmp(name, "flood")) flood();
+        if (!strcmp(name, "segment")) syscall(SYS_arch_prctl, ARCH_SET_GS, order);
         if (!strcmp(name, "unknown")) syscall(SYS_reboot, 0, 0, 0, 0);
         if (!strcmp(name, "refused")) syscall(SYS_io_uring_setup, 0, 0);
         if (!strcmp(name, "fault")) *(volatile int *)NULL = 1;

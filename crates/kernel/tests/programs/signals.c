@@ -1,6 +1,7 @@
 // Signals, timers and clocks.
 
 #include "cases.h"
+#include <poll.h>
 #include <pthread.h>
 #include <setjmp.h>
 #include <signal.h>
@@ -214,6 +215,54 @@ static void timers(void) {
     SHOW(timer_gettime(timer, &left));
 }
 
+static void queues(void) {
+    struct timespec no_time = {0, 0};
+    siginfo_t info;
+    sigprocmask(SIG_BLOCK, only(SIGRTMIN), NULL);
+    for (int index = 1; index <= 2; index++) sigqueue(getpid(), SIGRTMIN, (union sigval){.sival_int = index});
+    for (int index = 0; index < 3; index++) SHOW(sigtimedwait(only(SIGRTMIN), &info, &no_time) < 0 ? -1 : info.si_int);
+
+    // Two timers have the same signal. The old setting of each overwrites its new one.
+    struct sigevent event = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGHUP};
+    for (int index = 0; index < 2; index++) {
+        timer_t timer;
+        struct itimerspec once = {{0, 0}, {0, 1000}};
+        MUST(timer_create(CLOCK_MONOTONIC, &event, &timer));
+        MUST(syscall(SYS_timer_settime, timer, 0, &once, &once));
+    }
+    usleep(1000);
+    for (int index = 0; index < 2; index++) SHOW(sigtimedwait(only(SIGHUP), NULL, &(struct timespec){10, 0}));
+
+    // An ignored signal that was blocked interrupts nothing.
+    sigprocmask(SIG_BLOCK, only(SIGWINCH), NULL);
+    raise(SIGWINCH);
+    SHOW(ppoll(NULL, 0, &(struct timespec){0, 1000000}, only(SIGHUP)));
+}
+
+static volatile int handler_thread, bystanders_woken;
+
+static void note_thread(int number, siginfo_t *info, void *context) { handler_thread = gettid(); }
+
+static void *stand_by(void *unused) {
+    for (;;) bystanders_woken += pause() == -1;
+}
+
+static void receivers(void) {
+    pthread_t thread;
+    for (int index = 0; index < 3; index++) pthread_create(&thread, NULL, stand_by, NULL);
+    catch(SIGALRM, note_thread, 0);
+
+    int in_first_thread = 0;
+    for (int round = 0; round < 8; round++) {
+        handler_thread = 0;
+        ualarm(500, 0);
+        while (!handler_thread) usleep(1000);
+        in_first_thread += handler_thread == getpid();
+    }
+    SHOW(in_first_thread);
+    SHOW(bystanders_woken);
+}
+
 int main(void) {
     handlers();
     masks();
@@ -221,5 +270,7 @@ int main(void) {
     clocks();
     interruptions();
     timers();
+    queues();
+    receivers();
     return 0;
 }

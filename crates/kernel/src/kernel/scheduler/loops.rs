@@ -1,23 +1,19 @@
 //! Runs the code of a thread, and deals with a loop that makes no call.
 //!
-//! The real machine interrupts a long computation with ticks, at instants that no seed decides. We then step
-//! through some instructions. If the registers and the top of the stack repeat, the thread spins until another
-//! one changes something. It makes no difference when we noticed that: we stop the thread at the least state of
-//! its cycle, and let it pause. For example, `while !flag.load() {}` pauses until the flag is set.
+//! The real machine interrupts a long computation with ticks, at instants that no seed decides. We then look
+//! for a [cycle](super::cycles). A thread in a cycle spins until another one changes something, so it pauses.
+//! For example, `while !flag.load() {}` pauses until the flag is set.
 //!
-//! A loop that counts does not repeat. If it does not end in time, the run has no verdict.
+//! A loop that counts is no cycle. If it does not end in time, the run has no verdict.
 
 use super::super::Current;
-use super::super::call::{Incomplete, PAGE, Result, size};
+use super::super::call::{Incomplete, Result};
 use super::super::stalls::AfterStop;
-use seaworthy_trap::{Process, Registers, SharedClock, Stop};
-use sim_core::Digest;
+use super::cycles::{Finding, is_single_step};
+use seaworthy_trap::{Process, SharedClock, Stop};
 
 /// The most processor time of one computation, in seconds.
 const SECONDS_MAX: u64 = 20;
-
-/// The most instructions of a cycle.
-const CYCLE_MAX: usize = 128;
 
 /// The first pause of a thread that spins, in nanoseconds, and how often it doubles.
 const PAUSE: u64 = 100_000;
@@ -26,25 +22,22 @@ const DOUBLINGS_MAX: u32 = 12;
 /// The most pauses of a thread between two calls. Each costs two ticks of real time.
 const PAUSES_MAX: u32 = 200;
 
-/// The memory of the machine is measured at one of this many ticks.
-const MEASURE_EVERY: u64 = 8;
+/// The ticks, and the computations, after which we measure the memory of the machine. A program can fill its
+/// memory through calls such as `read`, and then it has hardly any ticks.
+const TICKS_PER_MEASURE: u64 = 8;
+const COMPUTATIONS_PER_MEASURE: u64 = 1_024;
 
 /// The fewest and the most reads of the clock before one lets other threads run.
 const CLOCK_READS: [u64; 2] = [16, 256];
 
-/// What single steps have found.
-enum Finding {
-    /// The thread is at the least state of a cycle.
-    Spins,
-    /// Its states do not repeat.
-    Works,
-    /// It has come to a call or a fault.
-    Stops(Stop),
-}
-
 impl Current<'_> {
     /// Runs the thread up to a call or a fault. Returns `None` if it stalls, or spins and pauses.
     pub(super) fn run_code(&mut self) -> Result<Option<Stop>> {
+        self.kernel.scheduler.computations += 1;
+        if self.kernel.scheduler.computations.is_multiple_of(COMPUTATIONS_PER_MEASURE) {
+            self.kernel.check_memory()?;
+        }
+
         let reads_left = self.kernel.random.between(CLOCK_READS[0], CLOCK_READS[1]);
         let mut clock =
             SharedClock { now: self.kernel.now, wall_offset: self.kernel.wall_offset, reads_left };
@@ -85,6 +78,7 @@ impl Current<'_> {
         }
     }
 
+    /// Runs the thread up to its next stop of any kind.
     pub(in super::super) fn resume(&mut self, clock: &mut SharedClock) -> Result<Stop> {
         let kernel = &mut *self.kernel;
         let thread = kernel.threads.get_mut(&self.thread).expect("the current thread exists");
@@ -99,54 +93,10 @@ impl Current<'_> {
         }
 
         self.kernel.scheduler.ticks += 1;
-        if self.kernel.scheduler.ticks.is_multiple_of(MEASURE_EVERY) {
+        if self.kernel.scheduler.ticks.is_multiple_of(TICKS_PER_MEASURE) {
             self.kernel.check_memory()?;
         }
         Ok(())
-    }
-
-    fn look_for_cycle(&mut self, clock: &mut SharedClock) -> Result<Finding> {
-        let mut states = vec![self.state()];
-        let mut least = None;
-
-        // One round finds the cycle, and the next one leads to its least state.
-        while states.len() <= CYCLE_MAX || (least.is_some() && states.len() <= 2 * CYCLE_MAX) {
-            self.thread().context.registers.flags |= Registers::SINGLE_STEP;
-            match self.resume(clock)? {
-                // It is unknown whether the instruction has run.
-                Stop::Tick => return Ok(Finding::Works),
-                stop if is_single_step(stop) => {}
-                stop => return Ok(Finding::Stops(stop)),
-            }
-
-            let state = self.state();
-            if least.is_none() && state == states[0] {
-                least = states.iter().min().copied();
-            }
-            if least == Some(state) {
-                return Ok(Finding::Spins);
-            }
-            states.push(state);
-        }
-        Ok(Finding::Works)
-    }
-
-    /// Returns a hash of the thread's registers, and of its stack up to the end of the page.
-    fn state(&mut self) -> u64 {
-        let mut digest = Digest::new();
-        let context = &self.thread().context;
-        let top = context.registers.rsp;
-        digest.bytes(context.vectors.xmm());
-        for word in context.registers.to_words() {
-            digest.word(word);
-        }
-
-        // A function that calls no other keeps its variables below the top.
-        const RED_ZONE: u64 = 128;
-        let mut stack = vec![0; size(RED_ZONE + PAGE - top % PAGE)];
-        self.space().read(top.saturating_sub(RED_ZONE), &mut stack);
-        digest.bytes(&stack);
-        digest.value()
     }
 
     fn pause(&mut self) -> Result<()> {
@@ -161,8 +111,4 @@ impl Current<'_> {
         thread.idle_rounds += 1;
         Ok(())
     }
-}
-
-const fn is_single_step(stop: Stop) -> bool {
-    matches!(stop, Stop::Signal { number: libc::SIGTRAP, code: libc::TRAP_TRACE, .. })
 }

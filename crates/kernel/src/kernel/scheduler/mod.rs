@@ -1,13 +1,14 @@
 //! Decides which thread runs, and lets time pass.
 //!
-//! A thread takes turns of two kinds: it runs its code up to its next call, or it makes that call. Before each
-//! turn, the seed decides whether the last thread goes on. How often it does is drawn for each boot, so that
-//! some runs switch at nearly every call and others rarely.
+//! A thread takes turns of two kinds: it runs its code up to its next call, or it makes that call. Before
+//! each turn, the seed decides whether the last thread goes on. How often it does is drawn for each boot, so
+//! that some runs switch at nearly every call and others rarely.
 //!
-//! A call takes a microsecond, and the clock of the machine may run [`LEAD_MAX`] ahead of the simulation. A busy
-//! machine then pauses until the simulation has caught up. So a thread that polls lets time pass, and a machine
-//! needs no event for each short sleep.
+//! A call takes a microsecond, and the clock of the machine may run [`LEAD_MAX`] ahead of the simulation. A
+//! busy machine then pauses until the simulation has caught up. So a thread that polls lets time pass, and a
+//! machine needs no event for each short sleep.
 
+mod cycles;
 mod loops;
 
 use super::call::{Attempt, Call, Event, Incomplete, OnSignal, Result, Wait, int, word};
@@ -44,12 +45,21 @@ pub(super) struct Scheduler {
     change_times: BTreeSet<u64>,
     /// The ticks of all its real processes. No run may depend on them.
     ticks: u64,
+    /// The number of turns in which a thread has run its code.
+    computations: u64,
 }
 
 impl Scheduler {
     pub(super) fn new(random: &mut RandomStream) -> Self {
         let switch_one_in = 1 << random.between(1, STAY_DOUBLINGS_MAX);
-        Self { last: TaskId::FIRST, switch_one_in, changes: 0, change_times: BTreeSet::new(), ticks: 0 }
+        Self {
+            last: TaskId::FIRST,
+            switch_one_in,
+            changes: 0,
+            change_times: BTreeSet::new(),
+            ticks: 0,
+            computations: 0,
+        }
     }
 }
 
@@ -226,11 +236,12 @@ impl Current<'_> {
 
     /// Ends a wait for the handler of a signal. Returns the result of the call, unless it begins again.
     fn interrupt(&mut self, wait: Wait) -> Option<u64> {
+        let restarts = self.claim_signal();
         let progress = self.thread().attempt.progress;
         if progress > 0 {
             return Some(progress);
         }
-        if wait.on_signal == OnSignal::Restarts && self.next_signal_restarts() {
+        if wait.on_signal == OnSignal::Restarts && restarts {
             self.thread().context.registers.rip -= CALL_LENGTH;
             return None;
         }

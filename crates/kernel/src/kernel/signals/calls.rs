@@ -57,9 +57,9 @@ impl Current<'_> {
     }
 
     fn discard_pending(&mut self, signal: Signal) {
-        self.process().signals.pending.0.remove(&signal);
+        self.process().signals.pending.discard(signal);
         for thread in self.kernel.threads.values_mut().filter(|thread| thread.process == self.process) {
-            thread.signals.pending.0.remove(&signal);
+            thread.signals.pending.discard(signal);
         }
     }
 
@@ -82,7 +82,8 @@ impl Current<'_> {
         let [set] = self.read_words(set)?;
         let until = self.timeout_at(timeout, None)?;
         if let Some((signal, cause)) = self.take_signal(set & !Signal::UNBLOCKABLE) {
-            return self.offer_words(info, &cause.info(signal)).and(Ok(word(signal.0)));
+            self.offer_words(info, &cause.info(signal))?;
+            return Ok(word(signal.0));
         }
 
         fail_if(self.is_due(until), Errno::EAGAIN)?;
@@ -108,7 +109,8 @@ impl Current<'_> {
 
         fail_if(TaskId(id) == TaskId::INIT, Errno::EPERM)?;
         fail_if(targets.is_empty(), Errno::ESRCH)?;
-        for (target, signal) in targets.into_iter().filter_map(|target| Some((target, signal?))) {
+        let Some(signal) = signal else { return Ok(0) };
+        for target in targets {
             self.kernel.send_signal(Target::Process(target), signal, cause);
         }
         Ok(0)

@@ -7,10 +7,11 @@ use super::super::Current;
 use super::super::call::{Incomplete, Result, fail_if, int, word};
 use super::super::tasks::End;
 use super::{Action, Cause, Signal};
-use seaworthy_trap::{Registers, Vectors};
+use seaworthy_trap::Registers;
 use syscalls::Errno;
 
-/// The words of a frame: the return address, a `ucontext_t`, a `siginfo_t`, and room for the vector registers.
+/// The words of a frame: the return address, a `ucontext_t`, a `siginfo_t`, and room for the vector
+/// registers.
 const CONTEXT: usize = 1;
 const STACK: usize = CONTEXT + 2;
 const GENERAL: usize = CONTEXT + 5;
@@ -110,16 +111,29 @@ impl Current<'_> {
         // The return from the handler has removed the first word.
         let frame = self.thread().context.registers.rsp.wrapping_sub(8);
         let Ok(words) = self.read_words::<INFO>(frame) else {
-            return self.end_process(End::Killed(Signal::SEGMENTATION_FAULT));
+            return self.end_at_bad_frame();
+        };
+        let thread = self.thread();
+        let Some(vectors) = thread.signals.interrupted.remove(&frame) else {
+            return Incomplete::lacks(format_args!(
+                "returns through a signal frame that has moved, or has {FRAMES_MAX} later ones"
+            ));
         };
 
-        let thread = self.thread();
         let mut registers = Registers::from_words(core::array::from_fn(|index| words[GENERAL + index]));
         registers.flags = registers.flags & USER_FLAGS | thread.context.registers.flags & !USER_FLAGS;
         thread.context.registers = registers;
-        thread.context.vectors = thread.signals.interrupted.remove(&frame).unwrap_or_else(Vectors::default);
+        thread.context.vectors = vectors;
         thread.signals.mask = words[MASK] & !Signal::UNBLOCKABLE;
         Incomplete::Leaves
+    }
+
+    /// Ends a process whose frame cannot be written or read. If its real process is gone, that is our fault.
+    pub(super) fn end_at_bad_frame(&mut self) -> Incomplete {
+        match self.space().real().and_then(|real| Ok(real.check()?)) {
+            Ok(()) => self.end_process(End::Killed(Signal::SEGMENTATION_FAULT)),
+            Err(gap) => gap,
+        }
     }
 
     /// Sets or reads the stack for handlers: `sigaltstack`.

@@ -1,18 +1,20 @@
-//! Signals: who gets one, and what it does.
+//! Signals: which thread gets one, and what it does.
 //!
-//! A signal is pending until a thread that does not block it computes again. If several threads could take a
-//! signal for their process, the first to run does. Two equal signals that are pending count as one, also those
-//! for real time. No process can be stopped: use the fault `pause`.
+//! A signal is pending until its thread computes again. The handler of a signal for a whole process runs in
+//! the oldest thread that does not block it: Linux also prefers the first thread, and programs such as Python
+//! rely on that. No process can be stopped: use the fault `pause`.
 
 mod calls;
 mod frames;
+mod pending;
 
 use super::call::{Incomplete, Result, fail_if, word};
 use super::identity::USER;
 use super::tasks::{End, Thread};
-use super::{Current, Kernel, TaskId};
+use super::{Current, Kernel, TaskId, unsupported};
 use core::fmt;
 use frames::SignalStack;
+use pending::{PENDING_MAX, Pending};
 use seaworthy_trap::Vectors;
 use std::collections::BTreeMap;
 use syscalls::Errno;
@@ -68,7 +70,7 @@ impl fmt::Display for Signal {
     }
 }
 
-/// Who gets a signal.
+/// The receiver of a signal.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Target {
     Process(TaskId),
@@ -107,20 +109,6 @@ impl Cause {
     }
 }
 
-/// The signals that wait for a thread or a process.
-#[derive(Clone, Debug, Default)]
-struct Pending(BTreeMap<Signal, Cause>);
-
-impl Pending {
-    fn set(&self) -> u64 {
-        self.0.keys().fold(0, |set, signal| set | signal.bit())
-    }
-
-    fn first_in(&self, set: u64) -> Option<Signal> {
-        self.0.keys().copied().find(|signal| set & signal.bit() != 0)
-    }
-}
-
 /// What a process does at a signal: the fields of a `sigaction`.
 #[derive(Clone, Copy, Debug, Default)]
 struct Action {
@@ -156,6 +144,10 @@ impl ProcessSignals {
         self.actions.get(&signal).copied().unwrap_or_default()
     }
 
+    fn ignores(&self, signal: Signal) -> bool {
+        self.action(signal).ignores(signal)
+    }
+
     /// Returns what a child begins with.
     pub(super) fn for_child(&self) -> Self {
         Self { actions: self.actions.clone(), pending: Pending::default() }
@@ -187,6 +179,10 @@ pub(super) struct ThreadSignals {
 }
 
 impl ThreadSignals {
+    const fn blocks(&self, signal: Signal) -> bool {
+        self.mask & signal.bit() != 0
+    }
+
     /// Returns what a new thread begins with. That of a new process also has the stack and the frames.
     pub(super) fn for_child(&self, is_process: bool) -> Self {
         let inherited = if is_process { self.clone() } else { Self::default() };
@@ -214,45 +210,67 @@ impl Kernel {
 
     /// Makes a signal pending, unless its target ignores it or has ended.
     pub(super) fn send_signal(&mut self, target: Target, signal: Signal, cause: Cause) {
-        let (Target::Process(id) | Target::Thread(id)) = target;
-        let thread = self.threads.get_mut(&id);
-        let process_id = thread.as_ref().map_or(id, |thread| thread.process);
-        let Some(process) = self.processes.get_mut(&process_id) else { return };
+        let receiver = match target {
+            Target::Process(id) => self.threads.values_mut().find(|thread| thread.process == id),
+            Target::Thread(id) => self.threads.get_mut(&id),
+        };
+        let Some(thread) = receiver else { return };
+        let process = &mut self.processes.get_mut(&thread.process).expect("a thread has a process").signals;
 
         // A signal that is blocked may get a handler before it is delivered.
-        let is_blocked = thread.as_ref().is_some_and(|thread| thread.signals.mask & signal.bit() != 0);
-        if process.signals.action(signal).ignores(signal) && !is_blocked {
+        if process.ignores(signal) && !thread.signals.blocks(signal) {
             return;
         }
 
-        let pending = match (target, thread) {
-            (Target::Process(_), _) => &mut process.signals.pending,
-            (Target::Thread(_), Some(thread)) => &mut thread.signals.pending,
-            (Target::Thread(_), None) => return,
+        let pending = match target {
+            Target::Process(_) => &mut process.pending,
+            Target::Thread(_) => &mut thread.signals.pending,
         };
-        pending.0.entry(signal).or_insert(cause);
+        pending.add(signal, cause);
+        if pending.is_overfull() {
+            let why = format!("the program has more than {PENDING_MAX} pending signals");
+            self.death.get_or_insert_with(|| unsupported(why));
+        }
         self.note_change();
     }
 
-    /// Returns the signal that a thread would handle next.
+    /// Returns the signal on which a thread would act next.
     pub(super) fn next_signal(&self, thread: &Thread) -> Option<Signal> {
-        let open = !thread.signals.mask;
-        let of_process = || self.processes[&thread.process].signals.pending.first_in(open);
-        thread.signals.pending.first_in(open).or_else(of_process)
+        let process = &self.processes[&thread.process].signals;
+        let acts_on = |signal: &Signal| !thread.signals.blocks(*signal) && !process.ignores(*signal);
+        // A signal without a handler ends the process, in the first thread that runs.
+        let receives = |signal: &Signal| {
+            process.action(*signal).handler == Action::DEFAULT || self.is_oldest_open_to(*signal, thread)
+        };
+
+        let own = thread.signals.pending.signals().find(acts_on);
+        own.or_else(|| process.pending.signals().filter(acts_on).find(receives))
+    }
+
+    /// Returns whether a thread is the oldest of its process that does not block a signal.
+    fn is_oldest_open_to(&self, signal: Signal, thread: &Thread) -> bool {
+        let is_open = |other: &&Thread| other.process == thread.process && !other.signals.blocks(signal);
+        self.threads.values().find(is_open).is_some_and(|oldest| core::ptr::eq(oldest, thread))
     }
 }
 
 impl Current<'_> {
-    /// Returns whether a signal waits that this thread does not block.
+    /// Returns whether this thread must act on a signal.
     pub(super) fn has_signal(&self) -> bool {
         self.kernel.next_signal(&self.kernel.threads[&self.thread]).is_some()
     }
 
-    /// Returns whether the next signal lets a call begin again.
-    pub(super) fn next_signal_restarts(&mut self) -> bool {
-        let Some(signal) = self.kernel.next_signal(&self.kernel.threads[&self.thread]) else { return true };
-        let action = self.process().signals.action(signal);
-        action.ignores(signal) || action.has(libc::SA_RESTART)
+    /// Reserves the next signal for this thread, whose call it interrupts, so that its handler runs here.
+    /// Returns whether the call may begin again.
+    pub(super) fn claim_signal(&mut self) -> bool {
+        let Some((signal, cause)) = self.take_next_signal() else { return true };
+        self.thread().signals.pending.put_back(signal, cause);
+        self.process().signals.action(signal).has(libc::SA_RESTART)
+    }
+
+    fn take_next_signal(&mut self) -> Option<(Signal, Cause)> {
+        let signal = self.kernel.next_signal(&self.kernel.threads[&self.thread])?;
+        self.take_signal(signal.bit())
     }
 
     /// Returns the set of the signals that wait for this thread or its process.
@@ -262,8 +280,7 @@ impl Current<'_> {
 
     /// Removes and returns a pending signal of a set, whether the thread blocks it or not.
     pub(super) fn take_signal(&mut self, set: u64) -> Option<(Signal, Cause)> {
-        let take = |pending: &mut Pending| pending.0.remove_entry(&pending.first_in(set)?);
-        take(&mut self.thread().signals.pending).or_else(|| take(&mut self.process().signals.pending))
+        self.thread().signals.pending.take(set).or_else(|| self.process().signals.pending.take(set))
     }
 
     /// Sends a signal to this thread, such as SIGPIPE after a write.
@@ -272,7 +289,8 @@ impl Current<'_> {
         self.kernel.send_signal(Target::Thread(self.thread), signal, cause);
     }
 
-    /// Blocks the set of signals at an address until this call returns, as `ppoll` does. Null changes nothing.
+    /// Blocks the set of signals at an address until this call returns, as `ppoll` does. Null changes
+    /// nothing.
     pub(super) fn mask_during_call(&mut self, address: u64) -> Result<()> {
         if address != 0 && !self.thread().attempt.is_repeated {
             let [mask] = self.read_words(address)?;
@@ -285,23 +303,30 @@ impl Current<'_> {
 
     /// Acts on the signals that the thread does not block, before it computes.
     pub(super) fn deliver_signals(&mut self) -> Result<()> {
-        loop {
-            let open = !self.thread().signals.mask;
-            let Some((signal, cause)) = self.take_signal(open) else { break };
+        self.discard_ignored();
+        while let Some((signal, cause)) = self.take_next_signal() {
             let action = self.process().signals.action(signal);
-            if !action.ignores(signal) {
-                self.deliver(signal, cause, action)?;
-            }
+            self.deliver(signal, cause, action)?;
         }
         self.thread().signals.restore_mask();
         Ok(())
+    }
+
+    /// Discards the ignored signals that were pending only because they were blocked.
+    fn discard_ignored(&mut self) {
+        let thread = &self.kernel.threads[&self.thread].signals;
+        let process = &self.kernel.processes[&self.process].signals;
+        let pending = thread.pending.signals().chain(process.pending.signals());
+        for signal in Vec::from_iter(pending.filter(|it| !thread.blocks(*it) && process.ignores(*it))) {
+            self.take_signal(signal.bit());
+        }
     }
 
     /// Acts on a fault of the thread. One that it blocks or ignores ends the process.
     pub(super) fn raise_fault(&mut self, number: i32, code: i32, address: u64) -> Result<()> {
         let signal = Signal(number);
         let action = self.process().signals.action(signal);
-        if action.ignores(signal) || self.thread().signals.mask & signal.bit() != 0 {
+        if action.ignores(signal) || self.thread().signals.blocks(signal) {
             return Err(self.end_process(End::Killed(signal)));
         }
         self.deliver(signal, Cause::Fault { code, address }, action)
@@ -319,7 +344,7 @@ impl Current<'_> {
             self.process().signals.actions.remove(&signal);
         }
         match self.enter_handler(signal, cause, action) {
-            Err(Incomplete::Failed(_)) => Err(self.end_process(End::Killed(Signal::SEGMENTATION_FAULT))),
+            Err(Incomplete::Failed(_)) => Err(self.end_at_bad_frame()),
             result => result,
         }
     }

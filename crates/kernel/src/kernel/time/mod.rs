@@ -24,7 +24,7 @@ pub(super) const TICK: u64 = 10 * MILLISECOND;
 /// The least that a timeout ends late. The most is twice that.
 const SLACK: u64 = 50 * MICROSECOND;
 
-/// How often the sleep of a thread doubles that keeps yielding.
+/// How often the pause doubles when a thread keeps yielding.
 const YIELD_DOUBLINGS_MAX: u32 = 10;
 
 /// A clock of Linux.
@@ -111,7 +111,8 @@ impl Current<'_> {
         from_words(self.read_words(address)?, 1)
     }
 
-    /// Returns the [deadline](Self::deadline) of a call that waits at most for a span, or without one for ever.
+    /// Returns the [deadline](Self::deadline) of a call that waits at most for a span, or without one for
+    /// ever.
     pub(super) fn timeout(&mut self, span: Option<u64>) -> Option<u64> {
         let time = match span {
             Some(span) if span > 0 && !self.thread().attempt.is_repeated => {
@@ -124,7 +125,8 @@ impl Current<'_> {
         self.deadline(time)
     }
 
-    /// Does the same for the `timespec` at an address, which may be null. It is a time on `clock`, or else a span.
+    /// Does the same for the `timespec` at an address, which may be null. It is a time on `clock`, or else a
+    /// span.
     pub(super) fn timeout_at(&mut self, address: u64, clock: Option<Clock>) -> Result<Option<u64>> {
         if address == 0 || self.thread().attempt.is_repeated {
             return Ok(self.timeout(None));

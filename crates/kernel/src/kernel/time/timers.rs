@@ -2,7 +2,7 @@
 //!
 //! A timer of processor time never fires, because computing takes no time. So a profiler takes no samples.
 
-use super::super::call::{Call, Incomplete, Result, fail_if, int};
+use super::super::call::{Call, Result, fail_if, int};
 use super::super::signals::{Cause, Signal, Target};
 use super::super::{Current, Kernel, TaskId};
 use super::{Clock, MICROSECOND, SECOND, from_words, to_words};
@@ -17,6 +17,16 @@ const TIMERS_MAX: usize = 4_096;
 enum TimerId {
     Interval(i32),
     Created(i32),
+}
+
+impl TimerId {
+    /// Returns the unit of the fractions in its settings.
+    const fn unit(self) -> u64 {
+        match self {
+            Self::Interval(_) => MICROSECOND,
+            Self::Created(_) => 1,
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -80,19 +90,18 @@ impl Current<'_> {
         let created = TimerId::Created(call.int(0));
         Some(match call.number {
             Sysno::alarm => self.set_alarm(call.int(0).cast_unsigned().into()),
-            Sysno::setitimer => self.interval_timer(call.int(0)).and_then(|id| {
-                self.get_timer(id, call.word(2), MICROSECOND)?;
-                self.set_timer(id, call.word(1), MICROSECOND, false)
-            }),
+            Sysno::setitimer => self
+                .interval_timer(call.int(0))
+                .and_then(|id| self.set_timer(id, call.word(1), call.word(2), false)),
             Sysno::getitimer => {
-                self.interval_timer(call.int(0)).and_then(|id| self.get_timer(id, call.word(1), MICROSECOND))
+                self.interval_timer(call.int(0)).and_then(|id| self.get_timer(id, call.word(1)))
             }
 
             Sysno::timer_create => self.create_timer(call.int(0), call.word(1), call.word(2)),
-            Sysno::timer_settime => self.get_timer(created, call.word(3), 1).and_then(|_| {
-                self.set_timer(created, call.word(2), 1, call.int(1) & libc::TIMER_ABSTIME != 0)
-            }),
-            Sysno::timer_gettime => self.get_timer(created, call.word(1), 1),
+            Sysno::timer_settime => {
+                self.set_timer(created, call.word(2), call.word(3), call.int(1) & libc::TIMER_ABSTIME != 0)
+            }
+            Sysno::timer_gettime => self.get_timer(created, call.word(1)),
             Sysno::timer_getoverrun => self.timer(created).and(Ok(0)),
             Sysno::timer_delete => {
                 self.process().timers.0.remove(&created).map_or_else(|| Err(Errno::EINVAL.into()), |_| Ok(0))
@@ -130,16 +139,18 @@ impl Current<'_> {
         Ok(left)
     }
 
-    fn get_timer(&mut self, id: TimerId, address: u64, unit: u64) -> Result {
+    fn get_timer(&mut self, id: TimerId, address: u64) -> Result {
         let now = self.kernel.now;
-        let setting = self.timer(id)?.setting(now, unit);
+        let setting = self.timer(id)?.setting(now, id.unit());
         self.offer_words(address, &setting).and(Ok(0))
     }
 
-    fn set_timer(&mut self, id: TimerId, address: u64, unit: u64, is_absolute: bool) -> Result {
-        let [a, b, c, d] = self.read_words(address)?;
-        let period = from_words([a, b], unit)?;
-        let time = from_words([c, d], unit)?;
+    /// Replaces the setting of a timer. `new` and `old` may be the same address.
+    fn set_timer(&mut self, id: TimerId, new: u64, old: u64, is_absolute: bool) -> Result {
+        let [a, b, c, d] = self.read_words(new)?;
+        let period = from_words([a, b], id.unit())?;
+        let time = from_words([c, d], id.unit())?;
+        self.get_timer(id, old)?;
 
         let clock = self.timer(id)?.clock;
         let due =
@@ -178,7 +189,7 @@ impl Current<'_> {
             libc::SIGEV_NONE => return Ok(None),
             libc::SIGEV_SIGNAL => process,
             libc::SIGEV_THREAD_ID => Target::Thread(TaskId(int(thread))),
-            _ => return Err(Incomplete::Failed(Errno::EINVAL)),
+            _ => return Err(Errno::EINVAL.into()),
         };
         Ok(Some((target, Signal::new(int(signal_and_kind))?, Cause::Timer { timer, value })))
     }
