@@ -1,7 +1,7 @@
 //! Keeps what is needed to trust the verdict of a program that runs on the real processor.
 //!
 //! - All system calls, and all bytes that a program sends, writes or prints, enter the digest. One record
-//!   has the hash of all that a machine does in an event, so a replay notices the first event that differs.
+//!   has the hash of all that a machine does in an event, and in the hidden wake-ups before it.
 //! - The calls themselves go into a log, which then shows the call that differs.
 //! - Refused calls become a caveat, and the hashes of binaries go into capsules.
 
@@ -15,6 +15,24 @@ use std::collections::BTreeSet;
 
 /// The most refused calls that a run lists. A name may have a number that the program has chosen.
 const REFUSED_MAX: usize = 64;
+
+/// The calls of a machine since its last record of them.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Unrecorded(Option<(u64, Digest)>);
+
+impl Unrecorded {
+    fn add(&mut self, calls: u64, hash: u64) {
+        let (count, digest) = self.0.get_or_insert_default();
+        *count += calls;
+        digest.word(hash);
+    }
+
+    pub(crate) fn record(&mut self, fx: Fx<'_, '_>) {
+        if let Some((count, digest)) = self.0.take() {
+            fx.note(ProgramNote::SystemCalls { count, hash: Hash64(digest.value()) }.into());
+        }
+    }
+}
 
 /// What one machine has done during one event.
 #[derive(Default)]
@@ -76,14 +94,12 @@ impl Audit {
     }
 
     /// Adds all that to the run.
-    pub(crate) fn finish(mut self, fx: Fx<'_, '_>) {
+    pub(crate) fn finish(mut self, unrecorded: &mut Unrecorded, fx: Fx<'_, '_>) {
         if !self.calls.is_empty() || self.bytes.is_some() {
             // A call that has written may still wait.
             let bytes = self.take_bytes();
             self.digest.word(bytes);
-
-            let count = self.calls.len() as u64;
-            fx.note(ProgramNote::SystemCalls { count, hash: Hash64(self.digest.value()) }.into());
+            unrecorded.add(self.calls.len() as u64, self.digest.value());
         }
 
         let process = fx.id();

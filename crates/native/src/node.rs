@@ -2,13 +2,13 @@
 //!
 //! # Commands
 //!
-//! Each command of `before` runs on a kernel of its own, and the disk is synced after it. The disk is prepared
-//! once the last sync has ended. If the node stops earlier, its next start runs all commands again.
+//! Each command of `before` runs on a kernel of its own, and the disk is synced after it. The disk is
+//! prepared once the last sync has ended. If the node stops earlier, its next start runs all commands again.
 //!
 //! # Deaths without a verdict
 //!
-//! Our kernel lacks parts of Linux, and a program that misses one may simply exit. So these deaths end the run
-//! without a verdict, unless the disk excuses them:
+//! Our kernel lacks parts of Linux, and a program that misses one may simply exit. So these deaths end the
+//! run without a verdict, unless the disk excuses them:
 //!
 //! - that of a command;
 //! - that of a server in its first life, before the cluster has served;
@@ -68,7 +68,8 @@ pub(crate) struct Node {
 
 impl NativeServer {
     pub(crate) fn start(&self, node: &ServerNode, life: u32, fx: Fx<'_, '_>) -> RunningKernel<Node> {
-        let (machine, is_new_disk) = Machine::start(false, life, fx);
+        let (mut machine, is_new_disk) = Machine::start(false, life, fx);
+        machine.hide_idle_wake_ups();
         fx.set_tree_limit(self.disk_max);
 
         let id = fx.id();

@@ -1,5 +1,6 @@
 //! A kernel in a process of the simulation: what a node, a client and a trial have in common.
 
+use crate::audit::Unrecorded;
 use crate::log::Log;
 use crate::udp;
 use crate::world::{ProcessWorld, Seen};
@@ -25,6 +26,7 @@ pub(crate) struct RunningKernel<R> {
     pub(crate) kernel: Option<Kernel>,
     /// Whether the command reads its standard input, and answers on its standard output.
     has_answers: bool,
+    unrecorded: Unrecorded,
 }
 
 /// What a step has led to.
@@ -39,7 +41,15 @@ pub(crate) enum State {
 impl<R> RunningKernel<R> {
     /// Returns a machine that has no command yet.
     pub(crate) fn new(machine: Machine, role: R) -> Self {
-        Self { machine, log: Log::default(), role, next: None, kernel: None, has_answers: false }
+        Self {
+            machine,
+            log: Log::default(),
+            role,
+            next: None,
+            kernel: None,
+            has_answers: false,
+            unrecorded: Unrecorded::default(),
+        }
     }
 
     /// Lets the next step start a command on a new kernel.
@@ -69,9 +79,10 @@ impl<R> RunningKernel<R> {
             }
             kernel.run(step, &mut world)
         });
-        let seen = world.finish();
+        let result = result.unwrap_or_else(|report| Err(own_failure(&report)));
+        let seen = world.finish(result.is_err(), &mut self.unrecorded);
 
-        let state = match result.unwrap_or_else(|report| Err(own_failure(&report))) {
+        let state = match result {
             Ok(timer) => State::Waits(timer),
             Err(death) => {
                 let status = self.kernel.take().and_then(|kernel| kernel.exit_status());

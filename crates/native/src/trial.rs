@@ -122,7 +122,7 @@ impl ForeignProcess for TrialProcess {
     }
 
     fn on_wake(&mut self, fx: Fx<'_, '_>) {
-        self.0.machine.note_wake();
+        self.0.machine.note_wake(fx);
         self.run(&[], fx);
     }
 

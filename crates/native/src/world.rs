@@ -1,6 +1,6 @@
 //! Gives a kernel the disk and the network of its process, and turns its reports into records.
 
-use crate::audit::Audit;
+use crate::audit::{Audit, Unrecorded};
 use crate::log::Log;
 use crate::udp;
 use seaworthy_checker::record::ProgramNote;
@@ -38,19 +38,33 @@ impl<'a, 'w> ProcessWorld<'a, 'w> {
         Self { machine, log, has_answers, seen: Seen::default(), audit: Audit::default(), fx }
     }
 
-    /// Ends the step.
-    pub(crate) fn finish(self) -> Seen {
+    /// Ends the step, perhaps the last one of its command.
+    pub(crate) fn finish(self, is_last: bool, unrecorded: &mut Unrecorded) -> Seen {
+        if is_last {
+            self.machine.show_wake_up(self.fx);
+        }
+
         self.log.end_step(self.fx);
-        self.audit.finish(self.fx);
+        self.audit.finish(unrecorded, self.fx);
+        if !self.machine.end_hidden_wake_up() {
+            unrecorded.record(self.fx);
+        }
         self.seen
+    }
+
+    /// Notes that the program does something that others can see.
+    fn note_activity(&mut self) {
+        self.machine.show_wake_up(self.fx);
+        self.machine.note_activity();
     }
 }
 
 impl World for ProcessWorld<'_, '_> {
     fn file(&mut self, waiter: u64, handle: Handle, call: FileCall<'_>) -> Option<FileResult> {
         if let FileCall::Sync(_) = call {
-            self.machine.note_activity();
+            self.note_activity();
         }
+        self.machine.show_wake_up(self.fx);
         self.audit.on_file(&call);
         self.machine.files.call(waiter, handle, call, EPOCH, self.fx)
     }
@@ -60,13 +74,13 @@ impl World for ProcessWorld<'_, '_> {
     }
 
     fn socket(&mut self, number: u64, call: SocketCall<'_>) -> Result<SocketAnswer, Errno> {
-        self.machine.note_activity();
+        self.note_activity();
         self.audit.on_socket(&call);
         self.machine.sockets.call(number, call, self.fx)
     }
 
     fn send_datagram(&mut self, datagram: Datagram) -> Result<(), Errno> {
-        self.machine.note_activity();
+        self.note_activity();
         self.audit.on_bytes(&datagram.bytes);
         datagram.send::<MachineHost>(udp::message, self.fx)
     }
@@ -77,13 +91,17 @@ impl World for ProcessWorld<'_, '_> {
 
     fn report(&mut self, report: Report<'_>) {
         self.audit.on_report(&report);
+        if let Report::Stalled(_) | Report::Continued(_) | Report::Killed = report {
+            self.note_activity();
+        }
+
         match report {
             Report::Printed(Stream::Output, line) if self.has_answers => {
                 self.seen.output.extend_from_slice(line);
                 self.seen.output.push(b'\n');
             }
             Report::Printed(_, line) => {
-                self.machine.note_activity();
+                self.note_activity();
                 self.log.add(line, self.machine.now(), self.fx);
             }
             Report::Refused(call) => self.seen.refused.push(call.into()),

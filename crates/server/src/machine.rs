@@ -2,6 +2,9 @@
 //!
 //! A process has one timer, which is set for the earliest of all that its program waits for. Times are
 //! nanoseconds on the program's clock.
+//!
+//! A program may wake up a thousand times a second only to sleep again. Few of those idle wake-ups count as
+//! events. If the machine [hides](Machine::hide_idle_wake_ups) them, the others have no record either.
 
 use seaworthy_checker::record::timers::WAKE;
 use seaworthy_checker::record::{Note, ProgramNote};
@@ -55,15 +58,26 @@ pub struct Machine<T = ()> {
     idle_wake_ups: u64,
     /// The time for which [`WAKE`] is set.
     wake: Option<u64>,
+    hides_wake_ups: bool,
+    /// Whether the program runs for a wake-up that has no record so far.
+    is_in_hidden_wake_up: bool,
 }
 
 impl<T> Machine<T> {
     /// Mounts the disk and starts the clocks. Also returns whether the disk is new.
     pub fn start(has_strict_files: bool, life: u32, fx: Fx<'_, '_>) -> (Self, bool) {
         let (files, is_new_disk) = Files::mount(LOG, has_strict_files, fx);
-        let clock = Clock::start::<MachineHost>(life, fx);
-        let sockets = Sockets::default();
-        (Self { files, sockets, clock, steps: 0, idle_wake_ups: 0, wake: None }, is_new_disk)
+        let machine = Self {
+            files,
+            sockets: Sockets::default(),
+            clock: Clock::start::<MachineHost>(life, fx),
+            steps: 0,
+            idle_wake_ups: 0,
+            wake: None,
+            hides_wake_ups: false,
+            is_in_hidden_wake_up: false,
+        };
+        (machine, is_new_disk)
     }
 
     /// Returns the time at which its clock was last read.
@@ -109,16 +123,43 @@ impl<T> Machine<T> {
         }
 
         self.wake = next;
-        match next {
-            Some(next) => fx.set_timer(WAKE, Span::from_nanos(next.saturating_sub(self.now()).max(1))),
+        match next.map(|next| Span::from_nanos(next.saturating_sub(self.now()).max(1))) {
+            Some(delay) if self.hides_wake_ups => fx.set_quiet_timer(WAKE, delay),
+            Some(delay) => fx.set_timer(WAKE, delay),
             None => fx.cancel_timer(WAKE),
         }
     }
 
+    /// Leaves most idle wake-ups out of the records. The engine must then call [`Self::show_wake_up`] before
+    /// each record, and [`Self::end_hidden_wake_up`] after each step.
+    pub const fn hide_idle_wake_ups(&mut self) {
+        self.hides_wake_ups = true;
+    }
+
     /// Notes that the timer of the process has fired.
-    pub const fn note_wake(&mut self) {
+    pub fn note_wake(&mut self, fx: Fx<'_, '_>) {
         self.idle_wake_ups += 1;
         self.wake = None;
+        self.is_in_hidden_wake_up = self.hides_wake_ups;
+        if self.counts_wake_up() {
+            self.show_wake_up(fx);
+        }
+    }
+
+    /// Records the current wake-up, if it is hidden so far.
+    pub fn show_wake_up(&mut self, fx: Fx<'_, '_>) {
+        if self.end_hidden_wake_up() {
+            fx.record_timer(WAKE);
+        }
+    }
+
+    /// Returns whether the program has run for a wake-up that stays without a record.
+    pub const fn end_hidden_wake_up(&mut self) -> bool {
+        core::mem::replace(&mut self.is_in_hidden_wake_up, false)
+    }
+
+    const fn counts_wake_up(&self) -> bool {
+        self.idle_wake_ups <= IDLE_COUNTED || self.idle_wake_ups.is_multiple_of(IDLE_ONE_IN)
     }
 
     /// Notes that the program has got or done something besides a wake-up.
@@ -128,7 +169,7 @@ impl<T> Machine<T> {
 
     /// Leaves most idle wake-ups out of the events of the run. Call it at the end of a wake-up.
     pub const fn discount_idle_wake_up(&self, fx: Fx<'_, '_>) {
-        if self.idle_wake_ups > IDLE_COUNTED && !self.idle_wake_ups.is_multiple_of(IDLE_ONE_IN) {
+        if !self.counts_wake_up() {
             fx.count_as_poll();
         }
     }

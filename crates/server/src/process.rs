@@ -40,7 +40,7 @@ pub trait Program: Clone + Debug + Send + Sync + 'static {
     /// Passes on the result of a call that has waited for a sync in the next run.
     fn add_file_result(&mut self, waiter: u64, result: FileResult);
 
-    /// Passes on a message that has not come over TCP in the next run. Returns false if it is not for programs.
+    /// Passes on a message besides those of TCP in the next run. Returns false if the engine ignores it.
     fn add_message(&mut self, _: &Message) -> bool {
         false
     }
@@ -84,8 +84,8 @@ pub trait NodeProgram: Program {
 
 /// The program of a client.
 pub trait ClientProgram: Program {
-    /// Runs it with the tasks of its caller until it waits, and sets the timer of the process. The clock is up
-    /// to date.
+    /// Runs it with the tasks of its caller until it waits, and sets the timer of the process. The clock is
+    /// up to date.
     fn run_client(&mut self, caller: &mut Caller, fx: Fx<'_, '_>);
 }
 
@@ -150,7 +150,7 @@ impl<P: NodeProgram> ForeignProcess for NodeProcess<P> {
     }
 
     fn on_wake(&mut self, fx: Fx<'_, '_>) {
-        self.program.machine_mut().note_wake();
+        self.program.machine_mut().note_wake(fx);
         self.run(fx);
         self.program.end_wake_up(fx);
     }
@@ -234,7 +234,7 @@ impl<P: ClientProgram> ForeignProcess for ClientProcess<P> {
     }
 
     fn on_wake(&mut self, fx: Fx<'_, '_>) {
-        self.program.machine_mut().note_wake();
+        self.program.machine_mut().note_wake(fx);
         self.run(fx);
         self.program.end_wake_up(fx);
     }

@@ -56,8 +56,18 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         (status.up, status.life).hash(state);
 
         for timer in &self.world.timers[process.index() * P::TIMERS.len()..][..P::TIMERS.len()] {
-            let Timer { armed, held, deadline, delay, ordinals, pins, queued: _, range: _, is_pinned: _ } =
-                timer;
+            let Timer {
+                armed,
+                held,
+                deadline,
+                delay,
+                ordinals,
+                pins,
+                queued: _,
+                range: _,
+                is_pinned: _,
+                is_quiet: _,
+            } = timer;
             (armed, held).hash(state);
             if !held {
                 (armed.then_some(deadline), delay, ordinals, pins).hash(state);

@@ -177,7 +177,9 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
 
     #[inline]
     pub(crate) fn fire(&mut self, process: ProcessId, timer: TimerId) {
-        self.world.emit(&mut self.observer, Record::TimerFired { process, timer });
+        if !self.world.timers[World::<P>::timer_index(process, timer)].is_quiet {
+            self.world.emit(&mut self.observer, Record::TimerFired { process, timer });
+        }
         self.run_handler(process, |p, fx| p.on_timer(timer, fx));
     }
 

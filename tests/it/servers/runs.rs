@@ -7,8 +7,8 @@ use serde_json::Value;
 const FAULTS: &str = r#""workload": { "clients": 2, "operations": 12, "mix": { "get": 1, "put": 2 } },
     "steps": [{ "sleep": "20ms" }, { "kill": 0 }, { "restart": 0 }, { "sleep": "20ms" }, { "crash": 0 }, { "restart": 0 }]"#;
 
-const POWER_LOSS: &str = r#""steps": [{ "call": { "put": { "key": "a", "value": "1" }, "expect": "ok" } }, { "crash": { "nodes": 0, "keep": "lose" } },
-    { "restart": 0 }]"#;
+const POWER_LOSS: &str = r#""steps": [{ "call": { "put": { "key": "a", "value": "1" }, "expect": "ok" } },
+    { "crash": { "nodes": 0, "keep": "lose" } }, { "restart": 0 }]"#;
 
 /// Returns the digest of the scenario of a project, with `cpuid` trapped or not.
 fn digest(project: &Project, seed: u32, traps_cpuid: bool) -> String {
@@ -40,7 +40,8 @@ fn a_run_with_a_kill_and_a_crash_repeats_in_another_folder_and_next_to_other_fil
 
 #[test]
 fn a_write_without_a_sync_is_lost_in_a_crash() {
-    let keys = "arguments = ['serve', '/data', '{{ \"off\" if bugs.no_sync else \"on\" }}']\nbugs.no_sync = 'no sync'";
+    let keys = "arguments = ['serve', '/data', '{{ \"off\" if bugs.no_sync else \"on\" }}']\n\
+        bugs.no_sync = 'no sync'";
     let project = Project::new("lost", keys);
     project.write_scenario(POWER_LOSS);
 
@@ -59,7 +60,8 @@ fn the_commands_run_once_for_each_disk_and_are_durable() {
 
 #[test]
 fn commands_that_a_crash_has_interrupted_run_again() {
-    let keys = "before = [['mkdir', '-p', '/data'], ['sh', '-c', 'echo prepares {{ restart }}; sleep 1; : >/data/log']]";
+    let keys = "before = [['mkdir', '-p', '/data'], \
+        ['sh', '-c', 'echo prepares {{ restart }}; sleep 1; : >/data/log']]";
     let project = Project::new("interrupted", keys);
     project.write_scenario(
         r#""down": [0], "steps": [{ "restart": 0 }, { "sleep": "500ms" }, { "crash": 0 }, { "restart": 0 },
@@ -82,6 +84,24 @@ fn a_start_script_finds_its_folder_and_runs_children() {
     );
     project.write_scenario(POWER_LOSS);
     project.ends("run story.json --seed 1 --view full", 0, &["runs as /opt/app/bin/start"]);
+}
+
+#[test]
+fn idle_wake_ups_are_few_events_and_records() {
+    const WAKE_UPS: u64 = 1_000;
+
+    let keys =
+        "program = 'sh'\nfolders = ['store']\narguments = ['-c', 'store tick & exec store serve /data on']";
+    let project = Project::new("idle", keys);
+    let [short, long] = ["1ms", "1s"].map(|time| {
+        project.write_scenario(&format!(r#""steps": [{{ "sleep": "{time}" }}]"#));
+        let output = project.ends("run story.json --seed 1 --format json", 0, &[]);
+        serde_json::from_str::<Value>(&output).unwrap()["runs"][0].take()
+    });
+
+    let added = |name: &str| long[name].as_u64().unwrap() - short[name].as_u64().unwrap();
+    assert!((1..WAKE_UPS / 10).contains(&added("events")), "{}", added("events"));
+    assert!((1..WAKE_UPS / 5).contains(&added("records")), "{}", added("records"));
 }
 
 #[test]

@@ -3,6 +3,7 @@
 //   store format DIRECTORY         creates the log
 //   store serve DIRECTORY SYNC     serves; SYNC is `on`, `off`, or `abort` for a failed assertion at the key `bug`
 //   store client                   speaks the client protocol
+//   store tick                     wakes up every millisecond
 
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -195,8 +196,11 @@ int main(int argc, char **argv) {
         serve(argv[2], argv[3]);
     } else if (argc == 2 && strcmp(argv[1], "client") == 0) {
         client();
+    } else if (argc == 2 && strcmp(argv[1], "tick") == 0) {
+        while (usleep(1000) == 0) {
+        }
     } else {
-        fputs("usage: store format|serve|client\n", stderr);
+        fputs("usage: store format|serve|client|tick\n", stderr);
         return 2;
     }
     return 0;

@@ -305,7 +305,7 @@ impl ForeignProcess for LibraryProcess {
     }
 
     fn on_wake(&mut self, fx: Fx<'_, '_>) {
-        self.program.machine.note_wake();
+        self.program.machine.note_wake(fx);
         self.run(fx);
         self.program.machine.discount_idle_wake_up(fx);
     }

@@ -15,6 +15,8 @@ pub(crate) struct Timer {
     pub(crate) armed: bool,
     /// Whether it is held back ([`TimerControl::hold`](crate::TimerControl::hold)).
     pub(crate) held: bool,
+    /// Whether it fires without a record ([`Effects::set_quiet_timer`](crate::Effects::set_quiet_timer)).
+    pub(crate) is_quiet: bool,
     pub(crate) deadline: VirtualTime,
     /// Its key in the queue. The key may be earlier than the deadline: restarting a timer does not touch the
     /// queue, and the key is moved when it comes up. So restarting a timer at every heartbeat is cheap.
@@ -67,6 +69,7 @@ impl<P: Process> World<P> {
 
         let slot = &mut self.timers[index];
         let ordinal = slot.ordinals.take(epoch);
+        slot.is_quiet = false;
         slot.is_pinned = !slot.pins.is_empty();
         (slot.range, slot.delay) = match slot.pins.pop_front() {
             // A reseed must not draw a pinned delay again, so its range has one value.
@@ -78,6 +81,20 @@ impl<P: Process> World<P> {
         let due = self.clocks.arm(process, timer.0, self.now, slot.delay);
         self.emit(observer, Record::TimerSet { process, timer, due });
         self.arm(process, timer, due);
+    }
+
+    /// Arms a timer with a fixed delay, and records neither that nor its end.
+    pub(crate) fn set_quiet_timer(&mut self, process: ProcessId, timer: TimerId, delay: Span) {
+        if self.halted.is_some() {
+            return;
+        }
+
+        let slot = &mut self.timers[Self::timer_index(process, timer)];
+        slot.is_quiet = true;
+        slot.is_pinned = false;
+        slot.range = (delay, delay);
+        slot.delay = delay;
+        self.rearm_timer(process, timer);
     }
 
     /// Arms a timer with its previous delay.

@@ -4,7 +4,8 @@ use crate::disk::WriteKind;
 use crate::disk::tree::{Attributes, Change, Coverage, Entry, ErrorCursor, Inode, Tree};
 use crate::simulation::world::{DynObserver, MOUNTED, World};
 use crate::{
-    DiskError, FileId, Latency, LocalTime, Process, ProcessId, Reply, Span, TimerId, VirtualTime, WriteId,
+    DiskError, FileId, Latency, LocalTime, Process, ProcessId, Record, Reply, Span, TimerId, VirtualTime,
+    WriteId,
 };
 
 /// What a process can do while it handles an event: send messages, write files, set timers. Each call takes
@@ -63,6 +64,17 @@ impl<P: Process> Effects<'_, P> {
     /// `epoch` is the protocol's current phase, as in [`Label::epoch`](crate::Label::epoch).
     pub fn set_random_timer(&mut self, timer: TimerId, min: Span, max: Span, epoch: u64) {
         self.world.set_random_timer(self.observer, self.process, timer, min, max, epoch);
+    }
+
+    /// Sets a timer as [`Self::set_timer`] does, but no record shows that it is set or fires, and no pin
+    /// applies. Its handler must call [`Self::record_timer`] before it does anything that has a record.
+    pub fn set_quiet_timer(&mut self, timer: TimerId, delay: Span) {
+        self.world.set_quiet_timer(self.process, timer, delay);
+    }
+
+    /// Records that a quiet timer has fired.
+    pub fn record_timer(&mut self, timer: TimerId) {
+        self.world.emit(self.observer, Record::TimerFired { process: self.process, timer });
     }
 
     /// Restarts a timer with the delay that it had last.
