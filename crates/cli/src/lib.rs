@@ -108,7 +108,8 @@ pub fn run(edition: Edition, bundle: &'static Bundle) -> ExitCode {
     exit.into()
 }
 
-/// Reads the command line. A bug that this program does not know is an error, unless the project has a server.
+/// Reads the command line. A bug that this program does not know is an error, unless the project has a
+/// server.
 fn parse(edition: Edition) -> Result<Cli, clap::Error> {
     let has_server = |matches: &ArgMatches| {
         let named = matches.subcommand().and_then(|(_, own)| own.try_get_one::<PathBuf>("project").ok()?);

@@ -28,7 +28,7 @@ impl Lack {
                 format!("{name} {}", Difference::AlwaysNoop)
             }
             Self::Feature(feature) => format!("{name} lacks {feature}"),
-            Self::Threads => format!("{name} is not a Go program, and has no threads to stall"),
+            Self::Threads => format!("{name} is not a Go program or a server, and has no threads to stall"),
             Self::Ability(does) if node.server().is_some() => {
                 format!("{name} is a whole server, which {does}")
             }

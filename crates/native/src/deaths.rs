@@ -1,8 +1,8 @@
 //! Words the end of a server, so that different failures get different signatures.
 //!
-//! The kernel knows only a status or a signal. The runtimes of Rust, Go and C print why they end a program, so
-//! such a line shortly before a failure becomes its message: `panic: term 3 is gone` in place of `exit with
-//! status 101`.
+//! The kernel knows only a status or a signal. The runtimes of Rust, Go and C print why they end a program,
+//! so such a line shortly before a failure becomes its message: `panic: term 3 is gone` in place of `exit
+//! with status 101`.
 
 use seaworthy_program::{Death, DeathKind};
 use sim_core::Span;
@@ -48,8 +48,8 @@ impl LastPanic {
         (now - time <= DELAY_MAX.nanos()).then_some(reason)
     }
 
-    /// Returns the death of a program as reports show it. `status` is that of its exit, unless a signal or the
-    /// kernel has ended it.
+    /// Returns the death of a program as reports show it. `status` is that of its exit, unless a signal or
+    /// the kernel has ended it.
     pub(crate) fn word(&self, death: Death, status: Option<u8>, now: u64) -> Death {
         let has_failed = status.is_some_and(|status| status != 0) || death.kind == DeathKind::Panic;
         match self.recent(now) {

@@ -12,7 +12,8 @@ pub(crate) const NAMED: &str = "/opt";
 pub(crate) const SYSTEM_PATH: [&str; 6] =
     ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"];
 
-/// The variables of every machine, besides the paths for programs and libraries. Python would otherwise fill the disk with its caches.
+/// The variables of every machine, besides the paths for programs and libraries. Python would otherwise fill
+/// the disk with its caches.
 const ENVIRONMENT: [(&str, &str); 5] =
     [("HOME", "/"), ("LANG", "C.UTF-8"), ("PYTHONDONTWRITEBYTECODE", "1"), ("TZ", "UTC"), ("USER", "user")];
 

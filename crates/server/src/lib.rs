@@ -20,8 +20,8 @@
 //!
 //! It implements [`Engine`], and passes that to [`implementation`] with the [`Server`] of a [`ServerTable`].
 //! Each of its programs has a [`Machine`] for its files, sockets and clocks. A [`NodeProgram`] asks its
-//! [`ServerNode`] what to launch and which exits are no failure. A [`ClientProgram`] passes the [`Task`]s of its
-//! [`Caller`] to the user's client, and returns each [`ClientOutput`].
+//! [`ServerNode`] what to launch and which exits are no failure. A [`ClientProgram`] passes the [`Task`]s of
+//! its [`Caller`] to the user's client, and returns each [`ClientOutput`].
 //!
 //! | module | job |
 //! |---|---|

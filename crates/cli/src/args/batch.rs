@@ -170,7 +170,7 @@ const CAPSULES: &str = ".seaworthy";
 /// How to search near the capsule of a program that was edited.
 #[derive(Args, Debug)]
 pub(crate) struct NearbyOptions {
-    /// Number of similar runs in which to look for a failure after a Go package was edited
+    /// Number of similar runs in which to look for a failure after the code of a node was edited
     /// [default: 1000; 100 for a server]
     #[arg(long, value_name = "N")]
     #[arg(value_parser = clap::value_parser!(u64).range(1..))]

@@ -21,6 +21,13 @@ pub(super) fn load(
     context: &Context,
     output: &mut Output,
 ) -> Result<Started, Failure> {
+    if table.native.is_some() && context.counting().is_some() {
+        return Err(Failure::new(
+            Exit::Usage,
+            format!("{what}: --cover-profile needs a Go package, not a `program`"),
+        ));
+    }
+
     let client = project.resolve(directory.unwrap_or("."));
     let progress = &mut |line: &str| output.info(&escaped(line));
     let loaded = match &table.native {
@@ -77,7 +84,10 @@ fn load_program(
 pub(super) fn all_in<'a>(project: &'a Project, directory: &Path) -> Vec<&'a NamedNode> {
     let Ok(directory) = directory.canonicalize() else { return Vec::new() };
     let is_here = |path: &str| project.resolve(path).canonicalize().is_ok_and(|path| path == directory);
-    let has_client_here = |node: &&NamedNode| matches!(&node.source, Source::Server { directory: Some(directory), .. } if is_here(directory));
+    let has_client_here = |node: &&NamedNode| match &node.source {
+        Source::Server { directory, .. } => directory.as_deref().is_some_and(is_here),
+        Source::Command { .. } | Source::Go(_) => false,
+    };
     let with_client: Vec<_> = project.nodes.iter().filter(has_client_here).collect();
 
     let is_node = directory.join("seaworthy.go").exists()

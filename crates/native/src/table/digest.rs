@@ -12,8 +12,8 @@ use std::path::Path;
 /// The bytes of a file that are read at once.
 const CHUNK: u64 = 1 << 20;
 
-/// Returns the hash of a table, its programs, and the single files of its machines. Of a folder, only the path
-/// on the machine counts.
+/// Returns the hash of a table, its programs, and the single files of its machines. Of a folder, only the
+/// path on the machine counts.
 pub(super) fn of(
     table: &ServerTable,
     native: &NativeTable,

@@ -115,8 +115,8 @@ impl<'a> Mounts<'a> {
         real.is_file().then(|| Located { path: path.into(), real: Some(real) })
     }
 
-    /// Looks where the machine's `PATH` does, and then in that of the user. So `python3` is that of the system,
-    /// which finds its library on the machine, and not that of a virtual environment or of pyenv.
+    /// Looks where the machine's `PATH` does, and then in that of the user. So `python3` is that of the
+    /// system, which finds its library on the machine, and not that of a virtual environment or of pyenv.
     fn add_by_name(&mut self, written: &Template) -> Result<Located, ServerError> {
         let name = &written.text;
         let mut directories = [NAMED].into_iter().chain(SYSTEM_PATH);
@@ -156,13 +156,12 @@ impl<'a> Mounts<'a> {
 
     /// Returns `/opt/NAME`. The name is that in the table, which is the same for every user.
     fn usual_path(&self, written: &Template) -> Result<String, ServerError> {
-        match Path::new(&written.text).file_name().and_then(|name| name.to_str()) {
-            Some(name) if !name.starts_with('$') => Ok(format!("{NAMED}/{name}")),
-            _ => {
-                Err(written
-                    .error(format!("this path does not end in a name\n{}", self.how_to_choose_a_path())))
-            }
-        }
+        let name = Path::new(&written.text).file_name().and_then(|name| name.to_str());
+        let Some(name) = name.filter(|name| !name.starts_with('$')) else {
+            let message = format!("this path does not end in a name\n{}", self.how_to_choose_a_path());
+            return Err(written.error(message));
+        };
+        Ok(format!("{NAMED}/{name}"))
     }
 
     fn how_to_choose_a_path(&self) -> String {
@@ -176,9 +175,8 @@ impl<'a> Mounts<'a> {
         };
         let (name, rest) = text.split_once('/').unwrap_or((text, ""));
 
-        let value = std::env::vars_os().find(|(own, value)| own == name && !value.is_empty());
-        let (_, value) =
-            value.ok_or_else(|| written.error(format!("the variable `{}` is not set", escaped(name))))?;
+        let unset = || written.error(format!("the variable `{}` is not set", escaped(name)));
+        let value = std::env::var_os(name).filter(|value| !value.is_empty()).ok_or_else(unset)?;
         Ok(Path::new(&value).iter().chain(Path::new(rest.trim_start_matches('/'))).collect())
     }
 

@@ -80,8 +80,8 @@ fn check_libraries(
     for line in trial.log() {
         if let Some(library) = line.strip_suffix(" => not found") {
             return Err(format!(
-                "this program needs the library {}, which its machine lacks\nadd it to `{key}`: programs find \
-                 the libraries in {NAMED} and {NAMED}/lib",
+                "this program needs the library {}, which its machine lacks\nadd it to `{key}`: programs \
+                 find the libraries in {NAMED} and {NAMED}/lib",
                 escaped(library.trim())
             ));
         }

@@ -25,7 +25,10 @@ fn stalls_are_only_for_programs() {
         assert_eq!(skip_reason(&with, &program(None)), None);
         for node in [Builtin::implementation().declaration(), &Declaration::new("machine", "1")] {
             let reason = skip_reason(&with, node).unwrap();
-            assert_eq!(reason, format!("{} is not a Go program, and has no threads to stall", node.name()));
+            assert_eq!(
+                reason,
+                format!("{} is not a Go program or a server, and has no threads to stall", node.name())
+            );
             let mut drawn = with.clone();
             adapt(&mut drawn, node);
             assert!(drawn.check().is_ok() && skip_reason(&drawn, node).is_none());

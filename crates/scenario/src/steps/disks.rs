@@ -15,7 +15,7 @@ use sim_core::{Bandwidth, Latency};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum File {
-    /// The write-ahead log. For a Go program, all its files, from the oldest to the newest.
+    /// The write-ahead log. For a Go program or a server, all its files, from the oldest to the newest.
     Log,
     /// The second copy of the newest part of the log.
     Tail,

@@ -237,7 +237,7 @@ steps! {
         /// Crashes nodes: they lose their memory and, by default, writes that are not durable.
         "crash" Crash(Crash);
         /// Ends the processes of nodes, but not their machines: they keep what they wrote. A later `crash`
-        /// can still lose what a Go program has not synced. Killed nodes count as `crashed`.
+        /// can still lose what a program has not synced. Killed nodes count as `crashed`.
         "kill" Kill(Nodes);
         /// Starts crashed nodes from their durable state.
         "restart" Restart(Nodes);
@@ -262,7 +262,7 @@ steps! {
         /// Changes which writes that are not durable survive a crash.
         "set_crash_mode" SetCrashMode(SetCrashMode);
     }
-    Processes "Threads of Go programs" {
+    Processes "Threads of programs" {
         /// Stalls one thread at a lock, call or write.
         "stall" Stall(StallThread);
         /// Stalls threads at random.

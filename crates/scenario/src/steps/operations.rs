@@ -35,7 +35,7 @@ pub struct RestartWith {
     /// The options that differ from those that the node began with. `{}` returns to those.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub raft: Option<Box<RaftChange>>,
-    /// The settings of a Go program that differ from those in `program`. `{}` returns to those.
+    /// The settings of a Go program or a server that differ from those in `program`. `{}` returns to those.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"pipelining": "off"}]))]
     pub settings: Option<BTreeMap<String, String>>,

@@ -27,7 +27,7 @@ pub struct Crash {
     /// Whether the last surviving write may be torn. Default: as above.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub torn: Option<bool>,
-    /// The journal under the files of a Go program: `none` or `ordered`. Default: as above.
+    /// The journal under the files of a Go program or a server: `none` or `ordered`. Default: as above.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub journal: Option<Journal>,
 }
@@ -158,7 +158,7 @@ pub struct SetCrashMode {
     /// Whether the last surviving write may be torn.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub torn: Option<bool>,
-    /// The journal under the files of a Go program: `none` or `ordered`.
+    /// The journal under the files of a Go program or a server: `none` or `ordered`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub journal: Option<Journal>,
 }

@@ -12,8 +12,8 @@ use sim_core::{Ratio, Span};
 const FRAMES_MAX: usize = seaworthy_checker::record::Site::FRAMES_MAX;
 
 /// Stalls one thread of each node, the next time that one reaches a lock, call or write that matches. The
-/// other threads go on. The node may be down now. Only Go programs have threads: the scenario is skipped
-/// for other nodes.
+/// other threads go on. The node may be down now. Only Go programs and whole servers have threads: the
+/// scenario is skipped for other nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(extend("examples" = [
@@ -25,6 +25,7 @@ pub struct StallThread {
     /// The nodes.
     pub nodes: Target,
     /// The thread stalls before it calls this function, named without package and receiver.
+    /// For a native server: a system call, or `line` for the line or function in `at`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub before: Option<String>,
     /// The thread stalls after it has called this function.

@@ -61,7 +61,7 @@ impl ServerTable {
         (self.heartbeat_ns, TimeoutRange { min_ns, max_ns })
     }
 
-    /// Returns all of the keys that both engines have, as far as it decides a run. Positions in the file do not.
+    /// Returns what decides a run in the keys that both engines have. Their positions in the file do not.
     #[must_use]
     pub fn essence(&self) -> String {
         let texts = |named: &[(String, Template)]| -> Vec<[String; 2]> {

@@ -21,7 +21,8 @@ use transcript::{FirstDeath, Transcript};
 /// and perhaps a setting.
 const GROUP: &str = "check-server/";
 
-/// What follows that setting. The name of an example loses a `/` or a `.json` at its end, and a value must not.
+/// What follows that setting. The name of an example loses a `/` or a `.json` at its end, and a value must
+/// not.
 const END: &str = "/run";
 
 const STOP: &str = r#""end": { "stop": "the step is done" },"#;
@@ -57,7 +58,7 @@ pub(super) const STEPS: &[Step] = &[
     Step::new("restart", "after SIGTERM every node starts again, and no write is lost", Mistake::NoRestart)
         .with(WRITES)
         .run(RESTART),
-    Step::new(SETTINGS, "the cluster serves and restarts with each value of each setting", Mistake::BadSetting)
+    Step::new(SETTINGS, "the cluster works with each value of each setting", Mistake::BadSetting)
         .with(WRITES)
         .run(RESTART),
 ];

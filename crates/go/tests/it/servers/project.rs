@@ -56,7 +56,7 @@ fn the_tables_of_the_guide_and_of_the_examples_are_valid() {
     let read = |path: &str| std::fs::read_to_string(root().join(path)).expect("the file exists");
     let guide = read("docs/servers.md");
     let blocks: Vec<&str> = guide.split("```").filter_map(|block| block.strip_prefix("toml\n")).collect();
-    let in_go = blocks.iter().find(|block| block.contains("\nserver = ")).expect("the guide has a Go package");
+    let in_go = blocks.iter().find(|block| block.contains("\nserver = ")).expect("it has a Go package");
     let examples = ["etcd", "nats"].map(|name| read(&format!("examples/{name}-server/seaworthy.toml")));
 
     for text in [in_go.to_string()].into_iter().chain(examples) {

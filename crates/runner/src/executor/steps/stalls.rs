@@ -102,9 +102,9 @@ impl Executor<'_> {
     fn nodes_with_threads(&mut self, step: &Step, target: &Target) -> Result<Vec<ProcessId>, Halt> {
         let nodes = self.nodes(step, target)?;
         match nodes.iter().find(|node| !self.driver.kinds[**node].abilities().can_stall) {
-            Some(node) => Err(self
-                .driver
-                .impossible(format!("node {node} is not a Go program, and has no threads to stall"))),
+            Some(node) => Err(self.driver.impossible(format!(
+                "node {node} is not a Go program or a server, and has no threads to stall"
+            ))),
             None => Ok(nodes),
         }
     }
