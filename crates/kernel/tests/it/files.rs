@@ -35,11 +35,24 @@ fn restart(sim: &mut Simulation<Machine>) -> String {
 
 /// Returns a machine that has stored 1 to three pages, and synced the first.
 fn with_stores() -> Simulation<Machine> {
-    let mut sim = start(vec![MAPPINGS.setup(&["store"])], 1);
-    let mode = CrashMode { kept: CrashKeeps::Nothing, ..CrashMode::default() };
-    sim.inject(&Fault::SetCrashMode { process: FIRST, mode }).expect("the machine exists");
+    let mut sim = start_storing("store");
     settle(&mut sim);
     sim
+}
+
+/// Starts a machine that stores to three pages, and syncs in some way. A crash keeps only what is durable.
+fn start_storing(way: &str) -> Simulation<Machine> {
+    let mut sim = start(vec![MAPPINGS.setup(&[way])], 1);
+    let mode = CrashMode { kept: CrashKeeps::Nothing, ..CrashMode::default() };
+    sim.inject(&Fault::SetCrashMode { process: FIRST, mode }).expect("the machine exists");
+    sim
+}
+
+/// Cuts the power when the program waits, and returns what its mapped file has then.
+fn durable_stores(mut sim: Simulation<Machine>) -> String {
+    settle(&mut sim);
+    sim.inject(&Fault::Crash { process: FIRST }).expect("the machine is up");
+    restart(&mut sim)
 }
 
 #[test]
@@ -78,6 +91,20 @@ fn a_crash_keeps_the_stores_that_were_synced_and_a_kill_keeps_all() {
     assert_eq!(restart(&mut crashed), "1 0 0");
     killed.inject(&Fault::Kill { process: FIRST }).unwrap();
     assert_eq!(restart(&mut killed), "1 1 1");
+}
+
+#[test]
+fn a_sync_of_a_file_covers_its_stores_without_msync() {
+    for way in ["fsync", "fdatasync"] {
+        assert_eq!(durable_stores(start_storing(way)), "1 1 1", "{way}");
+    }
+}
+
+#[test]
+fn after_a_failed_sync_only_a_page_that_is_stored_again_becomes_durable() {
+    let mut sim = start_storing("retry");
+    sim.inject(&Fault::FailSync { process: FIRST, nth: 2, unsynced: Unsynced::Gone }).unwrap();
+    assert_eq!(durable_stores(sim), "1 0 0");
 }
 
 #[test]

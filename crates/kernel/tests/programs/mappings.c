@@ -161,20 +161,26 @@ static void processes(void) {
     SHOW_TEXT(stored(file, 1000));
 }
 
-// Prints what an earlier start has left in three pages. Then stores to each, and syncs only the first.
-static void store_and_wait(void) {
+// Prints what an earlier start has left in three pages. Then stores to each, and syncs in some way.
+static void store_and_wait(const char *way) {
     int file = MUST(open("kept", O_RDWR | O_CREAT, 0600));
     if (!lseek(file, 0, SEEK_END)) MUST(ftruncate(file, 5 * PAGE) ?: fsync(file));
     char *memory = map(file, 5 * PAGE, BOTH, MAP_SHARED, 0);
     dprintf(1, "%d %d %d\n", memory[0], memory[2 * PAGE], memory[4 * PAGE]);
 
     for (int page = 0; page < 5; page += 2) memory[page * PAGE]++;
-    MUST(msync(memory, PAGE, MS_SYNC));
+    if (!strcmp(way, "store")) MUST(msync(memory, PAGE, MS_SYNC));
+    if (!strcmp(way, "fsync")) MUST(fsync(file));
+    if (!strcmp(way, "fdatasync")) MUST(munmap(memory, 5 * PAGE) ?: fdatasync(file));
+    if (!strcmp(way, "retry") && msync(memory, 5 * PAGE, MS_SYNC)) {
+        *(volatile char *)memory = 1;
+        MUST(msync(memory, 5 * PAGE, MS_SYNC));
+    }
     pause();
 }
 
 int main(int count, char **arguments) {
-    if (count > 1) store_and_wait();
+    if (count > 1) store_and_wait(arguments[1]);
 
     signal(SIGSEGV, on_fault);
     signal(SIGBUS, on_fault);

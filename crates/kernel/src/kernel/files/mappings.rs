@@ -6,15 +6,19 @@
 //!
 //! For example, a program stores a byte, and then calls `read`. The byte is written before that call, and the
 //! record of the write names the line of the call. A second mapping of the byte shows it from then on.
+//!
+//! We find stores by comparing pages with the file, so a store of an equal byte is no write. That changes with
+//! the first failed sync, after which the file may show data that will never be durable. A program may store
+//! that data again, so every store then writes its whole page, as on Linux.
 
-use super::super::Current;
 use super::super::call::{Incomplete, PAGE, Result, fail_if, size};
 use super::super::memory::{Contents, DiskFile, Region, Sharing};
+use super::super::{Current, Kernel};
 use super::disk::Loaded;
 use super::node::{Device, DiskNode, Fixed, Node, Source, unreadable};
 use crate::image::Image;
 use crate::library::open_unchanged;
-use crate::world::Report;
+use crate::world::{Report, World};
 use core::ops::Range;
 use seaworthy_linux::{FileKind, Handle, SyncCall, Update};
 use seaworthy_program::DeathKind;
@@ -40,6 +44,34 @@ struct Change {
     size: u64,
     old: Vec<u8>,
     new: Vec<u8>,
+}
+
+/// Whether a sync has failed since the machine started.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum SyncFailure {
+    #[default]
+    None,
+    /// One has failed, and pages are still writable from earlier stores.
+    New,
+    /// Every store faults first, so a writable page has a new store.
+    Handled,
+}
+
+impl Kernel {
+    /// Protects all shared pages after the first failed sync.
+    pub(super) fn handle_sync_failure(&mut self, world: &mut dyn World) {
+        if self.files.sync_failure != SyncFailure::New {
+            return;
+        }
+
+        for thread in Vec::from_iter(self.threads.keys().copied()) {
+            let mut current = self.current(thread, world);
+            if let Err(Incomplete::Unsupported(why)) = current.write_stores() {
+                current.die(DeathKind::Unsupported, why);
+            }
+        }
+        self.files.sync_failure = SyncFailure::Handled;
+    }
 }
 
 impl Current<'_> {
@@ -190,7 +222,14 @@ impl Current<'_> {
         for change in self.find_changes()? {
             self.write_change(change)?;
         }
+        if self.kernel.files.sync_failure != SyncFailure::None {
+            self.space().protect_stored_pages()?;
+        }
         Ok(())
+    }
+
+    fn writes_whole_pages(&self) -> bool {
+        self.kernel.files.sync_failure == SyncFailure::Handled
     }
 
     fn find_changes(&mut self) -> Result<Vec<Change>> {
@@ -201,7 +240,7 @@ impl Current<'_> {
                 self.load_from_disk(handle, page.offset..page.offset + PAGE)?;
             old.resize(page.bytes.len(), 0);
 
-            let has_changed = page.bytes != old;
+            let has_changed = self.writes_whole_pages() || page.bytes != old;
             self.space().note_check(page.address, has_changed)?;
             if !has_changed {
                 continue;
@@ -238,7 +277,8 @@ impl Current<'_> {
 
     fn write_change(&mut self, change: Change) -> Result<()> {
         let Change { inode, offset, size: file_size, old, mut new } = change;
-        let differs = |index: &usize| old[*index] != new[*index];
+        let is_whole = self.writes_whole_pages();
+        let differs = |index: &usize| is_whole || old[*index] != new[*index];
         let first = (0..old.len()).find(differs).expect("a change has a difference");
         let end = 1 + (0..old.len()).rfind(differs).unwrap_or(first);
 

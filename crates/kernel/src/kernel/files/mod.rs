@@ -46,6 +46,7 @@ use super::descriptors::FileId;
 use super::{Current, Kernel, TaskId};
 use covers::Covers;
 use locks::Locks;
+use mappings::SyncFailure;
 use open::{OpenFile, ProcessFiles};
 use requests::Requests;
 use seaworthy_linux::{FileResult, Handle};
@@ -66,12 +67,17 @@ pub(super) struct Files {
     locks: Locks,
     /// A handle of our own for each file of the disk that is mapped.
     mapped: BTreeMap<Inode, Handle>,
+    sync_failure: SyncFailure,
     requests: Requests,
 }
 
 impl Kernel {
     /// Takes the result of a call for a file that has waited for a sync.
     pub fn on_sync(&mut self, waiter: u64, result: FileResult) {
+        if result.is_err() && self.files.sync_failure == SyncFailure::None {
+            self.files.sync_failure = SyncFailure::New;
+        }
+
         if waiter >= requests::FIRST_WAITER {
             self.files.requests.note_sync(waiter, result);
         } else if let Some(thread) = self.threads.get_mut(&TaskId(int(waiter))) {

@@ -82,8 +82,9 @@ impl Requests {
 }
 
 impl Kernel {
-    /// Completes the requests whose syncs have ended.
+    /// Handles the syncs that have ended since the last step, and completes their requests.
     pub(in super::super) fn complete_requests(&mut self, world: &mut dyn World) {
+        self.handle_sync_failure(world);
         for (request, result) in core::mem::take(&mut self.files.requests.synced) {
             let thread = self.threads.iter().find(|(_, thread)| thread.process == request.queue.0);
             if let Some((&thread, _)) = thread {

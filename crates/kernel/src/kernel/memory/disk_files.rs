@@ -168,6 +168,12 @@ impl AddressSpace {
         self.restore_protection(&(page..page + PAGE))
     }
 
+    /// Makes the next store to each shared page fault again. The file must have the earlier stores.
+    pub(in super::super) fn protect_stored_pages(&mut self) -> Result<()> {
+        let pages = core::mem::take(&mut self.stores.shared);
+        pages.into_keys().try_for_each(|page| self.restore_protection(&(page..page + PAGE)))
+    }
+
     fn follow_size(&mut self, region: &Region, file: &DiskFile, new_size: u64) -> Result<()> {
         let resized = DiskFile { size: new_size, ..file.clone() };
         let old_end = end_of_file(region, file);
