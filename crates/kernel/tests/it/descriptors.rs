@@ -136,6 +136,11 @@ fn a_read_that_waits_keeps_its_pipe_when_the_descriptor_gets_another() {
 }
 
 #[test]
+fn a_write_that_waits_for_its_sync_is_not_repeated_when_the_descriptor_gets_another_file() {
+    assert_eq!(run(PROGRAM.setup(&["reuse_file"]), 1).output(), ["join(writer) = 4", "unread(ends[0]) = 0"]);
+}
+
+#[test]
 fn random_calls_with_wrong_arguments_break_nothing_and_repeat() {
     let logs = [0, 0, 1, 2, 3].map(|seed| run(PROGRAM.setup(&["garbage"]), seed));
     for log in &logs {

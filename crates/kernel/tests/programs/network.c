@@ -149,6 +149,21 @@ static void reuse(void) {
     SHOW(join(reader));
 }
 
+static void *write_once(void *fd) { return (void *)write((long)fd, "once", 4); }
+
+// A write that waits for its sync is not repeated on the pipe that its descriptor names by then.
+static void reuse_file(void) {
+    int ends[2];
+    MUST(pipe(ends));
+    int file = MUST(open("synced", O_WRONLY | O_CREAT | O_DSYNC, 0600));
+    pthread_t writer = start(write_once, file);
+    while (!lseek(file, 0, SEEK_CUR)) {
+    }
+    MUST(dup2(ends[1], file));
+    SHOW(join(writer));
+    SHOW(unread(ends[0]));
+}
+
 static void multicast(void) { write(open_at(SOCK_DGRAM, connect, "224.0.0.7"), "a", 1); }
 
 #define ANY_OF(...) ((long[]){__VA_ARGS__}[rand() % (sizeof((long[]){__VA_ARGS__}) / sizeof(long))])
@@ -232,6 +247,7 @@ int main(int count, char **arguments) {
     PART(look_around);
     PART(copy);
     PART(reuse);
+    PART(reuse_file);
     PART(multicast);
     PART(garbage);
 }

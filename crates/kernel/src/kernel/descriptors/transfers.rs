@@ -50,6 +50,10 @@ impl Current<'_> {
 
     /// Does what `writev` does.
     pub(in super::super) fn write_descriptor(&mut self, descriptor: i32, buffers: &Buffers) -> Result {
+        if let Some(result) = self.finished_write() {
+            return result;
+        }
+
         let id = self.held_description(descriptor)?;
         fail_if(!self.description(id).can_write(), Errno::EBADF)?;
 

@@ -100,6 +100,12 @@ impl Current<'_> {
         self.thread().attempt.is_repeated.then(|| self.await_sync().map(|answer| count_of(&answer)))
     }
 
+    /// Returns the result of a write whose sync has ended. Its descriptor may name something else by now.
+    pub(in super::super) fn finished_write(&mut self) -> Option<Result> {
+        self.thread().attempt.synced.as_ref()?;
+        self.resume_sync()
+    }
+
     pub(super) fn query(&mut self, handle: Handle, query: Query<'_>) -> Result<FileAnswer> {
         self.call_disk(handle, FileCall::Query(query))
     }

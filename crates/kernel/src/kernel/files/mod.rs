@@ -41,8 +41,9 @@ mod requests;
 mod status;
 mod transfers;
 
-use super::call::{Call, Incomplete, Result, int};
+use super::call::{Call, Incomplete, OnSignal, Result, int};
 use super::descriptors::FileId;
+use super::tasks::State;
 use super::{Current, Kernel, TaskId};
 use covers::Covers;
 use locks::Locks;
@@ -80,7 +81,10 @@ impl Kernel {
 
         if waiter >= requests::FIRST_WAITER {
             self.files.requests.note_sync(waiter, result);
-        } else if let Some(thread) = self.threads.get_mut(&TaskId(int(waiter))) {
+        } else if let Some(thread) = self.threads.get_mut(&TaskId(int(waiter)))
+            // After an `execve`, another thread may have the id.
+            && matches!(thread.state, State::Waits(wait) if wait.on_signal == OnSignal::Continues)
+        {
             thread.attempt.synced = Some(result);
             thread.wake();
         }

@@ -76,6 +76,10 @@ impl Current<'_> {
 
     /// Serves `pread`, `pwrite` and their forms with vectors.
     fn transfer_at(&mut self, call: &Call) -> Result {
+        if let Some(result) = self.finished_write() {
+            return result;
+        }
+
         let number = call.int(0);
         let is_write = matches!(call.number, Sysno::pwrite64 | Sysno::pwritev | Sysno::pwritev2);
         let has_flags = matches!(call.number, Sysno::preadv2 | Sysno::pwritev2);
