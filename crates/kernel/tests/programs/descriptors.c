@@ -1,6 +1,8 @@
 // Descriptors, pipes, notifiers and polling.
 
 #include "waits.h"
+#include <sys/sendfile.h>
+#include <sys/socket.h>
 #include <sys/eventfd.h>
 #include <sys/select.h>
 #include <sys/signalfd.h>
@@ -336,6 +338,22 @@ static void nests(void) {
     join(thread);
 }
 
+// `sendfile` to a socket that blocks returns only at its count, or at the end of the file.
+static void sending_files(void) {
+    int file = MUST(open("sent", O_RDWR | O_CREAT, 0600));
+    MUST(ftruncate(file, 600000));
+    int sockets[2];
+    MUST(socketpair(AF_UNIX, SOCK_STREAM, 0, sockets));
+    pthread_t reader = start(drain, sockets[0]);
+    SHOW(sendfile(sockets[1], file, NULL, 500000));
+    off_t offset = 100;
+    SHOW(sendfile(sockets[1], file, &offset, 1000000));
+    SHOW(offset);
+    SHOW(lseek(file, 0, SEEK_CUR));
+    MUST(close(sockets[1]));
+    SHOW(join(reader));
+}
+
 int main(void) {
     tables();
     children();
@@ -348,4 +366,5 @@ int main(void) {
     epolls();
     edges();
     nests();
+    sending_files();
 }

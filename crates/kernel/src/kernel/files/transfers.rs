@@ -12,13 +12,14 @@ use super::open::Description;
 use super::paths::Subject;
 use crate::library::read_unchanged;
 use seaworthy_linux::{FileKind, Handle, Query, SyncCall, Update, Whence};
+use sim_core::tcp::WINDOW;
 use syscalls::{Errno, Sysno};
 
 /// What `O_DIRECT` demands of offsets and lengths.
 const SECTOR: u64 = 512;
 
-/// The most bytes that `sendfile` offers a socket or a pipe at once. It reads them again after each wait.
-const SEND_MAX: u64 = 256 << 10;
+/// The most bytes that `sendfile` offers a socket or a pipe at once. It rereads those that did not fit.
+const SEND_MAX: u64 = WINDOW as u64;
 
 /// What `fdatasync` asks for.
 pub(super) const DATA_SYNC: SyncCall = SyncCall::Data { start: 0, end: u64::MAX };
@@ -230,8 +231,29 @@ impl Current<'_> {
             Errno::EINVAL,
         )?;
 
+        if to.file.is_some() || to.flags & libc::O_NONBLOCK != 0 {
+            let count = if to.file.is_some() { count } else { count.min(SEND_MAX) };
+            return self.send_piece(target, from, offset, count);
+        }
+
+        // A stream that blocks takes all bytes, as in `write`.
+        let count = count.min(TRANSFER_MAX);
+        loop {
+            let before = self.thread().attempt.progress;
+            let sent = match self.send_piece(target, from, offset, SEND_MAX.min(count - before)) {
+                Err(Incomplete::Failed(_)) if before > 0 => 0,
+                other => other?,
+            };
+            if sent == 0 || before + sent == count {
+                return Ok(before + sent);
+            }
+            self.thread().attempt.progress += sent;
+        }
+    }
+
+    /// Sends as many of `count` bytes as fit, and advances the offset at an address or the position.
+    fn send_piece(&mut self, target: i32, from: Description, offset: u64, count: u64) -> Result {
         let start = self.start_of_copy(from.file, offset)?;
-        let count = if to.file.is_some() { count } else { count.min(SEND_MAX) };
         let bytes = self.read_at(from, Some(start), count)?;
         if bytes.is_empty() {
             return Ok(0);
