@@ -108,6 +108,13 @@ fn after_a_failed_sync_only_a_page_that_is_stored_again_becomes_durable() {
 }
 
 #[test]
+fn a_mapping_promises_no_more_than_the_disk_does_and_keeps_its_file_until_it_is_replaced() {
+    let expected =
+        ["MAP_SYNC: Operation not supported", "MADV_REMOVE: Operation not supported", "written = 33"];
+    assert_eq!(run(MAPPINGS.setup(&["disk"]), 1).output(), expected);
+}
+
+#[test]
 fn a_kill_at_a_storage_operation_never_divides_stores() {
     for coming in 1..=4 {
         let mut sim = with_stores();

@@ -1,11 +1,11 @@
 // Descriptors, pipes, notifiers and polling.
 
 #include "waits.h"
-#include <sys/sendfile.h>
-#include <sys/socket.h>
 #include <sys/eventfd.h>
 #include <sys/select.h>
+#include <sys/sendfile.h>
 #include <sys/signalfd.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/time.h>

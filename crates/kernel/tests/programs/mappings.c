@@ -179,7 +179,24 @@ static void store_and_wait(const char *way) {
     pause();
 }
 
+// What depends on the file system on Linux.
+static void simulated_disk(void) {
+    // The simulator holds only one file of this size.
+    static char contents[33 << 20];
+    int file = create("replaced", 0);
+    MUST(write(file, contents, sizeof contents));
+    show("MAP_SYNC", (long)mmap(NULL, PAGE, BOTH, MAP_SHARED_VALIDATE | MAP_SYNC, file, 0));
+    char *memory = map(file, PAGE, BOTH, MAP_SHARED, 0);
+    show("MADV_REMOVE", madvise(memory, PAGE, MADV_REMOVE));
+
+    MUST(close(file) ?: unlink("replaced"));
+    MUST(mmap(memory, PAGE, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0));
+    show("written", write(create("next", 0), contents, sizeof contents) >> 20);
+    exit(0);
+}
+
 int main(int count, char **arguments) {
+    if (count > 1 && !strcmp(arguments[1], "disk")) simulated_disk();
     if (count > 1) store_and_wait(arguments[1]);
 
     signal(SIGSEGV, on_fault);

@@ -33,10 +33,21 @@ impl Current<'_> {
         let address = call.word(0);
         let length = call.word(1);
         Some(match call.number {
+            Sysno::mmap if call.int(3) & libc::MAP_FIXED != 0 => {
+                self.replacing(address, length, |this| this.map(call))
+            }
             Sysno::mmap => self.map(call),
-            Sysno::munmap => self.unmap(address, length),
+            Sysno::munmap => self.replacing(address, length, |this| this.unmap(address, length)),
             Sysno::mprotect => self.protect(address, length, call.int(2)),
-            Sysno::mremap => self.remap(address, length, call.word(2), call.int(3), call.word(4)),
+            Sysno::mremap => {
+                let remap =
+                    |this: &mut Self| this.remap(address, length, call.word(2), call.int(3), call.word(4));
+                if call.int(3) & libc::MREMAP_FIXED == 0 {
+                    remap(self)
+                } else {
+                    self.replacing(call.word(4), call.word(2), remap)
+                }
+            }
             Sysno::brk => self.set_heap_end(address),
             Sysno::madvise => self.advise(address, length, call.int(2)),
             Sysno::mincore => self.report_residence(address, length, call.word(2)),
@@ -45,6 +56,16 @@ impl Current<'_> {
             Sysno::mlock | Sysno::mlock2 | Sysno::munlock | Sysno::mlockall | Sysno::munlockall => Ok(0),
             _ => return None,
         })
+    }
+
+    /// Makes a call that removes what a range has, and closes the files that only this range has mapped.
+    fn replacing(&mut self, address: u64, length: u64, call: impl FnOnce(&mut Self) -> Result) -> Result {
+        let parts = self.space().regions.parts(&(address..address.saturating_add(length)));
+        let result = call(self);
+        if parts.iter().any(|part| part.disk_file().is_some()) {
+            self.release_unmapped_files();
+        }
+        result
     }
 
     fn mapped_pages(&mut self, address: u64, length: u64) -> Result<Range<u64>> {
@@ -61,6 +82,8 @@ impl Current<'_> {
         fail_if(length == 0 || !offset.is_multiple_of(PAGE), Errno::EINVAL)?;
         fail_if(flags & (libc::MAP_SHARED | libc::MAP_PRIVATE) == 0, Errno::EINVAL)?;
         fail_if(flags & libc::MAP_HUGETLB != 0, Errno::ENOMEM)?;
+        // Only persistent memory has it. A program that got it would never sync its stores.
+        fail_if(flags & libc::MAP_SYNC != 0 && flags & libc::MAP_ANONYMOUS == 0, Errno::EOPNOTSUPP)?;
 
         let range = self.place(call.word(0), length, flags)?;
         let start = range.start;
@@ -108,9 +131,7 @@ impl Current<'_> {
     pub(in super::super) fn unmap(&mut self, address: u64, length: u64) -> Result {
         fail_if(length == 0, Errno::EINVAL)?;
         let range = pages(address, length).or(Err(Errno::EINVAL))?;
-        self.space().unmap(range)?;
-        self.release_unmapped_files();
-        Ok(0)
+        self.space().unmap(range).and(Ok(0))
     }
 
     fn sync_memory(&mut self, address: u64, length: u64, flags: i32) -> Result {
@@ -211,9 +232,12 @@ impl Current<'_> {
     }
 
     fn advise(&mut self, address: u64, length: u64, advice: i32) -> Result {
-        // A program that relies on the first finds out whether it works by trying a wrong advice.
+        // Programs test for `MADV_WIPEONFORK`, and trust the answer only if an unknown advice fails.
         fail_if(advice == libc::MADV_WIPEONFORK || !(0..=ADVICE_MAX).contains(&advice), Errno::EINVAL)?;
         let range = self.mapped_pages(address, length)?;
+        if advice == libc::MADV_REMOVE {
+            return Err(self.refuse("madvise(MADV_REMOVE)", Errno::EOPNOTSUPP));
+        }
 
         // Linux may drop freed pages at any time, so we always do it at once.
         if matches!(advice, libc::MADV_DONTNEED | libc::MADV_FREE) && !range.is_empty() {
