@@ -287,6 +287,8 @@ static void locks(void) {
     MUST(sigaction(SIGALRM, &action, NULL));
     IN_CHILD(ualarm(5000, 5000); SHOW(lock(first, F_SETLKW, F_WRLCK, 0, 1)));
 
+    close(MUST(open("locked", O_PATH)));
+    SHOW(lock(first, F_OFD_GETLK, F_WRLCK, 0, 0) ?: range.l_type == F_UNLCK);
     int reading = MUST(open("locked", O_RDONLY));
     SHOW(lock(reading, F_SETLK, F_WRLCK, 0, 0));
     close(reading);

@@ -157,7 +157,9 @@ impl Current<'_> {
 
     fn close_if_open(&mut self, descriptor: i32) {
         let Some(Slot { id, .. }) = self.table().slots.remove(&descriptor) else { return };
-        if let Resource::File(file) = self.description(id).resource {
+        if let Description { resource: Resource::File(file), flags, .. } = *self.description(id)
+            && flags & libc::O_PATH == 0
+        {
             self.on_file_closed(file);
         }
         self.release(id);
