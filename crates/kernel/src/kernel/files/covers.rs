@@ -22,8 +22,10 @@ use syscalls::Errno;
 const SYSTEM: [&str; 5] = ["/usr", "/lib", "/lib64", "/bin", "/sbin"];
 
 /// The beginnings of the names in the real `/etc` that those programs need.
-const SYSTEM_SETTINGS: [&str; 9] = [
-    "ld.so.",
+const SYSTEM_SETTINGS: [&str; 10] = [
+    // Not `ld.so.preload`, which would put the monitoring tools of the real machine into every program.
+    "ld.so.cache",
+    "ld.so.conf",
     "ld-musl",
     "alternatives",
     "ssl",
@@ -36,6 +38,10 @@ const SYSTEM_SETTINGS: [&str; 9] = [
 
 /// Python's cache. A run must not depend on whether the user has run a script before.
 const HIDDEN_IN_MOUNTS: &[u8] = b"__pycache__";
+
+fn is_system_setting(name: &str) -> bool {
+    SYSTEM_SETTINGS.iter().any(|start| name.starts_with(start))
+}
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Covers {
@@ -106,7 +112,7 @@ impl Current<'_> {
         let names =
             self.kernel.setup.library.names(settings).map_err(|error| unreadable(settings, &error))?;
         let names = names.iter().filter_map(|name| str::from_utf8(name).ok());
-        let needed = names.filter(|name| SYSTEM_SETTINGS.iter().any(|start| name.starts_with(start)));
+        let needed = names.filter(|name| is_system_setting(name));
 
         // The directory comes first, so that its inode does not depend on the real one.
         self.provide_directory(b"/etc")?;
@@ -217,5 +223,16 @@ impl Current<'_> {
         }
         sources.extend(self.kernel.files.covers.within(&directory.path));
         Ok(sources)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_program_finds_the_real_libraries_but_preloads_none() {
+        let names = ["ld.so.cache", "ld.so.conf.d", "ld.so.preload"];
+        assert_eq!(names.map(is_system_setting), [true, true, false]);
     }
 }
