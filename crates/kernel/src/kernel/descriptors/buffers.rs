@@ -86,7 +86,13 @@ impl Current<'_> {
         let mut bytes = Vec::new();
         for part in &buffers.0 {
             let left = (count - bytes.len()) as u64;
-            bytes.append(&mut self.read_bytes(part.address, part.length.min(left))?);
+            let piece = self.read_bytes(part.address, part.length.min(left))?;
+            // Most calls have one part, which then needs no copy.
+            if bytes.is_empty() {
+                bytes = piece;
+            } else {
+                bytes.extend(piece);
+            }
         }
         Ok(bytes)
     }

@@ -40,7 +40,7 @@ impl Current<'_> {
             let end = self.open_pipe_end(pipe, libc::O_RDONLY);
             self.install(end, 0)?;
         } else {
-            let null = self.open_null()?;
+            let null = self.open_null();
             self.install_file(null, libc::O_RDONLY)?;
         }
 

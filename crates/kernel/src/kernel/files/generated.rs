@@ -7,10 +7,8 @@ use super::super::processor::CORES;
 use super::super::time::{FIRST_DAY, SECOND};
 use super::node::{Device, Source};
 use crate::setup::Setup;
-use std::net::Ipv4Addr;
-
-/// The address of `node0`.
-const FIRST_ADDRESS: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 1);
+use sim_core::ProcessId;
+use sim_core::tcp::address_of;
 
 /// The names for the features that `cpuid` shows.
 const FEATURES: &str = "fpu tsc cx8 cmov clflush mmx fxsr sse sse2 syscall lm pni pclmulqdq ssse3 fma cx16 \
@@ -19,7 +17,7 @@ const FEATURES: &str = "fpu tsc cx8 cmov clflush mmx fxsr sse sse2 syscall lm pn
 /// The names and contents of the files in a directory.
 type Sources = Vec<(&'static str, Source)>;
 
-/// Returns each directory with its files. One comes after the cover in which it lies.
+/// Returns each directory with its files. A directory comes after the cover that contains it.
 pub(super) fn covers(setup: &Setup, host: &str) -> Vec<(String, Sources)> {
     let all_cores = || line(format!("0-{}", CORES - 1));
     let directories = [
@@ -52,15 +50,15 @@ fn line(value: impl core::fmt::Display) -> Source {
 
 fn settings(setup: &Setup, host: &str) -> Sources {
     // A client has a number above those of the nodes.
-    let count = u32::from(setup.nodes).max(u32::from(setup.machine) + 1);
-    let host_line = |node| format!("{} node{node}\n", Ipv4Addr::from_bits(FIRST_ADDRESS.to_bits() + node));
-    let nodes: String = (0..count).map(host_line).collect();
+    let last = setup.nodes.saturating_sub(1).max(setup.machine);
+    let host_line = |node| format!("{} node{node}\n", address_of(ProcessId(node)));
+    let nodes: String = (0..=last).map(host_line).collect();
 
     vec![
         ("hosts", Source::text(format!("127.0.0.1 localhost\n{nodes}"))),
         ("hostname", line(host)),
         ("nsswitch.conf", line("passwd: files\ngroup: files\nhosts: files")),
-        // A resolver that ignores that file asks this server over TCP, and is refused.
+        // A resolver that ignores `nsswitch.conf` asks this server over TCP, and is refused.
         ("resolv.conf", line("nameserver 127.0.0.1\noptions use-vc attempts:1")),
         ("passwd", line(format!("root:x:0:0::/:/bin/sh\nuser:x:{USER}:{USER}::/:/bin/sh"))),
         ("group", line(format!("root:x:0:\nuser:x:{USER}:"))),

@@ -206,9 +206,8 @@ impl Current<'_> {
     }
 
     /// Opens `/dev/null`, without a descriptor.
-    pub(in super::super) fn open_null(&mut self) -> Result<FileId> {
-        Ok(self
-            .add_file(Node::Fixed(Fixed { path: b"/dev/null".into(), source: Source::Device(Device::Null) })))
+    pub(in super::super) fn open_null(&mut self) -> FileId {
+        self.add_file(Node::Fixed(Fixed { path: b"/dev/null".into(), source: Source::Device(Device::Null) }))
     }
 
     pub(super) fn open_file(&mut self, file: FileId) -> &mut OpenFile {

@@ -164,15 +164,15 @@ impl Current<'_> {
 
     /// Receives what is there, and waits if nothing is.
     fn receive_some(&mut self, id: DescriptionId, buffers: &Buffers, flags: i32) -> Result<Received> {
-        let was_full = self.socket(id).is_full();
-        let received = if self.socket(id).is_stream() {
+        let socket = self.socket(id);
+        let has_blocked_senders = socket.protocol == Protocol::Unix && socket.is_full();
+        let received = if socket.is_stream() {
             self.receive_bytes(id, buffers, flags)
         } else {
             self.receive_datagram(id, buffers, flags)
         };
 
-        let socket = self.socket(id);
-        if socket.protocol == Protocol::Unix && was_full && !socket.is_full() {
+        if has_blocked_senders && !self.socket(id).is_full() {
             self.wake_senders(id);
         }
         self.or_wait_with(received, id, READABLE, flags)
