@@ -92,7 +92,7 @@ impl Descriptors {
         }
     }
 
-    /// Returns whether one epoll may watch another: no circle and no long chain may come of it.
+    /// Returns whether one epoll may watch another: that must create no cycle and no long chain.
     fn may_nest(&self, outer: DescriptionId, inner: DescriptionId) -> bool {
         let mut length = 0;
         let mut level = BTreeSet::from([outer]);

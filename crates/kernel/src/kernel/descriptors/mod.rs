@@ -51,7 +51,7 @@ const WRITABLE: Events = libc::EPOLLOUT | libc::EPOLLWRNORM;
 /// The events that a program gets without asking.
 const BROKEN: Events = libc::EPOLLERR | libc::EPOLLHUP;
 
-/// What a change wakes that concerns every waiter.
+/// The events of a change that concerns every waiter.
 const ANY: Events = !0;
 
 /// Returns the events whose conditions hold.
@@ -86,7 +86,7 @@ pub(super) struct Pseudo {
     pub(super) name: String,
 }
 
-/// No two descriptions of a machine ever have the same one.
+/// The id of a description. A machine never reuses one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct DescriptionId(u64);
 

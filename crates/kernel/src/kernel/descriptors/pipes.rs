@@ -172,7 +172,7 @@ impl Current<'_> {
         Ok(bytes.len() as u64)
     }
 
-    /// Returns the capacity of a pipe, after it has made that at least `wanted`.
+    /// Sets the capacity of a pipe to at least `wanted`, if there is one, and returns the capacity.
     pub(super) fn size_pipe(&mut self, id: PipeId, wanted: Option<i32>) -> Result {
         if let Some(wanted) = wanted {
             let capacity = u64::try_from(wanted).or(Err(Errno::EINVAL))?.max(PAGE).next_power_of_two();

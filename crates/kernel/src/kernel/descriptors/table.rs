@@ -106,7 +106,7 @@ impl Current<'_> {
         Ok(word(number))
     }
 
-    /// Does the same for both references or for none, and writes the two descriptors to an address.
+    /// Turns both references or none into descriptors, and writes the two numbers to an address.
     pub(super) fn install_pair(&mut self, ids: [DescriptionId; 2], flags: i32, address: u64) -> Result {
         let first = self.install(ids[0], flags).inspect_err(|_| self.release(ids[1]))?;
         let second = self.install(ids[1], flags).inspect_err(|_| self.close_if_open(int(first)))?;

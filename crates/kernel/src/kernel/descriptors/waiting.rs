@@ -1,7 +1,7 @@
 //! What a description is ready for, and how a call waits for that.
 //!
-//! Every change on the machine makes every waiting call again. A [`Waiter`] keeps that cheap: while none of
-//! its descriptions is ready, the call waits on without reading its arguments from the memory of the program.
+//! Every change on the machine repeats every waiting call. A [`Waiter`] keeps that cheap: while none of
+//! its descriptions is ready, the call keeps waiting without reading its arguments again.
 //!
 //! A call that blocks on one description keeps it open, as on Linux. If another thread closes the descriptor
 //! and gets its number again, the call still uses the old description.

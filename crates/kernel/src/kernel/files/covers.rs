@@ -183,7 +183,7 @@ impl Current<'_> {
     /// Returns what a machine sees of a real path.
     fn real_source(&self, path: PathBuf, is_system: bool) -> Result<Option<Source>> {
         let status = self.kernel.setup.library.status(&path).map_err(|error| unreadable(&path, &error))?;
-        // What only some users may read exists for none.
+        // A system file that only some users may read is hidden, so that the user makes no difference.
         let Some(status) = status.filter(|status| status.is_public || !is_system) else { return Ok(None) };
 
         Ok(Some(match status.kind {
@@ -212,7 +212,7 @@ impl Current<'_> {
         }
     }
 
-    /// Returns all that such a directory has, by name.
+    /// Returns the entries of a directory that is not on the disk, by name.
     pub(super) fn sources_in(&mut self, directory: &Fixed) -> Result<BTreeMap<Vec<u8>, Source>> {
         let mut sources = self.process_sources(&directory.source);
         if let Source::Real(real) = &directory.source {

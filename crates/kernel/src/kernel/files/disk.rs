@@ -14,7 +14,7 @@ use syscalls::Errno;
 pub(super) struct Loaded {
     /// The size of the whole file.
     pub(super) size: u64,
-    /// They lack the zeros after the last byte that was ever written.
+    /// The bytes, without the zeros after the last one that was ever written.
     pub(super) bytes: Vec<u8>,
 }
 
@@ -148,7 +148,7 @@ impl Current<'_> {
     pub(super) fn status_on_disk(&mut self, at: &DiskPath) -> Result<Status> {
         let query = Query::Status { path: &at.path, follows: false };
         let FileAnswer::Status(status) = self.query(at.base, query)? else {
-            unreachable!("it asks for that")
+            unreachable!("`Status` returns a status")
         };
         Ok(status)
     }

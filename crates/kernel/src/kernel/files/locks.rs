@@ -1,7 +1,8 @@
 //! The locks of `flock` and `fcntl`, between the processes of a machine.
 //!
-//! A lock of `fcntl` belongs to a process, and ends when that closes any descriptor of the file. Its `F_OFD_`
-//! form and a lock of `flock` belong to an open file. Locks of `flock` conflict only with each other.
+//! A lock of `fcntl` belongs to a process, and ends when the process closes any descriptor of the file. Its
+//! `F_OFD_` form and a lock of `flock` belong to an open file. Locks of `flock` conflict only with each
+//! other.
 
 use super::super::call::{Call, OnSignal, Result, fail_if, word};
 use super::super::descriptors::FileId;
@@ -91,7 +92,7 @@ impl Locks {
         }
     }
 
-    /// Returns whether a process that waited for a lock would in the end wait for itself.
+    /// Returns whether waiting for a lock would close a cycle of waiting processes.
     fn would_deadlock(&self, lock: &Lock) -> bool {
         let mut seen = BTreeSet::new();
         let mut next = vec![*lock];
@@ -187,7 +188,7 @@ impl Current<'_> {
 
         if locks.conflict(&lock).is_none() {
             locks.set(lock);
-            // Only a waiter can gain from it, and most machines never have one.
+            // Only a waiting thread needs the notice, and most machines never have one.
             if locks.has_waited {
                 self.kernel.note_change();
             }

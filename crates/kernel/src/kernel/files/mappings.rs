@@ -7,9 +7,9 @@
 //! For example, a program stores a byte, and then calls `read`. The byte is written before that call, and the
 //! record of the write names the line of the call. A second mapping of the byte shows it from then on.
 //!
-//! We find stores by comparing pages with the file, so a store of an equal byte is no write. That changes with
-//! the first failed sync, after which the file may show data that will never be durable. A program may store
-//! that data again, so every store then writes its whole page, as on Linux.
+//! We find stores by comparing pages with the file, so a store of an equal byte is no write. That changes
+//! with the first failed sync, after which the file may show data that will never be durable. A program may
+//! store that data again, so every store then writes its whole page, as on Linux.
 
 use super::super::call::{Incomplete, PAGE, Result, fail_if, size};
 use super::super::memory::{Contents, DiskFile, Region, Sharing};

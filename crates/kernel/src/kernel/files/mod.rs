@@ -8,7 +8,7 @@
 //! | cover | comes from |
 //! |---|---|
 //! | `/usr`, `/lib`, `/lib64`, `/bin`, `/sbin`, a part of `/etc` | the real system |
-//! | `/proc`, `/sys`, the devices in `/dev`, `/etc/hosts` and the like | us |
+//! | `/proc`, `/sys`, the devices in `/dev`, `/etc/hosts` and the like | the simulator |
 //! | the [mounts](crate::Setup::mounts) and [files](crate::Setup::files) of the setup | the user |
 //!
 //! We resolve every path name by name, and the target of a symbolic link is a path of the machine. So no link
@@ -59,7 +59,7 @@ use syscalls::{Errno, Sysno};
 /// All that a machine knows about files, besides its disk.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Files {
-    /// They never change after the start.
+    /// The covers, which never change after the start.
     covers: Arc<Covers>,
     open: BTreeMap<FileId, OpenFile>,
     /// The number of files that have been opened.

@@ -119,7 +119,7 @@ impl Current<'_> {
         self.update(at.base, Update::Link { from: &at.path, base, to: &path, follows: false })
     }
 
-    /// Finds the file whose attributes a call sets. Returns `None` for one that keeps them without an error.
+    /// Finds the file whose attributes a call sets. Returns `None` if the call succeeds without effect.
     fn find_changeable(&mut self, subject: Subject) -> Result<Option<DiskPath>> {
         match self.find_subject(subject)? {
             Node::Disk(DiskNode { kind: FileKind::SymbolicLink, .. })

@@ -24,7 +24,7 @@ pub(super) enum Node {
     Fixed(Fixed),
 }
 
-/// One on the disk.
+/// A node on the disk.
 #[derive(Clone, Debug)]
 pub(super) struct DiskNode {
     pub(super) at: DiskPath,
@@ -52,7 +52,7 @@ impl DiskPath {
     }
 }
 
-/// One that is not on the disk.
+/// A node that is not on the disk, and cannot change.
 #[derive(Clone, Debug)]
 pub(super) struct Fixed {
     /// Its absolute path without links.
@@ -60,7 +60,7 @@ pub(super) struct Fixed {
     pub(super) source: Source,
 }
 
-/// Where the contents of such a node come from.
+/// Where the contents of a [`Fixed`] node come from.
 #[derive(Clone, Debug)]
 pub(super) enum Source {
     /// A directory that has only covers.
@@ -216,7 +216,7 @@ pub(super) fn join(directory: &[u8], name: &[u8]) -> Vec<u8> {
     [directory.strip_suffix(b"/").unwrap_or(directory), name].join(&b'/')
 }
 
-/// Returns the end of a run for which a real file cannot be read. The program must not take the blame.
+/// Returns the error for a real file that cannot be read. It leaves the run without a verdict.
 pub(super) fn unreadable(path: &Path, error: &io::Error) -> Incomplete {
     Incomplete::Unsupported(format!("cannot read `{}`: {error}", path.to_string_lossy().escape_debug()))
 }

@@ -109,7 +109,7 @@ impl Current<'_> {
         permissions(mode) & !self.own_files().umask
     }
 
-    /// Returns a node that stays the same when it is renamed or removed.
+    /// Opens a node, so that the result still names it after a rename or a removal.
     fn hold(&mut self, node: Node) -> Result<Node> {
         match node {
             Node::Disk(node) => self.open_on_disk(&node.at, libc::O_RDONLY, 0).map(Node::Disk),
@@ -238,7 +238,7 @@ impl Current<'_> {
         Ok(created.inode.0)
     }
 
-    /// Returns that number for a path.
+    /// Returns the number that [`Self::create_socket_file`] gave the socket at a path.
     pub(in super::super) fn find_socket_file(&mut self, path: &[u8]) -> Result {
         match self.find(libc::AT_FDCWD, path, true)?.existing()? {
             Node::Disk(node) => Ok(node.inode.0),

@@ -46,7 +46,7 @@ impl Subject {
         Self::Path(PathArgument::plain(call, 0), 0)
     }
 
-    /// Does the same, and means a symbolic link itself.
+    /// Takes the first argument as a path whose last symbolic link is not followed.
     pub(super) const fn unfollowed(call: &Call) -> Self {
         Self::Path(PathArgument::plain(call, 0), libc::AT_SYMLINK_NOFOLLOW)
     }
@@ -242,7 +242,7 @@ impl Current<'_> {
         }
     }
 
-    /// Returns the same for `/proc`, which also shows removed files.
+    /// Returns the path that `/proc` shows for a node, which may have been removed.
     pub(super) fn shown_path(&mut self, node: &Node) -> Result<Vec<u8>> {
         match self.path_of(node) {
             Err(Incomplete::Failed(Errno::ENOENT)) => Ok(b"/ (deleted)".to_vec()),

@@ -32,7 +32,7 @@ const WRITE_VECTORS: u16 = 8;
 /// The flag of an `iocb` that names an eventfd.
 const HAS_EVENTFD: u64 = 1;
 
-/// The process of a queue, and the address by which that knows it.
+/// The process of a queue, and the address that names the queue there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct QueueId(TaskId, u64);
 
@@ -47,7 +47,7 @@ struct Queue {
 #[derive(Clone, Copy, Debug)]
 struct Request {
     queue: QueueId,
-    /// The address of its `iocb`, and the word in that which is the program's own.
+    /// The address of its `iocb`, and the word `aio_data` in it.
     address: u64,
     data: u64,
     eventfd: Option<i32>,
@@ -59,7 +59,7 @@ pub(super) struct Requests {
     count: u64,
     /// The requests that wait for a sync, by waiter.
     running: BTreeMap<u64, Request>,
-    /// Those whose syncs have ended since the machine last ran.
+    /// The requests whose syncs have ended since the machine last ran.
     synced: Vec<(Request, FileResult)>,
 }
 

@@ -52,7 +52,7 @@ impl Metadata {
         let mut metadata = Self {
             identity,
             mode: (kind as u64) << 12 | permissions,
-            // For a directory, that means an unknown number of directories in it.
+            // For a directory, 1 means that the number of subdirectories is unknown.
             links: 1,
             owner: USER,
             minor: 0,
@@ -186,7 +186,7 @@ impl Current<'_> {
         let (kind, blocks, free, flags) = match self.find_subject(subject)? {
             Node::Disk(_) => {
                 let FileAnswer::Space { size, free } = self.query(Handle::ROOT, Query::Space(b""))? else {
-                    unreachable!("it asks for that")
+                    unreachable!("`Space` returns the space")
                 };
                 (EXT4, size / PAGE + 1, free / PAGE, HAS_FLAGS)
             }
@@ -220,7 +220,7 @@ impl Current<'_> {
         self.write_bytes(address, &target).and(Ok(target.len() as u64))
     }
 
-    /// Returns the handle of a file whose position and entries the disk keeps. It knows no covers.
+    /// Returns the handle of a file whose position and entries the disk keeps: one without covers in it.
     fn uncovered_handle(&mut self, file: FileId) -> Option<Handle> {
         let Node::Disk(DiskNode { at, inode, .. }) = &self.kernel.files.open[&file].node else { return None };
         self.kernel.files.covers.parent(*inode).is_none().then_some(at.base)

@@ -65,12 +65,12 @@ impl Current<'_> {
         })
     }
 
-    /// Reads at the position of a file that is open for that.
+    /// Reads at the position of a file that is open for reading.
     pub(in super::super) fn read_file(&mut self, file: FileId, flags: i32, count: u64) -> Result<Vec<u8>> {
         self.read_at(Description { file, flags }, None, count)
     }
 
-    /// Writes in the same way.
+    /// Writes at the position of a file that is open for writing.
     pub(in super::super) fn write_file(&mut self, file: FileId, flags: i32, bytes: &[u8]) -> Result {
         self.write_at(Description { file, flags }, None, bytes)
     }
@@ -213,7 +213,7 @@ impl Current<'_> {
         offset_of(offset.cast_signed())
     }
 
-    /// Moves that offset or position.
+    /// Sets the offset at an address, or the position of the file if the address is null.
     fn advance_copy(&mut self, file: FileId, address: u64, to: u64) -> Result<()> {
         if address == 0 {
             self.seek(file, to.cast_signed(), Some(Whence::Start)).map(drop)
@@ -308,7 +308,7 @@ impl Current<'_> {
     fn sync_machine(&mut self) -> Result {
         let result = self.resume_sync().unwrap_or_else(|| self.sync_disk(Handle::ROOT, SyncCall::Machine));
         match result {
-            // It reports no error.
+            // `sync` reports no error.
             Err(Incomplete::Failed(_)) => Ok(0),
             other => other,
         }

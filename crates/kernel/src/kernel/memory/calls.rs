@@ -20,7 +20,7 @@ const LOW_MAPPINGS: Range<u64> = 1 << 30..1 << 31;
 /// The last advice of `madvise` that Linux knows.
 const ADVICE_MAX: i32 = 25;
 
-/// Returns the pages from an address that must begin one, up to the end of the guest's addresses.
+/// Returns the pages of a range, which must be aligned and within the guest's addresses.
 fn pages(address: u64, length: u64) -> Result<Range<u64>> {
     fail_if(!address.is_multiple_of(PAGE), Errno::EINVAL)?;
     let end = address.saturating_add(page_end(length));
@@ -246,7 +246,7 @@ impl Current<'_> {
         Ok(0)
     }
 
-    /// Gives private pages their first contents again.
+    /// Resets private pages to zeros, or to the bytes of their file.
     fn discard(&mut self, range: Range<u64>) -> Result<()> {
         let parts = self.space().regions.parts(&range);
         if !parts.iter().any(|part| matches!(part.contents, Contents::File { .. } | Contents::Disk(_))) {

@@ -102,7 +102,7 @@ impl AddressSpace {
         })
     }
 
-    /// Makes a page really writable. Returns false if it is that already, or the program may not write to it.
+    /// Makes a page really writable. Returns false if it already was, or the program may not write to it.
     pub(super) fn allow_store(&mut self, address: u64) -> Result<bool> {
         let page = page_start(address);
         let Some((region, file)) = self.disk_file_at(page) else { return Ok(false) };
@@ -157,7 +157,7 @@ impl AddressSpace {
         self.stores.shared.keys().filter_map(read).collect()
     }
 
-    /// Notes whether such a page has differed from its file.
+    /// Notes whether a stored page has differed from its file, and protects it again when it is idle.
     pub(in super::super) fn note_check(&mut self, page: u64, has_changed: bool) -> Result<()> {
         let idle_checks = self.stores.shared.entry(page).or_default();
         *idle_checks = if has_changed { 0 } else { *idle_checks + 1 };

@@ -44,7 +44,7 @@ const fn page_end(address: u64) -> u64 {
 pub(super) struct SpaceId(u64);
 
 impl SpaceId {
-    /// That of a process which has no program yet, or has ended.
+    /// The id for a process that has no program yet, or has ended.
     pub(super) const NONE: Self = Self(0);
 }
 

@@ -11,9 +11,9 @@ use std::sync::Arc;
 pub(in super::super) enum Contents {
     /// It began as zeros.
     Private,
-    /// The same, and `brk` has made it.
+    /// It began as zeros, and `brk` has made it.
     Heap,
-    /// The same, for the first thread.
+    /// It began as zeros, and is the stack of the first thread.
     Stack,
     /// It began as zeros, and the children of the process share it.
     Shared,
@@ -87,7 +87,7 @@ impl Region {
 pub(in super::super) struct Regions(BTreeMap<u64, Region>);
 
 impl Regions {
-    /// Returns all in ascending order.
+    /// Returns all regions in ascending order.
     pub(in super::super) fn iter(&self) -> impl Iterator<Item = &Region> {
         self.0.values()
     }

@@ -74,7 +74,7 @@ pub(super) fn parse_internet(bytes: &[u8]) -> Result<SocketAddrV4> {
     Ok(SocketAddrV4::new(field::<4>(bytes, 4).into(), u16::from_be_bytes(field(bytes, 2))))
 }
 
-/// Does the same for the other end of a socket. There, 0.0.0.0 means this machine.
+/// Reads the `sockaddr_in` of a destination, in which 0.0.0.0 means this machine.
 pub(super) fn parse_destination(bytes: &[u8]) -> Result<SocketAddrV4> {
     let mut address = parse_internet(bytes)?;
     if address.ip().is_unspecified() {
@@ -124,7 +124,7 @@ impl Current<'_> {
         Ok(int(bytes.len() as u64))
     }
 
-    /// Does the same with the room at `length`, which gets the full length. A null address declines it.
+    /// Writes a `sockaddr` unless `address` is null. The `int` at `length` has the room, and gets the length.
     pub(super) fn offer_address(&mut self, value: Option<&Address>, address: u64, length: u64) -> Result<()> {
         if address == 0 {
             return Ok(());

@@ -24,7 +24,7 @@ pub(super) struct Inbox {
     packets: VecDeque<Packet>,
     /// The bytes of the first packet that have been read.
     offset: usize,
-    /// The bytes that have not.
+    /// The number of unread bytes in all packets.
     length: usize,
 }
 
@@ -51,7 +51,7 @@ impl Inbox {
         self.packets.front()
     }
 
-    /// Removes that datagram. The caller gets its references.
+    /// Removes the next datagram. The caller gets its references.
     pub(super) fn remove_datagram(&mut self) {
         self.length -= self.packets.pop_front().map_or(0, |packet| packet.bytes.len());
     }
@@ -75,7 +75,7 @@ impl Inbox {
         joined
     }
 
-    /// Removes those bytes. The caller gets their references.
+    /// Removes the next bytes of a stream. The caller gets their references.
     pub(super) fn remove_bytes(&mut self, mut count: usize) {
         self.length -= count;
         while count > 0

@@ -81,7 +81,7 @@ struct Socket {
     room: usize,
     /// Whether the other end of that connection sends no more.
     has_peer_ended: bool,
-    /// Whether `connect` has yet to return how that connection began.
+    /// Whether `connect` has yet to return its result.
     is_connect_pending: bool,
 
     /// The Unix socket to which it sends. That may be closed.

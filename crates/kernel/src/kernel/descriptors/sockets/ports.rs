@@ -44,7 +44,7 @@ impl Sockets {
         holders.map(|(_, id)| (*id, &self.all[id])).filter(move |(_, socket)| socket.protocol == protocol)
     }
 
-    /// Returns the socket that gets a new connection or a datagram: the one that names most of its addresses.
+    /// Returns the socket that gets a new connection or a datagram: the one with the most specific binding.
     /// Among equal ones, as with `SO_REUSEPORT`, the address of the sender decides.
     pub(super) fn receiver(
         &self,
@@ -102,7 +102,7 @@ impl Current<'_> {
         Ok(())
     }
 
-    /// Returns the address of a socket, after it has given it a port if it had none.
+    /// Gives a socket a port if it has none, and returns its address.
     pub(super) fn ensure_port(&mut self, id: DescriptionId) -> Result<SocketAddrV4> {
         let mut local = self.socket(id).local.internet();
         if local.port() == 0 {

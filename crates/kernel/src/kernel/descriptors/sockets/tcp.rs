@@ -143,7 +143,7 @@ impl Current<'_> {
         self.tell_options(id);
     }
 
-    /// Begins a connection, or returns how the one has ended that an earlier call or attempt has begun.
+    /// Begins a connection, or returns the result of the one that an earlier call or attempt has begun.
     pub(super) fn connect_tcp(&mut self, id: DescriptionId, address: &[u8]) -> Result<()> {
         if family_of(address)? == libc::AF_UNSPEC {
             self.reset_tcp(id);
@@ -206,7 +206,7 @@ impl Current<'_> {
         Ok(())
     }
 
-    /// Lets a socket begin again without a connection.
+    /// Returns a socket to its unconnected state.
     fn reset_tcp(&mut self, id: DescriptionId) {
         if self.socket(id).phase == Phase::Listening {
             self.stop_listening(id);

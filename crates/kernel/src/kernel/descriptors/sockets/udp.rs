@@ -21,7 +21,7 @@ impl Kernel {
         self.deliver_datagram(datagram.clone());
     }
 
-    /// Gives a datagram to its socket, unless that is full. Returns whether there is one.
+    /// Gives a datagram to its socket, unless that is full. Returns whether a socket has its port.
     fn deliver_datagram(&mut self, datagram: Datagram) -> bool {
         let Datagram { from, to, bytes } = datagram;
         let Some(id) = self.descriptors.sockets.receiver(Protocol::Udp, from, to) else { return false };

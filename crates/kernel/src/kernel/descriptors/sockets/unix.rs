@@ -11,7 +11,7 @@ use crate::kernel::call::{Incomplete, Result, fail_if};
 use crate::kernel::{Current, TaskId};
 use syscalls::Errno;
 
-/// What a socket is found by.
+/// The name of a bound socket.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Name {
     File(u64),
@@ -55,7 +55,7 @@ impl Current<'_> {
         fail_if(self.socket(found).kind != self.socket(id).kind, other_kind).and(Ok(found))
     }
 
-    /// Makes one socket send to another, which `process` stands behind.
+    /// Sets the peer of a socket, and the process that `SO_PEERCRED` names.
     pub(super) fn attach(&mut self, id: DescriptionId, peer: DescriptionId, process: TaskId) {
         let remote = self.socket(peer).local.clone();
         let socket = self.socket(id);
