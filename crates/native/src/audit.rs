@@ -62,7 +62,7 @@ impl Audit {
 
     /// Takes note of a call for a file.
     pub(crate) fn on_file(&mut self, call: &FileCall<'_>) {
-        if let FileCall::Update(Update::Write { bytes, .. }, _) = call {
+        if let FileCall::Update(Update::Write { bytes, .. } | Update::Store { bytes, .. }, _) = call {
             self.on_bytes(bytes);
         }
     }
