@@ -44,7 +44,7 @@ pub(crate) fn run(
 ///
 /// A line does not say which failure it had, so any failure counts.
 pub(crate) struct FurtherSeeds {
-    failed: u64,
+    runs: u64,
     /// The first run that has failed.
     first: Option<Outcome>,
     /// Its capsule. A line with its seed would draw another scenario.
@@ -52,12 +52,13 @@ pub(crate) struct FurtherSeeds {
 }
 
 impl FurtherSeeds {
-    /// Runs the scenario of a subject with the seeds after its own.
+    /// Runs the scenario of a subject with the seeds after its own, until one fails.
     pub(crate) fn of(subject: &Subject, context: &Context, output: &mut Output) -> Result<Self, Failure> {
-        output.info(&format!("trying the scenario with {FURTHER_SEEDS} further seeds"));
+        output.info(&format!("trying the scenario with up to {FURTHER_SEEDS} further seeds"));
         let options = NearbyOptions::default();
         let accepted = Accepted::default();
         let mut sweep = Sweep::new(subject, &accepted);
+        sweep.stops_at_failure = true;
         let from = if subject.seed < u64::MAX - FURTHER_SEEDS { subject.seed + 1 } else { 0 };
         run(&mut sweep, from..from + FURTHER_SEEDS, options.jobs.count(), |_| {}, output)?;
 
@@ -69,11 +70,11 @@ impl FurtherSeeds {
             let saved = save(&subject.scenario, outcome, subject.limits, destination, |_| Ok(()))?;
             capsule = saved.and_then(|saved| SavedCapsule::of(saved, output).path);
         }
-        Ok(Self { failed: sweep.failed(), first, capsule })
+        Ok(Self { runs: sweep.runs(), first, capsule })
     }
 
     pub(crate) const fn has_failure(&self) -> bool {
-        self.failed > 0
+        self.first.is_some()
     }
 
     pub(crate) fn print(
@@ -87,7 +88,7 @@ impl FurtherSeeds {
         };
 
         let mut lines = report::verdict_lines(&subject.scenario, outcome);
-        lines.push(format!("  the scenario fails with {} of {FURTHER_SEEDS} further seeds", self.failed));
+        lines.push("  the scenario still fails, with this further seed".to_string());
         lines.extend(self.capsule.as_deref().map(|path| format!("capsule: {}", shown(path))));
         print_result(&lines.join("\n"), true, output)?;
 
@@ -97,9 +98,8 @@ impl FurtherSeeds {
 
     pub(crate) fn json(&self) -> Value {
         json!({
-            "runs": FURTHER_SEEDS,
-            "failed": self.failed,
-            "seed": self.first.as_ref().map(|outcome| Seed(outcome.seed)),
+            "runs": self.runs,
+            "failed_seed": self.first.as_ref().map(|outcome| Seed(outcome.seed)),
             "capsule": self.capsule.as_ref().map(|path| path.to_string_lossy()),
         })
     }

@@ -20,6 +20,8 @@ pub const SHOWN_MAX: usize = 5;
 pub struct Sweep<'a> {
     /// The scenario and its options.
     pub subject: &'a Subject,
+    /// Whether [`Self::run`] begins no further seeds after a failure.
+    pub stops_at_failure: bool,
 
     /// The first failed runs.
     pub failures: Vec<Outcome>,
@@ -42,6 +44,7 @@ impl<'a> Sweep<'a> {
     pub fn new(subject: &'a Subject, accepted: &'a Accepted) -> Self {
         Self {
             subject,
+            stops_at_failure: false,
             failures: Vec::new(),
             caveats: Caveats::default(),
             recognition: None,
@@ -129,7 +132,9 @@ impl<'a> Sweep<'a> {
         in_order((seeds.end - first).div_ceil(size), jobs, work, |_, runs| {
             result = runs.and_then(|runs| runs.into_iter().try_for_each(|run| self.add(run, &mut observe)));
             on_progress(self.runs(), self.failed());
-            if result.is_ok() { Flow::Continue } else { Flow::Stop }
+
+            let has_found = self.stops_at_failure && !self.has_passed();
+            if result.is_err() || has_found { Flow::Stop } else { Flow::Continue }
         });
         result
     }
