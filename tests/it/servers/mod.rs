@@ -3,6 +3,7 @@
 mod runs;
 mod setup;
 mod tables;
+mod verdicts;
 
 use crate::support::{directory_with, printed, root, succeeds};
 use std::path::{Path, PathBuf};

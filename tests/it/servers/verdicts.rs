@@ -1,0 +1,105 @@
+//! What makes the verdict on a native server reliable: replays, shared starts, and the hashes of binaries.
+
+use super::Project;
+use crate::support::{program, root, skipped, skips_until_night, succeeds};
+use std::process::Command;
+
+const POWER_LOSS: &str = r#""steps": [{ "call": { "put": { "key": "a", "value": "1" }, "expect": "ok" } },
+    { "crash": { "nodes": 0, "keep": "lose" } }, { "restart": 0 }]"#;
+
+const REFUSED: &str = "system calls that the simulated Linux does not offer: io_uring_setup";
+
+/// Returns a project whose server is `start.c`, built with these options.
+fn project(name: &str, options: &str) -> Project {
+    let before = "before = [['mkdir', '/data'], ['./store', 'format', '/data']]";
+    let project = Project::new(name, &format!("program = './start'\narguments = []\n{before}"));
+    project.write_scenario(POWER_LOSS);
+    build(&project, options);
+    project
+}
+
+fn build(project: &Project, options: &str) {
+    let mut compiler = Command::new("cc");
+    compiler.args(options.split(' ')).arg(root().join("tests/it/servers/start.c"));
+    assert!(succeeds(compiler.arg("-o").arg(project.path().join("start"))), "the program compiles");
+}
+
+/// Returns the rest of the line of an output that begins with `label`.
+fn line_after<'a>(output: &'a str, label: &str) -> &'a str {
+    output
+        .lines()
+        .find_map(|line| line.strip_prefix(label))
+        .unwrap_or_else(|| panic!("no {label} in {output}"))
+}
+
+#[test]
+fn a_server_that_branches_on_rdrand_gets_no_verdict() {
+    if !is_x86_feature_detected!("rdrand") {
+        return skipped("the processor has no `rdrand`");
+    }
+    let difference = [
+        "gives two different runs of store",
+        "is the first that differs in one run: node 0, thread ",
+        "`getuid`",
+        "`getgid`",
+    ];
+
+    let project = project("rdrand", r#"-DSYNC="off" -DDELAY=1 -DRANDOM"#);
+    for command in ["run story.json --seed 1", "shrink story.json --seed 1"] {
+        let output = project.ends(command, 3, &difference);
+        assert!(!output.contains("FAIL"), "{output}");
+    }
+
+    build(&project, r#"-DSYNC="on" -DDELAY=1 -DRANDOM"#);
+    project.ends("fuzz story.json --seed 1 --runs 1", 3, &difference);
+}
+
+#[test]
+fn runs_from_a_copy_have_the_digests_of_runs_that_start_themselves() {
+    let project = project("copies", r#"-DSYNC="on" -DDELAY=1"#);
+    let mut digest = sim_core::Digest::new();
+    for seed in 4..6 {
+        let output = project.ends(&format!("run story.json --seed {seed}"), 0, &[REFUSED]);
+        let own = line_after(&output, "replay: ").rsplit(' ').next().unwrap();
+        digest.word(u64::from_str_radix(own, 16).unwrap());
+    }
+
+    let of_all = format!("digest of all runs: {:016x}", digest.value());
+    project.ends("run story.json --seeds 4..6 -v", 0, &[&of_all, REFUSED]);
+}
+
+#[test]
+fn a_new_build_does_not_look_like_a_fix() {
+    let project = project("rebuilt", r#"-DSYNC="off" -DDELAY=1"#);
+    let output = project.ends("fuzz story.json --seed 1 --runs 1 --no-shrink", 1, &[REFUSED]);
+    let capsule = line_after(&output, "capsule: ");
+    let replay = format!("replay {capsule}");
+    project.ends(&replay, 1, &["reproduced: the digest is the same"]);
+
+    let changed = "(the capsule has another build of start)";
+    build(&project, r#"-DSYNC="off" -DDELAY=2"#);
+    project.ends(&replay, 1, &["still there, in nearby run 1", changed]);
+
+    build(&project, r#"-DSYNC="on" -DDELAY=2"#);
+    project.ends(&format!("regress {capsule} --nearby 2"), 0, &["not found in 2 nearby runs", changed]);
+}
+
+#[test]
+fn a_replay_line_that_passes_with_another_digest_tries_further_seeds() {
+    if skips_until_night("the further seeds of a replay line") {
+        return;
+    }
+
+    let project = project("line", r#"-DSYNC="off" -DDELAY=1"#);
+    // The crash loses the write with about every second seed.
+    project.write_scenario(&POWER_LOSS.replace("lose", "any"));
+    let replay = |seed: u32| format!("replay {seed} --scenario story.json --node store --view none");
+    let passes = |seed: &u32| {
+        let mut command = program();
+        succeeds(command.current_dir(project.path()).args(replay(*seed).split(' ')))
+    };
+    let seed = (0..20).find(passes).expect("a seed keeps the write");
+
+    let line = format!("{} --digest 0123456789abcdef", replay(seed));
+    project.ends(&line, 1, &["does not show a fix", "with this further seed", "capsule: "]);
+}
