@@ -112,8 +112,14 @@ fn the_own_code_of_a_rust_program_is_not_that_of_its_library() {
 }
 
 #[test]
-#[ignore = "needs Go"]
 fn a_stripped_go_program_has_its_lines() {
+    let has_go = Command::new("go").arg("version").output().is_ok();
+    if !has_go || std::env::var_os("SEAWORTHY_FULL_TESTS").is_none() {
+        // The test harness would hide the output of `eprintln!`, because the test passes.
+        let line = format!("SKIPPED: {}: only with Go and SEAWORTHY_FULL_TESTS=1\n", file!());
+        return std::io::Write::write_all(&mut std::io::stderr(), line.as_bytes()).unwrap();
+    }
+
     for mode in ["-buildmode=exe", "-buildmode=pie"] {
         let binary = compile(&["go", "build", "-ldflags=-s -w", mode], "store.go");
         assert_eq!(

@@ -179,10 +179,11 @@ fn a_copy_that_cannot_map_its_control_area_ends() {
     assert_eq!(original.check(), Ok(()));
 }
 
-/// The other half of the next test: runs a guest that never stops.
-#[test]
-#[ignore = "`no_process_outlives_a_killed_owner` runs it"]
-fn owner_of_an_endless_loop() {
+/// Set in the second process of the next test.
+const IS_OWNER: &str = "SEAWORTHY_TEST_IS_OWNER";
+
+/// Runs a guest that never stops.
+fn own_an_endless_loop() {
     let (mut process, mut context) = load(&ENDLESS_LOOP);
     println!("\nguest {}", process.0.id());
     for _ in 0..1_000 {
@@ -192,8 +193,13 @@ fn owner_of_an_endless_loop() {
 
 #[test]
 fn no_process_outlives_a_killed_owner() {
+    if std::env::var_os(IS_OWNER).is_some() {
+        return own_an_endless_loop();
+    }
+
     let mut command = Command::new(std::env::current_exe().unwrap());
-    command.args(["--ignored", "--nocapture", "owner_of_an_endless_loop"]).stdout(Stdio::piped());
+    command.args(["--nocapture", "no_process_outlives_a_killed_owner"]);
+    command.env(IS_OWNER, "1").stdout(Stdio::piped());
     let mut owner = command.spawn().unwrap();
     let mut lines = BufReader::new(owner.stdout.take().unwrap()).lines();
     let guest = lines.find_map(|line| Some(line.unwrap().strip_prefix("guest ")?.to_string())).unwrap();

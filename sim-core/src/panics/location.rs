@@ -4,7 +4,7 @@
 //! environment.
 
 /// Our packages, each with its directory in the repository. A registry and `cargo vendor` keep only the name.
-const PACKAGES: [(&str, &str); 30] = [
+const PACKAGES: [(&str, &str); 31] = [
     ("raft-node", "raft-node/"),
     ("seaworthy", ""),
     ("seaworthy-binary", "crates/binary/"),
@@ -14,6 +14,7 @@ const PACKAGES: [(&str, &str); 30] = [
     ("seaworthy-failure", "crates/failure/"),
     ("seaworthy-fit", "crates/fit/"),
     ("seaworthy-fuzz", "crates/fuzz/"),
+    ("seaworthy-go-build", "crates/go-build/"),
     ("seaworthy-go-host", "crates/go-host/"),
     ("seaworthy-import", "crates/import/"),
     ("seaworthy-kernel", "crates/kernel/"),

@@ -126,7 +126,7 @@ pub(super) struct Wait {
 /// What ends a [`Wait`], besides its time and a signal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Event {
-    /// Only [`Thread::wake`](super::tasks::Thread::wake).
+    /// Only [`Thread::wake`](super::Thread::wake).
     Wake,
     /// Any [change](super::Kernel::note_change) after this many.
     Change(u64),

@@ -4,7 +4,6 @@
 use super::Current;
 use super::call::{Call, Incomplete, Result, TRANSFER_MAX, fail_if, int, size, word};
 use super::processor::CORES;
-use super::time::SECOND;
 use syscalls::{Errno, Sysno};
 
 /// The id of the only user, and of its group.
@@ -138,7 +137,7 @@ impl Current<'_> {
         const UNIT: usize = 13;
 
         let mut words = [0; 14];
-        words[UPTIME] = self.kernel.now / SECOND;
+        words[UPTIME] = self.uptime_seconds();
         words[TOTAL] = MEMORY;
         words[FREE] = MEMORY;
         words[TASKS] = self.kernel.threads.len() as u64;

@@ -16,17 +16,21 @@ mod time;
 
 use crate::setup::Setup;
 use crate::world::World;
-use call::Incomplete;
+use call::{Attempt, Incomplete, Wait};
 use descriptors::Descriptors;
 use files::Files;
-use memory::Spaces;
+use identity::Limits;
+use memory::{SpaceId, Spaces};
 use scheduler::Scheduler;
 use seaworthy_program::{Death, DeathKind};
+use seaworthy_trap::Context;
+use signals::{End, ProcessSignals, Signal, ThreadSignals};
 use sim_core::RandomStream;
-use stalls::AllBreakpoints;
+use stalls::{AllBreakpoints, ThreadStall};
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use tasks::{Process, Thread};
+use tasks::FutexWait;
+use time::Timers;
 
 /// The id of a thread. A process has that of its first thread.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -41,6 +45,108 @@ impl TaskId {
 
     const fn word(self) -> u64 {
         self.0.cast_unsigned() as u64
+    }
+}
+
+/// What a thread does in its next turn.
+#[derive(Clone, Copy, Debug)]
+enum State {
+    /// It runs its code.
+    Computes,
+    /// It makes the call that its registers describe.
+    Calls,
+    /// It makes that call again, once this wait is over.
+    Waits(Wait),
+}
+
+#[derive(Clone, Debug)]
+struct Thread {
+    process: TaskId,
+    name: Vec<u8>,
+    context: Context,
+    state: State,
+    attempt: Attempt,
+    signals: ThreadSignals,
+    /// It takes no turn before this time, because it yields, spins or stalls.
+    paused_until: u64,
+    /// How often it has yielded or spun since it last did anything else.
+    idle_rounds: u32,
+    stall: ThreadStall,
+    futex: Option<FutexWait>,
+    /// The futex that is cleared at its end, or 0.
+    exit_futex: u64,
+    /// The head of the list of its robust mutexes, or 0.
+    robust_list: u64,
+}
+
+impl Thread {
+    fn first() -> Self {
+        Self::new(TaskId::FIRST, Vec::new(), Context::default(), ThreadSignals::default())
+    }
+
+    fn new(process: TaskId, name: Vec<u8>, context: Context, signals: ThreadSignals) -> Self {
+        Self {
+            process,
+            name,
+            context,
+            state: State::Computes,
+            attempt: Attempt::default(),
+            signals,
+            paused_until: 0,
+            idle_rounds: 0,
+            stall: ThreadStall::default(),
+            futex: None,
+            exit_futex: 0,
+            robust_list: 0,
+        }
+    }
+
+    /// Lets the thread make its call again, if it waits.
+    const fn wake(&mut self) {
+        if let State::Waits(_) = self.state {
+            self.state = State::Calls;
+        }
+    }
+}
+
+#[derive(Clone, Debug)]
+struct Process {
+    parent: TaskId,
+    group: TaskId,
+    session: TaskId,
+    space: SpaceId,
+    /// The path of its program, and the arguments and the environment with which that has started.
+    program: Vec<u8>,
+    arguments: Vec<Vec<u8>>,
+    environment: Vec<Vec<u8>>,
+    signals: ProcessSignals,
+    timers: Timers,
+    limits: Limits,
+    /// What it gets when its parent ends.
+    orphan_signal: Option<Signal>,
+    /// Whether the thread that has made it with `vfork` still waits.
+    holds_parent: bool,
+    /// How it has ended. It stays until its parent has asked.
+    end: Option<End>,
+}
+
+impl Process {
+    fn first() -> Self {
+        Self {
+            parent: TaskId::INIT,
+            group: TaskId::FIRST,
+            session: TaskId::FIRST,
+            space: SpaceId::NONE,
+            program: Vec::new(),
+            arguments: Vec::new(),
+            environment: Vec::new(),
+            signals: ProcessSignals::default(),
+            timers: Timers::default(),
+            limits: Limits::default(),
+            orphan_signal: None,
+            holds_parent: false,
+            end: None,
+        }
     }
 }
 
@@ -61,9 +167,9 @@ pub struct Kernel {
     setup: Arc<Setup>,
     /// The monotonic clock. It can be a little ahead of that of the simulation.
     now: u64,
-    booted_at: u64,
     /// What the wall clock adds to it.
     wall_offset: u64,
+    booted_at: u64,
     random: RandomStream,
     scheduler: Scheduler,
     threads: BTreeMap<TaskId, Thread>,

@@ -6,8 +6,7 @@
 
 use super::super::call::{Call, OnSignal, Result, fail_if, word};
 use super::super::descriptors::FileId;
-use super::super::tasks::State;
-use super::super::{Current, TaskId};
+use super::super::{Current, State, TaskId};
 use super::node::Identity;
 use super::open::Description;
 use std::collections::{BTreeMap, BTreeSet};

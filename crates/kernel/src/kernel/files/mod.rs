@@ -43,8 +43,7 @@ mod transfers;
 
 use super::call::{Call, Incomplete, OnSignal, Result, int};
 use super::descriptors::FileId;
-use super::tasks::State;
-use super::{Current, Kernel, TaskId};
+use super::{Current, Kernel, State, TaskId};
 use covers::Covers;
 use locks::Locks;
 use mappings::SyncFailure;

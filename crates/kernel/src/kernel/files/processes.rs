@@ -3,9 +3,8 @@
 use super::super::call::PAGE;
 use super::super::identity::USER;
 use super::super::memory::{Contents, Region};
-use super::super::tasks::Process;
 use super::super::time::{SECOND, TICK};
-use super::super::{Current, TaskId};
+use super::super::{Current, Process, TaskId};
 use super::node::{Source, TaskPart, TaskText};
 use std::collections::BTreeMap;
 

@@ -12,8 +12,7 @@ mod cycles;
 mod loops;
 
 use super::call::{Attempt, Call, Event, Incomplete, OnSignal, Result, Wait, int, word};
-use super::tasks::{State, Thread};
-use super::{Current, Kernel, Step, TaskId, time};
+use super::{Current, Kernel, State, Step, TaskId, Thread, time};
 use crate::world::{CallRecord, Report, World};
 use seaworthy_program::{Death, DeathKind};
 use seaworthy_trap::Stop;

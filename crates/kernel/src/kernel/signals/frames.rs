@@ -5,8 +5,7 @@
 
 use super::super::Current;
 use super::super::call::{Incomplete, Result, fail_if, int, word};
-use super::super::tasks::End;
-use super::{Action, Cause, Signal};
+use super::{Action, Cause, End, Signal};
 use seaworthy_trap::Registers;
 use syscalls::Errno;
 

@@ -10,8 +10,7 @@ mod pending;
 
 use super::call::{Incomplete, Result, fail_if, word};
 use super::identity::USER;
-use super::tasks::{End, Thread};
-use super::{Current, Kernel, TaskId, unsupported};
+use super::{Current, Kernel, TaskId, Thread, unsupported};
 use core::fmt;
 use frames::SignalStack;
 use pending::{PENDING_MAX, Pending};
@@ -75,6 +74,13 @@ impl fmt::Display for Signal {
 pub(super) enum Target {
     Process(TaskId),
     Thread(TaskId),
+}
+
+/// How a process has ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum End {
+    Exited(u8),
+    Killed(Signal),
 }
 
 /// Why a signal is sent: the rest of its `siginfo_t`.

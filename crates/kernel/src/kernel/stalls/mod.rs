@@ -12,8 +12,7 @@ mod stack;
 pub(super) use breakpoints::AllBreakpoints;
 
 use super::call::{Call, Result};
-use super::tasks::{self, State};
-use super::{Current, Kernel};
+use super::{Current, Kernel, State};
 use crate::world::Report;
 use breakpoints::INT3;
 use seaworthy_program::{Frame, Site, Stall, StallKind, Thread};
@@ -50,7 +49,7 @@ const fn is_site(call: Sysno) -> bool {
     !matches!(call, clock_gettime | gettimeofday | time | sched_yield | rt_sigreturn)
 }
 
-fn position(thread: &tasks::Thread) -> Position {
+fn position(thread: &super::Thread) -> Position {
     match (&thread.stall.current, thread.state) {
         (Some(stall), _) if stall.site.call == Site::LINE => Position::Line,
         (None, State::Computes) => Position::Instruction,
@@ -88,7 +87,7 @@ impl Kernel {
         are_any
     }
 
-    fn stack_of(&self, thread: &tasks::Thread, position: Position, frames_max: usize) -> Stack {
+    fn stack_of(&self, thread: &super::Thread, position: Position, frames_max: usize) -> Stack {
         let space = self.processes.get(&thread.process).and_then(|process| self.spaces.get(process.space));
         space.map(|it| Stack::read(it, &thread.context.registers, position, frames_max)).unwrap_or_default()
     }

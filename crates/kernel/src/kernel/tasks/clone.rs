@@ -5,8 +5,7 @@
 
 use super::super::call::{Call, Incomplete, OnSignal, Result, fail_if, int, size, word};
 use super::super::time::Timers;
-use super::super::{Current, TaskId};
-use super::{Process, Thread};
+use super::super::{Current, Process, TaskId, Thread};
 use seaworthy_trap::GUEST_END;
 use syscalls::{Errno, Sysno};
 

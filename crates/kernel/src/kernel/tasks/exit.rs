@@ -1,17 +1,10 @@
 //! Ends threads and processes, and lets a parent learn how its child has ended.
 
 use super::super::call::{Incomplete, OnSignal, Result, fail_if};
-use super::super::signals::{Cause, Signal, Target};
+use super::super::signals::{Cause, End, Signal, Target};
 use super::super::{Current, TaskId};
 use seaworthy_program::DeathKind;
 use syscalls::Errno;
-
-/// How a process has ended.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in super::super) enum End {
-    Exited(u8),
-    Killed(Signal),
-}
 
 impl End {
     /// Returns the status of `wait4`.

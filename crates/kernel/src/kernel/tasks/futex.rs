@@ -5,8 +5,7 @@
 use super::super::call::{Call, Event, Incomplete, OnSignal, Result, Wait, fail_if, size, word};
 use super::super::memory::Location;
 use super::super::time::Clock;
-use super::super::{Current, TaskId};
-use super::Thread;
+use super::super::{Current, TaskId, Thread};
 use syscalls::Errno;
 
 const ALL_BITS: i32 = -1;

@@ -1,4 +1,4 @@
-//! Threads and processes: their state, and the calls that only read or set it.
+//! Starts and ends threads and processes. This file has the calls that only read or set their state.
 //!
 //! The machine ends when its first process does, as a container does. So a server must not make itself a
 //! daemon.
@@ -9,124 +9,16 @@ mod exit;
 mod futex;
 mod robust;
 
-pub(super) use exit::End;
+pub(super) use futex::FutexWait;
 
-use super::call::{Attempt, Call, Incomplete, Result, Wait, fail_if};
-use super::identity::Limits;
-use super::memory::SpaceId;
-use super::signals::{ProcessSignals, Signal, ThreadSignals};
-use super::stalls::ThreadStall;
-use super::time::Timers;
-use super::{Current, TaskId};
-use futex::FutexWait;
-use seaworthy_trap::Context;
+use super::call::{Call, Incomplete, Result, fail_if};
+use super::signals::{End, Signal};
+use super::{Current, Process, TaskId};
 use syscalls::{Errno, Sysno};
 
 const ARCH_SET_GS: i32 = 0x1001;
 const ARCH_SET_FS: i32 = 0x1002;
 const ARCH_GET_FS: i32 = 0x1003;
-
-/// What a thread does in its next turn.
-#[derive(Clone, Copy, Debug)]
-pub(super) enum State {
-    /// It runs its code.
-    Computes,
-    /// It makes the call that its registers describe.
-    Calls,
-    /// It makes that call again, once this wait is over.
-    Waits(Wait),
-}
-
-#[derive(Clone, Debug)]
-pub(super) struct Thread {
-    pub(super) process: TaskId,
-    pub(super) name: Vec<u8>,
-    pub(super) context: Context,
-    pub(super) state: State,
-    pub(super) attempt: Attempt,
-    pub(super) signals: ThreadSignals,
-    /// It takes no turn before this time, because it yields, spins or stalls.
-    pub(super) paused_until: u64,
-    /// How often it has yielded or spun since it last did anything else.
-    pub(super) idle_rounds: u32,
-    pub(super) stall: ThreadStall,
-    pub(super) futex: Option<FutexWait>,
-    /// The futex that is cleared at its end, or 0.
-    exit_futex: u64,
-    /// The head of the list of its robust mutexes, or 0.
-    robust_list: u64,
-}
-
-impl Thread {
-    pub(super) fn first() -> Self {
-        Self::new(TaskId::FIRST, Vec::new(), Context::default(), ThreadSignals::default())
-    }
-
-    fn new(process: TaskId, name: Vec<u8>, context: Context, signals: ThreadSignals) -> Self {
-        Self {
-            process,
-            name,
-            context,
-            state: State::Computes,
-            attempt: Attempt::default(),
-            signals,
-            paused_until: 0,
-            idle_rounds: 0,
-            stall: ThreadStall::default(),
-            futex: None,
-            exit_futex: 0,
-            robust_list: 0,
-        }
-    }
-
-    /// Lets the thread make its call again, if it waits.
-    pub(super) const fn wake(&mut self) {
-        if let State::Waits(_) = self.state {
-            self.state = State::Calls;
-        }
-    }
-}
-
-#[derive(Clone, Debug)]
-pub(super) struct Process {
-    pub(super) parent: TaskId,
-    pub(super) group: TaskId,
-    session: TaskId,
-    pub(super) space: SpaceId,
-    /// The path of its program, and the arguments and the environment with which that has started.
-    pub(super) program: Vec<u8>,
-    pub(super) arguments: Vec<Vec<u8>>,
-    pub(super) environment: Vec<Vec<u8>>,
-    pub(super) signals: ProcessSignals,
-    pub(super) timers: Timers,
-    pub(super) limits: Limits,
-    /// What it gets when its parent ends.
-    orphan_signal: Option<Signal>,
-    /// Whether the thread that has made it with `vfork` still waits.
-    holds_parent: bool,
-    /// How it has ended. It stays until its parent has asked.
-    end: Option<End>,
-}
-
-impl Process {
-    pub(super) fn first() -> Self {
-        Self {
-            parent: TaskId::INIT,
-            group: TaskId::FIRST,
-            session: TaskId::FIRST,
-            space: SpaceId::NONE,
-            program: Vec::new(),
-            arguments: Vec::new(),
-            environment: Vec::new(),
-            signals: ProcessSignals::default(),
-            timers: Timers::default(),
-            limits: Limits::default(),
-            orphan_signal: None,
-            holds_parent: false,
-            end: None,
-        }
-    }
-}
 
 impl Current<'_> {
     pub(super) fn task_call(&mut self, call: &Call) -> Option<Result> {

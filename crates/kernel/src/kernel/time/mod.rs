@@ -94,6 +94,10 @@ impl Current<'_> {
         self.kernel.now.saturating_add(self.kernel.wall_offset)
     }
 
+    pub(super) const fn uptime_seconds(&self) -> u64 {
+        self.kernel.now / SECOND
+    }
+
     fn read_clock(&self, clock: Clock) -> u64 {
         match clock {
             Clock::Monotonic => self.kernel.now,
