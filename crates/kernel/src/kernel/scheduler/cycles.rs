@@ -13,8 +13,8 @@ use iced_x86::{Decoder, DecoderOptions, Register};
 use seaworthy_trap::{Context, Registers, SharedClock, Stop};
 use sim_core::Digest;
 
-/// The most instructions of a cycle.
-const CYCLE_MAX: usize = 128;
+/// The most instructions of a cycle. That of the sweeper in Go 1.19 has 154.
+const CYCLE_MAX: usize = 512;
 
 /// The most bytes of an instruction, and of an operand in memory.
 const INSTRUCTION_MAX: usize = 15;
