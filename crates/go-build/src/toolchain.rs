@@ -185,7 +185,7 @@ impl Toolchain {
         command
     }
 
-    /// Returns a command that lists or builds packages with an overlay, and with these tags before the user's.
+    /// Returns a command that lists or builds packages with an overlay. The user's tags follow these.
     pub fn command_with_overlay(&self, arguments: &[&str], tags: &str, overlay: &Path) -> Command {
         let tags = format!("-tags={tags},{}", self.environment.tags());
         let mut command = self.command(arguments);

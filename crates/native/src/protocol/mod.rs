@@ -36,8 +36,8 @@ const LINE_MAX: usize = 4 << 20;
 const SEE_MANUAL: &str = "see `seaworthy manual client-protocol`";
 
 /// What a client does if it never describes itself. It continues "the client …".
-pub(crate) const SILENT: &str = "does not answer the `hello` on its standard input: print one line of JSON, and \
-    flush it; see `seaworthy manual client-protocol`";
+pub(crate) const SILENT: &str = "does not answer the `hello` on its standard input: print one line of \
+    JSON, and flush it; see `seaworthy manual client-protocol`";
 
 /// A line that a client has printed.
 #[derive(Clone, Debug, PartialEq, Eq)]
