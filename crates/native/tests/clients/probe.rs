@@ -11,7 +11,7 @@ static NUMBER: AtomicU64 = AtomicU64::new(1);
 static APPENDED: OnceLock<()> = OnceLock::new();
 
 fn main() {
-    Client::new(|node, _| match node.index {
+    let keys = Client::new(|node, _| match node.index {
         2 => Err("refused".into()),
         _ => Ok(NUMBER.fetch_add(1, Ordering::SeqCst)),
     })
@@ -31,8 +31,9 @@ fn main() {
     })
     .get(|_, _, key| Ok(Some(key.into())))
     .compare_and_swap(|_, _, key, old, new| Ok(Some(format!("{key} {} {new}", old.unwrap_or("none")))))
-    .delete(|_, _, key| panic!("{key}"))
-    .append(|_, _, value| {
+    .delete(|_, _, key| panic!("{key}"));
+
+    keys.append(|_, _, value| {
         APPENDED.get_or_init(|| ());
         Ok(value.len().try_into()?)
     })

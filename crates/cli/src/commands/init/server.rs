@@ -38,8 +38,8 @@ fn is_package(folder: &Path, server: &str, edition: Edition) -> bool {
 
     let path = std::env::var_os("PATH").unwrap_or_default();
     let is_installed = std::env::split_paths(&path).any(|directory| directory.join(server).is_file());
-    let is_program = folder.join(server).is_file() || Path::new(server).is_file() || is_installed;
-    folder.join(server).is_dir() || !is_program
+    let names_a_file = folder.join(server).is_file() || Path::new(server).is_file() || is_installed;
+    folder.join(server).is_dir() || !names_a_file
 }
 
 fn for_package(folder: &Path, main: &str, output: &mut Output) -> Result<Exit, Failure> {
