@@ -48,7 +48,7 @@ impl fmt::Display for ConnectError {
             Self::InvalidDeclaration(reason) => f.write_str(reason),
             Self::ClientDied(Death { message, stack, .. }) => {
                 let place = stack.first().map(|frame| format!(" at {frame}")).unwrap_or_default();
-                f.write_str(&escaped(&format!("the client ended before its start{place}: {message}")))
+                f.write_str(&escaped(&format!("the program ended before its start{place}: {message}")))
             }
             Self::InvalidClient(does) => write!(f, "the client {does}"),
         }

@@ -239,12 +239,13 @@ mistakes! {
     ServerEnds "server_ends"
         "Compare `arguments`, `environment` and `files` in the project file with the log. If a node exits \
          because it cannot join yet, set `start_interval`. On localhost, its peers cannot reach it. A \
-         `program` sees only the real files in `folders`, and `before` can prepare its empty disk.";
+         `program` must stay in the foreground. It sees only the real files in `folders`, and `before` can \
+         prepare its empty disk.";
     NoService "no_service"
         "Let each node listen on its `host` or on 0.0.0.0, not on localhost, and at the ports that its \
-         peers and the client use. If a follower refuses reads, let the client say that they had no effect. \
-         If the server needs more time, raise `election_timeout`. If a node has failed to join, set \
-         `start_interval`.";
+         peers and the client use. If a follower refuses reads, report `NoEffect`, in Go \
+         `client.ErrNoEffect`. If the server needs more time, raise `election_timeout`. If a node has failed \
+         to join, set `start_interval`.";
     UnnamedLeader "unnamed_leader"
         "Let `Leader` return whether the node of its connection leads, not whether it knows a leader.";
     FailingOperation "failing_operation"

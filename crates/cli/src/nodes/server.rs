@@ -40,7 +40,7 @@ pub(super) fn load(
         Err(ServerError::Template { template, part, message }) => {
             Err(project.template_failure(&template, part, &message, output))
         }
-        Err(ServerError::Build(why)) => Err(go::failure(what, &why)),
+        Err(error) => Err(go::failure(what, &error.to_string())),
     }
 }
 

@@ -9,6 +9,7 @@ pub use native::{Command, Folder, NativeTable};
 pub use templates::Templates;
 
 use crate::server::Server;
+use core::fmt;
 use core::ops::Range;
 use seaworthy_node::{Setting, TimeoutRange};
 use serde_json::json;
@@ -127,6 +128,7 @@ impl Template {
 
 /// Why a server cannot be a node. A text may have several lines, and need not be escaped.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub enum ServerError {
     /// A template or another string of the table is wrong.
     Template {
@@ -139,4 +141,11 @@ pub enum ServerError {
     },
     /// The server or its client cannot be built or started.
     Build(String),
+}
+
+impl fmt::Display for ServerError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (Self::Template { message, .. } | Self::Build(message)) = self;
+        f.write_str(message)
+    }
 }
