@@ -47,6 +47,7 @@ fn a_file_that_cannot_be_used_is_refused() {
     project.write("plain", "#!/bin/sh\n");
     project.write("other/store", "");
     project.write_program("windows", "#!/bin/sh\r\nexit\r\n");
+    project.write_program("marked", "\u{feff}#!/bin/sh\n");
     project.write_program("no-shell", "#!/bin/no-such-shell\n");
     project.write_program("text", "exit\n");
     project.write_program("arm", "");
@@ -60,10 +61,15 @@ fn a_file_that_cannot_be_used_is_refused() {
         ("program = './plain'", "2:11", "chmod +x"),
         ("program = './other'", "2:11", "is no file"),
         ("program = './windows'", "2:11", "Windows line ends"),
+        ("program = './marked'", "2:11", "byte order mark"),
         ("program = './no-shell'", "2:11", "`/bin/no-such-shell` cannot run"),
         ("program = './text'", "2:11", "neither a Linux program nor a script"),
         ("program = './arm'", "2:11", "another processor"),
         ("before = [['no-such-program']]", "2:12", "neither the system nor your PATH"),
+        ("before = [['mkdir /data']]", "2:12", "no shell splits this"),
+        ("client = 'sh client.sh'", "2:10", "no shell splits this"),
+        ("folders = ['~/missing']", "2:12", "write `$HOME`"),
+        ("folders = ['${SEAWORTHY_NOT_SET}/a']", "2:12", "`SEAWORTHY_NOT_SET` is not set"),
         ("folders = ['missing']", "2:12", "cannot read missing"),
         ("folders = ['$SEAWORTHY_NOT_SET/a']", "2:12", "`SEAWORTHY_NOT_SET` is not set"),
         ("folders = { '/app' = '.' }", "2:22", "contains the project file"),

@@ -66,7 +66,8 @@ impl<'a> Mounts<'a> {
         }
 
         let real = self.real_path(written)?;
-        real.metadata().map_err(|error| missing(written, &real, &error, "build it, or correct the path"))?;
+        let remedy = remedy_for_words(text).unwrap_or("build it, or correct the path");
+        real.metadata().map_err(|error| missing(written, &real, &error, remedy))?;
         self.add_file(written, &real)
     }
 
@@ -134,7 +135,7 @@ impl<'a> Mounts<'a> {
         let remedy = if self.directory.join(&written.text).is_file() {
             format!("for the file next to the project file, write \"./{name}\"")
         } else {
-            "install it, or write its path from the project file".to_string()
+            remedy_for_words(&name).unwrap_or("install it, or write its path from the project file").into()
         };
         Err(written.error(format!("neither the system nor your PATH has a program `{name}`\n{remedy}")))
     }
@@ -174,6 +175,7 @@ impl<'a> Mounts<'a> {
             return Ok(self.directory.join(&written.text));
         };
         let (name, rest) = text.split_once('/').unwrap_or((text, ""));
+        let name = name.strip_prefix('{').and_then(|name| name.strip_suffix('}')).unwrap_or(name);
 
         let unset = || written.error(format!("the variable `{}` is not set", escaped(name)));
         let value = std::env::var_os(name).filter(|value| !value.is_empty()).ok_or_else(unset)?;
@@ -185,7 +187,13 @@ impl<'a> Mounts<'a> {
     }
 }
 
+/// Returns the remedy for a missing program that looks like a whole command line.
+fn remedy_for_words(program: &str) -> Option<&'static str> {
+    program.contains(' ').then_some("no shell splits this: write each argument as a string of its own")
+}
+
 fn missing(written: &Template, real: &Path, error: &std::io::Error, remedy: &str) -> ServerError {
+    let remedy = if written.text.starts_with("~/") { "write `$HOME` in place of `~`" } else { remedy };
     written.error(format!("cannot read {}: {error}\n{remedy}", shown(real)))
 }
 

@@ -55,6 +55,10 @@ fn check_file(real: &Path) -> Result<bool, String> {
 
     let mut head = Vec::new();
     File::open(real).and_then(|file| file.take(HEAD).read_to_end(&mut head)).map_err(unreadable)?;
+    if head.starts_with("\u{feff}#!".as_bytes()) {
+        return Err("begins with a byte order mark\nsave it as UTF-8 without one".into());
+    }
+
     let is_script = head.starts_with(b"#!");
     if is_script && head.split(|byte| *byte == b'\n').next().is_some_and(|line| line.ends_with(b"\r")) {
         return Err("has Windows line ends (CRLF)\nsave it with LF".into());
