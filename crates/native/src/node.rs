@@ -11,9 +11,13 @@
 //! run without a verdict, unless the disk excuses them:
 //!
 //! - that of a command;
-//! - that of a server in its first life, before the cluster has served;
-//! - that of a server in its first life, soon after a refused call that no node of the run has made before.
+//! - that of a server on its first start, before the cluster has served;
+//! - that of a server soon after the first refusal of a call in the run.
+//!
+//! Most servers probe for features when they start, and do without them. So a refusal excuses nothing if it
+//! comes before the cluster has served, or just after a restart: it would hide every bug in recovery.
 
+use crate::deaths::is_bus_error;
 use crate::installation::{Installation, Position};
 use crate::running::{RunningKernel, State};
 use crate::world::EPOCH;
@@ -22,12 +26,15 @@ use seaworthy_linux::{FileCall, Handle, SyncCall};
 use seaworthy_program::{Death, DeathKind};
 use seaworthy_runner::adapter::program::{Fx, die, page, withhold_verdict};
 use seaworthy_server::{Machine, NodeProgram, ServerNode};
-use sim_core::{ProcessId, Span};
-use std::collections::{BTreeSet, VecDeque};
+use sim_core::{ProcessId, Span, VirtualTime};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 /// How long after a new refusal a death may be its result.
 const SUSPICION: Span = Span::from_secs(1);
+
+/// How long a server counts as starting after a restart.
+const RECOVERY: Span = Span::from_secs(1);
 
 /// The waiter of the sync after a command. No kernel gets its result.
 const NO_THREAD: u64 = 0;
@@ -48,8 +55,8 @@ pub(crate) struct NativeServer {
 struct History {
     /// The nodes on whose disks the commands have not succeeded yet.
     unprepared: BTreeSet<ProcessId>,
-    /// The calls that the kernel of any node has refused.
-    refused: BTreeSet<String>,
+    /// The calls that any server was refused, each with the time until which it may explain a death.
+    refused: BTreeMap<String, Option<VirtualTime>>,
 }
 
 /// The role of a node.
@@ -59,11 +66,13 @@ pub(crate) struct Node {
     waiting: VecDeque<Arc<Setup>>,
     /// The program of the last one that has begun.
     current: String,
-    is_first_life: bool,
+    is_new_disk: bool,
+    /// When the recovery of its server ends, if that has run on this disk before.
+    recovery_end: Option<VirtualTime>,
     /// Whether it has got SIGTERM before its server has begun.
     is_cancelled: bool,
-    /// The last call that the run has seen refused on this node first, and until when that is suspect.
-    new_refusal: Option<(String, u64)>,
+    /// Its last refused call that may explain a death, and until when.
+    new_refusal: Option<(String, VirtualTime)>,
 }
 
 impl NativeServer {
@@ -86,9 +95,14 @@ impl NativeServer {
         }
         waiting.push_back(Arc::new(self.installation.setup(&self.program, &launch.arguments, &launch, at)));
 
-        let is_first_life = life == 1;
-        let role =
-            Node { waiting, current: String::new(), is_first_life, is_cancelled: false, new_refusal: None };
+        let role = Node {
+            waiting,
+            current: String::new(),
+            is_new_disk,
+            recovery_end: (!is_unprepared).then(|| fx.now().after(RECOVERY)),
+            is_cancelled: false,
+            new_refusal: None,
+        };
         RunningKernel::new(machine, role)
     }
 }
@@ -109,9 +123,9 @@ impl NodeProgram for RunningKernel<Node> {
         }
 
         let (state, seen) = self.step(&[], fx);
-        for call in seen.refused {
-            if page::<History>(fx).refused.insert(call.clone()) {
-                self.role.new_refusal = Some((call, self.machine.now().saturating_add(SUSPICION.nanos())));
+        if !self.is_preparing() {
+            for call in seen.refused {
+                self.note_refusal(call, fx);
             }
         }
 
@@ -152,6 +166,18 @@ impl RunningKernel<Node> {
         }
     }
 
+    fn note_refusal(&mut self, call: String, fx: Fx<'_, '_>) {
+        let now = fx.now();
+        let is_recovering = self.role.recovery_end.is_some_and(|end| now <= end);
+        let is_suspect = ServerNode::has_cluster_served(fx) && !is_recovering;
+
+        let if_new = is_suspect.then(|| now.after(SUSPICION));
+        let until = *page::<History>(fx).refused.entry(call.clone()).or_insert(if_new);
+        if let Some(until) = until.filter(|until| now <= *until) {
+            self.role.new_refusal = Some((call, until));
+        }
+    }
+
     fn sync_disk(&mut self, fx: Fx<'_, '_>) {
         self.machine.set_wake(None, fx);
         self.machine.files.at = None;
@@ -168,8 +194,8 @@ impl RunningKernel<Node> {
         }
 
         // A full disk ends a program with SIGBUS if it stores to a mapped file.
-        let may_be_bus_error = death.kind == DeathKind::Fatal && self.machine.files.excuses_exit();
-        if may_be_bus_error || self.machine.excuses(&death, fx) {
+        let is_of_full_disk = is_bus_error(&death) && self.machine.files.excuses_exit();
+        if is_of_full_disk || self.machine.excuses(&death, fx) {
             return self.machine.stop_after_disk_error(&death, fx);
         }
 
@@ -182,19 +208,19 @@ impl RunningKernel<Node> {
 
     /// Returns why a death may not be the fault of the server.
     fn doubt(&self, death: &Death, fx: Fx<'_, '_>) -> Option<String> {
-        let Node { current, is_first_life, new_refusal, .. } = &self.role;
+        let Node { current, is_new_disk, recovery_end, new_refusal, .. } = &self.role;
         if self.is_preparing() {
-            let again = if *is_first_life { "" } else { ", perhaps because it has run on this disk already" };
+            let again = if *is_new_disk { "" } else { ", perhaps because it has run on this disk already" };
             return Some(format!("`{current}` of `before` has failed{again}"));
         }
-        if !is_first_life || death.kind == DeathKind::Unsupported {
+        if death.kind == DeathKind::Unsupported {
             return None;
         }
 
-        if !ServerNode::has_cluster_served(fx) {
+        if recovery_end.is_none() && !ServerNode::has_cluster_served(fx) {
             return Some("it ended before the cluster had served".into());
         }
-        let (call, _) = new_refusal.as_ref().filter(|(_, until)| self.machine.now() <= *until)?;
+        let (call, _) = new_refusal.as_ref().filter(|(_, until)| fx.now() <= *until)?;
         Some(format!("it ended just after Seaworthy had refused `{call}`"))
     }
 }

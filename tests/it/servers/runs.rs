@@ -117,6 +117,39 @@ fn a_death_has_a_verdict_only_after_the_cluster_has_served() {
 }
 
 #[test]
+fn a_refused_call_excuses_a_death_unless_it_belongs_to_a_start() {
+    const RESTART: &str = r#"{ "kill": 0 }, { "restart": 0 }, { "sleep": "2s" }"#;
+    const GAP: &str = r#"{ "call": { "get": "gap" } }"#;
+    const POISON: &str = r#"{ "call": { "put": { "key": "poison", "value": "1" } } }"#;
+
+    let project = Project::new("refusals", "arguments = ['serve', '/data', 'abort']");
+    for (steps, code, text) in [
+        (r#"{ "call": { "get": "bug" } }"#.to_string(), 1, "no_panic"),
+        (GAP.to_string(), 3, "had refused `inotify_init1`"),
+        (format!("{RESTART}, {GAP}"), 3, "had refused `inotify_init1`"),
+        (format!("{POISON}, {RESTART}"), 1, "poison"),
+    ] {
+        project.write_scenario(&format!(r#""steps": [{steps}]"#));
+        project.ends("run story.json --seed 1", code, &[text]);
+    }
+}
+
+#[test]
+fn a_failed_sync_excuses_an_exit_but_no_crash() {
+    let project = Project::new("excuses", "");
+    project.write_scenario(
+        r#""steps": [{ "fail_write": { "nodes": 0, "what": "fsync" } },
+            { "call": { "put": { "key": "a", "value": "1" } } }]"#,
+    );
+    project.ends("run story.json --seed 1 --view full", 0, &["cannot sync"]);
+
+    project.set("arguments = ['serve', '/data', 'abort']");
+    project.ends("run story.json --seed 1", 1, &["no_panic", "SIGSEGV"]);
+    project.set("program = 'sh'\nfolders = ['store']\narguments = ['-c', 'store serve /data abort; exit']");
+    project.ends("run story.json --seed 1", 1, &["no_panic", "status 139"]);
+}
+
+#[test]
 fn the_table_sets_the_limit_of_the_disk() {
     let project = Project::new("disk", "");
     project.write_scenario(r#""steps": []"#);

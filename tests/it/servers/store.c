@@ -1,17 +1,22 @@
 // A store of one node, with the API that the clients of `init` expect. It is also its own client.
 //
 //   store format DIRECTORY         creates the log
-//   store serve DIRECTORY SYNC     serves; SYNC is `on`, `off`, or `abort` for a failed assertion at the key `bug`
+//   store serve DIRECTORY SYNC     serves; SYNC is `on`, `off`, or `abort` for the bugs below
 //   store client                   speaks the client protocol
 //   store tick                     wakes up every millisecond
+//
+// With `abort`, it fails an assertion at the key `bug`, and when it recovers the key `poison`. It needs a refused call
+// for the key `gap`, does without others when it starts, and crashes if a sync fails.
 
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <assert.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/inotify.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -77,6 +82,9 @@ static void put(int log, const char *key, const char *value, const char *sync) {
         fail("cannot write");
     }
     if (strcmp(sync, "off") != 0 && fdatasync(log) != 0) {
+        if (strcmp(sync, "abort") == 0) {
+            raise(SIGSEGV);
+        }
         fail("cannot sync");
     }
 }
@@ -88,6 +96,9 @@ static void answer(int connection, int log, const char *sync) {
         return;
     }
     assert(strcmp(sync, "abort") || strcmp(key, "bug"));
+    if (strcmp(sync, "abort") == 0 && strcmp(key, "gap") == 0 && inotify_init1(0) < 0) {
+        fail("cannot watch");
+    }
 
     if (strcmp(method, "PUT") == 0) {
         put(log, key, body, sync);
@@ -111,6 +122,11 @@ static void serve(const char *directory, const char *sync) {
     struct record next;
     while (read(log, &next, sizeof next) == sizeof next && next.checksum == checksum(&next)) {
         records[count++] = next;
+    }
+    if (strcmp(sync, "abort") == 0) {
+        // Each kind of start has a refused call of its own.
+        close(socket(count == 0 ? AF_INET6 : AF_PACKET, SOCK_DGRAM, 0));
+        assert(count == 0 || strcmp(records[count - 1].key, "poison"));
     }
     // After a kill, the log may have a record that is not durable.
     fdatasync(log);
