@@ -29,7 +29,7 @@ const NATIVE_ADVICE: &str = "look for `rdrand`, `rdseed` or a real file that cha
 pub struct Nondeterminism {
     node: String,
     seed: Seed,
-    divergence: Divergence,
+    divergence: Box<Divergence>,
     /// For a node that may diverge: what its system calls show.
     calls: Option<String>,
 }
@@ -38,7 +38,7 @@ impl Nondeterminism {
     /// Compares two runs of one seed on another node than the built-in one.
     pub fn between(scenario: &Scenario, first: &Outcome, second: &Outcome) -> Option<Self> {
         let node = scenario.implementation.clone()?;
-        let divergence = Fingerprint::of(first).check(second).err()?;
+        let divergence = Box::new(Fingerprint::of(first).check(second).err()?);
 
         let calls = abilities(scenario).may_diverge.then(|| {
             match first.system_calls.first_difference(&second.system_calls, scenario.nodes) {

@@ -48,12 +48,13 @@ impl Fake {
         };
 
         let fake = Self::default();
-        seaworthy_node::register(seaworthy_server::implementation(server, Arc::new(fake.clone())).unwrap());
+        let node = seaworthy_server::implementation(server, Arc::new(fake.clone()));
+        seaworthy_node::register(node.expect("the server is valid"));
         fake
     }
 
     pub(super) fn switches(&self) -> MutexGuard<'_, Switches> {
-        self.0.lock().unwrap()
+        self.0.lock().expect("no test panics under this lock")
     }
 
     /// Returns the number of clusters that have started since the last call.

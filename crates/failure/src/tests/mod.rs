@@ -29,12 +29,15 @@ fn scenario(name: &str, steps: &str) -> Scenario {
     );
     let mut scenario =
         Scenario::parse("test.json", &text).unwrap_or_else(|it| panic!("{}", it.render(false, 99)));
-    seaworthy_runner::adapt(&mut scenario, seaworthy_node::find(name).unwrap().declaration());
+    seaworthy_runner::adapt(
+        &mut scenario,
+        seaworthy_node::find(name).expect("it is registered").declaration(),
+    );
     scenario
 }
 
 fn run(scenario: &Scenario, seed: u64) -> Outcome {
-    Run::new(scenario).seed(seed).run().unwrap()
+    Run::new(scenario).seed(seed).run().expect("the run has a verdict")
 }
 
 /// Returns the outcomes that `run --seeds` reports.
