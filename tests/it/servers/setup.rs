@@ -35,10 +35,10 @@ fn every_value_of_a_setting_is_tried() {
 fn initialised(name: &str, options: &str, texts: &[&str]) -> Project {
     let project = Project::new(name, "");
     let file = project.path().join("seaworthy.toml");
-    std::fs::remove_file(&file).unwrap();
+    std::fs::remove_file(&file).expect("the file can be read and written");
     project.ends(&format!("init --server store{options}"), 0, texts);
 
-    let table = std::fs::read_to_string(&file).unwrap();
+    let table = std::fs::read_to_string(&file).expect("the file can be read");
     let (before, rest) = table.split_once("arguments = [").expect("the table has arguments");
     let (_, after) = rest.split_once("\n]").expect("they end");
     let own = "arguments = ['serve', '/', 'on']\nbefore = [['store', 'format', '/']]";
