@@ -9,7 +9,7 @@ use sim_core::{Fault, InFlight, LinkQuality, ProcessId, Ratio, Simulation, Span}
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
-static PROGRAM: LazyLock<Program> = LazyLock::new(|| Program::compile("network", &["-static"]));
+static PROGRAM: LazyLock<Program> = LazyLock::new(|| Program::compile("network", &[]));
 
 const SERVER: ProcessId = ProcessId(1);
 

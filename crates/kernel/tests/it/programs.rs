@@ -3,6 +3,7 @@
 use crate::machine::{Log, Machine};
 use seaworthy_kernel::{Library, Mount, Setup};
 use sim_core::{ProcessId, Settings, Simulation, Span};
+use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::{Arc, LazyLock};
@@ -15,6 +16,18 @@ const TIME_MAX: Span = Span::from_secs(120);
 
 static LIBRARY: LazyLock<Arc<Library>> = LazyLock::new(Arc::default);
 
+/// Whether the C library can be linked statically. Some systems have a separate package for that.
+static HAS_STATIC_LIBRARY: LazyLock<bool> = LazyLock::new(|| {
+    let found = Command::new("cc").arg("-print-file-name=libc.a").output().expect("`cc` is installed");
+    let exists = found.stdout.starts_with(b"/");
+    if !exists {
+        // The test harness would hide the output of `eprintln!`, because the test passes.
+        let line = format!("SKIPPED: {}: static programs, because there is no libc.a\n", file!());
+        std::io::stderr().write_all(line.as_bytes()).expect("the standard error is open");
+    }
+    exists
+});
+
 /// A compiled program. A machine sees it at `/opt/program`.
 pub(crate) struct Program(TempDir);
 
@@ -23,6 +36,8 @@ impl Program {
     pub(crate) fn compile(name: &str, flags: &[&str]) -> Self {
         let program = Self(TempDir::new().expect("a directory can be made"));
         let source = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/programs/{name}.c"));
+
+        let flags = flags.iter().filter(|flag| !flag.starts_with("-static") || *HAS_STATIC_LIBRARY);
 
         let mut command = Command::new("cc");
         command.args(["-O1", "-g", "-Wall", "-pthread", "-o"]).arg(program.path()).arg(source).args(flags);
