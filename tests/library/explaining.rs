@@ -6,6 +6,8 @@ use crate::support::{assert_has, capsule, failure, found};
 use seaworthy::prelude::*;
 use std::collections::HashMap;
 use std::error::Error;
+use std::hash::{BuildHasher, DefaultHasher, Hasher};
+use std::sync::atomic::{AtomicU64, Ordering};
 
 /// Returns the lines below the heading of the commands, without their indexes.
 #[track_caller]
@@ -59,10 +61,32 @@ fn a_snapshot_that_forgets_a_field_has_one_command_and_no_retries() {
     assert!(reproduction.size.events() <= 5, "{message}");
 }
 
+/// Gives each hash map another order, as `RandomState` does. But the orders are the same in each run of the
+/// test: with unlucky ones, shrinking does not see the bug again.
+#[derive(Clone, Debug)]
+struct NextOrder(u64);
+
+impl Default for NextOrder {
+    fn default() -> Self {
+        static MAPS: AtomicU64 = AtomicU64::new(0);
+        Self(MAPS.fetch_add(1, Ordering::Relaxed))
+    }
+}
+
+impl BuildHasher for NextOrder {
+    type Hasher = DefaultHasher;
+
+    fn build_hasher(&self) -> DefaultHasher {
+        let mut hasher = DefaultHasher::new();
+        hasher.write_u64(self.0);
+        hasher
+    }
+}
+
 /// A cache of two keys that evicts the first in the order of its hash map.
 #[derive(Clone, Debug, Default, PartialEq)]
 struct Cache {
-    entries: HashMap<u8, ()>,
+    entries: HashMap<u8, (), NextOrder>,
 }
 
 impl Machine for Cache {
