@@ -1,0 +1,114 @@
+//! Raft's log and vote. Each change is durable before openraft learns that it is done.
+//!
+//! The commit index is not stored: the state machine is durable, so a restart has nothing to apply again.
+
+use super::database::{Database, Record};
+use crate::types::{Entry, LogId, Types, Vote};
+use anyhow::Result;
+use openraft::storage::{IOFlushed, RaftLogStorage};
+use openraft::{LogIdOptionExt, LogState, RaftLogReader};
+use redb::{ReadableTable, TableDefinition};
+use std::io;
+use std::ops::RangeBounds;
+use std::path::Path;
+
+/// The JSON of each entry, by its index.
+const ENTRIES: TableDefinition<u64, &[u8]> = TableDefinition::new("entries");
+
+const VOTE: Record<Vote> = Record::new("vote");
+
+/// The last entry that was purged.
+const PURGED: Record<LogId> = Record::new("purged");
+
+#[derive(Clone)]
+pub(crate) struct Log(Database);
+
+impl Log {
+    pub(super) fn open(path: &Path) -> Result<Self> {
+        Database::open(path, |transaction| Ok(transaction.open_table(ENTRIES).map(drop)?)).map(Self)
+    }
+}
+
+fn decode(json: &[u8]) -> Result<Entry> {
+    Ok(serde_json::from_slice(json)?)
+}
+
+impl RaftLogReader<Types> for Log {
+    async fn try_get_log_entries<R: RangeBounds<u64> + Send>(&mut self, range: R) -> io::Result<Vec<Entry>> {
+        let bounds = (range.start_bound().cloned(), range.end_bound().cloned());
+        self.0
+            .read(move |transaction| {
+                let entries = transaction.open_table(ENTRIES)?;
+                entries.range(bounds)?.map(|row| decode(row?.1.value())).collect()
+            })
+            .await
+    }
+
+    async fn read_vote(&mut self) -> io::Result<Option<Vote>> {
+        self.0.read(|transaction| VOTE.get(transaction)).await
+    }
+}
+
+impl RaftLogStorage<Types> for Log {
+    type LogReader = Self;
+
+    async fn get_log_reader(&mut self) -> Self {
+        self.clone()
+    }
+
+    async fn get_log_state(&mut self) -> io::Result<LogState<Types>> {
+        self.0
+            .read(|transaction| {
+                let last_purged_log_id = PURGED.get(transaction)?;
+                let entries = transaction.open_table(ENTRIES)?;
+                let last_log_id = match entries.last()? {
+                    Some((_, json)) => Some(decode(json.value())?.log_id),
+                    None => last_purged_log_id,
+                };
+                Ok(LogState { last_purged_log_id, last_log_id })
+            })
+            .await
+    }
+
+    async fn save_vote(&mut self, vote: &Vote) -> io::Result<()> {
+        let vote = *vote;
+        self.0.write(move |transaction| VOTE.set(transaction, &vote)).await
+    }
+
+    async fn append<I>(&mut self, entries: I, flushed: IOFlushed<Types>) -> io::Result<()>
+    where
+        I: IntoIterator<Item = Entry> + Send,
+    {
+        let entries: Vec<Entry> = entries.into_iter().collect();
+        self.0
+            .write(move |transaction| {
+                let mut table = transaction.open_table(ENTRIES)?;
+                for entry in entries {
+                    table.insert(entry.log_id.index, serde_json::to_vec(&entry)?.as_slice())?;
+                }
+                Ok(())
+            })
+            .await?;
+
+        flushed.io_completed(Ok(()));
+        Ok(())
+    }
+
+    async fn truncate_after(&mut self, last_kept: Option<LogId>) -> io::Result<()> {
+        let first = last_kept.next_index();
+        self.0
+            .write(move |transaction| {
+                Ok(transaction.open_table(ENTRIES)?.retain_in(first.., |_, _| false)?)
+            })
+            .await
+    }
+
+    async fn purge(&mut self, last: LogId) -> io::Result<()> {
+        self.0
+            .write(move |transaction| {
+                transaction.open_table(ENTRIES)?.retain_in(..=last.index, |_, _| false)?;
+                PURGED.set(transaction, &last)
+            })
+            .await
+    }
+}

@@ -1,0 +1,25 @@
+//! What a node keeps on its disk: one database for Raft's log, and one for the state machine. They are
+//! separate so that appending need not wait for applying.
+
+mod database;
+mod log;
+mod state_machine;
+
+pub(crate) use state_machine::StateMachine;
+
+use anyhow::Result;
+use log::Log;
+use std::fs;
+use std::path::Path;
+
+/// Opens the databases in a directory, and creates what is missing.
+pub(crate) fn open(directory: &Path) -> Result<(Log, StateMachine)> {
+    if !directory.exists() {
+        fs::create_dir(directory)?;
+    }
+    database::sync_name(directory)?;
+
+    let log = Log::open(&directory.join("log.redb"))?;
+    let state_machine = StateMachine::open(&directory.join("state.redb"))?;
+    Ok((log, state_machine))
+}
