@@ -21,6 +21,9 @@ pub(crate) const EXAMPLES: &[&str] =
 /// The packages of `seaworthy-go`.
 pub(crate) const GO: &[&str] = &["seaworthy-go", "seaworthy-go-engine"];
 
+/// The directory of the store on openraft, which is a workspace of its own.
+pub(crate) const OPENRAFT_STORE: &str = "examples/native/openraft";
+
 /// The result of work that is done at most once.
 pub(crate) struct Shared<T>(OnceLock<Result<T, String>>);
 
@@ -157,6 +160,31 @@ pub(crate) fn seaworthy(job: &Job) -> Result<PathBuf> {
 /// Returns the program of an example in Rust.
 pub(crate) fn example(job: &Job, name: &str) -> Result<PathBuf> {
     built(job, name).map_or_else(|| examples(job)?.program(name), Ok)
+}
+
+/// Returns a program that runs in the simulator: that of `--built` if it has one, or else that of `build`.
+fn guest(job: &Job, name: &str, build: impl FnOnce() -> Result<PathBuf>) -> Result<PathBuf> {
+    built(job, name).filter(|path| path.exists()).map_or_else(build, Ok)
+}
+
+/// Returns a Cargo command for the store on openraft.
+pub(crate) fn cargo_for_openraft_store(job: &Job, subcommand: &str) -> Command {
+    let arguments = format!("{subcommand} --quiet --locked --manifest-path {OPENRAFT_STORE}/Cargo.toml");
+    cargo_in(job, "openraft-store", &arguments)
+}
+
+/// Returns the server of the store on openraft, with the profile that its table names.
+pub(crate) fn openraft_store(job: &Job) -> Result<PathBuf> {
+    guest(job, "openraft-store", || {
+        job.run(&mut cargo_for_openraft_store(job, "build"))?;
+        Ok(side_target("openraft-store").join("debug/openraft-store"))
+    })
+}
+
+/// Returns a program in Rust of `examples/stores`.
+pub(crate) fn of_stores(job: &Job, name: &str) -> Result<PathBuf> {
+    static BUILD: Shared<Artifacts> = Shared::new();
+    guest(job, name, || BUILD.get(|| build(job, "build --release -p seaworthy-stores"))?.program(name))
 }
 
 /// Returns the wasm module of the playground. The gate's is not optimised.

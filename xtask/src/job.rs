@@ -82,18 +82,21 @@ impl<'a> Job<'a> {
         self.log.into_inner().expect("logging does not panic")
     }
 
-    /// Returns a command that starts in the root of the repository. Spaces separate the arguments, and
-    /// `$TMP/` at the start of one stands for the temporary directory.
+    /// Splits arguments at spaces. `$TMP/` at the start of one stands for the temporary directory.
+    pub(crate) fn arguments(&self, text: &str) -> Vec<PathBuf> {
+        let expand =
+            |word: &str| word.strip_prefix("$TMP/").map_or_else(|| word.into(), |name| self.temporary(name));
+        text.split_whitespace().map(expand).collect()
+    }
+
+    /// Returns a command that starts in the root of the repository, with these [arguments](Self::arguments).
     pub(crate) fn command(&self, program: impl AsRef<OsStr>, arguments: &str) -> Command {
         let is_nice = self.is_nice && cfg!(unix);
         let mut command = Command::new(if is_nice { OsStr::new("nice") } else { program.as_ref() });
         if is_nice {
             command.arg(program);
         }
-        for word in arguments.split_whitespace() {
-            command.arg(word.strip_prefix("$TMP/").map_or_else(|| word.into(), |name| self.temporary(name)));
-        }
-        command.current_dir(root()).stdin(Stdio::null());
+        command.args(self.arguments(arguments)).current_dir(root()).stdin(Stdio::null());
         // These would change the output that the checks read.
         for name in ["FORMAT", "VIEW", "JOBS", "COLOR", "QUIET"] {
             command.env_remove(format!("SEAWORTHY_{name}"));

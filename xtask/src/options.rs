@@ -10,12 +10,14 @@ Options:
   --size SIZE      gate, night or full: how many runs the checks make [default: the smallest of the tasks]
   --runs N         the number of runs of `campaign` [default: 100,000; full: 10,000,000],
                    or of `figures` for each node
-  --seeds N        the most seeds with which `figures` runs each example scenario
+  --seeds N        the most seeds with which `figures` runs each example scenario,
+                   or the seeds of each server of `native` and `stores`
   --output PATH    the file of `playground`, or the directory of `dist`
-  --only NODE      a node that `figures` measures; repeatable [default: all]
+  --only NODE      a node of `figures`, or a server of `native` or `stores`;
+                   repeatable [default: all]
   --built DIR      take the programs for the examples, the scorecard and the browser from this directory
   --again          let `nightly` also run the tasks that have passed on this tree
-  --install        install missing tools with apt-get, rustup or micromamba
+  --install        install missing tools with apt-get, rustup or micromamba, and download servers
   --online         let `deny` fetch the database of security advisories
   --allow-missing  pass even if a task is skipped because a tool is missing
 
@@ -85,6 +87,11 @@ impl Options {
 
         ensure!(!options.tasks.is_empty(), "name a task");
         Ok(options)
+    }
+
+    /// Returns whether `--only` leaves this name in.
+    pub(crate) fn selects(&self, name: &str) -> bool {
+        self.only.is_empty() || self.only.iter().any(|only| only == name)
     }
 }
 

@@ -4,7 +4,7 @@ use crate::examples;
 use crate::job::Job;
 use crate::options::{Options, Size};
 use crate::tasks::{
-    book, campaign, dist, go, install, lints, one_build, package, pages, playground, scenarios,
+    book, campaign, dist, go, install, lints, native, one_build, package, pages, playground, scenarios,
 };
 use crate::tasks::{scorecard, search, slurm, tests};
 use anyhow::{Context, Result};
@@ -70,6 +70,9 @@ static TASKS: &[Task] = &[
     task("small-raft", When::Both, examples::small_raft::check, "the example of docs/your-raft.md"),
     task("example-tests", When::Gate, examples::tests, "the Rust tests of the examples"),
     task("one-build", When::Gate, one_build::run, "the README's commands and the gate share one build"),
+    task("native", When::Night, native::servers, "six unchanged servers give equal digests anywhere"),
+    task("openraft-store", When::Night, native::openraft_store, "the lints and a campaign of that example"),
+    task("stores", When::Night, native::stores, "SQLite, RocksDB and redb keep what they commit"),
     task("search", When::Night, search::run, "every injected bug is found, shrunk and replayed"),
     task("campaign", When::Night, campaign::correct_node, "the correct node passes a long campaign"),
     task("scenarios", When::Night, scenarios::many_seeds, "the example scenarios pass with many seeds"),

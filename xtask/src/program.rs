@@ -3,6 +3,7 @@
 use crate::job::{Job, describe, files, write};
 use anyhow::{Context, Result, ensure};
 use serde_json::Value;
+use std::ffi::OsString;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 
@@ -11,13 +12,15 @@ use std::path::{Path, PathBuf};
 pub(crate) struct Program<'a> {
     pub(crate) job: &'a Job<'a>,
     path: PathBuf,
+    /// The command that starts the program, such as `env`, or nothing.
+    launcher: Vec<OsString>,
     node: Vec<String>,
     project: Option<String>,
 }
 
 /// The result of a command.
 pub(crate) struct CommandOutput {
-    command: String,
+    pub(crate) command: String,
     pub(crate) code: Option<i32>,
     pub(crate) stdout: String,
     pub(crate) stderr: String,
@@ -25,7 +28,12 @@ pub(crate) struct CommandOutput {
 
 impl<'a> Program<'a> {
     pub(crate) fn new(job: &'a Job<'a>, path: &Path) -> Self {
-        Self { job, path: path.to_path_buf(), node: Vec::new(), project: None }
+        Self { job, path: path.to_path_buf(), launcher: Vec::new(), node: Vec::new(), project: None }
+    }
+
+    /// Starts the program as the last argument of another command.
+    pub(crate) fn through(self, launcher: Vec<OsString>) -> Self {
+        Self { launcher, ..self }
     }
 
     /// Uses the project file of an example.
@@ -48,8 +56,12 @@ impl<'a> Program<'a> {
     /// Runs a command with this standard input, and accepts any exit code. See [`Job::command`] for the
     /// arguments.
     pub(crate) fn attempt(&self, arguments: &str, input: &str) -> Result<CommandOutput> {
-        let mut command = self.job.command(&self.path, arguments);
+        let mut words = self.launcher.clone();
+        words.push(self.path.clone().into());
+        let mut command = self.job.command(&words[0], "");
+        command.args(&words[1..]).args(self.job.arguments(arguments));
         command.args(&self.node).args(&self.project);
+
         if !input.is_empty() {
             write(self.job.temporary("input"), input)?;
             command.stdin(File::open(self.job.temporary("input"))?);

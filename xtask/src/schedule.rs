@@ -51,9 +51,10 @@ pub(crate) fn run(plan: &Plan, options: &Options) -> Result<bool> {
     Ok(has_passed)
 }
 
-/// Opens the record of passes, if these tasks are long and check the programs of this tree.
+/// Opens the record of passes, if these tasks are long, run whole, and check the programs of this tree.
 fn passes(plan: &Plan, options: &Options) -> Result<Option<Passes>> {
-    if plan.size == Size::Gate || options.built.is_some() || !root().join(".git").exists() {
+    let is_partial = !options.only.is_empty() || options.seeds.is_some();
+    if plan.size == Size::Gate || is_partial || options.built.is_some() || !root().join(".git").exists() {
         return Ok(None);
     }
 

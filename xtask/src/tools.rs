@@ -5,7 +5,8 @@ use anyhow::{Context, Result};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::{Mutex, PoisonError};
-use std::{env, fmt};
+use std::{env, fmt, fs};
+use tempfile::TempDir;
 
 pub(crate) const WASM: &str = "wasm32-unknown-unknown";
 
@@ -50,15 +51,22 @@ fn provide<T>(
     find().ok_or_else(|| Missing(what.to_string()).into())
 }
 
+/// Runs `apt-get` as root.
+pub(crate) fn apt_get(job: &Job, action: &str) -> Result<()> {
+    let (program, prefix) = if is_root(job)? { ("env", "") } else { ("sudo", "-n") };
+    let arguments = format!("{prefix} DEBIAN_FRONTEND=noninteractive apt-get -qq {action}");
+    output(&mut job.command(program, &arguments)).map(drop)
+}
+
+fn is_root(job: &Job) -> Result<bool> {
+    Ok(output(&mut job.command("id", "-u"))?.trim() == "0")
+}
+
 /// Returns what `find` finds. These Debian packages provide it.
 pub(crate) fn debian<T>(job: &Job, packages: &str, find: impl Fn() -> Option<T>) -> Result<T> {
     provide(job, &format!("Debian's {packages}"), find, || {
-        let is_root = output(&mut job.command("id", "-u"))?.trim() == "0";
-        let (program, prefix) = if is_root { ("env", "") } else { ("sudo", "-n") };
-        for action in ["update", &format!("install -y --no-install-recommends {packages}")] {
-            let arguments = format!("{prefix} DEBIAN_FRONTEND=noninteractive apt-get -qq {action}");
-            output(&mut job.command(program, &arguments))?;
-        }
+        apt_get(job, "update")?;
+        apt_get(job, &format!("install -y --no-install-recommends {packages}"))?;
         job.say(format!("installed {packages}"));
         Ok(())
     })
@@ -67,6 +75,32 @@ pub(crate) fn debian<T>(job: &Job, packages: &str, find: impl Fn() -> Option<T>)
 /// Returns the path of a program that a Debian package provides.
 pub(crate) fn program(job: &Job, name: &str, package: &str) -> Result<PathBuf> {
     debian(job, package, || which(name))
+}
+
+/// Makes sure that a file of a Debian package exists.
+pub(crate) fn file(job: &Job, path: &str, package: &str) -> Result<()> {
+    debian(job, package, || existing(path.into())).map(drop)
+}
+
+/// Returns the directory with a package that is only unpacked, not installed. `unpack` fills the directory
+/// that it gets.
+pub(crate) fn unpacked(
+    job: &Job,
+    package: &str,
+    unpack: impl FnOnce(&Path) -> Result<()>,
+) -> Result<PathBuf> {
+    let directory = prefix_of(package);
+    let install = || {
+        // An interrupted download must not look complete.
+        let parent = directory.parent().context("the cache is in no directory")?;
+        fs::create_dir_all(parent)?;
+        let draft = TempDir::new_in(parent)?;
+        unpack(draft.path())?;
+        fs::rename(draft.path(), &directory)?;
+        job.say(format!("unpacked {package} in {}", directory.display()));
+        Ok(())
+    };
+    provide(job, &format!("the package {package}"), || existing(directory.clone()), install)
 }
 
 /// Returns a directory for `PYTHONPATH` that holds one version of a Python package.
@@ -82,7 +116,7 @@ pub(crate) fn python_package(job: &Job, name: &str, version: &str) -> Result<Pat
     provide(job, &package, || existing(directory.join(name)).map(|_| directory.clone()), install)
 }
 
-/// Returns the directory for a package from conda-forge or pip. Clones share it.
+/// Returns the directory for a package that is not installed on the system. Clones share it.
 fn prefix_of(package: &str) -> PathBuf {
     let cache = env::var_os("XDG_CACHE_HOME").map(PathBuf::from);
     let cache = cache.unwrap_or_else(|| env::home_dir().unwrap_or_default().join(".cache"));

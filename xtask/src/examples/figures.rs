@@ -29,11 +29,10 @@ const NODES: &[Node] = &[
 ];
 
 pub(crate) fn run(job: &Job) -> Result<()> {
-    let only = &job.options.only;
-    for name in only {
+    for name in &job.options.only {
         ensure!(NODES.iter().any(|node| node.name == name), "--only {name}: this node has no figures");
     }
-    for node in NODES.iter().filter(|node| only.is_empty() || only.iter().any(|name| name == node.name)) {
+    for node in NODES.iter().filter(|node| job.options.selects(node.name)) {
         let page = page_of(node.name);
         let block = measure(job, node).with_context(|| format!("cannot measure {}", node.name))?;
         write(&page, with_block(&read(&page)?, node.name, &block)?)?;

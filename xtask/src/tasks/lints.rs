@@ -7,7 +7,7 @@ use anyhow::{Result, ensure};
 use std::process::Command;
 
 /// The directories of all Cargo workspaces.
-const WORKSPACES: [&str; 3] = [".", "benches/peers", "tests/fuzz"];
+const WORKSPACES: [&str; 4] = [".", "benches/peers", builds::OPENRAFT_STORE, "tests/fuzz"];
 
 /// The clients in Rust, which belong to no package.
 const CLIENTS: [&str; 2] = ["templates/server/client.rs", "crates/native/tests/clients/probe.rs"];
@@ -23,7 +23,7 @@ pub(crate) fn format(job: &Job) -> Result<()> {
 }
 
 /// Runs a `cargo clippy` command on all targets. A warning fails it.
-fn deny_warnings(job: &Job, mut clippy: Command) -> Result<()> {
+pub(super) fn deny_warnings(job: &Job, mut clippy: Command) -> Result<()> {
     tools::component(job, "clippy", "clippy")?;
     job.run(clippy.args(["--all-targets", "--", "-D", "warnings"])).map(drop)
 }
@@ -141,12 +141,18 @@ pub(crate) fn deny(job: &Job) -> Result<()> {
     }
 
     // No release has these.
-    let excluded = format!("--exclude xtask --exclude {}", builds::EXAMPLES.join(" --exclude "));
+    let excluded = format!(
+        "--exclude xtask --exclude seaworthy-stores --exclude {}",
+        builds::EXAMPLES.join(" --exclude ")
+    );
     for manifest in ["Cargo.toml", "crates/wasm/Cargo.toml"] {
         let arguments = format!("--locked --manifest-path {manifest} {excluded} check {checks}");
         job.run(&mut job.command(&deny, &arguments))?;
     }
-    Ok(())
+
+    // Users copy this one.
+    let arguments = format!("--locked --manifest-path {}/Cargo.toml check {checks}", builds::OPENRAFT_STORE);
+    job.run(&mut job.command(&deny, &arguments)).map(drop)
 }
 
 pub(crate) fn workflows(job: &Job) -> Result<()> {

@@ -8,6 +8,7 @@ pub(crate) mod go;
 pub(crate) mod install;
 mod licenses;
 pub(crate) mod lints;
+pub(crate) mod native;
 pub(crate) mod one_build;
 pub(crate) mod package;
 pub(crate) mod pages;

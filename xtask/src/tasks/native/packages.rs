@@ -1,0 +1,135 @@
+//! Gets the servers of `examples/native` as its README says. Packages are only unpacked, because installing
+//! them would start services.
+
+use super::assignment;
+use crate::builds;
+use crate::job::{Job, files, output, read};
+use crate::tools;
+use anyhow::{Result, bail};
+use sha2::{Digest, Sha256};
+use std::ffi::OsString;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+/// The directories of `examples/native`, the slowest server last.
+pub(super) const SERVERS: [&str; 6] = ["etcd", "nats", "dqlite", "restate", "openraft", "kafka"];
+
+const RESTATE: &str = "@restatedev/restate-server-linux-x64@1.7.12";
+
+const KAFKA_POM: &str = "examples/native/kafka/pom.xml";
+
+/// A server's program or directory, and how its table finds that.
+pub(super) struct Package {
+    source: PathBuf,
+    found_by: FoundBy,
+}
+
+enum FoundBy {
+    /// The program is in `PATH`.
+    SearchPath,
+    /// This variable names the directory.
+    Variable(&'static str),
+    /// The program is in this directory of the repository.
+    Directory(String),
+}
+
+pub(super) fn get(job: &Job, server: &str) -> Result<Package> {
+    let (source, found_by) = match server {
+        "etcd" => (debian(job, "etcd-server")?.join("usr/bin/etcd"), FoundBy::SearchPath),
+        "nats" => (debian(job, "nats-server")?.join("usr/sbin/nats-server"), FoundBy::SearchPath),
+        "dqlite" => (dqlite(job)?, FoundBy::Variable("DQLITE")),
+        "restate" => (restate(job)?.join("package/bin/restate-server"), FoundBy::SearchPath),
+        "kafka" => (kafka(job)?, FoundBy::Variable("KAFKA_LIBS")),
+        "openraft" => {
+            let directory = format!("{}/target/debug", builds::OPENRAFT_STORE);
+            (builds::openraft_store(job)?, FoundBy::Directory(directory))
+        }
+        _ => bail!("there is no server `{server}`"),
+    };
+    Ok(Package { source, found_by })
+}
+
+impl Package {
+    /// Copies the server into a copy of the examples. Returns the variable that its table needs, if any.
+    pub(super) fn copy_to(&self, job: &Job, root: &Path) -> Result<Option<OsString>> {
+        let directory = match &self.found_by {
+            FoundBy::Directory(directory) => root.join(directory),
+            FoundBy::SearchPath | FoundBy::Variable(_) => root.join("servers"),
+        };
+        let copy = directory.join(self.source.file_name().unwrap_or_default());
+        fs::create_dir_all(&directory)?;
+        output(job.command("cp", "--recursive").arg(&self.source).arg(&copy))?;
+
+        Ok(match self.found_by {
+            FoundBy::SearchPath => Some(assignment("PATH", tools::path_with(&directory)?)),
+            FoundBy::Variable(name) => Some(assignment(name, copy)),
+            FoundBy::Directory(_) => None,
+        })
+    }
+}
+
+fn debian(job: &Job, packages: &str) -> Result<PathBuf> {
+    tools::unpacked(job, packages, |directory| {
+        let downloads = job.temporary(&packages.replace(' ', "-"));
+        fs::create_dir(&downloads)?;
+        let download =
+            || output(job.command("apt-get", &format!("download {packages}")).current_dir(&downloads));
+        // Only the update of old lists needs root.
+        if download().is_err() {
+            tools::apt_get(job, "update")?;
+            download()?;
+        }
+
+        for archive in files(&downloads, ".deb")? {
+            output(job.command("dpkg", "--extract").arg(archive).arg(directory))?;
+        }
+        Ok(())
+    })
+}
+
+fn dqlite(job: &Job) -> Result<PathBuf> {
+    tools::file(job, "/usr/lib/x86_64-linux-gnu/libsqlite3.so.0", "libsqlite3-0")?;
+    tools::file(job, "/usr/lib/x86_64-linux-gnu/libuv.so.1", "libuv1")?;
+    debian(job, "go-dqlite libdqlite0 libraft2")
+}
+
+fn restate(job: &Job) -> Result<PathBuf> {
+    tools::file(job, "/usr/share/ca-certificates/mozilla/ISRG_Root_X1.crt", "ca-certificates")?;
+    let npm = tools::program(job, "npm", "npm")?;
+
+    let name = RESTATE.trim_start_matches('@').replace(['/', '@'], "-");
+    tools::unpacked(job, &name, |directory| {
+        output(job.command(npm, &format!("pack --silent {RESTATE}")).current_dir(job.temporary("")))?;
+        output(job.command("tar", &format!("--extract --file $TMP/{name}.tgz --directory")).arg(directory))
+            .map(drop)
+    })
+}
+
+fn kafka(job: &Job) -> Result<PathBuf> {
+    tools::file(job, "/usr/bin/java", "default-jre-headless")?;
+    let maven = tools::program(job, "mvn", "maven")?;
+
+    // Another list of libraries gets another directory.
+    let hash: String =
+        Sha256::digest(read(KAFKA_POM)?)[..4].iter().map(|byte| format!("{byte:02x}")).collect();
+    tools::unpacked(job, &format!("kafka-{hash}"), |directory| {
+        let arguments = format!("--batch-mode --quiet --file {KAFKA_POM} dependency:copy-dependencies");
+        job.run(job.command(maven, &arguments).arg(assignment("-DoutputDirectory", directory))).map(drop)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_task_has_every_example_and_the_version_of_the_readme() {
+        let tables = files("examples/native", "seaworthy.toml").unwrap();
+        let examples: Vec<_> = tables.iter().filter_map(|table| table.parent()?.file_name()).collect();
+        let mut servers = SERVERS;
+        servers.sort();
+
+        assert_eq!(examples, servers);
+        assert!(read("examples/native/README.md").unwrap().contains(RESTATE));
+    }
+}
