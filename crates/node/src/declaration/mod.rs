@@ -228,6 +228,8 @@ impl Declaration {
     /// Adds the previous version, and leaves only the features that both have.
     pub(crate) fn with_previous(mut self, previous: &Self) -> Self {
         self.features.retain(|feature| previous.has(*feature));
+        // It may run on another engine.
+        self.abilities.may_diverge |= previous.abilities.may_diverge;
         Self { previous: Some(previous.label()), ..self }
     }
 
@@ -364,5 +366,16 @@ impl Declaration {
     #[must_use]
     pub fn is_lab(&self) -> bool {
         self.program.as_ref().is_some_and(|program| program.is_lab)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Declaration;
+
+    #[test]
+    fn a_node_may_diverge_if_its_previous_version_may() {
+        let native = Declaration::new("store", "1").with_abilities(|it| it.may_diverge = true);
+        assert!(Declaration::new("store", "2").with_previous(&native).abilities().may_diverge);
     }
 }
