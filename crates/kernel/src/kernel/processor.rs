@@ -68,6 +68,8 @@ impl Current<'_> {
         let mut code = [0; 3];
         let mut registers = self.thread().context.registers;
         self.space().read(registers.rip, &mut code);
+        // A line with a breakpoint may begin with it.
+        code[0] = self.replaced_byte(registers.rip).unwrap_or(code[0]);
 
         let lower = |word: u64| super::call::int(word).cast_unsigned();
         let cycles = self.kernel.now.wrapping_mul(GIGAHERTZ);

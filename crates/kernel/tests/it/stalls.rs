@@ -148,6 +148,16 @@ fn a_planned_stall_comes_before_or_after_the_call_that_it_names() {
 }
 
 #[test]
+fn a_breakpoint_on_an_emulated_instruction_causes_no_fault() {
+    for instruction in ["rdtsc", "cpuid"] {
+        let second = PlannedStall { nth: 2, ..at(&[&line(instruction)]) };
+        let log = run_with(&STATIC, &["emulated", "emulated"], plan([second]));
+        assert!(log.output().is_empty());
+        assert_eq!(log.stalled.len(), 1, "{instruction}");
+    }
+}
+
+#[test]
 fn a_drag_comes_before_every_call_of_its_site() {
     let mut stalls = Stalls::default();
     stalls.add_drags(random(1, 100), vec![line("tick")]);

@@ -65,6 +65,13 @@ FUNCTION void count(void) {
     }
 }
 
+// Each line begins with an instruction that the kernel executes.
+FUNCTION void emulated(void) {
+    __asm__ volatile("rdtsc" ::: "rax", "rdx"); // rdtsc
+    __asm__ volatile("mov $1, %%eax" ::: "rax", "rbx");
+    __asm__ volatile("cpuid" ::: "rax", "rbx", "rcx", "rdx"); // cpuid
+}
+
 FUNCTION void *set_flag(void *unused) {
     usleep(100);
     flag = 1;
@@ -112,6 +119,7 @@ int main(int argument_count, char **arguments) {
         if (!strcmp(name, "race")) race();
         if (!strcmp(name, "tick")) tick();
         if (!strcmp(name, "count")) count();
+        if (!strcmp(name, "emulated")) emulated();
         if (!strcmp(name, "spin")) spin();
         if (!strcmp(name, "child")) race_in_child();
         if (!strcmp(name, "deadlock")) deadlock();

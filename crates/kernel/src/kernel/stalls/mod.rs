@@ -194,7 +194,8 @@ impl Current<'_> {
         self.pass_breakpoint(address, clock)
     }
 
-    fn replaced_byte(&mut self, address: u64) -> Option<u8> {
+    /// Returns the byte that our breakpoint at an address has replaced, if there is one.
+    pub(super) fn replaced_byte(&mut self, address: u64) -> Option<u8> {
         let space = self.process().space;
         self.kernel.breakpoints.of(space)?.replaced(address)
     }
