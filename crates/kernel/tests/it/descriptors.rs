@@ -141,6 +141,16 @@ fn a_write_that_waits_for_its_sync_is_not_repeated_when_the_descriptor_gets_anot
 }
 
 #[test]
+fn a_timer_that_is_set_again_or_closed_does_not_wake_the_machine_at_its_old_time() {
+    let mut sim = start(vec![PROGRAM.setup(&["postpone"])], 1);
+    wait(&mut sim, 500);
+    let before = sim.stats().events;
+    wait(&mut sim, 49_000);
+    assert_eq!(sim.stats().events, before);
+    assert!(finish(&mut sim).output().is_empty());
+}
+
+#[test]
 fn random_calls_with_wrong_arguments_break_nothing_and_repeat() {
     let logs = [0, 0, 1, 2, 3].map(|seed| run(PROGRAM.setup(&["garbage"]), seed));
     for log in &logs {

@@ -176,6 +176,16 @@ static void timers(void) {
     SHOW(eventfd_read(wall, &count));
     MUST(timerfd_settime(wall, TFD_TIMER_ABSTIME, &(struct itimerspec){{0, 0}, {1, 0}}, NULL));
     SHOW(await(wall, POLLIN));
+
+    // The periods count from a time in the past.
+    struct timespec now;
+    usleep(60000);
+    MUST(clock_gettime(CLOCK_REALTIME, &now));
+    long past = now.tv_sec * 1000000000 + now.tv_nsec - 50000000;
+    struct itimerspec since_then = {{0, 10000000}, {past / 1000000000, past % 1000000000}};
+    MUST(timerfd_settime(wall, TFD_TIMER_ABSTIME, &since_then, NULL));
+    SHOW(await(wall, POLLIN));
+    SHOW(eventfd_read(wall, &count) ?: (count >= 6));
 }
 
 static void signal_readers(void) {

@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
+#include <sys/timerfd.h>
 
 #define ROUNDS 30
 
@@ -239,6 +240,19 @@ static void garbage(void) {
     }
 }
 
+// Sets timers, and then sets them again or closes them.
+static void postpone(void) {
+    int kept = MUST(timerfd_create(CLOCK_MONOTONIC, 0));
+    for (int seconds = 1; seconds <= 50; seconds++) {
+        struct itimerspec setting = {.it_value = {seconds}};
+        int closed = MUST(timerfd_create(CLOCK_MONOTONIC, 0));
+        MUST(timerfd_settime(closed, 0, &setting, NULL) ?: close(closed));
+        MUST(timerfd_settime(kept, 0, &setting, NULL));
+    }
+    long expiries;
+    MUST(read(kept, &expiries, sizeof expiries));
+}
+
 int main(int count, char **arguments) {
 #define PART(name) if (!strcmp(arguments[1], #name)) name()
     PART(echo);
@@ -250,4 +264,5 @@ int main(int count, char **arguments) {
     PART(reuse_file);
     PART(multicast);
     PART(garbage);
+    PART(postpone);
 }

@@ -256,9 +256,7 @@ impl Current<'_> {
                 Resource::File(file) => self.release_file(file),
                 Resource::Output(_) => {}
                 Resource::Pipe(pipe) => self.close_pipe_end(pipe, id),
-                Resource::Counter | Resource::Timer | Resource::Signals => {
-                    self.kernel.descriptors.notifiers.remove(id);
-                }
+                Resource::Counter | Resource::Timer | Resource::Signals => self.close_notifier(id),
                 Resource::Epoll => self.kernel.descriptors.close_epoll(id),
                 Resource::Socket => released.extend(self.close_socket(id)),
             }

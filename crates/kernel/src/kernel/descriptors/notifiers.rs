@@ -64,14 +64,6 @@ pub(super) struct Notifiers {
     signal_readers: BTreeMap<DescriptionId, SignalReader>,
 }
 
-impl Notifiers {
-    pub(super) fn remove(&mut self, id: DescriptionId) {
-        self.counters.remove(&id);
-        self.timers.remove(&id);
-        self.signal_readers.remove(&id);
-    }
-}
-
 impl Current<'_> {
     pub(super) fn notifier_call(&mut self, call: &Call) -> Option<Result> {
         Some(match call.number {
@@ -95,6 +87,14 @@ impl Current<'_> {
     fn open_notifier(&mut self, resource: Resource, flags: i32) -> Result<DescriptionId> {
         fail_if(flags & !(libc::O_CLOEXEC | libc::O_NONBLOCK) != 0, Errno::EINVAL)?;
         Ok(self.kernel.descriptors.open(resource, libc::O_RDWR | flags & libc::O_NONBLOCK))
+    }
+
+    pub(super) fn close_notifier(&mut self, id: DescriptionId) {
+        self.notifiers().counters.remove(&id);
+        self.notifiers().signal_readers.remove(&id);
+        if let Some(timer) = self.notifiers().timers.remove(&id) {
+            self.forget_expiry(timer.due);
+        }
     }
 
     /// Tells the epolls of the timers that have expired, and of the signals that have come.
@@ -205,12 +205,23 @@ impl Current<'_> {
 
     fn set_expiry(&mut self, id: DescriptionId, due: Option<u64>) -> Result<()> {
         let timer = self.timer_of(id)?;
-        timer.due = due;
+        let old = core::mem::replace(&mut timer.due, due);
         timer.is_noticed = false;
+
+        self.forget_expiry(old);
         if let Some(due) = due {
             self.kernel.note_change_at(due);
         }
         Ok(())
+    }
+
+    /// Keeps the machine from waking at the former expiry of a timer, unless another one has it too.
+    fn forget_expiry(&mut self, due: Option<u64>) {
+        if let Some(time) = due
+            && self.notifiers().timers.values().all(|timer| timer.due != due)
+        {
+            self.kernel.forget_change_at(time);
+        }
     }
 
     fn write_timer_setting(&mut self, id: DescriptionId, address: u64) -> Result {

@@ -106,6 +106,11 @@ impl Kernel {
         self.scheduler.change_times.insert(time);
     }
 
+    /// Notes that nothing will change at a time after all.
+    pub(super) fn forget_change_at(&mut self, time: u64) {
+        self.scheduler.change_times.remove(&time);
+    }
+
     fn fire_timers(&mut self) {
         while self.scheduler.change_times.first().is_some_and(|time| *time <= self.now) {
             self.scheduler.change_times.pop_first();

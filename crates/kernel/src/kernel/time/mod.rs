@@ -106,9 +106,9 @@ impl Current<'_> {
         }
     }
 
-    /// Returns the monotonic time at which a clock shows a time.
+    /// Returns the monotonic time at which a clock shows a time, or has shown it.
     pub(super) fn monotonic_time(&self, clock: Clock, time: u64) -> u64 {
-        self.kernel.now.saturating_add(time.saturating_sub(self.read_clock(clock)))
+        self.kernel.now.saturating_add(time).saturating_sub(self.read_clock(clock))
     }
 
     pub(super) fn read_timespec(&mut self, address: u64) -> Result {
