@@ -26,6 +26,11 @@ impl Buffers {
         self.0.iter().fold(0, |sum, part| part.length.saturating_add(sum)).min(TRANSFER_MAX)
     }
 
+    /// Returns whether the address and the length of each part are multiples of a size.
+    pub(in super::super) fn is_aligned(&self, size: u64) -> bool {
+        self.0.iter().all(|part| part.length == 0 || (part.address | part.length).is_multiple_of(size))
+    }
+
     /// Returns what is left after the first `count` bytes.
     pub(super) fn after(&self, mut count: u64) -> Self {
         let mut parts = self.0.clone();
@@ -41,7 +46,7 @@ impl Buffers {
 
 /// The bytes that a call writes. A resource fetches only as many as it has room for.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Source<'a> {
+pub(in super::super) enum Source<'a> {
     Program(&'a Buffers),
     Kernel(&'a [u8]),
 }

@@ -27,7 +27,7 @@ mod table;
 mod transfers;
 mod waiting;
 
-pub(super) use buffers::Buffers;
+pub(super) use buffers::{Buffers, Source};
 
 use super::call::{Call, Result, fail_if};
 use super::{Current, Kernel, TaskId};

@@ -33,10 +33,7 @@ impl Current<'_> {
 
         let Description { resource, flags, .. } = *self.description(id);
         let result = match resource {
-            Resource::File(file) => {
-                let bytes = self.read_file(file, flags, buffers.length())?;
-                return self.scatter(buffers, &bytes);
-            }
+            Resource::File(file) => return self.read_file(file, flags, buffers),
             Resource::Socket => return self.read_socket(id, buffers),
             Resource::Output(_) => Ok(0),
             Resource::Pipe(pipe) => self.read_pipe(pipe, buffers),
@@ -75,10 +72,7 @@ impl Current<'_> {
     fn write_some(&mut self, id: DescriptionId, source: Source<'_>) -> Result {
         let Description { resource, flags, .. } = *self.description(id);
         let result = match resource {
-            Resource::File(file) => {
-                let bytes = self.fetch(source, usize::MAX)?;
-                return self.write_file(file, flags, &bytes);
-            }
+            Resource::File(file) => return self.write_file(file, flags, source),
             Resource::Output(stream) => self.print(stream, source),
             Resource::Pipe(pipe) => self.write_pipe(pipe, source),
             Resource::Counter => self.write_counter(id, source),

@@ -172,12 +172,11 @@ impl Current<'_> {
         let result = match operation {
             READ | READ_VECTORS => {
                 fail_if(!description.reads(), Errno::EBADF)?;
-                let bytes = self.read_at(description, Some(offset), buffers.length());
-                bytes.and_then(|bytes| self.scatter(&buffers, &bytes)).map(Some)
+                self.read_to_buffers(description, Some(offset), &buffers).map(Some)
             }
             WRITE | WRITE_VECTORS => {
                 fail_if(!description.writes(), Errno::EBADF)?;
-                self.gather(&buffers)
+                self.bytes_to_write(description, &buffers)
                     .and_then(|bytes| self.begin_write(waiter, description, Some(offset), &bytes))
             }
             SYNC => Ok(self.begin_sync(waiter, description, SyncCall::File)?),

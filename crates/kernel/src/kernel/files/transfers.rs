@@ -1,11 +1,11 @@
 //! Reads, writes, resizes and syncs files.
 //!
-//! `O_DIRECT` only checks that offsets and lengths are aligned. As on a disk with a cache, its writes need a
+//! `O_DIRECT` only checks that offsets and buffers are aligned. As on a disk with a cache, its writes need a
 //! sync. `sync_file_range` makes nothing durable, because Linux promises nothing for it.
 
 use super::super::Current;
 use super::super::call::{Call, Incomplete, Result, TRANSFER_MAX, fail_if, int, size};
-use super::super::descriptors::{Buffers, FileId};
+use super::super::descriptors::{self, Buffers, FileId};
 use super::disk::{count_of, disk_flags};
 use super::node::{Device, DiskNode, Fixed, Node, Source, unreadable};
 use super::open::Description;
@@ -15,7 +15,7 @@ use seaworthy_linux::{FileKind, Handle, Query, SyncCall, Update, Whence};
 use sim_core::tcp::WINDOW;
 use syscalls::{Errno, Sysno};
 
-/// What `O_DIRECT` demands of offsets and lengths.
+/// What `O_DIRECT` demands of offsets, and of the addresses and lengths of buffers.
 const SECTOR: u64 = 512;
 
 /// The most bytes that `sendfile` offers a socket or a pipe at once. It rereads those that did not fit.
@@ -66,13 +66,50 @@ impl Current<'_> {
     }
 
     /// Reads at the position of a file that is open for reading.
-    pub(in super::super) fn read_file(&mut self, file: FileId, flags: i32, count: u64) -> Result<Vec<u8>> {
-        self.read_at(Description { file, flags }, None, count)
+    pub(in super::super) fn read_file(&mut self, file: FileId, flags: i32, buffers: &Buffers) -> Result {
+        self.read_to_buffers(Description { file, flags }, None, buffers)
     }
 
     /// Writes at the position of a file that is open for writing.
-    pub(in super::super) fn write_file(&mut self, file: FileId, flags: i32, bytes: &[u8]) -> Result {
-        self.write_at(Description { file, flags }, None, bytes)
+    pub(in super::super) fn write_file(
+        &mut self,
+        file: FileId,
+        flags: i32,
+        source: descriptors::Source<'_>,
+    ) -> Result {
+        let to = Description { file, flags };
+        let bytes = match source {
+            descriptors::Source::Program(buffers) => &self.bytes_to_write(to, buffers)?,
+            descriptors::Source::Kernel(bytes) => bytes,
+        };
+        self.write_at(to, None, bytes)
+    }
+
+    /// Does the same as [`Self::read_at`] for the memory of the program.
+    pub(super) fn read_to_buffers(
+        &mut self,
+        from: Description,
+        offset: Option<u64>,
+        buffers: &Buffers,
+    ) -> Result {
+        if self.is_direct(from) && buffers.length() > 0 {
+            let start = offset.map_or_else(|| self.position(from.file), Ok)?;
+            let is_aligned = start.is_multiple_of(SECTOR) && buffers.is_aligned(SECTOR);
+            fail_if(!is_aligned && start < self.size_of_file(from.file)?, Errno::EINVAL)?;
+        }
+        let bytes = self.read_at(from, offset, buffers.length())?;
+        self.scatter(buffers, &bytes)
+    }
+
+    /// Returns the bytes that the program writes to a file.
+    pub(super) fn bytes_to_write(&mut self, to: Description, buffers: &Buffers) -> Result<Vec<u8>> {
+        fail_if(self.is_direct(to) && !buffers.is_aligned(SECTOR), Errno::EINVAL)?;
+        self.gather(buffers)
+    }
+
+    fn is_direct(&mut self, description: Description) -> bool {
+        description.flags & libc::O_DIRECT != 0
+            && matches!(self.open_file(description.file).node, Node::Disk(_))
     }
 
     /// Serves `pread`, `pwrite` and their forms with vectors.
@@ -103,11 +140,10 @@ impl Current<'_> {
         description.flags |= added;
         fail_if(!if is_write { description.writes() } else { description.reads() }, Errno::EBADF)?;
         if is_write {
-            let bytes = self.gather(&buffers)?;
+            let bytes = self.bytes_to_write(description, &buffers)?;
             self.write_at(description, offset, &bytes)
         } else {
-            let bytes = self.read_at(description, offset, buffers.length())?;
-            self.scatter(&buffers, &bytes)
+            self.read_to_buffers(description, offset, &buffers)
         }
     }
 
@@ -116,19 +152,12 @@ impl Current<'_> {
     }
 
     /// Reads at an offset, or without one at the position, which it advances.
-    pub(super) fn read_at(&mut self, from: Description, offset: Option<u64>, count: u64) -> Result<Vec<u8>> {
+    fn read_at(&mut self, from: Description, offset: Option<u64>, count: u64) -> Result<Vec<u8>> {
         let count = count.min(TRANSFER_MAX);
         let open = self.open_file(from.file);
         let position = open.position;
         match open.node.clone() {
-            Node::Disk(node) => {
-                if from.flags & libc::O_DIRECT != 0 && count > 0 {
-                    let start = offset.map_or_else(|| self.position(from.file), Ok)?;
-                    let is_aligned = (start | count).is_multiple_of(SECTOR);
-                    fail_if(!is_aligned && start < self.size_of_file(from.file)?, Errno::EINVAL)?;
-                }
-                self.query_bytes(node.at.base, Query::Read { offset, count })
-            }
+            Node::Disk(node) => self.query_bytes(node.at.base, Query::Read { offset, count }),
             Node::Fixed(fixed) => {
                 let bytes = self.read_source(&fixed.source, offset.unwrap_or(position), count)?;
                 if offset.is_none() && fixed.source.kind() == FileKind::Regular {
