@@ -2,11 +2,9 @@
 
 use core::fmt;
 use seaworthy_binary::{Binary, InvalidBinary};
-use sim_core::Digest;
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
-use std::sync::OnceLock;
 
 /// The bytes at the start of a file in which Linux looks for the interpreter of a script.
 const HEAD: u64 = 256;
@@ -14,14 +12,13 @@ const HEAD: u64 = 256;
 /// The contents of a file that does not change.
 pub struct Image {
     /// Its real path, unless it is a file of the simulation.
-    pub real_path: Option<PathBuf>,
+    pub(crate) real_path: Option<PathBuf>,
     /// The program or library in it.
     pub binary: Result<Binary, InvalidBinary>,
     /// Its size in bytes.
     pub(crate) size: u64,
     /// The bytes of a file that is no binary. Of a real file, only the first ones.
     others: Vec<u8>,
-    digest: OnceLock<u64>,
 }
 
 impl fmt::Debug for Image {
@@ -36,7 +33,7 @@ impl Image {
         let size = bytes.len() as u64;
         let binary = Binary::parse(bytes.clone());
         let others = if binary.is_ok() { Vec::new() } else { bytes };
-        Self { real_path: None, binary, size, others, digest: OnceLock::new() }
+        Self { real_path: None, binary, size, others }
     }
 
     pub(crate) fn read(path: &Path) -> io::Result<Self> {
@@ -50,17 +47,7 @@ impl Image {
             file.read_to_end(&mut bytes)?;
         }
         let binary = Binary::parse(bytes);
-        Ok(Self { real_path: Some(path.into()), binary, size, others: head, digest: OnceLock::new() })
-    }
-
-    /// Returns a hash of a binary, by which a rebuilt one is recognized. Only the first call computes it.
-    pub fn digest(&self) -> u64 {
-        *self.digest.get_or_init(|| {
-            // Unlike a cryptographic hash, this one is optimised in every build. A binary may have 200 MB.
-            let mut digest = Digest::new();
-            digest.bytes(self.bytes());
-            digest.value()
-        })
+        Ok(Self { real_path: Some(path.into()), binary, size, others: head })
     }
 
     /// Returns its bytes: all of a binary or a file of the simulation, and otherwise the first ones.

@@ -2,17 +2,22 @@
 //! links exist for it, and it never follows a link at the end of a path.
 
 use crate::image::Image;
+use sim_core::Digest;
 use std::collections::BTreeMap;
 use std::fs::{self, File, Metadata};
-use std::io::{self, ErrorKind};
+use std::io::{self, ErrorKind, Read};
 use std::os::unix::ffi::OsStringExt;
 use std::os::unix::fs::{FileExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// The most paths whose status is kept, and the most directories whose names are.
+/// The most paths whose status or hash is kept, and the most directories whose names are.
 const STATUSES_MAX: usize = 50_000;
 const LISTINGS_MAX: usize = 2_000;
+
+/// The bytes of a file that are hashed at once, and the most that are hashed at all.
+const CHUNK: u64 = 1 << 16;
+const HASHED_MAX: u64 = 1 << 30;
 
 /// The type of a real file.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -98,6 +103,7 @@ impl<T: Clone> Cache<T> {
 #[derive(Debug, Default)]
 pub struct Library {
     images: Cache<Arc<Image>>,
+    hashes: Cache<u64>,
     statuses: Cache<Option<RealStatus>>,
     listings: Cache<Arc<[Vec<u8>]>>,
 }
@@ -113,6 +119,15 @@ impl Library {
         self.images.get(path, usize::MAX, |path| Image::read(path).map(Arc::new))
     }
 
+    /// Returns a hash of a regular file, by which an edited one is recognized.
+    ///
+    /// # Errors
+    ///
+    /// If it cannot be read.
+    pub fn hash(&self, path: &Path) -> io::Result<u64> {
+        self.hashes.get(path, STATUSES_MAX, hash_of)
+    }
+
     /// Returns the status of a path, if it exists.
     pub(crate) fn status(&self, path: &Path) -> io::Result<Option<RealStatus>> {
         self.statuses.get(path, STATUSES_MAX, RealStatus::read)
@@ -124,6 +139,22 @@ impl Library {
             fs::read_dir(path)?.map(|entry| Ok(entry?.file_name().into_vec())).collect()
         })
     }
+}
+
+/// Hashes the size of a file, and its bytes up to [`HASHED_MAX`].
+fn hash_of(path: &Path) -> io::Result<u64> {
+    let file = File::open(path)?;
+    // Unlike a cryptographic hash, this one is optimised in every build. A binary may have 200 MB.
+    let mut digest = Digest::new();
+    digest.word(file.metadata()?.len());
+
+    let mut rest = file.take(HASHED_MAX);
+    let mut chunk = Vec::new();
+    while rest.by_ref().take(CHUNK).read_to_end(&mut chunk)? > 0 {
+        digest.bytes(&chunk);
+        chunk.clear();
+    }
+    Ok(digest.value())
 }
 
 /// Opens a regular file, and checks that it still has a status.

@@ -61,3 +61,9 @@ pub struct Mount {
     /// Its absolute real path.
     pub real: PathBuf,
 }
+
+impl Mount {
+    /// The name that no folder of a mount shows: Python's cache. A run must not depend on whether the user
+    /// has run a script before.
+    pub const HIDDEN: &str = "__pycache__";
+}

@@ -2,9 +2,6 @@
 
 use seaworthy_linux::{Datagram, Errno, FileCall, FileResult, Handle, SocketAnswer, SocketCall};
 use seaworthy_program::{Frame, Site, Stall, Stalls};
-use std::sync::Arc;
-
-use crate::image::Image;
 
 /// The disk and the network of one machine, and the records of its run.
 pub trait World {
@@ -50,8 +47,13 @@ pub enum Report<'a> {
     /// We have answered a call with the error of a Linux that lacks it, so that the program can take another
     /// way. The text names the call, such as `io_uring_setup` or `socket(AF_INET6)`.
     Refused(&'a str),
-    /// A program or a library has been mapped to run.
-    Loaded(&'a Arc<Image>),
+    /// A program has opened or executed a real file, or listed a real folder. The run depends on it.
+    Used {
+        /// Its path on the machine.
+        path: &'a [u8],
+        /// The hash of its bytes, or of its names.
+        hash: u64,
+    },
     /// A thread stalls.
     Stalled(Stall),
     /// It goes on.

@@ -3,10 +3,10 @@
 //! - All system calls, and all bytes that a program sends, writes or prints, enter the digest. One record
 //!   has the hash of all that a machine does in an event, and in the hidden wake-ups before it.
 //! - The calls themselves go into a log, which then shows the call that differs.
-//! - Refused calls become a caveat, and the hashes of binaries go into capsules.
+//! - Refused calls become a caveat, and the hashes of real files go into capsules.
 
 use seaworthy_checker::record::{Hash64, ProgramNote};
-use seaworthy_kernel::{CallRecord, Image, Report};
+use seaworthy_kernel::{CallRecord, Report};
 use seaworthy_linux::{FileCall, SocketCall, Update};
 use seaworthy_runner::adapter::program::{Fx, Notebook};
 use seaworthy_runner::{LoadedFile, SystemCall};
@@ -55,7 +55,10 @@ impl Audit {
             Report::Refused(call) if self.refused.len() < REFUSED_MAX => {
                 self.refused.insert((*call).to_string());
             }
-            Report::Loaded(image) => self.files.extend(loaded_file(image)),
+            Report::Used { path, hash } => {
+                self.files
+                    .push(LoadedFile { name: String::from_utf8_lossy(path).into(), hash: Hash64(*hash) });
+            }
             _ => {}
         }
     }
@@ -113,10 +116,4 @@ impl Audit {
             }
         }
     }
-}
-
-/// Returns the name and the hash of a real binary. One that a guest has written follows from the seed.
-fn loaded_file(image: &Image) -> Option<LoadedFile> {
-    let name = image.real_path.as_ref()?.file_name()?.to_string_lossy().into_owned();
-    Some(LoadedFile { name, hash: Hash64(image.digest()) })
 }

@@ -13,7 +13,7 @@
 //! | `engine.rs`, `installation.rs` | the engine; what its machines start with |
 //! | `node.rs` | the commands before a server, and which of its deaths have no verdict |
 //! | `client.rs`, `protocol/` | the program of a client; its JSON lines |
-//! | `audit.rs` | the calls and binaries of a run, by which a replay is compared |
+//! | `audit.rs` | the calls and real files of a run, by which a replay is compared |
 //! | `trial.rs` | runs one program outside any run |
 //! | `running.rs`, `world.rs`, `udp.rs` | a kernel in a process; its disk and its network |
 //! | `log.rs`, `deaths.rs` | what it prints; the words for its end |

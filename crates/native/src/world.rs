@@ -111,7 +111,7 @@ impl World for ProcessWorld<'_, '_> {
                 self.fx.keep_machine_running();
                 self.fx.stop();
             }
-            Report::Called(_) | Report::Loaded(_) => {}
+            Report::Called(_) | Report::Used { .. } => {}
         }
     }
 

@@ -1,4 +1,4 @@
-//! What makes the verdict on a native server reliable: replays, shared starts, and the hashes of binaries.
+//! What makes the verdict on a native server reliable: replays, shared starts, and the hashes of real files.
 
 use super::Project;
 use crate::support::{program, root, skipped, skips_until_night, succeeds};
@@ -76,12 +76,27 @@ fn a_new_build_does_not_look_like_a_fix() {
     let replay = format!("replay {capsule}");
     project.ends(&replay, 1, &["reproduced: the digest is the same"]);
 
-    let changed = "(the capsule has another build of start)";
+    let changed = "(the capsule has another build of /opt/start)";
     build(&project, r#"-DSYNC="off" -DDELAY=2"#);
     project.ends(&replay, 1, &["still there, in nearby run 1", changed]);
 
     build(&project, r#"-DSYNC="on" -DDELAY=2"#);
     project.ends(&format!("regress {capsule} --nearby 2"), 0, &["not found in 2 nearby runs", changed]);
+}
+
+#[test]
+fn an_edited_script_and_a_new_file_in_a_listed_folder_are_named() {
+    let keys = "program = 'sh'\narguments = ['/opt/app/start']\nfolders = ['app', 'store']";
+    let project = Project::new("edited", keys);
+    project.write_scenario(POWER_LOSS);
+    project.write("app/start", ": /opt/app/*; exec store serve /data off\n");
+    let output = project.ends("fuzz story.json --seed 1 --runs 1 --no-shrink", 1, &[]);
+    let regress = format!("regress {} --nearby 1", line_after(&output, "capsule: "));
+
+    project.write("app/start", ": /opt/app/*; exec store serve /data on \n");
+    project.ends(&regress, 0, &["another build of /opt/app/start)"]);
+    project.write("app/plugin.jar", "");
+    project.ends(&regress, 0, &["another build of /opt/app, /opt/app/start)"]);
 }
 
 #[test]

@@ -271,11 +271,16 @@ impl Capsule {
         (running != recorded).then(|| format!("the capsule has {recorded}, this program has {running}"))
     }
 
-    /// Names the binaries of a run that are not those of the capsule, if there are any.
+    /// Names the real files of a run that are not those of the capsule, if there are any.
     #[must_use]
     pub fn binary_note(&self, outcome: &Outcome) -> Option<String> {
-        let changed = Vec::from_iter(outcome.files.changed_since(&self.files)).join(", ");
-        (!changed.is_empty()).then(|| format!("the capsule has another build of {changed}"))
+        /// An upgrade of Python changes dozens of files.
+        const NAMED_MAX: usize = 5;
+
+        let changed = Vec::from_iter(outcome.files.changed_since(&self.files));
+        let (named, others) = changed.split_at(changed.len().min(NAMED_MAX));
+        let rest = if others.is_empty() { String::new() } else { format!(" and {} more", others.len()) };
+        (!named.is_empty()).then(|| format!("the capsule has another build of {}{rest}", named.join(", ")))
     }
 
     /// Returns the name and the version that the capsule's node has in this program.

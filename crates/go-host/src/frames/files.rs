@@ -123,7 +123,7 @@ fn number_and_bytes(answer: FileAnswer) -> (u64, Vec<u8>) {
             (handle.0, words([inode.0, is_directory.into()]))
         }
         FileAnswer::Bytes(bytes) => (0, bytes),
-        FileAnswer::Loaded { size, bytes } => (size, bytes),
+        FileAnswer::Loaded { size, bytes, .. } => (size, bytes),
         FileAnswer::Written { offset, count } => (count, words([offset])),
         FileAnswer::Position(position) => (position, Vec::new()),
         FileAnswer::Space { size, free } => (0, words([size, free])),

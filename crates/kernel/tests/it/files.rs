@@ -108,6 +108,28 @@ fn after_a_failed_sync_only_a_page_that_is_stored_again_becomes_durable() {
 }
 
 #[test]
+fn a_store_of_the_bytes_that_a_failed_sync_has_left_in_the_cache_becomes_durable_after_a_restart() {
+    let mut sim = start_storing("same");
+    sim.inject(&Fault::FailSync { process: FIRST, nth: 2, unsynced: Unsynced::Cached }).unwrap();
+    settle(&mut sim);
+    sim.inject(&Fault::Kill { process: FIRST }).unwrap();
+    assert_eq!(restart(&mut sim), "1 1 1");
+    assert_eq!(durable_stores(sim), "1 0 0");
+}
+
+#[test]
+fn shared_memory_outlasts_a_kill_but_no_crash() {
+    let script = "echo /dev/shm/* /tmp/*; : > /dev/shm/a; : > /tmp/b; sync; sleep 99";
+    let mut sim = start(vec![shell(script)], 1);
+    settle(&mut sim);
+
+    sim.inject(&Fault::Kill { process: FIRST }).unwrap();
+    assert_eq!(restart(&mut sim), "/dev/shm/a /tmp/b");
+    sim.inject(&Fault::Crash { process: FIRST }).unwrap();
+    assert_eq!(restart(&mut sim), "/dev/shm/* /tmp/b");
+}
+
+#[test]
 fn a_mapping_promises_no_more_than_the_disk_does_and_keeps_its_file_until_it_is_replaced() {
     let expected =
         ["MAP_SYNC: Operation not supported", "MADV_REMOVE: Operation not supported", "written = 33"];

@@ -5,6 +5,7 @@
 #include <semaphore.h>
 #include <setjmp.h>
 #include <signal.h>
+#include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
@@ -161,6 +162,22 @@ static void processes(void) {
     SHOW_TEXT(stored(file, 1000));
 }
 
+static void locks(void) {
+    int file = create("locked", PAGE);
+    int other = MUST(open("locked", O_RDWR));
+    struct flock whole = {F_WRLCK};
+    MUST(flock(file, LOCK_EX) ?: fcntl(file, F_OFD_SETLK, &whole));
+    char *memory = map(file, PAGE, PROT_READ, MAP_PRIVATE, 0);
+    map(other, PAGE, PROT_READ, MAP_SHARED, 0);
+
+    MUST(close(file));
+    SHOW(flock(other, LOCK_EX | LOCK_NB));
+    SHOW(fcntl(other, F_OFD_SETLK, &whole));
+    MUST(munmap(memory, PAGE));
+    SHOW(flock(other, LOCK_EX | LOCK_NB));
+    SHOW(fcntl(other, F_OFD_SETLK, &whole));
+}
+
 // Prints what an earlier start has left in three pages. Then stores to each, and syncs in some way.
 static void store_and_wait(const char *way) {
     int file = MUST(open("kept", O_RDWR | O_CREAT, 0600));
@@ -168,7 +185,8 @@ static void store_and_wait(const char *way) {
     char *memory = map(file, 5 * PAGE, BOTH, MAP_SHARED, 0);
     dprintf(1, "%d %d %d\n", memory[0], memory[2 * PAGE], memory[4 * PAGE]);
 
-    for (int page = 0; page < 5; page += 2) memory[page * PAGE]++;
+    for (int page = 0; page < 5; page += 2) memory[page * PAGE] = strcmp(way, "same") ? memory[page * PAGE] + 1 : 1;
+    if (!strcmp(way, "same")) msync(memory, PAGE, MS_SYNC);
     if (!strcmp(way, "store")) MUST(msync(memory, PAGE, MS_SYNC));
     if (!strcmp(way, "fsync")) MUST(fsync(file));
     if (!strcmp(way, "fdatasync")) MUST(munmap(memory, 5 * PAGE) ?: fdatasync(file));
@@ -206,4 +224,5 @@ int main(int count, char **arguments) {
     private_pages();
     shared_pages();
     processes();
+    locks();
 }

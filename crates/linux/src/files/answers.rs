@@ -38,6 +38,8 @@ pub enum FileAnswer {
         size: u64,
         /// The bytes, without the zeros after the last one that was ever written.
         bytes: Vec<u8>,
+        /// Whether the file may show data of a failed sync, which no later sync stores.
+        has_failed_writes: bool,
     },
     /// The answer to `Write`.
     Written {

@@ -160,6 +160,8 @@ pub enum Update<'a> {
     },
     /// Creates a directory that the program expects at its start: durably at once, and without any fault.
     ProvideDirectory(&'a [u8]),
+    /// Lets every crash empty a directory, like a `tmpfs`.
+    KeepInMemory(&'a [u8]),
     /// `unlinkat`.
     Remove {
         /// The name to remove.

@@ -34,7 +34,8 @@ impl OpenFile {
             Query::Load { offset, count } => {
                 let file = self.file(tree)?;
                 let count = count.min(READ_MAX).min(file.written_end().saturating_sub(offset));
-                FileAnswer::Loaded { size: file.size(), bytes: file.read(offset, count) }
+                let has_failed_writes = tree.has_failed_writes(self.inode);
+                FileAnswer::Loaded { size: file.size(), bytes: file.read(offset, count), has_failed_writes }
             }
             Query::Seek { by, whence } => {
                 let whence = whence.ok_or(Errno::Invalid)?;

@@ -53,6 +53,12 @@ impl<H: Host> Files<H> {
                 let entry = name(path)?.vacant(tree, true)?;
                 fx.provide_directory(entry);
             }
+            Update::KeepInMemory(path) => {
+                let directory = find(path, true)?;
+                Errno::NotDirectory.when(!paths::is_directory(tree, directory))?;
+                let attributes = Attributes { is_in_memory: true, ..tree.attributes(directory).clone() };
+                fx.set_attributes(directory, attributes);
+            }
             Update::SymbolicLink { path, target } => {
                 Errno::NotFound.when(target.is_empty())?;
                 Errno::NameTooLong.when(target.len() > PATH_MAX)?;

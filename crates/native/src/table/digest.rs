@@ -4,16 +4,18 @@ use super::mounts::{Located, shown};
 use seaworthy_kernel::{Library, Mount};
 use seaworthy_server::{NativeTable, ServerError, ServerTable};
 use sim_core::Digest;
-use std::collections::BTreeSet;
-use std::fs::File;
-use std::io::{self, Read};
+use std::collections::VecDeque;
+use std::fs::{self, DirEntry};
+use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 
-/// The bytes of a file that are read at once.
-const CHUNK: u64 = 1 << 20;
+/// The entries of a mounted folder after which no further subfolder is read.
+const ENTRIES_MAX: usize = 10_000;
 
-/// Returns the hash of a table, its programs, and the single files of its machines. Of a folder, only the
-/// path on the machine counts.
+/// The most bytes that are read of a mounted folder. Of its further files, only the size counts.
+const BYTES_MAX: u64 = 64 << 20;
+
+/// Returns the hash of a table, its programs, and the files and folders of its machines.
 pub(super) fn of(
     table: &ServerTable,
     native: &NativeTable,
@@ -33,31 +35,72 @@ pub(super) fn of(
 
     let of_programs = programs.iter().map(|program| (&program.path, program.real.as_ref()));
     let of_mounts = mounts.iter().map(|mount| (&mount.path, Some(&mount.real)));
-    let mut hashed = BTreeSet::new();
     for (path, real) in of_programs.chain(of_mounts) {
         digest.text(path);
-        if let Some(real) = real.filter(|real| real.is_file())
-            && hashed.insert(real)
-        {
-            let unreadable = |error| format!("cannot read {}: {error}", shown(real));
-            add_file(real, library, &mut digest).map_err(|error| ServerError::Build(unreadable(error)))?;
+        match real {
+            Some(real) if real.is_file() => {
+                let unreadable = |error| ServerError::Build(format!("cannot read {}: {error}", shown(real)));
+                digest.word(library.hash(real).map_err(unreadable)?);
+            }
+            Some(real) => digest.word(of_folder(real, library)),
+            None => {}
         }
     }
     Ok(format!("{:016x}", digest.value()))
 }
 
-fn add_file(real: &Path, library: &Library, digest: &mut Digest) -> io::Result<()> {
-    let image = library.image(real)?;
-    if image.binary.is_ok() {
-        digest.word(image.digest());
-        return Ok(());
+/// Returns the hash of what a folder has, level by level. What cannot be read is left out: a run that needs
+/// it has no verdict.
+fn of_folder(real: &Path, library: &Library) -> u64 {
+    let mut digest = Digest::new();
+    let mut folders = VecDeque::from([real.to_path_buf()]);
+    let mut count = 0;
+    let mut bytes_left = BYTES_MAX;
+
+    while let Some(folder) = folders.pop_front()
+        && count < ENTRIES_MAX
+    {
+        let mut entries: Vec<DirEntry> = fs::read_dir(folder).into_iter().flatten().flatten().collect();
+        entries.retain(|entry| entry.file_name() != Mount::HIDDEN);
+        entries.sort_by_cached_key(DirEntry::file_name);
+        count += entries.len();
+        digest.word(entries.len() as u64);
+
+        for entry in entries {
+            digest.bytes(entry.file_name().as_bytes());
+            match entry.metadata() {
+                Ok(status) if status.is_dir() => folders.push_back(entry.path()),
+                Ok(status) if status.is_file() && status.len() <= bytes_left => {
+                    bytes_left -= status.len();
+                    digest.word(library.hash(&entry.path()).unwrap_or(0));
+                }
+                Ok(status) if status.is_file() => digest.word(status.len()),
+                _ => {}
+            }
+        }
+    }
+    digest.value()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn of_files(files: &[(&str, &str)]) -> u64 {
+        let folder = tempfile::tempdir().unwrap();
+        for (name, text) in files {
+            let path = folder.path().join(name);
+            fs::create_dir_all(path.parent().unwrap()).unwrap();
+            fs::write(path, text).unwrap();
+        }
+        of_folder(folder.path(), &Library::default())
     }
 
-    let mut file = File::open(real)?;
-    let mut chunk = Vec::new();
-    while file.by_ref().take(CHUNK).read_to_end(&mut chunk)? > 0 {
-        digest.bytes(&chunk);
-        chunk.clear();
+    #[test]
+    fn a_folder_counts_by_its_files_but_not_by_its_path_or_the_cache_of_python() {
+        let first = of_files(&[("a", "1"), ("libs/b.jar", "2")]);
+        assert_eq!(of_files(&[("libs/b.jar", "2"), ("__pycache__/c", ""), ("a", "1")]), first);
+        assert_ne!(of_files(&[("a", "1"), ("libs/b.jar", "3")]), first);
+        assert_ne!(of_files(&[("a", "1"), ("libs/c.jar", "2")]), first);
     }
-    Ok(())
 }

@@ -1,20 +1,20 @@
-//! The programs and libraries of a run, and which of them have changed since another run.
+//! The real files of a run, and which of them have changed since another run.
 
 use seaworthy_checker::record::Hash64;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
-/// A real file whose code a run has loaded.
+/// A real file that a run has opened or executed, or a real folder that it has listed.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct LoadedFile {
-    /// Its name without its folder, which differs between machines.
+    /// Its path on the simulated machine.
     pub name: String,
-    /// The hash of its contents.
+    /// The hash of its bytes, or of its names.
     pub hash: Hash64,
 }
 
-/// The programs and libraries of a run. Two versions of a server may have one name.
+/// The real files of a run. Two versions of a server may have one path.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct LoadedFiles(BTreeSet<LoadedFile>);

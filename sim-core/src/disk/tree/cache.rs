@@ -32,6 +32,11 @@ impl Cache {
         }
     }
 
+    /// Returns whether it has a file.
+    pub(super) fn has(&self, inode: Inode) -> bool {
+        self.files.0.contains_key(&inode)
+    }
+
     /// Notes that the process ends, and its machine runs on.
     pub(super) fn note_kill(&mut self) {
         self.files.0.retain(|inode, _| self.lasting.contains(inode));

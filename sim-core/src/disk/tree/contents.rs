@@ -69,13 +69,15 @@ pub struct Attributes {
     pub changed: i64,
     /// The path to which the file leads, if it is a symbolic link.
     pub target: Option<Vec<u8>>,
+    /// Whether it is a directory that every crash empties.
+    pub is_in_memory: bool,
 }
 
 impl Attributes {
     /// Returns those of a file or a directory that is created at a time.
     #[must_use]
     pub const fn new(mode: u16, time: i64) -> Self {
-        Self { mode, accessed: time, modified: time, changed: time, target: None }
+        Self { mode, accessed: time, modified: time, changed: time, target: None, is_in_memory: false }
     }
 }
 

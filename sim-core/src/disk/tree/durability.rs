@@ -229,6 +229,10 @@ impl Tree {
             self.last_crash.push(Fate { operation: one.number, survival, had_sync });
         }
 
+        for (directory, _) in self.attributes.iter().filter(|(_, attributes)| attributes.is_in_memory) {
+            self.durable.directory(*directory).clear();
+        }
+
         self.errors = SyncErrors::default();
         losses.synced += u32::from(self.cache.crash(&self.durable));
         self.is_damaged |= losses.synced > 0;

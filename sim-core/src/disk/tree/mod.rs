@@ -311,6 +311,12 @@ impl Tree {
         self.errors.cursor(inode)
     }
 
+    /// Returns whether a file may show data of a failed sync, which no later sync stores.
+    #[must_use]
+    pub fn has_failed_writes(&self, inode: Inode) -> bool {
+        self.cache.has(inode)
+    }
+
     /// Returns what the last crash did to each change that was not durable, oldest first.
     #[must_use]
     pub fn last_crash(&self) -> &[Fate] {

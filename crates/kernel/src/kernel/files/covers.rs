@@ -9,7 +9,10 @@ use super::generated;
 use super::node::{DiskPath, Fixed, Node, Real, Source, join, unreadable};
 use super::paths::{Found, names};
 use crate::library::RealKind;
-use seaworthy_linux::Update;
+use crate::setup::Mount;
+use crate::world::Report;
+use seaworthy_linux::{Handle, Update};
+use sim_core::Digest;
 use sim_core::disk::tree::Inode;
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
@@ -36,8 +39,8 @@ const SYSTEM_SETTINGS: [&str; 10] = [
     "python",
 ];
 
-/// Python's cache. A run must not depend on whether the user has run a script before.
-const HIDDEN_IN_MOUNTS: &[u8] = b"__pycache__";
+/// The directory of the disk that a crash empties.
+const SHARED_MEMORY: &[u8] = b"/dev/shm";
 
 fn is_system_setting(name: &str) -> bool {
     SYSTEM_SETTINGS.iter().any(|start| name.starts_with(start))
@@ -88,6 +91,8 @@ impl Current<'_> {
         for (directory, sources) in generated::covers(&setup, &self.host_name()) {
             self.cover_in(directory.as_bytes(), sources)?;
         }
+        self.provide_directory(SHARED_MEMORY)?;
+        self.update(Handle::ROOT, Update::KeepInMemory(SHARED_MEMORY))?;
 
         // An outer mount comes first, because it may have links on the way to an inner one.
         let mut mounts = Vec::from_iter(&setup.mounts);
@@ -196,10 +201,21 @@ impl Current<'_> {
     }
 
     fn real_source_in(&self, directory: &Real, name: &[u8]) -> Result<Option<Source>> {
-        if !directory.is_system && name == HIDDEN_IN_MOUNTS {
+        if !directory.is_system && name == Mount::HIDDEN.as_bytes() {
             return Ok(None);
         }
         self.real_source(directory.path.join(OsStr::from_bytes(name)), directory.is_system)
+    }
+
+    /// Reports a file that a program opens or executes, if it is a regular file of the real machine.
+    pub(super) fn report_use(&mut self, file: &Fixed) -> Result<()> {
+        if let Source::Real(Real { path, status, .. }) = &file.source
+            && status.kind == RealKind::Regular
+        {
+            let hash = self.kernel.setup.library.hash(path).map_err(|error| unreadable(path, &error))?;
+            self.world.report(Report::Used { path: &file.path, hash });
+        }
+        Ok(())
     }
 
     /// Returns what has a name in a directory that is not on the disk. The name is neither `.` nor `..`.
@@ -220,6 +236,12 @@ impl Current<'_> {
             for name in library.names(&real.path).map_err(|error| unreadable(&real.path, &error))?.iter() {
                 sources.extend(self.real_source_in(real, name)?.map(|source| (name.clone(), source)));
             }
+
+            let mut digest = Digest::new();
+            for name in sources.keys() {
+                digest.bytes(name);
+            }
+            self.world.report(Report::Used { path: &directory.path, hash: digest.value() });
         }
         sources.extend(self.kernel.files.covers.within(&directory.path));
         Ok(sources)

@@ -16,6 +16,8 @@ pub(super) struct Loaded {
     pub(super) size: u64,
     /// The bytes, without the zeros after the last one that was ever written.
     pub(super) bytes: Vec<u8>,
+    /// Whether the file may show data of a failed sync.
+    pub(super) has_failed_writes: bool,
 }
 
 /// Returns what the flags of `open` mean to the disk.
@@ -72,7 +74,8 @@ impl Current<'_> {
 
         let has_record = match call {
             FileCall::Update(Update::Open { flags, .. }, _) => flags.creates || flags.truncates,
-            FileCall::Update(Update::ProvideDirectory(_), _) | FileCall::Query(_) | FileCall::Close => false,
+            FileCall::Update(Update::ProvideDirectory(_) | Update::KeepInMemory(_), _) => false,
+            FileCall::Query(_) | FileCall::Close => false,
             FileCall::Update(..) | FileCall::Sync(_) => true,
         };
         if has_record {
@@ -163,9 +166,9 @@ impl Current<'_> {
     /// Reads at most 64 MiB of a file, whatever faults the disk has.
     pub(super) fn load_from_disk(&mut self, handle: Handle, range: Range<u64>) -> Result<Loaded> {
         let query = Query::Load { offset: range.start, count: range.end - range.start };
-        let FileAnswer::Loaded { size, bytes } = self.query(handle, query)? else {
+        let FileAnswer::Loaded { size, bytes, has_failed_writes } = self.query(handle, query)? else {
             unreachable!("`Load` returns bytes")
         };
-        Ok(Loaded { size, bytes })
+        Ok(Loaded { size, bytes, has_failed_writes })
     }
 }

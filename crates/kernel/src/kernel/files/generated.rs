@@ -24,7 +24,6 @@ pub(super) fn covers(setup: &Setup, host: &str) -> Vec<(String, Sources)> {
         ("/", vec![("proc", Source::Processes), ("sys", Source::Directory)]),
         ("/etc", settings(setup, host)),
         ("/dev", devices()),
-        ("/dev/shm", Vec::new()),
         ("/proc", machine()),
         ("/proc/sys/fs", vec![("file-max", line(DESCRIPTORS_MAX)), ("nr_open", line(DESCRIPTORS_MAX))]),
         ("/proc/sys/kernel", vec![("hostname", line(host)), ("osrelease", line(RELEASE))]),

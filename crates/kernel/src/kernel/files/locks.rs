@@ -1,8 +1,8 @@
 //! The locks of `flock` and `fcntl`, between the processes of a machine.
 //!
 //! A lock of `fcntl` belongs to a process, and ends when the process closes any descriptor of the file. Its
-//! `F_OFD_` form and a lock of `flock` belong to an open file. Locks of `flock` conflict only with each
-//! other.
+//! `F_OFD_` form and a lock of `flock` belong to an open file, which a mapping keeps open too. Locks of
+//! `flock` conflict only with each other.
 
 use super::super::call::{Call, OnSignal, Result, fail_if, word};
 use super::super::descriptors::FileId;
@@ -219,8 +219,16 @@ impl Current<'_> {
         self.release_locks(|held| held.owner == owner && held.file == identity);
     }
 
-    /// Ends the locks that belong to an open file.
-    pub(super) fn release_own_locks(&mut self, file: FileId) {
-        self.release_locks(|held| [Owner::Description(file), Owner::Flock(file)].contains(&held.owner));
+    /// Ends the locks that belong to open files which have neither a descriptor nor a mapping any more.
+    pub(super) fn release_locks_of_closed_files(&mut self) {
+        let kernel = &*self.kernel;
+        let is_closed = |owner: &Owner| match *owner {
+            Owner::Process(_) => false,
+            Owner::Description(id) | Owner::Flock(id) => {
+                !kernel.files.open.contains_key(&id) && !kernel.spaces.has_mapped(|file| file.opened == id)
+            }
+        };
+        let closed = Vec::from_iter(kernel.files.locks.held.iter().map(|held| held.owner).filter(is_closed));
+        self.release_locks(|held| closed.contains(&held.owner));
     }
 }

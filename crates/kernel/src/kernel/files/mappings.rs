@@ -9,7 +9,8 @@
 //!
 //! We find stores by comparing pages with the file, so a store of an equal byte is no write. That changes
 //! with the first failed sync, after which the file may show data that will never be durable. A program may
-//! store that data again, so every store then writes its whole page, as on Linux.
+//! store that data again, so every store then writes its whole page, as on Linux. Such data can outlast the
+//! program whose sync has failed, so the same holds once a program stores to a file that has some.
 
 use super::super::call::{Incomplete, PAGE, Result, fail_if, size};
 use super::super::memory::{Contents, DiskFile, Region, Sharing};
@@ -18,7 +19,7 @@ use super::disk::Loaded;
 use super::node::{Device, DiskNode, Fixed, Node, Source, unreadable};
 use crate::image::Image;
 use crate::library::open_unchanged;
-use crate::world::{Report, World};
+use crate::world::World;
 use core::ops::Range;
 use seaworthy_linux::{FileKind, Handle, SyncCall, Update};
 use seaworthy_program::DeathKind;
@@ -46,7 +47,7 @@ struct Change {
     new: Vec<u8>,
 }
 
-/// Whether a sync has failed since the machine started.
+/// Whether the kernel knows of a failed sync.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum SyncFailure {
     #[default]
@@ -79,6 +80,9 @@ impl Current<'_> {
     pub(in super::super) fn open_program(&mut self, path: &[u8]) -> Result<(Vec<u8>, Arc<Image>)> {
         let node = self.find(libc::AT_FDCWD, path, true)?.existing()?;
         fail_if(node.kind() != FileKind::Regular || !self.metadata(&node)?.is_executable(), Errno::EACCES)?;
+        if let Node::Fixed(fixed) = &node {
+            self.report_use(fixed)?;
+        }
         Ok((self.shown_path(&node)?, self.image_of(&node)?))
     }
 
@@ -149,16 +153,11 @@ impl Current<'_> {
             // A library on the disk needs an image for its `cpuid` and its stacks.
             Node::Disk(node) if is_shared || !is_code => {
                 let size = self.hold_mapped(node)?;
-                let file = DiskFile { inode: node.inode, path, offset, size, sharing };
+                let file =
+                    DiskFile { inode: node.inode, opened: description.file, path, offset, size, sharing };
                 return self.map_disk_file(Region { range, protection, contents: Contents::Disk(file) });
             }
-            _ => {
-                let image = self.image_of(&node)?;
-                if is_code && image.binary.is_ok() {
-                    self.world.report(Report::Loaded(&image));
-                }
-                Contents::File { path, image, offset }
-            }
+            _ => Contents::File { path, image: self.image_of(&node)?, offset },
         };
         self.space().map(Region { range, protection, contents })
     }
@@ -174,8 +173,9 @@ impl Current<'_> {
 
     /// Closes the files that are no longer mapped.
     pub(in super::super) fn release_unmapped_files(&mut self) {
+        self.release_locks_of_closed_files();
         for (inode, handle) in self.kernel.files.mapped.clone() {
-            if !self.kernel.spaces.has_mapped(inode) {
+            if !self.kernel.spaces.has_mapped(|file| file.inode == inode) {
                 self.kernel.files.mapped.remove(&inode);
                 self.close_on_disk(handle);
             }
@@ -213,7 +213,7 @@ impl Current<'_> {
     /// Lets the mappings of a file show its size, and its bytes in a range that a call may have changed.
     pub(super) fn show_in_mappings(&mut self, inode: Inode, range: Range<u64>) -> Result<()> {
         let Some(&handle) = self.kernel.files.mapped.get(&inode) else { return Ok(()) };
-        let Loaded { size, bytes } = self.load_from_disk(handle, range.clone())?;
+        let Loaded { size, bytes, .. } = self.load_from_disk(handle, range.clone())?;
         self.kernel.spaces.follow_file(inode, size, range.start, &bytes)
     }
 
@@ -236,9 +236,12 @@ impl Current<'_> {
         let mut pages = BTreeMap::new();
         for page in self.space().stored_pages() {
             let handle = self.kernel.files.mapped[&page.inode];
-            let Loaded { size, bytes: mut old } =
+            let Loaded { size, bytes: mut old, has_failed_writes } =
                 self.load_from_disk(handle, page.offset..page.offset + PAGE)?;
             old.resize(page.bytes.len(), 0);
+            if has_failed_writes && self.kernel.files.sync_failure == SyncFailure::None {
+                self.kernel.files.sync_failure = SyncFailure::Handled;
+            }
 
             let has_changed = self.writes_whole_pages() || page.bytes != old;
             self.space().note_check(page.address, has_changed)?;

@@ -182,13 +182,16 @@ impl Current<'_> {
         Ok(opened)
     }
 
-    fn open_fixed(&self, fixed: Fixed, flags: i32) -> Result<Fixed> {
+    fn open_fixed(&mut self, fixed: Fixed, flags: i32) -> Result<Fixed> {
         let kind = fixed.source.kind();
         let changes = flags & (libc::O_ACCMODE | libc::O_TRUNC) != 0;
         fail_if(kind != FileKind::Directory && flags & libc::O_DIRECTORY != 0, Errno::ENOTDIR)?;
         fail_if(kind == FileKind::SymbolicLink && flags & libc::O_PATH == 0, Errno::ELOOP)?;
         fail_if(kind == FileKind::Directory && (changes || flags & libc::O_CREAT != 0), Errno::EISDIR)?;
         fail_if(kind == FileKind::Regular && changes, Errno::EROFS)?;
+        if flags & libc::O_PATH == 0 {
+            self.report_use(&fixed)?;
+        }
 
         Ok(match fixed.source {
             Source::Task(task, TaskPart::Text(text)) => {
@@ -223,10 +226,10 @@ impl Current<'_> {
 
     /// Closes a file whose last descriptor is gone.
     pub(in super::super) fn release_file(&mut self, file: FileId) {
-        self.release_own_locks(file);
         if let Some(open) = self.kernel.files.open.remove(&file) {
             self.let_go(&open.node);
         }
+        self.release_locks_of_closed_files();
     }
 
     /// Creates the name of a Unix socket, and returns a number that no other one has.

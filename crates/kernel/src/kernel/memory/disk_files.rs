@@ -40,8 +40,9 @@ fn end_of_file(region: &Region, file: &DiskFile) -> u64 {
 }
 
 impl Spaces {
-    pub(in super::super) fn has_mapped(&self, inode: Inode) -> bool {
-        self.all.values().any(|space| space.regions_of(inode).next().is_some())
+    pub(in super::super) fn has_mapped(&self, is_meant: impl Fn(&DiskFile) -> bool) -> bool {
+        let regions = self.all.values().flat_map(|space| space.regions.iter());
+        regions.filter_map(Region::disk_file).any(is_meant)
     }
 
     /// Lets all mappings of a file show that it has a size, and some bytes at an offset.

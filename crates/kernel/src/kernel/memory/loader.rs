@@ -9,7 +9,6 @@ use super::regions::{Contents, Region};
 use super::space::{AddressSpace, READ_WRITE};
 use super::{ADDRESS_MIN, MAPPINGS, STACK_TOP, page_end, page_start, vdso};
 use crate::image::Image;
-use crate::world::Report;
 use seaworthy_binary::{Layout, Segment};
 use seaworthy_trap::{Context, Registers};
 use std::sync::Arc;
@@ -107,7 +106,6 @@ impl Current<'_> {
             return Err(Incomplete::lacks("has a segment at an address beyond those of a guest"));
         }
 
-        self.world.report(Report::Loaded(image));
         let path: Arc<[u8]> = path.into();
         layout.segments.iter().try_for_each(|segment| self.map_segment(&path, image, segment, base))
     }

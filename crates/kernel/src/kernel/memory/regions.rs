@@ -1,5 +1,6 @@
 //! The map of an address space: which ranges are mapped, and to what.
 
+use super::super::descriptors::FileId;
 use crate::image::Image;
 use core::ops::Range;
 use sim_core::disk::tree::Inode;
@@ -33,6 +34,8 @@ pub(in super::super) enum Contents {
 #[derive(Clone, Debug)]
 pub(in super::super) struct DiskFile {
     pub(in super::super) inode: Inode,
+    /// The open file that was mapped. Its locks last as long as the mapping.
+    pub(in super::super) opened: FileId,
     pub(in super::super) path: Arc<[u8]>,
     /// The position in the file of the region's first byte.
     pub(in super::super) offset: u64,
