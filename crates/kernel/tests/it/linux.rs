@@ -1,6 +1,7 @@
 //! Programs print the same on a simulated machine as on Linux, where they use only loopback.
 
-use crate::programs::{Program, run};
+use crate::programs::{Program, run, skipped};
+use seaworthy_kernel::Setup;
 use std::process::{Command, Stdio};
 use tempfile::TempDir;
 
@@ -11,21 +12,34 @@ const SEEDS: u64 = 3;
 pub(crate) fn compare(name: &str, cases_min: usize) {
     let program = Program::compile(name, &[]);
     let directory = TempDir::new().expect("a directory can be made");
-    let mut command = Command::new(program.path());
-    command.env_clear().current_dir(&directory).stdin(Stdio::null());
-    let real = command.output().expect("the program starts");
-    let expected = String::from_utf8_lossy(&real.stdout);
-    assert!(real.status.success(), "on Linux: {}\n{expected}", real.status);
-    assert!(expected.lines().count() >= cases_min, "{expected}");
-
+    let expected = on_linux(Command::new(program.path()).env_clear().current_dir(&directory), cases_min);
     for seed in 0..SEEDS {
-        let log = run(program.setup(&[]), seed);
-        let pairs = expected.lines().zip(&log.lines).filter(|(expected, found)| expected != found);
-        let differences: String =
-            pairs.map(|(expected, found)| format!("Linux: {expected}\n here: {found}\n")).collect();
-        assert!(differences.is_empty(), "seed {seed}\n{differences}");
-        assert_eq!(log.output().len(), expected.lines().count(), "seed {seed}");
+        assert_prints(&expected, program.setup(&[]), seed);
     }
+}
+
+/// Returns the output of a program on this machine.
+fn on_linux(command: &mut Command, cases_min: usize) -> String {
+    let real = command.stdin(Stdio::null()).output().expect("the program starts");
+    let output = String::from_utf8_lossy(&real.stdout).into_owned();
+    assert!(real.status.success(), "on Linux: {}\n{output}", real.status);
+    assert!(output.lines().count() >= cases_min, "{output}");
+    output
+}
+
+/// Returns whether a line is that of a case that this machine cannot show.
+fn is_skipped(line: &str) -> bool {
+    line.contains(r#": "skipped: "#)
+}
+
+fn assert_prints(expected: &str, setup: Setup, seed: u64) {
+    let log = run(setup, seed);
+    let pairs = expected.lines().zip(&log.lines);
+    let pairs = pairs.filter(|(expected, found)| expected != found && !is_skipped(expected));
+    let differences: String =
+        pairs.map(|(expected, found)| format!("Linux: {expected}\n here: {found}\n")).collect();
+    assert!(differences.is_empty(), "seed {seed}\n{differences}");
+    assert_eq!(log.output().len(), expected.lines().count(), "seed {seed}");
 }
 
 #[test]
@@ -36,4 +50,29 @@ fn signals_timers_and_clocks_work_as_on_linux() {
 #[test]
 fn threads_processes_and_memory_work_as_on_linux() {
     compare("tasks", 50);
+}
+
+#[test]
+fn the_cases_of_the_go_engine_work_as_on_linux() {
+    // A loop that counts while it waits never pauses, so its run has no verdict.
+    const DIFFERENT: &str = "polling: a counted atomic";
+    const SLOW: &str = "random files,polling,runtime: sorts";
+
+    let Some(program) = Program::of_go_engine() else { return skipped("there is no Go 1.26") };
+    let (omitted, cases_min) = if std::env::var_os("SEAWORTHY_FULL_TESTS").is_some() {
+        (DIFFERENT, 3_200)
+    } else {
+        skipped(&format!("only with SEAWORTHY_FULL_TESTS=1: {SLOW}"));
+        (SLOW, 230)
+    };
+
+    let directory = TempDir::new().unwrap();
+    let mut command = Command::new(program.path());
+    let expected = on_linux(command.arg(directory.path()).env_clear().env("OMIT", omitted), cases_min);
+    for line in expected.lines().filter(|line| is_skipped(line)) {
+        skipped(line);
+    }
+
+    let environment = vec![("OMIT".into(), omitted.into())];
+    assert_prints(&expected, Setup { environment, ..program.setup(&["/tmp"]) }, 0);
 }

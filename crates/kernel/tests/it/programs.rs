@@ -4,6 +4,7 @@ use crate::machine::{Log, Machine};
 use seaworthy_kernel::{Library, Mount, Setup};
 use sim_core::{ProcessId, Settings, Simulation, Span};
 use std::io::Write;
+use std::panic::Location;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::{Arc, LazyLock};
@@ -21,12 +22,18 @@ static HAS_STATIC_LIBRARY: LazyLock<bool> = LazyLock::new(|| {
     let found = Command::new("cc").arg("-print-file-name=libc.a").output().expect("`cc` is installed");
     let exists = found.stdout.starts_with(b"/");
     if !exists {
-        // The test harness would hide the output of `eprintln!`, because the test passes.
-        let line = format!("SKIPPED: {}: static programs, because there is no libc.a\n", file!());
-        std::io::stderr().write_all(line.as_bytes()).expect("the standard error is open");
+        skipped("static programs, because there is no libc.a");
     }
     exists
 });
+
+/// Reports a part of a test as skipped.
+#[track_caller]
+pub(crate) fn skipped(why: &str) {
+    // The test harness would hide the output of `eprintln!`, because the test passes.
+    let line = format!("SKIPPED: {}: {why}\n", Location::caller());
+    std::io::stderr().write_all(line.as_bytes()).expect("the standard error is open");
+}
 
 /// A compiled program. A machine sees it at `/opt/program`.
 pub(crate) struct Program(TempDir);
@@ -44,6 +51,25 @@ impl Program {
         let output = command.output().expect("`cc` is installed");
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         program
+    }
+
+    /// Builds the program with which the Go engine is compared with Linux, if a Go is installed that can.
+    pub(crate) fn of_go_engine() -> Option<Self> {
+        let program = Self(TempDir::new().expect("a directory can be made"));
+        let go = || {
+            let mut command = Command::new("go");
+            command.current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("../go/tests/linux"));
+            // It needs only the standard library, so it downloads nothing.
+            command.env("GOTOOLCHAIN", "local").env("GOWORK", "off");
+            command
+        };
+
+        // This fails if Go is too old for the module.
+        go().args(["list", "-m"]).output().ok().filter(|output| output.status.success())?;
+        let output =
+            go().args(["build", "-o"]).arg(program.path()).arg("./native").output().expect("Go starts");
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        Some(program)
     }
 
     pub(crate) fn path(&self) -> PathBuf {
