@@ -42,11 +42,13 @@ fn a_wrong_key_is_refused() {
 fn a_file_that_cannot_be_used_is_refused() {
     const MACHINE: usize = 18;
     const ARM: u8 = 183;
+    const CRLF: &str = "windows.sh has Windows line ends";
 
     let project = Project::new("files", "");
     project.write("plain", "#!/bin/sh\n");
     project.write("other/store", "");
     project.write_program("windows", "#!/bin/sh\r\nexit\r\n");
+    project.write("windows.sh", "cd /\r\nexit\r\n");
     project.write_program("marked", "\u{feff}#!/bin/sh\n");
     project.write_program("no-shell", "#!/bin/no-such-shell\n");
     project.write_program("text", "exit\n");
@@ -61,6 +63,9 @@ fn a_file_that_cannot_be_used_is_refused() {
         ("program = './plain'", "2:11", "chmod +x"),
         ("program = './other'", "2:11", "is no file"),
         ("program = './windows'", "2:11", "Windows line ends"),
+        ("program = 'sh'\nfolders = ['windows.sh']\narguments = ['-e', 'opt/windows.sh']", "2:11", CRLF),
+        ("before = [['sh', '/opt/windows.sh']]\nfolders = ['windows.sh']", "2:12", CRLF),
+        ("client = ['sh', 'windows.sh']", "2:11", CRLF),
         ("program = './marked'", "2:11", "byte order mark"),
         ("program = './no-shell'", "2:11", "`/bin/no-such-shell` cannot run"),
         ("program = './text'", "2:11", "neither a Linux program nor a script"),

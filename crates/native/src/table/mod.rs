@@ -89,6 +89,11 @@ fn server(
         || [&native.program].into_iter().chain(native.before.iter().map(|command| &command.program));
     let programs = written().map(|program| mounts.add_program(program)).collect::<Result<Vec<_>, _>>()?;
 
+    let arguments = [&launch.arguments].into_iter().chain(&launch.before);
+    for ((program, written), arguments) in programs.iter().zip(written()).zip(arguments) {
+        programs::check_script(program, arguments, &mounts).map_err(|why| written.error(why))?;
+    }
+
     let memory_max = native.memory.unwrap_or(bare.memory_max);
     let installation = Installation { mounts: mounts.list, memory_max, ..bare.clone() };
     for (program, written) in programs.iter().zip(written()) {
@@ -123,7 +128,10 @@ fn client(
         }
     };
     let written = native.client.iter().flat_map(|command| &command.arguments);
-    let arguments = written.map(|argument| mounts.add_argument(argument)).collect::<Result<_, _>>()?;
+    let arguments = written.map(|argument| mounts.add_argument(argument)).collect::<Result<Vec<_>, _>>()?;
+    if let Some(command) = &native.client {
+        programs::check_script(&program, &arguments, &mounts).map_err(|why| command.program.error(why))?;
+    }
 
     let installation = Installation { mounts: mounts.list, ..bare.clone() };
     if let Some(command) = &native.client {

@@ -102,7 +102,7 @@ impl<'a> Mounts<'a> {
     }
 
     /// Returns the file that the machine already sees at an absolute path.
-    fn find(&self, path: &str) -> Option<Located> {
+    pub(super) fn find(&self, path: &str) -> Option<Located> {
         if self.generated.iter().any(|own| own == path) {
             return Some(Located { path: path.into(), real: None });
         }
