@@ -3,19 +3,21 @@
 //! # Commands
 //!
 //! Each command of `before` runs on a kernel of its own, and the disk is synced after it. The disk is
-//! prepared once the last sync has ended. If the node stops earlier, its next start runs all commands again.
+//! prepared once the last sync has ended. If the node stops earlier, its next start gets an empty disk and
+//! runs all commands again, because a command such as `format` cannot run twice.
 //!
 //! # Deaths without a verdict
 //!
-//! Our kernel lacks parts of Linux, and a program that misses one may simply exit. So these deaths end the
-//! run without a verdict, unless the disk excuses them:
+//! Our kernel lacks parts of Linux, and a program that misses one may simply exit, at once or much later. So
+//! a death counts only if the run has shown that the server can do without all that it has missed. These end
+//! the run without a verdict, unless the disk excuses them:
 //!
 //! - that of a command;
-//! - that of a server on its first start, before the cluster has served;
-//! - that of a server soon after the first refusal of a call in the run.
+//! - that of a server before the cluster has served;
+//! - that of a server that was refused a call which no server was refused before the cluster had served.
 //!
-//! Most servers probe for features when they start, and do without them. So a refusal excuses nothing if it
-//! comes before the cluster has served, or just after a restart: it would hide every bug in recovery.
+//! Most servers probe for features when they start. The cluster has served without those, so they excuse
+//! nothing, also after a restart.
 
 use crate::deaths::is_bus_error;
 use crate::installation::{Installation, Position};
@@ -26,15 +28,9 @@ use seaworthy_linux::{FileCall, Handle, SyncCall};
 use seaworthy_program::{Death, DeathKind};
 use seaworthy_runner::adapter::program::{Fx, die, page, withhold_verdict};
 use seaworthy_server::{Machine, NodeProgram, ServerNode};
-use sim_core::{ProcessId, Span, VirtualTime};
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use sim_core::ProcessId;
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
-
-/// How long after a new refusal a death may be its result.
-const SUSPICION: Span = Span::from_secs(1);
-
-/// How long a server counts as starting after a restart.
-const RECOVERY: Span = Span::from_secs(1);
 
 /// The waiter of the sync after a command. No kernel gets its result.
 const NO_THREAD: u64 = 0;
@@ -55,8 +51,8 @@ pub(crate) struct NativeServer {
 struct History {
     /// The nodes on whose disks the commands have not succeeded yet.
     unprepared: BTreeSet<ProcessId>,
-    /// The calls that any server was refused, each with the time until which it may explain a death.
-    refused: BTreeMap<String, Option<VirtualTime>>,
+    /// The calls that a server was refused before the cluster had served.
+    dispensable: BTreeSet<String>,
 }
 
 /// The role of a node.
@@ -66,28 +62,28 @@ pub(crate) struct Node {
     waiting: VecDeque<Arc<Setup>>,
     /// The program of the last one that has begun.
     current: String,
-    is_new_disk: bool,
-    /// When the recovery of its server ends, if that has run on this disk before.
-    recovery_end: Option<VirtualTime>,
     /// Whether it has got SIGTERM before its server has begun.
     is_cancelled: bool,
-    /// Its last refused call that may explain a death, and until when.
-    new_refusal: Option<(String, VirtualTime)>,
+    /// The last call that its server was refused, apart from the dispensable ones.
+    new_refusal: Option<String>,
 }
 
 impl NativeServer {
     pub(crate) fn start(&self, node: &ServerNode, life: u32, fx: Fx<'_, '_>) -> RunningKernel<Node> {
+        let id = fx.id();
+        if page::<History>(fx).unprepared.contains(&id) {
+            fx.discard_tree();
+        }
+
         let (mut machine, is_new_disk) = Machine::start(false, life, fx);
         machine.hide_idle_wake_ups();
         fx.set_tree_limit(self.disk_max);
 
-        let id = fx.id();
-        let is_unprepared = is_new_disk || page::<History>(fx).unprepared.contains(&id);
-        let launch = node.launch(is_unprepared, fx);
+        let launch = node.launch(is_new_disk, fx);
         let at = Position { machine: id.0, nodes: node.node_count() };
 
         let mut waiting = VecDeque::new();
-        if is_unprepared {
+        if is_new_disk {
             page::<History>(fx).unprepared.insert(id);
             for (program, arguments) in self.before.iter().zip(&launch.before) {
                 waiting.push_back(Arc::new(self.installation.setup(program, arguments, &launch, at)));
@@ -95,14 +91,7 @@ impl NativeServer {
         }
         waiting.push_back(Arc::new(self.installation.setup(&self.program, &launch.arguments, &launch, at)));
 
-        let role = Node {
-            waiting,
-            current: String::new(),
-            is_new_disk,
-            recovery_end: (!is_unprepared).then(|| fx.now().after(RECOVERY)),
-            is_cancelled: false,
-            new_refusal: None,
-        };
+        let role = Node { waiting, current: String::new(), is_cancelled: false, new_refusal: None };
         RunningKernel::new(machine, role)
     }
 }
@@ -167,14 +156,10 @@ impl RunningKernel<Node> {
     }
 
     fn note_refusal(&mut self, call: String, fx: Fx<'_, '_>) {
-        let now = fx.now();
-        let is_recovering = self.role.recovery_end.is_some_and(|end| now <= end);
-        let is_suspect = ServerNode::has_cluster_served(fx) && !is_recovering;
-
-        let if_new = is_suspect.then(|| now.after(SUSPICION));
-        let until = *page::<History>(fx).refused.entry(call.clone()).or_insert(if_new);
-        if let Some(until) = until.filter(|until| now <= *until) {
-            self.role.new_refusal = Some((call, until));
+        if !ServerNode::has_cluster_served(fx) {
+            page::<History>(fx).dispensable.insert(call);
+        } else if !page::<History>(fx).dispensable.contains(&call) {
+            self.role.new_refusal = Some(call);
         }
     }
 
@@ -193,9 +178,10 @@ impl RunningKernel<Node> {
             return;
         }
 
-        // A full disk ends a program with SIGBUS if it stores to a mapped file.
-        let is_of_full_disk = is_bus_error(&death) && self.machine.files.excuses_exit();
-        if is_of_full_disk || self.machine.excuses(&death, fx) {
+        // A full disk ends a program with SIGBUS if it stores to a mapped file. A command is not under
+        // test, so it may end in any way.
+        let may_crash = is_bus_error(&death) || (self.is_preparing() && death.kind != DeathKind::Unsupported);
+        if (may_crash && self.machine.files.excuses_exit()) || self.machine.excuses(&death, fx) {
             return self.machine.stop_after_disk_error(&death, fx);
         }
 
@@ -208,20 +194,17 @@ impl RunningKernel<Node> {
 
     /// Returns why a death may not be the fault of the server.
     fn doubt(&self, death: &Death, fx: Fx<'_, '_>) -> Option<String> {
-        let Node { current, is_new_disk, recovery_end, new_refusal, .. } = &self.role;
         if self.is_preparing() {
-            let again = if *is_new_disk { "" } else { ", perhaps because it has run on this disk already" };
-            return Some(format!("`{current}` of `before` has failed{again}"));
+            return Some(format!("`{}` of `before` has failed", self.role.current));
         }
         if death.kind == DeathKind::Unsupported {
             return None;
         }
 
-        if recovery_end.is_none() && !ServerNode::has_cluster_served(fx) {
+        if !ServerNode::has_cluster_served(fx) {
             return Some("it ended before the cluster had served".into());
         }
-        let (call, _) = new_refusal.as_ref().filter(|(_, until)| fx.now() <= *until)?;
-        Some(format!("it ended just after Seaworthy had refused `{call}`"))
+        self.role.new_refusal.as_ref().map(|call| format!("it ended after Seaworthy had refused `{call}`"))
     }
 }
 

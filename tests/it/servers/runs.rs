@@ -59,17 +59,28 @@ fn the_commands_run_once_for_each_disk_and_are_durable() {
 }
 
 #[test]
-fn commands_that_a_crash_has_interrupted_run_again() {
-    let keys = "before = [['mkdir', '-p', '/data'], \
+fn commands_that_a_fault_has_interrupted_run_again_on_an_empty_disk() {
+    // A second `mkdir` on one disk would fail.
+    let keys = "before = [['mkdir', '/data'], \
         ['sh', '-c', 'echo prepares {{ restart }}; sleep 1; : >/data/log']]";
     let project = Project::new("interrupted", keys);
     project.write_scenario(
         r#""down": [0], "steps": [{ "restart": 0 }, { "sleep": "500ms" }, { "crash": 0 }, { "restart": 0 },
-            { "sleep": "2s" }, { "kill": 0 }, { "restart": 0 }]"#,
+            { "sleep": "500ms" }, { "kill": 0 }, { "restart": 0 }, { "sleep": "2s" }, { "kill": 0 }, { "restart": 0 }]"#,
     );
     let output = project.ends("run story.json --seed 1 --view full", 0, &["serving 0 records"]);
-    assert_eq!(output.to_lowercase().matches("prepares false").count(), 2, "{output}");
-    assert_eq!(output.matches("prepares").count(), 2, "{output}");
+    assert_eq!(output.to_lowercase().matches("prepares false").count(), 3, "{output}");
+    assert_eq!(output.matches("prepares").count(), 3, "{output}");
+}
+
+#[test]
+fn a_command_may_crash_after_an_error_of_the_disk() {
+    let keys = "before = [['sh', '-c', 'mkdir /data && : >/data/log || kill -SEGV $$']]";
+    let project = Project::new("command-crashes", keys);
+    project.write_scenario(
+        r#""down": [0], "steps": [{ "fail_write": { "nodes": 0, "what": "append" } }, { "restart": 0 }, { "sleep": "1s" }]"#,
+    );
+    project.ends("run story.json --seed 1 --view full", 0, &["SIGSEGV", "serving 0 records"]);
 }
 
 #[test]
@@ -84,6 +95,28 @@ fn a_start_script_finds_its_folder_and_runs_children() {
     );
     project.write_scenario(POWER_LOSS);
     project.ends("run story.json --seed 1 --view full", 0, &["runs as /opt/app/bin/start"]);
+}
+
+#[test]
+fn datagrams_between_nodes_meet_loss_and_partitions_and_repeat() {
+    let keys = "arguments = ['beat', '{{ ips[1 - index] }}']\nbefore = []\nsizes = [2]";
+    let project = Project::new("udp", keys);
+    project.write(
+        "story.json",
+        r#"{ "name": "story", "nodes": 2, "down": [0, 1], "end": { "stop": "the nodes only send" }, "steps": [
+            { "restart": "all" }, { "sleep": "2s" }, { "isolate": 0 }, { "sleep": "2s" }, "heal",
+            { "set_link": { "from": 0, "to": 1, "loss": "50%" } }, { "sleep": "2s" }] }"#,
+    );
+
+    let output = project.ends("run story.json --seed 1 --view full", 0, &[]);
+    let counts = |peer: &str| {
+        let label = format!("from {peer}: ");
+        let reports = output.split(&label).skip(1);
+        Vec::from_iter(reports.map(|rest| rest.split(' ').next().unwrap().parse::<u32>().unwrap()))
+    };
+    assert!(matches!(counts("10.0.0.1")[..], [50, 0, 10..=40]), "{output}");
+    assert_eq!(counts("10.0.0.2"), [50, 0, 50], "{output}");
+    assert_eq!(digest(&project, 1, true), digest(&project, 1, true));
 }
 
 #[test]
@@ -114,20 +147,28 @@ fn a_death_has_a_verdict_only_after_the_cluster_has_served() {
     project.ends("run story.json --seed 1", 3, &["before the cluster had served", "cannot open the log"]);
     project.set("before = [['store', 'format', '/missing']]");
     project.ends("run story.json --seed 1", 3, &["`/opt/store` of `before` has failed: exit with status 1"]);
+
+    // Its first start has not shown that it can run.
+    project.set("program = 'sh'\nfolders = ['store']\narguments = ['-c', 'sleep 1; exit 1']");
+    project.write_scenario(
+        r#""down": [0], "steps": [{ "restart": 0 }, { "sleep": "500ms" }, { "kill": 0 }, { "restart": 0 }]"#,
+    );
+    project.ends("run story.json --seed 1", 3, &["before the cluster had served", "no failure of the node"]);
 }
 
 #[test]
-fn a_refused_call_excuses_a_death_unless_it_belongs_to_a_start() {
+fn a_refused_call_excuses_a_death_unless_the_cluster_has_served_without_it() {
     const RESTART: &str = r#"{ "kill": 0 }, { "restart": 0 }, { "sleep": "2s" }"#;
-    const GAP: &str = r#"{ "call": { "get": "gap" } }"#;
-    const POISON: &str = r#"{ "call": { "put": { "key": "poison", "value": "1" } } }"#;
+    let get = |key| format!(r#"{{ "call": {{ "get": "{key}" }} }}"#);
+    let put = |key| format!(r#"{{ "call": {{ "put": {{ "key": "{key}", "value": "1" }} }} }}"#);
+    let refused = "had refused `inotify_init1`";
 
     let project = Project::new("refusals", "arguments = ['serve', '/data', 'abort']");
     for (steps, code, text) in [
-        (r#"{ "call": { "get": "bug" } }"#.to_string(), 1, "no_panic"),
-        (GAP.to_string(), 3, "had refused `inotify_init1`"),
-        (format!("{RESTART}, {GAP}"), 3, "had refused `inotify_init1`"),
-        (format!("{POISON}, {RESTART}"), 1, "poison"),
+        (format!("{}, {RESTART}", put("poison")), 1, "poison"),
+        (format!("{}, {RESTART}, {}, {}", get("gap"), put("a"), get("bug")), 1, "no_panic"),
+        (format!(r#"{}, {{ "sleep": "9s" }}, {}"#, get("gap"), get("bug")), 3, refused),
+        (format!("{}, {RESTART}", put("gap")), 3, refused),
     ] {
         project.write_scenario(&format!(r#""steps": [{steps}]"#));
         project.ends("run story.json --seed 1", code, &[text]);

@@ -3,10 +3,12 @@
 //   store format DIRECTORY         creates the log
 //   store serve DIRECTORY SYNC     serves; SYNC is `on`, `off`, or `abort` for the bugs below
 //   store client                   speaks the client protocol
+//   store beat IP                  exchanges datagrams with a peer, and counts them
 //   store tick                     wakes up every millisecond
 //
-// With `abort`, it fails an assertion at the key `bug`, and when it recovers the key `poison`. It needs a refused call
-// for the key `gap`, does without others when it starts, and crashes if a sync fails.
+// With `abort`, it fails an assertion at the key `bug`, and when it recovers the key `poison`. It makes a refused call
+// for the key `gap`, which it needs to recover that key. It does without another at each start, and crashes if a sync
+// fails.
 
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -96,8 +98,8 @@ static void answer(int connection, int log, const char *sync) {
         return;
     }
     assert(strcmp(sync, "abort") || strcmp(key, "bug"));
-    if (strcmp(sync, "abort") == 0 && strcmp(key, "gap") == 0 && inotify_init1(0) < 0) {
-        fail("cannot watch");
+    if (strcmp(sync, "abort") == 0 && strcmp(key, "gap") == 0) {
+        inotify_init1(0);
     }
 
     if (strcmp(method, "PUT") == 0) {
@@ -124,9 +126,12 @@ static void serve(const char *directory, const char *sync) {
         records[count++] = next;
     }
     if (strcmp(sync, "abort") == 0) {
-        // Each kind of start has a refused call of its own.
-        close(socket(count == 0 ? AF_INET6 : AF_PACKET, SOCK_DGRAM, 0));
-        assert(count == 0 || strcmp(records[count - 1].key, "poison"));
+        const char *last = count == 0 ? "" : records[count - 1].key;
+        close(socket(AF_INET6, SOCK_DGRAM, 0));
+        assert(strcmp(last, "poison"));
+        if (strcmp(last, "gap") == 0 && inotify_init1(0) < 0) {
+            fail("cannot watch");
+        }
     }
     // After a kill, the log may have a record that is not durable.
     fdatasync(log);
@@ -204,6 +209,31 @@ static void client(void) {
     }
 }
 
+// In the middle of every 2 s, sends 50 datagrams to a peer, and prints how many have come from it.
+static void beat(const char *ip) {
+    int udp = socket(AF_INET, SOCK_DGRAM, 0);
+    struct sockaddr_in own = {.sin_family = AF_INET, .sin_port = htons(PORT)};
+    struct sockaddr_in peer = {.sin_family = AF_INET, .sin_port = htons(PORT), .sin_addr = {inet_addr(ip)}};
+    if (bind(udp, (struct sockaddr *)&own, sizeof own) != 0 || connect(udp, (struct sockaddr *)&peer, sizeof peer) != 0) {
+        fail("cannot connect");
+    }
+
+    for (;;) {
+        usleep(500000);
+        for (int i = 0; i < 50; i++) {
+            send(udp, "beat", 4, 0);
+        }
+        sleep(1);
+
+        int received = 0;
+        for (char text[8]; recv(udp, text, sizeof text, MSG_DONTWAIT) == 4 && memcmp(text, "beat", 4) == 0;) {
+            received++;
+        }
+        fprintf(stderr, "from %s: %d datagrams\n", ip, received);
+        usleep(500000);
+    }
+}
+
 int main(int argc, char **argv) {
     if (argc == 3 && strcmp(argv[1], "format") == 0) {
         open_log(argv[2], O_CREAT | O_EXCL);
@@ -212,11 +242,13 @@ int main(int argc, char **argv) {
         serve(argv[2], argv[3]);
     } else if (argc == 2 && strcmp(argv[1], "client") == 0) {
         client();
+    } else if (argc == 3 && strcmp(argv[1], "beat") == 0) {
+        beat(argv[2]);
     } else if (argc == 2 && strcmp(argv[1], "tick") == 0) {
         while (usleep(1000) == 0) {
         }
     } else {
-        fputs("usage: store format|serve|client|tick\n", stderr);
+        fputs("usage: store format|serve|client|beat|tick\n", stderr);
         return 2;
     }
     return 0;

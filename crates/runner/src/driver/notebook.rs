@@ -64,7 +64,7 @@ impl Driver<'_> {
 
         let message = format!(
             "cannot simulate node {node} in the run with seed {:#x}: {}\n\
-             this may be a limit of Seaworthy or of this machine, so it counts as no failure of the Raft",
+             this may be a limit of Seaworthy or of this machine, so it counts as no failure of the node",
             self.seed,
             seaworthy_text::escaped(what)
         );

@@ -207,6 +207,11 @@ impl<P: Process> Effects<'_, P> {
         is_new
     }
 
+    /// Removes the tree, if there is one, in no storage operation. Only [`Self::mount`] may follow.
+    pub fn discard_tree(&mut self) {
+        self.world.disks[self.process.index()].tree = None;
+    }
+
     /// Sets the most bytes of data that the tree [can hold](Tree::can_hold).
     pub fn set_tree_limit(&mut self, bytes: u64) {
         self.tree_mut().limit = bytes;
