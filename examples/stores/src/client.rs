@@ -15,6 +15,7 @@
 mod seaworthy_client;
 
 use seaworthy_client::{Client, NoEffect, Result, Task, Value, expect};
+use std::hash::{BuildHasher, RandomState};
 use std::io::{BufRead, BufReader, Write};
 use std::net::{SocketAddr, TcpStream};
 
@@ -68,8 +69,10 @@ impl Session {
         self.read(position).map_err(no_effect)?;
         self.read(oldest).map_err(no_effect)?;
 
-        let entry = padded(value, ENTRY_PADDING_MAX);
-        let copy = padded(value, COPY_PADDING_MAX);
+        // Each run has the same values. The salt comes from the seed, and varies their sizes.
+        let salt = RandomState::new().hash_one(value);
+        let entry = padded(value, salt, ENTRY_PADDING_MAX);
+        let copy = padded(value, salt, COPY_PADDING_MAX);
         let changes = format!("entry/{position} {entry} copy/{position} {copy} copy/{oldest} {NONE}");
         self.request(&format!("commit head {position} {changes}"))?;
         Ok(position)
@@ -109,12 +112,12 @@ fn no_effect(error: impl ToString) -> NoEffect {
     NoEffect(error.to_string())
 }
 
-/// Returns a value, a colon, and letters that do not compress. The value decides them and their number.
-fn padded(value: &str, padding_max: u64) -> String {
+/// Returns `VALUE:SALT:LETTERS`. The value and the salt decide the letters and their number.
+fn padded(value: &str, salt: u64, padding_max: u64) -> String {
     let mix = |state: u64| (state ^ (state >> 29)).wrapping_mul(0x9e37_79b9_7f4a_7c15);
-    let mut state = value.bytes().fold(padding_max, |state, byte| mix(state ^ u64::from(byte)));
+    let mut state = value.bytes().fold(salt, |state, byte| mix(state ^ u64::from(byte)));
 
-    let mut text = format!("{value}:");
+    let mut text = format!("{value}:{salt}:");
     for _ in 0..(state >> 32) % padding_max {
         state = mix(state);
         text.push(char::from(b'@' + state.to_be_bytes()[0] % 32));
@@ -128,8 +131,10 @@ fn unpadded(text: &str, padding_max: u64) -> Option<&str> {
         return None;
     }
 
-    let value = text.split_once(':').map_or("", |(value, _)| value);
+    let mut parts = text.split(':');
+    let value = parts.next().unwrap_or_default();
+    let salt = parts.next().and_then(|salt| salt.parse().ok()).unwrap_or_default();
     let details = format_args!("{} bytes that begin with {text:.20}", text.len());
-    expect(text == padded(value, padding_max), "values are intact", details);
+    expect(text == padded(value, salt, padding_max), "values are intact", details);
     Some(value)
 }
