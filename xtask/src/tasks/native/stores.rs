@@ -4,9 +4,9 @@
 use super::{assignment, check_each, is_supported, rate, selected};
 use crate::builds;
 use crate::job::Job;
-use crate::program::Program;
+use crate::program::{Program, array, number};
 use crate::tools;
-use anyhow::Result;
+use anyhow::{Context, Result};
 use std::fs;
 use std::time::Instant;
 
@@ -60,8 +60,10 @@ fn check(program: &Program<'_>, name: &str) -> Result<()> {
     job.say(format!("{name}: {runs} runs lose no commit; {}", rate(runs, start.elapsed())));
 
     let careless = program.with_node(&format!("{name}-no-sync"));
-    let ran = careless.fails(&format!("run {SCENARIO} --seeds 0..{RUNS_WITHOUT_SYNCS}"))?;
-    ran.prints("stream_consistency")?;
-    job.say(format!("{name} without syncs: {}", ran.after("FAIL ")?));
+    let report =
+        careless.fails(&format!("run {SCENARIO} --seeds 0..{RUNS_WITHOUT_SYNCS} --format json"))?.json()?;
+    let broken = &array(&report, "runs")?.last().context("the scenario did not run")?["broken"];
+    let losses = number(broken, "stream_consistency").context("no commit is lost without syncs")?;
+    job.say(format!("{name} without syncs: {losses} of {RUNS_WITHOUT_SYNCS} runs lose a commit"));
     Ok(())
 }
