@@ -95,9 +95,10 @@ global_asm!(
     clone = const libc::SYS_clone,
 );
 
-/// Where the second and the third function begin in the code of the clock.
+/// Where the functions after the first begin in the code of the vDSO.
 const GETTIMEOFDAY: usize = 0x100;
 const TIME: usize = 0x180;
+const GETCPU: usize = 0x1e0;
 
 /// A bit for each clock up to `CLOCK_BOOTTIME`: those that show the wall time, and those that are monotonic.
 const WALL_CLOCKS: u32 = 1 << libc::CLOCK_REALTIME | 1 << libc::CLOCK_REALTIME_COARSE;
@@ -143,11 +144,18 @@ global_asm!(
     "   mov [rdi], rax",
     "8: ret",
     "5: mov eax, {time}; syscall; ret",
+    // `getcpu`: every thread is on the first core of the first node.
+    ".org seaworthy_trap_clock + {fourth}",
+    "   xor eax, eax",
+    "   test rdi, rdi; jz 2f; mov [rdi], eax",
+    "2: test rsi, rsi; jz 3f; mov [rsi], eax",
+    "3: ret",
     ".org seaworthy_trap_clock + {piece}",
     ".popsection",
     piece = const PIECE,
     second = const GETTIMEOFDAY,
     third = const TIME,
+    fourth = const GETCPU,
     control = const control::ADDRESS,
     now = const offset::NOW,
     wall_offset = const offset::WALL_OFFSET,
@@ -169,20 +177,25 @@ unsafe extern "C" {
     safe static CLOCK: [u8; PIECE];
 }
 
-/// The functions of a vDSO that read the [`SharedClock`]. They run at any address below [`GUEST_END`].
+/// The functions of a vDSO: those that read the [`SharedClock`], and `getcpu`. They run at any address below
+/// [`GUEST_END`].
 #[derive(Clone, Copy, Debug)]
 pub struct ClockCode {
     /// The machine code.
     pub bytes: &'static [u8],
     /// The name of each function, and its position in the code.
-    pub functions: [(&'static str, usize); 3],
+    pub functions: [(&'static str, usize); 4],
 }
 
 /// Returns the code with which a guest reads its clock.
 #[must_use]
 pub fn clock_code() -> ClockCode {
-    let functions =
-        [("__vdso_clock_gettime", 0), ("__vdso_gettimeofday", GETTIMEOFDAY), ("__vdso_time", TIME)];
+    let functions = [
+        ("__vdso_clock_gettime", 0),
+        ("__vdso_gettimeofday", GETTIMEOFDAY),
+        ("__vdso_time", TIME),
+        ("__vdso_getcpu", GETCPU),
+    ];
     ClockCode { bytes: &CLOCK, functions }
 }
 

@@ -145,6 +145,10 @@ fn the_shared_clock_answers_until_its_reads_are_used_up() {
     assert_eq!(call(1, DATA, 0), Some([10, 5]));
     assert_eq!(call(2, DATA + 8, 0), Some([10, 10]));
     assert_eq!(call(0, libc::CLOCK_MONOTONIC as u64, DATA), None);
+
+    // `getcpu` reads no clock.
+    assert_eq!(call(3, DATA, 0), Some([0, 10]));
+    assert_eq!(call(3, 0, DATA + 8), Some([0, 0]));
 }
 
 #[test]

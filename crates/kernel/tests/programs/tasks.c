@@ -211,6 +211,11 @@ static void memory(void) {
     SHOW(mremap(pages + 2 * PAGE, PAGE, PAGE, 0));
     SHOW(mremap(moved, 100 * PAGE, PAGE, 0) == moved);
 
+    // musl finds the end of the stack in this way.
+    char *stack = (char *)((unsigned long)&moved / PAGE * PAGE);
+    SHOW(mremap(stack - PAGE, PAGE, 2 * PAGE, 0));
+    SHOW(mremap(stack - 256 * PAGE, PAGE, 2 * PAGE, 0));
+
     char *end = sbrk(3 * PAGE);
     end[3 * PAGE - 1] = 1;
     SHOW((char *)sbrk(-3 * PAGE) - end);

@@ -4,7 +4,7 @@ use super::super::Current;
 use super::super::call::{Call, Incomplete, PAGE, Result, TRANSFER_MAX, fail_if, size};
 use super::regions::{Contents, DiskFile, Region};
 use super::space::READ_WRITE;
-use super::{ADDRESS_MIN, MAPPINGS, page_end, page_start};
+use super::{ADDRESS_MIN, MAPPINGS, STACK_TOP, page_end, page_start};
 use core::ops::Range;
 use seaworthy_trap::GUEST_END;
 use syscalls::{Errno, Sysno};
@@ -19,6 +19,9 @@ const LOW_MAPPINGS: Range<u64> = 1 << 30..1 << 31;
 
 /// The last advice of `madvise` that Linux knows.
 const ADVICE_MAX: i32 = 25;
+
+/// The part of the first thread's stack that Linux maps before the program starts.
+const FIRST_STACK: u64 = 132 << 10;
 
 /// Returns the pages of a range, which must be aligned and within the guest's addresses.
 fn pages(address: u64, length: u64) -> Result<Range<u64>> {
@@ -158,7 +161,7 @@ impl Current<'_> {
         fail_if(flags & !(libc::MREMAP_MAYMOVE | libc::MREMAP_FIXED) != 0, Errno::EINVAL)?;
         fail_if(old_length == 0 || new_length == 0 || (is_fixed && !may_move), Errno::EINVAL)?;
         let old = pages(address, old_length)?;
-        fail_if(!self.space().regions.is_mapped(&old), Errno::EFAULT)?;
+        fail_if(!self.space().regions.is_mapped(&old) || self.is_unused_stack(address), Errno::EFAULT)?;
 
         let kept = address..address + page_end(old_length.min(new_length));
         let in_place = pages(address, new_length).ok();
@@ -177,6 +180,14 @@ impl Current<'_> {
             self.move_memory(&kept, new.start)?;
         }
         self.extend_mapping(new.start + (kept.end - kept.start)..new.end).and(Ok(new.start))
+    }
+
+    /// Returns whether an address is in the part of the first thread's stack that Linux has not mapped yet.
+    /// musl looks for the end of that stack with one `mremap` for each page.
+    fn is_unused_stack(&mut self, address: u64) -> bool {
+        let used = page_start(self.thread().context.registers.rsp).min(STACK_TOP - FIRST_STACK);
+        let region = self.space().regions.at(address);
+        region.is_some_and(|region| matches!(region.contents, Contents::Stack) && address < used)
     }
 
     fn move_memory(&mut self, range: &Range<u64>, target: u64) -> Result<()> {

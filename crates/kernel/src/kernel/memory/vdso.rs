@@ -1,4 +1,4 @@
-//! The vDSO: the small library through which programs read the clock without a system call.
+//! The vDSO: the small library through which programs learn the time and their core without a system call.
 
 use crate::image::Image;
 use seaworthy_trap::clock_code;
