@@ -83,6 +83,16 @@ impl<'a, E> Word<'a, E> {
     }
 }
 
+impl<E: Error> Word<'_, E> {
+    /// Rewords an error about the empty object, which is not in the file.
+    fn reword(&self, error: E) -> E {
+        match error.to_string().strip_prefix("found an object: ") {
+            Some(expected) => E::custom(format!("`{}` needs a value: {expected}", self.0)),
+            None => error,
+        }
+    }
+}
+
 impl<'de, E: Error> Deserializer<'de> for Word<'_, E> {
     type Error = E;
 
@@ -115,13 +125,7 @@ impl<'de, E: Error> VariantAccess<'de> for Word<'_, E> {
 
     fn newtype_variant_seed<T: DeserializeSeed<'de>>(self, seed: T) -> Result<T::Value, E> {
         let nothing = core::iter::empty::<(&str, bool)>();
-        seed.deserialize(MapDeserializer::new(nothing)).map_err(|error: E| {
-            // There is no object in the file.
-            match error.to_string().strip_prefix("found an object: ") {
-                Some(expected) => E::custom(format!("`{}` needs a value: {expected}", self.0)),
-                None => error,
-            }
-        })
+        seed.deserialize(MapDeserializer::new(nothing)).map_err(|error| self.reword(error))
     }
 
     fn tuple_variant<V: Visitor<'de>>(self, _: usize, visitor: V) -> Result<V::Value, E> {

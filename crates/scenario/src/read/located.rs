@@ -1,4 +1,6 @@
 //! Deserializes a syntax tree, and remembers where the first value that does not fit is.
+//!
+//! Each generic function here is compiled for hundreds of types, so errors are built outside them.
 
 use crate::path::Segment;
 use crate::read::Clue;
@@ -105,15 +107,9 @@ impl<'de> Deserializer<'de> for Located<'_, '_> {
 fn whole_list<'de, V: Visitor<'de>>(array: &Array<'_>, visitor: V) -> Result<V::Value, Fault> {
     let mut elements = Elements { array, next: 0 };
     let value = visitor.visit_seq(&mut elements)?;
-    match array.elements.get(elements.next) {
+    match elements.surplus() {
         None => Ok(value),
-        Some(more) => {
-            let found = array.elements.len();
-            let expected = elements.next;
-            let mut fault = Fault::custom(format!("found a list of {found} values: expected {expected}"));
-            fault.clue = Clue::ShorterList;
-            Err(fault.at(more.range()).within(Segment::Index(expected)))
-        }
+        Some(fault) => Err(fault),
     }
 }
 
@@ -145,16 +141,32 @@ impl<'de> MapAccess<'de> for Entries<'_, '_> {
 
     fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, Fault> {
         let property = self.value.take().expect("serde asks for a value after its key");
-        let within = || Segment::Key(property.name.as_str().to_owned());
-        seed.deserialize(Located(&property.value))
-            .map_err(|fault| fault.at(property.value.range()).within(within()))
+        seed.deserialize(Located(&property.value)).map_err(|fault| in_property(fault, property))
     }
+}
+
+/// Places a fault in the value of a property.
+fn in_property(fault: Fault, property: &ObjectProp<'_>) -> Fault {
+    fault.at(property.value.range()).within(Segment::Key(property.name.as_str().to_owned()))
 }
 
 /// The elements of a list.
 struct Elements<'t, 'a> {
     array: &'t Array<'a>,
     next: usize,
+}
+
+impl Elements<'_, '_> {
+    /// Returns the fault for the first element that has not been read, if there is one.
+    fn surplus(&self) -> Option<Fault> {
+        let more = self.array.elements.get(self.next)?;
+        let found = self.array.elements.len();
+        let expected = self.next;
+
+        let mut fault = Fault::custom(format!("found a list of {found} values: expected {expected}"));
+        fault.clue = Clue::ShorterList;
+        Some(fault.at(more.range()).within(Segment::Index(expected)))
+    }
 }
 
 impl<'de> SeqAccess<'de> for Elements<'_, '_> {

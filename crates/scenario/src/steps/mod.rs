@@ -418,8 +418,9 @@ impl Step {
 
 /// Adds the verbs that may be written as a bare word: all their options have defaults.
 fn bare_verbs(schema: &mut schemars::Schema) {
+    // With a reader of `serde_json`, the readers of all steps would be compiled a second time.
     let alone: Vec<&str> =
-        Step::verbs().filter(|verb| serde_json::from_value::<Step>((*verb).into()).is_ok()).collect();
+        Step::verbs().filter(|verb| Step::from_json(&format!("\"{verb}\"")).is_ok()).collect();
     or_word(schema, &alone);
     // `heal` has no options, and may be written with an empty object too.
     let nothing = serde_json::json!({ "type": "object", "additionalProperties": false });
