@@ -86,6 +86,10 @@ fn notation(line: &str) -> Option<String> {
     let phrases =
         ["by order", "life ", "seaworthy probe", "seaworthy drill", "t=", ":{", "k100000", "+0 ppm"];
     let is_banned = |word: &&str| {
+        if !word.bytes().any(|byte| matches!(byte, b'0'..=b'9' | b'+')) {
+            return false;
+        }
+
         let shape: String = word.chars().map(|c| if c.is_ascii_digit() { '0' } else { c }).collect();
         let is_number = |text: &str| !text.is_empty() && text.chars().all(|c| c == '0');
         let is_time = shape.starts_with("0") && shape.contains('.') && shape.ends_with('s');

@@ -2,6 +2,7 @@
 
 use super::{Site, sites};
 use seaworthy::scenario::Scenario;
+use seaworthy_scenario::parse_document;
 use serde_json::Value;
 
 /// Returns the line that the first error says to write.
@@ -19,14 +20,17 @@ fn line_to_write(text: &str) -> Option<String> {
 }
 
 /// Returns the scenarios that result if `line` replaces the value at the site, or a step or field around it.
-fn repaired(site: &Site, line: &str) -> Vec<Scenario> {
-    let ends = site.pointer.match_indices('/').skip(1).map(|(at, _)| at).chain([site.pointer.len()]);
-    let texts = ends.flat_map(|end| {
+fn repaired(site: &Site, line: &str) -> impl Iterator<Item = Scenario> {
+    let around = site.pointer.rmatch_indices('/').map(|(at, _)| at).filter(|at| *at > 0);
+    let texts = [site.pointer.len()].into_iter().chain(around).flat_map(move |end| {
         let text = site.marked(&site.pointer[..end]);
         let key = site.pointer[..end].rsplit('/').next().unwrap_or_default();
         [text.replace("\"§\"", line), text.replace(&format!("\"{key}\":\"§\""), line)]
     });
-    texts.filter_map(|text| Scenario::parse("repaired.json", &text).ok()).collect()
+
+    // `parse` would work out advice for each text that is wrong.
+    let readable = texts.filter(|text| parse_document::<Scenario>(text).is_ok());
+    readable.filter_map(|text| Scenario::parse("repaired.json", &text).ok())
 }
 
 /// Returns mistakes in the notation of a value, and values that mean something else.
@@ -66,7 +70,7 @@ fn a_line_to_write_has_the_values_of_the_file_in_every_field() {
             let Some(line) = line_to_write(&site.with(mistake)) else { continue };
             // A line may keep a wrong value, or join its words to a name.
             let is_kept = if is_notation {
-                repaired(&site, &line).contains(&original)
+                repaired(&site, &line).any(|scenario| scenario == original)
             } else {
                 [mistake.clone(), mistake.replace(' ', "_")]
                     .iter()
