@@ -38,12 +38,15 @@ impl LoadedFiles {
 
     /// Returns the names of the files that had other contents in an earlier run.
     ///
-    /// A run that goes further may load more. So a new name counts only if an earlier name is gone.
+    /// A run that takes another way opens other files. So new names count only if no file has changed, and an
+    /// earlier name is gone.
     #[must_use]
     pub fn changed_since(&self, earlier: &Self) -> BTreeSet<&str> {
-        let is_renamed = earlier.files().any(|file| !self.has_name(&file.name));
-        let new = self.0.iter().filter(|file| !earlier.0.contains(file));
-        new.map(|file| file.name.as_str()).filter(|name| is_renamed || earlier.has_name(name)).collect()
+        let names = self.0.difference(&earlier.0).map(|file| file.name.as_str());
+        let (edited, new): (BTreeSet<&str>, _) = names.partition(|name| earlier.has_name(name));
+
+        let is_any_gone = earlier.files().any(|file| !self.has_name(&file.name));
+        if edited.is_empty() && is_any_gone { new } else { edited }
     }
 
     fn has_name(&self, name: &str) -> bool {
@@ -68,6 +71,7 @@ mod tests {
         assert_eq!(changed(&[("libc", 1), ("server", 3)]), "");
         assert_eq!(changed(&[("libc", 1), ("server", 2), ("server", 4)]), "server");
         assert_eq!(changed(&[("libc", 1), ("server", 2), ("plugin", 5)]), "");
-        assert_eq!(changed(&[("libc", 6), ("server-2", 4)]), "libc server-2");
+        assert_eq!(changed(&[("libc", 1), ("server-2", 4)]), "server-2");
+        assert_eq!(changed(&[("plugin", 5), ("server", 4)]), "server");
     }
 }
