@@ -14,7 +14,8 @@
 //!
 //! - that of a command;
 //! - that of a server before the cluster has served;
-//! - that of a server that was refused a call which no server was refused before the cluster had served.
+//! - that of a server whose node was refused a new call after the cluster had served. A restart does not
+//!   change that, because the refusal may have left wrong files.
 //!
 //! Most servers probe for features when they start. The cluster has served without those, so they excuse
 //! nothing, also after a restart.
@@ -29,7 +30,7 @@ use seaworthy_program::{Death, DeathKind};
 use seaworthy_runner::adapter::program::{Fx, die, page, withhold_verdict};
 use seaworthy_server::{Machine, NodeProgram, ServerNode};
 use sim_core::ProcessId;
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 /// The waiter of the sync after a command. No kernel gets its result.
@@ -53,6 +54,8 @@ struct History {
     unprepared: BTreeSet<ProcessId>,
     /// The calls that a server was refused before the cluster had served.
     dispensable: BTreeSet<String>,
+    /// The last other call that each node was refused.
+    missed: BTreeMap<ProcessId, String>,
 }
 
 /// The role of a node.
@@ -64,8 +67,6 @@ pub(crate) struct Node {
     current: String,
     /// Whether it has got SIGTERM before its server has begun.
     is_cancelled: bool,
-    /// The last call that its server was refused, apart from the dispensable ones.
-    new_refusal: Option<String>,
 }
 
 impl NativeServer {
@@ -91,7 +92,7 @@ impl NativeServer {
         }
         waiting.push_back(Arc::new(self.installation.setup(&self.program, &launch.arguments, &launch, at)));
 
-        let role = Node { waiting, current: String::new(), is_cancelled: false, new_refusal: None };
+        let role = Node { waiting, current: String::new(), is_cancelled: false };
         RunningKernel::new(machine, role)
     }
 }
@@ -114,7 +115,7 @@ impl NodeProgram for RunningKernel<Node> {
         let (state, seen) = self.step(&[], fx);
         if !self.is_preparing() {
             for call in seen.refused {
-                self.note_refusal(call, fx);
+                note_refusal(call, fx);
             }
         }
 
@@ -152,14 +153,6 @@ impl RunningKernel<Node> {
         if !self.is_preparing() {
             let id = fx.id();
             page::<History>(fx).unprepared.remove(&id);
-        }
-    }
-
-    fn note_refusal(&mut self, call: String, fx: Fx<'_, '_>) {
-        if !ServerNode::has_cluster_served(fx) {
-            page::<History>(fx).dispensable.insert(call);
-        } else if !page::<History>(fx).dispensable.contains(&call) {
-            self.role.new_refusal = Some(call);
         }
     }
 
@@ -204,7 +197,22 @@ impl RunningKernel<Node> {
         if !ServerNode::has_cluster_served(fx) {
             return Some("it ended before the cluster had served".into());
         }
-        self.role.new_refusal.as_ref().map(|call| format!("it ended after Seaworthy had refused `{call}`"))
+        let id = fx.id();
+        let call = page::<History>(fx).missed.get(&id)?;
+        Some(format!("it ended after Seaworthy had refused `{call}`"))
+    }
+}
+
+/// Notes that the server of the current node was refused a call.
+fn note_refusal(call: String, fx: Fx<'_, '_>) {
+    let id = fx.id();
+    let has_served = ServerNode::has_cluster_served(fx);
+    let history = page::<History>(fx);
+
+    if !has_served {
+        history.dispensable.insert(call);
+    } else if !history.dispensable.contains(&call) {
+        history.missed.insert(id, call);
     }
 }
 

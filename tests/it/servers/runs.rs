@@ -166,7 +166,7 @@ fn a_refused_call_excuses_a_death_unless_the_cluster_has_served_without_it() {
     let project = Project::new("refusals", "arguments = ['serve', '/data', 'abort']");
     for (steps, code, text) in [
         (format!("{}, {RESTART}", put("poison")), 1, "poison"),
-        (format!("{}, {RESTART}, {}, {}", get("gap"), put("a"), get("bug")), 1, "no_panic"),
+        (format!("{}, {RESTART}, {}, {}", get("gap"), put("a"), get("bug")), 3, refused),
         (format!(r#"{}, {{ "sleep": "9s" }}, {}"#, get("gap"), get("bug")), 3, refused),
         (format!("{}, {RESTART}", put("gap")), 3, refused),
     ] {
