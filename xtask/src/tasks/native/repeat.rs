@@ -19,7 +19,7 @@ use std::ops::Range;
 use std::path::PathBuf;
 use std::time::Instant;
 
-/// The commands that leave the network, for root and for other users.
+/// The commands that start a program without a network, for root and for other users.
 const NAMESPACES: [&str; 2] = ["unshare --net", "unshare --map-current-user --net"];
 
 /// Changes to the user that owns no files.
