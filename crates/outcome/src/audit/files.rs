@@ -42,7 +42,7 @@ impl LoadedFiles {
     /// earlier name is gone.
     #[must_use]
     pub fn changed_since(&self, earlier: &Self) -> BTreeSet<&str> {
-        let names = self.0.difference(&earlier.0).map(|file| file.name.as_str());
+        let names = self.0.iter().filter(|file| !earlier.0.contains(file)).map(|file| file.name.as_str());
         let (edited, new): (BTreeSet<&str>, _) = names.partition(|name| earlier.has_name(name));
 
         let is_any_gone = earlier.files().any(|file| !self.has_name(&file.name));
