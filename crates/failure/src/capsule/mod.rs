@@ -83,7 +83,7 @@ pub struct Capsule {
     /// The function of each line at which a thread stalls. An edit moves the lines.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub functions: BTreeMap<String, String>,
-    /// For a native server: the hashes of the programs and libraries that have run.
+    /// For a native server: the hashes of the real files that it has opened, and of the folders it listed.
     #[serde(default, skip_serializing_if = "LoadedFiles::is_empty")]
     pub files: LoadedFiles,
     /// The minimal reproduction, or `None` if there was no search for one, or the search failed.
