@@ -2,7 +2,6 @@
 
 use super::{Site, sites};
 use seaworthy::scenario::Scenario;
-use seaworthy_scenario::parse_document;
 use serde_json::Value;
 
 /// Returns the line that the first error says to write.
@@ -20,17 +19,14 @@ fn line_to_write(text: &str) -> Option<String> {
 }
 
 /// Returns the scenarios that result if `line` replaces the value at the site, or a step or field around it.
-fn repaired(site: &Site, line: &str) -> impl Iterator<Item = Scenario> {
-    let around = site.pointer.rmatch_indices('/').map(|(at, _)| at).filter(|at| *at > 0);
-    let texts = [site.pointer.len()].into_iter().chain(around).flat_map(move |end| {
+fn repaired(site: &Site, line: &str) -> Vec<Scenario> {
+    let ends = site.pointer.match_indices('/').skip(1).map(|(at, _)| at).chain([site.pointer.len()]);
+    let texts = ends.flat_map(|end| {
         let text = site.marked(&site.pointer[..end]);
         let key = site.pointer[..end].rsplit('/').next().unwrap_or_default();
         [text.replace("\"§\"", line), text.replace(&format!("\"{key}\":\"§\""), line)]
     });
-
-    // `parse` would work out advice for each text that is wrong.
-    let readable = texts.filter(|text| parse_document::<Scenario>(text).is_ok());
-    readable.filter_map(|text| Scenario::parse("repaired.json", &text).ok())
+    texts.filter_map(|text| Scenario::parse("repaired.json", &text).ok()).collect()
 }
 
 /// Returns mistakes in the notation of a value, and values that mean something else.
@@ -70,7 +66,7 @@ fn a_line_to_write_has_the_values_of_the_file_in_every_field() {
             let Some(line) = line_to_write(&site.with(mistake)) else { continue };
             // A line may keep a wrong value, or join its words to a name.
             let is_kept = if is_notation {
-                repaired(&site, &line).any(|scenario| scenario == original)
+                repaired(&site, &line).contains(&original)
             } else {
                 [mistake.clone(), mistake.replace(' ', "_")]
                     .iter()
