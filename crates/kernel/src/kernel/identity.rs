@@ -39,6 +39,13 @@ impl Default for Limits {
     }
 }
 
+impl Limits {
+    /// Returns whether the program has allowed its first thread a larger stack than it gets.
+    pub(super) const fn has_raised_stack(&self) -> bool {
+        self.0[libc::RLIMIT_STACK as usize][0] > STACK_SIZE
+    }
+}
+
 impl Current<'_> {
     pub(super) fn identity_call(&mut self, call: &Call) -> Option<Result> {
         use Sysno::*;

@@ -51,6 +51,16 @@ fn a_loop_that_counts_in_memory_takes_no_time() {
 }
 
 #[test]
+fn an_endless_loop_gives_no_verdict_before_a_liveness_check_would_give_up() {
+    let mut sim = start(vec![PROGRAM.setup(&["hang"])], 1);
+    let death = finish(&mut sim).death.unwrap();
+
+    assert_eq!(death.kind, DeathKind::Unsupported, "{death:?}");
+    assert!(death.message.contains("spins in a loop"), "{death:?}");
+    assert!(sim.now().nanos() < Span::from_secs(40).nanos(), "{}", sim.now());
+}
+
+#[test]
 fn a_signal_for_a_program_without_a_real_process_gives_no_verdict() {
     let mut original = start(vec![PROGRAM.setup(&["share", "catch", "sleep"])], 1);
     original.run_until(original.now().after(Span::from_secs(1)));
@@ -85,6 +95,8 @@ fn each_end_of_a_program_has_its_kind_and_its_cause() {
         ("memory in calls", DeathKind::Unsupported, "more than 16 MiB"),
         ("nest", DeathKind::Unsupported, "signal frame"),
         ("flood", DeathKind::Unsupported, "1024 pending signals"),
+        ("deep", DeathKind::Fatal, "SIGSEGV"),
+        ("deep with a higher limit", DeathKind::Unsupported, "8 MiB of stack"),
         ("segment", DeathKind::Unsupported, "`gs`"),
     ];
     for (name, kind, cause) in cases {

@@ -13,6 +13,7 @@
 #include <sys/auxv.h>
 #include <sys/mman.h>
 #include <sys/random.h>
+#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
@@ -104,6 +105,16 @@ static void flood(void) {
     for (pid_t own = getpid();;) kill(own, SIGRTMIN);
 }
 
+// Uses 16 MiB of stack.
+static int descend(int depth) {
+    volatile char frame[4096] = {1};
+    return depth == 4096 ? 0 : descend(depth + 1) + frame[0];
+}
+
+static void raise_stack_limit(void) {
+    setrlimit(RLIMIT_STACK, &(struct rlimit){64 << 20, 64 << 20});
+}
+
 int main(int count, char **arguments) {
     for (int index = 1; index < count; index++) {
         const char *name = arguments[index];
@@ -119,6 +130,9 @@ int main(int count, char **arguments) {
         if (!strcmp(name, "share")) mmap(NULL, 1, PROT_READ, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
         if (!strcmp(name, "catch")) catch_nested(SIGTERM);
         if (!strcmp(name, "nest")) catch_nested(SIGUSR1), raise(SIGUSR1);
+        if (!strcmp(name, "deep")) flag = descend(0);
+        if (!strcmp(name, "deep with a higher limit")) raise_stack_limit(), flag = descend(0);
+        if (!strcmp(name, "hang")) while (!flag) _mm_pause();
         if (!strcmp(name, "flood")) flood();
         if (!strcmp(name, "segment")) syscall(SYS_arch_prctl, ARCH_SET_GS, order);
         if (!strcmp(name, "unknown")) syscall(SYS_reboot, 0, 0, 0, 0);

@@ -16,6 +16,7 @@ pub(super) use regions::{Contents, DiskFile, Region, Sharing};
 pub(super) use space::AddressSpace;
 
 use super::call::{Incomplete, PAGE, Result};
+use super::identity::STACK_SIZE;
 use super::{Current, Kernel};
 use core::ops::Range;
 use seaworthy_trap::GUEST_END;
@@ -103,6 +104,18 @@ impl Current<'_> {
     pub(super) fn space(&mut self) -> &mut AddressSpace {
         let id = self.process().space;
         self.kernel.spaces.get_mut(id)
+    }
+
+    /// Ends the run if a fault at this address is an overflow of a stack that Linux would have extended.
+    pub(super) fn check_stack(&mut self, address: u64) -> Result<()> {
+        let is_below_stack = (MAPPINGS.end..STACK_TOP - STACK_SIZE).contains(&address);
+        if is_below_stack && self.process().limits.has_raised_stack() {
+            let size = STACK_SIZE >> 20;
+            return Err(Incomplete::lacks(format_args!(
+                "needs more than {size} MiB of stack in its first thread"
+            )));
+        }
+        Ok(())
     }
 
     pub(super) fn locate(&mut self, address: u64) -> Location {

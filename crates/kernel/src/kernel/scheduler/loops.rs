@@ -19,8 +19,9 @@ const SECONDS_MAX: u64 = 20;
 const PAUSE: u64 = 100_000;
 const DOUBLINGS_MAX: u32 = 12;
 
-/// The most pauses of a thread between two calls. Each costs two ticks of real time.
-const PAUSES_MAX: u32 = 200;
+/// The most pauses of a thread between two calls. They last 30 s, so the liveness check has not accused the
+/// server yet. Each costs two ticks of real time.
+const PAUSES_MAX: u32 = 84;
 
 /// The ticks, and the computations, after which we measure the memory of the machine. A program can fill its
 /// memory through calls such as `read`, and then it has hardly any ticks.

@@ -197,7 +197,12 @@ impl Current<'_> {
 
     fn on_fault(&mut self, number: i32, code: i32, address: u64) -> Result<()> {
         let is_ours = number == libc::SIGSEGV && code == libc::SI_KERNEL && self.emulate_instruction();
-        if is_ours { Ok(()) } else { self.raise_fault(number, code, address) }
+        if is_ours {
+            return Ok(());
+        }
+
+        self.check_stack(address)?;
+        self.raise_fault(number, code, address)
     }
 
     /// Makes the call of the thread, or makes it again.
