@@ -1,4 +1,4 @@
-//! Words the end of a server, so that different failures get different signatures.
+//! Describes the end of a server, so that different failures get different signatures.
 //!
 //! The kernel knows only a status or a signal. The runtimes of Rust, Go and C print why they end a program,
 //! so such a line shortly before a failure becomes its message: `panic: term 3 is gone` in place of `exit
@@ -19,7 +19,10 @@ const LENGTH_MAX: usize = 400;
 /// The status that a shell reports for a program that SIGTERM has ended.
 const TERMINATED: u8 = 143;
 
-/// The same for SIGABRT.
+/// The status with which Go's runtime ends a program.
+const FATAL_STATUS_OF_GO: u8 = 2;
+
+/// The status that a shell reports for SIGABRT.
 const ABORTED: u8 = 134;
 
 /// The same for SIGILL, SIGFPE and SIGSEGV.
@@ -71,7 +74,14 @@ impl LastPanic {
     /// the kernel has ended it.
     pub(crate) fn word(&self, death: Death, status: Option<u8>, now: u64) -> Death {
         let has_failed = !matches!(status, None | Some(0 | TERMINATED)) || death.kind == DeathKind::Panic;
+        let is_plain_exit = status
+            .is_some_and(|status| status != FATAL_STATUS_OF_GO && kind_of_exit(status) == DeathKind::Exit);
+
         match self.recent(now) {
+            Some(Reason { kind: DeathKind::Exit, text, .. }) if has_failed => {
+                let kind = if is_plain_exit { DeathKind::Exit } else { DeathKind::Panic };
+                Death { kind, message: format!("fatal error: {text}"), ..death }
+            }
             Some(Reason { kind, text, .. }) if has_failed => {
                 Death { kind: *kind, message: format!("panic: {text}"), ..death }
             }
@@ -93,7 +103,7 @@ fn reason_in(line: &str) -> Option<(DeathKind, &str)> {
     if let Some(text) = line.strip_prefix("fatal error: ") {
         // Other programs also print these words, before an exit on purpose.
         let is_of_runtime = FATAL_IN_GO.iter().any(|start| text.starts_with(start));
-        return Some((if is_of_runtime { DeathKind::Fatal } else { DeathKind::Panic }, text));
+        return Some((if is_of_runtime { DeathKind::Fatal } else { DeathKind::Exit }, text));
     }
     line.find("Assertion `").map(|start| (DeathKind::Panic, &line[start..]))
 }
@@ -137,7 +147,9 @@ mod tests {
             ("Segmentation fault", 139, DeathKind::Fatal),
             ("Aborted", 134, DeathKind::Panic),
             ("panic: cannot sync", 2, DeathKind::Panic),
-            ("fatal error: cannot sync", 1, DeathKind::Panic),
+            ("fatal error: bad map state", 2, DeathKind::Panic),
+            ("fatal error: bad map state", 134, DeathKind::Panic),
+            ("fatal error: context canceled", 1, DeathKind::Exit),
             ("cannot sync", 1, DeathKind::Exit),
         ] {
             assert_eq!(exit(log, Some(status), Span::ZERO).kind, kind, "{log}");
