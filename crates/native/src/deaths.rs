@@ -38,6 +38,8 @@ pub(crate) struct LastPanic {
     reason: Option<Reason>,
     /// Whether the next line has the reason, as in Rust.
     is_announced: bool,
+    /// The reason of a panic in Rust that no caveat has yet. It may end only a thread or a task.
+    pub(crate) unreported: Option<String>,
 }
 
 /// Why a runtime has said that it ends a program.
@@ -61,8 +63,11 @@ impl LastPanic {
         if let Some((kind, text)) = reason
             && self.recent(now).is_none()
         {
-            self.reason =
-                Some(Reason { kind, text: text.trim().chars().take(LENGTH_MAX).collect(), time: now });
+            let text: String = text.trim().chars().take(LENGTH_MAX).collect();
+            if is_announced {
+                self.unreported = Some(text.clone());
+            }
+            self.reason = Some(Reason { kind, text, time: now });
         }
     }
 

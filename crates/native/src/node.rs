@@ -117,6 +117,9 @@ impl NodeProgram for RunningKernel<Node> {
             for call in seen.refused {
                 note_refusal(call, fx);
             }
+            if let Some(reason) = self.log.last_panic.unreported.take() {
+                ServerNode::warn_of_panic(&reason, fx);
+            }
         }
 
         match state {

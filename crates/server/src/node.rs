@@ -93,6 +93,12 @@ impl ServerNode {
         knowledge(fx).has_served
     }
 
+    /// Adds a caveat about a panic that the process may survive.
+    pub fn warn_of_panic(reason: &str, fx: Fx<'_, '_>) {
+        let warning = format!("a thread of node {} panicked: {}", fx.id(), escaped(reason));
+        fx.notebook::<Notebook>().warnings.insert(warning);
+    }
+
     /// Notes that the program gets SIGTERM.
     pub(crate) const fn note_sigterm(&mut self) {
         self.is_terminating = true;

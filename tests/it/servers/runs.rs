@@ -176,6 +176,16 @@ fn a_refused_call_excuses_a_death_unless_the_cluster_has_served_without_it() {
 }
 
 #[test]
+fn a_panic_that_the_server_survives_is_a_caveat() {
+    let keys = "program = 'sh'\nfolders = ['store', 'start']\narguments = ['/opt/start']";
+    let project = Project::new("survived", keys);
+    let panic = "thread 'worker' panicked at src/raft.rs:7:9:\nterm 3 is gone";
+    project.write("start", &format!("echo \"{panic}\" >&2\nexec store serve /data on\n"));
+    project.write_scenario(r#""steps": []"#);
+    project.ends("run story.json --seed 1", 0, &["a thread of node 0 panicked: term 3 is gone"]);
+}
+
+#[test]
 fn a_failed_sync_excuses_an_exit_but_no_crash() {
     let project = Project::new("excuses", "");
     project.write_scenario(
