@@ -18,7 +18,7 @@
 //!   change that, because the refusal may have left wrong files.
 //!
 //! Most servers probe for features when they start. The cluster has served without those, so they excuse
-//! nothing, also after a restart.
+//! nothing, also after a restart. By the same rule, `seaworthy-server` doubts a cluster that does not serve.
 
 use crate::deaths::is_bus_error;
 use crate::installation::{Installation, Position};
@@ -30,7 +30,7 @@ use seaworthy_program::{Death, DeathKind};
 use seaworthy_runner::adapter::program::{Fx, die, page, withhold_verdict};
 use seaworthy_server::{Machine, NodeProgram, ServerNode};
 use sim_core::ProcessId;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
 /// The waiter of the sync after a command. No kernel gets its result.
@@ -52,10 +52,6 @@ pub(crate) struct NativeServer {
 struct History {
     /// The nodes on whose disks the commands have not succeeded yet.
     unprepared: BTreeSet<ProcessId>,
-    /// The calls that a server was refused before the cluster had served.
-    dispensable: BTreeSet<String>,
-    /// The last other call that each node was refused.
-    missed: BTreeMap<ProcessId, String>,
 }
 
 /// The role of a node.
@@ -115,7 +111,7 @@ impl NodeProgram for RunningKernel<Node> {
         let (state, seen) = self.step(&[], fx);
         if !self.is_preparing() {
             for call in seen.refused {
-                note_refusal(call, fx);
+                ServerNode::note_refusal(call, fx);
             }
             if let Some(reason) = self.log.last_panic.unreported.take() {
                 ServerNode::warn_of_panic(&reason, fx);
@@ -198,24 +194,12 @@ impl RunningKernel<Node> {
         }
 
         if !ServerNode::has_cluster_served(fx) {
-            return Some("it ended before the cluster had served".into());
+            let is_success = death.message == "exit with status 0";
+            let hint = if is_success { ", as a daemon does" } else { "" };
+            return Some(format!("it ended before the cluster had served{hint}"));
         }
-        let id = fx.id();
-        let call = page::<History>(fx).missed.get(&id)?;
+        let call = ServerNode::missed_call(fx)?;
         Some(format!("it ended after Seaworthy had refused `{call}`"))
-    }
-}
-
-/// Notes that the server of the current node was refused a call.
-fn note_refusal(call: String, fx: Fx<'_, '_>) {
-    let id = fx.id();
-    let has_served = ServerNode::has_cluster_served(fx);
-    let history = page::<History>(fx);
-
-    if !has_served {
-        history.dispensable.insert(call);
-    } else if !history.dispensable.contains(&call) {
-        history.missed.insert(id, call);
     }
 }
 

@@ -66,6 +66,10 @@ pub(crate) struct Knowledge {
     pub(crate) is_set_up: bool,
     /// Whether the cluster has served its first write, or a call of a client.
     pub(crate) has_served: bool,
+    /// The last system call that a node was refused, unless the cluster has served without it.
+    pub(crate) missed_calls: BTreeMap<ProcessId, String>,
+    /// The calls that were refused before the cluster had served.
+    early_refusals: BTreeSet<String>,
     /// The number of writes that the operator has tried.
     pub(crate) probes: u64,
     /// The result of the operator's last task.
@@ -105,6 +109,23 @@ impl Knowledge {
     pub(crate) fn serving(&self) -> Vec<ProcessId> {
         let is_certain = !self.standings.contains(&Standing::Uncertain);
         self.nodes(|standing| standing == Standing::Member || (is_certain && standing == Standing::Joining))
+    }
+
+    /// Notes that the simulator has refused a node a system call.
+    pub(crate) fn note_refusal(&mut self, node: ProcessId, call: String) {
+        if !self.has_served {
+            self.early_refusals.insert(call.clone());
+        } else if self.early_refusals.contains(&call) {
+            return;
+        }
+        self.missed_calls.insert(node, call);
+    }
+
+    /// Notes that the cluster has served. So it can do without the calls that it was refused before.
+    pub(crate) fn note_service(&mut self) {
+        if !core::mem::replace(&mut self.has_served, true) {
+            self.missed_calls.clear();
+        }
     }
 
     pub(crate) fn begin_watch(&mut self, client: ProcessId, node: ProcessId) {

@@ -93,6 +93,19 @@ impl ServerNode {
         knowledge(fx).has_served
     }
 
+    /// Notes that the simulator has refused the server a system call. If the cluster has not shown that it
+    /// can do without that call, a later outage has no verdict.
+    pub fn note_refusal(call: String, fx: Fx<'_, '_>) {
+        let node = fx.id();
+        knowledge(fx).note_refusal(node, call);
+    }
+
+    /// Returns the last call that the server was refused, unless the cluster has served without it.
+    pub fn missed_call(fx: Fx<'_, '_>) -> Option<String> {
+        let node = fx.id();
+        knowledge(fx).missed_calls.get(&node).cloned()
+    }
+
     /// Adds a caveat about a panic that the process may survive.
     pub fn warn_of_panic(reason: &str, fx: Fx<'_, '_>) {
         let warning = format!("a thread of node {} panicked: {}", fx.id(), escaped(reason));

@@ -176,6 +176,23 @@ fn a_refused_call_excuses_a_death_unless_the_cluster_has_served_without_it() {
 }
 
 #[test]
+fn a_refused_call_excuses_an_outage_unless_the_cluster_has_served_without_it() {
+    let project = Project::new("outages", "arguments = ['serve', '/data', 'abort']");
+    project.write_scenario(r#""steps": [{ "call": { "get": "hang" } }]"#);
+    project.ends("run story.json --seed 1", 1, &["convergence"]);
+    project.write_scenario(r#""steps": [{ "call": { "get": "gap" } }, { "call": { "get": "hang" } }]"#);
+    project.ends(
+        "run story.json --seed 1",
+        3,
+        &["refused it `inotify_init1`, and the cluster does not serve"],
+    );
+
+    project.set("arguments = ['ipv6']");
+    project.ends("run story.json --seed 1", 3, &["does not serve: cannot connect"]);
+    project.ends("check-node", 1, &["PASS start", "FAIL write", "has refused it", "cannot connect"]);
+}
+
+#[test]
 fn a_panic_that_the_server_survives_is_a_caveat() {
     let keys = "program = 'sh'\nfolders = ['store', 'start']\narguments = ['/opt/start']";
     let project = Project::new("survived", keys);

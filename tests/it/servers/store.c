@@ -4,11 +4,12 @@
 //   store serve DIRECTORY SYNC     serves; SYNC is `on`, `off`, or `abort` for the bugs below
 //   store client                   speaks the client protocol
 //   store beat IP                  exchanges datagrams with a peer, and counts them
+//   store ipv6                     asks for IPv6, and never serves
 //   store tick                     wakes up every millisecond
 //
 // With `abort`, it fails an assertion at the key `bug`, and when it recovers the key `poison`. It makes a refused call
 // for the key `gap`, which it needs to recover that key. It does without another at each start, and crashes if a sync
-// fails.
+// fails. It hangs after the key `hang`.
 
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -100,6 +101,9 @@ static void answer(int connection, int log, const char *sync) {
     assert(strcmp(sync, "abort") || strcmp(key, "bug"));
     if (strcmp(sync, "abort") == 0 && strcmp(key, "gap") == 0) {
         inotify_init1(0);
+    }
+    if (strcmp(sync, "abort") == 0 && strcmp(key, "hang") == 0) {
+        pause();
     }
 
     if (strcmp(method, "PUT") == 0) {
@@ -244,11 +248,14 @@ int main(int argc, char **argv) {
         client();
     } else if (argc == 3 && strcmp(argv[1], "beat") == 0) {
         beat(argv[2]);
+    } else if (argc == 2 && strcmp(argv[1], "ipv6") == 0) {
+        socket(AF_INET6, SOCK_STREAM, 0);
+        pause();
     } else if (argc == 2 && strcmp(argv[1], "tick") == 0) {
         while (usleep(1000) == 0) {
         }
     } else {
-        fputs("usage: store format|serve|client|beat|tick\n", stderr);
+        fputs("usage: store format|serve|client|beat|ipv6|tick\n", stderr);
         return 2;
     }
     return 0;

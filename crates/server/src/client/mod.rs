@@ -318,7 +318,9 @@ impl Caller {
                 return;
             }
         }
-        knowledge(fx).has_served |= reply.error().is_none();
+        if reply.error().is_none() {
+            knowledge(fx).note_service();
+        }
         knowledge(fx).count(&job, reply.error());
     }
 

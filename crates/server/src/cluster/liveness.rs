@@ -2,7 +2,7 @@
 //! serve. Then everything is read back, the replicas are compared, and each watch must report a new write.
 
 use super::operator::knowledge;
-use super::service::{Outage, Service, patience};
+use super::service::{Outage, Service, doubt_outage, patience};
 use crate::knowledge::Standing;
 use crate::server::ConnectedServer;
 use seaworthy_checker::violation::{Facts, Property};
@@ -46,6 +46,7 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
         Ok(None) => Ok(()),
         Ok(Some(client)) => {
             let watcher = knowledge(driver).watchers[&client].clone();
+            doubt_outage(driver, &watcher.error);
             Err(driver.failed(Some(watcher.node), Facts::WatchSilent { within, error: watcher.error }))
         }
         Err(Outage::Halted(halt)) => Err(halt),
@@ -54,10 +55,16 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
             liveness.note_excuse(why.into());
             Ok(())
         }
-        Err(Outage::Unserved { node: Some(node), error }) if down.contains(&node) => {
-            Err(driver.failed(Some(node), Facts::NotRestarted { within, error }))
+        Err(Outage::Unserved { node, error }) => {
+            doubt_outage(driver, &error);
+            let was_down = node.is_some_and(|node| down.contains(&node));
+            let facts = if was_down {
+                Facts::NotRestarted { within, error }
+            } else {
+                Facts::NoService { within, error }
+            };
+            Err(driver.failed(node, facts))
         }
-        Err(Outage::Unserved { node, error }) => Err(driver.failed(node, Facts::NoService { within, error })),
     }
 }
 

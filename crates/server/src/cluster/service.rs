@@ -8,6 +8,7 @@ use crate::server::ConnectedServer;
 use crate::task::{Job, Reply, Served, Task};
 use seaworthy_checker::record::{Action, Bytes, Call, Directive, ReadKind};
 use seaworthy_node::ClientOperation;
+use seaworthy_runner::adapter::program::Notebook;
 use seaworthy_runner::internals::{Driver, Halt};
 use sim_core::{Fault, ProcessId, Span};
 
@@ -365,6 +366,19 @@ impl<'r, 's> Service<'r, 's> {
 pub(super) fn patience(driver: &Driver<'_>, server: &ConnectedServer) -> Span {
     let back_off = Span::from_nanos(driver.sim.now().nanos()).min(BACK_OFF_MAX);
     server.election_timeout_max().times(PATIENCE_TIMEOUTS).max(PATIENCE_MIN).plus(back_off)
+}
+
+/// Leaves the run without a verdict if the cluster may fail to serve because a node has missed a system call.
+/// `error` is the last one of the client.
+pub(super) fn doubt_outage(driver: &mut Driver<'_>, error: &str) {
+    let Some((node, call)) = knowledge(driver).missed_calls.first_key_value() else { return };
+    let mut why = format!("Seaworthy has refused it `{call}`, and the cluster does not serve");
+    if !error.is_empty() {
+        why += &format!(": {error}");
+    }
+
+    let doubt = (*node, why);
+    driver.sim.notebook_mut::<Notebook>().unsupported.get_or_insert(doubt);
 }
 
 const fn half_as_long_again(span: Span) -> Span {

@@ -4,7 +4,7 @@
 //! have started, and its links and disks are healthy.
 
 use super::operator::knowledge;
-use super::service::{Outage, Service, patience};
+use super::service::{Outage, Service, doubt_outage, patience};
 use crate::knowledge::Standing;
 use crate::server::ConnectedServer;
 use seaworthy_checker::violation::Facts;
@@ -58,11 +58,12 @@ fn await_first_write(
     let mut service = Service::new(driver, server, nodes, within);
     match service.await_write().and_then(|probe| service.await_nodes(&probe)) {
         Ok(()) => {
-            knowledge(driver).has_served = true;
+            knowledge(driver).note_service();
             driver.annotate(MarkKind::Check, "waited until the cluster serves");
         }
         Err(Outage::Halted(halt)) => return Err(halt),
         Err(Outage::Unserved { node, error }) if must_serve => {
+            doubt_outage(driver, &error);
             return Err(driver.failed_at("", node, Facts::NoFirstWrite { within, error }));
         }
         Err(Outage::Unserved { .. }) => {

@@ -163,6 +163,14 @@ impl Attempt<'_> {
                     ..error
                 });
             }
+            // Nor has an outage after a refused call. The step after the start reports it.
+            (Err(error), None) if transcript.has_client_error() => {
+                if step.name == START {
+                    return Ok(Verdict::Passed(Vec::new()));
+                }
+                let what = error.message.lines().next().unwrap_or_default().to_string();
+                return Ok(self.failed(step.suspect, what, transcript.log(None), replay));
+            }
             (Err(error), None) => return Err(error),
         };
 

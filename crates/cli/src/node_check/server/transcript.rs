@@ -36,6 +36,7 @@ pub(super) struct Transcript<'a> {
     /// For each node and client, its lines since its last start.
     logs: BTreeMap<ProcessId, Vec<&'a str>>,
     first_death: Option<FirstDeath>,
+    has_client_error: bool,
     /// By the field of `client.Client`.
     operations: BTreeMap<&'static str, Attempts<'a>>,
     /// The open operation of each client.
@@ -48,6 +49,7 @@ impl<'a> Transcript<'a> {
             nodes,
             logs: BTreeMap::new(),
             first_death: None,
+            has_client_error: false,
             operations: BTreeMap::new(),
             open: BTreeMap::new(),
         };
@@ -100,6 +102,7 @@ impl<'a> Transcript<'a> {
             ClientNote::Answer(Answer::State(state)) => self.end(client, !state.0.is_empty()),
             ClientNote::Answer(answer) => self.end(client, answer.is_served()),
             ClientNote::Error(error) => {
+                self.has_client_error = true;
                 if let Some(operation) = self.open.get(&client).copied() {
                     self.attempts(operation).last_error = Some(error);
                 }
@@ -132,6 +135,10 @@ impl<'a> Transcript<'a> {
         let (name, attempts) = self.operations.iter().find(|(_, attempts)| !attempts.has_succeeded)?;
         let error = attempts.last_error.map(|error| format!("; its last error: {error}")).unwrap_or_default();
         Some(format!("`{name}` gave no result in {}{error}", counted(attempts.count, "attempt")))
+    }
+
+    pub(super) const fn has_client_error(&self) -> bool {
+        self.has_client_error
     }
 
     pub(super) const fn first_death(&self) -> Option<FirstDeath> {
