@@ -4,6 +4,7 @@ use crate::installation::{Installation, Position};
 use crate::protocol::{Conversation, Line, SILENT};
 use crate::running::{RunningKernel, State};
 use crate::trial::Trial;
+use core::fmt::Display;
 use seaworthy_kernel::Setup;
 use seaworthy_program::{Death, DeathKind};
 use seaworthy_runner::adapter::program::Fx;
@@ -102,14 +103,14 @@ impl RunningKernel<Conversation> {
         for (number, task) in caller.take_tasks() {
             self.role.send(number, &task);
         }
+        if let Err(mistake) = self.role.check_silence() {
+            end_for_mistake(format_args!("{mistake}{}", self.log.last_words()), fx);
+        }
         self.role.take_input()
     }
 
     fn take_output(&mut self, output: &[u8], caller: &mut Caller, fx: Fx<'_, '_>) {
-        let lines = self.role.receive(output).unwrap_or_else(|mistake| {
-            let message = format!("it {mistake}");
-            Caller::die(Death { kind: DeathKind::InvalidAction, message, stack: Vec::new() }, fx)
-        });
+        let lines = self.role.receive(output).unwrap_or_else(|mistake| end_for_mistake(mistake, fx));
 
         for line in lines {
             match line {
@@ -119,4 +120,10 @@ impl RunningKernel<Conversation> {
             }
         }
     }
+}
+
+/// Ends a client that has broken the protocol. `mistake` continues "the client …".
+fn end_for_mistake(mistake: impl Display, fx: Fx<'_, '_>) -> ! {
+    let message = format!("it {mistake}");
+    Caller::die(Death { kind: DeathKind::InvalidAction, message, stack: Vec::new() }, fx)
 }

@@ -203,6 +203,20 @@ fn a_panic_that_the_server_survives_is_a_caveat() {
 }
 
 #[test]
+fn a_client_that_never_gives_a_result_is_no_failure_of_the_server() {
+    let project = Project::new("silent", "client = ['sh', 'client.sh']");
+    let hello = r#"read line; echo '{"protocol":1,"operations":["put","get"]}'"#;
+    project.write("client.sh", &format!("{hello}\nwhile read line; do echo 'debug: {{}}'; done\n"));
+    project.write_scenario(r#""steps": []"#);
+    project.ends("run story.json --seed 1", 3, &["has given no result in 30s", "its last line: debug: {}"]);
+
+    // The kernel passes on such a line in one piece.
+    let long = "read line; printf '{\"x\":\"%3000000s\"}\\n'; read line";
+    project.write("client.sh", &format!("{hello}\n{long}\n"));
+    project.ends("run story.json --seed 1", 3, &["`task`"]);
+}
+
+#[test]
 fn a_failed_sync_excuses_an_exit_but_no_crash() {
     let project = Project::new("excuses", "");
     project.write_scenario(

@@ -22,9 +22,9 @@ use core::fmt;
 use fields::Fields;
 use messages::Expected;
 use seaworthy_node::ClientOperation;
-use seaworthy_server::{ClientDescription, ClientOutput, Task};
+use seaworthy_server::{ClientDescription, ClientOutput, Job, Task};
 use seaworthy_text::{escaped, short};
-use sim_core::ProcessId;
+use sim_core::{ProcessId, Span};
 use std::collections::BTreeMap;
 
 /// The version of the protocol.
@@ -32,6 +32,9 @@ const VERSION: u64 = 1;
 
 /// The most bytes in a line that a client prints.
 const LINE_MAX: usize = 4 << 20;
+
+/// The time for which a client's tasks may run out before its first result. A cluster gets longer to serve.
+const SILENCE_MAX: Span = Span::from_secs(30);
 
 const SEE_MANUAL: &str = "see `seaworthy manual client-protocol`";
 
@@ -82,6 +85,8 @@ pub(crate) struct Conversation {
     is_described: bool,
     /// The tasks without a result, by their numbers.
     open: BTreeMap<u64, Expected>,
+    /// The time limits of all tasks before the latest, and that of the latest. `None` after the first result.
+    silence: Option<[Span; 2]>,
 }
 
 impl Conversation {
@@ -89,13 +94,36 @@ impl Conversation {
     pub(crate) fn begin(founders: &[ProcessId]) -> Self {
         let mut input = Vec::new();
         requests::write_greeting(founders, &mut input);
-        Self { input, unfinished: Vec::new(), is_described: false, open: BTreeMap::new() }
+        Self {
+            input,
+            unfinished: Vec::new(),
+            is_described: false,
+            open: BTreeMap::new(),
+            silence: Some([Span::ZERO; 2]),
+        }
     }
 
     /// Adds a task to the client's input.
     pub(crate) fn send(&mut self, number: u64, task: &Task) {
         requests::write_task(number, task, &mut self.input);
         self.open.insert(number, Expected::of(&task.job));
+
+        // The other tasks follow each other.
+        let is_concurrent = matches!(task.job, Job::Watch | Job::Leader);
+        if !is_concurrent && let Some([earlier, latest]) = self.silence {
+            self.silence = Some([earlier.plus(latest), task.limit]);
+        }
+    }
+
+    /// Returns a mistake if the client has never given a result, although many tasks have run out. That would
+    /// otherwise look like a server that does not answer. It continues "the client …".
+    pub(crate) fn check_silence(&self) -> Result<(), String> {
+        match self.silence {
+            Some([earlier, _]) if earlier > SILENCE_MAX => Err(format!(
+                "has given no result in {SILENCE_MAX}, not even an error after `timeout_ms`; {SEE_MANUAL}"
+            )),
+            _ => Ok(()),
+        }
     }
 
     /// Removes and returns the bytes for the client's standard input.
@@ -152,6 +180,7 @@ impl Conversation {
             ClientOutput::Event(number, messages::event(fields)?)
         } else {
             self.open.remove(&number);
+            self.silence = None;
             ClientOutput::Result(number, messages::reply(fields, expected)?)
         };
         Ok(Line::Output(output))

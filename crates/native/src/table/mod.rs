@@ -133,7 +133,8 @@ fn client(
         programs::check_script(&program, &arguments, &mounts).map_err(|why| command.program.error(why))?;
     }
 
-    let installation = Installation { mounts: mounts.list, ..bare.clone() };
+    let memory_max = native.memory.unwrap_or(0).max(bare.memory_max);
+    let installation = Installation { mounts: mounts.list, memory_max, ..bare.clone() };
     if let Some(command) = &native.client {
         let checked = programs::check(&program, &installation, &Launch::default(), CLIENT_FOLDERS);
         checked.map_err(|why| command.program.error(why))?;

@@ -7,8 +7,8 @@ use super::buffers::Source;
 use super::pipes::PipeId;
 use crate::world::{Report, Stream};
 
-/// The most bytes of a line. A longer one is reported in pieces.
-const LINE_MAX: usize = 2 << 20;
+/// The most bytes of a line. A longer one is reported in pieces. No message of a client is that long.
+const LINE_MAX: usize = 4 << 20;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Streams {
