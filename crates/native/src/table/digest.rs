@@ -75,6 +75,10 @@ fn of_folder(real: &Path, library: &Library) -> u64 {
                     digest.word(library.hash(&entry.path()).unwrap_or(0));
                 }
                 Ok(status) if status.is_file() => digest.word(status.len()),
+                Ok(status) if status.is_symlink() => {
+                    let target = fs::read_link(entry.path()).unwrap_or_default();
+                    digest.bytes(target.strip_prefix(real).unwrap_or(&target).as_os_str().as_bytes());
+                }
                 _ => {}
             }
         }
@@ -102,5 +106,16 @@ mod tests {
         assert_eq!(of_files(&[("libs/b.jar", "2"), ("__pycache__/c", ""), ("a", "1")]), first);
         assert_ne!(of_files(&[("a", "1"), ("libs/b.jar", "3")]), first);
         assert_ne!(of_files(&[("a", "1"), ("libs/c.jar", "2")]), first);
+    }
+
+    #[test]
+    fn a_link_counts_by_its_target_within_the_folder() {
+        let with_link = |name: &str| {
+            let folder = tempfile::tempdir().unwrap();
+            std::os::unix::fs::symlink(folder.path().join(name), folder.path().join("current")).unwrap();
+            of_folder(folder.path(), &Library::default())
+        };
+        assert_eq!(with_link("v1"), with_link("v1"));
+        assert_ne!(with_link("v1"), with_link("v2"));
     }
 }
