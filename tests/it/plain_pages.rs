@@ -66,7 +66,7 @@ fn the_page_of_a_campaign_links_to_its_reports_and_is_the_same_after_a_merge() {
         &[
             "of 30 runs failed, with 2 kinds of failure",
             "What was reached",
-            "<li>no run installed a snapshot",
+            "<li>no passing run installed a snapshot",
         ],
     );
     let links: Vec<&str> = page.split("href=\"").skip(1).filter_map(|rest| rest.split('"').next()).collect();

@@ -239,8 +239,8 @@ fn begin(
     let name = shown(file.path());
     let warn = |kept: &Path| {
         output.warn(&format!(
-            "{name} has the results of another build of this program: they are kept as {}, and the campaign \
-             starts again",
+            "{name} has the results of another build of this program or of the node: they are kept as {}, \
+             and the campaign starts again",
             shown(kept)
         ));
     };

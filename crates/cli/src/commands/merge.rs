@@ -41,7 +41,8 @@ fn merge_files(args: &Merge, context: &Context, output: &mut Output) -> Result<E
             continue;
         };
         if merged.campaign().is_of_another_build(results.campaign()) {
-            output.warn(&format!("{}: another build of this program wrote these results", shown(path)));
+            let warning = "another build of this program wrote these results, or the node has changed";
+            output.warn(&format!("{}: {warning}", shown(path)));
         }
         merged.merge(results).map_err(|error| Failure::file(path, error))?;
     }

@@ -160,7 +160,7 @@ fn add_reach(page: &mut Document, tally: &Tally) {
         )));
     }
 
-    let never = never.into_iter().map(|(what, _)| format!("no run {what}"));
+    let never = never.into_iter().map(|(what, _)| format!("no passing run {what}"));
     let unchecked =
         tally.never_checked().map(|property| format!("no run had anything to check for {property}"));
     let states = estimate.map(|estimate| estimate.never_reached).unwrap_or_default();
