@@ -1,5 +1,5 @@
-//! Runs machine code in a process of its own, and stops it at every system call. This is the only crate with
-//! `unsafe` code. It must not know what a system call means, or what a program is.
+//! Runs machine code in a process of its own, and stops it at every system call. It has all `unsafe` code of
+//! the native engine. It must not know what a system call means, or what a program is.
 //!
 //! # The model
 //!
