@@ -1,0 +1,49 @@
+//! The commands for failures and campaigns work on a native server.
+
+use super::Project;
+use crate::support::{program, text};
+use std::fs::File;
+
+/// Returns a project whose store loses a write in its scenario, after three steps that do not matter.
+fn careless(name: &str) -> Project {
+    let project = Project::new(name, "arguments = ['serve', '/data', 'off']");
+    project.write_scenario(
+        r#""steps": [{ "sleep": "5ms" }, { "pause": 0 }, { "resume": 0 },
+            { "call": { "put": { "key": "a", "value": "1" }, "expect": "ok" } },
+            { "crash": { "nodes": 0, "keep": "lose" } }, { "restart": 0 }]"#,
+    );
+    project
+}
+
+#[test]
+fn a_failure_is_shrunk_explained_and_debugged() {
+    let project = careless("shrunk");
+    let output = project.ends("fuzz story.json --seed 1 --runs 1", 1, &["minimal reproduction: 3 steps"]);
+    let capsule = output.lines().find_map(|line| line.strip_prefix("capsule: ")).unwrap();
+
+    let facts = ["node 0 crashes", "writes 248 bytes to /data/log", "serving 0 records"];
+    let explanation = project.ends(&format!("explain {capsule} --quick"), 0, &facts);
+    assert!(!explanation.contains("pause"), "{explanation}");
+
+    project.write("commands", "goto end\ngoroutines 0\n");
+    let commands = File::open(project.path().join("commands")).unwrap();
+    let session = program().current_dir(project.path()).args(["debug", capsule]).stdin(commands).output();
+    let session = text(&session.unwrap().stdout);
+    assert!(session.contains("waits in `accept`"), "{session}");
+}
+
+#[test]
+fn the_shards_of_a_campaign_have_the_results_of_the_whole() {
+    let project = careless("shards");
+    let search = "fuzz story.json --seed 1 --runs 8 --max-fail 9 --no-capsule";
+    project.ends(&format!("{search} --results whole.ndjson"), 1, &["8 of 8 runs failed"]);
+    for index in 0..2 {
+        let shard = format!("--shard-index {index} --shard-count 2 --results {index}.ndjson");
+        project.ends(&format!("{search} {shard}"), 1, &["4 of 4 runs failed"]);
+    }
+
+    let merged = |files: &str| {
+        project.ends(&format!("merge {files} --scenario story.json --no-capsule"), 1, &["8 of 8 runs failed"])
+    };
+    assert_eq!(merged("0.ndjson 1.ndjson"), merged("whole.ndjson"));
+}
