@@ -129,7 +129,11 @@ fn a_stall_at_a_line_exposes_a_lost_update_that_no_switch_at_calls_shows() {
     for program in [&*STATIC, &*DYNAMIC] {
         assert_eq!(run_with(program, &["race"], plan([at(&[&line("increment")])])).output(), ["counter 1"]);
     }
-    assert!((0..20).any(|seed| run_with(&STATIC, &["race"], randomly(seed, 50)).output() == ["counter 1"]));
+
+    // Each edit of the program changes the draws, so a few seeds would say little about the rate.
+    let loses = |seed: &u64| run_with(&STATIC, &["race"], randomly(*seed, 50)).output() == ["counter 1"];
+    let losses = (0..100).filter(loses).count();
+    assert!(losses >= 5, "{losses}");
 }
 
 #[test]
