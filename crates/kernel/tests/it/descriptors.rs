@@ -118,16 +118,16 @@ fn a_multicast_gives_no_verdict() {
 }
 
 #[test]
-fn input_wakes_a_program_and_its_output_comes_in_lines_of_at_most_two_mebibytes() {
+fn input_wakes_a_program_and_its_output_comes_in_lines_of_at_most_four_mebibytes() {
     const MEBIBYTE: usize = 1 << 20;
     let mut sim = start(vec![Setup { has_input: true, ..PROGRAM.setup(&["copy"]) }], 1);
-    for input in ["ab", "c\n\n", &"x".repeat(MEBIBYTE), "\n", &"y".repeat(3 * MEBIBYTE), "\nlast!"] {
+    for input in ["ab", "c\n\n", &"x".repeat(MEBIBYTE), "\n", &"y".repeat(5 * MEBIBYTE), "\nlast!"] {
         wait(&mut sim, 10);
         sim.request(FIRST, Request::Input(input.into()));
     }
 
     let lengths: Vec<usize> = finish(&mut sim).output().iter().map(String::len).collect();
-    assert_eq!(lengths, [3, 0, MEBIBYTE, 2 * MEBIBYTE, MEBIBYTE, 5]);
+    assert_eq!(lengths, [3, 0, MEBIBYTE, 4 * MEBIBYTE, MEBIBYTE, 5]);
 }
 
 #[test]

@@ -108,5 +108,5 @@ fn limit(value: &Value<'_>) -> Result<u64, SpannedError> {
     let bytes = in_unit("MiB", 1 << 20).or_else(|| in_unit("GiB", 1 << 30));
     bytes
         .filter(|bytes| LIMITS.contains(bytes))
-        .ok_or_else(|| (span, "expected 1MiB to 1024GiB as a whole number, such as \"1536MiB\"".to_string()))
+        .ok_or_else(|| (span, "expected 1MiB to 1024GiB as a whole number, such as \"512MiB\"".to_string()))
 }
