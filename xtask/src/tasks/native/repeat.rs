@@ -120,14 +120,13 @@ fn check(job: &Job, sites: &[Site; 2], server: &str, package: &Package) -> Resul
     Ok(())
 }
 
-/// Checks that two reports are equal, and that all their runs pass. Returns the digest.
+/// Checks that two reports are equal, and that all their runs pass or are accepted. Returns the digest.
 fn compare(first: &CommandOutput, second: &CommandOutput, runs: u64) -> Result<String> {
     let report = first.json()?;
-    // With a line for each value, the error names the first one that differs.
-    same(&format!("{report:#}"), &format!("{:#}", second.json()?))?;
+    same(&comparable(&report), &comparable(&second.json()?))?;
 
     let (sums, failures) = array(&report, "runs")?.split_last().context("the scenario did not run")?;
-    let passed = number(sums, "as_expected")?;
+    let passed = number(sums, "as_expected")? + sums["accepted_runs"].as_u64().unwrap_or(0);
     let replays: Vec<&str> =
         failures.iter().map(|failure| &failure["replay"]).filter_map(Value::as_str).collect();
     ensure!(
@@ -137,6 +136,13 @@ fn compare(first: &CommandOutput, second: &CommandOutput, runs: u64) -> Result<S
         replays.join("\n")
     );
     Ok(sums["digest"].as_str().context("the report has no digest")?.to_string())
+}
+
+/// Returns a line for each value, so that an error names the first one that differs. Leaves out the commands
+/// that replay a failure, which have the path of Seaworthy.
+fn comparable(report: &Value) -> String {
+    let text = format!("{report:#}");
+    Vec::from_iter(text.lines().filter(|line| !line.contains("/seaworthy "))).join("\n")
 }
 
 #[cfg(test)]
@@ -155,5 +161,16 @@ mod tests {
         assert!(compare(&report(2, Some("a")), &report(2, Some("b")), 2).is_err());
         assert!(compare(&report(1, Some("a")), &report(1, Some("a")), 2).is_err());
         assert!(compare(&report(2, None), &report(2, None), 2).is_err());
+    }
+
+    #[test]
+    fn a_failure_is_not_reported_as_a_difference() {
+        let failed = |program: &str| {
+            let runs =
+                json!([{ "replay": format!("{program} replay 1") }, { "as_expected": 1, "digest": "a" }]);
+            CommandOutput { stdout: json!({ "runs": runs }).to_string(), ..report(1, None) }
+        };
+        let error = compare(&failed("/one/seaworthy"), &failed("/other/seaworthy"), 2).unwrap_err();
+        assert!(error.to_string().contains("1 of 2 runs pass"), "{error}");
     }
 }
