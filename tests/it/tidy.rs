@@ -88,6 +88,7 @@ const LAYERS: &[(&str, &str)] = &[
     ("raft-node", ""),
     ("crates/runtime", ""),
     ("crates/text", ""),
+    ("crates/client", ""),
     ("crates/kv", "sim-core"),
     ("crates/program", "sim-core"),
     ("crates/linux", "sim-core program"),

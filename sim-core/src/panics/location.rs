@@ -4,12 +4,13 @@
 //! environment.
 
 /// Our packages, each with its directory in the repository. A registry and `cargo vendor` keep only the name.
-const PACKAGES: [(&str, &str); 31] = [
+const PACKAGES: [(&str, &str); 32] = [
     ("raft-node", "raft-node/"),
     ("seaworthy", ""),
     ("seaworthy-binary", "crates/binary/"),
     ("seaworthy-checker", "crates/checker/"),
     ("seaworthy-cli", "crates/cli/"),
+    ("seaworthy-client", "crates/client/"),
     ("seaworthy-debug", "crates/debug/"),
     ("seaworthy-failure", "crates/failure/"),
     ("seaworthy-fit", "crates/fit/"),

@@ -1,0 +1,256 @@
+//! The operations that a client can offer.
+
+use crate::connections::{Connections, attempt};
+use crate::protocol::{Message, Node, Request};
+use crate::serve::{Handler, Handlers, Offer, Outcome};
+use crate::task::Task;
+use crate::{Result, invariant};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::json;
+use std::fmt::Debug;
+
+/// The simulator sets this variable to 1 for every client.
+const VARIABLE: &str = "SEAWORTHY_CLIENT";
+
+/// The operations of a server, on connections of the type `C`.
+///
+/// It needs `put` and `get`, or `append` and `read`, or `execute` and `ping`. A connection serves one
+/// operation at a time, and is dropped after an unknown outcome. An empty value counts as none.
+#[must_use = "a client does nothing until `serve` is awaited"]
+pub struct Client<C> {
+    offer: Offer<C>,
+}
+
+impl<C: 'static> Client<C> {
+    /// Creates a client from the function that connects to one node.
+    pub fn new(connect: impl AsyncFn(&Node) -> Result<C> + 'static) -> Self {
+        let offer = Offer {
+            connections: Connections::new(connect),
+            operations: Handlers::new(),
+            administration: Handlers::new(),
+            invariants: Handlers::new(),
+            has_stale_reads: false,
+            is_consecutive: false,
+        };
+        Self { offer }
+    }
+
+    /// Says whether a read may return an old state, such as that of a follower.
+    pub fn stale_reads(mut self, has_stale_reads: bool) -> Self {
+        self.offer.has_stale_reads = has_stale_reads;
+        self
+    }
+
+    /// Says whether positions or revisions rise by one, so that a watch must see every number.
+    pub fn consecutive(mut self, is_consecutive: bool) -> Self {
+        self.offer.is_consecutive = is_consecutive;
+        self
+    }
+
+    /// Prepares a new cluster. It is tried on each node in turn until it succeeds.
+    pub fn setup(self, run: impl AsyncFn(&mut C) -> Result<()> + 'static) -> Self {
+        self.with("setup", async move |to, _| run(to).await.map(no_fields))
+    }
+
+    /// Sets a key to a value.
+    pub fn put(self, run: impl AsyncFn(&mut C, &str, &str) -> Result<()> + 'static) -> Self {
+        self.with("put", async move |to, request| run(to, request.key(), request.value()).await.map(written))
+    }
+
+    /// Returns the value of a key.
+    pub fn get(self, run: impl AsyncFn(&mut C, &str) -> Result<Option<String>> + 'static) -> Self {
+        self.with("get", async move |to, request| run(to, request.key()).await.map(found))
+    }
+
+    /// Takes a key, the expected value and a new one. Returns what it found: the expected value after a swap.
+    ///
+    /// If the server does not say which other value it found, return [`NoEffect`](crate::NoEffect).
+    pub fn compare_and_swap(
+        self,
+        run: impl AsyncFn(&mut C, &str, Option<&str>, &str) -> Result<Option<String>> + 'static,
+    ) -> Self {
+        self.with("compare_and_swap", async move |to, request| {
+            run(to, request.key(), request.expected(), request.value()).await.map(found)
+        })
+    }
+
+    /// Removes a key, if it exists.
+    pub fn delete(self, run: impl AsyncFn(&mut C, &str) -> Result<()> + 'static) -> Self {
+        self.with("delete", async move |to, request| run(to, request.key()).await.map(written))
+    }
+
+    /// Adds a value to the end of the log, and returns its position.
+    pub fn append(self, run: impl AsyncFn(&mut C, &str) -> Result<u64> + 'static) -> Self {
+        self.with("append", async move |to, request| {
+            Ok(Message::of("position", run(to, request.value()).await?))
+        })
+    }
+
+    /// Returns the value at a position of the log.
+    pub fn read(self, run: impl AsyncFn(&mut C, u64) -> Result<Option<String>> + 'static) -> Self {
+        self.with("read", async move |to, request| {
+            let mut values = Vec::new();
+            for &position in &request.positions {
+                Task::current().restart_limit();
+                values.push(run(to, position).await?);
+            }
+            Ok(Message::of("values", values))
+        })
+    }
+
+    /// Runs a command of a test's model, and returns its answer.
+    ///
+    /// Both travel as JSON, which has no infinite floats and no NaN. A command that does not fit the type
+    /// `Command` ends the run without a verdict.
+    pub fn execute<Command: DeserializeOwned + 'static, Answer: Serialize + 'static>(
+        self,
+        run: impl AsyncFn(&mut C, Command) -> Result<Answer> + 'static,
+    ) -> Self {
+        self.with("execute", async move |to, request| run(to, request.command()).await.map(answered))
+    }
+
+    /// Answers a query of a test's model, which changes nothing. It travels as in [`Self::execute`].
+    pub fn query<Query: DeserializeOwned + 'static, Answer: Serialize + 'static>(
+        self,
+        run: impl AsyncFn(&mut C, Query) -> Result<Answer> + 'static,
+    ) -> Self {
+        self.with("query", async move |to, request| run(to, request.command()).await.map(answered))
+    }
+
+    /// Succeeds only if the cluster serves through the connection's node, for example a linearizable read.
+    ///
+    /// Return [`NoEffect`](crate::NoEffect) if the node refuses.
+    pub fn ping(self, run: impl AsyncFn(&mut C) -> Result<()> + 'static) -> Self {
+        self.with("ping", async move |to, _| run(to).await.map(no_fields))
+    }
+
+    /// Reports all changes in order and without gaps.
+    ///
+    /// It may begin anywhere, and has its own connection and no time limit. When it returns, a new one begins.
+    pub fn watch(mut self, run: impl AsyncFn(&mut C, &Watcher) -> Result<()> + 'static) -> Self {
+        let watch = boxed(async move |connections, request| {
+            let mut connection = connections.open(&request.node).await?;
+            Task::current().remove_limit();
+            attempt(run(&mut connection, &Watcher { task: request.task })).await.map(no_fields)
+        });
+        self.offer.operations.insert("watch".into(), watch);
+        self
+    }
+
+    /// Returns the data of the connection's own node, or a hash of them.
+    pub fn state(self, run: impl AsyncFn(&mut C) -> Result<String> + 'static) -> Self {
+        self.with("state", async move |to, _| Ok(Message::of("value", run(to).await?)))
+    }
+
+    /// Returns whether the connection's own node believes that it leads.
+    pub fn leader(self, run: impl AsyncFn(&mut C) -> Result<bool> + 'static) -> Self {
+        self.with("leader", async move |to, _| Ok(Message::of("leads", run(to).await?)))
+    }
+
+    /// Adds a node to the cluster, through a connection to a member.
+    pub fn join(self, run: impl AsyncFn(&mut C, &Node) -> Result<()> + 'static) -> Self {
+        self.with("join", async move |to, request| run(to, request.member()).await.map(no_fields))
+    }
+
+    /// Removes a node from the cluster, through a connection to a member.
+    pub fn remove(self, run: impl AsyncFn(&mut C, &Node) -> Result<()> + 'static) -> Self {
+        self.with("remove", async move |to, request| run(to, request.member()).await.map(no_fields))
+    }
+
+    /// Adds an operation that changes no value, such as `compact`.
+    ///
+    /// Its name has lower-case letters, digits and `_`.
+    pub fn administer(mut self, name: &str, run: impl AsyncFn(&mut C) -> Result<()> + 'static) -> Self {
+        let handler = on_one_node(async move |to, _| run(to).await.map(no_fields));
+        self.offer.administration.insert(name.into(), handler);
+        self
+    }
+
+    /// Adds a condition on the answers of all nodes. The run fails if it is false or panics.
+    ///
+    /// The nodes are asked concurrently, while other operations run. `holds` gets the answers that arrive in
+    /// time, at least one, in the order of the nodes. They are not from one instant: "a term has one leader"
+    /// is an invariant, but "one node leads" is not.
+    ///
+    /// # Panics
+    /// If another invariant has this name.
+    #[track_caller]
+    pub fn invariant<Status: Debug + 'static>(
+        mut self,
+        name: &str,
+        ask: impl AsyncFn(&mut C) -> Result<Status> + 'static,
+        holds: impl Fn(&[Status]) -> bool + 'static,
+    ) -> Self {
+        let handler = boxed(async move |connections, request| {
+            invariant::check(connections, request, &ask, &holds).await
+        });
+        let replaced = self.offer.invariants.insert(name.into(), handler);
+        assert!(replaced.is_none(), "the client has two invariants with the name `{name}`");
+        self
+    }
+
+    /// Runs the simulator's tasks concurrently, and ends the process when its standard input ends.
+    ///
+    /// Outside a simulation it only checks the client, and returns. So it can be the body of a test, which
+    /// the simulator starts again as its client. The future is not `Send`: await it in `main` or in the test.
+    ///
+    /// # Panics
+    /// If the client lacks an operation that it needs.
+    pub async fn serve(self) {
+        self.offer.assert_complete();
+        if std::env::var(VARIABLE).is_ok_and(|value| value == "1") {
+            self.offer.serve().await;
+        } else {
+            eprintln!("Seaworthy starts this client, with {VARIABLE}=1. On its own it does nothing.");
+        }
+    }
+
+    fn with(mut self, name: &str, run: impl AsyncFn(&mut C, &Request) -> Result<Message> + 'static) -> Self {
+        self.offer.operations.insert(name.into(), on_one_node(run));
+        self
+    }
+}
+
+/// Takes the changes that a watch sees.
+#[derive(Clone, Debug)]
+pub struct Watcher {
+    task: u64,
+}
+
+impl Watcher {
+    /// Reports the value at a position of the log, whose key is empty, or a change with its revision.
+    pub fn report(&self, position: u64, key: &str, value: Option<&str>) {
+        let event = json!({ "position": position, "key": key, "value": value });
+        Message::of("task", self.task).with("event", event).emit();
+    }
+}
+
+fn boxed<C>(run: impl AsyncFn(&Connections<C>, &Request) -> Outcome + 'static) -> Box<dyn Handler<C>> {
+    Box::new(run)
+}
+
+/// Returns a handler that runs an operation on a connection to the node of its task.
+fn on_one_node<C: 'static>(
+    run: impl AsyncFn(&mut C, &Request) -> Result<Message> + 'static,
+) -> Box<dyn Handler<C>> {
+    boxed(async move |connections, request| {
+        connections.lend(&request.node, async |to| run(to, request).await).await
+    })
+}
+
+fn no_fields((): ()) -> Message {
+    Message::default()
+}
+
+fn written((): ()) -> Message {
+    Message::of("revision", Task::current().revision())
+}
+
+fn found(value: Option<String>) -> Message {
+    written(()).with("value", value)
+}
+
+fn answered(answer: impl Serialize) -> Message {
+    Message::of("answer", answer)
+}

@@ -1,0 +1,136 @@
+//! Answers the hello, and runs all tasks concurrently in one future.
+
+use crate::Result;
+use crate::connections::{Connections, Failure};
+use crate::events::Events;
+use crate::executor::BoxFuture;
+use crate::protocol::{BUG_STATUS, Hello, Message, Node, Request, VERSION, give_up, parse};
+use crate::task::Task;
+use std::collections::BTreeMap;
+use std::future::poll_fn;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::process;
+use std::sync::{Arc, OnceLock};
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+/// A client needs both operations of one of these pairs.
+const PAIRS: [[&str; 2]; 3] = [["put", "get"], ["append", "read"], ["execute", "ping"]];
+
+static FOUNDERS: OnceLock<Vec<Node>> = OnceLock::new();
+
+/// Returns the nodes with which the cluster begins.
+///
+/// # Panics
+/// Before the first operation.
+#[track_caller]
+pub fn founders() -> &'static [Node] {
+    FOUNDERS.get().expect("only operations ask for the founders")
+}
+
+/// The further fields of a success, or a failure.
+pub(crate) type Outcome = Result<Message, Failure>;
+
+/// Erases the type of the function that runs a task.
+pub(crate) trait Handler<C> {
+    fn handle<'a>(&'a self, connections: &'a Connections<C>, request: &'a Request) -> BoxFuture<'a, Outcome>;
+}
+
+impl<C, F: AsyncFn(&Connections<C>, &Request) -> Outcome> Handler<C> for F {
+    fn handle<'a>(&'a self, connections: &'a Connections<C>, request: &'a Request) -> BoxFuture<'a, Outcome> {
+        Box::pin(self(connections, request))
+    }
+}
+
+pub(crate) type Handlers<C> = BTreeMap<String, Box<dyn Handler<C>>>;
+
+/// All that a client can do and promises.
+pub(crate) struct Offer<C> {
+    pub(crate) connections: Connections<C>,
+    pub(crate) operations: Handlers<C>,
+    pub(crate) administration: Handlers<C>,
+    pub(crate) invariants: Handlers<C>,
+    pub(crate) has_stale_reads: bool,
+    pub(crate) is_consecutive: bool,
+}
+
+impl<C> Offer<C> {
+    /// Panics unless the operations are enough for a run.
+    pub(crate) fn assert_complete(&self) {
+        let has = |name: &str| self.operations.contains_key(name);
+        if PAIRS.iter().any(|[first, second]| has(first) && has(second)) {
+            return;
+        }
+
+        for [first, second] in PAIRS {
+            assert!(!has(first), "the client has `{first}`, so it also needs `{second}`");
+            assert!(!has(second), "the client has `{second}`, so it also needs `{first}`");
+        }
+        panic!("a client needs `put` and `get`, or `append` and `read`, or `execute` and `ping`");
+    }
+
+    /// Runs tasks until the process ends.
+    pub(crate) async fn serve(&self) {
+        let events = Events::start();
+        let mut tasks = Vec::new();
+        poll_fn(|context| {
+            if catch_unwind(AssertUnwindSafe(|| self.poll(&events, &mut tasks, context))).is_err() {
+                process::exit(BUG_STATUS);
+            }
+            Poll::Pending
+        })
+        .await
+    }
+
+    fn poll<'a>(
+        &'a self,
+        events: &Arc<Events>,
+        tasks: &mut Vec<BoxFuture<'a, ()>>,
+        context: &mut Context<'_>,
+    ) {
+        let input = events.take_input(context.waker());
+        for line in input.lines {
+            if FOUNDERS.get().is_some() {
+                tasks.push(Box::pin(self.run(Arc::clone(events), parse(&line))));
+            } else {
+                FOUNDERS.get_or_init(|| parse::<Hello>(&line).founders);
+                self.description().emit();
+            }
+        }
+
+        // There are few tasks, so they share one waker. Each renews its alarm when it is polled.
+        tasks.retain_mut(|task| task.as_mut().poll(context).is_pending());
+        if input.has_ended {
+            process::exit(0);
+        }
+    }
+
+    fn description(&self) -> Message {
+        let names = |handlers: &Handlers<C>| handlers.keys().cloned().collect::<Vec<_>>();
+        let message = Message::of("protocol", VERSION)
+            .with("operations", names(&self.operations))
+            .with("administer", names(&self.administration))
+            .with("stale_reads", self.has_stale_reads)
+            .with("consecutive", self.is_consecutive);
+        if self.invariants.is_empty() { message } else { message.with("invariants", names(&self.invariants)) }
+    }
+
+    /// Runs a task, and prints its result.
+    async fn run(&self, events: Arc<Events>, request: Request) {
+        let (handlers, name) = match request.operation.as_str() {
+            "administer" => (&self.administration, request.name()),
+            "invariant" => (&self.invariants, request.name()),
+            operation => (&self.operations, operation),
+        };
+        let Some(handler) = handlers.get(name) else { give_up(format_args!("does not offer `{name}`")) };
+
+        let limit = Duration::from_millis(request.timeout_ms);
+        let outcome = Task::run(events, limit, handler.handle(&self.connections, &request)).await;
+
+        let message = Message::of("task", request.task);
+        match outcome {
+            Ok(fields) => message.with("result", "ok").and(&fields).emit(),
+            Err(failure) => message.with("result", failure.kind).with_text("error", &failure.error).emit(),
+        }
+    }
+}
