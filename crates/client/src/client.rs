@@ -127,7 +127,7 @@ impl<C: 'static> Client<C> {
 
     /// Reports all changes in order and without gaps.
     ///
-    /// It may begin anywhere, and has its own connection and no time limit. When it returns, a new one begins.
+    /// It may begin anywhere, and has its own connection and no time limit. If it returns, another begins.
     pub fn watch(mut self, run: impl AsyncFn(&mut C, &Watcher) -> Result<()> + 'static) -> Self {
         let watch = boxed(async move |connections, request| {
             let mut connection = connections.open(&request.node).await?;

@@ -43,6 +43,8 @@ mod invariant;
 mod protocol;
 mod serve;
 mod task;
+#[cfg(test)]
+mod tests;
 
 pub use client::{Client, Watcher};
 pub use connections::NoEffect;
