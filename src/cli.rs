@@ -31,10 +31,10 @@ const TEMPLATES: Files = templates![
     "server/client.go",
     "server/client.py",
     "server/client.rs",
+    "server/dependencies.toml",
     "server/package.toml",
     "server/program.toml",
     "server/seaworthy_client.py",
-    "server/seaworthy_client.rs",
     "server/start.toml",
     "test_profile.toml"
 ];

@@ -72,6 +72,7 @@ static TASKS: &[Task] = &[
     task("one-build", When::Gate, one_build::run, "the README's commands and the gate share one build"),
     task("native", When::Night, native::servers, "six unchanged servers give equal digests anywhere"),
     task("openraft-store", When::Night, native::openraft_store, "the lints and a campaign of that example"),
+    task("rust-client", When::Night, native::rust_client, "the package of `init --client rust` works"),
     task("stores", When::Night, native::stores, "SQLite, RocksDB and redb keep what they commit"),
     task("search", When::Night, search::run, "every injected bug is found, shrunk and replayed"),
     task("campaign", When::Night, campaign::correct_node, "the correct node passes a long campaign"),

@@ -38,8 +38,8 @@
 //!
 //! Add it to `ClientOperation` in `seaworthy-node`, to [`Job`], and to `client/records.rs`. Then each engine
 //! encodes it: for Go, in `server/frames.rs` of `seaworthy-go-host`, and in `client.go` and `serve.go` of
-//! `go/client/`; for Linux programs, in `protocol/` of `seaworthy-native`, and in the libraries of
-//! `templates/server/`.
+//! `go/client/`; for Linux programs, in `protocol/` of `seaworthy-native`, in `seaworthy-client`, and in
+//! `templates/server/seaworthy_client.py`.
 
 mod client;
 mod cluster;

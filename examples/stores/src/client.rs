@@ -11,10 +11,7 @@
 //!
 //! So the head decides which other keys exist. No entry is overwritten, so no later write hides a loss.
 
-#[path = "../../../templates/server/seaworthy_client.rs"]
-mod seaworthy_client;
-
-use seaworthy_client::{Client, NoEffect, Result, Task, Value, expect};
+use seaworthy_client::{Client, NoEffect, Node, Result, block_on, expect, time_left};
 use std::hash::{BuildHasher, RandomState};
 use std::io::{BufRead, BufReader, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -30,11 +27,12 @@ const COPY_PADDING_MAX: u64 = 16_000;
 const NONE: &str = "-";
 
 fn main() {
-    Client::new(|node, _| Ok(SocketAddr::from((node.ip, 8000))))
-        .append(|address, task, value| Session::open(address, task)?.append(value))
-        .read(|address, task, position| Session::open(address, task)?.read(position))
-        .consecutive(true)
-        .serve();
+    let client = Client::new(async |node: &Node| Ok(SocketAddr::from((node.ip, 8000))))
+        .append(async |address, value| Session::open(address)?.append(value))
+        .read(async |address, position| Session::open(address)?.read(position))
+        .consecutive(true);
+    // The calls may block, because this client has no operation that must run next to another.
+    block_on(client.serve());
 }
 
 /// A connection for one operation. The server serves no other one meanwhile.
@@ -46,10 +44,10 @@ struct Session {
 
 impl Session {
     /// Connects, and reads the head.
-    fn open(address: &SocketAddr, task: &Task<'_>) -> Result<Self> {
+    fn open(address: &SocketAddr) -> Result<Self> {
         let connect = || -> Result<Self> {
-            let stream = TcpStream::connect_timeout(address, task.time_left()?)?;
-            stream.set_read_timeout(Some(task.time_left()?))?;
+            let stream = TcpStream::connect_timeout(address, time_left()?)?;
+            stream.set_read_timeout(Some(time_left()?))?;
             Ok(Self { stream: BufReader::with_capacity(1 << 16, stream), head: 0 })
         };
         let mut session = connect().map_err(no_effect)?;
@@ -79,7 +77,7 @@ impl Session {
     }
 
     /// Returns the value at a position, and checks both of its keys.
-    fn read(&mut self, position: u64) -> Result<Value> {
+    fn read(&mut self, position: u64) -> Result<Option<String>> {
         let answer = self.request(&format!("get entry/{position} copy/{position}"))?;
         let (entry, copy) = answer.split_once(' ').unwrap_or((&answer, ""));
         let entry = unpadded(entry, ENTRY_PADDING_MAX);

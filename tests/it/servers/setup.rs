@@ -1,7 +1,7 @@
 //! `init --server` and `check-node`, with right and wrong tables.
 
 use super::Project;
-use crate::support::{skipped, skips_until_night, succeeds};
+use crate::support::{root, skipped, succeeds};
 use std::path::Path;
 use std::process::Command;
 
@@ -62,15 +62,20 @@ fn the_python_client_of_init_leads_to_a_first_write() {
     project.ends("check-node --skip start,clients,restart", 0, &["PASS write"]);
 }
 
+/// The task `rust-client` builds the package, and runs it.
 #[test]
-fn the_rust_client_of_init_leads_to_a_first_write() {
-    const BUILD: &str = "--edition 2021 -O seaworthy/client.rs -o seaworthy/client";
+fn the_rust_client_of_init_is_a_package_whose_program_the_table_names() {
+    let build = "cargo build --release --manifest-path seaworthy/Cargo.toml &&";
+    let project = initialised("rust", " --client rust", &["seaworthy/src/main.rs", build]);
+    project.ends("check-node", 3, &["seaworthy/target/release/client", "build it"]);
 
-    let project = initialised("rust", " --client rust", &[BUILD]);
-    project.ends("check-node", 3, &["seaworthy/client", "build it"]);
-    if skips_until_night("the build of the client") {
-        return;
+    let read = |name: &str| {
+        std::fs::read_to_string(project.path().join("seaworthy").join(name)).expect("the file is written")
+    };
+    let manifest = read("Cargo.toml");
+    let library = format!("seaworthy-client = {{ path = {:?} }}", root().join("crates/client"));
+    for line in ["name = \"client\"", "[workspace]", &library] {
+        assert!(manifest.lines().any(|own| own == line), "`{line}` is missing in:\n{manifest}");
     }
-    assert!(succeeds(Command::new("rustc").args(BUILD.split(' ')).current_dir(project.path())));
-    project.ends("check-node", 0, &["PASS restart"]);
+    assert_eq!(read(".gitignore"), "/target/\n");
 }

@@ -9,8 +9,8 @@ use std::process::Command;
 /// The directories of all Cargo workspaces.
 const WORKSPACES: [&str; 4] = [".", "benches/peers", builds::OPENRAFT_STORE, "tests/fuzz"];
 
-/// The clients in Rust, which belong to no package.
-const CLIENTS: [&str; 2] = ["templates/server/client.rs", "crates/native/tests/clients/probe.rs"];
+/// The client in Rust that `init` writes. It belongs to no package here, so the task `rust-client` lints it.
+const CLIENT: &str = "templates/server/client.rs";
 
 pub(crate) fn format(job: &Job) -> Result<()> {
     tools::component(job, "fmt", "rustfmt")?;
@@ -19,7 +19,7 @@ pub(crate) fn format(job: &Job) -> Result<()> {
         let arguments = if directory == "." { "fmt --check --all" } else { "fmt --check" };
         job.run(job.command("cargo", arguments).current_dir(root().join(directory)))?;
     }
-    job.run(job.command("rustfmt", "--check --edition 2024").args(CLIENTS)).map(drop)
+    job.run(job.command("rustfmt", "--check --edition 2024").arg(CLIENT)).map(drop)
 }
 
 /// Runs a `cargo clippy` command on all targets. A warning fails it.
@@ -32,15 +32,7 @@ pub(crate) fn clippy(job: &Job) -> Result<()> {
     // Cargo locks its target directory, and more tasks wait for the build than for the lints.
     builds::tests(job)?;
     tools::program(job, "protoc", "protobuf-compiler")?;
-    deny_warnings(job, job.command("cargo", "clippy --quiet --locked --workspace"))?;
-
-    // A client is a guest: its clock and its threads are simulated.
-    let lints = "-D warnings -A clippy::disallowed_types -A clippy::disallowed_methods";
-    for client in CLIENTS {
-        let arguments = format!("--edition 2021 {lints} --emit metadata --out-dir $TMP/ {client}");
-        job.run(&mut job.command("clippy-driver", &arguments))?;
-    }
-    Ok(())
+    deny_warnings(job, job.command("cargo", "clippy --quiet --locked --workspace"))
 }
 
 pub(crate) fn features(job: &Job) -> Result<()> {

@@ -2,6 +2,7 @@
 
 mod packages;
 mod repeat;
+mod rust_client;
 mod stores;
 
 use super::lints;
@@ -16,6 +17,7 @@ use std::path::Path;
 use std::time::Duration;
 
 pub(crate) use repeat::run as servers;
+pub(crate) use rust_client::run as rust_client;
 pub(crate) use stores::run as stores;
 
 /// Lints the store on openraft, and searches it for failures.

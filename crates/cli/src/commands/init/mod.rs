@@ -72,9 +72,46 @@ fn sources() -> Option<PathBuf> {
     in_archive.into_iter().chain([Bundle::installed().sources.into()]).find(has_sources)
 }
 
-/// Returns the beginning of a manifest.
+/// Warns that a manifest has no path for Seaworthy, if so.
+fn warn_without_sources(output: &mut Output) {
+    if sources().is_none() {
+        output.warn(&format!(
+            "warning: the sources of this program are gone: replace {NO_SOURCES} in Cargo.toml"
+        ));
+    }
+}
+
+/// Returns the key with which a dependency names a directory.
+fn path_key(directory: &Path) -> String {
+    format!("path = {}", serde_json::Value::from(directory.to_string_lossy()))
+}
+
+/// Returns the beginning of a manifest that depends on the simulator.
 fn package(name: &str, section: &str, features: &str) -> String {
-    let path = serde_json::Value::from(sources().unwrap_or_else(|| NO_SOURCES.into()).to_string_lossy());
+    let path = path_key(&sources().unwrap_or_else(|| NO_SOURCES.into()));
+    manifest(
+        name,
+        section,
+        &format!("seaworthy = {{ {path}, default-features = false, features = {features} }}"),
+    )
+}
+
+/// Returns the manifest of a client in Rust.
+fn client_manifest() -> String {
+    let directory = sources().unwrap_or_else(|| NO_SOURCES.into()).join("crates/client");
+    // Sources from a registry have only the root package.
+    let is_from_registry = sources().is_some() && !directory.is_dir();
+    let key = if is_from_registry {
+        format!("version = \"={}\"", env!("CARGO_PKG_VERSION"))
+    } else {
+        path_key(&directory)
+    };
+    manifest("client", "[dependencies]", &format!("seaworthy-client = {{ {key} }}"))
+        + &template("server/dependencies.toml")
+}
+
+/// Returns a manifest up to its dependency on one of our packages.
+fn manifest(name: &str, section: &str, dependency: &str) -> String {
     format!(
         r#"[package]
 name = "{name}"
@@ -85,7 +122,7 @@ edition = "2024"
 
 {section}
 # To share this package, name a git repository here that others can reach too.
-seaworthy = {{ path = {path}, default-features = false, features = {features} }}
+{dependency}
 "#
     )
 }
@@ -148,10 +185,8 @@ pub(crate) fn init(args: &Init, edition: Edition, output: &mut Output) -> Result
 
     write_all(&files, output)?;
 
-    if is_cargo_package && sources().is_none() {
-        output.warn(&format!(
-            "warning: the sources of this program are gone: replace {NO_SOURCES} in Cargo.toml"
-        ));
+    if is_cargo_package {
+        warn_without_sources(output);
     }
     if language == Some(Language::Go) && !output.quiet && folder.join("main.go").is_file() {
         output.line("to test this package as a whole server, remove that file and use `init --server .`")?;

@@ -1,6 +1,6 @@
 //! `init --server`: writes the table and the client of a Linux program, or of a main package in Go.
 
-use super::{check_new, template, write_all};
+use super::{check_new, client_manifest, template, warn_without_sources, write_all};
 use crate::args::Language;
 use crate::args::node::main_package;
 use crate::edition::{Edition, program};
@@ -56,7 +56,7 @@ fn for_package(folder: &Path, main: &str, output: &mut Output) -> Result<Exit, F
     let mut from_client = if is_local { vec![".."] } else { Vec::new() };
     from_client.extend(names);
     let keys = template("server/package.toml").replace("\"PACKAGE\"", &toml_string(&from_client.join("/")));
-    write_files(folder, &keys, &["client.go"], output)?;
+    write_files(folder, &keys, vec![copy("client.go")], output)?;
 
     if !is_local && !output.quiet {
         output.line(&format!("if the server is in another module, run: go get -tool {}", quoted(main)))?;
@@ -75,14 +75,14 @@ fn for_program(
         return Err(Failure::file(&folder.join(server), "this is a directory, expected a program"));
     }
 
-    let (client, files): (&str, &[&str]) = match language {
+    let (client, files) = match language {
         Language::Python => (
             "client = [\"python3\", \"-S\", \"seaworthy/client.py\"]\n\
              client_folders = [\"seaworthy/seaworthy_client.py\"]",
-            &["client.py", "seaworthy_client.py"],
+            vec![copy("client.py"), copy("seaworthy_client.py")],
         ),
-        Language::Rust => ("client = \"seaworthy/client\"", &["client.rs", "seaworthy_client.rs"]),
-        Language::Go => ("go = \"seaworthy\"", &["client.go"]),
+        Language::Rust => ("client = \"seaworthy/target/release/client\"", rust_package()),
+        Language::Go => ("go = \"seaworthy\"", vec![copy("client.go")]),
     };
     let keys = template("server/program.toml")
         .replace("# CLIENT", client)
@@ -95,11 +95,28 @@ fn for_program(
         next += &format!(" --project {}", word(folder.join("seaworthy.toml")));
     }
     if language == Language::Rust {
-        let [source, built] = ["client.rs", "client"].map(|name| word(folder.join(CLIENT).join(name)));
-        next = format!("rustc --edition 2021 -O {source} -o {built} && {next}");
+        warn_without_sources(output);
+        let manifest = word(folder.join(CLIENT).join("Cargo.toml"));
+        next = format!("cargo build --release --manifest-path {manifest} && {next}");
     }
     output.next(&next)?;
     Ok(Exit::Clean)
+}
+
+/// The name of a file in the directory of the client, and its text.
+type File = (&'static str, String);
+
+/// Returns a file that has the name of its template.
+fn copy(name: &'static str) -> File {
+    (name, template(&format!("server/{name}")))
+}
+
+fn rust_package() -> Vec<File> {
+    vec![
+        ("Cargo.toml", client_manifest()),
+        ("src/main.rs", template("server/client.rs")),
+        (".gitignore", "/target/\n".into()),
+    ]
 }
 
 /// Returns how the table in `folder` names a program. The argument is a name, or a path from that folder or
@@ -127,7 +144,7 @@ fn from_project(folder: &Path, server: &str) -> String {
 
 /// Writes the files of the client, and a table that begins with `keys`. If there is a project file already,
 /// prints the table instead.
-fn write_files(folder: &Path, keys: &str, client: &[&str], output: &mut Output) -> Result<(), Failure> {
+fn write_files(folder: &Path, keys: &str, client: Vec<File>, output: &mut Output) -> Result<(), Failure> {
     let table = format!("{keys}\n{}", template("server/start.toml"));
     let project = folder.join("seaworthy.toml");
     let has_project = project.is_file();
@@ -136,8 +153,8 @@ fn write_files(folder: &Path, keys: &str, client: &[&str], output: &mut Output) 
     if !has_project {
         new.push((project.clone(), table.clone()));
     }
-    for name in client {
-        new.push((folder.join(CLIENT).join(name), template(&format!("server/{name}"))));
+    for (name, text) in client {
+        new.push((folder.join(CLIENT).join(name), text));
     }
     check_new(&new)?;
     write_all(&new, output)?;

@@ -1,4 +1,4 @@
-//! Runs the client libraries of `templates/server/`, and the client in the manual, as real processes.
+//! Runs the client libraries for Python and Rust, and the client in the manual, as real processes.
 
 use super::*;
 use std::io::{BufRead, BufReader, Write};
@@ -159,11 +159,8 @@ fn the_python_library_has_every_operation() {
 
 #[test]
 fn the_rust_library_has_every_operation() {
-    let directory = tempfile::tempdir().unwrap();
-    let mut rustc = Command::new("rustc");
-    rustc.args(["--edition=2024", "--out-dir"]).arg(directory.path()).arg(path("tests/clients/probe.rs"));
-    assert!(rustc.status().unwrap().success());
-    check_probe(&mut Command::new(directory.path().join("probe")));
+    let mut command = Command::new(std::env::current_exe().unwrap());
+    check_probe(command.args(["--exact", probe::TEST, "--nocapture"]).env("SEAWORTHY_CLIENT", "1"));
 }
 
 #[test]

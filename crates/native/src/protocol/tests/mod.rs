@@ -1,6 +1,7 @@
 //! Tests of the lines that the simulator writes, and of its reader.
 
 mod libraries;
+mod probe;
 
 use super::*;
 use proptest::prelude::*;

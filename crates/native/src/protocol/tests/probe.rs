@@ -1,0 +1,72 @@
+//! A client with every operation and no server. `tests/clients/probe.py` is its twin.
+
+use seaworthy_client::{Client, NoEffect, Node, block_on, expect, founders, revision};
+use std::future::{pending, poll_fn};
+use std::io::{Write, stdout};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Mutex, OnceLock};
+use std::task::{Poll, Waker};
+
+/// The name of the test that is the client.
+pub(super) const TEST: &str = "protocol::tests::probe::the_probe_is_a_complete_client";
+
+static NUMBER: AtomicU64 = AtomicU64::new(1);
+static APPENDED: OnceLock<()> = OnceLock::new();
+static WATCH: Mutex<Option<Waker>> = Mutex::new(None);
+
+async fn wait_for_append() {
+    poll_fn(|context| {
+        *WATCH.lock().unwrap() = Some(context.waker().clone());
+        if APPENDED.get().is_some() { Poll::Ready(()) } else { Poll::Pending }
+    })
+    .await;
+}
+
+fn with_keys() -> Client<u64> {
+    Client::new(async |node: &Node| match node.index {
+        2 => Err("refused".into()),
+        _ => Ok(NUMBER.fetch_add(1, Ordering::SeqCst)),
+    })
+    .setup(async |_| Ok(stdout().write_all(b"half a line")?))
+    .put(async |_, key, value| match key {
+        "slow" => pending().await,
+        "follower" => Err(NoEffect(value.into()).into()),
+        _ => {
+            revision(7);
+            Ok(())
+        }
+    })
+    .get(async |_, key| Ok(Some(key.into())))
+    .compare_and_swap(async |_, key, old, new| Ok(Some(format!("{key} {} {new}", old.unwrap_or("none")))))
+    .delete(async |_, key| panic!("{key}"))
+}
+
+#[test]
+fn the_probe_is_a_complete_client() {
+    let with_log = with_keys()
+        .append(async |_, value| {
+            APPENDED.get_or_init(|| ());
+            if let Some(watch) = WATCH.lock().unwrap().take() {
+                watch.wake();
+            }
+            Ok(value.len().try_into()?)
+        })
+        .read(async |_, position| Ok(Some("ab"[..position.try_into()?].into())))
+        .watch(async |_, watcher| {
+            watcher.report(1, "k", None);
+            wait_for_append().await;
+            Ok(())
+        });
+
+    let client = with_log
+        .state(async |number| Ok(format!("connection {number} of {}", founders()[0].host)))
+        .leader(async |_| Ok(true))
+        .join(async |_, node| Err(NoEffect(node.ip.to_string()).into()))
+        .remove(async |_, node| Err(NoEffect(node.host.clone()).into()))
+        .administer("compact", async |_| {
+            expect(true, "holds", "");
+            expect(false, "sorted", 21);
+            Ok(())
+        });
+    block_on(client.stale_reads(true).serve());
+}

@@ -1,0 +1,41 @@
+//! The package of `init --client rust` builds, and passes `check-node`. It is too large for the gate.
+
+use super::is_supported;
+use crate::builds;
+use crate::job::{Job, read, write};
+use crate::program::Program;
+use crate::tasks::lints;
+use anyhow::{Context, Result};
+use std::fs;
+
+pub(crate) fn run(job: &Job) -> Result<()> {
+    if !is_supported(job) {
+        return Ok(());
+    }
+    job.run(&mut job.command("cc", "-O1 -o $TMP/store tests/it/servers/store.c"))?;
+    let program = Program::new(job, &builds::seaworthy(job)?);
+    program.passes("init $TMP/ --server store --client rust")?;
+    adapt_table(job)?;
+
+    let cargo = |subcommand: &str| {
+        let arguments = format!("{subcommand} --quiet --manifest-path $TMP/seaworthy/Cargo.toml");
+        builds::cargo_in(job, "rust-client", &arguments)
+    };
+    lints::deny_warnings(job, cargo("clippy"))?;
+    job.run(&mut cargo("build --release"))?;
+
+    let directory = job.temporary("seaworthy/target/release");
+    fs::create_dir_all(&directory)?;
+    fs::copy(builds::side_target("rust-client").join("release/client"), directory.join("client"))?;
+    program.passes("check-node --project $TMP/seaworthy.toml")?.prints("PASS restart")
+}
+
+/// Gives the table the command line of the store, which has one node.
+fn adapt_table(job: &Job) -> Result<()> {
+    let file = job.temporary("seaworthy.toml");
+    let table = read(&file)?.replace("sizes = [3]", "sizes = [1]");
+    let (before, rest) = table.split_once("arguments = [").context("the table has no arguments")?;
+    let (_, after) = rest.split_once("\n]").context("the arguments do not end")?;
+    let own = "arguments = ['serve', '/', 'on']\nbefore = [['store', 'format', '/']]";
+    write(&file, format!("{before}{own}{after}"))
+}
