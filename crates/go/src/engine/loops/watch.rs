@@ -2,6 +2,9 @@
 //!
 //! A loop polls if a whole round leaves the registers, the stack and all memory as they were, apart from
 //! readings of the clock. `for !done {}` polls, and `for i := 0; ; i++ {}` computes.
+//!
+//! Once a loop has counted as polling, it counts as computing again only while its rounds block, change local
+//! values or make another number of calls.
 
 use super::Checkpoint;
 use super::shared::Field;
