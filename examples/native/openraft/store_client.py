@@ -1,4 +1,4 @@
-"""Uses the store through its HTTP interface, which src/api.rs describes."""
+"""Uses the store through its HTTP interface, which src/lib.rs describes."""
 
 from __future__ import annotations
 
@@ -24,8 +24,8 @@ class Store:
         return json.loads(answer)
 
     def write(self, command: str, **fields: str | None) -> str | None:
-        before: str | None = self.call("POST", "/write", json.dumps({command: fields}))
-        return before
+        previous: str | None = self.call("POST", "/write", json.dumps({command: fields}))["previous"]
+        return previous
 
     def put(self, key: str, value: str) -> None:
         self.write("put", key=key, value=value)
@@ -41,10 +41,10 @@ class Store:
         self.write("delete", key=key)
 
     def state(self) -> str:
-        return json.dumps(self.call("GET", "/node/keys"))
+        return json.dumps(self.call("GET", "/node/state"))
 
     def leader(self) -> bool:
-        return bool(self.call("GET", "/node/leads"))
+        return bool(self.call("GET", "/node/status")["leads"])
 
     def administer_snapshot(self) -> None:
         self.call("POST", "/node/snapshot")

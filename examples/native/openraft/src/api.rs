@@ -1,25 +1,16 @@
-//! The HTTP interface for clients. Bodies are JSON, except those of errors.
-//!
-//! | request | response |
-//! |---|---|
-//! | `POST /write` with a [`Command`] | the value that the key had before, or `null` |
-//! | `GET /keys/KEY` | the value, or `null`; linearizable |
-//! | `GET /node/keys` | all keys and values of this node, which may be behind |
-//! | `GET /node/leads` | whether this node believes that it leads |
-//! | `POST /node/snapshot` | `null`; starts a snapshot, after which the node purges its log |
-//!
-//! Only the leader serves the first two. The status 421 says that a write has had no effect. After 503 its
-//! outcome is unknown.
+//! The HTTP interface for clients, which `lib.rs` describes.
 
 use crate::Raft;
+use crate::bugs::Bug;
 use crate::storage::StateMachine;
-use crate::types::{Command, Pairs};
 use axum::extract::{DefaultBodyLimit, Path, State};
 use axum::http::StatusCode;
 use axum::routing::{get, post};
 use axum::{Json, Router};
 use openraft::ReadPolicy;
+use openraft::async_runtime::WatchReceiver;
 use openraft::errors::{ClientWriteError, LinearizableReadError, RaftError};
+use openraft_store::{Answer, Command, Holder, Status};
 use std::fmt::Display;
 
 /// Keeps a batch of entries small enough for the time limit of a call between nodes.
@@ -29,48 +20,74 @@ const COMMAND_BYTES_MAX: usize = 64 * 1024;
 struct Node {
     raft: Raft,
     state_machine: StateMachine,
+    bug: Option<Bug>,
 }
 
 type Failure = (StatusCode, String);
+type Reply<T> = Result<Json<T>, Failure>;
 
-pub(crate) fn routes(raft: Raft, state_machine: StateMachine) -> Router {
+pub(crate) fn routes(raft: Raft, state_machine: StateMachine, bug: Option<Bug>) -> Router {
     Router::new()
         .route("/write", post(write))
-        .route("/keys/{key}", get(read))
-        .route("/node/keys", get(own_pairs))
-        .route("/node/leads", get(leads))
+        .route("/keys/{key}", get(value))
+        .route("/locks/{name}", get(holder))
+        .route("/node/state", get(state))
+        .route("/node/status", get(status))
         .route("/node/snapshot", post(snapshot))
         .layer(DefaultBodyLimit::max(COMMAND_BYTES_MAX))
-        .with_state(Node { raft, state_machine })
+        .with_state(Node { raft, state_machine, bug })
 }
 
-async fn write(node: State<Node>, Json(command): Json<Command>) -> Result<Json<Option<String>>, Failure> {
+async fn write(node: State<Node>, Json(command): Json<Command>) -> Reply<Answer> {
     match node.raft.client_write(command).await {
-        Ok(response) => Ok(Json(response.data)),
+        Ok(response) => Ok(Json(response.data.expect("each command has an answer"))),
         Err(RaftError::APIError(ClientWriteError::ForwardToLeader(leader))) => Err(misdirected(leader)),
         // Even an entry that this node has discarded may be committed by another leader.
         Err(error) => Err(unavailable(error)),
     }
 }
 
-async fn read(node: State<Node>, Path(key): Path<String>) -> Result<Json<Option<String>>, Failure> {
-    // The barrier: a quorum confirms that this node still leads, and it applies all that was committed.
+async fn value(node: State<Node>, Path(key): Path<String>) -> Reply<Option<String>> {
+    read_barrier(&node).await?;
+    node.state_machine.value(key).await.map(Json).map_err(unavailable)
+}
+
+async fn holder(node: State<Node>, Path(name): Path<String>) -> Reply<Option<Holder>> {
+    read_barrier(&node).await?;
+    let lock = node.state_machine.lock(name).await.map_err(unavailable)?;
+    Ok(Json(lock.holder()))
+}
+
+/// Waits until a quorum confirms that this node still leads, and until it has applied all that was committed.
+async fn read_barrier(node: &Node) -> Result<(), Failure> {
+    if node.bug == Some(Bug::ReadWithoutBarrier) && node.raft.is_leader() {
+        // Wrong: another node may lead by now, and a new leader may not have applied all older entries.
+        return Ok(());
+    }
+
     match node.raft.ensure_linearizable(ReadPolicy::ReadIndex).await {
-        Ok(_) => node.state_machine.get(key).await.map(Json).map_err(unavailable),
+        Ok(_) => Ok(()),
         Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(leader))) => Err(misdirected(leader)),
         Err(error) => Err(unavailable(error)),
     }
 }
 
-async fn own_pairs(node: State<Node>) -> Result<Json<Pairs>, Failure> {
-    node.state_machine.pairs().await.map(Json).map_err(unavailable)
+async fn state(node: State<Node>) -> Reply<openraft_store::State> {
+    node.state_machine.state().await.map(Json).map_err(unavailable)
 }
 
-async fn leads(node: State<Node>) -> Json<bool> {
-    Json(node.raft.is_leader())
+async fn status(node: State<Node>) -> Json<Status> {
+    let metrics = node.raft.metrics();
+    let metrics = metrics.borrow_watched();
+    Json(Status {
+        id: metrics.id,
+        term: metrics.current_term,
+        leads: metrics.state.is_leader(),
+        applied: metrics.last_applied.map(|applied| applied.index),
+    })
 }
 
-async fn snapshot(node: State<Node>) -> Result<Json<()>, Failure> {
+async fn snapshot(node: State<Node>) -> Reply<()> {
     node.raft.trigger().snapshot().await.map(Json).map_err(unavailable)
 }
 

@@ -1,16 +1,18 @@
-//! A replicated key-value store: openraft on multi-threaded tokio, with HTTP as its transport and redb as its
-//! database. It is an ordinary server, and knows nothing of the simulator.
+//! A replicated store of keys and locks: openraft on multi-threaded tokio, with HTTP as its transport and
+//! redb as its database. It is an ordinary server, and knows nothing of the simulator.
 //!
 //! The members are fixed. One port serves clients ([`api`]) and other nodes ([`peers`]), without
 //! authentication.
 
 mod api;
+mod bugs;
 mod peers;
 mod storage;
 mod types;
 
 use anyhow::{Context, Result, bail};
 use axum::serve::ListenerExt;
+use bugs::Bug;
 use clap::Parser;
 use openraft::errors::{InitializeError, RaftError};
 use openraft::{BasicNode, Config, SnapshotPolicy};
@@ -25,7 +27,7 @@ use types::Types;
 
 type Raft = openraft::Raft<Types, StateMachine>;
 
-/// Runs one node of a replicated key-value store.
+/// Runs one node of a replicated store of keys and locks.
 #[derive(Parser)]
 struct Options {
     /// This node's position in --members, from 1
@@ -43,6 +45,9 @@ struct Options {
     /// The number of log entries between two snapshots
     #[arg(long, default_value_t = 5000, value_parser = clap::value_parser!(u64).range(1..))]
     snapshot_every: u64,
+    /// Switches on a bug, for tests
+    #[arg(long)]
+    bug: Option<Bug>,
 }
 
 #[tokio::main]
@@ -51,12 +56,13 @@ async fn main() -> Result<()> {
     tracing_subscriber::fmt().with_max_level(tracing::Level::WARN).with_writer(std::io::stderr).init();
     let mut terminate = signal(SignalKind::terminate())?;
 
-    let (log, state_machine) = storage::open(&options.data).context("cannot open the databases")?;
+    let (log, state_machine) =
+        storage::open(&options.data, options.bug).context("cannot open the databases")?;
     let config = Arc::new(config(&options).validate()?);
     let raft = Raft::new(options.id, config, peers::Network::new(), log, state_machine.clone()).await?;
     initialize(&raft, &options.members).await?;
 
-    let routes = api::routes(raft.clone(), state_machine).merge(peers::routes(raft.clone()));
+    let routes = api::routes(raft.clone(), state_machine, options.bug).merge(peers::routes(raft.clone()));
     let listener = TcpListener::bind(options.listen).await.context("cannot listen")?;
     let listener = listener.tap_io(|connection| _ = connection.set_nodelay(true));
 

@@ -1,7 +1,7 @@
 //! Both ends of the calls between nodes. Each is a POST with JSON in both directions.
 
 use crate::Raft;
-use crate::types::{Pairs, Snapshot, SnapshotMeta, Types, Vote};
+use crate::types::{Snapshot, SnapshotMeta, Types, Vote};
 use anyhow::ensure;
 use axum::body::{Body, to_bytes};
 use axum::extract::{DefaultBodyLimit, State};
@@ -29,7 +29,7 @@ const TIMEOUT_MIN: Duration = Duration::from_secs(1);
 struct SnapshotRequest {
     vote: Vote,
     meta: SnapshotMeta,
-    pairs: Pairs,
+    state: openraft_store::State,
 }
 
 /// The pool of connections to other nodes.
@@ -89,7 +89,7 @@ impl Peer {
 }
 
 impl RaftNetworkV2<Types> for Peer {
-    type SnapshotData = Pairs;
+    type SnapshotData = openraft_store::State;
 
     async fn append_entries(
         &mut self,
@@ -123,7 +123,7 @@ impl RaftNetworkV2<Types> for Peer {
         cancel: impl Future<Output = ReplicationClosed> + Send + 'static,
         option: RPCOption,
     ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
-        let request = SnapshotRequest { vote, meta: snapshot.meta, pairs: snapshot.snapshot };
+        let request = SnapshotRequest { vote, meta: snapshot.meta, state: snapshot.snapshot };
         tokio::select! {
             closed = cancel => Err(closed.into()),
             response = self.call("snapshot", request, option) => Ok(response?),
@@ -165,7 +165,7 @@ async fn install_snapshot(
     raft: State<Raft>,
     Json(request): Json<SnapshotRequest>,
 ) -> Reply<SnapshotResponse<Types>> {
-    let snapshot = Snapshot { meta: request.meta, snapshot: request.pairs };
+    let snapshot = Snapshot { meta: request.meta, snapshot: request.state };
     reply(raft.install_full_snapshot(request.vote, snapshot).await)
 }
 

@@ -48,12 +48,12 @@ impl Database {
     /// Commits and syncs all changes of `work`, or none.
     pub(super) async fn write<T: Send + 'static>(
         &self,
-        work: impl FnOnce(&WriteTransaction) -> Result<T> + Send + 'static,
+        work: impl FnOnce(&mut WriteTransaction) -> Result<T> + Send + 'static,
     ) -> io::Result<T> {
         let database = self.0.clone();
         blocking(move || {
-            let transaction = database.begin_write()?;
-            let result = work(&transaction)?;
+            let mut transaction = database.begin_write()?;
+            let result = work(&mut transaction)?;
             transaction.commit()?;
             Ok(result)
         })

@@ -3,13 +3,14 @@
 //! The commit index is not stored: the state machine is durable, so a restart has nothing to apply again.
 
 use super::database::{Database, Record};
+use crate::bugs::Bug;
 use crate::types::{Entry, LogId, Types, Vote};
 use anyhow::Result;
 use openraft::storage::{IOFlushed, RaftLogStorage};
 use openraft::{LogIdOptionExt, LogState, RaftLogReader};
-use redb::{ReadableTable, TableDefinition};
+use redb::{Durability, ReadableTable, TableDefinition};
 use std::io;
-use std::ops::RangeBounds;
+use std::ops::{Bound, RangeBounds};
 use std::path::Path;
 
 /// The JSON of each entry, by its index.
@@ -21,11 +22,15 @@ const VOTE: Record<Vote> = Record::new("vote");
 const PURGED: Record<LogId> = Record::new("purged");
 
 #[derive(Clone)]
-pub(crate) struct Log(Database);
+pub(crate) struct Log {
+    database: Database,
+    bug: Option<Bug>,
+}
 
 impl Log {
-    pub(super) fn open(path: &Path) -> Result<Self> {
-        Database::open(path, |transaction| Ok(transaction.open_table(ENTRIES).map(drop)?)).map(Self)
+    pub(super) fn open(path: &Path, bug: Option<Bug>) -> Result<Self> {
+        let database = Database::open(path, |transaction| Ok(transaction.open_table(ENTRIES).map(drop)?))?;
+        Ok(Self { database, bug })
     }
 }
 
@@ -36,7 +41,7 @@ fn decode(json: &[u8]) -> Result<Entry> {
 impl RaftLogReader<Types> for Log {
     async fn try_get_log_entries<R: RangeBounds<u64> + Send>(&mut self, range: R) -> io::Result<Vec<Entry>> {
         let bounds = (range.start_bound().cloned(), range.end_bound().cloned());
-        self.0
+        self.database
             .read(move |transaction| {
                 let entries = transaction.open_table(ENTRIES)?;
                 entries.range(bounds)?.map(|row| decode(row?.1.value())).collect()
@@ -45,7 +50,7 @@ impl RaftLogReader<Types> for Log {
     }
 
     async fn read_vote(&mut self) -> io::Result<Option<Vote>> {
-        self.0.read(|transaction| VOTE.get(transaction)).await
+        self.database.read(|transaction| VOTE.get(transaction)).await
     }
 }
 
@@ -57,7 +62,7 @@ impl RaftLogStorage<Types> for Log {
     }
 
     async fn get_log_state(&mut self) -> io::Result<LogState<Types>> {
-        self.0
+        self.database
             .read(|transaction| {
                 let last_purged_log_id = PURGED.get(transaction)?;
                 let entries = transaction.open_table(ENTRIES)?;
@@ -72,7 +77,17 @@ impl RaftLogStorage<Types> for Log {
 
     async fn save_vote(&mut self, vote: &Vote) -> io::Result<()> {
         let vote = *vote;
-        self.0.write(move |transaction| VOTE.set(transaction, &vote)).await
+        let bug = self.bug;
+        self.database
+            .write(move |transaction| {
+                if bug == Some(Bug::VoteWithoutSync) {
+                    // Wrong: only the next change of the log syncs the vote. A node that dies before
+                    // that forgets its vote, and follows the old leader again.
+                    transaction.set_durability(Durability::None)?;
+                }
+                VOTE.set(transaction, &vote)
+            })
+            .await
     }
 
     async fn append<I>(&mut self, entries: I, flushed: IOFlushed<Types>) -> io::Result<()>
@@ -80,7 +95,7 @@ impl RaftLogStorage<Types> for Log {
         I: IntoIterator<Item = Entry> + Send,
     {
         let entries: Vec<Entry> = entries.into_iter().collect();
-        self.0
+        self.database
             .write(move |transaction| {
                 let mut table = transaction.open_table(ENTRIES)?;
                 for entry in entries {
@@ -96,7 +111,7 @@ impl RaftLogStorage<Types> for Log {
 
     async fn truncate_after(&mut self, last_kept: Option<LogId>) -> io::Result<()> {
         let first = last_kept.next_index();
-        self.0
+        self.database
             .write(move |transaction| {
                 Ok(transaction.open_table(ENTRIES)?.retain_in(first.., |_, _| false)?)
             })
@@ -104,9 +119,16 @@ impl RaftLogStorage<Types> for Log {
     }
 
     async fn purge(&mut self, last: LogId) -> io::Result<()> {
-        self.0
+        let first_kept = last.index + 1;
+        let mut end = Bound::Excluded(first_kept);
+        if self.bug == Some(Bug::LogPurgedTooFar) {
+            // Wrong: the log then lacks an entry that openraft may read, for a follower or at a restart.
+            end = Bound::Included(first_kept);
+        }
+
+        self.database
             .write(move |transaction| {
-                transaction.open_table(ENTRIES)?.retain_in(..=last.index, |_, _| false)?;
+                transaction.open_table(ENTRIES)?.retain_in((Bound::Unbounded, end), |_, _| false)?;
                 PURGED.set(transaction, &last)
             })
             .await

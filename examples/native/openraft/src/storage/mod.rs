@@ -4,22 +4,24 @@
 mod database;
 mod log;
 mod state_machine;
+mod tables;
 
 pub(crate) use state_machine::StateMachine;
 
+use crate::bugs::Bug;
 use anyhow::Result;
 use log::Log;
 use std::fs;
 use std::path::Path;
 
 /// Opens the databases in a directory, and creates what is missing.
-pub(crate) fn open(directory: &Path) -> Result<(Log, StateMachine)> {
+pub(crate) fn open(directory: &Path, bug: Option<Bug>) -> Result<(Log, StateMachine)> {
     if !directory.exists() {
         fs::create_dir(directory)?;
     }
     database::sync_name(directory)?;
 
-    let log = Log::open(&directory.join("log.redb"))?;
-    let state_machine = StateMachine::open(&directory.join("state.redb"))?;
+    let log = Log::open(&directory.join("log.redb"), bug)?;
+    let state_machine = StateMachine::open(&directory.join("state.redb"), bug)?;
     Ok((log, state_machine))
 }
