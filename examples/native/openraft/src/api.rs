@@ -40,7 +40,7 @@ pub(crate) fn routes(raft: Raft, state_machine: StateMachine, bug: Option<Bug>) 
 
 async fn write(node: State<Node>, Json(command): Json<Command>) -> Reply<Answer> {
     match node.raft.client_write(command).await {
-        Ok(response) => Ok(Json(response.data.expect("each command has an answer"))),
+        Ok(response) => Ok(Json(response.data.expect("the state machine answers each command"))),
         Err(RaftError::APIError(ClientWriteError::ForwardToLeader(leader))) => Err(misdirected(leader)),
         // Even an entry that this node has discarded may be committed by another leader.
         Err(error) => Err(unavailable(error)),
