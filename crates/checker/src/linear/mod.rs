@@ -32,6 +32,7 @@ mod model;
 mod order;
 mod part;
 mod search;
+mod service;
 #[cfg(test)]
 mod testing;
 mod zones;
@@ -44,6 +45,8 @@ pub use seaworthy_import::history::{
     Action, Assumed, Disorder, History, HistoryError, LINE_MAX, Misfit, Model, Moment, Operation,
     OperationId, Outcome, SIZE_MAX, Value,
 };
+#[doc(hidden)]
+pub use service::{ServiceCall, ServiceVerdict, Specification, check_service};
 
 use part::{Null, Part};
 use search::Decision;

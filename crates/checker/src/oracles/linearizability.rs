@@ -19,8 +19,9 @@
 
 use super::Violations;
 use super::call_order::CallOrder;
+use super::service_calls::ServiceCalls;
 use crate::cluster_state::ClusterKind;
-use crate::linear::{self, BUDGET_DEFAULT, History, Model, Verdict, check_with_certificate};
+use crate::linear::{self, BUDGET_DEFAULT, History, Model, ServiceCall, Verdict, check_with_certificate};
 use crate::record::{Action, Bytes, Directive, Effect, Hash64, Note, Outcome, ReadKind, Record};
 use crate::small_map::SmallSet;
 use crate::violation::{Facts, Property};
@@ -43,6 +44,8 @@ pub struct Linearizability {
     invalid_history: Option<String>,
     /// The calls to the state machine of a Rust test, which are not in `history`.
     order: CallOrder,
+    /// The commands and queries to a whole server, which are not in it either.
+    service: ServiceCalls,
     /// The state at the last [`Directive::Backup`].
     backup: Option<Arc<Self>>,
     /// The number of calls that recoveries have removed from the history.
@@ -77,7 +80,7 @@ fn action(action: &Action) -> linear::Action {
         }
         Action::Append(more) => linear::Action::Append(value(more)),
         Action::Delete => linear::Action::Delete,
-        Action::Execute(_) | Action::Query(_) => unreachable!("`CallOrder` takes these calls"),
+        Action::Execute(_) | Action::Query(_) => unreachable!("these calls are not in the history"),
     }
 }
 
@@ -101,11 +104,12 @@ impl Hash for Linearizability {
             local_readers,
             invalid_history,
             order,
+            service,
             backup,
             earlier_calls: _,
             source: _,
         } = self;
-        (positions, commands, local_readers, invalid_history, order, backup).hash(state);
+        (positions, commands, local_readers, invalid_history, order, service, backup).hash(state);
 
         let operations = history.operations();
         for linear::Operation { process, key, action, call: _, end, outcome } in operations {
@@ -126,7 +130,15 @@ impl Linearizability {
     /// Returns the number of calls that the check covers.
     #[must_use]
     pub fn calls(&self) -> u64 {
-        self.history.operations().len() as u64 + self.order.answers() + self.earlier_calls
+        let of_service = self.service.all().filter(|call| call.answer.is_some()).count();
+        (self.history.operations().len() + of_service) as u64 + self.order.answers() + self.earlier_calls
+    }
+
+    /// Returns the commands and queries to a whole server, unless a recovery has undone some.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn service_calls(&self) -> Option<Vec<ServiceCall>> {
+        (!self.service.has_recovery).then(|| self.service.all().cloned().collect())
     }
 
     /// Remembers the calls, returns and applied commands.
@@ -147,9 +159,12 @@ impl Linearizability {
             }
             Note::Return(back) if self.local_readers.remove(&back.client) => {}
             Note::Call(call) if matches!(call.action, Action::Execute(_) | Action::Query(_)) => {
-                self.order.call(stamp.number, call)
+                match self.source {
+                    Source::Applied => self.order.call(stamp.number, call),
+                    Source::Revisions => self.service.call(stamp.number, call),
+                }
             }
-            Note::Return(back) if self.order.end(back) => {}
+            Note::Return(back) if self.order.end(back) || self.service.end(stamp.number, back) => {}
 
             Note::Call(call) => {
                 let key = linear::Value::from(call.key_text().as_bytes());
@@ -217,6 +232,8 @@ impl Linearizability {
         self.history.take_over_calls(&old.history);
         self.positions.resize(self.history.operations().len(), None);
         self.order.take_over_calls(&old.order);
+        self.service.clone_from(&old.service);
+        self.service.has_recovery = true;
 
         self.earlier_calls = old.calls().saturating_sub(self.calls());
         self.local_readers = old.local_readers;

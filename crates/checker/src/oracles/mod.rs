@@ -75,6 +75,7 @@ mod outside;
 #[cfg(test)]
 mod random_history;
 mod read_safety;
+mod service_calls;
 mod snapshot_consistency;
 mod state_machine_safety;
 mod state_order;

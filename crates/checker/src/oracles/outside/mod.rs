@@ -108,7 +108,8 @@ impl Outside {
                 ProgramNote::Client(note) => self.client_note(stamp, process, note, violations),
                 // Go's package `flag` prints its usage after the reason, and a logger may print a stack.
                 ProgramNote::Printed(line) if line.starts_with([' ', '\t']) || line.starts_with("Usage") => {}
-                ProgramNote::Printed(line) if line.is_empty() => {}
+                // An error of `anyhow` has these headings after its reason.
+                ProgramNote::Printed(line) if ["", "Caused by:", "Stack backtrace:"].contains(&&**line) => {}
                 ProgramNote::Printed(line) => {
                     self.last_lines.insert(process, (stamp.at, line.clone()));
                 }
