@@ -137,7 +137,7 @@ impl Debugger {
                 let (who, count) = rest.split_once(char::is_whitespace).unwrap_or((rest, ""));
                 return Ok(inspector.log(node(who)?, parse::count(count.trim(), SHOWN)? as u64));
             }
-            "node" | "disk" | "goroutines" | "queue" | "timers" | "link" => {}
+            "node" | "disk" | "threads" | "goroutines" | "queue" | "timers" | "link" => {}
             verb => {
                 let near = nearest(verb, COMMANDS.iter().chain(&STEPS).copied());
                 let hint = near.map_or_else(String::new, |near| format!(", did you mean `{near}`?"));
@@ -147,7 +147,7 @@ impl Debugger {
 
         // These commands need the state of the simulator.
         let asked: Vec<ProcessId> = match verb {
-            "node" | "disk" | "goroutines" => vec![node(rest)?],
+            "node" | "disk" | "threads" | "goroutines" => vec![node(rest)?],
             "link" => {
                 let ends = rest.split_whitespace().map(node).collect::<Result<Vec<_>, _>>()?;
                 match ends[..] {
@@ -165,7 +165,7 @@ impl Debugger {
         Ok(match (verb, &asked[..]) {
             ("node", [node]) => inspector.node(*node, world),
             ("disk", [node]) => inspector.disk(*node, world),
-            ("goroutines", [node]) => inspector.goroutines(*node, world)?,
+            ("threads" | "goroutines", [node]) => inspector.goroutines(*node, world)?,
             ("link", [from, to]) => inspector.link(*from, *to, world),
             ("timers", _) => inspector.queue(world, count, |what| matches!(what, EventKind::Timer { .. })),
             _ => inspector.queue(world, count, |_| true),

@@ -14,7 +14,7 @@ MOVE   step, back [N]       go one event forwards or back, or N          (s, b)
        breaks, delete N     list breakpoints, delete one
 SHOW   where, nodes, node N, log N [COUNT], disk N, link N N, timers
        queue [COUNT]        pending messages, timers and writes
-       goroutines N         where the goroutines of a Go program wait
+       threads N            where the threads or goroutines of a program wait
        list [COUNT], table  events around this one                          (l)
        why, records, state  the causes, the records, all nodes as JSON
        explain, report FILE this run in sentences, or as an HTML report
@@ -28,7 +28,7 @@ quit   or Ctrl-D ends the session. Enter repeats a move. `help` shows this.
 ";
 
 /// All commands.
-pub const COMMANDS: [&str; 36] = [
+pub const COMMANDS: [&str; 37] = [
     "step",
     "back",
     "next",
@@ -52,6 +52,7 @@ pub const COMMANDS: [&str; 36] = [
     "records",
     "why",
     "state",
+    "threads",
     "goroutines",
     "lose",
     "delay",

@@ -61,7 +61,9 @@ impl Inspector<'_> {
                 Ok(lines.iter().map(|line| format!("{line}\n")).collect())
             }
             None if self.recording.abilities.can_stall => Ok(format!("  node {node} is down\n")),
-            _ => Err(format!("node {node} has no goroutines: expected a Go program that runs as a whole")),
+            _ => Err(format!(
+                "node {node} has no threads or goroutines: expected a program that runs as a whole"
+            )),
         }
     }
 

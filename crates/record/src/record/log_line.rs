@@ -6,7 +6,7 @@ use serde_json::{Map, Value};
 const LEFT_OUT: [&str; 8] =
     ["ts", "time", "timestamp", "@timestamp", "caller", "logger", "stacktrace", "source"];
 
-/// The levels above `info`, as Go's usual loggers spell them.
+/// The levels above `info`, as the usual loggers spell them.
 const PROBLEMS: [&str; 9] = ["warn", "warning", "wrn", "error", "err", "fatal", "ftl", "panic", "dpanic"];
 
 /// The most characters of [`LogLine::reason`].
@@ -26,7 +26,7 @@ pub struct LogLine {
 }
 
 impl LogLine {
-    /// Reads a line of text, or one in JSON as zap, slog, logrus, zerolog and hclog write it.
+    /// Reads a line of text, or one in JSON as zap, slog, logrus, zerolog, hclog and `tracing` write it.
     #[must_use]
     pub fn parse(line: &str) -> Self {
         let plain = || Self { message: without_time(line).to_string(), ..Self::default() };
@@ -39,6 +39,11 @@ impl LogLine {
     }
 
     fn of_json(mut object: Map<String, Value>) -> Option<Self> {
+        if let Some(Value::Object(fields)) = object.get("fields").cloned() {
+            object.remove("fields");
+            object.extend(fields);
+        }
+
         let text = |value: Value| value.as_str().map_or_else(|| value.to_string(), ToString::to_string);
         let mut take = |names: &[&str]| names.iter().find_map(|name| object.remove(*name)).map(text);
         let message = take(&["msg", "message", "@message"])?;
@@ -103,6 +108,12 @@ mod tests {
             ("[7] 2024/01/01 00:00:03.000120 [FTL] no stream", "[FTL] no stream", true),
             ("2024-01-01T00:00:01.5Z [INFO]  raft: error=x", "[INFO]  raft: error=x", false),
             ("time=2024-01-01T00:00:01Z level=ERROR msg=x", "level=ERROR msg=x", true),
+            ("2024-01-01T00:00:01.500000Z  WARN store::log: slow", "WARN store::log: slow", true),
+            (
+                r#"{"level":"ERROR","fields":{"message":"no log"},"target":"a"}"#,
+                "[ERROR] no log target=a",
+                true,
+            ),
             ("1/2 of 3 votes", "1/2 of 3 votes", false),
             (r#"{"a":1}"#, r#"{"a":1}"#, false),
             (r#"{"msg":"cut"#, r#"{"msg":"cut"#, false),

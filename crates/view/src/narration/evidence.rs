@@ -6,7 +6,7 @@ use super::suspects::{self, Suspect};
 use super::{ExplainOptions, Explainer, explainer};
 use crate::program::files::{LossyCrash, failures};
 use crate::program::stalls::{self, Stalled};
-use crate::program::{past_leaders, stack};
+use crate::program::{past_leaders, stack, thread_noun};
 use crate::records::Records;
 use crate::records::goroutines::Goroutines;
 use crate::text::many;
@@ -128,14 +128,15 @@ impl<'a> Evidence<'a> {
             lines.extend(stack(&stall.stall.site.frames, usize::MAX, 4));
 
             let end = stall.end.map(|end| format!("{} (event {})", time(end.at.nanos()), number(end.number)));
+            let thread = thread_noun(&stall.stall.site.frames);
             let end = match end {
-                None => "The goroutine is still stalled at the violation.".to_string(),
+                None => format!("The {thread} is still stalled at the violation."),
                 Some(end) if stall.leads_to(self.violation) => {
-                    format!("The goroutine went on at {end}, the instant of the violation.")
+                    format!("The {thread} went on at {end}, the instant of the violation.")
                 }
                 Some(end) if stall.is_cut_short() => format!("The stall was ended early, at {end}."),
-                Some(end) if stall.has_gone_on => format!("The goroutine went on at {end}."),
-                Some(end) => format!("The goroutine never went on: its node went down at {end}."),
+                Some(end) if stall.has_gone_on => format!("The {thread} went on at {end}."),
+                Some(end) => format!("The {thread} never went on: its node went down at {end}."),
             };
             lines.extend(self.meanwhile(stall).into_iter().chain([end]).map(|line| format!("  {line}")));
         }
@@ -166,7 +167,7 @@ impl<'a> Evidence<'a> {
     pub(crate) fn stack(&self) -> Vec<String> {
         let Some(frames) = self.run.stack_of(self.violation) else { return Vec::new() };
         let most = if self.is_verbose { usize::MAX } else { FRAMES_MAX };
-        [vec!["Its goroutine, innermost call first:".to_string()], stack(frames, most, 2)].concat()
+        [vec![format!("Its {}, innermost call first:", thread_noun(frames))], stack(frames, most, 2)].concat()
     }
 
     /// Returns a sentence about the elections that were won during a stall, if any.

@@ -165,6 +165,14 @@ impl Records<'_> {
         listing::lines(&events)
     }
 
+    /// Returns what only a whole program shows about a violation: its stack, its log, its stalls, its lost
+    /// writes, and where its threads wait.
+    #[must_use]
+    pub fn evidence(self, violation: &Violation) -> Vec<String> {
+        let Account { evidence, finding, .. } = Account::of(self, Some(violation), ExplainOptions::default());
+        finding.into_iter().flat_map(|finding| finding.stack).chain(evidence).collect()
+    }
+
     /// Returns the parts of a [`narrative`].
     #[must_use]
     pub fn explanation(self, violation: Option<&Violation>, options: ExplainOptions<'_>) -> Explanation {

@@ -75,9 +75,13 @@ impl Explainer for ThroughClients {
         violation: &Violation,
         mut nodes: Vec<Goroutines<'a>>,
     ) -> Vec<Goroutines<'a>> {
+        let has_waited = violation.property == Property::Convergence || violation.is_failed_step();
         // Nothing shows which of the many goroutines of a server should not wait.
-        nodes.retain(|it| violation.property == Property::Convergence && !it.blocked().is_empty());
-        nodes.truncate(NODES_MAX);
+        nodes.retain(|it| has_waited && (it.are_threads() || !it.blocked().is_empty()));
+        nodes.sort_by_key(|it| (it.blocked().is_empty(), Some(it.node) != violation.node));
+
+        let blocked = nodes.iter().filter(|it| !it.blocked().is_empty()).count();
+        nodes.truncate(blocked.clamp(1, NODES_MAX));
         nodes
     }
 }

@@ -56,9 +56,9 @@ function describeStall(record) {
   const stall = stalls.find(({ begin, end }) => begin === record || end === record);
   if (!stall) return [];
   const at = (/** @type {number} */ other) => jump(other, `at ${time(when[other])}`);
-  const how = kind[stall.end] === KIND.noted ? ", and goes on " : ", until its node goes down ";
-  const end = stall.end < 0 ? [", until the run ends"] : [how, at(stall.end)];
-  return ["The goroutine stalls ", at(stall.begin), ...end, ".", element("code", { class: "frames" }, stall.frames)];
+  const how = kind[stall.end] === KIND.noted ? ", and ends " : ", and lasts until its node goes down ";
+  const end = stall.end < 0 ? [", and lasts until the run ends"] : [how, at(stall.end)];
+  return ["The stall begins ", at(stall.begin), ...end, ".", element("code", { class: "frames" }, stall.frames)];
 }
 
 /** The most lines in the log of an opaque server. */

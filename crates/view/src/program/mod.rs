@@ -6,8 +6,9 @@
 pub(crate) mod files;
 pub(crate) mod stalls;
 
+use crate::text::many;
 use seaworthy_checker::record::{
-    Directive, Frame, Note, ProgramNote, Recognition, Record, Role, Stall, StallKind,
+    Directive, Frame, Note, ProgramNote, Recognition, Record, Role, Stall, StallKind, Thread,
 };
 use seaworthy_text::{escaped, width};
 use sim_core::{ProcessId, Span, Stamp};
@@ -69,6 +70,21 @@ pub(crate) fn clipped(line: &str) -> String {
 /// Returns a frame in words: "raft.go:312 in (*Raft).runLeader".
 pub(crate) fn frame_in_words(frame: &Frame) -> String {
     if frame.has_line() { format!("{frame} in {}", frame.function) } else { frame.to_string() }
+}
+
+/// Returns what has a stack with these frames: a goroutine in Go, and otherwise a thread.
+pub(crate) fn thread_noun(frames: &[Frame]) -> &'static str {
+    if is_go(frames) { "goroutine" } else { "thread" }
+}
+
+/// Returns whether a stack is in Go. Only the Go engine records empty ones.
+pub(crate) fn is_go(frames: &[Frame]) -> bool {
+    frames.first().is_none_or(|frame| frame.file.ends_with(".go"))
+}
+
+/// Returns a number of threads or goroutines, in the word for the first.
+pub(crate) fn many_threads(count: u64, first: Option<&Thread>) -> String {
+    many(count, first.map_or("thread", |thread| thread_noun(&thread.frames)))
 }
 
 /// Returns at most `most` frames of a stack, each in a line that is indented by `indent` columns.

@@ -1,8 +1,8 @@
-//! The goroutines of a node: those with equal stacks in one group, and those that hold or want a lock first.
+//! The goroutines or threads of a node: those with equal stacks in one group, and those that hold or want a
+//! lock first.
 
-use crate::program::{frame_in_words, note_in, stack, stalls};
+use crate::program::{frame_in_words, is_go, many_threads, note_in, stack, stalls};
 use crate::records::Records;
-use crate::text::many;
 use seaworthy_checker::record::{Frame, ProgramNote, Thread};
 use seaworthy_text::escaped;
 use sim_core::ProcessId;
@@ -116,12 +116,17 @@ impl<'a> Goroutines<'a> {
             Some(escaped(&format!(
                 "node {}: {} {what}{part}{}",
                 self.node,
-                many(all.count, "goroutine"),
+                many_threads(all.count, Some(all.thread)),
                 all.place()
             )))
         };
 
         self.by_wait().filter_map(sentence).collect()
+    }
+
+    /// Returns whether they are threads, of which a server has few.
+    pub(crate) fn are_threads(&self) -> bool {
+        self.groups.first().is_some_and(|group| !is_go(&group.thread.frames))
     }
 
     fn by_wait(&self) -> impl Iterator<Item = &[Group<'a>]> {
@@ -130,7 +135,8 @@ impl<'a> Goroutines<'a> {
 
     /// Returns a heading and the groups. Unless `is_full`, stacks are cut, and idle goroutines have one line.
     pub(crate) fn lines(&self, is_full: bool) -> Vec<String> {
-        let mut lines = vec![format!("Node {} has {}:", self.node, many(count(&self.groups), "goroutine"))];
+        let all = many_threads(count(&self.groups), self.groups.first().map(|group| group.thread));
+        let mut lines = vec![format!("Node {} has {all}:", self.node)];
         for groups in self.by_wait() {
             let (shown, rest) =
                 groups.split_at(groups.len().min(if is_full { usize::MAX } else { GROUPS_MAX }));

@@ -12,6 +12,9 @@ use std::collections::BTreeSet;
 const LAST_LINES: usize = 2;
 const LINES_MAX: usize = 5;
 
+/// The last line of a panic in Rust. An explanation has the backtrace anyway.
+const HINT: &str = "note: run with `RUST_BACKTRACE=1`";
+
 impl<'a> Records<'a> {
     /// Returns what a node has printed up to a record, the last line first.
     pub fn printed_by(self, node: ProcessId, record: u64) -> impl Iterator<Item = (Stamp, LogLine)> + 'a {
@@ -26,7 +29,8 @@ impl<'a> Records<'a> {
 pub(crate) fn lane(run: Records<'_>, node: ProcessId, record: u64) -> Vec<String> {
     let mut seen = BTreeSet::new();
     let is_new = |(_, line): &(Stamp, LogLine)| seen.insert(line.reason().replace(char::is_numeric, ""));
-    let different = run.printed_by(node, record).filter(is_new).enumerate();
+    let is_useful = |(_, line): &(Stamp, LogLine)| !line.text().is_empty() && !line.text().starts_with(HINT);
+    let different = run.printed_by(node, record).filter(is_useful).filter(is_new).enumerate();
     let wanted = different.filter(|(index, (_, line))| *index < LAST_LINES || line.is_problem());
     let mut chosen: Vec<(Stamp, LogLine)> = wanted.take(LINES_MAX).map(|(_, line)| line).collect();
     chosen.reverse();

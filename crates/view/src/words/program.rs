@@ -1,7 +1,7 @@
 //! Describes the notes of a whole program.
 
 use super::{Words, clients};
-use crate::program::{clipped, files, frame_in_words, stall_in_words};
+use crate::program::{clipped, files, frame_in_words, many_threads, stall_in_words};
 use crate::text::many;
 use seaworthy_checker::record::ProgramNote;
 use seaworthy_text::{inert, quoted};
@@ -35,7 +35,9 @@ impl Words {
                 let frames: Vec<String> = frames.iter().map(frame_in_words).collect();
                 format!("is at {}", frames.join(", called from "))
             }
-            ProgramNote::Threads(threads) => format!("has {}", many(threads.len() as u64, "goroutine")),
+            ProgramNote::Threads(threads) => {
+                format!("has {}", many_threads(threads.len() as u64, threads.first()))
+            }
             ProgramNote::File(operation) => files::in_words(operation),
             ProgramNote::FileFailed(operation) => {
                 format!("gets a disk error as it {}", files::in_words(operation))
