@@ -109,6 +109,7 @@ const LAYERS: &[(&str, &str)] = &[
     ("crates/server", "sim-core checker fit kv linux node program runner scenario text"),
     ("crates/go-host", "sim-core checker kv linux node program runner scenario server text"),
     ("crates/native", "sim-core checker kernel linux node program runner server text"),
+    ("crates/table", "sim-core native node scenario server text"),
     ("crates/operate", "sim-core checker node runner scenario text"),
     ("crates/fuzz", "sim-core checker kv node operate runner scenario"),
     ("crates/failure", "sim-core checker fuzz kv node process runner scenario text view"),
@@ -116,8 +117,8 @@ const LAYERS: &[(&str, &str)] = &[
     ("crates/score", "sim-core checker failure node runner scenario text"),
     (
         "crates/cli",
-        "sim-core checker debug failure fuzz go-build kv native node operate process runner scenario score \
-         server text view",
+        "sim-core checker debug failure fuzz go-build kv node operate process runner scenario score server \
+         table text view",
     ),
 ];
 

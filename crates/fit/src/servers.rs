@@ -2,6 +2,7 @@
 
 use seaworthy_node::{ClientOperation, ServerOffer};
 use seaworthy_scenario::{Operation, Pin, Predicate, Step, Target};
+use serde_json::Value;
 
 const INSIDE: &str = "shows no terms, logs or messages of its Raft";
 
@@ -42,12 +43,16 @@ fn against_call(operation: &Operation, offer: &ServerOffer) -> Option<&'static s
         Operation::Get(read) if offer.is_log() && read.key.number().is_none() => {
             return Some("is a log: `get` takes a position, such as `k7`");
         }
+        Operation::Execute(json) | Operation::Query(json) if serde_json::from_str::<Value>(json).is_err() => {
+            return Some("takes a command or a query only as valid JSON");
+        }
 
-        Operation::Get(_) | Operation::Put(_) => true,
+        Operation::Get(_) | Operation::Put(_) => offer.stores_values(),
         Operation::Append(_) => offer.is_log(),
         Operation::Cas(_) => offer.offers(ClientOperation::CompareAndSwap),
         Operation::Delete(_) => offer.offers(ClientOperation::Delete),
-        Operation::Execute(_) | Operation::Query(_) => false,
+        Operation::Execute(_) => offer.offers(ClientOperation::Execute),
+        Operation::Query(_) => offer.offers(ClientOperation::Query),
     };
     (!is_offered).then_some("lacks the operation of a `call` in its client")
 }

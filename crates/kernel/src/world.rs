@@ -33,6 +33,11 @@ pub trait World {
     /// Takes note of something that has happened on the machine.
     fn report(&mut self, report: Report<'_>);
 
+    /// Returns whether a printed line needs a [`Report::Stack`] before it.
+    fn needs_stack(&self, _line: &[u8]) -> bool {
+        false
+    }
+
     /// Returns whether the machine has stopped, for example by a crash at a write. No thread runs after that.
     fn has_stopped(&self) -> bool;
 }
@@ -44,6 +49,8 @@ pub enum Report<'a> {
     Called(CallRecord),
     /// A program has printed a line, here without its end.
     Printed(Stream, &'a [u8]),
+    /// The stack of the thread that prints the next line, innermost frame first.
+    Stack(Vec<Frame>),
     /// We have answered a call with the error of a Linux that lacks it, so that the program can take another
     /// way. The text names the call, such as `io_uring_setup` or `socket(AF_INET6)`.
     Refused(&'a str),

@@ -14,6 +14,9 @@ use seaworthy_text::escaped;
 /// How many of its last lines an error shows of a client that has not described itself.
 const LAST_LINES: usize = 12;
 
+/// The variable by which a program knows that it runs as a client. A test program also runs as a test.
+const MARK: &str = "SEAWORTHY_CLIENT";
+
 /// What the clients of a server run. The paths are those on their machines.
 #[derive(Debug)]
 pub(crate) struct NativeClient {
@@ -24,7 +27,8 @@ pub(crate) struct NativeClient {
 
 impl NativeClient {
     fn setup(&self, at: Position) -> Setup {
-        let setup = self.installation.setup(&self.program, &self.arguments, &Launch::default(), at);
+        let launch = Launch { environment: vec![(MARK.into(), "1".into())], ..Launch::default() };
+        let setup = self.installation.setup(&self.program, &self.arguments, &launch, at);
         Setup { has_input: true, ..setup }
     }
 

@@ -4,10 +4,13 @@
 //! so such a line shortly before a failure becomes its message: `panic: term 3 is gone` in place of `exit
 //! with status 101`.
 //!
+//! Rust prints a panic on the thread that has it, and before it unwinds. So the stack at that moment is its
+//! backtrace, which the program need not read itself.
+//!
 //! The kind of a death matters too: SIGTERM or an error of the disk can excuse an exit, but never a crash.
 //! Go's runtime and a shell both report a crash with an exit.
 
-use seaworthy_program::{Death, DeathKind};
+use seaworthy_program::{Death, DeathKind, Frame};
 use sim_core::Span;
 
 /// How long after such a line an end counts as its result. A server may survive the panic of a thread.
@@ -28,6 +31,9 @@ const ABORTED: u8 = 134;
 /// The same for SIGILL, SIGFPE and SIGSEGV.
 const CRASHED: [u8; 3] = [132, 136, 139];
 
+/// What Rust prints between the thread of a panic and its line.
+const PANICKED: &str = " panicked at ";
+
 /// How Go's runtime begins its usual fatal errors.
 const FATAL_IN_GO: [&str; 5] =
     ["all goroutines", "concurrent map", "stack overflow", "sync: ", "unexpected signal"];
@@ -36,10 +42,12 @@ const FATAL_IN_GO: [&str; 5] =
 #[derive(Clone, Debug, Default)]
 pub(crate) struct LastPanic {
     reason: Option<Reason>,
-    /// Whether the next line has the reason, as in Rust.
-    is_announced: bool,
-    /// The reason of a panic in Rust that no caveat has yet. It may end only a thread or a task.
-    pub(crate) unreported: Option<String>,
+    /// The stack of the thread that is about to announce a panic in Rust.
+    pub(crate) next_stack: Vec<Frame>,
+    /// The stack of the panic whose reason is in the next line.
+    announced: Option<Vec<Frame>>,
+    /// The first panic in Rust that nothing has reported yet. It may end only a thread or a task.
+    pub(crate) unreported: Option<Death>,
 }
 
 /// Why a runtime has said that it ends a program.
@@ -47,6 +55,8 @@ pub(crate) struct LastPanic {
 struct Reason {
     kind: DeathKind,
     text: String,
+    /// Empty if it is unknown.
+    stack: Vec<Frame>,
     /// The time on the clock of the machine.
     time: u64,
 }
@@ -54,20 +64,21 @@ struct Reason {
 impl LastPanic {
     /// Reads a line of the log.
     pub(crate) fn read(&mut self, line: &str, now: u64) {
-        let is_announced = core::mem::take(&mut self.is_announced);
-        self.is_announced =
-            line.starts_with("thread '") && line.contains(" panicked at ") && line.ends_with(':');
-        let reason = if is_announced { Some((DeathKind::Panic, line)) } else { reason_in(line) };
+        let announced = self.announced.take();
+        if announces_panic(line.as_bytes()) {
+            self.announced = Some(beginning_at(line, core::mem::take(&mut self.next_stack)));
+        }
+
+        let reason = if announced.is_some() { Some((DeathKind::Panic, line)) } else { reason_in(line) };
+        let Some((kind, text)) = reason else { return };
+        let text: String = text.trim().chars().take(LENGTH_MAX).collect();
+        if let Some(stack) = announced.clone() {
+            self.unreported.get_or_insert_with(|| Death { kind, message: format!("panic: {text}"), stack });
+        }
 
         // One panic often causes others, for example through a poisoned lock.
-        if let Some((kind, text)) = reason
-            && self.recent(now).is_none()
-        {
-            let text: String = text.trim().chars().take(LENGTH_MAX).collect();
-            if is_announced {
-                self.unreported = Some(text.clone());
-            }
-            self.reason = Some(Reason { kind, text, time: now });
+        if self.recent(now).is_none() {
+            self.reason = Some(Reason { kind, text, stack: announced.unwrap_or_default(), time: now });
         }
     }
 
@@ -87,8 +98,9 @@ impl LastPanic {
                 let kind = if is_plain_exit { DeathKind::Exit } else { DeathKind::Panic };
                 Death { kind, message: format!("fatal error: {text}"), ..death }
             }
-            Some(Reason { kind, text, .. }) if has_failed => {
-                Death { kind: *kind, message: format!("panic: {text}"), ..death }
+            Some(Reason { kind, text, stack, .. }) if has_failed => {
+                let stack = if stack.is_empty() { death.stack } else { stack.clone() };
+                Death { kind: *kind, message: format!("panic: {text}"), stack }
             }
             _ if death.kind == DeathKind::Exit => {
                 let status = status.unwrap_or(TERMINATED);
@@ -97,6 +109,30 @@ impl LastPanic {
             _ => death,
         }
     }
+}
+
+/// Returns whether a line is the first of a panic in Rust: `thread 'main' panicked at src/main.rs:2:5:`.
+pub(crate) fn announces_panic(line: &[u8]) -> bool {
+    line.starts_with(b"thread '")
+        && line.ends_with(b":")
+        && line.windows(PANICKED.len()).any(|part| part == PANICKED.as_bytes())
+}
+
+/// Returns a stack that begins at the line which a panic announces. That line may be in a dependency, and a
+/// program without debug information has no other.
+fn beginning_at(announcement: &str, mut stack: Vec<Frame>) -> Vec<Frame> {
+    let Some((file, line)) = announced_line(announcement) else { return stack };
+    if stack.first().is_none_or(|first| first.file != file || first.line != line) {
+        stack.insert(0, Frame { function: "panic".into(), file: file.into(), line });
+    }
+    stack
+}
+
+/// Returns the name of the file and the line that a panic announces.
+fn announced_line(announcement: &str) -> Option<(&str, u32)> {
+    let (_, place) = announcement.rsplit_once(PANICKED)?;
+    let (without_column, _) = place.strip_suffix(':')?.rsplit_once(':')?;
+    Frame::line_named(without_column.rsplit('/').next()?)
 }
 
 /// Returns the kind and the text of a reason that the runtime of Go or C has printed.
@@ -174,6 +210,23 @@ mod tests {
             ("a peer says panic: no term", "exit with status 2"),
         ] {
             assert_eq!(message(log, Some(2), Span::ZERO), expected);
+        }
+    }
+
+    #[test]
+    fn the_stack_of_a_panic_in_rust_begins_at_its_line() {
+        let own = Frame { function: "store::apply".into(), file: "a.rs".into(), line: 7 };
+        for (place, expected) in
+            [("src/a.rs:7:2", &["a.rs:7"][..]), ("/x/log.rs:90:1", &["log.rs:90", "a.rs:7"])]
+        {
+            let mut last = LastPanic { next_stack: vec![own.clone()], ..LastPanic::default() };
+            last.read(&format!("thread 'a' (7) panicked at {place}:"), 0);
+            last.read("no term", 0);
+
+            let exit = Death { kind: DeathKind::Exit, message: String::new(), stack: Vec::new() };
+            let death = last.word(exit, Some(101), 0);
+            assert_eq!(Vec::from_iter(death.stack.iter().map(Frame::to_string)), expected);
+            assert_eq!(last.unreported, Some(death));
         }
     }
 

@@ -34,4 +34,4 @@ mod trial;
 mod udp;
 mod world;
 
-pub use table::{Loaded, Surroundings, load};
+pub use table::{Surroundings, load};

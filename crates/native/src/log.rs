@@ -50,8 +50,40 @@ impl Log {
 }
 
 fn text(line: &[u8]) -> String {
+    let line = &without_colours(line)[..];
     if line.len() > LINE_MAX {
         return format!("{}…", String::from_utf8_lossy(&line[..LINE_MAX]).trim_end_matches('\u{fffd}'));
     }
     String::from_utf8_lossy(line.strip_suffix(b"\r").unwrap_or(line)).into_owned()
+}
+
+/// Removes the sequences that set a colour. Loggers such as that of `tracing` also write them to a pipe.
+fn without_colours(mut line: &[u8]) -> Vec<u8> {
+    let mut plain = Vec::with_capacity(line.len());
+    while let Some((first, after_first)) = line.split_first() {
+        match after_colour(line) {
+            Some(rest) => line = rest,
+            None => {
+                plain.push(*first);
+                line = after_first;
+            }
+        }
+    }
+    plain
+}
+
+/// Returns what follows the colour with which some bytes begin, if they do.
+fn after_colour(bytes: &[u8]) -> Option<&[u8]> {
+    let parameters = bytes.strip_prefix(b"\x1b[")?;
+    let count = parameters.iter().take_while(|byte| byte.is_ascii_digit() || **byte == b';').count();
+    parameters[count..].strip_prefix(b"m")
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_line_loses_its_colours_and_no_other_bytes() {
+        assert_eq!(super::text(b"\x1b[2m12:00\x1b[0m \x1b[1;33mWARN\x1b[m slow\r"), "12:00 WARN slow");
+        assert_eq!(super::text(b"[1m \x1b[2J \x1b[3"), "[1m \x1b[2J \x1b[3");
+    }
 }

@@ -45,6 +45,8 @@ pub(crate) struct NativeServer {
     pub(crate) before: Vec<String>,
     /// The most bytes on a disk.
     pub(crate) disk_max: u64,
+    /// Whether a panic in Rust ends the node even if its server would survive it.
+    pub(crate) fails_on_panic: bool,
 }
 
 /// What outlasts the crashes of the nodes in a run.
@@ -63,6 +65,7 @@ pub(crate) struct Node {
     current: String,
     /// Whether it has got SIGTERM before its server has begun.
     is_cancelled: bool,
+    fails_on_panic: bool,
 }
 
 impl NativeServer {
@@ -88,7 +91,12 @@ impl NativeServer {
         }
         waiting.push_back(Arc::new(self.installation.setup(&self.program, &launch.arguments, &launch, at)));
 
-        let role = Node { waiting, current: String::new(), is_cancelled: false };
+        let role = Node {
+            waiting,
+            current: String::new(),
+            is_cancelled: false,
+            fails_on_panic: self.fails_on_panic,
+        };
         RunningKernel::new(machine, role)
     }
 }
@@ -109,12 +117,17 @@ impl NodeProgram for RunningKernel<Node> {
         }
 
         let (state, seen) = self.step(&[], fx);
+        let panic = self.log.last_panic.unreported.take();
         if !self.is_preparing() {
             for call in seen.refused {
                 ServerNode::note_refusal(call, fx);
             }
-            if let Some(reason) = self.log.last_panic.unreported.take() {
-                ServerNode::warn_of_panic(&reason, fx);
+            match panic {
+                Some(panic) if self.role.fails_on_panic && !fx.has_stopped() => {
+                    return self.end(panic, node, fx);
+                }
+                Some(panic) => ServerNode::warn_of_panic(&panic, fx),
+                None => {}
             }
         }
 

@@ -1,6 +1,7 @@
 //! Gives a kernel the disk and the network of its process, and turns its reports into records.
 
 use crate::audit::{Audit, Unrecorded};
+use crate::deaths::announces_panic;
 use crate::log::Log;
 use crate::udp;
 use seaworthy_checker::record::ProgramNote;
@@ -104,6 +105,7 @@ impl World for ProcessWorld<'_, '_> {
                 self.note_activity();
                 self.log.add(line, self.machine.now(), self.fx);
             }
+            Report::Stack(frames) => self.log.last_panic.next_stack = frames,
             Report::Refused(call) => self.seen.refused.push(call.into()),
             Report::Stalled(stall) => self.fx.note(ProgramNote::Stalled(stall).into()),
             Report::Continued(site) => self.fx.note(ProgramNote::Continued(site).into()),
@@ -113,6 +115,10 @@ impl World for ProcessWorld<'_, '_> {
             }
             Report::Called(_) | Report::Used { .. } => {}
         }
+    }
+
+    fn needs_stack(&self, line: &[u8]) -> bool {
+        announces_panic(line)
     }
 
     fn has_stopped(&self) -> bool {

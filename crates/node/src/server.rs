@@ -30,14 +30,20 @@ impl ServerOffer {
         self.administration.iter().any(|own| own == name)
     }
 
-    /// Returns whether the server is a log. Otherwise it is a key-value store.
+    /// Returns whether the client has keys or a log. Otherwise it has only commands of its own.
+    #[must_use]
+    pub fn stores_values(&self) -> bool {
+        self.is_log() || self.offers(ClientOperation::Put)
+    }
+
+    /// Returns whether the server is a log.
     #[must_use]
     pub fn is_log(&self) -> bool {
         self.offers(ClientOperation::Append)
     }
 }
 
-/// An operation of a server's client. `Client` in `go/client/client.go` explains them.
+/// An operation of a server's client. `docs/servers.md` explains them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ClientOperation {
     /// Prepares a new cluster.
@@ -60,11 +66,17 @@ pub enum ClientOperation {
     State,
     /// Asks a node whether it leads.
     Leader,
+    /// Executes a command of the server's own.
+    Execute,
+    /// Asks a query of the server's own.
+    Query,
+    /// Sees whether the cluster serves.
+    Ping,
 }
 
 impl ClientOperation {
     /// Every operation.
-    pub const ALL: [Self; 10] = [
+    pub const ALL: [Self; 13] = [
         Self::Setup,
         Self::Put,
         Self::Get,
@@ -75,9 +87,12 @@ impl ClientOperation {
         Self::Watch,
         Self::State,
         Self::Leader,
+        Self::Execute,
+        Self::Query,
+        Self::Ping,
     ];
 
-    /// Returns the name of its field in Go.
+    /// Returns its name in reports, which is that of its field in Go.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -91,6 +106,9 @@ impl ClientOperation {
             Self::Watch => "Watch",
             Self::State => "State",
             Self::Leader => "Leader",
+            Self::Execute => "Execute",
+            Self::Query => "Query",
+            Self::Ping => "Ping",
         }
     }
 }

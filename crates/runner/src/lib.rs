@@ -96,7 +96,7 @@ pub use {
     branch::KeptStart,
     driver::inspector::{Inspection, Inspector},
     driver::predicates::Evaluator,
-    driver::user_code::{Invariant, UserCode},
+    driver::user_code::{Invariant, ServiceCheck, UserCode},
     fit::step_skip_reason,
     observers::caller::DynObserver,
     observers::idle::IdleTracker,

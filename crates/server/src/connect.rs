@@ -100,20 +100,25 @@ pub fn implementation(server: Server, engine: Arc<dyn Engine>) -> Result<Impleme
         .with_differences([Difference::PanicsAfterDataLoss])
         .with_program(program);
 
-    let ClientDescription { has_stale_reads, is_dense, .. } = client;
-    let server = Arc::new(ConnectedServer { server, offer, has_stale_reads, is_dense });
+    let ClientDescription { has_stale_reads, is_dense, invariants, .. } = client;
+    let server = Arc::new(ConnectedServer { server, offer, has_stale_reads, is_dense, invariants });
     Ok(implementation_of(declaration, Arc::new(ServerProgram { server, engine })))
 }
 
 fn offer(server: &Server, client: &ClientDescription) -> Result<ServerOffer, String> {
-    use ClientOperation::{Append, CompareAndSwap, Delete, Get, Put, Read};
+    use ClientOperation::{Append, CompareAndSwap, Delete, Execute, Get, Ping, Put, Read, Watch};
     let has = |operation| client.operations.contains(&operation);
     let has_keys = [Put, Get, CompareAndSwap, Delete].into_iter().any(has);
     if has_keys && (has(Append) || has(Read)) {
         return Err("has operations for keys and for a log: write one client for each".into());
     }
-    if ![[Put, Get], [Append, Read]].into_iter().any(|pair| pair.into_iter().all(has)) {
+    let stores_values = [[Put, Get], [Append, Read]].into_iter().any(|pair| pair.into_iter().all(has));
+    let needs_values = has_keys || [Append, Read, Watch].into_iter().any(has) || client.has_stale_reads;
+    if !stores_values && (needs_values || !has(Execute)) {
         return Err("needs `Put` and `Get`, or `Append` and `Read`".into());
+    }
+    if !stores_values && !has(Ping) {
+        return Err("has neither keys nor a log, so it needs `Ping` to see whether the cluster serves".into());
     }
 
     let mut administration = client.administration.clone();
@@ -159,6 +164,12 @@ impl ForeignProgram for ServerProgram {
     }
 
     fn refusal(&self, scenario: &Scenario) -> Option<String> {
+        if scenario.workload.is_some() && !self.server.offer.stores_values() {
+            return Some(
+                "has neither keys nor a log for a workload: a Rust test must draw its commands".into(),
+            );
+        }
+
         let has_too_many = Clients::of(scenario).count() > CLIENTS_MAX;
         has_too_many.then(|| format!("runs each client as a program, and takes at most {CLIENTS_MAX}"))
     }

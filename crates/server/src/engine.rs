@@ -42,6 +42,8 @@ pub struct ClientDescription {
     pub operations: Vec<ClientOperation>,
     /// The names of its administrative operations, besides those that change the members.
     pub administration: Vec<String>,
+    /// The names of its invariants.
+    pub invariants: Vec<String>,
     /// Whether it can add a node to the cluster.
     pub can_join: bool,
     /// Whether it can remove a node from the cluster.

@@ -4,7 +4,8 @@
 //! timed out is neither a member nor removed: its [`Standing`] is `Uncertain`.
 
 use crate::task::{Job, Reply};
-use seaworthy_checker::record::{Bytes, StreamEntry};
+use seaworthy_checker::record::{Action, Bytes, Call, StreamEntry};
+use seaworthy_node::ClientOperation;
 use seaworthy_runner::adapter::program::{Fx, page};
 use seaworthy_text::escaped;
 use sim_core::{ProcessId, VirtualTime};
@@ -84,12 +85,16 @@ pub(crate) struct Knowledge {
 
     /// The keys that the scenario's clients have tried to write, with their names.
     pub(crate) keys: BTreeMap<u64, Option<Box<str>>>,
+    /// The queries that they have asked, as JSON.
+    pub(crate) queries: BTreeSet<Box<str>>,
     /// The positions of the log at which clients know an entry.
     pub(crate) positions: BTreeSet<u64>,
     /// The calls of the scenario's clients, by operation.
     tallies: BTreeMap<String, Tally>,
     /// Their watches, by client.
     pub(crate) watchers: BTreeMap<ProcessId, Watcher>,
+    /// The invariants for which no node has answered yet, each with its last error.
+    pub(crate) unchecked_invariants: BTreeMap<String, String>,
 }
 
 pub(crate) fn knowledge<'a>(fx: Fx<'a, '_>) -> &'a mut Knowledge {
@@ -125,6 +130,19 @@ impl Knowledge {
     pub(crate) fn note_service(&mut self) {
         if !core::mem::replace(&mut self.has_served, true) {
             self.missed_calls.clear();
+        }
+    }
+
+    /// Notes what the operator must read back after this call.
+    pub(crate) fn note_call(&mut self, call: &Call) {
+        match &call.action {
+            Action::Get | Action::Execute(_) => {}
+            Action::Query(query) => {
+                self.queries.insert(query.clone());
+            }
+            Action::Put(_) | Action::Cas(..) | Action::Append(_) | Action::Delete => {
+                self.keys.insert(call.key, call.key_name.clone());
+            }
         }
     }
 
@@ -174,6 +192,16 @@ impl Knowledge {
         let has_event = self.watchers.values().any(|watcher| watcher.has_event);
         if !has_event && let Some(watcher) = self.watchers.values().next() {
             caveats.push(format!("the client's `Watch` reported no event{}", last_error(&watcher.error)));
+        }
+        if self.tallies.contains_key(ClientOperation::Execute.name()) && self.queries.is_empty() {
+            caveats.push("the run has no query, so nothing has read back its last commands".to_string());
+        }
+        for (name, error) in &self.unchecked_invariants {
+            caveats.push(format!(
+                "no node answered for the invariant `{}`{}",
+                escaped(name),
+                last_error(error)
+            ));
         }
         caveats
     }

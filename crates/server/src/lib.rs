@@ -8,8 +8,8 @@
 //! - This crate draws each call, with its node and its time limit. The user's client only executes it, and
 //!   answers that it was served, that it had no effect, or that its outcome is unknown.
 //! - A write with an unknown outcome is never repeated, because it could then take effect twice.
-//! - One more client, the *operator*, sets the cluster up, asks who leads, runs administrative operations,
-//!   and reads everything back at the end.
+//! - One more client, the *operator*, sets the cluster up, asks who leads, runs administrative operations and
+//!   invariants, and reads everything back at the end.
 //! - The death of a client says nothing about the server, so its run has no verdict.
 //!
 //! For example, a client puts `k0 = 1` on node 2, which answers and then loses power. At the end the operator
@@ -60,5 +60,5 @@ pub use machine::{Machine, MachineHost, stalls};
 pub use node::ServerNode;
 pub use process::{ClientProgram, NodeProgram, Program, client_process, node_process};
 pub use server::{Launch, Launcher, Placement, Server};
-pub use table::{Command, Folder, NativeTable, ServerError, ServerTable, Template, Templates};
+pub use table::{BuiltClient, Command, Folder, NativeTable, ServerError, ServerTable, Template, Templates};
 pub use task::{ClientOutput, Job, Reply, Served, Task};

@@ -16,6 +16,9 @@ use seaworthy_text::escaped;
 use sim_core::{ProcessId, Span};
 use std::sync::Arc;
 
+/// The most frames in the caveat about a panic.
+const FRAMES_MAX: usize = 8;
+
 /// One process of a server, apart from its program.
 #[derive(Clone)]
 pub struct ServerNode {
@@ -107,9 +110,13 @@ impl ServerNode {
     }
 
     /// Adds a caveat about a panic that the process may survive.
-    pub fn warn_of_panic(reason: &str, fx: Fx<'_, '_>) {
-        let warning = format!("a thread of node {} panicked: {}", fx.id(), escaped(reason));
-        fx.notebook::<Notebook>().warnings.insert(warning);
+    pub fn warn_of_panic(Death { message, stack, .. }: &Death, fx: Fx<'_, '_>) {
+        let reason = message.strip_prefix("panic: ").unwrap_or(message);
+        let mut warning = format!("a thread of node {} panicked: {reason}", fx.id());
+        for (index, frame) in stack.iter().take(FRAMES_MAX).enumerate() {
+            warning += &format!("{} {frame}", if index == 0 { "; at" } else { ", called from" });
+        }
+        fx.notebook::<Notebook>().warnings.insert(escaped(&warning));
     }
 
     /// Notes that the program gets SIGTERM.

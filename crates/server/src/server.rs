@@ -69,6 +69,8 @@ pub(crate) struct ConnectedServer {
     pub(crate) has_stale_reads: bool,
     /// Whether every position or revision has an entry.
     pub(crate) is_dense: bool,
+    /// The names of the client's invariants.
+    pub(crate) invariants: Vec<String>,
 }
 
 impl ConnectedServer {

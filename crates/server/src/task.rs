@@ -26,7 +26,7 @@ pub struct Task {
 pub enum Job {
     /// Prepares a new cluster.
     Setup,
-    /// Reads or changes a key.
+    /// Reads or changes a key, or sends a command or a query of the server's own.
     Key(Call),
     /// Adds a value to the log.
     Append(Bytes),
@@ -43,6 +43,15 @@ pub enum Job {
     State,
     /// Asks the node whether it leads. It does if the value is `true`.
     Leader,
+    /// Sees whether the cluster serves through the node.
+    Ping,
+    /// Asks nodes, and reports a failed [assertion](ClientOutput::Assertion) if their answers break a rule.
+    Invariant {
+        /// The name of the rule.
+        name: String,
+        /// The nodes.
+        nodes: Vec<ProcessId>,
+    },
     /// Runs an administrative operation.
     Administer {
         /// Its name.
@@ -57,28 +66,29 @@ impl Job {
     #[must_use]
     pub fn name(&self) -> &str {
         let operation = match self {
-            Self::Administer { name, .. } => return name,
+            Self::Administer { name, .. } | Self::Invariant { name, .. } => return name,
             Self::Setup => ClientOperation::Setup,
             Self::Key(call) => match call.action {
                 Action::Get => ClientOperation::Get,
                 Action::Put(_) => ClientOperation::Put,
                 Action::Cas(..) => ClientOperation::CompareAndSwap,
                 Action::Delete => ClientOperation::Delete,
-                Action::Append(_) | Action::Execute(_) | Action::Query(_) => {
-                    unreachable!("a run refuses the calls that no client of a server has")
-                }
+                Action::Execute(_) => ClientOperation::Execute,
+                Action::Query(_) => ClientOperation::Query,
+                Action::Append(_) => unreachable!("a run refuses the calls that no client of a server has"),
             },
             Self::Append(_) => ClientOperation::Append,
             Self::Read { .. } => ClientOperation::Read,
             Self::Watch => ClientOperation::Watch,
             Self::State => ClientOperation::State,
             Self::Leader => ClientOperation::Leader,
+            Self::Ping => ClientOperation::Ping,
         };
         operation.name()
     }
 
     pub(crate) const fn is_read(&self) -> bool {
-        matches!(self, Self::Read { .. } | Self::Key(Call { action: Action::Get, .. }))
+        matches!(self, Self::Read { .. } | Self::Key(Call { action: Action::Get | Action::Query(_), .. }))
     }
 }
 
@@ -128,7 +138,7 @@ impl Reply {
 /// What a task has returned.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Served {
-    /// The value that it has found; for a read of the log, one for each position.
+    /// The value that it has found, or its answer as JSON; for a read of the log, one for each position.
     pub values: Vec<Option<Bytes>>,
     /// The position in the log, or the revision of the store.
     pub position: Option<u64>,

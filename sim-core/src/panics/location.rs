@@ -4,7 +4,7 @@
 //! environment.
 
 /// Our packages, each with its directory in the repository. A registry and `cargo vendor` keep only the name.
-const PACKAGES: [(&str, &str); 32] = [
+const PACKAGES: [(&str, &str); 33] = [
     ("raft-node", "raft-node/"),
     ("seaworthy", ""),
     ("seaworthy-binary", "crates/binary/"),
@@ -33,6 +33,7 @@ const PACKAGES: [(&str, &str); 32] = [
     ("seaworthy-scenario", "crates/scenario/"),
     ("seaworthy-score", "crates/score/"),
     ("seaworthy-server", "crates/server/"),
+    ("seaworthy-table", "crates/table/"),
     ("seaworthy-text", "crates/text/"),
     ("seaworthy-trap", "crates/trap/"),
     ("seaworthy-view", "crates/view/"),

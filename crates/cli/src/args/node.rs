@@ -49,16 +49,6 @@ pub(crate) fn command(text: &str) -> Result<String, &'static str> {
     }
 }
 
-pub(crate) fn main_package(text: &str) -> Result<String, String> {
-    if text.is_empty() || text.starts_with(['-', '/']) || text.contains("...") {
-        return Err("expected one main package: an import path, or a directory such as ./cmd/server".into());
-    }
-    if text.contains('@') {
-        return Err("expected a package without a version\n`go get -tool PACKAGE@VERSION` sets that".into());
-    }
-    Ok(text.into())
-}
-
 pub(crate) fn timeout(text: &str) -> Result<Span, String> {
     let span = text.parse::<Span>().map_err(|error| error.to_string())?;
     if span < Span::from_millis(1) { Err("expected at least 1ms".into()) } else { Ok(span) }

@@ -2,12 +2,14 @@
 
 use super::go;
 use super::project::{NamedNode, Project, Source, main_node};
+use crate::bundle::Bundle;
 use crate::context::{Context, Started};
 use crate::edition::{GoNode, Progress};
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use seaworthy_failure::words::shown;
-use seaworthy_server::{NativeTable, ServerError, ServerTable};
+use seaworthy_server::{BuiltClient, NativeTable, ServerError, ServerTable};
+use seaworthy_table::Loaded;
 use seaworthy_text::escaped;
 use std::path::Path;
 
@@ -45,7 +47,6 @@ pub(super) fn load(
 }
 
 /// Loads a server that is a Linux program. `directory` is that of the project file.
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn load_program(
     directory: &Path,
     go_client: &Path,
@@ -53,30 +54,13 @@ fn load_program(
     native: &NativeTable,
     progress: Progress<'_>,
 ) -> Result<GoNode, ServerError> {
-    use seaworthy_native::{Loaded, Surroundings};
-
-    let module = crate::bundle::Bundle::installed().go_module;
-    let build_client = &mut || seaworthy_go_build::native_client(go_client, module, progress);
-    let traps_cpuid = std::env::var_os("SEAWORTHY_TRAP_CPUID").is_none_or(|value| value != "0");
-    let surroundings = Surroundings { directory, build_client, traps_cpuid };
-    let Loaded { node, digest } = seaworthy_native::load(table, native, surroundings)?;
+    let module = Bundle::installed().go_module;
+    let build_client = &mut || {
+        let program = seaworthy_go_build::native_client(go_client, module, progress)?;
+        Ok(BuiltClient { program, arguments: Vec::new() })
+    };
+    let Loaded { node, digest } = seaworthy_table::load_program(directory, table, native, build_client)?;
     Ok(GoNode { node, digest })
-}
-
-#[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
-fn load_program(
-    _: &Path,
-    _: &Path,
-    _: &ServerTable,
-    native: &NativeTable,
-    _: Progress<'_>,
-) -> Result<GoNode, ServerError> {
-    use std::env::consts::{ARCH, OS};
-
-    Err(native.program.error(format!(
-        "a `program` runs only on Linux on x86-64, and this is {OS} on {ARCH}\n\
-         use a virtual machine; a server in pure Go also runs here, as a `server` of `seaworthy-go`"
-    )))
 }
 
 /// Returns the servers whose client is in a directory. Without any, the directory of the project file stands

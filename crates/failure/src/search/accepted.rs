@@ -15,7 +15,7 @@ use seaworthy_text::escaped;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-pub use super::toml::toml_string;
+pub use seaworthy_text::toml_string;
 
 /// The fewest failures from which a rate is proposed.
 const RATE_FAILURES_MIN: u64 = 10;

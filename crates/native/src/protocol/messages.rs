@@ -21,14 +21,17 @@ pub(super) enum Expected {
     Values(usize),
     State,
     Leads,
+    /// Any JSON.
+    Answer,
 }
 
 impl Expected {
     pub(super) fn of(job: &Job) -> Self {
         match job {
-            Job::Setup | Job::Administer { .. } => Self::Nothing,
+            Job::Setup | Job::Ping | Job::Administer { .. } | Job::Invariant { .. } => Self::Nothing,
             Job::Watch => Self::Events,
             Job::Key(call) if matches!(call.action, Action::Get | Action::Cas(..)) => Self::ValueAndRevision,
+            Job::Key(call) if matches!(call.action, Action::Execute(_) | Action::Query(_)) => Self::Answer,
             Job::Key(_) => Self::Revision,
             Job::Append(_) => Self::Position,
             Job::Read { positions, .. } => Self::Values(positions.len()),
@@ -61,6 +64,7 @@ pub(super) fn description(mut fields: Fields) -> Result<ClientDescription, Strin
     let description = ClientDescription {
         operations: ClientOperation::ALL.into_iter().filter(|operation| has(name_of(*operation))).collect(),
         administration,
+        invariants: fields.optional("invariants")?.unwrap_or_default(),
         can_join: has(ServerOffer::JOIN),
         can_remove: has(ServerOffer::REMOVE),
         has_stale_reads: fields.optional("stale_reads")?.unwrap_or(false),
@@ -113,6 +117,12 @@ fn served(fields: &mut Fields, expected: Expected) -> Result<Served, String> {
         Expected::ValueAndRevision => vec![fields.required("value")?],
         Expected::State => vec![Some(fields.required("value")?)],
         Expected::Leads => vec![Some(fields.required::<bool>("leads")?.to_string())],
+        Expected::Answer => {
+            let mut answer: serde_json::Value = fields.required("answer")?;
+            // Any crate of a user's build can switch on the feature that keeps the order of keys.
+            answer.sort_all_objects();
+            vec![Some(answer.to_string())]
+        }
         Expected::Values(count) => {
             let values: Vec<Option<String>> = fields.required("values")?;
             if values.len() != count {

@@ -109,7 +109,7 @@ impl Conversation {
         self.open.insert(number, Expected::of(&task.job));
 
         // The other tasks follow each other.
-        let is_concurrent = matches!(task.job, Job::Watch | Job::Leader);
+        let is_concurrent = matches!(task.job, Job::Watch | Job::Leader | Job::Invariant { .. });
         if !is_concurrent && let Some([earlier, latest]) = self.silence {
             self.silence = Some([earlier.plus(latest), task.limit]);
         }
@@ -200,5 +200,8 @@ const fn name_of(operation: ClientOperation) -> &'static str {
         ClientOperation::Watch => "watch",
         ClientOperation::State => "state",
         ClientOperation::Leader => "leader",
+        ClientOperation::Execute => "execute",
+        ClientOperation::Query => "query",
+        ClientOperation::Ping => "ping",
     }
 }

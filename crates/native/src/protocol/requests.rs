@@ -8,6 +8,7 @@ use seaworthy_checker::record::{Action, Bytes};
 use seaworthy_node::ClientOperation;
 use seaworthy_server::{Job, Task};
 use serde::Serialize;
+use serde_json::Value;
 use sim_core::ProcessId;
 use sim_core::tcp::address_of;
 
@@ -57,6 +58,9 @@ enum Arguments<'a> {
     Read { positions: &'a [u64] },
     Administer { name: &'a str },
     Member { member: Node },
+    Invariant { name: &'a str, nodes: Vec<Node> },
+    Execute { command: Value },
+    Query { query: Value },
 }
 
 pub(super) fn write_greeting(founders: &[ProcessId], out: &mut Vec<u8>) {
@@ -77,11 +81,16 @@ fn operation_of(job: &Job) -> (&str, Arguments<'_>) {
         Job::Administer { name, subject: Some(member) } => {
             return (name, Arguments::Member { member: Node::new(*member) });
         }
+        Job::Invariant { name, nodes } => {
+            let nodes = nodes.iter().copied().map(Node::new).collect();
+            return ("invariant", Arguments::Invariant { name, nodes });
+        }
 
         Job::Key(call) => on_key(call.key_text(), &call.action),
         Job::Append(value) => (ClientOperation::Append, Arguments::Append { value: text(value) }),
         Job::Read { positions, .. } => (ClientOperation::Read, Arguments::Read { positions }),
         Job::Setup => (ClientOperation::Setup, Arguments::None {}),
+        Job::Ping => (ClientOperation::Ping, Arguments::None {}),
         Job::Watch => (ClientOperation::Watch, Arguments::None {}),
         Job::State => (ClientOperation::State, Arguments::None {}),
         Job::Leader => (ClientOperation::Leader, Arguments::None {}),
@@ -98,10 +107,17 @@ fn on_key(key: String, action: &Action) -> (ClientOperation, Arguments<'static>)
             let expected = expected.as_ref().map(text);
             (ClientOperation::CompareAndSwap, Arguments::Swap { key, expected, value: text(value) })
         }
-        Action::Append(_) | Action::Execute(_) | Action::Query(_) => {
-            unreachable!("a run refuses the calls that no client of a server has")
-        }
+        Action::Execute(json) => (ClientOperation::Execute, Arguments::Execute { command: parsed(json) }),
+        Action::Query(json) => (ClientOperation::Query, Arguments::Query { query: parsed(json) }),
+        Action::Append(_) => unreachable!("a run refuses the calls that no client of a server has"),
     }
+}
+
+/// Converts a command or a query.
+fn parsed(json: &str) -> Value {
+    let mut value: Value = serde_json::from_str(json).expect("a scenario has only valid JSON");
+    value.sort_all_objects();
+    value
 }
 
 /// Converts a value. Those of workloads and scenarios are text.

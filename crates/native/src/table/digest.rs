@@ -26,6 +26,7 @@ pub(super) fn of(
     let mut digest = Digest::new();
     digest.text(&table.essence());
     digest.pair(native.memory.unwrap_or(0), native.disk.unwrap_or(0));
+    digest.word(native.fails_on_panic.into());
     for command in native.before.iter().chain(&native.client) {
         digest.word(command.arguments.len() as u64);
         for argument in &command.arguments {

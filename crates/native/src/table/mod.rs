@@ -12,10 +12,10 @@ use mounts::{Located, Mounts};
 use seaworthy_kernel::{Library, Setup};
 use seaworthy_node::Implementation;
 use seaworthy_server::{
-    ConnectError, Launch, NativeTable, ServerError, ServerTable, Templates, implementation,
+    BuiltClient, ConnectError, Launch, NativeTable, ServerError, ServerTable, Templates, implementation,
 };
 use sim_core::disk::tree::Tree;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 /// The keys that name the folders of the two kinds of machine.
@@ -26,22 +26,14 @@ const CLIENT_FOLDERS: &str = "client_folders";
 pub struct Surroundings<'a> {
     /// The directory of the project file.
     pub directory: &'a Path,
-    /// Builds the client of a table that has no `client`, and returns the real path of that program.
-    pub build_client: &'a mut dyn FnMut() -> Result<PathBuf, String>,
+    /// Returns the client of a table that has no `client`.
+    pub build_client: &'a mut dyn FnMut() -> Result<BuiltClient, String>,
     /// Whether `cpuid` is trapped if the processor can do that. Otherwise it is patched.
     pub traps_cpuid: bool,
 }
 
-/// The node of a table.
-#[derive(Debug)]
-pub struct Loaded {
-    /// Its implementation.
-    pub node: Implementation,
-    /// A hash of the table and its programs.
-    pub digest: String,
-}
-
 /// Finds and checks the programs of a table, and asks its client what it offers. `native` belongs to `table`.
+/// Returns its node, and a hash of the table and its programs.
 ///
 /// # Errors
 ///
@@ -50,7 +42,7 @@ pub fn load(
     table: &ServerTable,
     native: &NativeTable,
     mut surroundings: Surroundings<'_>,
-) -> Result<Loaded, ServerError> {
+) -> Result<(Implementation, String), ServerError> {
     let templates = Templates::checked(table)?;
     let bare = Installation {
         mounts: Vec::new(),
@@ -72,7 +64,7 @@ pub fn load(
         (ConnectError::InvalidClient(_), Some(client)) => client.program.error(error.to_string()),
         _ => ServerError::Build(error.to_string()),
     })?;
-    Ok(Loaded { node, digest })
+    Ok((node, digest))
 }
 
 /// Returns what the nodes run, and their programs: the server, and then those of `before`.
@@ -105,6 +97,7 @@ fn server(
         program: programs[0].path.clone(),
         before: programs[1..].iter().map(|program| program.path.clone()).collect(),
         disk_max: native.disk.unwrap_or(Tree::DEFAULT_LIMIT),
+        fails_on_panic: native.fails_on_panic,
     };
     Ok((server, programs))
 }
@@ -120,18 +113,21 @@ fn client(
         mounts.add_folder(folder)?;
     }
 
-    let program = match &native.client {
-        Some(command) => mounts.add_program(&command.program)?,
+    let (program, arguments) = match &native.client {
+        Some(command) => {
+            let program = mounts.add_program(&command.program)?;
+            let arguments = command.arguments.iter().map(|argument| mounts.add_argument(argument));
+            let arguments = arguments.collect::<Result<Vec<_>, _>>()?;
+            programs::check_script(&program, &arguments, &mounts)
+                .map_err(|why| command.program.error(why))?;
+            (program, arguments)
+        }
         None => {
-            let real = (surroundings.build_client)().map_err(ServerError::Build)?;
-            mounts.add(format!("{NAMED}/client"), real).map_err(ServerError::Build)?
+            let BuiltClient { program, arguments } =
+                (surroundings.build_client)().map_err(ServerError::Build)?;
+            (mounts.add(format!("{NAMED}/client"), program).map_err(ServerError::Build)?, arguments)
         }
     };
-    let written = native.client.iter().flat_map(|command| &command.arguments);
-    let arguments = written.map(|argument| mounts.add_argument(argument)).collect::<Result<Vec<_>, _>>()?;
-    if let Some(command) = &native.client {
-        programs::check_script(&program, &arguments, &mounts).map_err(|why| command.program.error(why))?;
-    }
 
     let memory_max = native.memory.unwrap_or(0).max(bare.memory_max);
     let installation = Installation { mounts: mounts.list, memory_max, ..bare.clone() };

@@ -43,7 +43,7 @@ impl Conditions {
             || observers.caller.interest() != Interest::NONE
             || driver.inspector.is_some()
             || driver.reseed.is_some()
-            || !driver.scenario.test_code.is_empty()
+            || !driver.scenario.test_code.invariants.is_empty()
         {
             return None;
         }

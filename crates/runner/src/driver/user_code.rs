@@ -1,14 +1,15 @@
-//! The code of a Rust test that runs in a scenario: its Raft, its state machine and its invariants, and what
-//! they can read.
+//! The code of a Rust test that runs in a scenario: its Raft, its state machine, its model and its
+//! invariants, and what they can read.
 
 use crate::adapter::{Entry, Replicas, SharedModel};
 use crate::driver::Driver;
 use crate::driver::predicates::Evaluator;
 use crate::kind::running;
+use seaworthy_checker::linear::ServiceCall;
 use seaworthy_checker::record::Directive;
-use seaworthy_checker::violation::{Facts, Violation};
+use seaworthy_checker::violation::{Facts, Property, Violation};
 use seaworthy_kv as kv;
-use seaworthy_node::Implementation;
+use seaworthy_node::{Implementation, ServerOffer};
 use seaworthy_scenario::{Key, Scenario, TestCode};
 use sim_core::ProcessId;
 use std::sync::Arc;
@@ -25,7 +26,12 @@ pub struct UserCode {
     pub has_model: bool,
     /// The invariants.
     pub invariants: Vec<Invariant>,
+    /// The model of a whole server.
+    pub service: Option<ServiceCheck>,
 }
+
+/// Checks the commands and queries to a whole server against a model. Returns what is wrong.
+pub type ServiceCheck = fn(&[ServiceCall]) -> Option<Facts>;
 
 /// A condition that must hold after every event.
 #[derive(Clone)]
@@ -42,7 +48,7 @@ impl UserCode {
     pub fn names(&self) -> TestCode {
         TestCode {
             machine: self.machine.is_some(),
-            model: self.has_model,
+            model: self.has_model || self.service.is_some(),
             invariants: self.invariants.iter().map(|invariant| invariant.name.clone()).collect(),
         }
     }
@@ -90,6 +96,23 @@ impl Driver<'_> {
         }
         true
     }
+
+    /// Checks the commands and queries to a whole server at the end of a run, if its test has a model.
+    pub(crate) fn check_service_calls(&mut self) {
+        let Some(check) = self.scenario.attachments.get::<UserCode>().and_then(|code| code.service) else {
+            return;
+        };
+        if !self.scenario.test_code.model || self.is_waived(Property::Linearizability) {
+            return;
+        }
+
+        let Some(calls) = self.sim.observer().judge.clients().service_calls() else {
+            return self.warn("the commands and queries were not checked: a recovery has undone some".into());
+        };
+        if let Some(facts) = check(&calls) {
+            self.direct(Directive::Found(Violation::of(facts, self.now(), None)));
+        }
+    }
 }
 
 impl<'a> Evaluator<'a> {
@@ -97,6 +120,12 @@ impl<'a> Evaluator<'a> {
     #[must_use]
     pub fn replicas(&self) -> Option<&'a dyn Replicas> {
         self.sim.notebook::<SharedModel>()?.replicas.as_deref()
+    }
+
+    /// Returns what the client of a whole server offers, if the nodes are such servers.
+    #[must_use]
+    pub fn server(&self) -> Option<&'a ServerOffer> {
+        self.kinds[ProcessId(0)].declaration().server()
     }
 
     /// Returns an entry in the log of a running node.

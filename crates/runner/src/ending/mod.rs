@@ -59,6 +59,7 @@ pub fn finish(
     }
 
     driver.waive_for_missing_entries();
+    driver.check_service_calls();
     driver.direct(Directive::End { failure });
 
     let done = driver.log.take().map(|log| log.done).unwrap_or_default();

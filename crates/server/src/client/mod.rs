@@ -1,11 +1,12 @@
 //! Drives one instance of a server's client: gives it tasks, ends them at their limits, and keeps its watch.
 //!
-//! A client has at most one open task, besides its watch and the operator's polls. A task without an answer
-//! at its limit has an unknown outcome, and the client goes on as a new process of the history. A `call` step
-//! is tried again after an error, unless it could then take effect twice.
+//! A client has at most one open task, besides its watch, and the operator's polls and invariants. A task
+//! without an answer at its limit has an unknown outcome, and the client goes on as a new process of the
+//! history. A `call` step is tried again after an error, unless it could then take effect twice.
 //!
 //! Times are nanoseconds on the clock of that instance.
 
+mod invariants;
 mod records;
 mod worker;
 
@@ -13,7 +14,8 @@ use crate::knowledge::{Standing, knowledge};
 use crate::server::ConnectedServer;
 use crate::task::{ClientOutput, Job, Reply, Task};
 use core::fmt;
-use seaworthy_checker::record::{Action, ClientNote, Stream};
+use invariants::Invariants;
+use seaworthy_checker::record::{ClientNote, Stream};
 use seaworthy_kv::Script;
 use seaworthy_node::ClientOperation;
 use seaworthy_program::Death;
@@ -98,6 +100,7 @@ pub struct Caller {
     empty_watches: u32,
     /// The task that asks each node whether it leads.
     polls: BTreeMap<ProcessId, u64>,
+    invariants: Invariants,
     /// The tasks for the next step of the instance, each with its number.
     new_tasks: Vec<(u64, Task)>,
 }
@@ -137,6 +140,7 @@ impl Caller {
             ended_watches: 0,
             empty_watches: 0,
             polls: BTreeMap::new(),
+            invariants: Invariants::default(),
             new_tasks: Vec::new(),
         }
     }
@@ -186,7 +190,7 @@ impl Caller {
             Some(open) => open.attempt.due().or(Some(open.deadline)),
             None => self.next_task_at(),
         };
-        next.into_iter().chain(self.watch.due()).min()
+        next.into_iter().chain(self.watch.due()).chain(self.invariants.due).min()
     }
 
     /// Handles a request of the scenario, or a task for the operator.
@@ -198,6 +202,7 @@ impl Caller {
                     self.watch = Attempt::Due(now);
                 }
             }
+            (Request::Start, Source::Operator) => self.invariants.due = Some(now),
             (Request::Stop, Source::Workload(worker)) => worker.is_running = false,
             (Request::Call(script), Source::Scripts(scripts)) => scripts.push_back(*script),
             (Request::Operate(task), Source::Operator) => {
@@ -227,6 +232,9 @@ impl Caller {
         let is_due = |time: Option<u64>| time.is_some_and(|time| time <= now);
         if is_due(self.watch.due()) {
             self.begin_watch(fx);
+        }
+        if is_due(self.invariants.due) {
+            self.check_invariants(now, fx);
         }
 
         if let Some(open) = self.open.as_ref().filter(|open| open.deadline <= now) {
@@ -279,8 +287,8 @@ impl Caller {
         if let Job::Key(call) = &mut task.job {
             call.client = self.process;
             call.number = self.calls;
-            if call.action != Action::Get && !matches!(self.source, Source::Operator) {
-                knowledge(fx).keys.insert(call.key, call.key_name.clone());
+            if !matches!(self.source, Source::Operator) {
+                knowledge(fx).note_call(call);
             }
         }
 
@@ -365,6 +373,7 @@ impl Caller {
             ClientOutput::Result(number, reply) if self.watch == Attempt::Running(number) => {
                 self.end_watch(reply.error(), now, fx);
             }
+            ClientOutput::Result(number, reply) if self.invariants.end(number, &reply, fx) => {}
             ClientOutput::Result(number, reply) => match self.polls.iter().find(|(_, poll)| **poll == number)
             {
                 Some((node, _)) => drop(knowledge(fx).claims.insert(*node, reply)),

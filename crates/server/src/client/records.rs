@@ -19,8 +19,9 @@ pub(super) fn begin(job: &Job, has_stale_reads: bool, fx: Fx<'_, '_>) {
         },
         Job::State => Request::State,
         Job::Setup => Request::Administer("setup".into()),
+        Job::Ping => Request::Administer("ping".into()),
         Job::Administer { name, .. } => Request::Administer(name.as_str().into()),
-        Job::Watch | Job::Leader => unreachable!("these run next to the open call"),
+        Job::Watch | Job::Leader | Job::Invariant { .. } => unreachable!("these run next to the open call"),
     };
     fx.note(ClientNote::Request(request).into());
 }
@@ -46,6 +47,11 @@ pub(super) fn returned(call: &Call, reply: &Reply) -> Return {
         (Reply::Served(served), Action::Get) => Outcome::Read(served.value()),
         (Reply::Served(served), Action::Cas(expected, _)) if served.value() != *expected => {
             Outcome::Mismatch(served.value())
+        }
+        (Reply::Served(served), Action::Execute(_) | Action::Query(_)) => {
+            let json = served.value().unwrap_or_default().0;
+            // No record shows how many commands a server has executed.
+            Outcome::Answer { answer: String::from_utf8_lossy(&json).into(), commands: 0 }
         }
         (Reply::Served(_), _) => Outcome::Done,
     };

@@ -141,6 +141,7 @@ pub(super) fn member(turn: usize, fx: Fx<'_, '_>) -> ProcessId {
 /// Returns what a call means for a server. In a log, the key of a read is its position.
 pub(super) fn job_of(call: Call, server: &ConnectedServer) -> Job {
     match call.action {
+        Action::Execute(_) | Action::Query(_) => Job::Key(Call { read: ReadKind::Log, ..call }),
         Action::Put(value) | Action::Append(value) if server.offer.is_log() => Job::Append(value),
         _ if server.offer.is_log() => Job::Read { positions: vec![call.key], is_complete: false },
         Action::Get if server.has_stale_reads => Job::Key(Call { read: ReadKind::Local, ..call }),

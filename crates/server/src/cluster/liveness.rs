@@ -43,7 +43,9 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     let read = written.and_then(|probe| service.read_back(&probe));
 
     match read.and_then(|()| service.find_silent_watch()) {
-        Ok(None) => Ok(()),
+        Ok(None) if server.invariants.is_empty() => Ok(()),
+        // The operator begins and ends one more check of the invariants in this time.
+        Ok(None) => driver.advance(server.election_timeout_min().times(2)),
         Ok(Some(client)) => {
             let watcher = knowledge(driver).watchers[&client].clone();
             doubt_outage(driver, &watcher.error);

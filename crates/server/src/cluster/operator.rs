@@ -30,8 +30,17 @@ pub(super) fn reachable(driver: &mut Driver<'_>) -> Vec<ProcessId> {
 
 /// Gives the operator a task.
 pub(super) fn assign(driver: &mut Driver<'_>, task: Task) {
-    let operator = ProcessId(driver.sim.count() - 1);
-    driver.request(operator, Request::Operate(Arc::new(task)));
+    driver.request(operator(driver), Request::Operate(Arc::new(task)));
+}
+
+/// Lets the operator check these invariants from now on.
+pub(super) fn start_invariants(driver: &mut Driver<'_>, names: &[String]) {
+    knowledge(driver).unchecked_invariants = names.iter().map(|name| (name.clone(), String::new())).collect();
+    driver.request(operator(driver), Request::Start);
+}
+
+fn operator(driver: &Driver<'_>) -> ProcessId {
+    ProcessId(driver.sim.count() - 1)
 }
 
 /// Gives the operator a task, and waits for its result.

@@ -36,6 +36,9 @@ const PATIENCE_MIN: Span = Span::from_secs(60);
 /// The longest back-off of a client. That of gRPC ends at 144 s.
 const BACK_OFF_MAX: Span = Span::from_secs(150);
 
+/// The most different queries that the operator asks again at the end.
+const QUERIES_MAX: usize = 32;
+
 /// The most positions without a known entry that a read of the whole log includes.
 const UNKNOWN_MAX: u64 = 1_000;
 
@@ -60,7 +63,7 @@ impl From<Halt> for Outage {
 /// The result of one attempt: a value, or the error after which to try again.
 type Attempt<T> = Result<Result<T, String>, Outage>;
 
-/// A write of the operator that was acknowledged.
+/// A write of the operator that was acknowledged, or else its ping.
 pub(super) struct Probe {
     value: Bytes,
     /// A read that finds the value, once a node has it.
@@ -247,6 +250,11 @@ impl<'r, 's> Service<'r, 's> {
     }
 
     fn write(&mut self) -> Result<Probe, Outage> {
+        if !self.server.offer.stores_values() {
+            self.retry_on_any(|service, node| service.attempt(Job::Ping, node))?;
+            return Ok(Probe { value: Bytes::default(), read: Job::Ping });
+        }
+
         let is_log = self.server.offer.is_log();
         let kind = if self.server.has_stale_reads { ReadKind::Local } else { ReadKind::Log };
         let on_probe = |action, kind| on_key(PROBE_KEY, Some(PROBE_KEY_NAME.into()), action, kind);
@@ -335,12 +343,15 @@ impl<'r, 's> Service<'r, 's> {
             return Ok(Err(refusal));
         }
 
-        let reads = if is_log {
+        let mut reads = if is_log {
             vec![Job::Read { positions: Vec::new(), is_complete: true }]
         } else {
             let keys = knowledge(self.driver).keys.clone().into_iter();
             keys.map(|(key, name)| on_key(key, name, Action::Get, ReadKind::Log)).collect()
         };
+        let queries = knowledge(self.driver).queries.iter().take(QUERIES_MAX).cloned();
+        reads.extend(queries.map(|query| on_key(0, None, Action::Query(query), ReadKind::Log)));
+
         for job in &reads {
             if let Err(refusal) = self.read(job, node)? {
                 return Ok(Err(refusal));

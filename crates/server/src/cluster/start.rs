@@ -3,7 +3,7 @@
 //! The steps begin after the first write. A cluster that takes none fails the run only if all its founders
 //! have started, and its links and disks are healthy.
 
-use super::operator::knowledge;
+use super::operator::{knowledge, start_invariants};
 use super::service::{Outage, Service, doubt_outage, patience};
 use crate::knowledge::Standing;
 use crate::server::ConnectedServer;
@@ -41,6 +41,9 @@ pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result
     if starting.len() * 2 > founders.voters.len() {
         let must_serve = starting.len() == founders.voters.len() && begins_healthy(&driver.scenario, server);
         await_first_write(driver, server, starting, must_serve)?;
+    }
+    if !server.invariants.is_empty() {
+        start_invariants(driver, &server.invariants);
     }
     for client in driver.memory.clients.workers() {
         driver.request(client, Request::Start);

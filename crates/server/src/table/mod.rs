@@ -5,7 +5,7 @@ mod templates;
 #[cfg(test)]
 mod tests;
 
-pub use native::{Command, Folder, NativeTable};
+pub use native::{BuiltClient, Command, Folder, NativeTable};
 pub use templates::Templates;
 
 use crate::server::Server;

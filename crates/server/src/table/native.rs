@@ -1,6 +1,7 @@
 //! The keys of a table whose server is a Linux program. Paths are as the user has written them.
 
 use super::Template;
+use std::path::PathBuf;
 
 /// The keys that only a table with a `program` has.
 #[derive(Clone, Debug, Default)]
@@ -19,6 +20,17 @@ pub struct NativeTable {
     pub memory: Option<u64>,
     /// The most bytes on its disk, if the table sets them.
     pub disk: Option<u64>,
+    /// Whether a panic in Rust fails the run even if the server survives it.
+    pub fails_on_panic: bool,
+}
+
+/// A client that no table names: one that was built from a Go package, or a test program.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct BuiltClient {
+    /// The real path of its program.
+    pub program: PathBuf,
+    /// The words after that.
+    pub arguments: Vec<String>,
 }
 
 /// A program with its arguments.

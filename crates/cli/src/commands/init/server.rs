@@ -2,14 +2,13 @@
 
 use super::{check_new, client_manifest, template, warn_without_sources, write_all};
 use crate::args::Language;
-use crate::args::node::main_package;
 use crate::edition::{Edition, program};
 use crate::nodes::go;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use seaworthy_failure::report::{argument, quoted};
-use seaworthy_failure::search::accepted::toml_string;
 use seaworthy_failure::words::shown;
+use seaworthy_text::toml_string;
 use std::path::{Component, Path, PathBuf};
 
 /// The directory of the client, below that of the project file.
@@ -43,7 +42,7 @@ fn is_package(folder: &Path, server: &str, edition: Edition) -> bool {
 }
 
 fn for_package(folder: &Path, main: &str, output: &mut Output) -> Result<Exit, Failure> {
-    main_package(main)
+    seaworthy_table::main_package(main)
         .map_err(|why| Failure::new(Exit::Usage, format!("--server {}: {why}", quoted(main))))?;
     let is_local = main.starts_with('.') || folder.join(main).is_dir();
     if is_local && !go::is_package(&folder.join(main)) {

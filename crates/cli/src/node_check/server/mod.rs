@@ -107,6 +107,9 @@ pub(super) fn take(
     if step.name == LEADER && !offer.offers(ClientOperation::Leader) {
         return Ok(Verdict::Skipped("the client has no `Leader`".into()));
     }
+    if step.fields.contains("workload") && !offer.stores_values() {
+        return Ok(Verdict::Skipped("the client has neither keys nor a log".into()));
+    }
 
     let nodes = *offer.sizes.first().expect("a server has a size");
     if step.name != SETTINGS {

@@ -6,10 +6,8 @@
 
 mod read;
 mod search;
-mod server;
 #[cfg(test)]
 mod tests;
-mod values;
 
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
@@ -20,6 +18,7 @@ use seaworthy_failure::search::accepted::{Accepted, Finding};
 use seaworthy_failure::words::shown;
 use seaworthy_node::BUILTIN;
 use seaworthy_server::{ServerTable, Template};
+use seaworthy_table::FILE_SIZE_MAX;
 use seaworthy_text::diagnostics::FileError;
 use seaworthy_text::file;
 use sim_core::Span;
@@ -27,9 +26,6 @@ use std::path::{Path, PathBuf};
 
 /// The name of the file.
 const NAME: &str = "seaworthy.toml";
-
-/// The maximum size of the file in bytes.
-const SIZE_MAX: u64 = 1 << 20;
 
 /// The contents of a project file. Without a file, it is empty.
 #[derive(Debug, Default)]
@@ -106,7 +102,7 @@ pub(crate) fn has_server(named: Option<&Path>) -> bool {
 }
 
 fn is_file_with_server(path: &Path) -> bool {
-    path.is_file() && file::read_text(path, SIZE_MAX).is_ok_and(|text| read::has_server(&text))
+    path.is_file() && file::read_text(path, FILE_SIZE_MAX).is_ok_and(|text| read::has_server(&text))
 }
 
 impl Unread {
@@ -144,7 +140,7 @@ pub(super) fn projects_below() -> Vec<PathBuf> {
         path.is_file()
             && !is_strangers_below(&path)
             && (directory.join("src/adapter.rs").is_file()
-                || file::read_text(&path, SIZE_MAX).is_ok_and(has_node))
+                || file::read_text(&path, FILE_SIZE_MAX).is_ok_and(has_node))
     };
 
     let entries = Path::new(".").read_dir().into_iter().flatten().flatten();
@@ -166,7 +162,7 @@ impl Project {
             }
         };
 
-        let text = file::read_text(&path, SIZE_MAX).map_err(|error| Failure::file(&path, error))?;
+        let text = file::read_text(&path, FILE_SIZE_MAX).map_err(|error| Failure::file(&path, error))?;
         read::project(&path, &text).map_err(|error| failure(&path, &error, output))
     }
 

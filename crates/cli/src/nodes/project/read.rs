@@ -1,7 +1,6 @@
 //! Reads a project file. An error has the line and the column.
 
-use super::values::{SpannedError, Text, Value, expected, fields, parsed, string, strings, table};
-use super::{NamedNode, Project, Source, server};
+use super::{NamedNode, Project, Source};
 use crate::args;
 use core::ops::Range;
 use seaworthy_checker::violation::{Property, RuleId, Signature};
@@ -12,6 +11,10 @@ use seaworthy_failure::search::evidence::{self, Demands, Event, OPTIONS};
 use seaworthy_failure::words::shown;
 use seaworthy_node::BUILTIN;
 use seaworthy_scenario::Step;
+use seaworthy_table::values::{
+    SpannedError, Text, Value, expected, fields, parse, parsed, string, strings, table,
+};
+use seaworthy_table::{Table, is_server};
 use seaworthy_text::diagnostics::{Excerpt, FileError, Problem, did_you_mean};
 use seaworthy_text::short;
 use std::path::Path;
@@ -43,13 +46,12 @@ pub(super) fn located(path: &Path, text: &str, span: Range<usize>, message: &str
 pub(super) fn has_server(text: &str) -> bool {
     let (root, _) = DeTable::parse_recoverable(text);
     let nodes = root.get_ref().get("node").and_then(|nodes| nodes.get_ref().as_table());
-    nodes.into_iter().flatten().filter_map(|(_, node)| node.get_ref().as_table()).any(server::is_server)
+    nodes.into_iter().flatten().filter_map(|(_, node)| node.get_ref().as_table()).any(is_server)
 }
 
 fn contents(text: &str) -> Result<(Vec<NamedNode>, Vec<Finding>), SpannedError> {
-    let root = DeTable::parse(text)
-        .map_err(|error| (error.span().unwrap_or(0..0), format!("invalid TOML: {}", error.message())))?;
-    let [nodes, accepted] = fields(root.get_ref(), ["node", "accept"])?;
+    let root = parse(text)?;
+    let [nodes, accepted] = fields(&root, ["node", "accept"])?;
     let mut named = Vec::new();
     if let Some(nodes) = nodes.map(|nodes| table(nodes, "`[node.NAME]`")).transpose()? {
         for (name, value) in nodes {
@@ -83,8 +85,13 @@ fn node(name: Text<'_>, value: &Value<'_>, nodes: &DeTable<'_>) -> Result<NamedN
     if name.text == BUILTIN {
         return Err((name.span, format!("the name `{BUILTIN}` belongs to Seaworthy's own node")));
     }
-    if server::is_server(own) {
-        return Ok(NamedNode { name: node_name(name.clone())?, source: server::read(name, own, nodes)? });
+    if is_server(own) {
+        let checked = node_name(name.clone())?;
+        let Table { directory, server } = seaworthy_table::read(name, own, nodes)?;
+        return Ok(NamedNode {
+            name: checked,
+            source: Source::Server { directory, table: Box::new(server) },
+        });
     }
 
     for key in ["server", "program"] {

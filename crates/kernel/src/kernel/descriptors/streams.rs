@@ -54,7 +54,7 @@ impl Current<'_> {
     /// Reports each line that some bytes finish.
     pub(super) fn print(&mut self, stream: Stream, source: Source<'_>) -> Result {
         let bytes = self.fetch(source, usize::MAX)?;
-        let line = &mut self.kernel.descriptors.streams.unfinished[stream as usize];
+        let mut line = core::mem::take(&mut self.kernel.descriptors.streams.unfinished[stream as usize]);
 
         for piece in bytes.split_inclusive(|byte| *byte == b'\n') {
             let finished = piece.strip_suffix(b"\n");
@@ -64,10 +64,15 @@ impl Current<'_> {
                 line.drain(..LINE_MAX);
             }
             if finished.is_some() {
-                self.world.report(Report::Printed(stream, line));
+                if self.world.needs_stack(&line) {
+                    self.world.report(Report::Stack(self.stack()));
+                }
+                self.world.report(Report::Printed(stream, &line));
                 line.clear();
             }
         }
+
+        self.kernel.descriptors.streams.unfinished[stream as usize] = line;
         Ok(bytes.len() as u64)
     }
 

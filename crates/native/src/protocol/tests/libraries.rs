@@ -76,7 +76,11 @@ fn put(key: &str) -> Job {
 fn check_probe(command: &mut Command) {
     let mut client = Client::start(command);
     let description = ClientDescription {
-        operations: ClientOperation::ALL.to_vec(),
+        operations: ClientOperation::ALL
+            .into_iter()
+            .take_while(|it| *it != ClientOperation::Execute)
+            .collect(),
+        invariants: Vec::new(),
         administration: vec!["compact".into()],
         can_join: true,
         can_remove: true,

@@ -100,6 +100,7 @@ fn a_description_has_all_that_a_client_offers() {
     let expected = ClientDescription {
         operations: vec![ClientOperation::Append, ClientOperation::Read, ClientOperation::Watch],
         administration: vec!["compact".into(), "snapshot".into()],
+        invariants: Vec::new(),
         can_join: false,
         can_remove: true,
         has_stale_reads: true,

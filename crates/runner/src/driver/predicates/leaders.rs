@@ -30,7 +30,9 @@ impl Evaluator<'_> {
         self.all_equal(&nodes, explain, "term", term, how)
     }
 
-    pub(crate) fn leads(&self, node: ProcessId) -> bool {
+    /// Returns whether a node believes that it leads.
+    #[must_use]
+    pub fn leads(&self, node: ProcessId) -> bool {
         self.kinds.cluster.leads(self.sim, node)
     }
 

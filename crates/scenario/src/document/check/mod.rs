@@ -24,7 +24,7 @@ impl Checker {
             nodes: scenario.nodes,
             clients: scenario.workload.as_ref().map_or(0, |workload| workload.clients),
             has_workload: scenario.workload.is_some(),
-            has_machine: scenario.test_code.machine,
+            has_machine: scenario.test_code.machine || scenario.test_code.model,
             callers: scenario.callers().into_iter().collect(),
             data: StoredData::new(scenario.storage.capacity),
             ..Self::default()

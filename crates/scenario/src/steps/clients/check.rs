@@ -58,7 +58,7 @@ impl Checker {
     fn for_machine(&mut self, json: &str) {
         if !self.has_machine {
             self.undefined(
-                "only the state machine of a Rust test takes this call: expected `test_code` with `machine`",
+                "only a Rust test takes this call: expected `test_code` with `machine` or `model`",
             );
         }
         let length = json.len();

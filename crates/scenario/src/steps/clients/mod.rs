@@ -29,10 +29,11 @@ pub enum Operation {
     Append(KeyValue),
     /// Deletes the value.
     Delete(Keyed),
-    /// Executes a command on the state machine of a Rust test.
+    /// Executes a command on the state machine or the server of a Rust test.
     /// The text is the command in JSON, at most 65536 bytes.
     Execute(String),
-    /// Reads from the state machine of a Rust test. The text is the query in JSON, at most 65536 bytes.
+    /// Reads from the state machine or the server of a Rust test.
+    /// The text is the query in JSON, at most 65536 bytes.
     Query(String),
 }
 

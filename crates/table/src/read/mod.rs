@@ -2,9 +2,7 @@
 
 mod native;
 
-use super::Source;
-use super::values::{SpannedError, Text, Value, expected, fields, parsed, string, table};
-use crate::args;
+use crate::values::{SpannedError, Text, Value, expected, fields, parsed, string, table};
 use seaworthy_node::{Declaration, Setting};
 use seaworthy_scenario::NODES_MAX;
 use seaworthy_server::{ServerTable, Template};
@@ -14,7 +12,7 @@ use sim_core::Span;
 use toml::de::{DeTable, DeValue};
 
 /// The keys of the table. Only `go` also belongs to other nodes.
-const KEYS: [&str; 20] = [
+const KEYS: [&str; 21] = [
     "go",
     "server",
     "program",
@@ -35,6 +33,7 @@ const KEYS: [&str; 20] = [
     "client_folders",
     "memory",
     "disk",
+    "panics",
 ];
 
 /// The keys of which a table has only one. If it has one, it takes neither from the table that it is `like`.
@@ -45,17 +44,33 @@ const ELECTION_TIMEOUT_DEFAULT: Span = Span::from_secs(1);
 const INTERVAL_MIN: Span = Span::from_millis(1);
 const INTERVAL_MAX: Span = Span::from_secs(60);
 
+/// What the table of a server says.
+#[derive(Debug)]
+pub struct Table {
+    /// The directory of its client, if that is in Go.
+    pub directory: Option<String>,
+    /// All else.
+    pub server: ServerTable,
+}
+
 /// Returns whether the table of a node is meant for a server.
-pub(super) fn is_server(node: &DeTable<'_>) -> bool {
+#[must_use]
+pub fn is_server(node: &DeTable<'_>) -> bool {
     !node.contains_key("command") && KEYS[1..].iter().any(|key| node.contains_key(*key))
 }
 
 /// Reads the table `own`, which is one of `nodes`.
-pub(super) fn read<'a>(
+pub fn read<'a>(name: Text<'a>, own: &'a DeTable<'a>, nodes: &'a DeTable<'a>) -> Result<Table, SpannedError> {
+    read_keys(name, own, nodes, false)
+}
+
+/// Reads a table, which needs no client if the caller has one.
+pub(crate) fn read_keys<'a>(
     Text { span, text: name }: Text<'a>,
     own: &'a DeTable<'a>,
     nodes: &'a DeTable<'a>,
-) -> Result<Source, SpannedError> {
+    has_client: bool,
+) -> Result<Table, SpannedError> {
     fields(own, KEYS)?;
     let base = own.get("like").map(|like| base(like, nodes)).transpose()?;
     let keys = Keys { own, base: base.map(|(_, table)| table) };
@@ -78,7 +93,7 @@ pub(super) fn read<'a>(
     server.package = get("server").map(package).transpose()?.unwrap_or_default();
     server.native = native::read(keys)?;
     let directory = get("go").map(directory).transpose()?;
-    if directory.is_none() && get("client").is_none() {
+    if !has_client && directory.is_none() && get("client").is_none() {
         let what = match server.native {
             Some(_) => "`client`: name its command, or with `go` the directory of a client in Go",
             None => "`go`: name the directory of its client",
@@ -90,7 +105,7 @@ pub(super) fn read<'a>(
     server.variant = base.is_some().then(|| name.to_string());
     server.version = own.get("version").map(version).transpose()?;
     read_shared_keys(keys, &mut server)?;
-    Ok(Source::Server { directory, table: Box::new(server) })
+    Ok(Table { directory, server })
 }
 
 /// A table, and the one that it is `like`.
@@ -144,7 +159,18 @@ fn base<'a>(like: &'a Value<'a>, nodes: &'a DeTable<'a>) -> Result<(&'a str, &'a
 
 fn package(value: &Value<'_>) -> Result<String, SpannedError> {
     let Text { span, text: package } = string(value)?;
-    args::node::main_package(package).map_err(|why| (span, why))
+    main_package(package).map_err(|why| (span, why))
+}
+
+/// Checks the name of a main package in Go.
+pub fn main_package(text: &str) -> Result<String, String> {
+    if text.is_empty() || text.starts_with(['-', '/']) || text.contains("...") {
+        return Err("expected one main package: an import path, or a directory such as ./cmd/server".into());
+    }
+    if text.contains('@') {
+        return Err("expected a package without a version\n`go get -tool PACKAGE@VERSION` sets that".into());
+    }
+    Ok(text.into())
 }
 
 fn directory(value: &Value<'_>) -> Result<String, SpannedError> {

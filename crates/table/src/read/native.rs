@@ -1,13 +1,13 @@
 //! Reads the keys that only a server with a `program` has. It looks at no other file.
 
-use super::super::values::{SpannedError, Text, Value, expected, string};
 use super::{Keys, entries, list, template};
+use crate::values::{SpannedError, Text, Value, expected, string};
 use core::ops::RangeInclusive;
 use seaworthy_server::{Command, Folder, NativeTable, Template};
 use toml::de::DeValue;
 
 /// The keys besides `program`.
-const KEYS: [&str; 6] = ["client", "before", "folders", "client_folders", "memory", "disk"];
+const KEYS: [&str; 7] = ["client", "before", "folders", "client_folders", "memory", "disk", "panics"];
 
 /// The most commands of `before`, and the most folders in a list.
 const ITEMS_MAX: usize = 256;
@@ -34,7 +34,16 @@ pub(super) fn read(keys: Keys<'_>) -> Result<Option<NativeTable>, SpannedError> 
         client_folders: keys.get("client_folders").map(folders).transpose()?.unwrap_or_default(),
         memory: keys.get("memory").map(limit).transpose()?,
         disk: keys.get("disk").map(limit).transpose()?,
+        fails_on_panic: keys.get("panics").map(fails).transpose()?.unwrap_or(false),
     }))
+}
+
+fn fails(value: &Value<'_>) -> Result<bool, SpannedError> {
+    match string(value)? {
+        Text { text: "fail", .. } => Ok(true),
+        Text { text: "warn", .. } => Ok(false),
+        Text { span, .. } => Err((span, r#"expected "warn" or "fail""#.to_string())),
+    }
 }
 
 /// Reads a real path, or the name of a program.

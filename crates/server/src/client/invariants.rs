@@ -1,0 +1,49 @@
+//! Lets the operator check the client's invariants, once in each election timeout.
+//!
+//! The client asks the members, and reports a failed assertion if their answers break the invariant. The
+//! checks run next to the operator's open task, and have no records of their own.
+
+use super::Caller;
+use crate::knowledge::{Standing, knowledge};
+use crate::task::{Job, Reply, Task};
+use seaworthy_runner::adapter::program::Fx;
+use std::collections::BTreeMap;
+
+/// The checks of the operator.
+#[derive(Clone, Default)]
+pub(super) struct Invariants {
+    /// When the next ones begin.
+    pub(super) due: Option<u64>,
+    /// The name of each open one, by the number of its task.
+    open: BTreeMap<u64, String>,
+}
+
+impl Invariants {
+    /// Takes the result of a task. Returns whether that was a check.
+    pub(super) fn end(&mut self, number: u64, reply: &Reply, fx: Fx<'_, '_>) -> bool {
+        let Some(name) = self.open.remove(&number) else { return false };
+        let unchecked = &mut knowledge(fx).unchecked_invariants;
+        match (reply.error(), unchecked.get_mut(&name)) {
+            (Some(error), Some(last)) => *last = error.into(),
+            (Some(_), None) => {}
+            (None, _) => drop(unchecked.remove(&name)),
+        }
+        true
+    }
+}
+
+impl Caller {
+    /// Begins a check of each invariant.
+    pub(super) fn check_invariants(&mut self, now: u64, fx: Fx<'_, '_>) {
+        let limit = self.server.election_timeout_min();
+        self.invariants.due = Some(now.saturating_add(limit.nanos()));
+
+        let nodes = knowledge(fx).nodes(Standing::may_be_member);
+        let Some(&node) = nodes.first() else { return };
+        for name in self.server.invariants.clone() {
+            let job = Job::Invariant { name: name.clone(), nodes: nodes.clone() };
+            let number = self.send(&Task { job, node, limit });
+            self.invariants.open.insert(number, name);
+        }
+    }
+}

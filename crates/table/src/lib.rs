@@ -1,0 +1,24 @@
+//! Reads the table that says how a whole server starts, and makes a node of it. The command line and Rust
+//! tests share this crate, so a key means the same in both, and has the same errors.
+//!
+//! | module | job |
+//! |---|---|
+//! | `values.rs` | TOML values of an expected type, with their positions |
+//! | `read/` | the keys of a `[node.NAME]` table |
+//! | `named.rs` | the table of a Rust test: one of a project file, with the keys that the test sets |
+//! | `load.rs` | finds the programs of a table, on a system that can run them |
+//!
+//! To add a key, read it in `read/`, store it in [`ServerTable`](seaworthy_server::ServerTable), give it a
+//! method in `src/testing/server.rs` of the root package, and describe it in `docs/servers.md`.
+
+mod load;
+mod named;
+mod read;
+pub mod values;
+
+pub use load::{BuildClient, Loaded, load_program};
+pub use named::{Source, load_named};
+pub use read::{Table, is_server, main_package, read};
+
+/// The maximum size of a project file in bytes.
+pub const FILE_SIZE_MAX: u64 = 1 << 20;

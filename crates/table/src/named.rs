@@ -1,0 +1,113 @@
+//! Loads the server of a Rust test: a table of a project file, the keys that the test sets, or both.
+//!
+//! The test's keys are TOML too, so one reader checks all. Their positions are counted from the end of the
+//! file, so that each error finds its text.
+
+use crate::load::load_program;
+use crate::read::{is_server, read_keys};
+use crate::values::{SpannedError, Text, parse, table};
+use core::ops::Range;
+use seaworthy_node::Implementation;
+use seaworthy_server::{BuiltClient, ServerError, ServerTable};
+use seaworthy_text::diagnostics::{Excerpt, FileError, Problem, did_you_mean};
+use seaworthy_text::{escaped, short};
+use std::path::Path;
+use toml::de::DeTable;
+
+/// The width of an error in columns.
+const WIDTH: usize = 100;
+
+/// A text in TOML.
+#[derive(Clone, Copy, Debug)]
+pub struct Source<'a> {
+    /// What errors call it.
+    pub name: &'a str,
+    /// Its content.
+    pub text: &'a str,
+}
+
+/// Loads the table `name` of a project file in `directory`, or a new one without a file. `keys` replace
+/// those of the table, and `client` replaces its client.
+///
+/// # Errors
+///
+/// A message with the wrong line, if there is one.
+pub fn load_named(
+    name: &str,
+    file: Option<Source<'_>>,
+    directory: &Path,
+    keys: Source<'_>,
+    client: Option<BuiltClient>,
+) -> Result<Implementation, String> {
+    let file_text = file.map_or("", |file| file.text);
+    let shifted = " ".repeat(file_text.len() + 1) + keys.text;
+    let located = |(span, message): SpannedError| located(file, keys, span, &message);
+
+    let mut server = table_of(name, file, &shifted, client.is_some()).map_err(located)?;
+    let Some(native) = &mut server.native else {
+        return Err(format!("`{}` needs the Go engine: a Rust test runs only a `program`", escaped(name)));
+    };
+    if client.is_some() {
+        native.client = None;
+    }
+
+    let native = native.clone();
+    let in_go = "only the command line builds a client in Go: name one in Rust with `Server::client`";
+    let build_client = &mut || client.clone().ok_or_else(|| in_go.to_string());
+    match load_program(directory, &server, &native, build_client) {
+        Ok(loaded) => Ok(loaded.node),
+        Err(ServerError::Template { template, part, message }) => {
+            let text = if template.span.start > file_text.len() { &shifted } else { file_text };
+            Err(located((template.locate(part, text), message)))
+        }
+        Err(error) => Err(error.to_string()),
+    }
+}
+
+/// Reads the table of the file, with `keys` in place of its own.
+fn table_of(
+    name: &str,
+    file: Option<Source<'_>>,
+    keys: &str,
+    has_client: bool,
+) -> Result<ServerTable, SpannedError> {
+    let file_text = file.map_or("", |file| file.text);
+    let root = parse(file_text)?;
+    let none = DeTable::new();
+    let nodes = root.get("node").map(|nodes| table(nodes, "`[node.NAME]`")).transpose()?.unwrap_or(&none);
+
+    let (span, mut own) = match nodes.get_key_value(name) {
+        Some((key, value)) => (key.span(), table(value, "`[node.NAME]`")?.clone()),
+        None if file.is_some() => {
+            let advice = did_you_mean(name, nodes.keys().map(|key| &**key.get_ref()));
+            return Err((0..0, format!("this file has no node `{}`{advice}", short(name))));
+        }
+        None => (1..1, DeTable::new()),
+    };
+    if file.is_some() && !is_server(&own) {
+        return Err((span, "this node is no whole server: expected a `program`".to_string()));
+    }
+
+    if has_client {
+        // Those are for the table's own client.
+        own.remove("client_folders");
+    }
+    own.extend(parse(keys)?);
+    let read = read_keys(Text { span, text: name }, &own, nodes, has_client)?;
+    Ok(read.server)
+}
+
+/// Returns an error with its line, which is in the file or among the keys.
+fn located(file: Option<Source<'_>>, keys: Source<'_>, span: Range<usize>, message: &str) -> String {
+    let shift = file.map_or(0, |file| file.text.len()) + 1;
+    let excerpt = match file {
+        Some(file) if span.start < shift => Excerpt::new(file.name, file.text, span.start, span.end),
+        _ => Excerpt::new(
+            keys.name,
+            keys.text,
+            span.start.saturating_sub(shift),
+            span.end.saturating_sub(shift),
+        ),
+    };
+    FileError::new(vec![Problem::new(message, "", excerpt)], 0).render(false, WIDTH).trim_end().to_string()
+}
