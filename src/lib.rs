@@ -17,6 +17,7 @@
 //! | to | use |
 //! |---|---|
 //! | drive a cluster from a test, with your state machine, Raft or invariants | [`prelude`], [`testing`] |
+//! | run your own server, unchanged, in a test | `testing::Server` and `client`, with the feature `servers` |
 //! | search for failures with proptest | [`strategy`] |
 //! | run a scenario, and observe its records | [`Scenario`], [`Run`], [`Outcome`] |
 //! | connect your own Raft implementation | [`node`], then `main` for the command line |
@@ -42,6 +43,8 @@ pub mod testing;
 #[doc(inline)]
 pub use cli::main_with as main;
 pub use seaworthy_checker::{external, linear, oracles, record, violation};
+#[cfg(feature = "servers")]
+pub use seaworthy_client as client;
 #[doc(inline)]
 pub use seaworthy_failure::{SIM_VERSION, capsule, shrink};
 pub use seaworthy_fuzz as fuzz;

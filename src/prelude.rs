@@ -6,6 +6,8 @@ pub use crate::scenario::{RaftOptions, Scenario};
 #[cfg(feature = "strategy")]
 pub use crate::strategy::{FaultKind, Search, check, search, seeds};
 pub use crate::testing::{Builder, CallError, Cluster, Machine, Model, View, millis, secs};
+#[cfg(feature = "servers")]
+pub use crate::testing::{Server, Service, ServiceModel};
 #[cfg(feature = "strategy")]
 #[doc(no_inline)]
 pub use proptest::prelude::*;

@@ -1,7 +1,7 @@
-//! Adds calls of a user's state machine to a drawn scenario.
+//! Adds calls of a user's state machine or server to a drawn scenario.
 
 use crate::fuzz::spread;
-use crate::node::{Declaration, Feature};
+use crate::node::{ClientOperation, Declaration, Feature, ServerOffer};
 use crate::scenario::{Call, Operation, ReadKind, Scenario, Step};
 use crate::testing::environment;
 use core::cell::Cell;
@@ -15,6 +15,13 @@ const CALLS_MAX: u64 = 10_000;
 
 const CLIENTS_MAX: u64 = 4;
 
+/// The default numbers of calls to a state machine, and to a whole server.
+const CALLS: RangeInclusive<u64> = 10..=300;
+const SERVER_CALLS: RangeInclusive<u64> = 30..=100;
+
+/// The clients of a whole server.
+const SERVER_CLIENTS: u64 = 3;
+
 /// The events that each call adds to the limit of a run, for each node.
 const EVENTS_PER_CALL: u64 = 500;
 
@@ -24,17 +31,11 @@ thread_local! {
 }
 
 /// The calls to draw. Commands and queries are JSON.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(super) struct Calls {
     pub(super) commands: Option<BoxedStrategy<String>>,
     pub(super) queries: Option<BoxedStrategy<String>>,
-    pub(super) count: RangeInclusive<u64>,
-}
-
-impl Default for Calls {
-    fn default() -> Self {
-        Self { commands: None, queries: None, count: 10..=300 }
-    }
+    pub(super) count: Option<RangeInclusive<u64>>,
 }
 
 impl Calls {
@@ -45,16 +46,14 @@ impl Calls {
         node: Option<&Declaration>,
         runner: &mut TestRunner,
     ) -> Result<(), Reason> {
-        let commands = self
-            .commands
-            .as_ref()
-            .ok_or("your state machine would get no command: add `.commands(STRATEGY)`")?;
-        if self.queries.is_none() && !HAS_WARNED.replace(true) {
-            environment::warn(
-                "the search makes no query, so `Machine::query` is not tested: add `.queries(STRATEGY)`",
-            );
-        }
-        let (min, max) = self.count.clone().into_inner();
+        let server = node.and_then(Declaration::server);
+        let subject = if server.is_some() { "server" } else { "state machine" };
+        let no_command = || format!("your {subject} would get no command: add `.commands(STRATEGY)`");
+        let commands = self.commands.as_ref().ok_or_else(no_command)?;
+        self.check_queries(server)?;
+
+        let usual = if server.is_some() { SERVER_CALLS } else { CALLS };
+        let (min, max) = self.count.clone().unwrap_or(usual).into_inner();
         if min > max || !(1..=CALLS_MAX).contains(&max) {
             return Err(format!(
                 "{min} to {max} calls: the maximum must be from 1 to {CALLS_MAX}, and at least the minimum"
@@ -65,10 +64,12 @@ impl Calls {
         let seed = scenario.seed.0;
         let mut draws = RandomStream::new(seed, "calls", 0);
         let count = draws.between(min, max);
-        let clients = draws.between(1, CLIENTS_MAX);
+        let clients = if server.is_some() { SERVER_CLIENTS } else { draws.between(1, CLIENTS_MAX) };
         let reads = read_kinds(scenario, node);
         // With the short limit, clients give up during faults, and their commands may take effect later.
-        let within = scenario.raft.election_timeout.1.times(*draws.pick(&[2, 16]));
+        // The client of a server repeats no command, so it waits in vain for all of its limit.
+        let timeouts = if server.is_some() { [1, 2] } else { [2, 16] };
+        let within = scenario.raft.election_timeout.1.times(*draws.pick(&timeouts));
 
         let mut steps = Vec::new();
         for _ in 0..count {
@@ -83,9 +84,29 @@ impl Calls {
         }
 
         spread(scenario, seed, steps);
-        scenario.retry_after = Some(scenario.raft.election_timeout.0);
+        if server.is_some() {
+            scenario.workload = None;
+        } else {
+            scenario.retry_after = Some(scenario.raft.election_timeout.0);
+        }
         let more_events = count * EVENTS_PER_CALL * u64::from(scenario.nodes);
         scenario.events_max = scenario.events_max.map(|events| events + more_events);
+        Ok(())
+    }
+
+    /// Checks that the nodes can answer the queries, and warns if they could and get none.
+    fn check_queries(&self, server: Option<&ServerOffer>) -> Result<(), Reason> {
+        let can_answer = server.is_none_or(|offer| offer.offers(ClientOperation::Query));
+        if self.queries.is_some() && !can_answer {
+            return Err("`queries` needs a client with `query`".into());
+        }
+
+        if self.queries.is_none() && can_answer && !HAS_WARNED.replace(true) {
+            let method = if server.is_some() { "Client::query" } else { "Machine::query" };
+            environment::warn(&format!(
+                "the search makes no query, so `{method}` is not tested: add `.queries(STRATEGY)`"
+            ));
+        }
         Ok(())
     }
 }

@@ -42,8 +42,6 @@ pub fn check_in(scenario: &Scenario, folder: &Path) -> Result<(), TestCaseError>
         _ => {}
     }
 
-    let outcome = Run::unchecked(&scenario).run().map_err(failed)?;
-    confirm(&scenario, Limits::of(&scenario), &outcome).map_err(failed)?;
     let failure = Failure {
         scenario: &scenario,
         limits: Limits::of(&scenario),
@@ -51,6 +49,10 @@ pub fn check_in(scenario: &Scenario, folder: &Path) -> Result<(), TestCaseError>
         folder,
         caller: Location::caller(),
     };
+
+    let no_verdict = |why| failed(format!("{why}\nreplay: {}", failure.line_without_file()));
+    let outcome = Run::unchecked(&scenario).run().map_err(no_verdict)?;
+    confirm(&scenario, Limits::of(&scenario), &outcome).map_err(no_verdict)?;
 
     if outcome.verdict.as_expected() {
         failure.check_determinism(&outcome).map_err(failed)?;

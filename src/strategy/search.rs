@@ -7,6 +7,8 @@ use crate::node::Implementation;
 use crate::scenario::{RaftOptions, Scenario, Summarized};
 use crate::testing::machine::to_json;
 use crate::testing::{Builder, Cluster, Machine, Store};
+#[cfg(feature = "servers")]
+use crate::testing::{Service, ServiceModel};
 use core::fmt;
 use core::ops::RangeInclusive;
 use core::panic::Location;
@@ -111,7 +113,29 @@ impl<M: Machine> Search<M> {
 
     /// Sets the number of commands and queries in a run, at most 10,000. The default is `10..=300`.
     pub const fn calls(mut self, count: RangeInclusive<u64>) -> Self {
-        self.calls.count = count;
+        self.calls.count = Some(count);
+        self
+    }
+}
+
+#[cfg(feature = "servers")]
+impl<S: ServiceModel> Search<Service<S>> {
+    /// Draws the commands for your server. Three clients send them during the faults, in place of the usual
+    /// work on keys or a log. A command is sent again only if it has certainly had no effect.
+    pub fn commands(mut self, commands: impl Strategy<Value = S::Command> + 'static) -> Self {
+        self.calls.commands = Some(commands.prop_map(|command| to_json(&command)).boxed());
+        self
+    }
+
+    /// Draws the queries, which are then a third of the calls. Up to 32 are asked again at the end.
+    pub fn queries(mut self, queries: impl Strategy<Value = S::Query> + 'static) -> Self {
+        self.calls.queries = Some(queries.prop_map(|query| to_json(&query)).boxed());
+        self
+    }
+
+    /// Sets the number of commands and queries in a run, at most 10,000. The default is `30..=100`.
+    pub const fn calls(mut self, count: RangeInclusive<u64>) -> Self {
+        self.calls.count = Some(count);
         self
     }
 }
@@ -128,7 +152,7 @@ impl<M> Strategy for Search<M> {
         let seed = draw_seed(runner);
         let mut scenario = self.scope.draw(seed, node).map_err(|error| located(&error))?;
         scenario.events_max = Some(fuzz::LIMITS.events_max);
-        if settings.code.machine.is_some() {
+        if settings.code.machine.is_some() || settings.code.service.is_some() {
             self.calls.add_to(&mut scenario, node, runner).map_err(|error| located(&error))?;
         }
 

@@ -1,14 +1,14 @@
 //! Describes what a test runs: the cluster, and the code of the user in it.
 
-use super::cluster::Cluster;
+use super::cluster::{CALLER, Cluster};
 use super::command::TestCommand;
 use super::machine::{Machine, Model, Store};
 use super::replicas::ReplicasOf;
 use super::view::View;
 use super::{environment, folder, used_seeds};
-use crate::execute::{Invariant, UserCode, fit};
+use crate::execute::{Invariant, Recorder, UserCode, fit};
 use crate::fuzz::OptionsChange;
-use crate::node::Implementation;
+use crate::node::{Implementation, ServerOffer};
 use crate::scenario::{RaftOptions, Scenario, Seed, Validator};
 use core::fmt;
 use core::marker::PhantomData;
@@ -54,6 +54,11 @@ impl Settings {
         self.attach(scenario);
     }
 
+    /// Returns what the client offers, if the nodes are whole servers.
+    pub(crate) fn server(&self) -> Option<&ServerOffer> {
+        self.code.node.as_ref()?.declaration().server()
+    }
+
     fn attach(&self, scenario: &mut Scenario) {
         scenario.test_code = self.code.names();
         scenario.attachments.set(self.code.clone());
@@ -83,6 +88,11 @@ impl Builder {
     /// Replicates your state machine on every node.
     pub fn machine<M: Machine>(mut self) -> Builder<M> {
         self.settings.code.machine = Some(|| Box::new(ReplicasOf::<M>::new(|| None)));
+        self.of_type()
+    }
+
+    /// Returns the builder with the type of a state machine or of a service.
+    pub(super) fn of_type<M>(self) -> Builder<M> {
         Builder { settings: self.settings, machine: PhantomData }
     }
 }
@@ -98,7 +108,8 @@ impl<M: Machine> Builder<M> {
 }
 
 impl<M> Builder<M> {
-    /// Sets the number of nodes, 1 to 255. By default a cluster has three, and a search draws the number.
+    /// Sets the number of nodes, 1 to 255. By default a cluster has three, or the first size of its server,
+    /// and a search draws the number.
     pub const fn nodes(mut self, count: u16) -> Self {
         self.settings.nodes = Some(count);
         self
@@ -142,7 +153,8 @@ impl<M> Builder<M> {
         self
     }
 
-    /// Injects a bug from the list of `seaworthy mutations`. Needs the feature `mutations`.
+    /// Injects a bug from the list of `seaworthy mutations`. That needs the feature `mutations`.
+    /// A server has the bugs of its table instead.
     pub fn bug(mut self, name: &str) -> Self {
         self.settings.bug = Some(name.to_string());
         self
@@ -159,7 +171,8 @@ impl<M> Builder<M> {
     /// It may return false or panic.
     ///
     /// Shrinking calls it for other runs too, so it must depend only on its argument. For a condition that
-    /// holds only for a while, use [`Cluster::assert_during`].
+    /// holds only for a while, use [`Cluster::assert_during`]. A whole server shows its state only to its
+    /// client, so give such an invariant to that.
     pub fn invariant(
         mut self,
         name: &str,
@@ -225,7 +238,13 @@ impl<M> Builder<M> {
 
     #[track_caller]
     fn start_with(&self, seed: u64) -> Cluster<M> {
-        let mut scenario = Scenario::new(environment::scenario_name(), self.settings.nodes.unwrap_or(3));
+        let server = self.settings.server();
+        let nodes = self.settings.nodes.or_else(|| server?.sizes.first().copied()).unwrap_or(3);
+        let mut scenario = Scenario::new(environment::scenario_name(), nodes);
+        if server.is_some_and(|offer| offer.stores_values() || self.settings.code.service.is_some()) {
+            // A client that comes later would change the start of the servers.
+            scenario.steps.push(Recorder::declaration(&CALLER.parse().expect("this is a name"), server));
+        }
         if let Some(change) = &self.settings.options {
             change(&mut scenario.raft);
         }

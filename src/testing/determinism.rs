@@ -3,7 +3,7 @@
 //! Code is accused only if two runs of one scenario differ, and a `duplicate` only if its node alone is
 //! deterministic.
 
-use crate::execute::{Limits, Outcome, Run, UserCode};
+use crate::execute::{Limits, Outcome, Run, UserCode, build};
 use crate::record::{Note, Record};
 use crate::report::clipped;
 use crate::scenario::Scenario;
@@ -33,7 +33,8 @@ type Records = Vec<(Stamp, Record)>;
 pub(super) fn finding(scenario: &Scenario, limits: Limits, outcome: &Outcome) -> Option<Vec<String>> {
     let code = scenario.attachments.get::<UserCode>()?;
     let has_code = code.node.is_some() || scenario.test_code.machine;
-    if !has_code || !is_due() {
+    // `confirm` replays the runs of native servers, and accuses no code.
+    if !has_code || build::abilities(scenario).may_diverge || !is_due() {
         return None;
     }
 

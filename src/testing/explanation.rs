@@ -65,9 +65,10 @@ pub(super) fn is_between_replicas(violation: &Violation) -> bool {
     matches!(violation.rule_id(), Some(RuleId::ReplicasDiffer | RuleId::AnswersDiffer))
 }
 
-/// Returns the decisive events of a run, under a heading.
+/// Returns the decisive events of a run, under a heading. What a whole server shows follows them.
 pub(super) fn events(run: &str, violation: &Violation, kept: &Kept) -> Vec<String> {
     let events = kept.records().decisive_events(violation, EVENTS_MAX);
     let heading = (!events.is_empty()).then(|| format!("the decisive events of {run}:"));
-    heading.into_iter().chain(events.iter().map(|event| clipped(event))).collect()
+    let evidence = if kept.records().is_opaque() { kept.records().evidence(violation) } else { Vec::new() };
+    heading.into_iter().chain(events.iter().chain(&evidence).map(|line| clipped(line))).collect()
 }

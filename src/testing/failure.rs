@@ -5,7 +5,7 @@ use super::command::TestCommand;
 use super::explanation::{ExplainedRun, events, is_between_replicas};
 use super::{determinism, environment};
 use crate::capsule::{self, Capsule};
-use crate::execute::{Limits, Outcome, Run, Unavailable};
+use crate::execute::{Limits, Outcome, Run, Unavailable, build};
 use crate::fingerprint::Fingerprint;
 use crate::report::page::Heading;
 use crate::report::{self, Replay, page};
@@ -173,10 +173,14 @@ impl Failure<'_> {
         outcome: &Outcome,
         violation: &Violation,
     ) -> Result<Vec<String>, Unavailable> {
-        if environment::may_time_out() {
-            // Shrinking may outlast the time limit. The complete message reports a failed write.
+        if environment::may_time_out() || build::abilities(self.scenario).is_costly {
+            // Shrinking may outlast the time limit, or the user's patience. The complete message reports a
+            // failed write.
             drop(capsule::keep(self.folder, capsule));
             environment::warn(&format!("found a violation of {}, and shrinks it", violation.property));
+            for line in report::finding(violation) {
+                environment::print(&line);
+            }
             environment::print(&format!("replay: {}", self.replay_of(capsule)));
         }
 
@@ -283,7 +287,7 @@ impl Failure<'_> {
         }
     }
 
-    pub(super) fn line_without_file(&self) -> String {
+    pub(crate) fn line_without_file(&self) -> String {
         match self.source {
             Source::Seed(seed) => command_of(self.scenario).with_seed(seed),
             Source::WholeTest(_) | Source::File => command_of(self.scenario).line(),

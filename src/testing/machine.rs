@@ -92,7 +92,7 @@ pub(super) fn sorted_bytes(text: &str) -> Vec<u8> {
     bytes
 }
 
-/// Reads a command or a query.
+/// Reads a command, a query or an answer.
 ///
 /// # Panics
 ///

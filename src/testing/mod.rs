@@ -1,4 +1,4 @@
-//! Tests under `cargo test`: a cluster that a test drives, with your state machine, Raft and invariants.
+//! Tests under `cargo test`: a cluster that a test drives, with your server, state machine or Raft.
 //!
 //! ```
 //! use seaworthy::prelude::*;
@@ -31,6 +31,10 @@ pub(crate) mod failure;
 pub(crate) mod folder;
 pub(crate) mod machine;
 mod replicas;
+#[cfg(feature = "servers")]
+mod server;
+#[cfg(feature = "servers")]
+mod service;
 pub(crate) mod used_seeds;
 mod view;
 pub(crate) mod warnings;
@@ -40,5 +44,9 @@ pub use builder::Builder;
 pub use cluster::{CallError, Cluster, Finished};
 pub use failure::FOLDER;
 pub use machine::{Machine, Model, Store};
+#[cfg(feature = "servers")]
+pub use server::Server;
+#[cfg(feature = "servers")]
+pub use service::{Service, ServiceModel};
 pub use sim_core::Span;
 pub use view::{LogEntry, NodeView, View};

@@ -7,6 +7,7 @@ use crate::cluster_state::NodeState;
 use crate::execute::Evaluator;
 use crate::kv::Command;
 use crate::record::Role;
+use crate::scenario::Target;
 use core::fmt;
 use core::marker::PhantomData;
 use sim_core::{LinkStatus, ProcessId, Span};
@@ -28,7 +29,8 @@ impl<'a, M> View<'a, M> {
         Span::from_nanos(self.cluster.sim.now().nanos())
     }
 
-    /// Returns the leader of the highest term, even if it is cut off.
+    /// Returns the leader of the highest term, even if it is cut off. Whole servers are asked only while the
+    /// test waits, and this is the last one that has begun to say that it leads.
     #[must_use]
     pub fn leader(&self) -> Option<u16> {
         self.cluster.leader().map(|node| node.0)
@@ -48,6 +50,13 @@ impl<'a, M> View<'a, M> {
                     && carries(leader.id, node)
                     && carries(node, leader.id)
             };
+            // No record shows the terms or the configuration of whole servers.
+            if self.cluster.server().is_some() {
+                let members = self.cluster.resolve(&Target::Voters, None).unwrap_or_default();
+                let reached = members.iter().filter(|node| reaches(**node)).count();
+                return reaches(leader.id) && reached * 2 > members.len();
+            }
+
             let members = &leader.state.members;
             let mut reached = self.nodes().filter(|node| members.is_voter(node.id) && reaches(node.id));
             reaches(leader.id)
@@ -55,8 +64,9 @@ impl<'a, M> View<'a, M> {
                 && reached.all(|node| node.term() == leader.term())
         };
 
-        let leaders = self.nodes().filter(|node| node.state.leads()).filter(is_established);
-        leaders.max_by_key(NodeView::term).map(|leader| leader.id())
+        let leaders = self.nodes().filter(|node| self.cluster.leads(node.id)).filter(is_established);
+        let is_latest = |node: &NodeView<'_, M>| Some(node.id) == self.cluster.leader();
+        leaders.max_by_key(|node| (node.state.term, is_latest(node))).map(|leader| leader.id())
     }
 
     /// Returns a node.
@@ -77,11 +87,10 @@ impl<'a, M> View<'a, M> {
     pub fn nodes(&self) -> impl Iterator<Item = NodeView<'a, M>> + use<'a, M> {
         let cluster = self.cluster;
         let states = &cluster.sim.observer().judge.cluster().nodes;
-        (0..).zip(states).map(move |(id, state)| NodeView {
-            id: ProcessId(id),
-            state,
-            cluster,
-            machine: PhantomData,
+        let is_server = cluster.server().is_some();
+        (0..).map(ProcessId).zip(states).map(move |(id, state)| {
+            let role = if is_server && cluster.leads(id) { Role::Leader } else { state.role };
+            NodeView { id, state, role, is_server, cluster, machine: PhantomData }
         })
     }
 }
@@ -101,9 +110,13 @@ impl<M> fmt::Debug for View<'_, M> {
 
 /// What a node has in its memory.
 /// A node that is down has nothing there: it is a follower of term 0 with an empty log.
+///
+/// A whole server shows only whether it is up and its role. The other methods then panic.
 pub struct NodeView<'a, M = Store> {
     id: ProcessId,
     state: &'a NodeState,
+    role: Role,
+    is_server: bool,
     cluster: Evaluator<'a>,
     machine: PhantomData<fn() -> M>,
 }
@@ -137,37 +150,42 @@ impl<M> NodeView<'_, M> {
     /// Returns the role that the node believes it has.
     #[must_use]
     pub const fn role(&self) -> Role {
-        self.state.role
+        self.role
     }
 
     /// Returns the node's current term.
     #[must_use]
+    #[track_caller]
     pub const fn term(&self) -> u64 {
-        self.state.term
+        self.inside().term
     }
 
     /// Returns the highest index that the node knows to be committed.
     #[must_use]
+    #[track_caller]
     pub const fn commit_index(&self) -> u64 {
-        self.state.commit
+        self.inside().commit
     }
 
     /// Returns the last index that the node has applied.
     #[must_use]
+    #[track_caller]
     pub const fn applied_index(&self) -> u64 {
-        self.state.applied
+        self.inside().applied
     }
 
     /// Returns the last index of the log.
     #[must_use]
+    #[track_caller]
     pub fn last_index(&self) -> u64 {
-        self.state.log.last_index()
+        self.inside().log.last_index()
     }
 
     /// Returns the entries of the log, without those that were compacted.
     #[must_use]
+    #[track_caller]
     pub fn log(&self) -> Vec<LogEntry> {
-        let log = &self.state.log;
+        let log = &self.inside().log;
         let entry =
             |index| Some(LogEntry { index, term: log.term_at(index)?, command: self.command_at(index) });
         (log.base() + 1..=log.last_index()).filter_map(entry).collect()
@@ -177,6 +195,12 @@ impl<M> NodeView<'_, M> {
     #[must_use]
     pub fn commands(&self) -> Vec<String> {
         self.log().into_iter().filter_map(|entry| entry.command).collect()
+    }
+
+    #[track_caller]
+    const fn inside(&self) -> &NodeState {
+        assert!(!self.is_server, "a whole server shows no terms, logs or values: ask it through its client");
+        self.state
     }
 
     fn command_at(&self, index: u64) -> Option<String> {
@@ -191,7 +215,9 @@ impl<M> NodeView<'_, M> {
 impl NodeView<'_> {
     /// Returns the value of a key in the node's own store, which may be stale.
     #[must_use]
+    #[track_caller]
     pub fn value(&self, key: &str) -> Option<String> {
+        self.inside();
         let value = self.cluster.stored_value(self.id, &key.parse().ok()?)?;
         Some(String::from_utf8_lossy(value.as_slice()).into_owned())
     }
@@ -208,13 +234,13 @@ impl<'a, M: Machine> NodeView<'a, M> {
 
 impl<M> fmt::Debug for NodeView<'_, M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Node")
-            .field("id", &self.id())
-            .field("is_up", &self.is_up())
-            .field("role", &self.role())
-            .field("term", &self.term())
-            .field("commit_index", &self.commit_index())
-            .field("last_index", &self.last_index())
-            .finish()
+        let mut node = f.debug_struct("Node");
+        node.field("id", &self.id()).field("is_up", &self.is_up()).field("role", &self.role());
+        if !self.is_server {
+            node.field("term", &self.term());
+            node.field("commit_index", &self.commit_index());
+            node.field("last_index", &self.last_index());
+        }
+        node.finish()
     }
 }

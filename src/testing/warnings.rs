@@ -35,6 +35,10 @@ impl Subject {
             CaveatFacts::SkippedDrill { .. } | CaveatFacts::UnusedOption { .. } => {
                 Self::Text(caveat.to_string())
             }
+            // Details, such as the last error, follow a semicolon.
+            CaveatFacts::ServerProblem { what } => {
+                Self::Text(what.split(';').next().unwrap_or(what).replace(char::is_numeric, ""))
+            }
             _ => Self::Kind(caveat.kind()),
         }
     }
@@ -77,7 +81,8 @@ pub(crate) fn lines(scenario: &Scenario, outcome: &Outcome, is_known: impl Fn(&C
         // Most tests of elections and logs have no client.
         let is_usual =
             kind == CaveatKind::NoCalls || (!scenario.origin.is_written() && kind.is_usual_if_drawn());
-        !is_usual && !is_known(caveat)
+        // A test has no summary that would count these, and one may be a panic.
+        (!is_usual || kind == CaveatKind::ServerProblem) && !is_known(caveat)
     };
 
     let news = outcome.caveats.iter().filter(|caveat| is_news(caveat));
@@ -134,6 +139,17 @@ mod tests {
     use super::*;
     use crate::execute::Run;
     use crate::violation::Property;
+
+    #[test]
+    fn a_problem_of_a_server_is_news_in_a_search_too_but_only_once() {
+        let drawn = crate::fuzz::draw(1);
+        let passed = Run::new(&Scenario::new("story", 3)).run().unwrap();
+        let news = |what: &str| {
+            let caveats = vec![Caveat::new(CaveatFacts::ServerProblem { what: what.into() }, &[])];
+            lines(&drawn, &Outcome { caveats, ..passed.clone() }, |_| false).news.len()
+        };
+        assert_eq!(["node 1 panicked: a", "node 2 panicked: a", "node 1 panicked: b"].map(news), [1, 0, 1]);
+    }
 
     #[test]
     fn the_caveats_of_other_nodes_are_in_rust_tests() {

@@ -19,6 +19,8 @@ mod raft;
 mod readme;
 mod replaying;
 mod searching;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod servers;
 mod sharing;
 mod support;
 mod transitions;

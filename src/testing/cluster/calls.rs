@@ -60,7 +60,7 @@ impl<M> Cluster<M> {
     }
 
     /// Adds a client, so that a fault can name it as `"client NAME"` before its first call.
-    /// The default client is `caller`.
+    /// The default client is `caller`. With whole servers, add the others before all else.
     #[track_caller]
     pub fn add_client(&mut self, name: &str) {
         let name = self.accept(name.parse());
@@ -74,13 +74,21 @@ impl<M> Cluster<M> {
 
     /// Makes a call through a client that looks for the leader and retries.
     #[track_caller]
-    fn ask(&mut self, operation: Operation, kind: Option<ReadKind>) -> Result<Outcome, CallError> {
+    pub(super) fn ask(&mut self, operation: Operation, kind: Option<ReadKind>) -> Result<Outcome, CallError> {
         self.step(Step::Call(Call { kind, within: self.timeout, ..Call::of(operation) }));
         match self.recorder().last_call().expect("the step has waited for its call") {
             Outcome::Refused => Err(CallError::Refused),
             Outcome::Unknown => Err(CallError::Unknown),
             outcome => Ok(outcome),
         }
+    }
+
+    /// Lets a client execute a command, which is in JSON, and does not wait.
+    #[track_caller]
+    pub(super) fn execute_later(&mut self, client: &str, command: String) {
+        let client = self.accept(client.parse());
+        let call = Call::of(Operation::Execute(command));
+        self.step(Step::Call(Call { client, wait: false, within: self.timeout, ..call }));
     }
 
     /// Returns ReadIndex if the nodes have it and commit an entry in each term, without which it waits for
@@ -149,9 +157,7 @@ impl<M: Machine> Cluster<M> {
     /// The answer is still checked.
     #[track_caller]
     pub fn send(&mut self, client: &str, command: M::Command) {
-        let client = self.accept(client.parse());
-        let call = Call::of(Operation::Execute(to_json(&command)));
-        self.step(Step::Call(Call { client, wait: false, within: self.timeout, ..call }));
+        self.execute_later(client, to_json(&command));
     }
 
     #[track_caller]

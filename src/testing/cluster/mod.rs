@@ -6,6 +6,8 @@
 
 mod calls;
 mod faults;
+#[cfg(feature = "servers")]
+mod service;
 mod waits;
 
 pub use calls::CallError;
@@ -71,6 +73,12 @@ pub struct Finished {
     pub outcome: Outcome,
 }
 
+/// The client of the calls that name none.
+pub(super) const CALLER: &str = "caller";
+
+/// Whole servers get this many of their longest election timeouts for a wait or a call.
+const SERVER_TIMEOUTS: u64 = 15;
+
 const IS_OVER: &str = "the run of this cluster is over: it has failed, or a step has ended it";
 
 impl<M> Cluster<M> {
@@ -86,12 +94,17 @@ impl<M> Cluster<M> {
             Err(error) => panic!("{error}"),
         };
 
+        let timeout = match recorder.evaluator().server() {
+            Some(_) => recorder.scenario().raft.election_timeout.1.times(SERVER_TIMEOUTS).max(WITHIN_DEFAULT),
+            None => WITHIN_DEFAULT,
+        };
+
         let mut cluster = Self {
             recorder: Some(recorder),
             finished: None,
             validator,
             draws,
-            timeout: WITHIN_DEFAULT,
+            timeout,
             started_at: Location::caller(),
             registration,
             machine: PhantomData,
@@ -148,7 +161,8 @@ impl<M> Cluster<M> {
         self.view().node(id)
     }
 
-    /// Returns the leader of the highest term, even if it is cut off.
+    /// Returns the leader of the highest term, even if it is cut off. For whole servers, that is the
+    /// leader at the end of the last wait, if any: see [`View::leader`].
     #[must_use]
     #[track_caller]
     pub fn leader(&self) -> Option<u16> {
@@ -160,6 +174,7 @@ impl<M> Cluster<M> {
     #[track_caller]
     pub fn select(&mut self, nodes: impl IntoNodes) -> Vec<u16> {
         let target = self.target(nodes);
+        self.ask_who_leads();
         let cluster = self.recorder.as_ref().expect(IS_OVER).evaluator();
         let resolved = cluster.resolve(&target, Some(&mut self.draws));
         let nodes: Vec<u16> = self.accept(resolved).into_iter().map(|node| node.0).collect();
@@ -229,10 +244,14 @@ impl<M> Cluster<M> {
 
         let Some(recorder) = self.recorder.take() else { return };
         let has_ended = recorder.has_ended();
-        let (scenario, outcome) = recorder.finish();
-        if let Err(no_verdict) = confirm(&scenario, Limits::of(&scenario), &outcome) {
-            panic!("{no_verdict}");
-        }
+        let (scenario, outcome) = recorder.try_finish();
+        let confirmed = |outcome| confirm(&scenario, Limits::of(&scenario), &outcome).map(|()| outcome);
+        let outcome = match outcome.and_then(confirmed) {
+            Ok(outcome) => outcome,
+            Err(no_verdict) => {
+                panic!("{no_verdict}\nreplay: {}", self.failure(&scenario).line_without_file())
+            }
+        };
         if !outcome.verdict.as_expected() {
             let heading = if has_ended {
                 String::new()

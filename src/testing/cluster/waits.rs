@@ -1,12 +1,17 @@
 //! Lets virtual time pass.
 
 use super::Cluster;
-use crate::scenario::{Sleep, Step};
+use crate::node::ClientOperation;
+use crate::scenario::{If, Predicate, Sleep, Step};
 use crate::testing::View;
 use sim_core::Span;
 
+/// How often a wait asks whole servers whether they lead, in their shortest election timeout.
+const POLLS_PER_TIMEOUT: u64 = 4;
+
 impl<M> Cluster<M> {
-    /// Sets how long waits and calls may take from now on, in virtual time. The default is 5 s.
+    /// Sets how long waits and calls may take from now on, in virtual time. The default is 5 s. For whole
+    /// servers, it is 15 of their longest election timeouts if that is more.
     pub const fn set_timeout(&mut self, timeout: Span) {
         self.timeout = timeout;
     }
@@ -22,9 +27,13 @@ impl<M> Cluster<M> {
     /// Waits until a leader can reach a quorum, and all voters that it can reach are in its term.
     /// Returns that leader.
     ///
-    /// So a leader that is paused, isolated or in a minority does not count.
+    /// So a leader that is paused, isolated or in a minority does not count. Whole servers show no terms, so
+    /// their client must have `leader`, and their leader is one that says so and can reach a majority.
     #[track_caller]
     pub fn wait_for_leader(&mut self) -> u16 {
+        if self.recorder().evaluator().server().is_some() && !self.can_ask_who_leads() {
+            self.refuse("`wait_for_leader` needs a client with `leader`");
+        }
         if !self.advance_until(self.timeout, &mut |view| view.established_leader().is_some()) {
             self.fail(format!("no leader has reached a quorum within {}", self.timeout));
         }
@@ -33,6 +42,9 @@ impl<M> Cluster<M> {
 
     /// Waits until a condition holds.
     /// It is evaluated now, and then whenever all events of an instant have run.
+    ///
+    /// Whole servers are asked again and again whether they lead, if their client has `leader`. The condition
+    /// is not evaluated during such a question, which can last an election timeout.
     #[track_caller]
     pub fn wait_until(&mut self, mut holds: impl FnMut(&View<'_, M>) -> bool) {
         if !self.advance_until(self.timeout, &mut holds) {
@@ -41,6 +53,7 @@ impl<M> Cluster<M> {
     }
 
     /// Advances virtual time, and checks that a condition holds now and after the last event of each instant.
+    /// For whole servers it has the gaps of [`wait_until`](Self::wait_until).
     #[track_caller]
     pub fn assert_during(&mut self, span: Span, mut holds: impl FnMut(&View<'_, M>) -> bool) {
         if self.advance_until(span, &mut |view| !holds(view)) {
@@ -48,9 +61,45 @@ impl<M> Cluster<M> {
         }
     }
 
+    #[track_caller]
+    fn can_ask_who_leads(&self) -> bool {
+        self.recorder().evaluator().server().is_some_and(|offer| offer.offers(ClientOperation::Leader))
+    }
+
+    /// Asks whole servers whether they lead, which takes virtual time. Does nothing for other nodes.
+    #[track_caller]
+    pub(super) fn ask_who_leads(&mut self) {
+        if !self.can_ask_who_leads() {
+            return;
+        }
+
+        // A step asks if its predicate is about the leader. This one does nothing else.
+        let never = Predicate::All(vec![Predicate::single_leader(), Predicate::single_leader().negated()]);
+        self.step(Step::If(If { that: never, then: vec![Step::Heal], otherwise: Vec::new() }));
+    }
+
     /// Returns whether the condition came to hold within the span.
     #[track_caller]
     fn advance_until(&mut self, within: Span, holds: &mut dyn FnMut(&View<'_, M>) -> bool) -> bool {
+        if !self.can_ask_who_leads() {
+            return self.sleep_until(within, holds);
+        }
+
+        let deadline = self.view().now().plus(within).nanos();
+        let interval = self.recorder().scenario().raft.election_timeout.0.nanos().div_ceil(POLLS_PER_TIMEOUT);
+        loop {
+            self.ask_who_leads();
+            let left = deadline.saturating_sub(self.view().now().nanos());
+            let has_held = self.sleep_until(Span::from_nanos(left.min(interval)), holds);
+            if has_held || left == 0 {
+                return has_held;
+            }
+        }
+    }
+
+    /// Does the same in one step, and asks no server.
+    #[track_caller]
+    fn sleep_until(&mut self, within: Span, holds: &mut dyn FnMut(&View<'_, M>) -> bool) -> bool {
         if within > Span::ZERO {
             let validated = self.validator.step(&Step::Sleep(Sleep::For(within)));
             self.accept(validated);

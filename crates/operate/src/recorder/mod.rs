@@ -8,10 +8,12 @@ mod past;
 use core::{fmt, slice};
 use past::Past;
 use seaworthy_checker::record;
+use seaworthy_node::ServerOffer;
 use seaworthy_runner::build::{self, Purpose};
 use seaworthy_runner::internals::{Driver, Executor, Halt, Numbering, SLEEP_MIN, finish};
 use seaworthy_runner::{DynObserver, Evaluator, Limits, Outcome, Unavailable};
 use seaworthy_scenario::{If, Name, Predicate, Scenario, Sleep, Step};
+use serde_json::json;
 use sim_core::{Span, VirtualTime};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -114,10 +116,17 @@ impl Recorder {
             return self.check_running();
         }
 
-        let call = serde_json::json!({ "call": { "client": name, "op": { "get": "k0" } } });
+        self.step(Self::declaration(name, self.evaluator().server()))
+    }
+
+    /// Returns the step that only creates a client, for whole servers with this offer or for other nodes.
+    #[must_use]
+    pub fn declaration(name: &Name, server: Option<&ServerOffer>) -> Step {
+        let has_keys = server.is_none_or(ServerOffer::stores_values);
+        let operation = if has_keys { json!({ "get": "k0" }) } else { json!({ "execute": "null" }) };
+        let call = json!({ "call": { "client": name, "op": operation } });
         let call = Step::from_json(&call.to_string()).expect("a call may have any name as its client");
-        let never = Predicate::All(vec![Predicate::single_leader(), Predicate::single_leader().negated()]);
-        self.step(Step::If(If { that: never, then: vec![call], otherwise: Vec::new() }))
+        Step::If(If { that: never(), then: vec![call], otherwise: Vec::new() })
     }
 
     /// Adds what a step needs to the running cluster. Returns what cannot be added, if there is something.
@@ -142,7 +151,7 @@ impl Recorder {
 
         let keeps_names = rebuilt.executor.driver.memory.names == driver.memory.names;
         if rebuilt.has_ended() || rebuilt.past != self.past || !keeps_names {
-            return Err(driver.impossible(addition.advice()));
+            return Err(driver.impossible(addition.advice(driver.evaluator().server())));
         }
 
         *self = rebuilt;
@@ -153,12 +162,16 @@ impl Recorder {
     fn execute(&mut self, index: usize) -> Result<(), Ended> {
         self.check_running()?;
 
-        let played = self.executor.step_at("steps".into(), index, &self.scenario.steps[index]);
+        let step = &self.scenario.steps[index];
+        let played = self.executor.step_at("steps".into(), index, step);
+        // Each further client changes the start of servers. A caller that only adds clients cannot tell.
+        if !matches!(step, Step::If(condition) if condition.that == never()) {
+            self.past.extend(&self.executor);
+        }
         self.note_result(played)
     }
 
     fn note_result(&mut self, played: Result<(), Halt>) -> Result<(), Ended> {
-        self.past.extend(&self.executor);
         self.halt = played.err();
         self.check_running()
     }
@@ -230,6 +243,7 @@ impl Recorder {
             executor.driver.advance_by_instants(within, &mut passed, &mut stop)
         });
         self.scenario.steps.push(Step::Sleep(Sleep::For(passed)));
+        self.past.extend(&self.executor);
         let running = self.note_result(played);
 
         let has_held = answer.unwrap_or_else(|payload| panic::resume_unwind(payload));
@@ -278,11 +292,22 @@ impl Recorder {
     /// If a program needed more than the simulator offers, because the run then has no verdict.
     #[must_use]
     pub fn finish(self) -> (Scenario, Outcome) {
-        let played = self.halt.map_or(Ok(()), Err);
-        let (outcome, _) = finish(self.executor, &self.scenario, played)
-            .expect("the program stays within the limits of the simulator");
-        (self.scenario, outcome)
+        let (scenario, outcome) = self.try_finish();
+        (scenario, outcome.expect("the program stays within the limits of the simulator"))
     }
+
+    /// Does the same as [`finish`](Self::finish), but returns why a run has no verdict.
+    pub fn try_finish(self) -> (Scenario, Result<Outcome, Unavailable>) {
+        let played = self.halt.map_or(Ok(()), Err);
+        let finished = finish(self.executor, &self.scenario, played);
+        (self.scenario, finished.map(|(outcome, _)| outcome))
+    }
+}
+
+/// Returns a predicate that is false on any kind of node.
+fn never() -> Predicate {
+    let all_down = Predicate::from_json(r#"{ "up": 0 }"#).expect("this is a predicate");
+    Predicate::All(vec![all_down.clone(), all_down.negated()])
 }
 
 /// What a step needs that a running cluster cannot get.
@@ -294,8 +319,11 @@ enum Addition {
 
 impl Addition {
     /// Says what to do if the addition changes the past.
-    fn advice(&self) -> String {
+    fn advice(&self, server: Option<&ServerOffer>) -> String {
         match self {
+            Self::Client(name) if server.is_some() => {
+                format!("a server's clients start with it: call `add_client(\"{name}\")` before all else")
+            }
             Self::Client(name) => format!(
                 "the run so far differs when it is replayed with the new client `{name}`: make the first \
                  call of that client earlier, and check that the nodes and their state machine are \

@@ -191,7 +191,7 @@ fn a_step_that_would_change_the_past_ends_the_run() {
     assert_eq!(outcome.verdict, Verdict::Failed);
     assert_eq!(outcome.ending, None);
 
-    let facts = Facts::StepImpossible { reason: Addition::Key.advice() };
+    let facts = Facts::StepImpossible { reason: Addition::Key.advice(None) };
     assert_eq!(Run::new(&scenario).failing_with(facts).run().unwrap(), outcome);
 }
 

@@ -1,0 +1,280 @@
+//! Describes a whole server for a test: how its nodes start, and which client uses them.
+//!
+//! Each method sets the key of a table in the project file, so both have one reader and the same errors.
+
+use super::builder::Builder;
+use super::service::{self, Service, ServiceModel};
+use crate::node::{ClientOperation, Implementation};
+use crate::text::{escaped, file, toml_string};
+use core::any::type_name_of_val;
+use core::fmt::Display;
+use core::panic::Location;
+use seaworthy_server::BuiltClient;
+use seaworthy_table::{FILE_SIZE_MAX, Source, load_named};
+use sim_core::Span;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
+
+/// The servers that this program has loaded. Loading reads and hashes whole binaries, so tests share it.
+static LOADED: Mutex<BTreeMap<Server, Implementation>> = Mutex::new(BTreeMap::new());
+
+/// A Linux program that runs unchanged on each node, with its threads, storage and transport. It needs Linux
+/// on x86-64.
+///
+/// ```no_run
+/// # use seaworthy::prelude::*;
+/// # fn client() {}
+/// let server = Server::new("target/debug/store") // In a test: `env!("CARGO_BIN_EXE_store")`.
+///     .arguments(["--id={{ id }}", "--peers={{ hosts | join(',') }}"])
+///     .client(client);
+/// let mut cluster = Cluster::builder().server(server).start();
+/// cluster.put("x", "1").unwrap();
+/// ```
+///
+/// Arguments, variables and files are templates. `seaworthy manual servers` lists their variables. A relative
+/// path begins at the project file, or without one at the package.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[must_use = "pass it to `Builder::server`"]
+pub struct Server {
+    /// The name of its table.
+    name: String,
+    project: Option<PathBuf>,
+    /// The keys that the test has set, each with its value in TOML.
+    keys: BTreeMap<String, String>,
+    /// The name of the test that is its client.
+    client: Option<String>,
+}
+
+impl Server {
+    /// Describes a server by the path of its program, such as `env!("CARGO_BIN_EXE_store")`.
+    /// Reports call it by the name of that file.
+    pub fn new(program: impl AsRef<Path>) -> Self {
+        let name = program.as_ref().file_name().unwrap_or_default().to_string_lossy().into_owned();
+        Self { name, project: None, keys: BTreeMap::new(), client: None }.program(program)
+    }
+
+    /// Describes a server by the table `[node.NAME]` of a project file. Each further method replaces a key of
+    /// that table. The file's `[[accept]]` entries do not hold for tests.
+    pub fn from_project(file: impl AsRef<Path>, name: &str) -> Self {
+        Self { name: name.into(), project: Some(file.as_ref().into()), keys: BTreeMap::new(), client: None }
+    }
+
+    /// Sets the path of the program.
+    pub fn program(self, path: impl AsRef<Path>) -> Self {
+        self.with("program", path_value(path))
+    }
+
+    /// Sets the client to a test of this test program, which serves a [`Client`](crate::client::Client).
+    ///
+    /// ```no_run
+    /// # use seaworthy::client::{Client, Node, block_on};
+    /// #[test] // Or `#[tokio::test]` on an `async fn`.
+    /// fn client() {
+    ///     let client = Client::new(async |node: &Node| Ok(node.host.clone()));
+    ///     // Add its operations here.
+    ///     block_on(client.serve());
+    /// }
+    /// ```
+    ///
+    /// The simulator starts the test program again for each client, and runs only that test. Among the other
+    /// tests it just checks that the client is complete.
+    ///
+    /// # Panics
+    ///
+    /// If `test` is a closure or a pointer, which has no name.
+    #[track_caller]
+    pub fn client<R>(self, test: impl Fn() -> R) -> Self {
+        let path = type_name_of_val(&test);
+        let is_function = path.chars().all(|c| c.is_alphanumeric() || "_:".contains(c));
+        match path.split_once("::") {
+            Some((_, name)) if is_function => Self { client: Some(name.into()), ..self },
+            _ => panic!("the client is `{path}`: expected the name of a function with `#[test]`"),
+        }
+    }
+
+    /// Sets the arguments of the program.
+    pub fn arguments(self, templates: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
+        self.with("arguments", strings(templates))
+    }
+
+    /// Sets the name and the value of each environment variable, such as `RUST_LOG`.
+    pub fn environment<'a>(self, variables: impl IntoIterator<Item = (&'a str, &'a str)>) -> Self {
+        self.with("environment", table(variables, toml_string))
+    }
+
+    /// Sets the path and the contents of each configuration file.
+    pub fn files<'a>(self, files: impl IntoIterator<Item = (&'a str, &'a str)>) -> Self {
+        self.with("files", table(files, toml_string))
+    }
+
+    /// Sets the commands that prepare a new disk, each with its arguments.
+    pub fn before<'a>(self, commands: impl IntoIterator<Item = impl IntoIterator<Item = &'a str>>) -> Self {
+        self.with("before", list(commands.into_iter().map(strings)))
+    }
+
+    /// Sets the real files and folders that the server may read, each at `/opt/NAME`.
+    pub fn folders(self, paths: impl IntoIterator<Item = impl AsRef<Path>>) -> Self {
+        self.with("folders", list(paths.into_iter().map(path_value)))
+    }
+
+    /// Sets the same for the client.
+    pub fn client_folders(self, paths: impl IntoIterator<Item = impl AsRef<Path>>) -> Self {
+        self.with("client_folders", list(paths.into_iter().map(path_value)))
+    }
+
+    /// Sets the numbers of nodes that a search tries, the usual one first. The default is `[3]`.
+    pub fn sizes(self, sizes: impl IntoIterator<Item = u16>) -> Self {
+        self.with("sizes", list(sizes))
+    }
+
+    /// Sets the name and the values of each setting that a search varies, the default first.
+    pub fn settings<'a>(
+        self,
+        settings: impl IntoIterator<Item = (&'a str, impl IntoIterator<Item = &'a str>)>,
+    ) -> Self {
+        self.with("settings", table(settings, strings))
+    }
+
+    /// Sets the name and the description of each bug that [`Builder::bug`] can switch on.
+    pub fn bugs<'a>(self, bugs: impl IntoIterator<Item = (&'a str, &'a str)>) -> Self {
+        self.with("bugs", table(bugs, toml_string))
+    }
+
+    /// Sets the server's own election timeouts, which scale faults and time limits. The default is 1 to 2 s.
+    pub fn election_timeout(self, min: Span, max: Span) -> Self {
+        self.with("election_timeout", strings([min, max].map(|span| span.to_string())))
+    }
+
+    /// Sets the interval of its heartbeats. The default is a tenth of the shortest election timeout.
+    pub fn heartbeat(self, interval: Span) -> Self {
+        self.with("heartbeat", toml_string(&interval.to_string()))
+    }
+
+    /// Sets the time between the first starts of two nodes, for servers that join through the first.
+    pub fn start_interval(self, interval: Span) -> Self {
+        self.with("start_interval", toml_string(&interval.to_string()))
+    }
+
+    /// Sets the most memory of a node. The default is 2,048 MiB.
+    pub fn memory_mib(self, mebibytes: u64) -> Self {
+        self.with("memory", format!("\"{mebibytes}MiB\""))
+    }
+
+    /// Sets the most data on the disk of a node. The default is 64 MiB.
+    pub fn disk_mib(self, mebibytes: u64) -> Self {
+        self.with("disk", format!("\"{mebibytes}MiB\""))
+    }
+
+    /// Says whether a panic fails the run even if the server survives it, as tokio lets it for a task.
+    /// By default it gives a warning.
+    pub fn fail_on_panic(self, fails: bool) -> Self {
+        self.with("panics", toml_string(if fails { "fail" } else { "warn" }))
+    }
+
+    fn with(mut self, key: &str, value: String) -> Self {
+        self.keys.insert(key.into(), value);
+        self
+    }
+
+    /// Returns its node. `caller` has asked for it.
+    fn node(self, caller: &Location<'_>) -> Result<Implementation, String> {
+        let mut loaded = LOADED.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(node) = loaded.get(&self) {
+            return Ok(node.clone());
+        }
+
+        let node = self.load(caller)?;
+        loaded.insert(self, node.clone());
+        Ok(node)
+    }
+
+    fn load(&self, caller: &Location<'_>) -> Result<Implementation, String> {
+        if self.project.is_none() && self.client.is_none() {
+            return Err("the server has no client: add `.client(TEST)`".into());
+        }
+        let client = self.client.as_deref().map(this_program).transpose()?;
+
+        let project = self.project.as_deref().map(read_project).transpose()?;
+        let file = project.as_ref().map(|(name, text)| Source { name, text });
+        let parent = self.project.as_deref().and_then(Path::parent).filter(|it| !it.as_os_str().is_empty());
+
+        let text: String = self.keys.iter().map(|(key, value)| format!("{key} = {value}\n")).collect();
+        let keys = Source { name: &format!("the table of the server at {caller}"), text: &text };
+        let loaded = load_named(&self.name, file, parent.unwrap_or_else(|| Path::new(".")), keys, client);
+        loaded.map_err(|error| self.with_advice(error))
+    }
+
+    /// Replaces the error about a client that has ended at once, if the harness has found no such test.
+    fn with_advice(&self, error: String) -> String {
+        match &self.client {
+            Some(test) if error.contains("| running 0 tests") => format!(
+                "the client `{test}` is no test of this test program: give it `#[test]` or `#[tokio::test]`"
+            ),
+            _ => error,
+        }
+    }
+}
+
+impl Builder {
+    /// Runs a whole server on every node, in place of the built-in one. Needs the feature `servers`.
+    ///
+    /// # Panics
+    ///
+    /// If its table is invalid, a program cannot start, or its client lacks an operation.
+    #[track_caller]
+    pub fn server(self, server: Server) -> Self {
+        match server.node(Location::caller()) {
+            Ok(node) => self.raft(node),
+            Err(error) => panic!("{error}"),
+        }
+    }
+
+    /// Checks that the commands and queries of the server are linearizable for this model.
+    ///
+    /// # Panics
+    ///
+    /// Unless the builder has a server whose client has `execute`.
+    #[track_caller]
+    pub fn service<S: ServiceModel>(mut self) -> Builder<Service<S>> {
+        let offer = self.settings.server().expect("a `ServiceModel` needs a server: call `server` first");
+        assert!(offer.offers(ClientOperation::Execute), "a `ServiceModel` needs a client with `execute`");
+
+        self.settings.code.service = Some(service::check::<S>);
+        self.of_type()
+    }
+}
+
+/// Returns the command with which this test program runs only one of its tests.
+fn this_program(test: &str) -> Result<BuiltClient, String> {
+    let program =
+        std::env::current_exe().map_err(|error| format!("cannot find the test program: {error}"))?;
+    let arguments = [test, "--exact", "--include-ignored", "--nocapture", "--test-threads=1", "--quiet"];
+    Ok(BuiltClient { program, arguments: arguments.map(String::from).into() })
+}
+
+/// Returns the name of a project file for messages, and its text.
+fn read_project(path: &Path) -> Result<(String, String), String> {
+    let name = escaped(&path.to_string_lossy());
+    match file::read_text(path, FILE_SIZE_MAX) {
+        Ok(text) => Ok((name, text)),
+        Err(error) => Err(format!("{name}: {error}")),
+    }
+}
+
+fn path_value(path: impl AsRef<Path>) -> String {
+    toml_string(&path.as_ref().to_string_lossy())
+}
+
+fn strings(texts: impl IntoIterator<Item = impl AsRef<str>>) -> String {
+    list(texts.into_iter().map(|text| toml_string(text.as_ref())))
+}
+
+fn list(values: impl IntoIterator<Item = impl Display>) -> String {
+    format!("[{}]", Vec::from_iter(values.into_iter().map(|value| value.to_string())).join(", "))
+}
+
+fn table<'a, T>(entries: impl IntoIterator<Item = (&'a str, T)>, write: impl Fn(T) -> String) -> String {
+    let entries = entries.into_iter().map(|(key, value)| format!("{} = {}", toml_string(key), write(value)));
+    format!("{{ {} }}", Vec::from_iter(entries).join(", "))
+}
