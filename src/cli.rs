@@ -36,6 +36,8 @@ const TEMPLATES: Files = templates![
     "server/program.toml",
     "server/seaworthy_client.py",
     "server/start.toml",
+    "server/test.rs",
+    "server/test_profile.toml",
     "test_profile.toml"
 ];
 

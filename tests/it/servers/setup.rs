@@ -79,3 +79,19 @@ fn the_rust_client_of_init_is_a_package_whose_program_the_table_names() {
     }
     assert_eq!(read(".gitignore"), "/target/\n");
 }
+
+/// The task `rust-client` lints the test with the printed lines.
+#[test]
+fn the_test_of_init_names_a_binary_of_the_package() {
+    let project = Project::new("test", "");
+    project.ends("init --server store --proptest", 3, &["Cargo.toml", "name the directory of the package"]);
+    project.write("Cargo.toml", "[package]\nname = 'team'\n");
+    project.ends("init --server ./store --proptest", 2, &["without a path"]);
+
+    let texts = [r#"features = ["servers", "strategy"]"#, r#""team".opt-level = 1"#, "--test simulation"];
+    project.ends("init --server store --proptest", 0, &texts);
+    project.ends("init --server store --proptest", 3, &["exists already"]);
+
+    let test = std::fs::read_to_string(project.path().join("tests/simulation.rs")).expect("it is written");
+    assert!(test.contains(r#"env!("CARGO_BIN_EXE_store")"#) && test.contains("\nstruct Api {"), "{test}");
+}

@@ -9,8 +9,9 @@ use std::process::Command;
 /// The directories of all Cargo workspaces.
 const WORKSPACES: [&str; 4] = [".", "benches/peers", builds::OPENRAFT_STORE, "tests/fuzz"];
 
-/// The client in Rust that `init` writes. It belongs to no package here, so the task `rust-client` lints it.
-const CLIENT: &str = "templates/server/client.rs";
+/// The client and the test that `init` writes for a server. They belong to no package here, so the task
+/// `rust-client` lints them.
+const FOR_SERVERS: [&str; 2] = ["templates/server/client.rs", "templates/server/test.rs"];
 
 pub(crate) fn format(job: &Job) -> Result<()> {
     tools::component(job, "fmt", "rustfmt")?;
@@ -19,7 +20,7 @@ pub(crate) fn format(job: &Job) -> Result<()> {
         let arguments = if directory == "." { "fmt --check --all" } else { "fmt --check" };
         job.run(job.command("cargo", arguments).current_dir(root().join(directory)))?;
     }
-    job.run(job.command("rustfmt", "--check --edition 2024").arg(CLIENT)).map(drop)
+    job.run(job.command("rustfmt", "--check --edition 2024").args(FOR_SERVERS)).map(drop)
 }
 
 /// Runs a `cargo clippy` command on all targets. A warning fails it.
@@ -37,7 +38,9 @@ pub(crate) fn clippy(job: &Job) -> Result<()> {
 
 pub(crate) fn features(job: &Job) -> Result<()> {
     tools::component(job, "clippy", "clippy")?;
-    job.cargo("clippy --quiet --locked -p seaworthy --no-default-features --lib -- -D warnings")
+    let clippy = "clippy --quiet --locked -p seaworthy --lib --no-default-features";
+    job.cargo(&format!("{clippy} -- -D warnings"))?;
+    job.cargo(&format!("{clippy} --features servers -- -D warnings"))
 }
 
 pub(crate) fn rustdoc(job: &Job) -> Result<()> {

@@ -16,15 +16,15 @@ pub(crate) struct Init {
     /// Copy this example in place of the first scenario, such as example:figure_8
     #[arg(long, value_name = "EXAMPLE", conflicts_with = "proptest")]
     pub(crate) from: Option<String>,
-    /// Write a Cargo package with a property test
-    #[arg(long)]
+    /// Write a Cargo package with a property test. With --server, write a test for that binary of yours
+    #[arg(long, conflicts_with = "client")]
     pub(crate) proptest: bool,
     /// Write an adapter around a small Raft for you to replace. For Go, write one file into your package
     #[arg(long, value_name = "LANGUAGE", conflicts_with_all = ["from", "proptest"])]
     pub(crate) adapter: Option<Language>,
     /// Connect a whole server: a Linux program, or the main package of one in pure Go
     #[arg(long, value_name = "PROGRAM", value_parser = NonEmptyStringValueParser::new())]
-    #[arg(conflicts_with_all = ["from", "proptest", "adapter", "go_module"])]
+    #[arg(conflicts_with_all = ["from", "adapter", "go_module"])]
     pub(crate) server: Option<String>,
     /// Language of the client for that program: python, rust or go [default: python]
     #[arg(long, value_name = "LANGUAGE", requires = "server", hide_possible_values = true)]

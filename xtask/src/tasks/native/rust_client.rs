@@ -1,4 +1,5 @@
-//! The package of `init --client rust` builds, and passes `check-node`. It is too large for the gate.
+//! The package of `init --client rust` builds, and passes `check-node`. The test of `init --server NAME
+//! --proptest` passes clippy. They are too large for the gate.
 
 use super::is_supported;
 use crate::builds;
@@ -27,7 +28,26 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     let directory = job.temporary("seaworthy/target/release");
     fs::create_dir_all(&directory)?;
     fs::copy(builds::side_target("rust-client").join("release/client"), directory.join("client"))?;
-    program.passes("check-node --project $TMP/seaworthy.toml")?.prints("PASS restart")
+    program.passes("check-node --project $TMP/seaworthy.toml")?.prints("PASS restart")?;
+
+    lint_test(job, &program)
+}
+
+/// Writes the test into a new package, with the lines that `init` prints for its manifest.
+fn lint_test(job: &Job, program: &Program<'_>) -> Result<()> {
+    let manifest = job.temporary("team/Cargo.toml");
+    let package = "[workspace]\n[package]\nname = \"store\"\nedition = \"2024\"\n";
+    fs::create_dir_all(job.temporary("team/src"))?;
+    write(job.temporary("team/src/main.rs"), "fn main() {}\n")?;
+    write(&manifest, package)?;
+
+    let printed = program.passes("init $TMP/team --server store --proptest")?.stdout;
+    let lines = printed.lines().skip_while(|line| *line != "[dev-dependencies]");
+    let lines: Vec<&str> = lines.take_while(|line| !line.starts_with("next: ")).collect();
+    write(&manifest, format!("{package}{}\n", lines.join("\n")))?;
+
+    let arguments = "clippy --quiet --manifest-path $TMP/team/Cargo.toml";
+    lints::deny_warnings(job, builds::cargo_in(job, "rust-client", arguments))
 }
 
 /// Gives the table the command line of the store, which has one node.

@@ -3,6 +3,7 @@
 //! It never replaces a user's file.
 
 mod server;
+mod server_test;
 
 use crate::args::{Init, Language};
 use crate::bundle::Bundle;
@@ -88,12 +89,13 @@ fn path_key(directory: &Path) -> String {
 
 /// Returns the beginning of a manifest that depends on the simulator.
 fn package(name: &str, section: &str, features: &str) -> String {
+    manifest(name, section, &simulator(features))
+}
+
+/// Returns the line of a manifest that depends on the simulator.
+fn simulator(features: &str) -> String {
     let path = path_key(&sources().unwrap_or_else(|| NO_SOURCES.into()));
-    manifest(
-        name,
-        section,
-        &format!("seaworthy = {{ {path}, default-features = false, features = {features} }}"),
-    )
+    format!("seaworthy = {{ {path}, default-features = false, features = {features} }}")
 }
 
 /// Returns the manifest of a client in Rust.
@@ -155,6 +157,9 @@ pub(crate) fn init(args: &Init, edition: Edition, output: &mut Output) -> Result
 
     let package = args.folder.as_deref().unwrap_or_else(|| Path::new("."));
     if let Some(server) = &args.server {
+        if args.proptest {
+            return server_test::init(package, server, output);
+        }
         return server::init(package, server, args.client, edition, output);
     }
 
