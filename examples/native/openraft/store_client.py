@@ -41,7 +41,7 @@ class Store:
         self.write("delete", key=key)
 
     def state(self) -> str:
-        return json.dumps(self.call("GET", "/node/state"))
+        return json.dumps(self.call("GET", "/node/replica")["state"])
 
     def leader(self) -> bool:
         return bool(self.call("GET", "/node/status")["leads"])

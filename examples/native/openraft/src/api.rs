@@ -10,7 +10,7 @@ use axum::{Json, Router};
 use openraft::ReadPolicy;
 use openraft::async_runtime::WatchReceiver;
 use openraft::errors::{ClientWriteError, LinearizableReadError, RaftError};
-use openraft_store::{Answer, Command, Holder, Status};
+use openraft_store::{Answer, Command, Holder, Replica, Status};
 use std::fmt::Display;
 
 /// Keeps a batch of entries small enough for the time limit of a call between nodes.
@@ -31,7 +31,7 @@ pub(crate) fn routes(raft: Raft, state_machine: StateMachine, bug: Option<Bug>) 
         .route("/write", post(write))
         .route("/keys/{key}", get(value))
         .route("/locks/{name}", get(holder))
-        .route("/node/state", get(state))
+        .route("/node/replica", get(replica))
         .route("/node/status", get(status))
         .route("/node/snapshot", post(snapshot))
         .layer(DefaultBodyLimit::max(COMMAND_BYTES_MAX))
@@ -72,19 +72,14 @@ async fn read_barrier(node: &Node) -> Result<(), Failure> {
     }
 }
 
-async fn state(node: State<Node>) -> Reply<openraft_store::State> {
-    node.state_machine.state().await.map(Json).map_err(unavailable)
+async fn replica(node: State<Node>) -> Reply<Replica> {
+    node.state_machine.replica().await.map(Json).map_err(unavailable)
 }
 
 async fn status(node: State<Node>) -> Json<Status> {
     let metrics = node.raft.metrics();
     let metrics = metrics.borrow_watched();
-    Json(Status {
-        id: metrics.id,
-        term: metrics.current_term,
-        leads: metrics.state.is_leader(),
-        applied: metrics.last_applied.map(|applied| applied.index),
-    })
+    Json(Status { id: metrics.id, term: metrics.current_term, leads: metrics.state.is_leader() })
 }
 
 async fn snapshot(node: State<Node>) -> Reply<()> {

@@ -5,7 +5,7 @@
 //! | `POST /write` with a [`Command`] | its [`Answer`] |
 //! | `GET /keys/KEY` | the value, or `null`; linearizable |
 //! | `GET /locks/NAME` | the [`Holder`], or `null`; linearizable |
-//! | `GET /node/state` | the [`State`] of this node, which may be behind |
+//! | `GET /node/replica` | the [`Replica`] of this node, which may be behind |
 //! | `GET /node/status` | the [`Status`] of this node |
 //! | `POST /node/snapshot` | `null`; starts a snapshot, after which the node purges its log |
 //!
@@ -87,6 +87,15 @@ pub struct State {
     pub locks: BTreeMap<String, Lock>,
 }
 
+/// The state of one node.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Replica {
+    /// The index of the last entry that it has applied.
+    pub applied: Option<u64>,
+    /// The state after that entry.
+    pub state: State,
+}
+
 /// What one node knows about itself.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Status {
@@ -96,6 +105,4 @@ pub struct Status {
     pub term: u64,
     /// Whether it believes that it leads.
     pub leads: bool,
-    /// The index of the last entry that it has applied.
-    pub applied: Option<u64>,
 }

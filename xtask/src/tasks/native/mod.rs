@@ -7,10 +7,10 @@ mod stores;
 
 use super::lints;
 use crate::builds;
-use crate::job::{Job, output};
+use crate::job::{Job, files, output, root};
 use crate::program::{Program, number};
 use crate::tools;
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use std::ffi::{OsStr, OsString};
 use std::fs;
 use std::path::Path;
@@ -20,7 +20,7 @@ pub(crate) use repeat::run as servers;
 pub(crate) use rust_client::run as rust_client;
 pub(crate) use stores::run as stores;
 
-/// Lints the store on openraft, and searches it for failures.
+/// Lints the store on openraft, searches it for failures, and runs its own tests with and without its bugs.
 pub(crate) fn openraft_store(job: &Job) -> Result<()> {
     if !is_supported(job) {
         return Ok(());
@@ -45,6 +45,25 @@ pub(crate) fn openraft_store(job: &Job) -> Result<()> {
     );
     ran.check(number(&report, "runs_done")? == runs, &format!("the campaign did not make {runs} runs"))?;
     job.say(format!("check-node and {runs} random runs pass"));
+
+    let mut tests = builds::cargo_for_openraft_store(job, "test");
+    job.run(tests.env("PROPTEST_CASES", runs.to_string()))?;
+    for scenario in files(format!("{}/scenarios", builds::OPENRAFT_STORE), ".json")? {
+        shows_its_bug(job, &scenario)?;
+    }
+    Ok(())
+}
+
+/// Checks that a scenario of the store fails with the bug of its name.
+fn shows_its_bug(job: &Job, scenario: &Path) -> Result<()> {
+    let bug = scenario.file_stem().context("a file has a name")?;
+    let mut test = builds::cargo_for_openraft_store(job, "test");
+    test.args(["--test", "simulation", "the_scenarios_pass"]);
+    let ran = test.env("BUG", bug).env("SEAWORTHY_FILE", root().join(scenario)).output()?;
+
+    let printed = String::from_utf8_lossy(&ran.stdout);
+    let finding = printed.lines().find(|line| line.starts_with("FAIL "));
+    job.say(finding.with_context(|| format!("{} does not fail:\n{printed}", scenario.display()))?);
     Ok(())
 }
 
@@ -78,15 +97,15 @@ fn check_each(job: &Job, names: &[&str], check: impl Fn(&str) -> Result<()>) -> 
 }
 
 /// Copies the tables and clients of `examples/native` to the same paths below another root.
-fn copy_examples(job: &Job, root: &Path) -> Result<()> {
+fn copy_examples(job: &Job, copy: &Path) -> Result<()> {
     // The simulator takes Python from the system, not from `PATH`.
     tools::file(job, "/usr/bin/python3", "python3")?;
 
     // Without the build that a user may have in the example's directory.
     let archive = "--create --file $TMP/examples.tar --exclude target examples/native templates/server";
     output(&mut job.command("tar", archive))?;
-    fs::create_dir_all(root)?;
-    output(job.command("tar", "--extract --file $TMP/examples.tar --directory").arg(root)).map(drop)
+    fs::create_dir_all(copy)?;
+    output(job.command("tar", "--extract --file $TMP/examples.tar --directory").arg(copy)).map(drop)
 }
 
 /// Returns `NAME=VALUE`, for `env`.

@@ -11,7 +11,7 @@ use anyhow::Result;
 use futures_util::{Stream, TryStreamExt};
 use openraft::storage::{EntryResponder, RaftStateMachine};
 use openraft::{EntryPayload, RaftSnapshotBuilder};
-use openraft_store::{Answer, Lock, State};
+use openraft_store::{Answer, Lock, Replica, State};
 use redb::WriteTransaction;
 use std::io;
 use std::path::Path;
@@ -42,10 +42,12 @@ impl StateMachine {
         self.database.read(move |transaction| tables::lock(&transaction.open_table(LOCKS)?, &name)).await
     }
 
-    pub(crate) async fn state(&self) -> io::Result<State> {
+    pub(crate) async fn replica(&self) -> io::Result<Replica> {
         self.database
             .read(|transaction| {
-                tables::state(&transaction.open_table(KEYS)?, &transaction.open_table(LOCKS)?)
+                let applied = APPLIED.get(transaction)?.and_then(|meta| meta.last_log_id);
+                let state = tables::state(&transaction.open_table(KEYS)?, &transaction.open_table(LOCKS)?)?;
+                Ok(Replica { applied: applied.map(|id| id.index), state })
             })
             .await
     }
