@@ -118,7 +118,7 @@ fn the_tutorial_is_a_transcript_from_an_empty_directory_in_which_each_step_fits_
 
 /// To regenerate it: SEAWORTHY_BLESS=1.
 #[test]
-fn the_first_screen_of_the_readme_has_the_whole_output_of_its_first_command() {
+fn the_readme_has_the_whole_output_of_its_first_command() {
     let page = std::fs::read_to_string(root().join("README.md")).unwrap();
     let arguments = page.lines().find_map(|line| line.strip_prefix("cargo run -- ")).unwrap();
     let directory = directory_with("readme", &[]);
@@ -128,10 +128,21 @@ fn the_first_screen_of_the_readme_has_the_whole_output_of_its_first_command() {
     );
     let line = format!("target/debug/seaworthy {arguments} --width {}", SCREEN.0);
     let printed = Example { line: &line, code: 0, lines: Vec::new() }.run(&setup, &directory);
-    let (before, rest) = page.split_once("```text\n").unwrap();
-    let screen = format!("{before}```text\n{printed}```");
-    assert!(screen.lines().count() <= SCREEN.1, "{screen}");
-    assert_current("README.md", &(screen + rest.split_once("```").unwrap().1));
+    let heading = "output of the first command:\n\n```text\n";
+    let (before, rest) = page.split_once(heading).unwrap();
+    assert_current(
+        "README.md",
+        &format!("{before}{heading}{printed}```{}", rest.split_once("```").unwrap().1),
+    );
+}
+
+#[test]
+fn the_first_screen_of_the_readme_has_a_failure_and_the_line_that_replays_it() {
+    let page = std::fs::read_to_string(root().join("README.md")).unwrap();
+    let screen: Vec<&str> = page.lines().take(SCREEN.1).collect();
+    for start in ["cargo run -- ", "cargo test", "FAIL ", "replay: "] {
+        assert!(screen.iter().any(|line| line.starts_with(start)), "no line begins with `{start}`");
+    }
 }
 
 /// The test that `init --proptest` writes.

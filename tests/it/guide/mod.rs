@@ -14,10 +14,13 @@ fn code_in_the_guides_is_tested() {
     let here = ["library/readme", "library/bank", "it/guide/lock", "it/guide/voter"]
         .map(|name| read(&format!("tests/{name}.rs")));
     let small = ["templates/rust/main.rs", "templates/rust/adapter.rs", "tests/it/nodes/search.rs"];
+    let of_example = ["main", "locks", "client"]
+        .map(|name| read(&format!("examples/native/openraft/tests/simulation/{name}.rs")));
     for (page, programs, count) in [
-        ("README.md", here.join("\n"), 1),
+        ("README.md", here.join("\n") + &of_example.join("\n"), 2),
         ("docs/testing-your-code.md", here.join("\n"), 5),
         ("docs/other-protocols.md", here.join("\n"), 1),
+        ("docs/servers.md", of_example.join("\n") + &read("templates/server/test.rs"), 3),
         ("docs/your-raft.md", small.map(read).join("\n"), 3),
     ] {
         let guide = read(page);
