@@ -44,7 +44,8 @@ const LISTED_MAX: usize = 6;
 /// At the end of a run, a search looks for an order of all calls in which the model gives the answers of the
 /// server. A command with an unknown outcome may take effect at any later time, or never. So the model must
 /// take any command in any state, and its `Clone` must copy deeply. `Ord` lets the search recognise a state
-/// that it has seen. If the search gives up, the run fails: a right order is usually found at once.
+/// that it has seen. If the search gives up, the run passes with a warning. That happens to models with many
+/// states, such as a queue, after about ten unknown outcomes.
 ///
 /// Commands, queries and answers travel as JSON, with integers of at most 64 bits.
 pub trait ServiceModel: Clone + Debug + Default + Ord + 'static {
@@ -225,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_history_fails_also_if_it_has_too_many_unknown_outcomes() {
+    fn a_wrong_history_with_too_many_unknown_outcomes_is_undecided() {
         let after_unknown = |count| {
             let unknown = (0..count).map(|number| call(number, false, None));
             check::<List>(&Vec::from_iter(unknown.chain([call(count, true, Some(r#"{"Err":true}"#))])))

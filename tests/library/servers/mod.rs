@@ -3,7 +3,6 @@
 mod driving;
 mod mistakes;
 #[expect(dead_code, reason = "it is a module only so that it is formatted and linted")]
-#[expect(clippy::disallowed_methods, reason = "a guest may have threads")]
 mod program;
 mod queue;
 

@@ -14,6 +14,9 @@
 //! - Of equal commands with unknown outcomes, the first one stands for all.
 //! - An order is dropped if another one has reached the same state with the same answered calls, and with
 //!   only some of its unknown ones.
+//!
+//! The work can still grow exponentially. A queue with ten unknown outcomes may exceed any budget, whether
+//! its history is right or wrong.
 
 use core::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
@@ -276,14 +279,15 @@ mod tests {
     struct Queue<'a> {
         calls: &'a [ServiceCall],
         states: Vec<Vec<String>>,
+        numbers: BTreeMap<Vec<String>, usize>,
     }
 
     impl Specification for Queue<'_> {
         fn after(&mut self, state: usize, call: usize) -> Option<usize> {
             let mut queue = self.states[state].clone();
             fits(&mut queue, &self.calls[call]).then(|| {
-                self.states.iter().position(|known| *known == queue).unwrap_or_else(|| {
-                    self.states.push(queue);
+                *self.numbers.entry(queue).or_insert_with_key(|queue| {
+                    self.states.push(queue.clone());
                     self.states.len() - 1
                 })
             })
@@ -291,7 +295,8 @@ mod tests {
     }
 
     fn verdict(calls: &[ServiceCall], budget: usize) -> ServiceVerdict {
-        check_service(calls, &mut Queue { calls, states: vec![Vec::new()] }, budget)
+        let numbers = BTreeMap::from([(Vec::new(), 0)]);
+        check_service(calls, &mut Queue { calls, states: vec![Vec::new()], numbers }, budget)
     }
 
     /// Tries every order.
@@ -352,11 +357,17 @@ mod tests {
     }
 
     #[test]
-    fn a_long_history_of_a_queue_with_unknown_outcomes_is_decided() {
+    fn most_long_histories_of_a_correct_queue_are_decided_and_none_is_accused() {
+        let mut undecided = 0;
         for seed in 0..20 {
             let calls = history(&mut RandomStream::new(seed, "history", 0), 150, 15, 1_000);
-            assert_eq!(verdict(&calls, 200_000), ServiceVerdict::Linearizable, "{seed}");
+            match verdict(&calls, 30_000) {
+                ServiceVerdict::Linearizable => {}
+                ServiceVerdict::Undecided => undecided += 1,
+                violation => panic!("{seed}: {violation:?}"),
+            }
         }
+        assert!(undecided <= 3, "{undecided}");
     }
 
     #[test]

@@ -14,6 +14,10 @@ use seaworthy_scenario::{Key, Scenario, TestCode};
 use sim_core::ProcessId;
 use std::sync::Arc;
 
+/// The warning about a search that has exceeded its budget.
+const UNDECIDED: &str = "the commands and queries were not checked, because the search for an order gave up; \
+    draw fewer calls, or fewer different commands";
+
 /// The code of a test. It is attached to the scenario, whose `test_code` says which parts run.
 #[derive(Clone, Default)]
 pub struct UserCode {
@@ -109,8 +113,11 @@ impl Driver<'_> {
         let Some(calls) = self.sim.observer().judge.clients().service_calls() else {
             return self.warn("the commands and queries were not checked: a recovery has undone some".into());
         };
-        if let Some(facts) = check(&calls) {
-            self.direct(Directive::Found(Violation::of(facts, self.now(), None)));
+        match check(&calls) {
+            None => {}
+            // Unlike the search for keys, this one also gives up on some usual runs of a correct server.
+            Some(Facts::Undecided { .. }) => self.warn(UNDECIDED.into()),
+            Some(facts) => self.direct(Directive::Found(Violation::of(facts, self.now(), None))),
         }
     }
 }
