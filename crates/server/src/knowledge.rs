@@ -3,16 +3,14 @@
 //! It all comes from answers, so it can be out of date or uncertain. For example, a node whose `remove` has
 //! timed out is neither a member nor removed: its [`Standing`] is `Uncertain`.
 
-use crate::task::{Job, Reply};
+use crate::tallies::{Tallies, last_error};
+use crate::task::Reply;
 use seaworthy_checker::record::{Action, Bytes, Call, StreamEntry};
 use seaworthy_node::ClientOperation;
 use seaworthy_runner::adapter::program::{Fx, page};
 use seaworthy_text::escaped;
 use sim_core::{ProcessId, VirtualTime};
 use std::collections::{BTreeMap, BTreeSet};
-
-/// How often an operation must fail, without one success, to get a caveat of its own.
-const FAILURES_MIN: u64 = 10;
 
 /// Whether a node belongs to the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,14 +29,6 @@ impl Standing {
     pub(crate) const fn may_be_member(self) -> bool {
         !matches!(self, Self::Removed | Self::Spare)
     }
-}
-
-/// How the calls of one operation have ended.
-#[derive(Clone, Debug, Default)]
-struct Tally {
-    has_succeeded: bool,
-    failures: u64,
-    last_error: String,
 }
 
 /// How far the watches of one client have come.
@@ -90,7 +80,7 @@ pub(crate) struct Knowledge {
     /// The positions of the log at which clients know an entry.
     pub(crate) positions: BTreeSet<u64>,
     /// The calls of the scenario's clients, by operation.
-    tallies: BTreeMap<String, Tally>,
+    pub(crate) tallies: Tallies,
     /// Their watches, by client.
     pub(crate) watchers: BTreeMap<ProcessId, Watcher>,
     /// The invariants for which no node has answered yet, each with its last error.
@@ -168,32 +158,15 @@ impl Knowledge {
         }
     }
 
-    pub(crate) fn count(&mut self, job: &Job, error: Option<&str>) {
-        let tally = self.tallies.entry(job.name().into()).or_default();
-        match error {
-            Some(error) => {
-                tally.failures += 1;
-                tally.last_error = last_error(error);
-            }
-            None => tally.has_succeeded = true,
-        }
-    }
-
     /// Describes what the run has not tested.
     pub(crate) fn caveats(&self) -> Vec<String> {
-        let has_success = self.tallies.values().any(|tally| tally.has_succeeded);
-        let mut caveats = Vec::new();
-        for (name, Tally { has_succeeded, failures, last_error }) in &self.tallies {
-            if !has_success || (!has_succeeded && *failures >= FAILURES_MIN) {
-                caveats.push(format!("no call of the client's `{name}` succeeded{last_error}"));
-            }
-        }
+        let mut caveats = self.tallies.caveats();
 
         let has_event = self.watchers.values().any(|watcher| watcher.has_event);
         if !has_event && let Some(watcher) = self.watchers.values().next() {
             caveats.push(format!("the client's `Watch` reported no event{}", last_error(&watcher.error)));
         }
-        if self.tallies.contains_key(ClientOperation::Execute.name()) && self.queries.is_empty() {
+        if self.tallies.has(ClientOperation::Execute) && self.queries.is_empty() {
             caveats.push("the run has no query, so nothing has read back its last commands".to_string());
         }
         for (name, error) in &self.unchecked_invariants {
@@ -205,9 +178,4 @@ impl Knowledge {
         }
         caveats
     }
-}
-
-/// Returns the end of a caveat.
-fn last_error(error: &str) -> String {
-    if error.is_empty() { String::new() } else { format!("; the last error: {}", escaped(error)) }
 }

@@ -32,6 +32,7 @@
 //! | `node.rs` | how a node starts and ends |
 //! | `task.rs`, `client/` | the operations of a client; which it does when, and their records |
 //! | `knowledge.rs` | what the clients of a run have learnt: members, leaders, keys and positions |
+//! | `tallies.rs` | how the calls of each operation have ended |
 //! | `cluster/` | the runner's `ClusterKind`: start, leaders, administration and the liveness check |
 //!
 //! # To add an operation of a client
@@ -51,6 +52,7 @@ mod node;
 mod process;
 mod server;
 mod table;
+mod tallies;
 mod task;
 
 pub use client::Caller;

@@ -329,7 +329,7 @@ impl Caller {
         if reply.error().is_none() {
             knowledge(fx).note_service();
         }
-        knowledge(fx).count(&job, reply.error());
+        knowledge(fx).tallies.count(&job, reply.error());
     }
 
     fn begin_watch(&mut self, fx: Fx<'_, '_>) {
