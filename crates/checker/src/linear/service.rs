@@ -356,6 +356,35 @@ mod tests {
         assert!((300..1_200).contains(&violations), "{violations}");
     }
 
+    /// A counter. `inc` adds one, `set` makes it one, and `take N` finds N and leaves zero.
+    struct Counter<'a>(&'a [ServiceCall]);
+
+    impl Specification for Counter<'_> {
+        fn after(&mut self, count: usize, call: usize) -> Option<usize> {
+            match &*self.0[call].request {
+                "inc" => Some(count + 1),
+                "set" => Some(1),
+                take => (take == format!("take {count}")).then_some(0),
+            }
+        }
+    }
+
+    #[test]
+    fn an_order_that_has_spent_another_unknown_command_replaces_no_order() {
+        // Both commands lead to the same first `take`. Only `inc` can then make two of one.
+        for unknown in [["inc", "set"], ["set", "inc"]] {
+            let requests = unknown.into_iter().chain(["take 1", "set", "take 2"]);
+            let calls =
+                Vec::from_iter((0..).zip(requests).map(|(index, request): (u64, &str)| ServiceCall {
+                    request: request.into(),
+                    is_query: false,
+                    began: 2 * index,
+                    answer: (index >= 2).then(|| (2 * index + 1, "ok".into())),
+                }));
+            assert_eq!(check_service(&calls, &mut Counter(&calls), 1_000), ServiceVerdict::Linearizable);
+        }
+    }
+
     #[test]
     fn most_long_histories_of_a_correct_queue_are_decided_and_none_is_accused() {
         let mut undecided = 0;
