@@ -11,12 +11,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 )
 
 // Client has the operations of a server, on connections of the type C. It needs Connect, and either Put and Get for a key-value
 // store or Append and Read for a log.
 //
-// Keys and values are short texts in ASCII. No value is empty, so "" stands for none. The context of an operation ends at its
+// Keys and values are texts in ASCII, and short unless ValueMax is set. No value is empty, so "" stands for none. The context of an operation ends at its
 // time limit. Several operations may use one connection at the same time.
 type Client[C any] struct {
 	// Connect returns a connection to one node. It is called again if it fails, and the connection must outlast the context.
@@ -37,8 +38,31 @@ type Client[C any] struct {
 	// Delete removes a key, if it exists.
 	Delete func(ctx context.Context, c C, key string) error
 
+	// Range returns the keys that begin with a prefix, with their values. They must be current, and from one instant.
+	Range func(ctx context.Context, c C, prefix string) (map[string]string, error)
+	// RangeAt returns them as they were at a revision, or an error if that is compacted or in the future.
+	RangeAt func(ctx context.Context, c C, prefix string, revision uint64) (map[string]string, error)
+	// Transact runs a transaction, and returns the values that it has read. If the server aborts it without reading, return
+	// ErrNoEffect.
+	Transact func(ctx context.Context, c C, t Transaction) (found map[string]string, err error)
+
+	// Lease writes a key that is removed after a lifetime of whole seconds. It returns a name for the lease.
+	Lease func(ctx context.Context, c C, key, value string, lifetime time.Duration) (lease string, err error)
+	// Renew lets the lifetime of a lease begin again. It returns false if the lease has ended.
+	Renew func(ctx context.Context, c C, lease string) (isAlive bool, err error)
+	// Revoke ends a lease, and removes its key.
+	Revoke func(ctx context.Context, c C, lease string) error
+
+	// Permit grants one of the [Users] a permission, or withdraws it.
+	Permit func(ctx context.Context, c C, user string, isAllowed bool) error
+	// Access does something as a user that needs this permission, and returns whether the server has allowed it. It must see every
+	// earlier Permit, and must change no key of other operations.
+	Access func(ctx context.Context, c C, user string) (isAllowed bool, err error)
+
 	// Append adds a value to the end of the log, and returns its position.
 	Append func(ctx context.Context, c C, value string) (position uint64, err error)
+	// Publish takes the place of Append if the server names no position. Positions must then begin at 1.
+	Publish func(ctx context.Context, c C, value string) error
 	// Read returns the value at a position of the log, or "".
 	Read func(ctx context.Context, c C, position uint64) (string, error)
 
@@ -47,10 +71,20 @@ type Client[C any] struct {
 	StaleReads bool
 	// Consecutive says that positions or revisions rise by one, so that a watch must see every number.
 	Consecutive bool
+	// Redelivers says that a watch of the log may report an entry again, and out of order. In the end it must report each one.
+	Redelivers bool
+	// Deduplicates says that the server executes a write only once, and repeats its answer, if it gets it again with the same
+	// [WriteID]. The simulator then repeats some writes whose outcome is unknown.
+	Deduplicates bool
+	// ValueMax is the most bytes in a value. If it is set, some runs write large values.
+	ValueMax int
 
 	// Watch reports the changes of all keys, or the entries of the log, in order and without gaps. It may begin anywhere, and has
 	// no time limit. When it returns, a new watch begins.
 	Watch func(ctx context.Context, c C, report func(Event)) error
+	// WatchFrom does the same from a position on, which may be in the future, until its context ends. It returns an error if the
+	// server no longer has that position. Several may run at the same time.
+	WatchFrom func(ctx context.Context, c C, position uint64, report func(Event)) error
 	// State returns the data of the connection's own node, or a hash of them. All nodes of a quiet cluster must have the same.
 	State func(ctx context.Context, c C) (string, error)
 	// Leader returns whether the connection's own node believes that it leads. Scenarios can then name the leader.
@@ -81,6 +115,17 @@ type Event struct {
 	Key, Value string
 }
 
+// Transaction reads keys, and then writes keys if all its conditions hold. All that happens at one instant, with one revision.
+type Transaction struct {
+	// Reads has the keys to read, whether the conditions hold or not. It includes those of the conditions.
+	Reads []string
+	// Conditions has the values that keys must have, or "" for one that must be absent. Writes has the new values.
+	Conditions, Writes []Pair
+}
+
+// Pair is a key with a value.
+type Pair struct{ Key, Value string }
+
 // ErrNoEffect says that an operation has certainly had no effect, and never will: for example, the node has answered that it does
 // not lead. An error may wrap it.
 var ErrNoEffect = errors.New("no effect")
@@ -100,6 +145,24 @@ func Register[C any](c Client[C]) {
 
 // Founders returns the nodes with which the cluster begins. Init functions cannot call it.
 func Founders() []Node { return append([]Node(nil), founders...) }
+
+// Users returns the users that Setup must create, without their permission. Only a run that uses Permit has any.
+func Users() []string { return append([]string(nil), users...) }
+
+// WriteID returns the identifier of the write of ctx, if the client has Deduplicates.
+func WriteID(ctx context.Context) string {
+	if result, ok := ctx.Value(resultKey{}).(*result); ok {
+		return result.writeID
+	}
+	return ""
+}
+
+// Progress reports that the server claims to have sent the watch of ctx all changes up to a position.
+func Progress[N ~int | ~int64 | ~uint64](ctx context.Context, position N) {
+	if reporter, ok := ctx.Value(reporterKey{}).(*reporter); ok {
+		reporter.report(func() { reportProgress(reporter.task, uint64(position)) })
+	}
+}
 
 // Revision reports the revision of the whole store that the operation of ctx has made or read. The simulator checks that
 // revisions never go back, and that each write has a new one.

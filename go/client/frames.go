@@ -3,7 +3,6 @@
 package client
 
 import (
-	"context"
 	"maps"
 	"slices"
 	"time"
@@ -22,6 +21,7 @@ const (
 	fromResult      = 14
 	fromEvent       = 15
 	fromAssertion   = 16
+	fromProgress    = 17
 )
 
 // A lock does nothing on the Go engine: goroutines switch only where they block.
@@ -40,42 +40,59 @@ func serve[C any](c Client[C]) {
 			for _, index := range r.Numbers() {
 				founders = append(founders, nodeAt(index))
 			}
+			users = r.Texts()
 		case toTask:
-			t := task{r.Number(), r.Text(), r.Number(), time.Duration(r.Number()), r.Text(), r.Text(), r.Text(), r.Numbers()}
-			go c.run(t, connections)
+			go c.run(readTask(r), connections)
 		}
 	})
 }
 
-func (c *Client[C]) describe() {
-	fields := map[string]bool{
-		"Setup": c.Setup != nil, "Put": c.Put != nil, "Get": c.Get != nil, "CompareAndSwap": c.CompareAndSwap != nil,
-		"Delete": c.Delete != nil, "Append": c.Append != nil, "Read": c.Read != nil, "Watch": c.Watch != nil,
-		"State": c.State != nil, "Leader": c.Leader != nil, "Join": c.Join != nil, "Remove": c.Remove != nil,
-		"StaleReads": c.StaleReads, "Consecutive": c.Consecutive,
-	}
-	maps.DeleteFunc(fields, func(_ string, isSet bool) bool { return !isSet })
-
-	set, administration := slices.Sorted(maps.Keys(fields)), slices.Sorted(maps.Keys(c.Administer))
-	process.Emit(process.Frame(fromDescription, 2).Texts(set).Texts(administration))
+func readTask(r *wire.Reader) task {
+	t := task{number: r.Number(), operation: r.Text(), node: r.Number(), limit: time.Duration(r.Number())}
+	t.key, t.expected, t.value = r.Text(), r.Text(), r.Text()
+	t.numbers = r.Numbers()
+	t.transaction = Transaction{Reads: r.Texts(), Conditions: readPairs(r), Writes: readPairs(r)}
+	t.writeID = r.Text()
+	return t
 }
 
-func (c *Client[C]) watch(to C, t task) error {
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
+func readPairs(r *wire.Reader) (pairs []Pair) {
+	for pair := range slices.Chunk(r.Texts(), 2) {
+		pairs = append(pairs, Pair{Key: pair[0], Value: pair[1]})
+	}
+	return pairs
+}
 
-	return c.Watch(ctx, to, func(event Event) {
-		process.Emit(process.Frame(fromEvent, 4).Number(t.number).Number(int(event.Position)).Text(event.Key).Text(event.Value))
+func (c *Client[C]) describe() {
+	promises := namesOfSet(map[string]bool{
+		"StaleReads": c.StaleReads, "Consecutive": c.Consecutive, "Redelivers": c.Redelivers, "Deduplicates": c.Deduplicates,
 	})
+	administration := slices.Sorted(maps.Keys(c.Administer))
+	set := append(c.operations(), promises...)
+	process.Emit(process.Frame(fromDescription, 3).Texts(set).Texts(administration).Number(max(c.ValueMax, 0)))
+}
+
+func reportEvent(task int, event Event) {
+	process.Emit(process.Frame(fromEvent, 4).Number(task).Number(int(event.Position)).Text(event.Key).Text(event.Value))
+}
+
+func reportProgress(task int, position uint64) {
+	process.Emit(process.Frame(fromProgress, 2).Number(task).Number(int(position)))
 }
 
 func reportResult(t task, status int, r result) {
-	frame := process.Frame(fromResult, 4).Number(t.number).Number(status).Texts(r.values)
-	if r.hasPosition {
-		process.Emit(frame.Number(int(r.position)))
-	} else {
-		process.Emit(frame.None())
+	var found []string
+	for _, key := range slices.Sorted(maps.Keys(r.found)) {
+		found = append(found, key, r.found[key])
 	}
+
+	frame := process.Frame(fromResult, 5).Number(t.number).Number(status).Texts(r.values)
+	if r.hasPosition {
+		frame = frame.Number(int(r.position))
+	} else {
+		frame = frame.None()
+	}
+	process.Emit(frame.Texts(found))
 }
 
 func reportAssertion(name, details string) {

@@ -3,7 +3,6 @@
 package client
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -24,12 +23,20 @@ type lock = sync.Mutex
 type (
 	request struct {
 		Task                 int
-		Operation, Name      string
+		Operation, Name, ID  string
 		Node, Member         Node
 		Founders             []Node
+		Users                []string
 		Timeout              int64 `json:"timeout_ms"`
 		Key, Expected, Value string
+		Prefix, Lease, User  string
 		Positions            []int
+		Position, Revision   int
+		Pause                int64 `json:"pause_ms"`
+		Lifetime             int64 `json:"lifetime_ms"`
+		Allowed              bool
+		Reads                []string
+		Conditions, Writes   map[string]string
 	}
 	message map[string]any
 )
@@ -38,7 +45,12 @@ type (
 var fields = map[string]string{
 	"setup": "Setup", "put": "Put", "get": "Get", "compare_and_swap": "CompareAndSwap", "delete": "Delete",
 	"append": "Append", "read": "Read", "watch": "Watch", "state": "State", "leader": "Leader",
+	"range": "Range", "range_at": "RangeAt", "transact": "Transact", "lease": "Lease", "renew": "Renew", "revoke": "Revoke",
+	"permit": "Permit", "access": "Access", "publish": "Publish", "watch_from": "WatchFrom", "join": "Join", "remove": "Remove",
 }
+
+// flags has the field of the result for each operation that answers a question.
+var flags = map[string]string{"Leader": "leads", "Renew": "alive", "Access": "allowed"}
 
 var results = [...]string{succeeded: "ok", hadNoEffect: "no_effect", isUnknown: "unknown", isUnconnected: "unconnected"}
 
@@ -91,6 +103,7 @@ func serve[C any](c Client[C]) {
 	handle = func(r request) {
 		if r.Operation == "hello" {
 			founders = r.Founders
+			users = r.Users
 			c.describe()
 		} else {
 			go c.run(r.task(), connections)
@@ -99,53 +112,72 @@ func serve[C any](c Client[C]) {
 }
 
 func (r request) task() task {
-	limit := time.Duration(r.Timeout) * time.Millisecond
-	t := task{r.Task, fields[r.Operation], r.Node.Index, limit, r.Key, r.Expected, r.Value, r.Positions}
+	t := task{number: r.Task, operation: fields[r.Operation], node: r.Node.Index, limit: milliseconds(r.Timeout)}
+	t.key, t.expected, t.value = r.Key, r.Expected, r.Value
+	t.numbers = r.Positions
+	t.writeID = r.ID
+
 	switch r.Operation {
 	case "administer":
 		t.operation = r.Name
 	case "join", "remove":
 		t.operation, t.numbers = r.Operation, []int{r.Member.Index}
+	case "watch_from":
+		t.numbers = []int{r.Position, int(milliseconds(r.Pause))}
+	case "range", "range_at":
+		t.key, t.numbers = r.Prefix, []int{r.Revision}
+	case "transact":
+		t.transaction = Transaction{Reads: r.Reads, Conditions: sorted(r.Conditions), Writes: sorted(r.Writes)}
+
+	case "lease":
+		t.numbers = []int{int(milliseconds(r.Lifetime))}
+	case "renew", "revoke":
+		t.value = r.Lease
+	case "permit", "access":
+		t.key, t.numbers = r.User, []int{0}
+		if r.Allowed {
+			t.numbers[0] = 1
+		}
 	}
 	return t
 }
 
-func (c *Client[C]) describe() {
-	operations := map[string]bool{
-		"setup": c.Setup != nil, "put": c.Put != nil, "get": c.Get != nil, "compare_and_swap": c.CompareAndSwap != nil,
-		"delete": c.Delete != nil, "append": c.Append != nil, "read": c.Read != nil, "watch": c.Watch != nil,
-		"state": c.State != nil, "leader": c.Leader != nil, "join": c.Join != nil, "remove": c.Remove != nil,
+func milliseconds(count int64) time.Duration { return time.Duration(count) * time.Millisecond }
+
+func sorted(values map[string]string) (pairs []Pair) {
+	for _, key := range slices.Sorted(maps.Keys(values)) {
+		pairs = append(pairs, Pair{Key: key, Value: values[key]})
 	}
-	maps.DeleteFunc(operations, func(_ string, isSet bool) bool { return !isSet })
+	return pairs
+}
+
+func (c *Client[C]) describe() {
+	offered := c.operations()
+	operations := []string{}
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		if slices.Contains(offered, fields[name]) {
+			operations = append(operations, name)
+		}
+	}
 
 	emit(message{
-		"protocol":    protocol,
-		"operations":  append([]string{}, slices.Sorted(maps.Keys(operations))...),
-		"administer":  slices.Sorted(maps.Keys(c.Administer)),
-		"stale_reads": c.StaleReads,
-		"consecutive": c.Consecutive,
+		"protocol":     protocol,
+		"operations":   operations,
+		"administer":   slices.Sorted(maps.Keys(c.Administer)),
+		"stale_reads":  c.StaleReads,
+		"consecutive":  c.Consecutive,
+		"redelivers":   c.Redelivers,
+		"deduplicates": c.Deduplicates,
+		"value_max":    max(c.ValueMax, 0),
 	})
 }
 
-func (c *Client[C]) watch(to C, t task) error {
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
+func reportEvent(task int, event Event) {
+	emit(message{"task": task, "event": message{"position": event.Position, "key": event.Key, "value": event.Value}})
+}
 
-	// A library may report from a goroutine that outlasts the watch, and no event may follow the result.
-	var reporting sync.Mutex
-	hasEnded := false
-	err := c.Watch(ctx, to, func(event Event) {
-		reporting.Lock()
-		defer reporting.Unlock()
-		if !hasEnded {
-			emit(message{"task": t.number, "event": message{"position": event.Position, "key": event.Key, "value": event.Value}})
-		}
-	})
-
-	reporting.Lock()
-	defer reporting.Unlock()
-	hasEnded = true
-	return err
+func reportProgress(task int, position uint64) {
+	emit(message{"task": task, "progress": position})
 }
 
 func reportResult(t task, status int, r result) {
@@ -163,10 +195,16 @@ func reportResult(t task, status int, r result) {
 		m["position"] = r.position
 	case "Read":
 		m["values"] = append([]string{}, r.values...)
-	case "Leader":
-		m["leads"] = r.values[0] == "true"
+	case "Range", "RangeAt", "Transact":
+		found := map[string]string{}
+		maps.Copy(found, r.found)
+		m["found"] = found
+	case "Lease":
+		m["lease"] = r.values[0]
+	case "Leader", "Renew", "Access":
+		m[flags[t.operation]] = r.values[0] == "true"
 	}
-	if r.hasPosition && slices.Contains([]string{"Put", "Get", "CompareAndSwap", "Delete"}, t.operation) {
+	if r.hasPosition && slices.Contains([]string{"Put", "Get", "CompareAndSwap", "Delete", "Range", "Transact"}, t.operation) {
 		m["revision"] = r.position
 	}
 	emit(m)

@@ -10,6 +10,7 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"time"
 )
 
 // converse sends the first line of each exchange to a client, and expects the others.
@@ -59,8 +60,8 @@ func TestAStoreAnswersEachKindOfResult(t *testing.T) {
 	converse(t, c, [][]string{
 		{
 			`{"operation":"hello","protocol":1,"founders":[{"index":0,"id":1,"host":"node0","ip":"10.0.0.1"}]}`,
-			`{"administer":["put"],"consecutive":false,"operations":["compare_and_swap","join","leader","put"],` +
-				`"protocol":1,"stale_reads":false}`,
+			`{"administer":["put"],"consecutive":false,"deduplicates":false,"operations":["compare_and_swap","join","leader","put"],` +
+				`"protocol":1,"redelivers":false,"stale_reads":false,"value_max":0}`,
 		},
 		{`{"task":1,"operation":"put","timeout_ms":1}`, `{"error":"context deadline exceeded","result":"unknown","task":1}`},
 		{
@@ -90,5 +91,51 @@ func TestALogIsWatchedWhileOtherTasksRun(t *testing.T) {
 		{`{"task":2,"operation":"append","value":"a"}`, `{"position":0,"result":"ok","task":2}`},
 		{`{"task":3,"operation":"read","positions":[0,2]}`, `{"result":"ok","task":3,"values":["","ab"]}`},
 		{`{"task":4,"operation":"read","positions":[]}`, `{"result":"ok","task":4,"values":[]}`},
+	})
+}
+
+func TestFurtherOperationsGetTheirArguments(t *testing.T) {
+	found := func(all ...any) (map[string]string, error) { return map[string]string{"got": fmt.Sprintf("%v", []any(all))}, nil }
+	c := Client[int]{
+		Connect: connect,
+		Range:   func(context.Context, int, string) (map[string]string, error) { return nil, nil },
+		RangeAt: func(_ context.Context, _ int, prefix string, at uint64) (map[string]string, error) {
+			return found(prefix, at)
+		},
+		Transact: func(ctx context.Context, _ int, t Transaction) (map[string]string, error) {
+			Revision(ctx, 7)
+			return found(t, WriteID(ctx))
+		},
+		Lease: func(_ context.Context, _ int, key, value string, lifetime time.Duration) (string, error) {
+			return key + value + lifetime.String(), nil
+		},
+		Renew: func(_ context.Context, _ int, lease string) (bool, error) { return lease == "5", nil },
+		Permit: func(_ context.Context, _ int, user string, isAllowed bool) error {
+			return errors.New(fmt.Sprint(user, isAllowed))
+		},
+		Access: func(_ context.Context, _ int, user string) (bool, error) { return user == "a", nil },
+		WatchFrom: func(ctx context.Context, _ int, position uint64, report func(Event)) error {
+			report(Event{Position: position, Key: "k"})
+			Progress(ctx, position+1)
+			<-ctx.Done()
+			return ctx.Err()
+		},
+	}
+
+	converse(t, c, [][]string{
+		{`{"task":1,"operation":"range","prefix":"k"}`, `{"found":{},"result":"ok","task":1}`},
+		{`{"task":2,"operation":"range_at","prefix":"k","revision":4}`, `{"found":{"got":"[k 4]"},"result":"ok","task":2}`},
+		{
+			`{"task":3,"operation":"transact","id":"w","reads":["a"],"conditions":{"a":null},"writes":{"c":"1","b":"2"}}`,
+			`{"found":{"got":"[{[a] [{a }] [{b 2} {c 1}]} w]"},"result":"ok","revision":7,"task":3}`,
+		},
+		{`{"task":4,"operation":"lease","key":"k","value":"v","lifetime_ms":3000}`, `{"lease":"kv3s","result":"ok","task":4}`},
+		{`{"task":5,"operation":"renew","lease":"5"}`, `{"alive":true,"result":"ok","task":5}`},
+		{`{"task":6,"operation":"permit","user":"a","allowed":true}`, `{"error":"atrue","result":"unknown","task":6}`},
+		{`{"task":7,"operation":"access","user":"b"}`, `{"allowed":false,"result":"ok","task":7}`},
+		{
+			`{"task":8,"operation":"watch_from","position":5,"pause_ms":1,"timeout_ms":5}`,
+			`{"event":{"key":"k","position":5,"value":""},"task":8}`, `{"progress":6,"task":8}`, `{"result":"ok","task":8}`,
+		},
 	})
 }

@@ -7,9 +7,18 @@ replaced after an unknown outcome. It needs either `put` and `get`, or `append` 
     get(key) -> str | None
     compare_and_swap(key, expected, value) -> str | None    returns what it found, so `expected` after a swap
     delete(key)
+    range(prefix) -> dict[str, str]                         returns the current keys with a prefix, from one instant
+    range_at(prefix, revision) -> dict[str, str]            returns them as they were then
+    transact(reads, conditions, writes) -> dict[str, str]   returns what it has read, and writes if the conditions hold
+    lease(key, value, seconds) -> str                       writes a key that expires, and returns a name for its lease
+    renew(lease) -> bool, revoke(lease)                     `renew` returns whether the lease was alive
+    permit(user, allowed)                                   grants one of the `users()` a permission, or withdraws it
+    access(user) -> bool                                    uses that permission, and returns whether the server allows it
     append(value) -> int                                    returns the position in the log
+    publish(value)                                          in place of `append`, if the server names no position
     read(position) -> str | None
     watch()                                                 yields (position, key, value) for each change; the key of a log is ""
+    watch_from(position)                                    does the same from a position on, until its time is up
     setup()                                                 prepares a new cluster; repeated until it succeeds
     state() -> str                                          returns the data of its own node, or their hash
     leader() -> bool                                        returns whether its own node leads
@@ -42,7 +51,20 @@ PROTOCOL = 1
 
 OPERATIONS = (
     "setup", "put", "get", "compare_and_swap", "delete", "append", "read", "watch", "state", "leader", "join", "remove",
+    "range", "range_at", "transact", "lease", "renew", "revoke", "permit", "access", "publish", "watch_from",
 )
+
+# The fields of a task that are arguments of its method, in order.
+ARGUMENTS = ("key", "expected", "value", "prefix", "revision", "reads", "conditions", "writes", "lease", "user", "allowed")
+
+# The field of the result for each method that returns something.
+RESULTS = {
+    "get": "value", "compare_and_swap": "value", "state": "value", "append": "position", "leader": "leads",
+    "range": "found", "range_at": "found", "transact": "found", "lease": "lease", "renew": "alive", "access": "allowed",
+}
+
+WITH_REVISION = ("put", "get", "compare_and_swap", "delete", "range", "transact")
+WATCHES = ("watch", "watch_from")
 
 # These say that the client is wrong, not the server. They end the run without a verdict.
 MISTAKES = (AssertionError, AttributeError, ImportError, NameError, NotImplementedError, SyntaxError, TypeError)
@@ -63,8 +85,9 @@ class Node:
 
 
 _founders: list[Node] = []
+_users: list[str] = []
 
-# The deadline and the revision of the operation that each thread works on.
+# The task that each thread works on, with its deadline and its revision.
 _current = _thread._local()
 
 _output = 1
@@ -74,6 +97,22 @@ _output_lock = _thread.allocate_lock()
 def founders() -> list[Node]:
     """Returns the nodes with which the cluster begins."""
     return list(_founders)
+
+
+def users() -> list[str]:
+    """Returns the users that `setup` must create, without their permission. Only a run that uses `permit` has any."""
+    return list(_users)
+
+
+def write_id() -> str:
+    """Returns the identifier of the current write, if the client `deduplicates`."""
+    identifier: str = _current.task.get("id", "")
+    return identifier
+
+
+def progress(position: int) -> None:
+    """Reports that the server claims to have sent the current watch all changes up to a position."""
+    _emit({"task": _current.task["task"], "progress": position})
 
 
 def time_left() -> float | None:
@@ -101,10 +140,20 @@ def expect(holds: bool, name: str, details: object = "") -> None:
         _emit({"assertion": name, "details": str(details)})
 
 
-def serve(connection: type, *, stale_reads: bool = False, consecutive: bool = False) -> None:
+def serve(
+    connection: type,
+    *,
+    stale_reads: bool = False,
+    consecutive: bool = False,
+    redelivers: bool = False,
+    deduplicates: bool = False,
+    value_max: int = 0,
+) -> None:
     """Runs the client until its standard input ends.
 
     `stale_reads` says that a read may return an old state, and `consecutive` that positions or revisions rise by one.
+    `redelivers` says that a watch of the log may repeat entries, and `deduplicates` that the server executes a write only once
+    for each `write_id()`. With `value_max`, some runs write values of up to that many bytes.
     """
     # Whatever else the program prints goes to its log, and cannot get into a message.
     global _output
@@ -114,12 +163,16 @@ def serve(connection: type, *, stale_reads: bool = False, consecutive: bool = Fa
 
     hello = json.loads(sys.stdin.buffer.readline())
     _founders.extend(map(Node, hello["founders"]))
+    _users.extend(hello.get("users", []))
     _emit({
         "protocol": PROTOCOL,
         "operations": [name for name in OPERATIONS if hasattr(connection, name)],
         "administer": [name.removeprefix("administer_") for name in dir(connection) if name.startswith("administer_")],
         "stale_reads": stale_reads,
         "consecutive": consecutive,
+        "redelivers": redelivers,
+        "deduplicates": deduplicates,
+        "value_max": value_max,
     })
     _Workers(connection).work()
 
@@ -168,7 +221,7 @@ class _Workers:
         node = Node(task["node"])
         _begin(task)
         try:
-            connection = self.take(node, is_for_watch=task["operation"] == "watch")
+            connection = self.take(node, is_for_watch=task["operation"] in WATCHES)
         except MISTAKES:
             raise
         except Exception as error:  # noqa: BLE001 - Each library has its own.
@@ -181,7 +234,7 @@ class _Workers:
         except Exception as error:  # noqa: BLE001 - Each library has its own.
             result = _failure("no_effect" if isinstance(error, NoEffect) else "unknown", error)
 
-        if result["result"] == "unknown" or task["operation"] == "watch":
+        if result["result"] == "unknown" or task["operation"] in WATCHES:
             _close(connection)
         else:
             with self.lock:
@@ -196,6 +249,7 @@ class _Workers:
 
 
 def _begin(task: Json) -> None:
+    _current.task = task
     _current.deadline = time.monotonic() + task["timeout_ms"] / 1000
     _current.revision = None
 
@@ -220,31 +274,43 @@ def _execute(connection: Any, task: Json) -> Json:
     name = "administer_" + task["name"] if operation == "administer" else operation
     method = getattr(connection, name)
 
-    if operation in ("put", "get", "compare_and_swap", "delete"):
-        found = method(*(task[field] for field in ("key", "expected", "value") if field in task))
-        return {"value": None if operation in ("put", "delete") else found, "revision": _current.revision}
-    if operation == "append":
-        return {"position": method(task["value"])}
-    if operation == "state":
-        return {"value": method()}
-    if operation == "leader":
-        return {"leads": method()}
     if operation == "read":
         values = []
         for position in task["positions"]:
             _begin(task)
             values.append(method(position))
         return {"values": values}
+    if operation in WATCHES:
+        _watch(method, task)
+        return {}
 
-    if operation == "watch":
+    arguments = [task[field] for field in ARGUMENTS if field in task]
+    if "lifetime_ms" in task:
+        arguments.append(task["lifetime_ms"] // 1000)
+    if "member" in task:
+        arguments.append(Node(task["member"]))
+
+    returned = method(*arguments)
+    result = {RESULTS[operation]: returned} if operation in RESULTS else {}
+    if operation in WITH_REVISION:
+        result["revision"] = _current.revision
+    return result
+
+
+def _watch(method: Any, task: Json) -> None:
+    """Reports the events of a watch. One from a position succeeds when its time is up."""
+    if task["operation"] == "watch":
         _current.deadline = None
-        for position, key, value in method():
+
+    try:
+        for position, key, value in method(task["position"]) if "position" in task else method():
             _emit({"task": task["task"], "event": {"position": position, "key": key, "value": value}})
-    elif "member" in task:
-        method(Node(task["member"]))
-    else:
-        method()
-    return {}
+            if task.get("pause_ms"):
+                time.sleep(task["pause_ms"] / 1000)
+                time_left()
+    except TimeoutError:
+        if task["operation"] == "watch":
+            raise
 
 
 class Socket:

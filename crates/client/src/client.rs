@@ -1,17 +1,22 @@
 //! The operations that a client can offer.
 
 use crate::connections::{Connections, attempt};
-use crate::protocol::{Message, Node, Request};
+use crate::protocol::{Message, Node, Request, Transaction};
 use crate::serve::{Handler, Handlers, Offer, Outcome};
 use crate::task::Task;
+use crate::watcher::Watcher;
 use crate::{Result, invariant};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde_json::json;
+use std::collections::BTreeMap;
 use std::fmt::Debug;
+use std::time::Duration;
 
 /// The simulator sets this variable to 1 for every client.
 const VARIABLE: &str = "SEAWORTHY_CLIENT";
+
+/// Keys with their values.
+pub type Found = BTreeMap<String, String>;
 
 /// The operations of a server, on connections of the type `C`.
 ///
@@ -32,6 +37,9 @@ impl<C: 'static> Client<C> {
             invariants: Handlers::new(),
             has_stale_reads: false,
             is_consecutive: false,
+            redelivers: false,
+            deduplicates: false,
+            value_max: 0,
         };
         Self { offer }
     }
@@ -45,6 +53,28 @@ impl<C: 'static> Client<C> {
     /// Says whether positions or revisions rise by one, so that a watch must see every number.
     pub fn consecutive(mut self, is_consecutive: bool) -> Self {
         self.offer.is_consecutive = is_consecutive;
+        self
+    }
+
+    /// Says whether a watch of the log may report an entry again, and out of order.
+    ///
+    /// In the end it must report each one.
+    pub fn redelivers(mut self, redelivers: bool) -> Self {
+        self.offer.redelivers = redelivers;
+        self
+    }
+
+    /// Says whether the server executes a write only once for each [`write_id`](crate::write_id).
+    ///
+    /// The simulator then repeats some writes whose outcome is unknown. They must get their first answer.
+    pub fn deduplicates(mut self, deduplicates: bool) -> Self {
+        self.offer.deduplicates = deduplicates;
+        self
+    }
+
+    /// Lets some runs write values of up to this many bytes.
+    pub fn value_max(mut self, bytes: usize) -> Self {
+        self.offer.value_max = bytes;
         self
     }
 
@@ -78,6 +108,64 @@ impl<C: 'static> Client<C> {
     /// Removes a key, if it exists.
     pub fn delete(self, run: impl AsyncFn(&mut C, &str) -> Result<()> + 'static) -> Self {
         self.with("delete", async move |to, request| run(to, request.key()).await.map(written))
+    }
+
+    /// Returns the keys that begin with a prefix. They must be current, and from one instant.
+    pub fn range(self, run: impl AsyncFn(&mut C, &str) -> Result<Found> + 'static) -> Self {
+        self.with("range", async move |to, request| run(to, request.key()).await.map(found_keys))
+    }
+
+    /// Returns those keys as they were at a revision, or an error if that is compacted or in the future.
+    pub fn range_at(self, run: impl AsyncFn(&mut C, &str, u64) -> Result<Found> + 'static) -> Self {
+        self.with("range_at", async move |to, request| {
+            run(to, request.key(), request.position).await.map(found_keys)
+        })
+    }
+
+    /// Runs a transaction, and returns the values that it has read.
+    ///
+    /// If the server aborts it without reading, return [`NoEffect`](crate::NoEffect).
+    pub fn transact(self, run: impl AsyncFn(&mut C, Transaction) -> Result<Found> + 'static) -> Self {
+        self.with("transact", async move |to, request| run(to, request.transaction()).await.map(found_keys))
+    }
+
+    /// Sets a key to a value that is removed after whole seconds. Returns a name for that lease.
+    pub fn lease(self, run: impl AsyncFn(&mut C, &str, &str, Duration) -> Result<String> + 'static) -> Self {
+        self.with("lease", async move |to, request| {
+            let lifetime = Duration::from_millis(request.lifetime_ms);
+            Ok(Message::of("lease", run(to, request.key(), request.value(), lifetime).await?))
+        })
+    }
+
+    /// Lets the lifetime of a lease begin again. Returns false if the lease has ended.
+    pub fn renew(self, run: impl AsyncFn(&mut C, &str) -> Result<bool> + 'static) -> Self {
+        self.with("renew", async move |to, request| Ok(Message::of("alive", run(to, request.name()).await?)))
+    }
+
+    /// Ends a lease, and removes its key.
+    pub fn revoke(self, run: impl AsyncFn(&mut C, &str) -> Result<()> + 'static) -> Self {
+        self.with("revoke", async move |to, request| run(to, request.name()).await.map(no_fields))
+    }
+
+    /// Grants one of the [`users`](crate::users) a permission, or withdraws it.
+    pub fn permit(self, run: impl AsyncFn(&mut C, &str, bool) -> Result<()> + 'static) -> Self {
+        self.with("permit", async move |to, request| {
+            run(to, request.name(), request.allowed).await.map(no_fields)
+        })
+    }
+
+    /// Does something as a user that needs this permission, and returns whether the server has allowed it.
+    ///
+    /// It must see every earlier `permit`, and must change no key of other operations.
+    pub fn access(self, run: impl AsyncFn(&mut C, &str) -> Result<bool> + 'static) -> Self {
+        self.with("access", async move |to, request| {
+            Ok(Message::of("allowed", run(to, request.name()).await?))
+        })
+    }
+
+    /// Takes the place of `append` if the server names no position. Positions must then begin at 1.
+    pub fn publish(self, run: impl AsyncFn(&mut C, &str) -> Result<()> + 'static) -> Self {
+        self.with("publish", async move |to, request| run(to, request.value()).await.map(no_fields))
     }
 
     /// Adds a value to the end of the log, and returns its position.
@@ -132,9 +220,22 @@ impl<C: 'static> Client<C> {
         let watch = boxed(async move |connections, request| {
             let mut connection = connections.open(&request.node).await?;
             Task::current().remove_limit();
-            attempt(run(&mut connection, &Watcher { task: request.task })).await.map(no_fields)
+            attempt(run(&mut connection, &Watcher::new(request))).await.map(no_fields)
         });
         self.offer.operations.insert("watch".into(), watch);
+        self
+    }
+
+    /// Reports all changes from a position on, which may be in the future, until it is cancelled.
+    ///
+    /// It returns an error if the server no longer has that position. Each has its own connection.
+    pub fn watch_from(mut self, run: impl AsyncFn(&mut C, u64, &Watcher) -> Result<()> + 'static) -> Self {
+        let watch = boxed(async move |connections, request| {
+            let mut connection = connections.open(&request.node).await?;
+            let watcher = Watcher::new(request);
+            attempt(watcher.pace(run(&mut connection, request.position, &watcher))).await.map(no_fields)
+        });
+        self.offer.operations.insert("watch_from".into(), watch);
         self
     }
 
@@ -212,20 +313,6 @@ impl<C: 'static> Client<C> {
     }
 }
 
-/// Takes the changes that a watch sees.
-#[derive(Clone, Debug)]
-pub struct Watcher {
-    task: u64,
-}
-
-impl Watcher {
-    /// Reports the value at a position of the log, whose key is empty, or a change with its revision.
-    pub fn report(&self, position: u64, key: &str, value: Option<&str>) {
-        let event = json!({ "position": position, "key": key, "value": value });
-        Message::of("task", self.task).with("event", event).emit();
-    }
-}
-
 fn boxed<C>(run: impl AsyncFn(&Connections<C>, &Request) -> Outcome + 'static) -> Box<dyn Handler<C>> {
     Box::new(run)
 }
@@ -249,6 +336,10 @@ fn written((): ()) -> Message {
 
 fn found(value: Option<String>) -> Message {
     written(()).with("value", value)
+}
+
+fn found_keys(keys: Found) -> Message {
+    written(()).with("found", keys)
 }
 
 fn answered(answer: impl Serialize) -> Message {

@@ -45,13 +45,15 @@ mod serve;
 mod task;
 #[cfg(test)]
 mod tests;
+mod watcher;
 
-pub use client::{Client, Watcher};
+pub use client::{Client, Found};
 pub use connections::NoEffect;
 pub use executor::block_on;
-pub use protocol::{Node, expect};
-pub use serve::founders;
-pub use task::{revision, time_left};
+pub use protocol::{Node, Transaction, expect};
+pub use serve::{founders, users};
+pub use task::{revision, time_left, write_id};
+pub use watcher::Watcher;
 
 /// The result of an operation. `?` converts any error, and `.into()` a text.
 pub type Result<T, E = Box<dyn std::error::Error + Send + Sync>> = std::result::Result<T, E>;

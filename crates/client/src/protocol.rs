@@ -3,6 +3,7 @@
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
+use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::io::{self, Write};
 use std::net::Ipv4Addr;
@@ -29,10 +30,23 @@ pub struct Node {
     pub ip: Ipv4Addr,
 }
 
+/// Reads keys, and then writes keys if all its conditions hold. All that happens at one instant.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Transaction {
+    /// The keys to read, whether the conditions hold or not. They include those of the conditions.
+    pub reads: Vec<String>,
+    /// The values that keys must have, or `None` for one that must be absent.
+    pub conditions: BTreeMap<String, Option<String>>,
+    /// The new values.
+    pub writes: BTreeMap<String, String>,
+}
+
 /// The first line of the simulator.
 #[derive(Deserialize)]
 pub(crate) struct Hello {
     pub(crate) founders: Vec<Node>,
+    #[serde(default)]
+    pub(crate) users: Vec<String>,
 }
 
 /// A task as the simulator writes it, with the fields of all operations.
@@ -42,10 +56,27 @@ pub(crate) struct Request {
     pub(crate) operation: String,
     pub(crate) node: Node,
     pub(crate) timeout_ms: u64,
+    pub(crate) id: Option<String>,
+    #[serde(alias = "prefix")]
     key: Option<String>,
     value: Option<String>,
     expected: Option<String>,
+    #[serde(alias = "lease", alias = "user")]
     name: Option<String>,
+    #[serde(default, alias = "revision")]
+    pub(crate) position: u64,
+    #[serde(default)]
+    pub(crate) pause_ms: u64,
+    #[serde(default)]
+    pub(crate) lifetime_ms: u64,
+    #[serde(default)]
+    pub(crate) allowed: bool,
+    #[serde(default)]
+    reads: Vec<String>,
+    #[serde(default)]
+    conditions: BTreeMap<String, Option<String>>,
+    #[serde(default)]
+    writes: BTreeMap<String, String>,
     member: Option<Node>,
     #[serde(default)]
     pub(crate) positions: Vec<u64>,
@@ -56,6 +87,7 @@ pub(crate) struct Request {
 }
 
 impl Request {
+    /// Returns the key, or the prefix of a range.
     pub(crate) fn key(&self) -> &str {
         self.key.as_deref().unwrap_or_default()
     }
@@ -68,6 +100,12 @@ impl Request {
         self.expected.as_deref().filter(|value| !value.is_empty())
     }
 
+    pub(crate) fn transaction(&self) -> Transaction {
+        let Self { reads, conditions, writes, .. } = self;
+        Transaction { reads: reads.clone(), conditions: conditions.clone(), writes: writes.clone() }
+    }
+
+    /// Returns the name of an operation, an invariant, a lease or a user.
     pub(crate) fn name(&self) -> &str {
         self.name.as_deref().unwrap_or_default()
     }

@@ -12,12 +12,11 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process;
 use std::sync::{Arc, OnceLock};
 use std::task::{Context, Poll};
-use std::time::Duration;
 
 /// A client needs both operations of one of these pairs.
-const PAIRS: [[&str; 2]; 3] = [["put", "get"], ["append", "read"], ["execute", "ping"]];
+const PAIRS: [[&str; 2]; 4] = [["put", "get"], ["append", "read"], ["publish", "read"], ["execute", "ping"]];
 
-static FOUNDERS: OnceLock<Vec<Node>> = OnceLock::new();
+static HELLO: OnceLock<Hello> = OnceLock::new();
 
 /// Returns the nodes with which the cluster begins.
 ///
@@ -25,7 +24,16 @@ static FOUNDERS: OnceLock<Vec<Node>> = OnceLock::new();
 /// Before the first operation.
 #[track_caller]
 pub fn founders() -> &'static [Node] {
-    FOUNDERS.get().expect("only operations ask for the founders")
+    &HELLO.get().expect("only operations ask for the founders").founders
+}
+
+/// Returns the users that `setup` must create, without their permission. Only a run with `permit` has any.
+///
+/// # Panics
+/// Before the first operation.
+#[track_caller]
+pub fn users() -> &'static [String] {
+    &HELLO.get().expect("only operations ask for the users").users
 }
 
 /// The further fields of a success, or a failure.
@@ -52,6 +60,9 @@ pub(crate) struct Offer<C> {
     pub(crate) invariants: Handlers<C>,
     pub(crate) has_stale_reads: bool,
     pub(crate) is_consecutive: bool,
+    pub(crate) redelivers: bool,
+    pub(crate) deduplicates: bool,
+    pub(crate) value_max: usize,
 }
 
 impl<C> Offer<C> {
@@ -90,10 +101,10 @@ impl<C> Offer<C> {
     ) {
         let input = events.take_input(context.waker());
         for line in input.lines {
-            if FOUNDERS.get().is_some() {
+            if HELLO.get().is_some() {
                 tasks.push(Box::pin(self.run(Arc::clone(events), parse(&line))));
             } else {
-                FOUNDERS.get_or_init(|| parse::<Hello>(&line).founders);
+                HELLO.get_or_init(|| parse(&line));
                 self.description().emit();
             }
         }
@@ -111,7 +122,10 @@ impl<C> Offer<C> {
             .with("operations", names(&self.operations))
             .with("administer", names(&self.administration))
             .with("stale_reads", self.has_stale_reads)
-            .with("consecutive", self.is_consecutive);
+            .with("consecutive", self.is_consecutive)
+            .with("redelivers", self.redelivers)
+            .with("deduplicates", self.deduplicates)
+            .with("value_max", self.value_max);
         if self.invariants.is_empty() { message } else { message.with("invariants", names(&self.invariants)) }
     }
 
@@ -124,8 +138,7 @@ impl<C> Offer<C> {
         };
         let Some(handler) = handlers.get(name) else { give_up(format_args!("does not offer `{name}`")) };
 
-        let limit = Duration::from_millis(request.timeout_ms);
-        let outcome = Task::run(events, limit, handler.handle(&self.connections, &request)).await;
+        let outcome = Task::run(events, &request, handler.handle(&self.connections, &request)).await;
 
         let message = Message::of("task", request.task);
         match outcome {

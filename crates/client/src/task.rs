@@ -1,7 +1,8 @@
-//! The task that is being polled: its time limit and its revision.
+//! The task that is being polled: its time limit, its identifier and its revision.
 
 use crate::Result;
 use crate::events::Events;
+use crate::protocol::Request;
 use std::cell::{Cell, RefCell};
 use std::future::poll_fn;
 use std::io;
@@ -23,12 +24,19 @@ pub(crate) struct Task {
     limit: Duration,
     deadline: Cell<Option<Instant>>,
     revision: Cell<Option<u64>>,
+    write_id: String,
 }
 
 impl Task {
-    /// Runs a future as a task with a time limit.
-    pub(crate) async fn run<T>(events: Arc<Events>, limit: Duration, future: impl Future<Output = T>) -> T {
-        let task = Rc::new(Self { events, limit, deadline: Cell::new(None), revision: Cell::new(None) });
+    /// Runs a future as the task of a request.
+    pub(crate) async fn run<T>(events: Arc<Events>, request: &Request, future: impl Future<Output = T>) -> T {
+        let task = Rc::new(Self {
+            events,
+            limit: Duration::from_millis(request.timeout_ms),
+            deadline: Cell::new(None),
+            revision: Cell::new(None),
+            write_id: request.id.clone().unwrap_or_default(),
+        });
         task.restart_limit();
 
         let mut future = pin!(future);
@@ -53,6 +61,11 @@ impl Task {
 
     pub(crate) fn remove_limit(&self) {
         self.deadline.set(None);
+    }
+
+    /// Lets the task be polled again at this time or earlier.
+    pub(crate) fn wake_by(&self, time: Instant) {
+        self.events.wake_by(time);
     }
 
     pub(crate) fn revision(&self) -> Option<u64> {
@@ -87,6 +100,16 @@ pub fn time_left() -> io::Result<Duration> {
     let deadline = Task::current().deadline.get();
     let left = deadline.map_or(YEAR, |deadline| deadline.saturating_duration_since(Instant::now()));
     if left.is_zero() { Err(io::ErrorKind::TimedOut.into()) } else { Ok(left) }
+}
+
+/// Returns the identifier of the current write, if the client [deduplicates](crate::Client::deduplicates).
+///
+/// # Panics
+/// Outside an operation, and in a task or thread that an operation has spawned.
+#[track_caller]
+#[must_use]
+pub fn write_id() -> String {
+    Task::current().write_id.clone()
 }
 
 /// Reports the revision of the whole store that the current operation on a key has made or read.

@@ -115,6 +115,16 @@ const CHANGES: &[Change] = &[
         apply: |scenario, _| scenario.workload = None,
     },
     Change {
+        why: "is no whole server, which `workload.server` needs",
+        weight: Weight::Essential,
+        is_needed: |node| node.server().is_none(),
+        apply: |scenario, _| {
+            if let Some(workload) = &mut scenario.workload {
+                workload.server = Default::default();
+            }
+        },
+    },
+    Change {
         why: TIMERS,
         weight: Weight::Essential,
         is_needed: |node| node.abilities().owns_timers,

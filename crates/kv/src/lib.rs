@@ -76,7 +76,7 @@ pub use value::Value;
 pub use wire::{
     Answer, Asked, Body, ClientTimer, Input, Output, ReadKind, Request, RequestId, Returned, Script,
 };
-pub use workload::{Mix, ReadMix, Workload, Wrong};
+pub use workload::{Mix, ReadMix, ServerWork, Workload, Wrong};
 
 /// Compiles the program in the README.
 #[cfg(doctest)]

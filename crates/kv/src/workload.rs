@@ -33,6 +33,9 @@ pub struct Workload {
     pub give_up: Span,
     /// When the clients start. Each of them pauses once before its first operation. Default 0ms.
     pub start: Span,
+    /// What the clients of a whole server do besides. They leave out what their client does not offer.
+    #[serde(skip_serializing_if = "ServerWork::is_none")]
+    pub server: ServerWork,
 }
 
 impl Default for Workload {
@@ -47,6 +50,7 @@ impl Default for Workload {
             timeout: Span::from_millis(200),
             give_up: Span::from_secs(2),
             start: Span::ZERO,
+            server: ServerWork::default(),
         }
     }
 }
@@ -82,8 +86,8 @@ pub struct Mix {
     pub put_empty: u32,
 }
 
-fn is_zero(weight: &u32) -> bool {
-    *weight == 0
+fn is_zero<T: Default + PartialEq>(amount: &T) -> bool {
+    *amount == T::default()
 }
 
 impl Default for Mix {
@@ -139,6 +143,56 @@ impl ReadMix {
     }
 }
 
+/// What only the clients of a whole server do. The first five fields are weights, like those of `mix`. A
+/// field that is left out is 0.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct ServerWork {
+    /// Reads all keys with a prefix.
+    #[serde(skip_serializing_if = "is_zero")]
+    #[schemars(range(max = 1_000_000))]
+    pub range: u32,
+    /// Reads them as they were at an earlier revision.
+    #[serde(skip_serializing_if = "is_zero")]
+    #[schemars(range(max = 1_000_000))]
+    pub range_at: u32,
+    /// Reads, compares and writes several of the keys `t0` to `t3` at once.
+    #[serde(skip_serializing_if = "is_zero")]
+    #[schemars(range(max = 1_000_000))]
+    pub transaction: u32,
+    /// Writes a key with a lease, reads such a key, or renews or revokes a lease.
+    #[serde(skip_serializing_if = "is_zero")]
+    #[schemars(range(max = 1_000_000))]
+    pub lease: u32,
+    /// Grants, withdraws or uses the permission of a user.
+    #[serde(skip_serializing_if = "is_zero")]
+    #[schemars(range(max = 1_000_000))]
+    pub permission: u32,
+    /// The number of short watches that each client keeps open, from past and future positions. At most 16.
+    #[serde(skip_serializing_if = "is_zero")]
+    #[schemars(range(max = 16))]
+    pub watches: u32,
+    /// How long every other one of those watches waits after each event.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub watch_pause: Span,
+    /// How often a write with an unknown outcome is sent again with the same identifier. At most 10.
+    #[serde(skip_serializing_if = "is_zero")]
+    #[schemars(range(max = 10))]
+    pub retries: u32,
+    /// The most bytes in a large value, at most 1048576. A quarter of the writes are large, up to 3 MiB in all.
+    #[serde(skip_serializing_if = "is_zero")]
+    #[schemars(range(max = 1_048_576))]
+    pub value_size: u32,
+}
+
+impl ServerWork {
+    /// Returns whether it asks for nothing.
+    #[must_use]
+    pub fn is_none(&self) -> bool {
+        *self == Self::default()
+    }
+}
+
 /// A problem in a workload.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Wrong {
@@ -178,7 +232,16 @@ impl Workload {
             });
         }
 
-        let weights: [(u32, &'static [_]); 11] = [
+        let limited: [(u32, u32, &'static [_]); 3] = [
+            (self.server.watches, 16, &["server", "watches"]),
+            (self.server.retries, 10, &["server", "retries"]),
+            (self.server.value_size, 1 << 20, &["server", "value_size"]),
+        ];
+        for (number, most, path) in limited {
+            wrong_if(number > most, path, &|| format!("{number} is out of range: expected 0 to {most}"));
+        }
+
+        let weights: [(u32, &'static [_]); 16] = [
             (self.mix.get, &["mix", "get"]),
             (self.mix.put, &["mix", "put"]),
             (self.mix.cas, &["mix", "cas"]),
@@ -190,6 +253,11 @@ impl Workload {
             (self.reads.lease, &["reads", "lease"]),
             (self.reads.follower, &["reads", "follower"]),
             (self.reads.local, &["reads", "local"]),
+            (self.server.range, &["server", "range"]),
+            (self.server.range_at, &["server", "range_at"]),
+            (self.server.transaction, &["server", "transaction"]),
+            (self.server.lease, &["server", "lease"]),
+            (self.server.permission, &["server", "permission"]),
         ];
         for (weight, path) in weights {
             wrong_if(weight > WEIGHT_MAX, path, &|| {
@@ -208,11 +276,12 @@ impl Workload {
         wrong_if(least > most, &["think"], &|| {
             format!("the range is reversed, {least} to {most}: expected the shorter duration first")
         });
-        let spans: [(Span, &'static [_]); 4] = [
+        let spans: [(Span, &'static [_]); 5] = [
             (least.max(most), &["think"]),
             (self.timeout, &["timeout"]),
             (self.give_up, &["give_up"]),
             (self.start, &["start"]),
+            (self.server.watch_pause, &["server", "watch_pause"]),
         ];
         for (span, path) in spans {
             wrong_if(span > SPAN_MAX, path, &|| format!("{span} is too long: expected at most {SPAN_MAX}"));

@@ -34,7 +34,7 @@ impl NativeClient {
 
     /// Runs the client until it has answered the greeting. An error continues "the client …".
     pub(crate) fn describe(&self) -> Result<ClientDescription, String> {
-        let mut conversation = Conversation::begin(&[]);
+        let mut conversation = Conversation::begin(&[], &[]);
         let mut trial = Trial::start(self.setup(Position::ALONE), conversation.take_input());
         let mut log = Vec::new();
         while let Some(output) = trial.next_output() {
@@ -67,7 +67,7 @@ impl NativeClient {
 
     pub(crate) fn start(&self, caller: &Caller, life: u32, fx: Fx<'_, '_>) -> RunningKernel<Conversation> {
         let (machine, _) = Machine::start(false, life, fx);
-        let mut program = RunningKernel::new(machine, Conversation::begin(caller.founders()));
+        let mut program = RunningKernel::new(machine, Conversation::begin(caller.founders(), caller.users()));
         program.begin(self.setup(Position { machine: fx.id().0, nodes: caller.node_count() }).into());
         program
     }

@@ -9,6 +9,10 @@ pub struct ServerOffer {
     pub operations: Vec<ClientOperation>,
     /// The names that the step `administer` takes, in order.
     pub administration: Vec<String>,
+    /// Whether the server executes a write only once if it gets it again with the same identifier.
+    pub deduplicates: bool,
+    /// The most bytes in a value. 0 if the client takes only short ones.
+    pub value_max: u32,
 }
 
 impl ServerOffer {
@@ -39,7 +43,7 @@ impl ServerOffer {
     /// Returns whether the server is a log.
     #[must_use]
     pub fn is_log(&self) -> bool {
-        self.offers(ClientOperation::Append)
+        self.offers(ClientOperation::Append) || self.offers(ClientOperation::Publish)
     }
 }
 
@@ -72,11 +76,31 @@ pub enum ClientOperation {
     Query,
     /// Sees whether the cluster serves.
     Ping,
+    /// Adds a value to the log, without learning its position.
+    Publish,
+    /// Follows all changes from a position on.
+    WatchFrom,
+    /// Reads all keys with a prefix.
+    Range,
+    /// Reads them as they were at a revision.
+    RangeAt,
+    /// Reads, compares and writes several keys at once.
+    Transact,
+    /// Writes a key that expires.
+    Lease,
+    /// Lets a lease begin again.
+    Renew,
+    /// Ends a lease.
+    Revoke,
+    /// Grants or withdraws the permission of a user.
+    Permit,
+    /// Finds out whether a user has that permission, by using it.
+    Access,
 }
 
 impl ClientOperation {
     /// Every operation.
-    pub const ALL: [Self; 13] = [
+    pub const ALL: [Self; 23] = [
         Self::Setup,
         Self::Put,
         Self::Get,
@@ -90,7 +114,36 @@ impl ClientOperation {
         Self::Execute,
         Self::Query,
         Self::Ping,
+        Self::Publish,
+        Self::WatchFrom,
+        Self::Range,
+        Self::RangeAt,
+        Self::Transact,
+        Self::Lease,
+        Self::Renew,
+        Self::Revoke,
+        Self::Permit,
+        Self::Access,
     ];
+
+    /// The operations that only a store of keys has.
+    pub const OF_KEYS: [Self; 12] = [
+        Self::Put,
+        Self::Get,
+        Self::CompareAndSwap,
+        Self::Delete,
+        Self::Range,
+        Self::RangeAt,
+        Self::Transact,
+        Self::Lease,
+        Self::Renew,
+        Self::Revoke,
+        Self::Permit,
+        Self::Access,
+    ];
+
+    /// The operations that only a log has.
+    pub const OF_LOG: [Self; 3] = [Self::Append, Self::Publish, Self::Read];
 
     /// Returns its name in reports, which is that of its field in Go.
     #[must_use]
@@ -109,6 +162,16 @@ impl ClientOperation {
             Self::Execute => "Execute",
             Self::Query => "Query",
             Self::Ping => "Ping",
+            Self::Publish => "Publish",
+            Self::WatchFrom => "WatchFrom",
+            Self::Range => "Range",
+            Self::RangeAt => "RangeAt",
+            Self::Transact => "Transact",
+            Self::Lease => "Lease",
+            Self::Renew => "Renew",
+            Self::Revoke => "Revoke",
+            Self::Permit => "Permit",
+            Self::Access => "Access",
         }
     }
 }

@@ -100,26 +100,14 @@ pub fn implementation(server: Server, engine: Arc<dyn Engine>) -> Result<Impleme
         .with_differences([Difference::PanicsAfterDataLoss])
         .with_program(program);
 
-    let ClientDescription { has_stale_reads, is_dense, invariants, .. } = client;
-    let server = Arc::new(ConnectedServer { server, offer, has_stale_reads, is_dense, invariants });
+    let ClientDescription { has_stale_reads, is_dense, redelivers, invariants, .. } = client;
+    let server =
+        Arc::new(ConnectedServer { server, offer, has_stale_reads, is_dense, redelivers, invariants });
     Ok(implementation_of(declaration, Arc::new(ServerProgram { server, engine })))
 }
 
 fn offer(server: &Server, client: &ClientDescription) -> Result<ServerOffer, String> {
-    use ClientOperation::{Append, CompareAndSwap, Delete, Execute, Get, Ping, Put, Read, Watch};
-    let has = |operation| client.operations.contains(&operation);
-    let has_keys = [Put, Get, CompareAndSwap, Delete].into_iter().any(has);
-    if has_keys && (has(Append) || has(Read)) {
-        return Err("has operations for keys and for a log: write one client for each".into());
-    }
-    let stores_values = [[Put, Get], [Append, Read]].into_iter().any(|pair| pair.into_iter().all(has));
-    let needs_values = has_keys || [Append, Read, Watch].into_iter().any(has) || client.has_stale_reads;
-    if !stores_values && (needs_values || !has(Execute)) {
-        return Err("needs `Put` and `Get`, or `Append` and `Read`".into());
-    }
-    if !stores_values && !has(Ping) {
-        return Err("has neither keys nor a log, so it needs `Ping` to see whether the cluster serves".into());
-    }
+    check_operations(client)?;
 
     let mut administration = client.administration.clone();
     if let Some(why) = administration.iter().find_map(|name| name.parse::<Name>().err()) {
@@ -137,8 +125,52 @@ fn offer(server: &Server, client: &ClientDescription) -> Result<ServerOffer, Str
     }
     administration.sort();
 
-    let operations = ClientOperation::ALL.into_iter().filter(|operation| has(*operation)).collect();
-    Ok(ServerOffer { sizes: server.sizes.clone(), operations, administration })
+    let operations =
+        ClientOperation::ALL.into_iter().filter(|operation| client.operations.contains(operation));
+    Ok(ServerOffer {
+        sizes: server.sizes.clone(),
+        operations: operations.collect(),
+        administration,
+        deduplicates: client.deduplicates,
+        value_max: client.value_max.try_into().unwrap_or(u32::MAX),
+    })
+}
+
+/// Checks that the operations of a client fit together. An error continues "the client …".
+fn check_operations(client: &ClientDescription) -> Result<(), String> {
+    use ClientOperation::*;
+    let has = |operation| client.operations.contains(&operation);
+    let has_keys = ClientOperation::OF_KEYS.into_iter().any(has);
+    let has_log = ClientOperation::OF_LOG.into_iter().any(has);
+    if has_keys && has_log {
+        return Err("has operations for keys and for a log: write one client for each".into());
+    }
+
+    let stores_values =
+        [[Put, Get], [Append, Read], [Publish, Read]].into_iter().any(|it| it.into_iter().all(has));
+    let needs_values = has_keys || has_log || has(Watch) || has(WatchFrom) || client.has_stale_reads;
+    if !stores_values && (needs_values || !has(Execute)) {
+        return Err("needs `Put` and `Get`, or `Append` and `Read`".into());
+    }
+    if !stores_values && !has(Ping) {
+        return Err("has neither keys nor a log, so it needs `Ping` to see whether the cluster serves".into());
+    }
+
+    for [operation, needed] in [[Renew, Lease], [Revoke, Lease], [Permit, Access], [Access, Permit]] {
+        if has(operation) && !has(needed) {
+            return Err(format!("has `{}`, so it also needs `{}`", operation.name(), needed.name()));
+        }
+    }
+    if has(Append) && has(Publish) {
+        return Err("has `Append` and `Publish`: keep `Append` if the server names positions".into());
+    }
+    if has(Lease) && client.has_stale_reads {
+        return Err("has `Lease` and stale reads: only current reads show when a lease ends".into());
+    }
+    if client.redelivers && !has_log {
+        return Err("redelivers, which only the watch of a log may do".into());
+    }
+    Ok(())
 }
 
 fn recognition(offer: &ServerOffer, has_stale_reads: bool) -> Recognition {

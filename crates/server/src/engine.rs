@@ -52,6 +52,12 @@ pub struct ClientDescription {
     pub has_stale_reads: bool,
     /// Whether every position or revision has an entry.
     pub is_dense: bool,
+    /// Whether a watch of the log may deliver an entry again, and out of order.
+    pub redelivers: bool,
+    /// Whether the server executes a write only once if it gets it again with the same identifier.
+    pub deduplicates: bool,
+    /// The most bytes in a value. 0 if it takes only short ones.
+    pub value_max: u64,
 }
 
 /// Why a client has not described itself.

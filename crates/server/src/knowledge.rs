@@ -37,10 +37,20 @@ pub(crate) struct Watcher {
     /// The node of its latest watch.
     pub(crate) node: ProcessId,
     has_event: bool,
-    /// The value of the last write of the operator that it has seen.
-    pub(crate) last_probe: Option<Bytes>,
+    /// The values of the operator's writes that it has seen.
+    pub(crate) probes: BTreeSet<Bytes>,
+    /// The position with which its latest watch began, and all that it has delivered.
+    first: Option<u64>,
+    delivered: BTreeSet<u64>,
     /// The last error that has ended one of its watches since its last event.
     pub(crate) error: String,
+}
+
+impl Watcher {
+    /// Returns the first of these positions that its latest watch has not delivered, after its beginning.
+    pub(crate) fn first_missing(&self, positions: &BTreeSet<u64>) -> Option<u64> {
+        positions.range(self.first?..).copied().find(|position| !self.delivered.contains(position))
+    }
 }
 
 /// The page of the run's notebook for servers.
@@ -79,6 +89,14 @@ pub(crate) struct Knowledge {
     pub(crate) queries: BTreeSet<Box<str>>,
     /// The positions of the log at which clients know an entry.
     pub(crate) positions: BTreeSet<u64>,
+    /// The highest position or revision that a client has seen.
+    pub(crate) highest_position: u64,
+    /// The keys that they have tried to write with a lease, the oldest first.
+    pub(crate) leases: Vec<Bytes>,
+    /// The number of writes that have got an identifier.
+    pub(crate) identifiers: u64,
+    /// The number of bytes in the large values so far.
+    pub(crate) large_bytes: u64,
     /// The calls of the scenario's clients, by operation.
     pub(crate) tallies: Tallies,
     /// Their watches, by client.
@@ -136,20 +154,33 @@ impl Knowledge {
         }
     }
 
+    pub(crate) fn note_position(&mut self, position: u64) {
+        self.highest_position = self.highest_position.max(position);
+    }
+
     pub(crate) fn begin_watch(&mut self, client: ProcessId, node: ProcessId) {
-        let first = Watcher { node, has_event: false, last_probe: None, error: String::new() };
-        self.watchers.entry(client).or_insert(first).node = node;
+        let watcher = self.watchers.entry(client).or_insert_with(|| Watcher {
+            node,
+            has_event: false,
+            probes: BTreeSet::new(),
+            first: None,
+            delivered: BTreeSet::new(),
+            error: String::new(),
+        });
+        watcher.node = node;
+        watcher.first = None;
+        watcher.delivered.clear();
     }
 
     pub(crate) fn add_event(&mut self, client: ProcessId, entry: &StreamEntry) {
         let Some(watcher) = self.watchers.get_mut(&client) else { return };
         watcher.has_event = true;
         watcher.error.clear();
+        watcher.first.get_or_insert(entry.position);
+        watcher.delivered.insert(entry.position);
 
-        // A server may follow each write with a change of its own.
-        if entry.value.as_ref().is_some_and(|value| value.0.starts_with(Self::PROBE_PREFIX.as_bytes())) {
-            watcher.last_probe.clone_from(&entry.value);
-        }
+        let is_probe = |value: &Bytes| value.0.starts_with(Self::PROBE_PREFIX.as_bytes());
+        watcher.probes.extend(entry.value.clone().filter(is_probe));
     }
 
     pub(crate) fn end_watch(&mut self, client: ProcessId, error: Option<&str>) {

@@ -7,7 +7,8 @@
 //!
 //! - This crate draws each call, with its node and its time limit. The user's client only executes it, and
 //!   answers that it was served, that it had no effect, or that its outcome is unknown.
-//! - A write with an unknown outcome is never repeated, because it could then take effect twice.
+//! - A write with an unknown outcome is repeated only with an identifier, and only if the client declares that
+//!   its server deduplicates. Otherwise it could take effect twice.
 //! - One more client, the *operator*, sets the cluster up, asks who leads, runs administrative operations and
 //!   invariants, and reads everything back at the end.
 //! - The death of a client says nothing about the server, so its run has no verdict.
@@ -37,8 +38,9 @@
 //!
 //! # To add an operation of a client
 //!
-//! Add it to `ClientOperation` in `seaworthy-node`, to [`Job`], and to `client/records.rs`. Then each engine
-//! encodes it: for Go, in `server/frames.rs` of `seaworthy-go-host`, and in `client.go` and `serve.go` of
+//! Add it to `ClientOperation` in `seaworthy-node`, to [`Job`], and to `client/records.rs`, and draw it in
+//! `client/further_calls.rs`. Then each engine encodes it:
+//! for Go, in `server/frames.rs` of `seaworthy-go-host`, and in `client.go` and `serve.go` of
 //! `go/client/`; for Linux programs, in `protocol/` of `seaworthy-native`, in `seaworthy-client`, and in
 //! `templates/server/seaworthy_client.py`.
 

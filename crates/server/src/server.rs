@@ -1,6 +1,7 @@
 //! A whole server, which only its clients see: what it is, and how a node of it starts.
 
-use seaworthy_node::{ServerOffer, Setting, TimeoutRange};
+use seaworthy_kv::ServerWork;
+use seaworthy_node::{ClientOperation, ServerOffer, Setting, TimeoutRange};
 use sim_core::Span;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -69,11 +70,34 @@ pub(crate) struct ConnectedServer {
     pub(crate) has_stale_reads: bool,
     /// Whether every position or revision has an entry.
     pub(crate) is_dense: bool,
+    /// Whether a watch may deliver an entry again, and out of order.
+    pub(crate) redelivers: bool,
     /// The names of the client's invariants.
     pub(crate) invariants: Vec<String>,
 }
 
 impl ConnectedServer {
+    /// Returns the lifetime of each lease, in whole seconds. It outlasts an election.
+    pub(crate) fn lease_lifetime(&self) -> Span {
+        Span::from_secs(self.election_timeout_max().times(2).nanos().div_ceil(1_000_000_000).max(3))
+    }
+
+    /// Returns the part of a workload's further work that the client offers.
+    pub(crate) fn offered(&self, work: ServerWork) -> ServerWork {
+        let if_offered = |operation, amount| if self.offer.offers(operation) { amount } else { 0 };
+        ServerWork {
+            range: if_offered(ClientOperation::Range, work.range),
+            range_at: if_offered(ClientOperation::RangeAt, work.range_at),
+            transaction: if_offered(ClientOperation::Transact, work.transaction),
+            lease: if_offered(ClientOperation::Lease, work.lease),
+            permission: if_offered(ClientOperation::Permit, work.permission),
+            watches: if_offered(ClientOperation::WatchFrom, work.watches),
+            watch_pause: work.watch_pause,
+            retries: if self.offer.deduplicates { work.retries } else { 0 },
+            value_size: work.value_size.min(self.offer.value_max),
+        }
+    }
+
     pub(crate) const fn heartbeat(&self) -> Span {
         Span::from_nanos(self.server.timing.0)
     }

@@ -1,6 +1,8 @@
 //! The tasks that the client of a server gets, and what it answers.
 
-use seaworthy_checker::record::{Action, Bytes, Call, StreamEntry};
+use seaworthy_checker::record::{
+    Action, Bytes, Call, Found, LeaseAction, ReadKind, StreamEntry, Transaction,
+};
 use seaworthy_node::ClientOperation;
 use sim_core::{ProcessId, Span};
 
@@ -9,6 +11,15 @@ const TEXT_MAX: usize = 300;
 
 /// A client gets its time limit less one part in this many.
 const LIMIT_MARGIN: u64 = 256;
+
+/// The keys of transactions. No other call writes them.
+pub(crate) const TRANSACTION_KEYS: [&str; 4] = ["t0", "t1", "t2", "t3"];
+
+/// The users of a run with permissions.
+pub(crate) const USERS: [&str; 2] = ["user0", "user1"];
+
+/// The key that stands for the permission of the first user. No scenario can name it.
+const PERMISSION_KEY: u64 = 1 << 33;
 
 /// An operation for the client of a server.
 #[derive(Clone, Debug)]
@@ -19,6 +30,8 @@ pub struct Task {
     pub node: ProcessId,
     /// The time limit; for a read of the log, that of each position.
     pub limit: Span,
+    /// The identifier of a write, if the server deduplicates writes. Each attempt has the same.
+    pub id: Option<String>,
 }
 
 /// What a [`Task`] does.
@@ -30,6 +43,8 @@ pub enum Job {
     Key(Call),
     /// Adds a value to the log.
     Append(Bytes),
+    /// Adds a value to the log, without learning its position.
+    Publish(Bytes),
     /// Reads entries of the log.
     Read {
         /// Their positions.
@@ -39,6 +54,38 @@ pub enum Job {
     },
     /// Follows all changes, and reports each as an [event](ClientOutput::Event).
     Watch,
+    /// Does the same from a position on, until the time limit.
+    WatchFrom {
+        /// That position.
+        position: u64,
+        /// How long it waits after each event.
+        pause: Span,
+    },
+    /// Reads all keys with a prefix.
+    Range {
+        /// The prefix.
+        prefix: Bytes,
+        /// The revision whose state it reads. `None` for the current state.
+        revision: Option<u64>,
+    },
+    /// Runs a transaction.
+    Transact(Transaction),
+    /// Acts on a key that expires. A grant returns the name of its lease, and a renewal `true` if it was alive.
+    Lease {
+        /// The key.
+        key: Bytes,
+        /// What it does.
+        action: LeaseAction,
+        /// The name of the lease that it renews or revokes.
+        lease: Bytes,
+    },
+    /// Grants, withdraws or uses a permission. A use returns `true` if it was allowed.
+    Permission {
+        /// Whose permission it is.
+        user: &'static str,
+        /// The same as a put, a delete or a get of a key, which is how it is checked.
+        call: Call,
+    },
     /// Reads the state of one replica.
     State,
     /// Asks the node whether it leads. It does if the value is `true`.
@@ -62,6 +109,30 @@ pub enum Job {
 }
 
 impl Job {
+    /// The value of the key that stands for a permission, while its user has it.
+    pub(crate) const ALLOWED: &str = "allowed";
+
+    /// Returns the job for an action on the permission of the user with this index.
+    pub(crate) fn on_permission(index: u64, action: Action) -> Self {
+        let user = USERS[usize::try_from(index).expect("there are few users")];
+        let key_name = Some(format!("permission of {user}").into());
+        let call =
+            Call { client: 0, number: 0, key: PERMISSION_KEY + index, key_name, action, read: ReadKind::Log };
+        Self::Permission { user, call }
+    }
+
+    /// Returns whether a recorded call stands for one about a permission.
+    #[must_use]
+    pub const fn is_on_permission(call: &Call) -> bool {
+        call.key >= PERMISSION_KEY
+    }
+
+    /// Returns the transaction that only reads all keys of transactions.
+    pub(crate) fn read_of_transaction_keys() -> Transaction {
+        let reads = TRANSACTION_KEYS.iter().map(|key| Bytes(key.as_bytes().into())).collect();
+        Transaction { reads, ..Transaction::default() }
+    }
+
     /// Returns the name by which the client knows it.
     #[must_use]
     pub fn name(&self) -> &str {
@@ -83,6 +154,20 @@ impl Job {
             Self::State => ClientOperation::State,
             Self::Leader => ClientOperation::Leader,
             Self::Ping => ClientOperation::Ping,
+
+            Self::Publish(_) => ClientOperation::Publish,
+            Self::WatchFrom { .. } => ClientOperation::WatchFrom,
+            Self::Range { revision: None, .. } => ClientOperation::Range,
+            Self::Range { revision: Some(_), .. } => ClientOperation::RangeAt,
+            Self::Transact(_) => ClientOperation::Transact,
+            Self::Lease { action, .. } => match action {
+                LeaseAction::Grant { .. } => ClientOperation::Lease,
+                LeaseAction::Renew => ClientOperation::Renew,
+                LeaseAction::Revoke => ClientOperation::Revoke,
+                LeaseAction::Read => ClientOperation::Get,
+            },
+            Self::Permission { call: Call { action: Action::Get, .. }, .. } => ClientOperation::Access,
+            Self::Permission { .. } => ClientOperation::Permit,
         };
         operation.name()
     }
@@ -90,9 +175,25 @@ impl Job {
     pub(crate) const fn is_read(&self) -> bool {
         matches!(self, Self::Read { .. } | Self::Key(Call { action: Action::Get | Action::Query(_), .. }))
     }
+
+    /// Returns whether it is a write that gets an identifier if the server deduplicates writes.
+    pub(crate) fn takes_id(&self) -> bool {
+        match self {
+            Self::Key(call) => matches!(call.action, Action::Put(_) | Action::Cas(..) | Action::Delete),
+            Self::Append(_) | Self::Publish(_) => true,
+            Self::Transact(transaction) => !transaction.writes.is_empty(),
+            _ => false,
+        }
+    }
 }
 
 impl Task {
+    /// Creates a task without an identifier.
+    #[must_use]
+    pub const fn new(job: Job, node: ProcessId, limit: Span) -> Self {
+        Self { job, node, limit, id: None }
+    }
+
     /// Returns the time after which the task has an unknown outcome.
     pub(crate) fn duration_max(&self) -> Span {
         match &self.job {
@@ -136,17 +237,32 @@ impl Reply {
 }
 
 /// What a task has returned.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Served {
     /// The value that it has found, or its answer as JSON; for a read of the log, one for each position.
     pub values: Vec<Option<Bytes>>,
     /// The position in the log, or the revision of the store.
     pub position: Option<u64>,
+    /// The keys that a range or a transaction has found, with their values.
+    pub pairs: Vec<(Bytes, Bytes)>,
 }
 
 impl Served {
     pub(crate) fn value(&self) -> Option<Bytes> {
         self.values.first()?.clone()
+    }
+
+    /// Returns the answer to a question.
+    pub(crate) fn is_true(&self) -> bool {
+        self.value().is_some_and(|value| *value.0 == *b"true")
+    }
+
+    /// Returns the keys that it has found. An empty value stands for none.
+    pub(crate) fn found(&self) -> Found {
+        let mut pairs = self.pairs.clone();
+        pairs.retain(|(_, value)| !value.0.is_empty());
+        pairs.sort();
+        Found { pairs, revision: self.position }
     }
 }
 
@@ -157,6 +273,8 @@ pub enum ClientOutput {
     Result(u64, Reply),
     /// A watch has seen a change.
     Event(u64, StreamEntry),
+    /// A watch claims that it has reported all changes up to this position.
+    Progress(u64, u64),
     /// An assertion of the client has failed.
     Assertion {
         /// What was asserted.
@@ -180,7 +298,7 @@ impl ClientOutput {
             Self::Assertion { name, details } => {
                 Self::Assertion { name: line(&name), details: line(&details) }
             }
-            Self::Result(_, Reply::Served(_)) | Self::Event(..) => self,
+            Self::Result(_, Reply::Served(_)) | Self::Event(..) | Self::Progress(..) => self,
         }
     }
 }

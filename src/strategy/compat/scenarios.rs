@@ -66,7 +66,7 @@ pub fn workload() -> impl Strategy<Value = Workload> {
             think: (Span::from_millis(least), Span::from_millis(least + more)),
             timeout: Span::from_millis(timeout),
             give_up: Span::from_millis(timeout + patience),
-            start: Span::ZERO,
+            ..Workload::default()
         },
     )
 }

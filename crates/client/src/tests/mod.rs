@@ -131,6 +131,9 @@ fn the_hello_gets_the_offer() {
         "administer": ["compact"],
         "invariants": ["panics", "rising"],
         "stale_reads": false,
+        "redelivers": false,
+        "deduplicates": false,
+        "value_max": 0,
         "consecutive": true,
     });
     assert_eq!(Probe::start().description, expected);

@@ -117,7 +117,7 @@ impl Store {
         if let Action::Put(value) = call.action {
             self.0.insert(call.key, value);
         }
-        Reply::Served(Served { values: vec![found], position: None })
+        Reply::Served(Served { values: vec![found], ..Served::default() })
     }
 }
 

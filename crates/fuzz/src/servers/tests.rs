@@ -13,6 +13,7 @@ fn drawn(operations: &[ClientOperation], administration: &[&str]) -> Vec<Scenari
         sizes: vec![3, 1],
         operations: operations.to_vec(),
         administration: administration.iter().map(ToString::to_string).collect(),
+        ..ServerOffer::default()
     });
 
     let node = Declaration::new("server", "1").with_program(program);

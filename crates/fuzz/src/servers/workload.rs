@@ -2,7 +2,8 @@
 
 use super::Drawing;
 use crate::shares::Percent;
-use seaworthy_kv::{Mix, Workload};
+use seaworthy_kv::{Mix, ServerWork, Workload};
+use seaworthy_node::ClientOperation;
 use sim_core::Span;
 
 impl Drawing<'_> {
@@ -13,6 +14,7 @@ impl Drawing<'_> {
         let delete = *self.stream.pick(&[0, 0, 2]);
         let give_up = self.one_share_of_timeout(&[50, 100, 100, 300].map(Percent));
 
+        let server = self.server_work();
         self.scenario.workload = Some(Workload {
             clients: self.scenario.nodes.clamp(3, 5),
             // The clients work until the steps end.
@@ -22,7 +24,34 @@ impl Drawing<'_> {
             think: (Span::ZERO, self.one_share_of_timeout(&[10, 20, 30].map(Percent))),
             timeout: give_up,
             give_up,
+            server,
             ..Workload::default()
         });
+    }
+
+    /// Draws each further kind of work that the client offers, in some of the runs. Each takes calls from the
+    /// others, and so a run has few kinds.
+    fn server_work(&mut self) -> ServerWork {
+        let Self { server, stream, .. } = self;
+        let mut draw = |is_offered: bool, one_in: u64, amounts: &[u32]| {
+            let amount = *stream.pick(amounts);
+            if stream.one_in(one_in) && is_offered { amount } else { 0 }
+        };
+
+        let mut work = ServerWork {
+            range: draw(server.offers(ClientOperation::Range), 3, &[1, 3]),
+            range_at: draw(server.offers(ClientOperation::RangeAt), 3, &[1, 3]),
+            transaction: draw(server.offers(ClientOperation::Transact), 3, &[3, 10]),
+            lease: draw(server.offers(ClientOperation::Lease), 4, &[4, 12]),
+            permission: draw(server.offers(ClientOperation::Permit), 5, &[3, 8]),
+            watches: draw(server.offers(ClientOperation::WatchFrom), 2, &[1, 2, 2, 6]),
+            watch_pause: Span::ZERO,
+            retries: draw(server.deduplicates, 2, &[1, 3]),
+            value_size: draw(server.value_max > 0, 4, &[5_000, 70_000, 300_000]).min(server.value_max),
+        };
+        if work.watches > 1 && self.stream.coin() {
+            work.watch_pause = self.one_share_of_timeout(&[2, 10, 50].map(Percent));
+        }
+        work
     }
 }

@@ -41,6 +41,7 @@ pub(crate) fn workload(stream: &mut RandomStream, scenario: &Scenario) -> Worklo
         timeout,
         give_up: timeout.times(stream.between(2, 6)),
         start: MS(stream.between(0, 300)),
+        ..Workload::default()
     }
 }
 

@@ -72,8 +72,12 @@ impl Fake {
     }
 
     pub(super) fn connect(&self, version: &'static str) -> Result<Implementation, ConnectError> {
+        server_implementation(self.server(version), Arc::new(self.clone()), Arc::new(self.clone()))
+    }
+
+    pub(super) fn server(&self, version: &'static str) -> Server {
         let world = self.world.clone();
-        let server = Server {
+        Server {
             name: "fake".into(),
             version: version.into(),
             settings: vec![Setting { name: "sync".into(), values: vec!["on".into(), "off".into()] }],
@@ -85,8 +89,7 @@ impl Fake {
                 world.lock().unwrap().starts.push((version, placement.clone()));
                 Ok(Launch::default())
             }),
-        };
-        server_implementation(server, Arc::new(self.clone()), Arc::new(self.clone()))
+        }
     }
 
     /// Runs a scenario of three nodes with these fields. Asserts that a second run is the same.
@@ -127,7 +130,8 @@ impl Fake {
         world.asked.push(asked);
 
         let values = Value::list(values.iter().map(String::as_str));
-        emit([Value::Number(14), task.at(&[1]).clone(), Value::Number(status), values, position], outputs);
+        let number = task.at(&[1]).clone();
+        emit([Value::Number(14), number, Value::Number(status), values, position, Value::Nil], outputs);
         Ok(())
     }
 
@@ -167,7 +171,16 @@ fn death(kind: DeathKind) -> Death {
     Death { kind, message: "the end".into(), stack: Vec::new() }
 }
 
-fn emit<'a>(fields: impl IntoIterator<Item = Value<'a>>, outputs: &mut Vec<Output>) {
+/// Splits the input of a step.
+pub(super) fn frames(mut rest: &[u8]) -> impl Iterator<Item = Value<'_>> {
+    core::iter::from_fn(move || {
+        let (length, frame) = (1..=rest.len()).find_map(|end| Some((end, Value::parse(&rest[..end])?)))?;
+        rest = &rest[length..];
+        Some(frame)
+    })
+}
+
+pub(super) fn emit<'a>(fields: impl IntoIterator<Item = Value<'a>>, outputs: &mut Vec<Output>) {
     let mut frame = Vec::new();
     Value::list(fields).write(&mut frame);
     outputs.push(Output::Frame(frame));
@@ -193,15 +206,16 @@ impl Instance for Fake {
         _: &mut Stalls,
         outputs: &mut Vec<Output>,
     ) -> Result<Option<u64>, Death> {
-        let mut rest = input.frames;
-        while let Some((length, frame)) =
-            (1..=rest.len()).find_map(|end| Some((end, Value::parse(&rest[..end])?)))
-        {
-            rest = &rest[length..];
+        for frame in frames(input.frames) {
             let is = |kind: ToProgram| frame.at(&[0]).number() == kind as u64;
             if is(ToProgram::Describe) {
                 emit(
-                    [Value::Number(0), Value::list(self.fields.split(' ')), Value::list(["compact"])],
+                    [
+                        Value::Number(0),
+                        Value::list(self.fields.split(' ')),
+                        Value::list(["compact"]),
+                        Value::Number(0),
+                    ],
                     outputs,
                 );
             } else if is(ToProgram::Launch) {

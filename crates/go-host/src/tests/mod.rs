@@ -2,12 +2,14 @@
 
 mod envelopes;
 mod fake_server;
+mod fake_store;
 mod inference;
 mod machine;
 mod predicates;
 mod promises;
 mod requests;
 mod script;
+mod server_work;
 mod servers;
 
 use crate::description::{Description, DescriptionError};

@@ -35,6 +35,10 @@ impl Field for Vec<Option<String>> {
     const NAME: &str = "an array of strings and nulls";
 }
 
+impl Field for BTreeMap<String, Option<String>> {
+    const NAME: &str = "an object whose values are strings or null";
+}
+
 impl Field for Value {
     const NAME: &str = "any JSON";
 }

@@ -2,10 +2,11 @@
 
 use super::fields::Fields;
 use super::{VERSION, name_of};
-use seaworthy_checker::record::{Action, Bytes, StreamEntry};
+use seaworthy_checker::record::{Action, Bytes, Call, LeaseAction, StreamEntry};
 use seaworthy_node::{ClientOperation, ServerOffer};
 use seaworthy_server::{ClientDescription, ClientOutput, Job, Reply, Served};
 use seaworthy_text::short;
+use std::collections::BTreeMap;
 
 /// What a task returns if it succeeds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -19,8 +20,12 @@ pub(super) enum Expected {
     Position,
     /// This number of values.
     Values(usize),
-    State,
-    Leads,
+    /// Keys with their values, and a revision if the store has one.
+    PairsAndRevision,
+    /// The string in this field.
+    Text(&'static str),
+    /// True or false in this field.
+    Flag(&'static str),
     /// Any JSON.
     Answer,
 }
@@ -29,14 +34,24 @@ impl Expected {
     pub(super) fn of(job: &Job) -> Self {
         match job {
             Job::Setup | Job::Ping | Job::Administer { .. } | Job::Invariant { .. } => Self::Nothing,
-            Job::Watch => Self::Events,
+            Job::Watch | Job::WatchFrom { .. } => Self::Events,
             Job::Key(call) if matches!(call.action, Action::Get | Action::Cas(..)) => Self::ValueAndRevision,
             Job::Key(call) if matches!(call.action, Action::Execute(_) | Action::Query(_)) => Self::Answer,
             Job::Key(_) => Self::Revision,
             Job::Append(_) => Self::Position,
             Job::Read { positions, .. } => Self::Values(positions.len()),
-            Job::State => Self::State,
-            Job::Leader => Self::Leads,
+            Job::State => Self::Text("value"),
+            Job::Leader => Self::Flag("leads"),
+
+            Job::Range { .. } | Job::Transact(_) => Self::PairsAndRevision,
+            Job::Lease { action, .. } => match action {
+                LeaseAction::Grant { .. } => Self::Text("lease"),
+                LeaseAction::Renew => Self::Flag("alive"),
+                LeaseAction::Revoke => Self::Nothing,
+                LeaseAction::Read => Self::ValueAndRevision,
+            },
+            Job::Permission { call: Call { action: Action::Get, .. }, .. } => Self::Flag("allowed"),
+            Job::Permission { .. } | Job::Publish(_) => Self::Nothing,
         }
     }
 }
@@ -69,6 +84,9 @@ pub(super) fn description(mut fields: Fields) -> Result<ClientDescription, Strin
         can_remove: has(ServerOffer::REMOVE),
         has_stale_reads: fields.optional("stale_reads")?.unwrap_or(false),
         is_dense: fields.optional("consecutive")?.unwrap_or(false),
+        redelivers: fields.optional("redelivers")?.unwrap_or(false),
+        deduplicates: fields.optional("deduplicates")?.unwrap_or(false),
+        value_max: fields.optional("value_max")?.unwrap_or(0),
     };
     fields.finish()?;
     Ok(description)
@@ -94,6 +112,13 @@ pub(super) fn event(mut fields: Fields) -> Result<StreamEntry, String> {
     Ok(StreamEntry { position, key, value })
 }
 
+/// Reads the position up to which a watch claims to have reported all changes.
+pub(super) fn progress(mut fields: Fields) -> Result<u64, String> {
+    let position = fields.required("progress")?;
+    fields.finish()?;
+    Ok(position)
+}
+
 /// Reads the result of a task.
 pub(super) fn reply(mut fields: Fields, expected: Expected) -> Result<Reply, String> {
     let result: String = fields.required("result")?;
@@ -114,9 +139,10 @@ pub(super) fn reply(mut fields: Fields, expected: Expected) -> Result<Reply, Str
 fn served(fields: &mut Fields, expected: Expected) -> Result<Served, String> {
     let values = match expected {
         Expected::Nothing | Expected::Events | Expected::Revision | Expected::Position => Vec::new(),
+        Expected::PairsAndRevision => return pairs(fields),
         Expected::ValueAndRevision => vec![fields.required("value")?],
-        Expected::State => vec![Some(fields.required("value")?)],
-        Expected::Leads => vec![Some(fields.required::<bool>("leads")?.to_string())],
+        Expected::Text(name) => vec![Some(fields.required(name)?)],
+        Expected::Flag(name) => vec![Some(fields.required::<bool>(name)?.to_string())],
         Expected::Answer => {
             let mut answer: serde_json::Value = fields.required("answer")?;
             // Any crate of a user's build can switch on the feature that keeps the order of keys.
@@ -137,7 +163,13 @@ fn served(fields: &mut Fields, expected: Expected) -> Result<Served, String> {
         Expected::Position => Some(fields.required("position")?),
         _ => None,
     };
-    Ok(Served { values: values.into_iter().map(bytes).collect(), position })
+    Ok(Served { values: values.into_iter().map(bytes).collect(), position, pairs: Vec::new() })
+}
+
+fn pairs(fields: &mut Fields) -> Result<Served, String> {
+    let found: BTreeMap<String, Option<String>> = fields.required("found")?;
+    let pairs = found.into_iter().filter_map(|(key, value)| bytes(Some(key)).zip(bytes(value))).collect();
+    Ok(Served { values: Vec::new(), position: fields.optional("revision")?, pairs })
 }
 
 /// Converts a value of the store. An empty one stands for none.

@@ -90,10 +90,10 @@ pub(crate) struct Conversation {
 }
 
 impl Conversation {
-    /// Greets a client, and tells it the nodes with which the cluster begins.
-    pub(crate) fn begin(founders: &[ProcessId]) -> Self {
+    /// Greets a client, and tells it the nodes with which the cluster begins, and its users.
+    pub(crate) fn begin(founders: &[ProcessId], users: &[&str]) -> Self {
         let mut input = Vec::new();
-        requests::write_greeting(founders, &mut input);
+        requests::write_greeting(founders, users, &mut input);
         Self {
             input,
             unfinished: Vec::new(),
@@ -109,7 +109,8 @@ impl Conversation {
         self.open.insert(number, Expected::of(&task.job));
 
         // The other tasks follow each other.
-        let is_concurrent = matches!(task.job, Job::Watch | Job::Leader | Job::Invariant { .. });
+        let is_concurrent =
+            matches!(task.job, Job::Watch | Job::WatchFrom { .. } | Job::Leader | Job::Invariant { .. });
         if !is_concurrent && let Some([earlier, latest]) = self.silence {
             self.silence = Some([earlier.plus(latest), task.limit]);
         }
@@ -178,6 +179,8 @@ impl Conversation {
         };
         let output = if expected == Expected::Events && fields.has("event") {
             ClientOutput::Event(number, messages::event(fields)?)
+        } else if expected == Expected::Events && fields.has("progress") {
+            ClientOutput::Progress(number, messages::progress(fields)?)
         } else {
             self.open.remove(&number);
             self.silence = None;
@@ -203,5 +206,15 @@ const fn name_of(operation: ClientOperation) -> &'static str {
         ClientOperation::Execute => "execute",
         ClientOperation::Query => "query",
         ClientOperation::Ping => "ping",
+        ClientOperation::Publish => "publish",
+        ClientOperation::WatchFrom => "watch_from",
+        ClientOperation::Range => "range",
+        ClientOperation::RangeAt => "range_at",
+        ClientOperation::Transact => "transact",
+        ClientOperation::Lease => "lease",
+        ClientOperation::Renew => "renew",
+        ClientOperation::Revoke => "revoke",
+        ClientOperation::Permit => "permit",
+        ClientOperation::Access => "access",
     }
 }

@@ -4,15 +4,18 @@
 //! a feature of `serde_json`, which any crate of a user's build can switch on.
 
 use super::{VERSION, name_of};
-use seaworthy_checker::record::{Action, Bytes};
+use seaworthy_checker::record::{Action, Bytes, LeaseAction, Transaction};
 use seaworthy_node::ClientOperation;
 use seaworthy_server::{Job, Task};
 use serde::Serialize;
 use serde_json::Value;
 use sim_core::ProcessId;
 use sim_core::tcp::address_of;
+use std::collections::BTreeMap;
 
 const NANOS_PER_MILLI: u64 = 1_000_000;
+
+type Pairs = BTreeMap<String, Option<String>>;
 
 #[derive(Serialize)]
 struct Node {
@@ -31,10 +34,12 @@ impl Node {
 }
 
 #[derive(Serialize)]
-struct Greeting {
+struct Greeting<'a> {
     operation: &'static str,
     protocol: u64,
     founders: Vec<Node>,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    users: &'a [&'a str],
 }
 
 #[derive(Serialize)]
@@ -43,6 +48,8 @@ struct Request<'a> {
     operation: &'a str,
     node: Node,
     timeout_ms: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    id: Option<&'a str>,
     #[serde(flatten)]
     arguments: Arguments<'a>,
 }
@@ -61,18 +68,30 @@ enum Arguments<'a> {
     Invariant { name: &'a str, nodes: Vec<Node> },
     Execute { command: Value },
     Query { query: Value },
+    WatchFrom { position: u64, pause_ms: u64 },
+    Range { prefix: String },
+    RangeAt { prefix: String, revision: u64 },
+    Transact { reads: Vec<String>, conditions: Pairs, writes: Pairs },
+    Grant { key: String, value: String, lifetime_ms: u64 },
+    Lease { lease: String },
+    Permit { user: &'a str, allowed: bool },
+    Access { user: &'a str },
 }
 
-pub(super) fn write_greeting(founders: &[ProcessId], out: &mut Vec<u8>) {
+pub(super) fn write_greeting(founders: &[ProcessId], users: &[&str], out: &mut Vec<u8>) {
     let founders = founders.iter().copied().map(Node::new).collect();
-    write_line(&Greeting { operation: "hello", protocol: VERSION, founders }, out);
+    write_line(&Greeting { operation: "hello", protocol: VERSION, founders, users }, out);
 }
 
 pub(super) fn write_task(number: u64, task: &Task, out: &mut Vec<u8>) {
     let (operation, arguments) = operation_of(&task.job);
     // For many libraries, a timeout of zero means none.
     let timeout_ms = (task.client_limit().nanos() / NANOS_PER_MILLI).max(1);
-    write_line(&Request { task: number, operation, node: Node::new(task.node), timeout_ms, arguments }, out);
+    let node = Node::new(task.node);
+    write_line(
+        &Request { task: number, operation, node, timeout_ms, id: task.id.as_deref(), arguments },
+        out,
+    );
 }
 
 fn operation_of(job: &Job) -> (&str, Arguments<'_>) {
@@ -94,6 +113,26 @@ fn operation_of(job: &Job) -> (&str, Arguments<'_>) {
         Job::Watch => (ClientOperation::Watch, Arguments::None {}),
         Job::State => (ClientOperation::State, Arguments::None {}),
         Job::Leader => (ClientOperation::Leader, Arguments::None {}),
+
+        Job::Publish(value) => (ClientOperation::Publish, Arguments::Append { value: text(value) }),
+        &Job::WatchFrom { position, pause } => {
+            let pause_ms = pause.nanos().div_ceil(NANOS_PER_MILLI);
+            (ClientOperation::WatchFrom, Arguments::WatchFrom { position, pause_ms })
+        }
+        Job::Range { prefix, revision: None } => {
+            (ClientOperation::Range, Arguments::Range { prefix: text(prefix) })
+        }
+        Job::Range { prefix, revision: Some(revision) } => {
+            (ClientOperation::RangeAt, Arguments::RangeAt { prefix: text(prefix), revision: *revision })
+        }
+        Job::Transact(transaction) => (ClientOperation::Transact, of_transaction(transaction)),
+        Job::Lease { key, action, lease } => on_lease(text(key), action, text(lease)),
+        Job::Permission { user, call } => match call.action {
+            Action::Get => (ClientOperation::Access, Arguments::Access { user }),
+            _ => {
+                (ClientOperation::Permit, Arguments::Permit { user, allowed: call.action != Action::Delete })
+            }
+        },
     };
     (name_of(operation), arguments)
 }
@@ -110,6 +149,26 @@ fn on_key(key: String, action: &Action) -> (ClientOperation, Arguments<'static>)
         Action::Execute(json) => (ClientOperation::Execute, Arguments::Execute { command: parsed(json) }),
         Action::Query(json) => (ClientOperation::Query, Arguments::Query { query: parsed(json) }),
         Action::Append(_) => unreachable!("a run refuses the calls that no client of a server has"),
+    }
+}
+
+fn of_transaction(Transaction { reads, expected, writes }: &Transaction) -> Arguments<'static> {
+    Arguments::Transact {
+        reads: reads.iter().map(text).collect(),
+        conditions: expected.iter().map(|(key, value)| (text(key), value.as_ref().map(text))).collect(),
+        writes: writes.iter().map(|(key, value)| (text(key), Some(text(value)))).collect(),
+    }
+}
+
+fn on_lease(key: String, action: &LeaseAction, lease: String) -> (ClientOperation, Arguments<'static>) {
+    match action {
+        LeaseAction::Grant { value, lifetime } => {
+            let lifetime_ms = lifetime.nanos() / NANOS_PER_MILLI;
+            (ClientOperation::Lease, Arguments::Grant { key, value: text(value), lifetime_ms })
+        }
+        LeaseAction::Renew => (ClientOperation::Renew, Arguments::Lease { lease }),
+        LeaseAction::Revoke => (ClientOperation::Revoke, Arguments::Lease { lease }),
+        LeaseAction::Read => (ClientOperation::Get, Arguments::Key { key }),
     }
 }
 

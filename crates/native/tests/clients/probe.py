@@ -9,9 +9,12 @@ from seaworthy_client import (
     NoEffect,
     expect,
     founders,
+    progress,
     revision,
     serve,
     time_left,
+    users,
+    write_id,
 )
 
 numbers = itertools.count(1)
@@ -54,6 +57,41 @@ class Probe:
         yield 1, "k", None
         appended.wait()
 
+    def watch_from(self, position: int) -> Iterator[tuple[int, str, str | None]]:
+        progress(position - 1)
+        yield position, "k", None
+        while True:
+            threading.Event().wait(time_left())
+
+    def range(self, prefix: str) -> dict[str, str]:
+        revision(7)
+        return {prefix: "now"}
+
+    def range_at(self, prefix: str, at: int) -> dict[str, str]:
+        return {prefix: str(at)}
+
+    def transact(self, reads: list[str], conditions: dict[str, str | None], writes: dict[str, str]) -> dict[str, str]:
+        return {reads[0]: f"{conditions['a'] or 'none'} {writes['b']} {write_id()}"}
+
+    def lease(self, key: str, value: str, seconds: int) -> str:
+        return f"{key} {value} {seconds}"
+
+    def renew(self, lease: str) -> bool:
+        return lease == "five"
+
+    def revoke(self, lease: str) -> None:
+        raise NoEffect(lease)
+
+    def permit(self, user: str, allowed: bool) -> None:
+        if not allowed:
+            raise NoEffect(user)
+
+    def access(self, user: str) -> bool:
+        return users() == [user]
+
+    def publish(self, value: str) -> None:
+        pass
+
     def state(self) -> str:
         return f"connection {self.number} of {founders()[0].host}"
 
@@ -71,4 +109,4 @@ class Probe:
         expect(False, "sorted", 21)
 
 
-serve(Probe, stale_reads=True)
+serve(Probe, stale_reads=True, deduplicates=True, value_max=500)

@@ -26,7 +26,7 @@ pub use facts::{MESSAGE_KINDS, MessageFacts, Reply, STANDARD_KINDS};
 pub use kind_name::KindName;
 pub use log_line::LogLine;
 pub use note::Note;
-pub use outside::{Answer, ClientNote, Request, StreamEntry};
+pub use outside::{Answer, ClientNote, Found, LeaseAction, Pair, Request, StreamEntry, Transaction};
 pub use program::{
     FileAction, FileOperation, Frame, ProgramNote, Recognition, Site, Stall, StallKind, StateTexts, Thread,
     Unsynced, UnsyncedOperation,

@@ -6,7 +6,7 @@
 use super::Bytes;
 use crate::raft::Stream;
 use serde::{Deserialize, Serialize};
-use sim_core::{Digest, Encode, ProcessId};
+use sim_core::{Digest, Encode, ProcessId, Span};
 
 /// A note of a client of an opaque server.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,7 +21,9 @@ pub enum ClientNote {
     Request(Request),
     /// Its open request ends.
     Answer(Answer),
-    /// The process begins to follow all of a stream. This ends its earlier watch.
+    /// The next notes about a watch mean the one with this number. At first, they mean watch 0 of the process.
+    SelectsWatch(u32),
+    /// The process begins to follow all of a stream. This ends its earlier watch with the same number.
     WatchBegins {
         /// The stream.
         stream: Stream,
@@ -29,9 +31,14 @@ pub enum ClientNote {
         from: Option<u64>,
         /// Whether every position has an entry.
         is_dense: bool,
+        /// Whether it may deliver entries again, and out of order.
+        #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+        may_repeat: bool,
     },
     /// Its watch delivers an entry.
     Watched(StreamEntry),
+    /// Its watch claims that it has delivered all entries up to this position.
+    WatchReaches(u64),
     /// Its watch ends, with this error if it has one.
     WatchEnds(Option<Box<str>>),
     /// An assertion in the code of the client does not hold.
@@ -62,13 +69,88 @@ pub enum Request {
     Administer(Box<str>),
     /// Reads the state of the node's own replica.
     State,
+    /// Reads all keys that begin with a prefix, at one instant.
+    Range {
+        /// The prefix.
+        prefix: Bytes,
+        /// The revision whose state it reads. `None` for the current state.
+        revision: Option<u64>,
+    },
+    /// Runs a transaction.
+    Transaction(Box<Transaction>),
+    /// Acts on a key that expires. Only one request writes such a key.
+    Lease {
+        /// The key.
+        key: Bytes,
+        /// What it does.
+        action: LeaseAction,
+    },
+}
+
+/// A key with its value, or `None` if it is absent.
+pub type Pair = (Bytes, Option<Bytes>);
+
+/// Reads keys, and then writes keys if the expected values were found. All that happens at one instant.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Transaction {
+    /// The keys that it reads. They include those of `expected`.
+    pub reads: Vec<Bytes>,
+    /// Its conditions.
+    pub expected: Vec<Pair>,
+    /// The keys that it writes, with their values. No other call writes the same value to the same key.
+    pub writes: Vec<(Bytes, Bytes)>,
+}
+
+impl Transaction {
+    /// Returns whether it has written, if it has found these keys.
+    #[must_use]
+    pub fn commits(&self, found: &Found) -> bool {
+        self.expected.iter().all(|(key, value)| found.value_of(key) == value.as_ref())
+    }
+}
+
+/// What a client does with a lease.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum LeaseAction {
+    /// Writes the key.
+    Grant {
+        /// Its value.
+        value: Bytes,
+        /// How long it stays after the grant, and after each renewal.
+        lifetime: Span,
+    },
+    /// Lets its lifetime begin again.
+    Renew,
+    /// Removes the key.
+    Revoke,
+    /// Reads the key.
+    Read,
+}
+
+/// The keys that a request has found.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Found {
+    /// The keys that exist, in ascending order, with their values.
+    pub pairs: Vec<(Bytes, Bytes)>,
+    /// The revision of the store after the request, if the server names one.
+    pub revision: Option<u64>,
+}
+
+impl Found {
+    /// Returns the value of a key.
+    #[must_use]
+    pub fn value_of(&self, key: &Bytes) -> Option<&Bytes> {
+        let index = self.pairs.binary_search_by(|(own, _)| own.cmp(key)).ok()?;
+        Some(&self.pairs[index].1)
+    }
 }
 
 /// The result of a [`Request`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Answer {
-    /// The request has succeeded.
+    /// The request has succeeded. After an append, the value is in the log at a position that is not known.
     Done,
     /// It has failed or timed out. It may have taken effect, may do so later, or never.
     Unknown,
@@ -80,6 +162,10 @@ pub enum Answer {
     Entries(Vec<StreamEntry>),
     /// The state. Reports show the first line in which two states differ.
     State(Bytes),
+    /// The keys that a range, a transaction or the read of a lease has found.
+    Found(Found),
+    /// The lease has ended before this renewal.
+    Expired,
 }
 
 impl Answer {
@@ -118,8 +204,8 @@ impl Encode for ClientNote {
                 answer.encode(digest);
             }
 
-            Self::WatchBegins { stream, from, is_dense } => {
-                digest.pair(4 | (*stream as u64) << 8, u64::from(*is_dense));
+            Self::WatchBegins { stream, from, is_dense, may_repeat } => {
+                digest.pair(4 | (*stream as u64) << 8, u64::from(*is_dense) | u64::from(*may_repeat) << 1);
                 digest.pair(u64::from(from.is_some()), from.unwrap_or(0));
             }
             Self::Watched(entry) => {
@@ -128,6 +214,8 @@ impl Encode for ClientNote {
             }
             Self::WatchEnds(error) => digest.pair(6, u64::from(error.is_some())),
             Self::AssertionFailed { .. } => digest.word(7),
+            Self::SelectsWatch(number) => digest.pair(8, (*number).into()),
+            Self::WatchReaches(position) => digest.pair(9, *position),
         }
     }
 }
@@ -147,7 +235,57 @@ impl Encode for Request {
             }
             Self::ReadEntry(position) => digest.pair(3, *position),
             Self::State => digest.word(4),
+
+            Self::Range { prefix, revision } => {
+                digest.pair(5 | u64::from(revision.is_some()) << 8, revision.unwrap_or(0));
+                digest.bytes(&prefix.0);
+            }
+            Self::Transaction(transaction) => {
+                digest.word(6);
+                transaction.encode(digest);
+            }
+            Self::Lease { key, action } => {
+                digest.word(7);
+                digest.bytes(&key.0);
+                action.encode(digest);
+            }
         }
+    }
+}
+
+impl Encode for Transaction {
+    fn encode(&self, digest: &mut Digest) {
+        digest.pair(self.reads.len() as u64, self.expected.len() as u64);
+        for key in &self.reads {
+            digest.bytes(&key.0);
+        }
+        for (key, value) in &self.expected {
+            digest.bytes(&key.0);
+            super::client::value(value.as_ref(), digest);
+        }
+        encode_pairs(&self.writes, digest);
+    }
+}
+
+impl Encode for LeaseAction {
+    fn encode(&self, digest: &mut Digest) {
+        match self {
+            Self::Grant { value, lifetime } => {
+                digest.pair(0, lifetime.nanos());
+                digest.bytes(&value.0);
+            }
+            Self::Renew => digest.word(1),
+            Self::Revoke => digest.word(2),
+            Self::Read => digest.word(3),
+        }
+    }
+}
+
+fn encode_pairs(pairs: &[(Bytes, Bytes)], digest: &mut Digest) {
+    digest.word(pairs.len() as u64);
+    for (key, value) in pairs {
+        digest.bytes(&key.0);
+        digest.bytes(&value.0);
     }
 }
 
@@ -170,6 +308,11 @@ impl Encode for Answer {
                 digest.word(5);
                 digest.bytes(&state.0);
             }
+            Self::Found(Found { pairs, revision }) => {
+                digest.pair(6 | u64::from(revision.is_some()) << 8, revision.unwrap_or(0));
+                encode_pairs(pairs, digest);
+            }
+            Self::Expired => digest.word(7),
         }
     }
 }

@@ -5,7 +5,8 @@ pub use crate::compat::death;
 pub use crate::violation::death::{Tense, death_phrase};
 
 use crate::record::{
-    Action, Answer, Bytes, Call, MESSAGE_KINDS, MessageFacts, Outcome, ReadKind, Reply, Request,
+    Action, Answer, Bytes, Call, Found, LeaseAction, MESSAGE_KINDS, MessageFacts, Outcome, ReadKind, Reply,
+    Request, Transaction,
 };
 use crate::violation::node_list;
 use seaworthy_text::{inert, quoted, short};
@@ -254,7 +255,66 @@ impl Request {
             Self::ReadEntry(position) => format!("read position {position} of the log"),
             Self::Administer(name) => format!("run {}", quoted(name, ascii)),
             Self::State => "read the replica".to_string(),
+
+            Self::Range { prefix, revision } => {
+                let at = revision.map(|revision| format!(" at revision {revision}")).unwrap_or_default();
+                format!("read the keys that begin with {}{at}", value(Some(prefix), ascii))
+            }
+            Self::Transaction(transaction) => transaction.describe(ascii),
+            Self::Lease { key, action } => {
+                let name = value(Some(key), ascii);
+                match action {
+                    LeaseAction::Grant { value, lifetime } => {
+                        format!("put {} with a lease of {lifetime}", change(key, Some(value), ascii))
+                    }
+                    LeaseAction::Renew => format!("renew the lease of {name}"),
+                    LeaseAction::Revoke => format!("revoke the lease of {name}"),
+                    LeaseAction::Read => format!("get {name}"),
+                }
+            }
         }
+    }
+}
+
+impl Transaction {
+    /// Returns `transaction (read "a", "b"; if "a" = "1"; put "b" = "2")`.
+    fn describe(&self, ascii: bool) -> String {
+        let reads = self.reads.iter().map(|key| value(Some(key), ascii));
+        let expected = self.expected.iter().map(|(key, old)| holding(key, old.as_ref(), ascii));
+        let writes = self.writes.iter().map(|(key, new)| holding(key, Some(new), ascii));
+
+        let parts: [(&str, Vec<String>); 3] =
+            [("read", reads.collect()), ("if", expected.collect()), ("put", writes.collect())];
+        let parts = parts.iter().filter(|(_, items)| !items.is_empty());
+        let parts: Vec<String> = parts.map(|(verb, items)| format!("{verb} {}", items.join(", "))).collect();
+        format!("transaction ({})", parts.join("; "))
+    }
+}
+
+/// Describes the state of a key: `"k" = "a"` or `no "k"`.
+#[must_use]
+pub fn holding(key: &Bytes, held: Option<&Bytes>, ascii: bool) -> String {
+    match held {
+        Some(_) => change(key, held, ascii),
+        None => format!("no {}", value(Some(key), ascii)),
+    }
+}
+
+impl Found {
+    /// The most keys that a description lists.
+    const LISTED_MAX: usize = 4;
+
+    fn describe(&self) -> String {
+        let keys = match self.pairs.len() {
+            0 => "no key".to_string(),
+            1..=Self::LISTED_MAX => {
+                let each = self.pairs.iter().map(|(key, held)| holding(key, Some(held), true));
+                Vec::from_iter(each).join(", ")
+            }
+            count => format!("{count} keys"),
+        };
+        let at = self.revision.map(|revision| format!(" at revision {revision}")).unwrap_or_default();
+        format!("finds {keys}{at}")
     }
 }
 
@@ -274,6 +334,8 @@ impl Answer {
             },
 
             Self::State(state) => format!("returns a state of {} bytes", state.0.len()),
+            Self::Found(found) => found.describe(),
+            Self::Expired => "finds that the lease has ended".to_string(),
         }
     }
 }

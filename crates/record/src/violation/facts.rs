@@ -286,6 +286,8 @@ rules! {
         NotRestarted "not_restarted" Liveness { within: Span, error: String }
         /// A watch showed no new write `within` this time. `error` ended its last attempt, if any did.
         WatchSilent "watch_silent" Liveness { within: Span, error: String }
+        /// A watch that delivers at least once has not delivered `position` `within` this time.
+        NeverDelivered "never_delivered" Liveness { position: u64, within: Span }
     }
     Expectation {
         /// The `predicate` of an `assert` did not hold.
@@ -405,12 +407,28 @@ rules! {
         WriteRepeated "write_repeated" Safety { first: Sighting, second: Sighting }
         /// A `read` that may be stale has a value that no call has written to its key.
         ValueInvented "value_invented" Safety { read: Sighting }
+        /// A `read` at a revision has a key in another state than the `entry` that decides it.
+        RevisionDiffers "revision_differs" Safety { entry: Sighting, read: Sighting }
+        /// The final `read` of the log lacks an `append` that was acknowledged without a position.
+        AppendLost "append_lost" Safety { append: Sighting, read: Sighting }
+        /// The append of `second` was acknowledged before that of `first` began, but follows it in the log.
+        AppendsReordered "appends_reordered" Safety { first: Sighting, second: Sighting }
     }
     ReplicaConsistency {
         /// The `calls` found `state` on the node, where the node `other` has `other_state`.
         QuietReplicasDiffer "quiet_replicas_differ" Safety {
             state: String, other: ProcessId, other_state: String, calls: Vec<u64>
         }
+    }
+    LeaseConsistency {
+        /// The lease of `key` had `ended` within its `lifetime` after the beginning of a `renewal` or grant.
+        LeaseEndedEarly "lease_ended_early" Safety {
+            key: String, lifetime: Span, renewal: Sighting, ended: Sighting
+        }
+        /// A call that began after the lease of `key` had `ended` has found it `alive`.
+        LeaseCameBack "lease_came_back" Safety { key: String, ended: Sighting, alive: Sighting }
+        /// The healed cluster has not removed `key` `within` this time, although no client renews its lease.
+        LeaseNeverEnds "lease_never_ends" Liveness { key: String, within: Span }
     }
 }
 

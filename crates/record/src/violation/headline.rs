@@ -210,12 +210,22 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
         LogOutOfOrder => ("returned the log out of order", "The positions in a log rise."),
         WatchWentBack => ("A watch went back", WATCH),
         WatchGap => ("A watch skipped an entry", WATCH),
+        RevisionDiffers => ("returned a wrong state for a revision",
+            "The state at a revision is the result of the writes up to that revision."),
+        AppendLost => ("The log has lost an acknowledged append", "An acknowledged append stays in the log."),
+        AppendsReordered => ("The log has two appends in the wrong order",
+            "An append follows all that were acknowledged before it began."),
+        LeaseEndedEarly => ("A lease ended early", ""),
+        LeaseCameBack => ("A lease came back after its end", ""),
+        LeaseNeverEnds => ("A lease does not expire", ""),
         QuietReplicasDiffer => ("has a replica that differs from another one", ""),
 
         NoFirstWrite => ("The cluster serves no first write", "A new cluster serves its clients."),
         NoService => ("Service does not return after healing", "A healed cluster serves its clients."),
         NotRestarted => ("does not start again", "A node starts from its own files, and serves again."),
         WatchSilent => ("A watch stays silent", "In a healed cluster, a watch reports new writes."),
+        NeverDelivered => ("A watch never delivers an entry",
+            "In a healed cluster, a watch delivers each entry at least once."),
         ClientAssertion => ("An assertion of the client does not hold", "The assertions of the client hold."),
     }
 }

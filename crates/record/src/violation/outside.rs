@@ -12,6 +12,16 @@ impl Sighting {
         format!("{} {}{content}", stream.unit(), self.position)
     }
 
+    /// Returns what the client saw, in words.
+    fn text(&self) -> &str {
+        self.content.as_deref().unwrap_or("a value")
+    }
+
+    /// Returns `a renewal at node 1 at 5.000ms`.
+    fn event(&self) -> String {
+        format!("{} at {} at {}", self.text(), named(self.node), time(self.at.nanos()))
+    }
+
     /// Returns `node 1 had returned position 3 ("a") at 5.000ms`.
     fn earlier(&self, stream: Stream) -> String {
         format!("{} had returned {} at {}", named(self.node), self.entry(stream), time(self.at.nanos()))
@@ -33,6 +43,11 @@ impl Facts {
             | Self::LogOutOfOrder { first, second }
             | Self::EntryRepeated { first, second }
             | Self::WriteRepeated { first, second }
+            | Self::RevisionDiffers { entry: first, read: second }
+            | Self::AppendLost { append: first, read: second }
+            | Self::AppendsReordered { first, second }
+            | Self::LeaseEndedEarly { renewal: first, ended: second, .. }
+            | Self::LeaseCameBack { ended: first, alive: second, .. }
             | Self::WatchWentBack { first, second, .. } => vec![first, second],
             Self::WatchGap { first, second, skipped, .. } => {
                 skipped.as_deref().into_iter().chain([first, second]).collect()
@@ -61,9 +76,8 @@ impl Facts {
                 second.entry(*stream), first.earlier(*stream)),
             Self::EntryInvented { stream, entry } =>
                 format!("{node} returned {}, which no client has written", entry.entry(*stream)),
-            Self::ValueInvented { read } => format!(
-                "{node} returned {}, which no client has written",
-                read.content.as_deref().unwrap_or("a value")),
+            Self::ValueInvented { read } =>
+                format!("{node} returned {}, which no client has written", read.text()),
             Self::EntryRepeated { first, second } =>
                 format!("{node} returned {}, but {}", second.entry(Stream::Log), first.earlier(Stream::Log)),
             Self::WriteRepeated { first, second } => format!(
@@ -71,6 +85,25 @@ impl Facts {
             Self::LogOutOfOrder { first, second } => format!(
                 "{node} returned a log with {} after {}",
                 second.entry(Stream::Log), first.entry(Stream::Log)),
+            Self::RevisionDiffers { entry, read } => format!(
+                "{node} returned {} for revision {}, but {}",
+                read.text(), read.position, entry.earlier(Stream::Keys)),
+            Self::AppendLost { append, .. } => format!(
+                "{} had acknowledged {} at {}, but the log that {node} returns lacks it",
+                named(append.node), append.text(), time(append.at.nanos())),
+            Self::AppendsReordered { first, second } => format!(
+                "the log has {} after {}, whose append began when the other was acknowledged already",
+                second.entry(Stream::Log), first.entry(Stream::Log)),
+
+            Self::LeaseEndedEarly { key, lifetime, renewal, ended } => format!(
+                "the lease of {key} must last {} from {}, but {} shows that it had ended",
+                duration(*lifetime), renewal.event(), ended.event()),
+            Self::LeaseCameBack { key, ended, alive } => format!(
+                "{} shows that the lease of {key} had ended, but {} found it alive",
+                ended.event(), alive.event()),
+            Self::LeaseNeverEnds { key, within } => format!(
+                "after healing, {key} was not removed within {}, although no client renews its lease",
+                duration(*within)),
 
             Self::WatchWentBack { stream, first, second } => format!(
                 "{node} sent {} to a watch that had reached {}", second.entry(*stream), first.entry(*stream)),
@@ -92,6 +125,10 @@ impl Facts {
             Self::WatchSilent { within, error } => format!(
                 "after healing, a watch on {node} reported no new write within {}{}",
                 duration(*within), last(error)),
+            Self::NeverDelivered { position, within } => format!(
+                "after healing, a watch on {node} has passed position {position}, and did not deliver it \
+                 within {}",
+                duration(*within)),
             Self::ClientAssertion { name, details } =>
                 format!("the assertion \"{name}\" failed{}", last(details)),
             _ => unreachable!("`sentence` words the other rules"),

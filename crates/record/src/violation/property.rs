@@ -114,6 +114,8 @@ properties! {
          back.";
     ReplicaConsistency, "replica_consistency",
         "The replicas of a server are equal once the cluster is quiet.";
+    LeaseConsistency, "lease_consistency",
+        "A key with a lease stays for its lifetime, is removed after it, and never comes back.";
 }
 
 impl Property {
@@ -129,7 +131,8 @@ impl Property {
     ];
 
     /// The properties that are checked only for opaque servers, through their clients.
-    pub const OUTSIDE: [Self; 2] = [Self::StreamConsistency, Self::ReplicaConsistency];
+    pub const OUTSIDE: [Self; 3] =
+        [Self::StreamConsistency, Self::ReplicaConsistency, Self::LeaseConsistency];
 
     /// Returns whether the check needs to see roles, terms, logs or messages.
     #[inline]

@@ -437,6 +437,8 @@ impl Facts {
             | LogOutOfOrder { .. } | WatchWentBack { .. } | WatchGap { .. } | QuietReplicasDiffer { .. }
             | EntryRepeated { .. } | WriteRepeated { .. } | ValueInvented { .. }
             | NoFirstWrite { .. } | NoService { .. } | NotRestarted { .. } | WatchSilent { .. }
+            | RevisionDiffers { .. } | AppendLost { .. } | AppendsReordered { .. } | NeverDelivered { .. }
+            | LeaseEndedEarly { .. } | LeaseCameBack { .. } | LeaseNeverEnds { .. }
             | ClientAssertion { .. } => self.outside_sentence(subject),
 
             NonVoterLeads { .. } | CommitWithoutVoters { .. } | RequestNeverEnds { .. }

@@ -31,7 +31,8 @@ use sim_core::{ClockChange, EventKind, ProcessId, Span, VirtualTime};
 /// - `snapshot_consistency`, `state_order`: a snapshot may cover entries that were replaced later, and an
 ///   empty disk does not show in which order the state changed.
 /// - `exactly_once`, `read_safety`, `linearizability`: an answer to a client may depend on the lost data.
-/// - `stream_consistency`, `replica_consistency`: so may all that the clients of a server see.
+/// - `stream_consistency`, `replica_consistency`, `lease_consistency`: so may all that the clients of a
+///   server see.
 /// - `durability`: this is the broken promise itself.
 /// - `message_sanity`: it compares messages with the data that the disk reported as durable.
 /// - `convergence`: a leader does not resend entries that were acknowledged, and may wait for them forever.
@@ -39,7 +40,7 @@ use sim_core::{ClockChange, EventKind, ProcessId, Span, VirtualTime};
 ///
 /// `leader_append_only`, `commit_monotonic`, `candidate_is_voter` and `no_panic` are still checked: they hold
 /// between two restarts.
-const NEEDS_DISKS: [Property; 26] = [
+const NEEDS_DISKS: [Property; 27] = [
     Property::DurableVote,
     Property::ElectionSafety,
     Property::MonotonicDurableTerm,
@@ -66,6 +67,7 @@ const NEEDS_DISKS: [Property; 26] = [
     Property::InFlightLimit,
     Property::StreamConsistency,
     Property::ReplicaConsistency,
+    Property::LeaseConsistency,
 ];
 
 /// The properties that depend on clocks within `clock_drift_max` if reads use leases (thesis §6.4.1): a
@@ -127,6 +129,16 @@ impl Driver<'_> {
             properties.retain(|property| *property != Property::Expectation && !listed.contains(property));
             let because = "the scenario has `check_only`".to_string();
             self.direct(Directive::Waiver { properties, cause: Cause::CheckOnly, because });
+        }
+    }
+
+    /// Waives the leases of a server's keys because the clock of a node is changed. A server may measure them
+    /// with any of its clocks.
+    fn waive_leases_of_keys(&mut self, node: ProcessId) {
+        let has_leases = self.scenario.workload.as_ref().is_some_and(|workload| workload.server.lease > 0);
+        if has_leases && !self.is_waived(Property::LeaseConsistency) {
+            let because = format!("the clock of node {node} is wrong, and leases depend on it");
+            self.waive(self.waivable(&[Property::LeaseConsistency]), Cause::Leases, because);
         }
     }
 
@@ -206,6 +218,7 @@ impl Driver<'_> {
 
     /// Waives what depends on leases before a clock changes by more than they allow.
     pub(crate) fn waive_for_clock(&mut self, node: ProcessId, clock: ClockChange) {
+        self.waive_leases_of_keys(node);
         if !breaks_leases(self, clock) {
             return;
         }
@@ -280,7 +293,9 @@ impl Driver<'_> {
             let Some(clock) = self.scenario.clocks.get(&seaworthy_scenario::NodeKey(node.0)) else {
                 continue;
             };
-            if let Some(rate) = crate::setup::clocks::rate(clock.drift, clock.periodic) {
+            let rate = crate::setup::clocks::rate(clock.drift, clock.periodic);
+            self.waive_leases_of_keys(node);
+            if let Some(rate) = rate {
                 self.waive_for_clock(node, rate);
             }
         }

@@ -61,6 +61,9 @@ pub fn finish(
     driver.waive_for_missing_entries();
     driver.check_service_calls();
     driver.direct(Directive::End { failure });
+    if driver.sim.observer().judge.has_unchecked_transactions() {
+        driver.warn("the search for an order of the ranges and transactions gave up".into());
+    }
 
     let done = driver.log.take().map(|log| log.done).unwrap_or_default();
     driver.check_supported()?;

@@ -345,9 +345,9 @@ impl RequestTracker {
                     Answer::Entries(entries) => {
                         Outcome::Read(entries.first().and_then(|it| it.value.clone()))
                     }
-                    Answer::Appended(_) => Outcome::Done,
+                    Answer::Appended(_) | Answer::Done | Answer::Found(_) | Answer::Expired => Outcome::Done,
                     Answer::Refused => Outcome::Refused,
-                    _ => Outcome::Unknown,
+                    Answer::Unknown | Answer::State(_) => Outcome::Unknown,
                 };
                 self.end_call(stamp, process, number, outcome);
             }

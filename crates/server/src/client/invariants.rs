@@ -42,7 +42,7 @@ impl Caller {
         let Some(&node) = nodes.first() else { return };
         for name in self.server.invariants.clone() {
             let job = Job::Invariant { name: name.clone(), nodes: nodes.clone() };
-            let number = self.send(&Task { job, node, limit });
+            let number = self.send(&Task::new(job, node, limit));
             self.invariants.open.insert(number, name);
         }
     }

@@ -1,39 +1,39 @@
-//! Drives one instance of a server's client: gives it tasks, ends them at their limits, and keeps its watch.
+//! Drives one instance of a server's client: gives it tasks, ends them at their limits, and keeps its watches.
 //!
-//! A client has at most one open task, besides its watch, and the operator's polls and invariants. A task
+//! A client has at most one open task, besides its watches, and the operator's polls and invariants. A task
 //! without an answer at its limit has an unknown outcome, and the client goes on as a new process of the
-//! history. A `call` step is tried again after an error, unless it could then take effect twice.
+//! history. A `call` step is tried again after an error, unless it could then take effect twice. If the
+//! server deduplicates writes, a workload may repeat one with its identifier. All attempts are one call.
 //!
 //! Times are nanoseconds on the clock of that instance.
 
+mod further_calls;
 mod invariants;
+mod large_values;
 mod records;
+mod watches;
 mod worker;
+
+pub(crate) use worker::append;
 
 use crate::knowledge::{Standing, knowledge};
 use crate::server::ConnectedServer;
-use crate::task::{ClientOutput, Job, Reply, Task};
+use crate::task::{ClientOutput, Job, Reply, Task, USERS};
 use core::fmt;
 use invariants::Invariants;
-use seaworthy_checker::record::{ClientNote, Stream};
+use seaworthy_checker::record::ClientNote;
 use seaworthy_kv::Script;
-use seaworthy_node::ClientOperation;
 use seaworthy_program::Death;
 use seaworthy_runner::adapter::program::{ClientStatus, Fx, die, scripted_call, withhold_verdict};
 use seaworthy_runner::adapter::{ClientConfig, Request};
 use sim_core::{ProcessId, Span};
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
+use watches::Watches;
 use worker::{Worker, job_of, member};
 
-/// The time after which a `call` step is tried again, or a new watch begins.
+/// The time after which a call is tried again, or a new watch begins.
 const RETRY: u64 = 100_000_000;
-
-/// How often that time doubles for watches that end without an event.
-const DOUBLINGS_MAX: u32 = 4;
-
-/// How long a watch may take to connect.
-const CONNECT_MAX: Span = Span::from_secs(5);
 
 /// Where a client gets its tasks from.
 #[derive(Clone)]
@@ -51,6 +51,8 @@ struct OpenTask {
     attempt: Attempt,
     /// The result if the deadline comes now.
     reply: Reply,
+    /// How often it has been repeated with its identifier. It may then have had an effect.
+    retries: u32,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -76,6 +78,8 @@ pub(crate) struct Surroundings {
     pub(crate) founders: Vec<ProcessId>,
     /// The number of clients, with the operator.
     pub(crate) clients: u16,
+    pub(crate) has_users: bool,
+    pub(crate) has_large_values: bool,
 }
 
 /// One process of a client, apart from its program. It decides what that program does, and when.
@@ -93,11 +97,7 @@ pub struct Caller {
     calls: u64,
     last_number: u64,
     open: Option<OpenTask>,
-    watch: Attempt,
-    /// The number of watches that have ended. Each new one goes to the next node.
-    ended_watches: usize,
-    /// How many have ended since the last event.
-    empty_watches: u32,
+    watches: Watches,
     /// The task that asks each node whether it leads.
     polls: BTreeMap<ProcessId, u64>,
     invariants: Invariants,
@@ -136,9 +136,7 @@ impl Caller {
             calls: 0,
             last_number: 0,
             open: None,
-            watch: Attempt::None,
-            ended_watches: 0,
-            empty_watches: 0,
+            watches: Watches::default(),
             polls: BTreeMap::new(),
             invariants: Invariants::default(),
             new_tasks: Vec::new(),
@@ -155,6 +153,12 @@ impl Caller {
     #[must_use]
     pub fn founders(&self) -> &[ProcessId] {
         &self.surroundings.founders
+    }
+
+    /// Returns the users that the setup of the cluster must create. Only a run with permissions has some.
+    #[must_use]
+    pub fn users(&self) -> &'static [&'static str] {
+        if self.surroundings.has_users { &USERS } else { &[] }
     }
 
     /// Removes and returns the tasks that the program has not got yet, each with its number.
@@ -190,7 +194,7 @@ impl Caller {
             Some(open) => open.attempt.due().or(Some(open.deadline)),
             None => self.next_task_at(),
         };
-        next.into_iter().chain(self.watch.due()).chain(self.invariants.due).min()
+        next.into_iter().chain(self.watches.deadline()).chain(self.invariants.due).min()
     }
 
     /// Handles a request of the scenario, or a task for the operator.
@@ -198,9 +202,7 @@ impl Caller {
         match (request, &mut self.source) {
             (Request::Start, Source::Workload(worker)) => {
                 worker.start(now, fx);
-                if self.watch == Attempt::None && self.server.offer.offers(ClientOperation::Watch) {
-                    self.watch = Attempt::Due(now);
-                }
+                self.start_watches(now);
             }
             (Request::Start, Source::Operator) => self.invariants.due = Some(now),
             (Request::Stop, Source::Workload(worker)) => worker.is_running = false,
@@ -230,15 +232,13 @@ impl Caller {
     /// Does all that is due.
     pub fn on_time(&mut self, now: u64, fx: Fx<'_, '_>) {
         let is_due = |time: Option<u64>| time.is_some_and(|time| time <= now);
-        if is_due(self.watch.due()) {
-            self.begin_watch(fx);
-        }
+        self.tend_watches(now, fx);
         if is_due(self.invariants.due) {
             self.check_invariants(now, fx);
         }
 
         if let Some(open) = self.open.as_ref().filter(|open| open.deadline <= now) {
-            self.end(open.reply.clone(), now, fx);
+            self.end_or_retry(open.reply.clone(), now, fx);
         }
         if let Some(mut open) = self.open.take_if(|open| is_due(open.attempt.due())) {
             open.task.node = self.node_for_script(fx);
@@ -253,7 +253,8 @@ impl Caller {
                 Source::Workload(worker) => worker.next(&self.server, fx),
                 Source::Scripts(scripts) => {
                     let job = job_of(scripted_call(&scripts[0]), &self.server);
-                    Task { job, limit: scripts[0].within, node: self.node_for_script(fx) }
+                    let limit = scripts[0].within;
+                    Task::new(job, self.node_for_script(fx), limit)
                 }
                 Source::Operator => return,
             };
@@ -277,19 +278,30 @@ impl Caller {
     }
 
     fn send(&mut self, task: &Task) -> u64 {
+        let mut task = task.clone();
+        if self.surroundings.has_large_values {
+            large_values::expand_job(&mut task.job);
+        }
+
         self.last_number += 1;
-        self.new_tasks.push((self.last_number, task.clone()));
+        self.new_tasks.push((self.last_number, task));
         self.last_number
     }
 
     fn begin(&mut self, mut task: Task, now: u64, fx: Fx<'_, '_>) {
         self.calls += 1;
-        if let Job::Key(call) = &mut task.job {
+        if let Job::Key(call) | Job::Permission { call, .. } = &mut task.job {
             call.client = self.process;
             call.number = self.calls;
-            if !matches!(self.source, Source::Operator) {
-                knowledge(fx).note_call(call);
-            }
+        }
+        if let Job::Key(call) = &task.job
+            && !matches!(self.source, Source::Operator)
+        {
+            knowledge(fx).note_call(call);
+        }
+        if self.server.offer.deduplicates && task.job.takes_id() {
+            knowledge(fx).identifiers += 1;
+            task.id = Some(format!("write{}", knowledge(fx).identifiers));
         }
 
         fx.note(ClientNote::Asks(task.node).into());
@@ -297,12 +309,41 @@ impl Caller {
 
         let attempt = Attempt::Running(self.send(&task));
         let deadline = now.saturating_add(task.duration_max().nanos());
-        self.open = Some(OpenTask { task, deadline, attempt, reply: Reply::timeout() });
+        self.open = Some(OpenTask { task, deadline, attempt, reply: Reply::timeout(), retries: 0 });
+    }
+
+    /// Ends the open task, unless it is a write that may have had an effect and that the workload repeats.
+    fn end_or_retry(&mut self, reply: Reply, now: u64, fx: Fx<'_, '_>) {
+        if let (Source::Workload(worker), Some(open), Some(error)) =
+            (&self.source, &mut self.open, reply.error())
+            && (matches!(reply, Reply::Unknown(_)) || open.retries > 0)
+            && open.task.id.is_some()
+            && open.retries < worker.server_work().retries
+            && worker.is_running
+        {
+            fx.note(ClientNote::Error(error.into()).into());
+            let limit = worker.time_limit().nanos();
+            open.retries += 1;
+            open.attempt = Attempt::Due(now.saturating_add(RETRY.min(limit / 4)));
+            open.deadline = now.saturating_add(limit);
+            open.reply = reply;
+        } else {
+            self.end(reply, now, fx);
+        }
     }
 
     /// Ends the open task, if there is one.
-    fn end(&mut self, reply: Reply, now: u64, fx: Fx<'_, '_>) {
-        let Some(OpenTask { task: Task { job, node, .. }, .. }) = self.open.take() else { return };
+    fn end(&mut self, mut reply: Reply, now: u64, fx: Fx<'_, '_>) {
+        let Some(OpenTask { task: Task { job, node, .. }, retries, .. }) = self.open.take() else { return };
+        match &mut reply {
+            Reply::NoEffect(error) | Reply::Unconnected(error) if retries > 0 => {
+                reply = Reply::Unknown(core::mem::take(error));
+            }
+            Reply::Served(served) if self.surroundings.has_large_values && !matches!(job, Job::State) => {
+                large_values::shorten_result(served);
+            }
+            _ => {}
+        }
         records::end(&job, &reply, fx);
 
         let standing = &mut knowledge(fx).standings[node.index()];
@@ -332,47 +373,23 @@ impl Caller {
         knowledge(fx).tallies.count(&job, reply.error());
     }
 
-    fn begin_watch(&mut self, fx: Fx<'_, '_>) {
-        let node = member(usize::from(self.id) + self.ended_watches, fx);
-        let stream = if self.server.offer.is_log() { Stream::Log } else { Stream::Keys };
-        fx.note(ClientNote::Asks(node).into());
-        fx.note(ClientNote::WatchBegins { stream, from: None, is_dense: self.server.is_dense }.into());
-
-        let client = fx.id();
-        knowledge(fx).begin_watch(client, node);
-        self.watch = Attempt::Running(self.send(&Task { job: Job::Watch, node, limit: CONNECT_MAX }));
-    }
-
-    fn end_watch(&mut self, error: Option<&str>, now: u64, fx: Fx<'_, '_>) {
-        let client = fx.id();
-        knowledge(fx).end_watch(client, error);
-        fx.note(ClientNote::WatchEnds(error.map(Into::into)).into());
-
-        self.watch = Attempt::Due(now.saturating_add(RETRY << self.empty_watches.min(DOUBLINGS_MAX)));
-        self.ended_watches += 1;
-        self.empty_watches += 1;
-    }
-
     /// Acts on what the program reports. Results that come after their deadlines are dropped.
     pub fn on_output(&mut self, output: ClientOutput, now: u64, fx: Fx<'_, '_>) {
         match output.shortened() {
             ClientOutput::Assertion { name, details } => {
                 fx.note(ClientNote::AssertionFailed { name: name.into(), details: details.into() }.into());
             }
-            ClientOutput::Event(number, entry) if self.watch == Attempt::Running(number) => {
-                let client = fx.id();
-                self.empty_watches = 0;
-                knowledge(fx).add_event(client, &entry);
-                if self.server.offer.is_log() {
-                    knowledge(fx).positions.insert(entry.position);
+            ClientOutput::Event(number, entry) => {
+                if let Some(watch) = self.watches.of_task(number) {
+                    self.on_event(watch, entry, fx);
                 }
-                fx.note(ClientNote::Watched(entry).into());
             }
-            ClientOutput::Event(..) => {}
+            ClientOutput::Progress(number, position) => {
+                if let Some(watch) = self.watches.of_task(number) {
+                    self.on_progress(watch, position, fx);
+                }
+            }
 
-            ClientOutput::Result(number, reply) if self.watch == Attempt::Running(number) => {
-                self.end_watch(reply.error(), now, fx);
-            }
             ClientOutput::Result(number, reply) if self.invariants.end(number, &reply, fx) => {}
             ClientOutput::Result(number, reply) => match self.polls.iter().find(|(_, poll)| **poll == number)
             {
@@ -383,11 +400,14 @@ impl Caller {
     }
 
     fn on_result(&mut self, number: u64, reply: Reply, now: u64, fx: Fx<'_, '_>) {
+        if let Some(watch) = self.watches.of_task(number) {
+            return self.end_watch(watch, reply.error(), now, fx);
+        }
         let Some(open) = self.open.as_mut().filter(|open| open.attempt == Attempt::Running(number)) else {
             return;
         };
         if reply.error().is_none() || !matches!(self.source, Source::Scripts(_)) {
-            return self.end(reply, now, fx);
+            return self.end_or_retry(reply, now, fx);
         }
 
         // A script keeps trying, unless it could then take effect twice.

@@ -3,25 +3,31 @@
 use crate::knowledge::knowledge;
 use crate::task::{Job, Reply, Served};
 use seaworthy_checker::record::{
-    Action, Answer, Call, ClientNote, Note, Outcome, Request, Return, StreamEntry,
+    Action, Answer, Bytes, Call, ClientNote, Found, LeaseAction, Note, Outcome, Request, Return, StreamEntry,
 };
 use seaworthy_runner::adapter::program::Fx;
 
 pub(super) fn begin(job: &Job, has_stale_reads: bool, fx: Fx<'_, '_>) {
     let request = match job {
-        Job::Key(call) => return fx.note(Note::Call(Box::new(call.clone()))),
-        Job::Append(value) => Request::Append(value.clone()),
+        Job::Key(call) | Job::Permission { call, .. } => return fx.note(Note::Call(Box::new(call.clone()))),
+        Job::Append(value) | Job::Publish(value) => Request::Append(value.clone()),
         Job::Read { positions, is_complete } => match positions[..] {
             [position] if !has_stale_reads && !is_complete => Request::ReadEntry(position),
             _ => {
                 Request::ReadLog { from: positions.first().copied().unwrap_or(0), is_complete: *is_complete }
             }
         },
+        Job::Range { prefix, revision } => Request::Range { prefix: prefix.clone(), revision: *revision },
+        Job::Transact(transaction) => Request::Transaction(Box::new(transaction.clone())),
+        Job::Lease { key, action, .. } => Request::Lease { key: key.clone(), action: action.clone() },
+
         Job::State => Request::State,
         Job::Setup => Request::Administer("setup".into()),
         Job::Ping => Request::Administer("ping".into()),
         Job::Administer { name, .. } => Request::Administer(name.as_str().into()),
-        Job::Watch | Job::Leader | Job::Invariant { .. } => unreachable!("these run next to the open call"),
+        Job::Watch | Job::WatchFrom { .. } | Job::Leader | Job::Invariant { .. } => {
+            unreachable!("these run next to the open call")
+        }
     };
     fx.note(ClientNote::Request(request).into());
 }
@@ -31,8 +37,17 @@ pub(super) fn end(job: &Job, reply: &Reply, fx: Fx<'_, '_>) {
         fx.note(ClientNote::Error(error.into()).into());
     }
 
+    if let Reply::Served(Served { position: Some(position), .. }) = reply {
+        knowledge(fx).note_position(*position);
+    }
+
     let note = match (job, reply) {
-        (Job::Key(call), _) => Note::Return(Box::new(returned(call, reply))),
+        (Job::Permission { call, .. }, Reply::Served(served)) => {
+            let value = served.is_true().then(|| Bytes(Job::ALLOWED.as_bytes().into()));
+            let as_key = Reply::Served(Served { values: vec![value], ..Served::default() });
+            Note::Return(Box::new(returned(call, &as_key)))
+        }
+        (Job::Key(call) | Job::Permission { call, .. }, _) => Note::Return(Box::new(returned(call, reply))),
         (_, Reply::Served(served)) => ClientNote::Answer(answer(job, served, fx)).into(),
         (_, Reply::NoEffect(_) | Reply::Unconnected(_)) => ClientNote::Answer(Answer::Refused).into(),
         (_, Reply::Unknown(_)) => ClientNote::Answer(Answer::Unknown).into(),
@@ -72,9 +87,22 @@ fn answer(job: &Job, served: &Served, fx: Fx<'_, '_>) -> Answer {
                 .map(|(position, value)| StreamEntry { position, key: Default::default(), value })
                 .collect();
 
-            knowledge(fx).positions.extend(entries.iter().map(|entry| entry.position));
+            for entry in &entries {
+                knowledge(fx).positions.insert(entry.position);
+                knowledge(fx).note_position(entry.position);
+            }
             Answer::Entries(entries)
         }
+
+        // The revision that such an answer names is that of the store now, which is not what it has read.
+        Job::Range { revision: Some(_), .. } => Answer::Found(Found { revision: None, ..served.found() }),
+        Job::Range { .. } | Job::Transact(_) => Answer::Found(served.found()),
+        Job::Lease { key, action: LeaseAction::Read, .. } => {
+            let pairs = Vec::from_iter(served.value().map(|value| (key.clone(), value)));
+            Answer::Found(Found { pairs, revision: None })
+        }
+        Job::Lease { action: LeaseAction::Renew, .. } if !served.is_true() => Answer::Expired,
+
         Job::State => Answer::State(served.value().unwrap_or_default()),
         _ => Answer::Done,
     }

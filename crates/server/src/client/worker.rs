@@ -3,22 +3,28 @@
 //! A client stays with a node that serves it, and moves to the next one after a refusal. After an unknown
 //! outcome it may do either. Each draw is keyed by the number of the operation.
 
-use super::records;
+use super::further_calls::{FurtherCalls, Turn};
+use super::{large_values, records};
 use crate::knowledge::{Standing, knowledge};
 use crate::server::ConnectedServer;
 use crate::task::{Job, Reply, Task};
 use core::mem::take;
 use seaworthy_checker::record::{Action, Bytes, Call, Outcome, ReadKind};
-use seaworthy_kv::{Decision, Key, LastSeen, Purpose, Value, Workload, choose};
+use seaworthy_kv::{Decision, Key, LastSeen, Purpose, ServerWork, Value, Workload, choose};
 use seaworthy_node::ClientOperation;
 use seaworthy_runner::adapter::program::{Fx, KeyedDraws, call};
-use sim_core::ProcessId;
+use sim_core::{ProcessId, Span};
 
 /// The purposes of draws. The lower numbers are those of [`Purpose`].
 const THINK: u32 = 32;
 const MOVE: u32 = 33;
 const POSITION: u32 = 34;
 const DEPTH: u32 = 35;
+const IS_LARGE: u32 = 36;
+const SIZE: u32 = 37;
+
+/// One of this many writes has a large value, if the workload has such values.
+const LARGE_ONE_IN: u64 = 4;
 
 /// A client moves to the next node after one of this many successes.
 const MOVE_ONE_IN: u64 = 16;
@@ -39,6 +45,7 @@ pub(super) struct Worker {
     id: u16,
     workload: Workload,
     last_seen: LastSeen,
+    further: FurtherCalls,
     /// The number of operations that it has begun.
     begun: u64,
     /// Chooses among the members.
@@ -60,12 +67,13 @@ impl Worker {
         if !server.offer.offers(ClientOperation::Delete) {
             mix.put += take(&mut mix.delete);
         }
+        workload.server = server.offered(workload.server);
 
-        let last_seen = LastSeen::default();
         Self {
             id,
             workload,
-            last_seen,
+            last_seen: LastSeen::default(),
+            further: FurtherCalls::default(),
             begun: 0,
             turn: id.into(),
             has_started: false,
@@ -83,6 +91,15 @@ impl Worker {
         self.is_running = true;
     }
 
+    /// Returns what it does besides the calls of its mix.
+    pub(super) const fn server_work(&self) -> ServerWork {
+        self.workload.server
+    }
+
+    pub(super) const fn time_limit(&self) -> Span {
+        self.workload.give_up
+    }
+
     pub(super) fn has_more_to_do(&self) -> bool {
         self.is_running && self.begun < self.workload.operations.into()
     }
@@ -94,6 +111,12 @@ impl Worker {
 
     pub(super) fn next(&mut self, server: &ConnectedServer, fx: Fx<'_, '_>) -> Task {
         self.begun += 1;
+        let turn = Turn { client: self.id, operation: self.begun, workload: &self.workload, server };
+        let job = self.further.draw(&turn, fx).unwrap_or_else(|| self.job_of_mix(server, fx));
+        Task::new(job, member(self.turn, fx), self.workload.give_up)
+    }
+
+    fn job_of_mix(&self, server: &ConnectedServer, fx: Fx<'_, '_>) -> Job {
         let which =
             Decision { client: self.id, operation: self.begun, purpose: Purpose::Operation, ordinal: 0 };
         let mut call = call(0, 0, choose(&self.workload, &self.last_seen, which, &mut KeyedDraws(fx)));
@@ -101,7 +124,28 @@ impl Worker {
         if server.offer.is_log() {
             call.key = self.position_to_read(fx);
         }
-        Task { job: job_of(call, server), node: member(self.turn, fx), limit: self.workload.give_up }
+        if let Action::Put(value) | Action::Cas(_, value) = &mut call.action
+            && let Some(size) = self.large_size(fx)
+        {
+            *value = large_values::short_form(value, size);
+        }
+        job_of(call, server)
+    }
+
+    /// Draws whether a value is large, and its size. A third of those have the largest size.
+    fn large_size(&self, fx: Fx<'_, '_>) -> Option<u64> {
+        let most = u64::from(self.workload.server.value_size);
+        if most < large_values::SIZE_MIN || fx.draw(IS_LARGE, self.begun, LARGE_ONE_IN) != 0 {
+            return None;
+        }
+
+        let size = fx.draw(SIZE, self.begun, most * 3 / 2).clamp(large_values::SIZE_MIN, most);
+        let total = knowledge(fx).large_bytes + size;
+        if total > large_values::TOTAL_MAX {
+            return None;
+        }
+        knowledge(fx).large_bytes = total;
+        Some(size)
     }
 
     fn position_to_read(&self, fx: Fx<'_, '_>) -> u64 {
@@ -120,6 +164,7 @@ impl Worker {
         self.turn += usize::from(fx.draw(MOVE, self.begun, one_in) == 0);
         self.due = now.saturating_add(self.pause(fx).max(pause_min));
 
+        self.further.learn(job, reply);
         let Job::Key(call) = job else { return };
         let seen = match (records::returned(call, reply).outcome, &call.action) {
             (Outcome::Read(value) | Outcome::Mismatch(value), _) => value,
@@ -138,11 +183,16 @@ pub(super) fn member(turn: usize, fx: Fx<'_, '_>) -> ProcessId {
     members[turn % members.len()]
 }
 
+/// Returns the job with which the client adds a value to its log.
+pub(crate) fn append(value: Bytes, server: &ConnectedServer) -> Job {
+    if server.offer.offers(ClientOperation::Publish) { Job::Publish(value) } else { Job::Append(value) }
+}
+
 /// Returns what a call means for a server. In a log, the key of a read is its position.
 pub(super) fn job_of(call: Call, server: &ConnectedServer) -> Job {
     match call.action {
         Action::Execute(_) | Action::Query(_) => Job::Key(Call { read: ReadKind::Log, ..call }),
-        Action::Put(value) | Action::Append(value) if server.offer.is_log() => Job::Append(value),
+        Action::Put(value) | Action::Append(value) if server.offer.is_log() => append(value, server),
         _ if server.offer.is_log() => Job::Read { positions: vec![call.key], is_complete: false },
         Action::Get if server.has_stale_reads => Job::Key(Call { read: ReadKind::Local, ..call }),
         _ => Job::Key(Call { read: ReadKind::Log, ..call }),

@@ -19,7 +19,7 @@ const RETRY: Span = Span::from_millis(100);
 pub(super) fn administer(driver: &mut Driver<'_>, node: ProcessId, step: &Administer) -> Result<(), Halt> {
     let name = step.operation.as_str();
     let limit = step.within;
-    let task = Task { job: Job::Administer { name: name.into(), subject: None }, node, limit };
+    let task = Task::new(Job::Administer { name: name.into(), subject: None }, node, limit);
     let reply = match name {
         ServerOffer::JOIN => add_server(driver, node, limit)?,
         ServerOffer::REMOVE => remove_server(driver, node, limit)?,
@@ -107,7 +107,7 @@ fn change_members(
     for node in nodes.into_iter().cycle() {
         let job = Job::Administer { name: name.into(), subject: Some(subject) };
         let limit = deadline.since(driver.sim.now());
-        reply = operate(driver, Task { job, node, limit })?;
+        reply = operate(driver, Task::new(job, node, limit))?;
         if !matches!(reply, Reply::NoEffect(_) | Reply::Unconnected(_))
             || driver.sim.now().after(RETRY.times(2)) >= deadline
         {

@@ -19,7 +19,7 @@ pub(super) fn find_leaders(driver: &mut Driver<'_>, server: &ConnectedServer) ->
     let mut nodes = reachable(driver);
     let replies = poll(driver, &nodes, server.election_timeout_min())?;
     nodes.retain(|node| match replies.get(node) {
-        Some(Reply::Served(served)) => served.value().is_some_and(|value| *value.0 == *b"true"),
+        Some(Reply::Served(served)) => served.is_true(),
         _ => false,
     });
 

@@ -1,8 +1,9 @@
 //! The liveness check for whole servers: after healing, the cluster must take a write and every member must
-//! serve. Then everything is read back, the replicas are compared, and each watch must report a new write.
+//! serve. Then everything is read back, the replicas are compared, each watch must report a new write, and
+//! each lease must expire.
 
 use super::operator::knowledge;
-use super::service::{Outage, Service, doubt_outage, patience};
+use super::service::{Breach, Outage, Service, doubt_outage, patience};
 use crate::knowledge::Standing;
 use crate::server::ConnectedServer;
 use seaworthy_checker::violation::{Facts, Property};
@@ -42,14 +43,13 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     let has_quorum = has_quorum || written.is_ok();
     let read = written.and_then(|probe| service.read_back(&probe));
 
-    match read.and_then(|()| service.find_silent_watch()) {
+    match read.and_then(|()| service.find_breach()) {
         Ok(None) if server.invariants.is_empty() => Ok(()),
         // The operator begins and ends one more check of the invariants in this time.
         Ok(None) => driver.advance(server.election_timeout_min().times(2)),
-        Ok(Some(client)) => {
-            let watcher = knowledge(driver).watchers[&client].clone();
-            doubt_outage(driver, &watcher.error);
-            Err(driver.failed(Some(watcher.node), Facts::WatchSilent { within, error: watcher.error }))
+        Ok(Some(Breach { node, facts, error })) => {
+            doubt_outage(driver, &error);
+            Err(driver.failed(node, facts))
         }
         Err(Outage::Halted(halt)) => Err(halt),
         Err(Outage::Unserved { .. }) if !has_quorum => {

@@ -17,6 +17,7 @@ use crate::server::ConnectedServer;
 use operator::{knowledge, known, reachable};
 use seaworthy_checker::record::{Members, Role};
 use seaworthy_checker::violation::Property;
+use seaworthy_kv::ServerWork;
 use seaworthy_runner::adapter::{ClientConfig, ProcessConfig};
 use seaworthy_runner::internals::{ClusterKind, Core, Driver, Halt, Liveness};
 use seaworthy_runner::{Cluster, Evaluator};
@@ -50,8 +51,17 @@ fn leaders(sim: &Cluster<'_>) -> Vec<ProcessId> {
 impl ClusterKind for ThroughClients {
     fn clients(&self, nodes: u16, founders: &Members, clients: Vec<ClientConfig>) -> Vec<ProcessConfig> {
         let count = u16::try_from(clients.len() + 1).expect("a scenario has fewer clients than that");
-        let surroundings =
-            Arc::new(Surroundings { nodes, founders: founders.voters.clone(), clients: count });
+        let work = match clients.first() {
+            Some(ClientConfig::Workload { workload, .. }) => self.server.offered(workload.server),
+            _ => ServerWork::default(),
+        };
+        let surroundings = Arc::new(Surroundings {
+            nodes,
+            founders: founders.voters.clone(),
+            clients: count,
+            has_users: work.permission > 0,
+            has_large_values: work.value_size > 0,
+        });
         let config = |id: u16| {
             let process =
                 Caller::new(self.server.clone(), surroundings.clone(), id, clients.get(usize::from(id)));

@@ -59,7 +59,7 @@ pub(super) fn poll(
 ) -> Result<BTreeMap<ProcessId, Reply>, Halt> {
     knowledge(driver).claims.clear();
     for node in nodes.iter().copied() {
-        assign(driver, Task { job: Job::Leader, node, limit });
+        assign(driver, Task::new(Job::Leader, node, limit));
     }
 
     let have_all_replied = |known: &Knowledge| nodes.iter().all(|node| known.claims.contains_key(node));

@@ -27,8 +27,10 @@ impl Progress {
 
         for (stamp, record) in run.up_to(violation.record) {
             let Record::Noted { note, .. } = record else { continue };
-            if let Some((_, ClientNote::Answer(Answer::Appended(_) | Answer::Entries(_)))) =
-                ClientNote::of(record)
+            if let Some((
+                _,
+                ClientNote::Answer(Answer::Appended(_) | Answer::Entries(_) | Answer::Found(_)),
+            )) = ClientNote::of(record)
             {
                 progress.completed += 1;
                 progress.last_result = Some(*stamp);

@@ -15,6 +15,10 @@ pub(super) fn in_words(note: &ClientNote, ascii: bool) -> String {
         ClientNote::Answer(answer) => format!("ends its request: it {}", answer.describe()),
         ClientNote::AssertionFailed { name, .. } => format!("fails the assertion {}", text(name)),
 
+        ClientNote::SelectsWatch(number) => format!("turns to its watch {number}"),
+        ClientNote::WatchReaches(position) => {
+            format!("learns that its watch has all changes up to {position}")
+        }
         ClientNote::WatchBegins { stream, from, .. } => {
             let from = from.map(|from| format!(" from {} {from}", stream.unit())).unwrap_or_default();
             format!("watches the {}{from}", if *stream == Stream::Keys { "keys" } else { "log" })

@@ -14,6 +14,12 @@ impl Judge {
         self.outside.as_ref().is_some_and(|outside| outside.replicas.agree(nodes))
     }
 
+    /// Returns whether the search for an order of a server's ranges and transactions has given up.
+    #[must_use]
+    pub fn has_unchecked_transactions(&self) -> bool {
+        self.outside.as_ref().is_some_and(|outside| outside.is_undecided)
+    }
+
     /// Returns how often each property of [`Property::OUTSIDE`] was checked.
     #[must_use]
     pub fn outside_counts(&self) -> [u64; Property::OUTSIDE.len()] {

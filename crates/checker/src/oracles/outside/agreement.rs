@@ -45,7 +45,7 @@ fn serve(request: &Request, log: &mut Vec<StreamEntry>, rng: &mut RandomStream) 
         Request::ReadEntry(position) => {
             Answer::Entries(log.iter().filter(|entry| entry.position == *position).cloned().collect())
         }
-        Request::Administer(_) | Request::State => Answer::Done,
+        _ => Answer::Done,
     }
 }
 
@@ -107,9 +107,11 @@ fn the_oracle_and_its_reference_agree_and_every_rule_of_a_log_is_broken() {
     }
 
     let all = RuleId::ALL.iter().copied().filter(|rule| rule.property() == Property::StreamConsistency);
+    let of_keys = [RuleId::ValueInvented, RuleId::WriteRepeated, RuleId::RevisionDiffers];
+    let without_positions = [RuleId::AppendLost, RuleId::AppendsReordered];
     assert_eq!(
         rules,
-        all.filter(|rule| !matches!(rule, RuleId::ValueInvented | RuleId::WriteRepeated)).collect()
+        all.filter(|rule| !of_keys.contains(rule) && !without_positions.contains(rule)).collect()
     );
 }
 

@@ -52,7 +52,12 @@ pub(super) const STEPS: &[Step] = &[
         .run(r#"{ "until": { "that": "single_leader", "within": "30s" } }"#),
     Step::new(CLIENTS, "the operations of clients succeed, and their answers are right", Mistake::NoService)
         .with(
-            r#""workload": { "clients": 3, "operations": 30, "mix": { "get": 2, "put": 2, "cas": 1, "delete": 1 } },"#,
+            r#""workload": {
+    "clients": 3, "operations": 30, "mix": { "get": 2, "put": 2, "cas": 1, "delete": 1 },
+    "server": {
+      "range": 1, "range_at": 1, "transaction": 1, "lease": 4, "permission": 1, "watches": 3, "value_size": 20000
+    }
+  },"#,
         )
         .run(r#"{ "await_clients": { "within": "5min" } }"#),
     Step::new("restart", "after SIGTERM every node starts again, and no write is lost", Mistake::NoRestart)
@@ -225,7 +230,8 @@ fn mistake(step: &Step, violation: &Violation) -> Mistake {
         (_, Property::ReplicaConsistency) => Mistake::LocalState,
         _ if step.suspect == Mistake::NoRestart => step.suspect,
         (_, Property::NoPanic) => Mistake::ServerEnds,
-        (Some(RuleId::ClientAssertion), _) | (_, Property::Linearizability | Property::StreamConsistency) => {
+        (Some(RuleId::ClientAssertion), _)
+        | (_, Property::Linearizability | Property::StreamConsistency | Property::LeaseConsistency) => {
             Mistake::WrongAnswer
         }
         _ => step.suspect,

@@ -1,7 +1,10 @@
 //! What the servers of a run printed, and how the operations of their clients ended.
 
-use seaworthy_checker::record::{Action, Answer, ClientNote, Note, Outcome, ProgramNote, Record, Request};
+use seaworthy_checker::record::{
+    Action, Answer, ClientNote, LeaseAction, Note, Outcome, ProgramNote, Record, Request,
+};
 use seaworthy_failure::words::counted;
+use seaworthy_server::Job;
 use sim_core::{DeathKind, ProcessId};
 use std::collections::BTreeMap;
 
@@ -12,6 +15,7 @@ const FIRST_LINES: usize = 5;
 const LAST_LINES: usize = 12;
 
 const WATCH: &str = "Watch";
+const WATCH_FROM: &str = "WatchFrom";
 const SWAP: &str = "CompareAndSwap";
 
 /// The attempts at one operation.
@@ -41,6 +45,8 @@ pub(super) struct Transcript<'a> {
     operations: BTreeMap<&'static str, Attempts<'a>>,
     /// The open operation of each client.
     open: BTreeMap<ProcessId, &'static str>,
+    /// The operation of the watch that each client has selected.
+    watches: BTreeMap<ProcessId, &'static str>,
 }
 
 impl<'a> Transcript<'a> {
@@ -52,6 +58,7 @@ impl<'a> Transcript<'a> {
             has_client_error: false,
             operations: BTreeMap::new(),
             open: BTreeMap::new(),
+            watches: BTreeMap::new(),
         };
         for record in records {
             match record {
@@ -70,6 +77,8 @@ impl<'a> Transcript<'a> {
     fn add(&mut self, process: ProcessId, note: &'a Note) {
         match note {
             Note::Call(call) => match call.action {
+                Action::Get if Job::is_on_permission(call) => self.begin(process, "Access"),
+                _ if Job::is_on_permission(call) => self.begin(process, "Permit"),
                 Action::Get => self.begin(process, "Get"),
                 Action::Put(_) => self.begin(process, "Put"),
                 Action::Cas(..) => self.begin(process, SWAP),
@@ -92,11 +101,21 @@ impl<'a> Transcript<'a> {
     }
 
     fn add_of_client(&mut self, client: ProcessId, note: &'a ClientNote) {
+        let watch = self.watches.get(&client).copied().unwrap_or(WATCH);
         match note {
             ClientNote::Request(Request::Append(_)) => self.begin(client, "Append"),
             ClientNote::Request(Request::ReadLog { .. } | Request::ReadEntry(_)) => {
                 self.begin(client, "Read")
             }
+            ClientNote::Request(Request::Range { revision: None, .. }) => self.begin(client, "Range"),
+            ClientNote::Request(Request::Range { .. }) => self.begin(client, "RangeAt"),
+            ClientNote::Request(Request::Transaction(_)) => self.begin(client, "Transact"),
+            ClientNote::Request(Request::Lease { action, .. }) => match action {
+                LeaseAction::Grant { .. } => self.begin(client, "Lease"),
+                LeaseAction::Renew => self.begin(client, "Renew"),
+                LeaseAction::Revoke => self.begin(client, "Revoke"),
+                LeaseAction::Read => self.begin(client, "Get"),
+            },
             ClientNote::Request(Request::State) => self.begin(client, "State"),
             // Empty states would always be equal.
             ClientNote::Answer(Answer::State(state)) => self.end(client, !state.0.is_empty()),
@@ -108,9 +127,12 @@ impl<'a> Transcript<'a> {
                 }
             }
 
-            ClientNote::WatchBegins { .. } => self.attempts(WATCH).count += 1,
-            ClientNote::Watched(_) => self.attempts(WATCH).has_succeeded = true,
-            ClientNote::WatchEnds(Some(error)) => self.attempts(WATCH).last_error = Some(error),
+            ClientNote::SelectsWatch(number) => {
+                self.watches.insert(client, if *number == 0 { WATCH } else { WATCH_FROM });
+            }
+            ClientNote::WatchBegins { .. } => self.attempts(watch).count += 1,
+            ClientNote::Watched(_) => self.attempts(watch).has_succeeded = true,
+            ClientNote::WatchEnds(Some(error)) => self.attempts(watch).last_error = Some(error),
             _ => {}
         }
     }

@@ -12,6 +12,7 @@ use super::plan::{Plan, TimedStep};
 use super::reducer::Reducer;
 use super::simplify::{header, nodes};
 use core::cmp::Reverse;
+use seaworthy_kv::ServerWork;
 use seaworthy_runner::build::node_of;
 use seaworthy_scenario::{Sleep, Step};
 use sim_core::{ProcessId, Span};
@@ -78,6 +79,7 @@ impl Search<'_> {
             self.remove_parts(|step| !stalls::is_stall(step));
             self.remove_parts(stalls::is_stall);
             if round == 0 {
+                self.remove_server_work();
                 self.remove_nodes();
             }
 
@@ -140,6 +142,27 @@ impl Search<'_> {
             }
         }
         self.plan.actions() < before
+    }
+
+    /// Removes all further work of the clients, or else each kind of it.
+    fn remove_server_work(&mut self) {
+        let removals: [fn(&mut ServerWork); 10] = [
+            |work| *work = ServerWork::default(),
+            |work| work.permission = 0,
+            |work| work.lease = 0,
+            |work| work.transaction = 0,
+            |work| work.range_at = 0,
+            |work| work.range = 0,
+            |work| work.value_size = 0,
+            |work| work.retries = 0,
+            |work| work.watch_pause = Span::ZERO,
+            |work| work.watches = 0,
+        ];
+        for remove in removals {
+            self.attempt(|plan| {
+                plan.header.workload.iter_mut().for_each(|workload| remove(&mut workload.server))
+            });
+        }
     }
 
     /// Tries the smaller clusters that the server forms. Another size might fail for its configuration.

@@ -1,6 +1,7 @@
 //! Runs the client libraries for Python and Rust, and the client in the manual, as real processes.
 
 use super::*;
+use seaworthy_checker::record::{LeaseAction, Transaction};
 use std::io::{BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdout, Command, Stdio};
@@ -36,7 +37,7 @@ impl Client {
         let mut process =
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
         let output = BufReader::new(process.stdout.take().unwrap());
-        Self { process, output, conversation: Conversation::begin(&[ProcessId(4)]), last_number: 0 }
+        Self { process, output, conversation: Conversation::begin(&[ProcessId(4)], &["ann"]), last_number: 0 }
     }
 
     fn send(&mut self, task: &Task) -> u64 {
@@ -75,23 +76,26 @@ fn put(key: &str) -> Job {
 
 fn check_probe(command: &mut Command) {
     let mut client = Client::start(command);
+    let of_models = [ClientOperation::Execute, ClientOperation::Query, ClientOperation::Ping];
     let description = ClientDescription {
-        operations: ClientOperation::ALL
-            .into_iter()
-            .take_while(|it| *it != ClientOperation::Execute)
-            .collect(),
+        operations: ClientOperation::ALL.into_iter().filter(|it| !of_models.contains(it)).collect(),
         invariants: Vec::new(),
         administration: vec!["compact".into()],
         can_join: true,
         can_remove: true,
         has_stale_reads: true,
         is_dense: false,
+        redelivers: false,
+        deduplicates: true,
+        value_max: 500,
     };
     assert_eq!(client.next(), Some(Line::Description(description)));
 
     check_successes(&mut client);
     check_failures(&mut client);
     check_watch(&mut client);
+    check_further_operations(&mut client);
+    check_watch_from(&mut client);
 
     client.send(&task(administer("compact", None)));
     let assertion = ClientOutput::Assertion { name: "sorted".into(), details: "21".into() };
@@ -152,6 +156,58 @@ fn check_watch(client: &mut Client) {
     let lines = [client.next(), client.next()];
     for (number, reply) in [(watch, served(&[], None)), (append, served(&[], Some(3)))] {
         assert!(lines.contains(&Some(Line::Output(ClientOutput::Result(number, reply)))), "{lines:?}");
+    }
+}
+
+fn check_further_operations(client: &mut Client) {
+    let found = |key: &str, value: &str, position| {
+        Reply::Served(Served { values: Vec::new(), position, pairs: vec![(bytes(key), bytes(value))] })
+    };
+    let on_lease = |action| Job::Lease { key: bytes("k"), action, lease: bytes("five") };
+    let on_permission = |user, action| {
+        let Job::Key(call) = on_key("permission", action) else { unreachable!() };
+        Job::Permission { user, call }
+    };
+    let transaction = Transaction {
+        reads: vec![bytes("a")],
+        expected: vec![(bytes("a"), None)],
+        writes: vec![(bytes("b"), bytes("1"))],
+    };
+
+    let cases = [
+        (Job::Range { prefix: bytes("k"), revision: None }, found("k", "now", Some(7))),
+        (Job::Range { prefix: bytes("k"), revision: Some(4) }, found("k", "4", None)),
+        (Job::Transact(transaction), found("a", "none 1 write9", None)),
+        (
+            on_lease(LeaseAction::Grant { value: bytes("v"), lifetime: Span::from_secs(3) }),
+            served(&["k v 3"], None),
+        ),
+        (on_lease(LeaseAction::Renew), served(&["true"], None)),
+        (on_lease(LeaseAction::Read), served(&["k"], None)),
+        (on_permission("ann", Action::Get), served(&["true"], None)),
+        (on_permission("bob", Action::Get), served(&["false"], None)),
+        (on_permission("ann", Action::Put(bytes("allowed"))), served(&[], None)),
+        (Job::Publish(bytes("v")), served(&[], None)),
+    ];
+    for (job, expected) in cases {
+        assert_eq!(client.reply(&Task { id: Some("write9".into()), ..task(job) }), expected);
+    }
+    for (job, expected) in
+        [(on_lease(LeaseAction::Revoke), "five"), (on_permission("ann", Action::Delete), "ann")]
+    {
+        assert!(matches!(client.reply(&task(job)), Reply::NoEffect(why) if why.ends_with(expected)));
+    }
+}
+
+/// Checks that a slow watch from a position reports, and succeeds when its time is up.
+fn check_watch_from(client: &mut Client) {
+    let job = Job::WatchFrom { position: 5, pause: Span::from_millis(1) };
+    let watch = client.send(&Task { limit: Span::from_millis(300), ..task(job) });
+    let entry = StreamEntry { position: 5, key: bytes("k"), value: None };
+
+    let end = ClientOutput::Result(watch, served(&[], None));
+    for output in [ClientOutput::Progress(watch, 4), ClientOutput::Event(watch, entry), end] {
+        assert_eq!(client.next(), Some(Line::Output(output)));
     }
 }
 

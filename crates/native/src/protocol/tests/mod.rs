@@ -30,17 +30,17 @@ fn administer(name: &str, subject: Option<ProcessId>) -> Job {
 }
 
 fn task(job: Job) -> Task {
-    Task { job, node: ProcessId(1), limit: Span::from_secs(1) }
+    Task::new(job, ProcessId(1), Span::from_secs(1))
 }
 
 fn served(values: &[&str], position: Option<u64>) -> Reply {
     let values = values.iter().map(|value| (!value.is_empty()).then(|| bytes(value))).collect();
-    Reply::Served(Served { values, position })
+    Reply::Served(Served { values, position, pairs: Vec::new() })
 }
 
 /// Returns a conversation whose client has described itself, and has these tasks from number 1 on.
 fn with_tasks(jobs: impl IntoIterator<Item = Job>) -> Conversation {
-    let mut conversation = Conversation::begin(&[]);
+    let mut conversation = Conversation::begin(&[], &[]);
     conversation.receive(format!("{DESCRIPTION}\n").as_bytes()).unwrap();
     conversation.take_input();
     for (number, job) in (1..).zip(jobs) {
@@ -56,7 +56,7 @@ fn answer(job: Job, fields: &str) -> Result<Vec<Line>, Mistake> {
 #[test]
 fn the_greeting_has_the_version_and_the_founders() {
     let expected = r#"{"operation":"hello","protocol":1,"founders":[{"index":0,"id":1,"host":"node0","ip":"10.0.0.1"}]}"#;
-    assert_eq!(Conversation::begin(&[ProcessId(0)]).take_input(), format!("{expected}\n").as_bytes());
+    assert_eq!(Conversation::begin(&[ProcessId(0)], &[]).take_input(), format!("{expected}\n").as_bytes());
 }
 
 #[test]
@@ -96,6 +96,9 @@ fn a_description_has_all_that_a_client_offers() {
         "administer": ["snapshot", "compact"],
         "stale_reads": true,
         "consecutive": true,
+        "redelivers": true,
+        "deduplicates": true,
+        "value_max": 100,
     });
     let expected = ClientDescription {
         operations: vec![ClientOperation::Append, ClientOperation::Read, ClientOperation::Watch],
@@ -105,8 +108,11 @@ fn a_description_has_all_that_a_client_offers() {
         can_remove: true,
         has_stale_reads: true,
         is_dense: true,
+        redelivers: true,
+        deduplicates: true,
+        value_max: 100,
     };
-    let lines = Conversation::begin(&[]).receive(format!("{line}\n").as_bytes());
+    let lines = Conversation::begin(&[], &[]).receive(format!("{line}\n").as_bytes());
     assert_eq!(lines, Ok(vec![Line::Description(expected)]));
 }
 
@@ -178,7 +184,8 @@ fn a_mistake_in_a_description_is_named() {
         (r#"{"protocol":1,"operations":[],"stale":true}"#, "cannot have the field `stale`"),
     ];
     for (line, expected) in cases {
-        let text = Conversation::begin(&[]).receive(format!("{line}\n").as_bytes()).unwrap_err().to_string();
+        let text =
+            Conversation::begin(&[], &[]).receive(format!("{line}\n").as_bytes()).unwrap_err().to_string();
         assert!(text.contains(expected), "{text}");
     }
 }

@@ -1,6 +1,8 @@
 //! A client with every operation and no server. `tests/clients/probe.py` is its twin.
 
-use seaworthy_client::{Client, NoEffect, Node, block_on, expect, founders, revision};
+use seaworthy_client::{
+    Client, Found, NoEffect, Node, block_on, expect, founders, revision, users, write_id,
+};
 use std::future::{pending, poll_fn};
 use std::io::{Write, stdout};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -41,6 +43,32 @@ fn with_keys() -> Client<u64> {
     .delete(async |_, key| panic!("{key}"))
 }
 
+fn with_further_operations(client: Client<u64>) -> Client<u64> {
+    client
+        .range(async |_, prefix| {
+            revision(7);
+            Ok(Found::from([(prefix.into(), "now".into())]))
+        })
+        .range_at(async |_, prefix, at| Ok(Found::from([(prefix.into(), at.to_string())])))
+        .transact(async |_, it| {
+            let expected = it.conditions["a"].as_deref().unwrap_or("none");
+            Ok(Found::from([(it.reads[0].clone(), format!("{expected} {} {}", it.writes["b"], write_id()))]))
+        })
+        .lease(async |_, key, value, lifetime| Ok(format!("{key} {value} {}", lifetime.as_secs())))
+        .renew(async |_, lease| Ok(lease == "five"))
+        .revoke(async |_, lease| Err(NoEffect(lease.into()).into()))
+        .permit(
+            async |_, user, is_allowed| if is_allowed { Ok(()) } else { Err(NoEffect(user.into()).into()) },
+        )
+        .access(async |_, user| Ok(users() == [user]))
+        .publish(async |_, _| Ok(()))
+        .watch_from(async |_, position, watcher| {
+            watcher.progress(position - 1);
+            watcher.report(position, "k", None);
+            pending().await
+        })
+}
+
 #[test]
 fn the_probe_is_a_complete_client() {
     let with_log = with_keys()
@@ -58,7 +86,7 @@ fn the_probe_is_a_complete_client() {
             Ok(())
         });
 
-    let client = with_log
+    let client = with_further_operations(with_log)
         .state(async |number| Ok(format!("connection {number} of {}", founders()[0].host)))
         .leader(async |_| Ok(true))
         .join(async |_, node| Err(NoEffect(node.ip.to_string()).into()))
@@ -68,5 +96,5 @@ fn the_probe_is_a_complete_client() {
             expect(false, "sorted", 21);
             Ok(())
         });
-    block_on(client.stale_reads(true).serve());
+    block_on(client.stale_reads(true).deduplicates(true).value_max(500).serve());
 }

@@ -1,18 +1,24 @@
 //! **Stream consistency**: all clients see one sequence, which only grows.
 //!
 //! An entry is *known* once a write has returned its position, or a read or a watch has shown it. A write
-//! with an unknown outcome may appear at any position, or never.
+//! with an unknown outcome may appear at any position, or never. The writes of a transaction share one
+//! position, where the first of them stands for all.
 //!
-//! Not asserted: that positions are consecutive, unless a watch says so; that a watch or an incomplete read
-//! is up to date; anything but the order of changes to keys that no call writes.
+//! Not asserted: that positions are consecutive, unless a watch says so; that an incomplete read is up to
+//! date, or a watch that does not claim it; anything but the order of changes to keys that no call writes.
 //!
 //! Cost: O(log n) for each entry that a client sees, plus the skips of watches beyond a new entry.
+
+mod revisions;
+mod watch;
+
+pub(super) use watch::{Delivery, Watch};
 
 use crate::oracles::Check;
 use crate::record::wording::change;
 use crate::record::{Bytes, Stream, StreamEntry};
 use crate::violation::{Facts, Sighting};
-use sim_core::{ProcessId, Stamp};
+use sim_core::Stamp;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What an entry holds. The first field is its key.
@@ -25,7 +31,11 @@ pub(super) enum Content {
 }
 
 impl Content {
-    fn of(StreamEntry { key, value, .. }: &StreamEntry) -> Self {
+    fn of(entry: &StreamEntry) -> Self {
+        Self::new(&entry.key, entry.value.as_ref())
+    }
+
+    fn new(key: &Bytes, value: Option<&Bytes>) -> Self {
         match value {
             Some(value) => Self::Value(key.clone(), value.clone()),
             None => Self::Deletion(key.clone()),
@@ -46,7 +56,7 @@ impl Content {
         }
     }
 
-    fn text(&self) -> String {
+    pub(super) fn text(&self) -> String {
         match self {
             Self::Value(key, value) => change(key, Some(value), false),
             Self::AnyValue(key) => format!("an append to {}", key.quoted()),
@@ -63,32 +73,6 @@ struct KnownEntry {
     since: u64,
 }
 
-/// How far a watch has come.
-#[derive(Clone, Debug, Hash)]
-pub(super) struct Watch {
-    pub(super) stream: Stream,
-    node: Option<ProcessId>,
-    is_dense: bool,
-    /// The last entry, or the position before the first one that it has asked for.
-    last: Option<Sighting>,
-    /// The keys that it has delivered at that position. A transaction changes several.
-    last_keys: BTreeSet<Bytes>,
-}
-
-impl Watch {
-    pub(super) fn new(
-        stamp: Stamp,
-        node: Option<ProcessId>,
-        stream: Stream,
-        from: Option<u64>,
-        is_dense: bool,
-    ) -> Self {
-        let start = |position| Sighting { record: stamp.number, at: stamp.at, node, position, content: None };
-        let last = from.and_then(|from| from.checked_sub(1)).map(start);
-        Self { stream, node, is_dense, last, last_keys: BTreeSet::new() }
-    }
-}
-
 /// What clients know about one stream.
 #[derive(Clone, Debug, Hash)]
 pub(super) struct StreamState {
@@ -101,7 +85,9 @@ pub(super) struct StreamState {
     copies: BTreeMap<Content, Vec<Sighting>>,
     known: BTreeMap<u64, KnownEntry>,
     highest: Option<Sighting>,
-    /// Consecutive entries of a watch with positions between them, by the second position and the first.
+    /// All writes of a transaction, by each of them.
+    transactions: BTreeMap<Content, Vec<Content>>,
+    /// Consecutive reports of a watch with positions between them, by the end of those and the first report.
     skips: BTreeMap<(u64, u64), [Sighting; 2]>,
 }
 
@@ -114,6 +100,7 @@ impl StreamState {
             copies: BTreeMap::new(),
             known: BTreeMap::new(),
             highest: None,
+            transactions: BTreeMap::new(),
             skips: BTreeMap::new(),
         }
     }
@@ -129,7 +116,27 @@ impl StreamState {
         *self.written.entry(content.clone()).or_default() += 1;
     }
 
-    /// Notes that such a call has had no effect, and checks that no client has seen one.
+    /// Notes that a transaction begins to write these keys. Returns the write that stands for all.
+    pub(super) fn allow_transaction(&mut self, writes: &[(Bytes, Bytes)]) -> Option<Content> {
+        let writes = Vec::from_iter(writes.iter().map(|(key, value)| Content::new(key, Some(value))));
+        for write in &writes {
+            self.keys.insert(write.key().clone());
+            self.transactions.insert(write.clone(), writes.clone());
+        }
+        writes.into_iter().next()
+    }
+
+    /// Returns this write, or all of its transaction.
+    fn writes_with<'a>(&'a self, content: &'a Content) -> &'a [Content] {
+        self.transactions.get(content).map_or(core::slice::from_ref(content), Vec::as_slice)
+    }
+
+    /// Returns the write that stands for this one.
+    fn first_write<'a>(&'a self, content: &'a Content) -> &'a Content {
+        &self.writes_with(content)[0]
+    }
+
+    /// Notes that a call has had no effect, and checks that no client has seen one.
     pub(super) fn withdraw(&mut self, content: &Content) -> Check {
         self.written.insert(content.clone(), self.writers(content).saturating_sub(1));
         if self.is_written(content) {
@@ -155,13 +162,15 @@ impl StreamState {
 
     fn is_written(&self, content: &Content) -> bool {
         let any_value = Content::AnyValue(content.key().clone());
-        self.writers(content) > 0 || (self.writers(&any_value) > 0 && content.fits(&any_value))
+        self.writers(self.first_write(content)) > 0
+            || (self.writers(&any_value) > 0 && content.fits(&any_value))
     }
 
     pub(super) fn forget_positions(&mut self) {
         *self = Self {
             keys: core::mem::take(&mut self.keys),
             written: core::mem::take(&mut self.written),
+            transactions: core::mem::take(&mut self.transactions),
             ..Self::new(self.stream)
         };
     }
@@ -224,48 +233,6 @@ impl StreamState {
         Err(Facts::EntryLost { entry, read, count }.into())
     }
 
-    /// Checks the next entry of a watch.
-    pub(super) fn watched(&mut self, stamp: Stamp, watch: &mut Watch, entry: &StreamEntry) -> Check {
-        let content = Content::of(entry);
-        let position = entry.position;
-        let second = Sighting {
-            record: stamp.number,
-            at: stamp.at,
-            node: watch.node,
-            position,
-            content: Some(content.text()),
-        };
-
-        if let Some(first) = watch.last.replace(second.clone()) {
-            let has_delivered = !watch.last_keys.is_empty();
-            if position > first.position {
-                watch.last_keys.clear();
-                // A stream may begin after the position that a watch asks for.
-                self.advance(first, second.clone(), watch.is_dense && has_delivered)?;
-            } else if position < first.position || !has_delivered || watch.last_keys.contains(&entry.key) {
-                return Err(Facts::WatchWentBack { stream: self.stream, first, second }.into());
-            }
-        }
-
-        watch.last_keys.insert(entry.key.clone());
-        self.shown(stamp, &second, content)
-    }
-
-    /// Checks that no entry lies between two of a watch. `second` has the higher position.
-    fn advance(&mut self, first: Sighting, second: Sighting, is_dense: bool) -> Check {
-        let between = first.position + 1..second.position;
-        if between.is_empty() {
-            return Ok(());
-        }
-
-        let skipped = self.known.range(between).next().map(|(_, known)| Box::new(known.sighting.clone()));
-        if is_dense || skipped.is_some() {
-            return Err(Facts::WatchGap { stream: self.stream, first, second, skipped }.into());
-        }
-        self.skips.entry((second.position, first.position)).or_insert([first, second]);
-        Ok(())
-    }
-
     /// Checks an entry that a read or a watch shows.
     fn shown(&mut self, stamp: Stamp, sighting: &Sighting, content: Content) -> Check {
         if self.stream == Stream::Keys && !self.keys.contains(content.key()) {
@@ -274,7 +241,7 @@ impl StreamState {
         if !self.is_written(&content) {
             return Err(Facts::EntryInvented { stream: self.stream, entry: sighting.clone() }.into());
         }
-        self.learn(stamp, sighting, content)
+        self.learn(stamp, sighting, self.first_write(&content).clone())
     }
 
     fn learn(&mut self, stamp: Stamp, sighting: &Sighting, content: Content) -> Check {

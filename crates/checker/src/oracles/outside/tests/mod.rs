@@ -1,5 +1,8 @@
 //! For each rule: a history that passes, one that almost fails, and one that fails.
 
+mod promises;
+mod several_keys;
+
 use crate::oracles::testing::{Run, run};
 use crate::record::{
     Action, Answer, Bytes, Call, Cause, ClientNote, Directive, NodeRules, Note, Outcome, ProgramNote,
@@ -67,7 +70,7 @@ impl Run {
     }
 
     pub(super) fn watches(self, stream: Stream, from: Option<u64>, is_dense: bool) -> Self {
-        self.note(WATCHER, ClientNote::WatchBegins { stream, from, is_dense }.into())
+        self.note(WATCHER, ClientNote::WatchBegins { stream, from, is_dense, may_repeat: false }.into())
     }
 
     pub(super) fn sees(self, entry: StreamEntry) -> Self {
@@ -241,7 +244,7 @@ fn replicas_may_lag_until_they_are_compared_and_the_minority_is_named() {
 
     let equal = compared(has(lagging, 0, "x=1\ny=2\nz=1"));
     assert!(equal.verdict().is_none() && equal.judge().replicas_agree(&nodes));
-    assert_eq!(equal.judge().outside_counts(), [0, 1]);
+    assert_eq!(equal.judge().outside_counts(), [0, 1, 0]);
     assert!(!equal.requests(0, Request::State, Answer::Unknown).judge().replicas_agree(&nodes));
 }
 

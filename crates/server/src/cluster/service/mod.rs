@@ -2,10 +2,15 @@
 //!
 //! It only makes calls. The oracles find what is lost or different in their records.
 
+mod promises;
+
+pub(super) use promises::Breach;
+
 use super::operator::{knowledge, operate, poll, reachable};
+use crate::client::append;
 use crate::knowledge::{Knowledge, Standing};
 use crate::server::ConnectedServer;
-use crate::task::{Job, Reply, Served, Task};
+use crate::task::{Job, Reply, Served, Task, USERS};
 use seaworthy_checker::record::{Action, Bytes, Call, Directive, ReadKind};
 use seaworthy_node::ClientOperation;
 use seaworthy_runner::adapter::program::Notebook;
@@ -41,6 +46,12 @@ const QUERIES_MAX: usize = 32;
 
 /// The most positions without a known entry that a read of the whole log includes.
 const UNKNOWN_MAX: u64 = 1_000;
+
+/// The highest position that a read of the whole log includes if appends name none.
+const PUBLISHED_MAX: u64 = 1_000_000;
+
+/// The number of positions at which the operator first looks for a value that it has published.
+const WINDOW_MIN: u64 = 2;
 
 const BEHIND: &str = "its reads do not show the last write";
 
@@ -120,6 +131,7 @@ impl<'r, 's> Service<'r, 's> {
     pub(super) fn read_back(&mut self, probe: &Probe) -> Result<(), Outage> {
         let first = self.retry_on_any(|service, node| Ok(service.read_all(node)?.map(|()| node)))?;
         self.await_nodes(probe)?;
+        self.read_permissions()?;
         if self.server.offer.offers(ClientOperation::State) {
             return self.compare_replicas();
         }
@@ -133,30 +145,18 @@ impl<'r, 's> Service<'r, 's> {
         Ok(())
     }
 
-    /// Writes until the watch of each client has reported one of these writes. Returns a client whose watch
-    /// has not done so in time, although its node must serve.
-    pub(super) fn find_silent_watch(&mut self) -> Result<Option<ProcessId>, Outage> {
-        let mut silent = Vec::from_iter(knowledge(self.driver).watchers.keys().copied());
-        let mut values = Vec::new();
-        let mut pause = PAUSE_MIN;
-        // The time of the writes does not count, and a client may have to end its back-off first.
-        let mut left = self.patience.plus(PAUSE_MAX).nanos();
-
-        // A watch may begin after any of the writes.
-        while !silent.is_empty() && left > 0 {
-            values.push(Some(self.write()?.value));
-            self.driver.advance(pause)?;
-            left = left.saturating_sub(pause.nanos());
-            pause = longer(pause);
-
-            // No server can reach a client that waits on a dead connection. With gRPC, that lasts two hours.
-            silent.retain(|client| !self.driver.sim.has_half_open_connection(*client));
-            let watchers = &knowledge(self.driver).watchers;
-            silent.retain(|client| {
-                self.nodes.contains(&watchers[client].node) && !values.contains(&watchers[client].last_probe)
-            });
+    /// Lets each node that serves say what each user may do, if the run has users.
+    fn read_permissions(&mut self) -> Result<(), Outage> {
+        if !knowledge(self.driver).tallies.has(ClientOperation::Permit) {
+            return Ok(());
         }
-        Ok(silent.first().copied())
+        for node in self.nodes.clone() {
+            for user in 0..USERS.len() as u64 {
+                // A follower may refuse.
+                drop(self.read(&Job::on_permission(user, Action::Get), node)?);
+            }
+        }
+        Ok(())
     }
 
     fn compare_replicas(&mut self) -> Result<(), Outage> {
@@ -231,7 +231,7 @@ impl<'r, 's> Service<'r, 's> {
             *positions = self.positions();
         }
         let began = self.driver.sim.now();
-        let reply = operate(self.driver, Task { job, node, limit: self.limit })?;
+        let reply = operate(self.driver, Task::new(job, node, self.limit))?;
 
         // The operation may need more time than it got.
         let has_timed_out =
@@ -259,25 +259,47 @@ impl<'r, 's> Service<'r, 's> {
         let kind = if self.server.has_stale_reads { ReadKind::Local } else { ReadKind::Log };
         let on_probe = |action, kind| on_key(PROBE_KEY, Some(PROBE_KEY_NAME.into()), action, kind);
 
-        self.retry_on_any(|service, node| {
+        let next = knowledge(self.driver).positions.last().map_or(1, |last| last.saturating_add(1));
+        let (value, position) = self.retry_on_any(|service, node| {
             knowledge(service.driver).probes += 1;
             let text = format!("{}{};", Knowledge::PROBE_PREFIX, knowledge(service.driver).probes);
             let value = Bytes(text.as_bytes().into());
             let write = if is_log {
-                Job::Append(value.clone())
+                append(value.clone(), service.server)
             } else {
                 on_probe(Action::Put(value.clone()), ReadKind::Log)
             };
+            Ok(service.attempt(write, node)?.map(|served| (value, served.position)))
+        })?;
 
-            Ok(service.attempt(write, node)?.map(|served| {
-                let positions = Vec::from_iter(served.position);
-                let read = if is_log {
-                    Job::Read { positions, is_complete: false }
-                } else {
-                    on_probe(Action::Get, kind)
+        let read = match position {
+            _ if !is_log => on_probe(Action::Get, kind),
+            Some(position) => Job::Read { positions: vec![position], is_complete: false },
+            None => Job::Read { positions: vec![self.locate(&value, next)?], is_complete: false },
+        };
+        Ok(Probe { value, read })
+    }
+
+    /// Reads the log from a position on, until it finds a value that was published.
+    fn locate(&mut self, value: &Bytes, mut first: u64) -> Result<u64, Outage> {
+        let mut window = WINDOW_MIN;
+        self.retry_on_any(|service, node| {
+            loop {
+                let positions = Vec::from_iter(first..first.saturating_add(window));
+                let values = match service.attempt(Job::Read { positions, is_complete: false }, node)? {
+                    Ok(served) => served.values,
+                    Err(error) => return Ok(Err(error)),
                 };
-                Probe { value, read }
-            }))
+                window = (window * 2).min(UNKNOWN_MAX);
+
+                let found = (first..).zip(values).filter_map(|(position, entry)| Some((position, entry?)));
+                let found = Vec::from_iter(found);
+                match (found.iter().find(|(_, entry)| entry == value), found.last()) {
+                    (Some((position, _)), _) => return Ok(Ok(*position)),
+                    (None, Some((last, _))) => first = last + 1,
+                    (None, None) => return Ok(Err(BEHIND.into())),
+                }
+            }
         })
     }
 
@@ -315,15 +337,22 @@ impl<'r, 's> Service<'r, 's> {
         })
     }
 
+    /// Writes through another node if one takes writes. A node may remember a write that it has passed on, and
+    /// show it before it has the earlier ones.
+    fn write_elsewhere(&mut self, node: ProcessId) -> Result<Probe, Outage> {
+        self.candidates.sort_by_key(|other| *other == node);
+        self.write()
+    }
+
     /// Waits until a node shows a new write, and so all earlier ones.
     fn await_caught_up(&mut self, node: ProcessId) -> Attempt<()> {
-        let mut probes = vec![self.write()?];
+        let mut probes = vec![self.write_elsewhere(node)?];
         let mut attempts = 0;
         self.retry(Some(node), |service| {
             // A late write of an earlier probe may have replaced the value.
             attempts += 1;
             if attempts % READS_PER_PROBE == 0 && !service.server.offer.is_log() {
-                probes.push(service.write()?);
+                probes.push(service.write_elsewhere(node)?);
             }
 
             Ok(match service.read(&probes[0].read, node)?.map(|served| served.value()) {
@@ -349,6 +378,9 @@ impl<'r, 's> Service<'r, 's> {
             let keys = knowledge(self.driver).keys.clone().into_iter();
             keys.map(|(key, name)| on_key(key, name, Action::Get, ReadKind::Log)).collect()
         };
+        if knowledge(self.driver).tallies.has(ClientOperation::Transact) {
+            reads.push(Job::Transact(Job::read_of_transaction_keys()));
+        }
         let queries = knowledge(self.driver).queries.iter().take(QUERIES_MAX).cloned();
         reads.extend(queries.map(|query| on_key(0, None, Action::Query(query), ReadKind::Log)));
 
@@ -364,6 +396,10 @@ impl<'r, 's> Service<'r, 's> {
     fn positions(&mut self) -> Vec<u64> {
         let known = &knowledge(self.driver).positions;
         match known.first().zip(known.last()) {
+            // No client knows where the values are that it has published.
+            Some((_, last)) if self.server.offer.offers(ClientOperation::Publish) => {
+                (1..=*last.min(&PUBLISHED_MAX)).collect()
+            }
             Some((first, last)) if last - first < known.len() as u64 + UNKNOWN_MAX => {
                 (*first..=*last).collect()
             }

@@ -1,0 +1,72 @@
+//! The rules for appends that are acknowledged without a position: a complete read of the log has each of
+//! them, after all that were acknowledged before it began.
+//!
+//! Not asserted: anything about a value that is appended more than once.
+//!
+//! Cost: O(n log n) for each complete read.
+
+use crate::oracles::Check;
+use crate::record::{Bytes, StreamEntry};
+use crate::violation::{Facts, Sighting};
+use std::collections::BTreeMap;
+
+/// The appends of each value.
+#[derive(Clone, Debug, Default, Hash)]
+pub(super) struct Appends(BTreeMap<Bytes, Append>);
+
+#[derive(Clone, Debug, Hash)]
+struct Append {
+    /// The record that began it.
+    began: u64,
+    is_repeated: bool,
+    /// The record that acknowledged it without a position, and what its client saw.
+    acknowledged: Option<(u64, Sighting)>,
+}
+
+impl Appends {
+    pub(super) fn begin(&mut self, record: u64, value: &Bytes) {
+        let is_repeated = self.0.contains_key(value);
+        self.0.insert(value.clone(), Append { began: record, is_repeated, acknowledged: None });
+    }
+
+    pub(super) fn acknowledge(&mut self, record: u64, value: &Bytes, sighting: Sighting) {
+        if let Some(append) = self.0.get_mut(value).filter(|append| !append.is_repeated) {
+            append.acknowledged = Some((record, sighting));
+        }
+    }
+
+    /// Checks the entries of a complete `read`, which are in order.
+    pub(super) fn check(&self, read: &Sighting, entries: &[StreamEntry]) -> Check {
+        let placed = entries.iter().filter_map(|entry| Some((entry.value.as_ref()?, entry.position)));
+        let placed = Vec::from_iter(placed);
+        self.check_order(read, &placed)?;
+
+        let positions = BTreeMap::from_iter(placed);
+        let missing = self.0.iter().filter(|(value, _)| !positions.contains_key(value));
+        let acknowledged = missing.filter_map(|(_, append)| append.acknowledged.as_ref());
+        match acknowledged.filter(|(record, _)| *record < read.record).min_by_key(|(record, _)| *record) {
+            Some((_, append)) => Err(Facts::AppendLost { append: append.clone(), read: read.clone() }.into()),
+            None => Ok(()),
+        }
+    }
+
+    fn check_order(&self, read: &Sighting, placed: &[(&Bytes, u64)]) -> Check {
+        // Of the entries so far, the one whose append began last.
+        let mut latest: Option<Sighting> = None;
+        for &(value, position) in placed {
+            let Some(append) = self.0.get(value).filter(|append| !append.is_repeated) else { continue };
+            if let Some((record, acknowledged)) = &append.acknowledged
+                && let Some(first) = latest.take_if(|latest| *record < latest.record)
+            {
+                let second = Sighting { position, ..acknowledged.clone() };
+                return Err(Facts::AppendsReordered { first, second }.into());
+            }
+
+            if latest.as_ref().is_none_or(|latest| latest.record < append.began) {
+                let content = Some(value.quoted());
+                latest = Some(Sighting { record: append.began, position, content, ..*read });
+            }
+        }
+        Ok(())
+    }
+}

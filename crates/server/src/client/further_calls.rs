@@ -1,0 +1,200 @@
+//! Draws the calls that only a whole server has: ranges, transactions, leases and permissions.
+//!
+//! Ranges read the keys of the workload. The others have keys of their own, so each check sees all writes to
+//! the keys that it is about.
+
+use crate::knowledge::knowledge;
+use crate::server::ConnectedServer;
+use crate::task::{Job, Reply, TRANSACTION_KEYS, USERS};
+use seaworthy_checker::record::{Action, Bytes, LeaseAction, Transaction};
+use seaworthy_kv::Workload;
+use seaworthy_node::ClientOperation;
+use seaworthy_runner::adapter::program::Fx;
+use std::collections::BTreeMap;
+
+/// The purposes of draws, between those of the worker and those of watches.
+const KIND: u32 = 40;
+const FIRST: u32 = 41;
+const SECOND: u32 = 42;
+const THIRD: u32 = 43;
+
+/// Half of the reads of an old revision go back at most this far.
+const RECENT_REVISIONS: u64 = 8;
+
+/// A read of a lease goes to one of this many newest ones.
+const RECENT_LEASES: usize = 6;
+
+#[derive(Clone, Copy)]
+enum Kind {
+    Range,
+    RangeAt,
+    Transaction,
+    Lease,
+    Permission,
+}
+
+/// What one client remembers for those calls.
+#[derive(Clone, Debug, Default)]
+pub(super) struct FurtherCalls {
+    /// The values that it has last seen under the keys of transactions.
+    last_seen: BTreeMap<Bytes, Bytes>,
+    /// The key of the lease that it holds, and the server's name for that lease.
+    lease: Option<(Bytes, Bytes)>,
+}
+
+/// One operation of one client, for which draws are made.
+pub(super) struct Turn<'a> {
+    pub(super) client: u16,
+    pub(super) operation: u64,
+    pub(super) workload: &'a Workload,
+    pub(super) server: &'a ConnectedServer,
+}
+
+impl Turn<'_> {
+    fn draw(&self, purpose: u32, bound: u64, fx: Fx<'_, '_>) -> u64 {
+        fx.draw(purpose, self.operation, bound.max(1))
+    }
+
+    fn pick<'i, T>(&self, purpose: u32, items: &'i [T], fx: Fx<'_, '_>) -> Option<&'i T> {
+        items.get(usize::try_from(self.draw(purpose, items.len() as u64, fx)).ok()?)
+    }
+
+    /// Returns the value that only this operation writes.
+    fn value(&self) -> Bytes {
+        bytes(&format!("{}.{};", self.client, self.operation))
+    }
+
+    /// Draws a kind of call, or `None` for one of the workload's `mix`.
+    fn kind(&self, fx: Fx<'_, '_>) -> Option<Kind> {
+        let Workload { mix, server: work, .. } = self.workload;
+        let kinds = [
+            (Kind::Range, work.range),
+            (Kind::RangeAt, work.range_at),
+            (Kind::Transaction, work.transaction),
+            (Kind::Lease, work.lease),
+            (Kind::Permission, work.permission),
+        ];
+        let weights = kinds.iter().map(|(_, weight)| *weight).chain([mix.get, mix.put, mix.cas, mix.delete]);
+
+        let mut left = self.draw(KIND, weights.map(u64::from).sum(), fx);
+        for (kind, weight) in kinds {
+            match left.checked_sub(weight.into()) {
+                Some(rest) => left = rest,
+                None => return Some(kind),
+            }
+        }
+        None
+    }
+
+    /// Draws a prefix of all keys of the workload, of some of them, or of those of transactions.
+    fn prefix(&self, fx: Fx<'_, '_>) -> Bytes {
+        let has_transactions = self.workload.server.transaction > 0;
+        match self.draw(FIRST, 2 + u64::from(has_transactions), fx) {
+            0 => bytes("k"),
+            1 => bytes(&format!("k{}", self.draw(SECOND, u64::from(self.workload.keys).min(10), fx))),
+            _ => bytes("t"),
+        }
+    }
+
+    fn old_revision(&self, fx: Fx<'_, '_>) -> u64 {
+        let highest = knowledge(fx).highest_position;
+        let drawn = self.draw(THIRD, u64::MAX, fx);
+        let span = if drawn.is_multiple_of(2) { highest.min(RECENT_REVISIONS) } else { highest };
+        (highest - drawn / 2 % span.max(1)).max(1)
+    }
+
+    /// Draws some of the keys of transactions, and perhaps none.
+    fn some_keys(&self, purpose: u32, fx: Fx<'_, '_>) -> Vec<Bytes> {
+        let chosen = self.draw(purpose, 1 << TRANSACTION_KEYS.len(), fx);
+        let keys = TRANSACTION_KEYS.iter().enumerate().filter(|(index, _)| chosen >> index & 1 == 1);
+        keys.map(|(_, key)| bytes(key)).collect()
+    }
+
+    fn permission(&self, fx: Fx<'_, '_>) -> Job {
+        let action = match self.draw(FIRST, 4, fx) {
+            0 => Action::Put(bytes(Job::ALLOWED)),
+            1 => Action::Delete,
+            _ => Action::Get,
+        };
+        Job::on_permission(self.draw(SECOND, USERS.len() as u64, fx), action)
+    }
+}
+
+impl FurtherCalls {
+    /// Draws a call, or `None` if the operation is one of the workload's `mix`.
+    pub(super) fn draw(&mut self, turn: &Turn<'_>, fx: Fx<'_, '_>) -> Option<Job> {
+        Some(match turn.kind(fx)? {
+            Kind::Range => Job::Range { prefix: turn.prefix(fx), revision: None },
+            Kind::RangeAt => Job::Range { prefix: turn.prefix(fx), revision: Some(turn.old_revision(fx)) },
+            Kind::Transaction => Job::Transact(self.transaction(turn, fx)),
+            Kind::Lease => self.on_lease(turn, fx),
+            Kind::Permission => turn.permission(fx),
+        })
+    }
+
+    /// Draws a transaction that only reads, one that writes whatever it reads, or one that has conditions.
+    fn transaction(&self, turn: &Turn<'_>, fx: Fx<'_, '_>) -> Transaction {
+        let writes = Vec::from_iter(turn.some_keys(FIRST, fx).into_iter().map(|key| (key, turn.value())));
+        let reads = turn.some_keys(SECOND, fx);
+        let style = turn.draw(THIRD, 4, fx);
+        if writes.is_empty() || style == 0 {
+            return Job::read_of_transaction_keys();
+        }
+
+        // All conditions together would seldom hold.
+        let compared = reads.iter().take(if style == 1 { 0 } else { 2 });
+        let expected = compared.map(|key| (key.clone(), self.last_seen.get(key).cloned())).collect();
+        Transaction { reads, expected, writes }
+    }
+
+    /// Draws what to do with the client's lease, or begins a new one. It leaves some leases to expire.
+    fn on_lease(&mut self, turn: &Turn<'_>, fx: Fx<'_, '_>) -> Job {
+        let leases = &knowledge(fx).leases;
+        let recent = leases[leases.len().saturating_sub(RECENT_LEASES)..].to_vec();
+        let other = turn.pick(SECOND, &recent, fx).cloned();
+
+        let offers = |operation| turn.server.offer.offers(operation);
+        match (turn.draw(FIRST, 12, fx), self.lease.clone(), other) {
+            (0..4, _, Some(key)) => Job::Lease { key, action: LeaseAction::Read, lease: Bytes::default() },
+            (4..10, Some((key, lease)), _) if offers(ClientOperation::Renew) => {
+                Job::Lease { key, action: LeaseAction::Renew, lease }
+            }
+            (10, Some((key, lease)), _) if offers(ClientOperation::Revoke) => {
+                Job::Lease { key, action: LeaseAction::Revoke, lease }
+            }
+            _ => {
+                self.lease = None;
+                let key = bytes(&format!("lease{}", knowledge(fx).leases.len()));
+                knowledge(fx).leases.push(key.clone());
+
+                let action =
+                    LeaseAction::Grant { value: turn.value(), lifetime: turn.server.lease_lifetime() };
+                Job::Lease { key, action, lease: Bytes::default() }
+            }
+        }
+    }
+
+    /// Remembers the result of a call.
+    pub(super) fn learn(&mut self, job: &Job, reply: &Reply) {
+        let Reply::Served(served) = reply else { return };
+        match job {
+            Job::Transact(transaction) => {
+                let found = served.found();
+                let commits = transaction.commits(&found);
+                self.last_seen.extend(found.pairs);
+                if commits {
+                    self.last_seen.extend(transaction.writes.iter().cloned());
+                }
+            }
+            Job::Lease { key, action: LeaseAction::Grant { .. }, .. } => {
+                self.lease = Some((key.clone(), served.value().unwrap_or_default()));
+            }
+            Job::Lease { action: LeaseAction::Renew, .. } if !served.is_true() => self.lease = None,
+            _ => {}
+        }
+    }
+}
+
+fn bytes(text: &str) -> Bytes {
+    Bytes(text.as_bytes().into())
+}

@@ -1,0 +1,101 @@
+//! Waits for what a healed cluster must do after a while: its watches report, and its leases expire.
+
+use super::super::operator::knowledge;
+use super::{Outage, PAUSE_MAX, PAUSE_MIN, Service, longer};
+use crate::knowledge::Watcher;
+use crate::task::Job;
+use seaworthy_checker::record::{Bytes, LeaseAction};
+use seaworthy_checker::violation::{Facts, Property};
+use sim_core::ProcessId;
+use std::collections::BTreeSet;
+
+/// The most leases, the newest ones, for whose end the operator waits.
+const LEASES_MAX: usize = 32;
+
+/// What a cluster has not done in time.
+pub(in crate::cluster) struct Breach {
+    pub(in crate::cluster) node: Option<ProcessId>,
+    pub(in crate::cluster) facts: Facts,
+    /// The last error of the client.
+    pub(in crate::cluster) error: String,
+}
+
+impl Service<'_, '_> {
+    /// Waits for the watches and the leases. Returns the first that has not come in time.
+    pub(in crate::cluster) fn find_breach(&mut self) -> Result<Option<Breach>, Outage> {
+        match self.await_watches()? {
+            None => self.await_expiry(),
+            breach => Ok(breach),
+        }
+    }
+
+    /// Writes until the watch of each client has reported one of these writes, and all before it. A watch
+    /// whose node need not serve is exempt.
+    fn await_watches(&mut self) -> Result<Option<Breach>, Outage> {
+        let mut waiting = Vec::from_iter(knowledge(self.driver).watchers.keys().copied());
+        let mut probes = BTreeSet::new();
+        let mut pause = PAUSE_MIN;
+        // The time of the writes does not count, and a client may have to end its back-off first.
+        let mut left = self.patience.plus(PAUSE_MAX).nanos();
+
+        // A watch may begin after any of the writes. Only the entries before them must all have come.
+        let due = knowledge(self.driver).positions.clone();
+        let redelivers = self.server.redelivers;
+        let missing = |watcher: &Watcher| if redelivers { watcher.first_missing(&due) } else { None };
+        while !waiting.is_empty() && left > 0 {
+            probes.insert(self.write()?.value);
+            self.driver.advance(pause)?;
+            left = left.saturating_sub(pause.nanos());
+            pause = longer(pause);
+
+            // No server can reach a client that waits on a dead connection. With gRPC, that lasts two hours.
+            waiting.retain(|client| !self.driver.sim.has_half_open_connection(*client));
+            let watchers = &knowledge(self.driver).watchers;
+            waiting.retain(|client| {
+                let watcher = &watchers[client];
+                let is_behind = watcher.probes.is_disjoint(&probes) || missing(watcher).is_some();
+                is_behind && self.nodes.contains(&watcher.node)
+            });
+        }
+
+        let Some(client) = waiting.first() else { return Ok(None) };
+        let within = self.patience;
+        let watcher = &knowledge(self.driver).watchers[client];
+        let facts = match missing(watcher) {
+            Some(position) if !watcher.probes.is_disjoint(&probes) => {
+                Facts::NeverDelivered { position, within }
+            }
+            _ => Facts::WatchSilent { within, error: watcher.error.clone() },
+        };
+        Ok(Some(Breach { node: Some(watcher.node), facts, error: watcher.error.clone() }))
+    }
+
+    /// Reads the keys with leases until they are gone. A new leader may let each lease begin again.
+    fn await_expiry(&mut self) -> Result<Option<Breach>, Outage> {
+        if self.driver.is_waived(Property::LeaseConsistency) {
+            return Ok(None);
+        }
+
+        let within = self.patience.plus(self.server.lease_lifetime());
+        let deadline = self.driver.sim.now().after(within);
+        let keys = knowledge(self.driver).leases.clone();
+        for key in keys.into_iter().rev().take(LEASES_MAX) {
+            let read = Job::Lease { key: key.clone(), action: LeaseAction::Read, lease: Bytes::default() };
+            let mut pause = PAUSE_MIN;
+            loop {
+                let is_last = self.driver.sim.now() >= deadline;
+                if self.retry_on_any(|service, node| service.attempt(read.clone(), node))?.value().is_none() {
+                    break;
+                }
+                if is_last {
+                    let facts = Facts::LeaseNeverEnds { key: key.quoted(), within };
+                    return Ok(Some(Breach { node: None, facts, error: String::new() }));
+                }
+
+                self.driver.advance(pause)?;
+                pause = longer(pause);
+            }
+        }
+        Ok(None)
+    }
+}
