@@ -7,6 +7,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/crc32"
+	"strconv"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -14,22 +16,62 @@ import (
 	etcd "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
 
 	"seaworthy/client"
 )
 
+// password is that of every user.
+const password = "password"
+
 func init() {
 	client.Register(client.Client[*etcd.Client]{
-		Connect: connect, Put: put, Get: get, CompareAndSwap: swap, Delete: erase,
-		Watch: watch, Consecutive: true, State: state, Leader: leads, Join: join, Remove: remove,
+		Connect: connect, Close: func(c *etcd.Client) { c.Close() }, Setup: setup,
+		Put: put, Get: get, CompareAndSwap: swap, Delete: erase, ValueMax: 1 << 20,
+		Range: current, RangeAt: readRange, Transact: transact,
+		Lease: grant, Renew: renew, Revoke: revoke, Permit: permit, Access: access,
+		Watch: watch, WatchFrom: watchFrom, Consecutive: true,
+		State: state, Leader: leads, Join: join, Remove: remove,
 		Administer: map[string]func(context.Context, *etcd.Client) error{"compact": compact, "defragment": defragment},
 	})
 }
 
-func connect(_ context.Context, node client.Node) (*etcd.Client, error) {
+func connect(ctx context.Context, node client.Node) (*etcd.Client, error) {
 	// By default, gRPC waits up to two minutes before it dials again.
 	options := []grpc.DialOption{grpc.WithBackoffMaxDelay(500 * time.Millisecond)}
-	return etcd.New(etcd.Config{Endpoints: []string{node.IP + ":2379"}, DialOptions: options, Logger: zap.NewNop()})
+	config := etcd.Config{Endpoints: []string{node.IP + ":2379"}, DialOptions: options, Logger: zap.NewNop()}
+	if deadline, ok := ctx.Deadline(); ok && len(client.Users()) > 0 {
+		config.Username, config.Password = "root", password
+		config.DialTimeout = max(time.Until(deadline), time.Millisecond)
+	}
+	return etcd.New(config)
+}
+
+// except returns nil in place of one expected error.
+func except(expected, err error) error {
+	if errors.Is(err, expected) {
+		return nil
+	}
+	return err
+}
+
+// setup switches authentication on, if the run has users. Each has a role of its name.
+func setup(ctx context.Context, c *etcd.Client) error {
+	if len(client.Users()) == 0 {
+		return nil
+	}
+
+	for _, user := range append(client.Users(), "root") {
+		_, errOfUser := c.UserAdd(ctx, user, password)
+		_, errOfRole := c.RoleAdd(ctx, user)
+		_, err := c.UserGrantRole(ctx, user, user)
+		err = errors.Join(except(rpctypes.ErrUserAlreadyExist, errOfUser), except(rpctypes.ErrRoleAlreadyExist, errOfRole), err)
+		if err != nil {
+			return err
+		}
+	}
+	_, err := c.AuthEnable(ctx)
+	return err
 }
 
 func put(ctx context.Context, c *etcd.Client, key, value string) error {
@@ -56,12 +98,15 @@ func valueIn(reply *pb.RangeResponse) string {
 	return string(reply.Kvs[0].Value)
 }
 
-func swap(ctx context.Context, c *etcd.Client, key, expected, value string) (string, error) {
-	condition := etcd.Compare(etcd.Value(key), "=", expected)
+func holds(key, expected string) etcd.Cmp {
 	if expected == "" {
-		condition = etcd.Compare(etcd.Version(key), "=", 0)
+		return etcd.Compare(etcd.Version(key), "=", 0)
 	}
-	reply, err := c.Txn(ctx).If(condition).Then(etcd.OpPut(key, value)).Else(etcd.OpGet(key)).Commit()
+	return etcd.Compare(etcd.Value(key), "=", expected)
+}
+
+func swap(ctx context.Context, c *etcd.Client, key, expected, value string) (string, error) {
+	reply, err := c.Txn(ctx).If(holds(key, expected)).Then(etcd.OpPut(key, value)).Else(etcd.OpGet(key)).Commit()
 	if err != nil {
 		return "", err
 	}
@@ -81,8 +126,124 @@ func erase(ctx context.Context, c *etcd.Client, key string) error {
 	return err
 }
 
-func watch(ctx context.Context, c *etcd.Client, report func(client.Event)) (err error) {
-	for reply := range c.Watch(ctx, "", etcd.WithPrefix()) {
+func current(ctx context.Context, c *etcd.Client, prefix string) (map[string]string, error) {
+	return readRange(ctx, c, prefix, 0)
+}
+
+func readRange(ctx context.Context, c *etcd.Client, prefix string, revision uint64) (map[string]string, error) {
+	reply, err := c.Get(ctx, prefix, etcd.WithPrefix(), etcd.WithRev(int64(revision)))
+	if err != nil {
+		return nil, err
+	}
+
+	client.Revision(ctx, reply.Header.Revision)
+	found := map[string]string{}
+	for _, pair := range reply.Kvs {
+		found[string(pair.Key)] = string(pair.Value)
+	}
+	return found, nil
+}
+
+func transact(ctx context.Context, c *etcd.Client, t client.Transaction) (map[string]string, error) {
+	var conditions []etcd.Cmp
+	var reads, writes []etcd.Op
+	for _, pair := range t.Conditions {
+		conditions = append(conditions, holds(pair.Key, pair.Value))
+	}
+	for _, key := range t.Reads {
+		reads = append(reads, etcd.OpGet(key))
+	}
+	for _, pair := range t.Writes {
+		writes = append(writes, etcd.OpPut(pair.Key, pair.Value))
+	}
+
+	reply, err := c.Txn(ctx).If(conditions...).Then(append(reads, writes...)...).Else(reads...).Commit()
+	if err != nil {
+		return nil, err
+	}
+
+	client.Revision(ctx, reply.Header.Revision)
+	found := map[string]string{}
+	for index, key := range t.Reads {
+		found[key] = valueIn(reply.Responses[index].GetResponseRange())
+	}
+	return found, nil
+}
+
+func grant(ctx context.Context, c *etcd.Client, key, value string, lifetime time.Duration) (string, error) {
+	lease, err := c.Grant(ctx, int64(lifetime/time.Second))
+	if err != nil {
+		return "", err
+	}
+	_, err = c.Put(ctx, key, value, etcd.WithLease(lease.ID))
+	return fmt.Sprint(lease.ID), err
+}
+
+func leaseID(name string) etcd.LeaseID {
+	id, err := strconv.ParseInt(name, 10, 64)
+	if err != nil {
+		panic(err)
+	}
+	return etcd.LeaseID(id)
+}
+
+func renew(ctx context.Context, c *etcd.Client, lease string) (bool, error) {
+	_, err := c.KeepAliveOnce(ctx, leaseID(lease))
+	return err == nil, except(rpctypes.ErrLeaseNotFound, err)
+}
+
+func revoke(ctx context.Context, c *etcd.Client, lease string) error {
+	_, err := c.Revoke(ctx, leaseID(lease))
+	return except(rpctypes.ErrLeaseNotFound, err)
+}
+
+// permit decides whether a user may write the key of its name.
+func permit(ctx context.Context, c *etcd.Client, user string, isAllowed bool) error {
+	if isAllowed {
+		_, err := c.RoleGrantPermission(ctx, user, user, "", etcd.PermissionType(etcd.PermWrite))
+		return err
+	}
+	_, err := c.RoleRevokePermission(ctx, user, user, "")
+	return except(rpctypes.ErrPermissionNotGranted, err)
+}
+
+// access uses gRPC itself, because etcd's client would add the token of root.
+func access(ctx context.Context, c *etcd.Client, user string) (bool, error) {
+	connection, err := grpc.DialContext(ctx, c.Endpoints()[0], grpc.WithInsecure())
+	if err != nil {
+		return false, err
+	}
+	defer connection.Close()
+
+	login, err := pb.NewAuthClient(connection).Authenticate(ctx, &pb.AuthenticateRequest{Name: user, Password: password})
+	if err != nil {
+		return false, err
+	}
+	ctx = metadata.AppendToOutgoingContext(ctx, rpctypes.TokenFieldNameGRPC, login.Token)
+	_, err = pb.NewKVClient(connection).Put(ctx, &pb.PutRequest{Key: []byte(user), Value: []byte("here")})
+	return err == nil, except(rpctypes.ErrPermissionDenied, rpctypes.Error(err))
+}
+
+func watch(ctx context.Context, c *etcd.Client, report func(client.Event)) error {
+	return follow(ctx, c.Watch(ctx, "", etcd.WithPrefix()), report)
+}
+
+// watchFrom also asks how far the watches of its connection have come, as Kubernetes does.
+func watchFrom(ctx context.Context, c *etcd.Client, position uint64, report func(client.Event)) error {
+	replies := c.Watch(ctx, "", etcd.WithPrefix(), etcd.WithRev(int64(position)), etcd.WithProgressNotify())
+	go func() {
+		for ctx.Err() == nil && c.RequestProgress(ctx) == nil {
+			time.Sleep(time.Second)
+		}
+	}()
+	return follow(ctx, replies, report)
+}
+
+func follow(ctx context.Context, replies etcd.WatchChan, report func(client.Event)) (err error) {
+	for reply := range replies {
+		if reply.IsProgressNotify() {
+			client.Progress(ctx, reply.Header.Revision)
+		}
 		for _, event := range reply.Events {
 			report(client.Event{Position: uint64(event.Kv.ModRevision), Key: string(event.Kv.Key), Value: string(event.Kv.Value)})
 		}
@@ -100,7 +261,7 @@ func state(ctx context.Context, c *etcd.Client) (string, error) {
 
 	text := fmt.Sprint("revision ", reply.Header.Revision)
 	for _, pair := range reply.Kvs {
-		text += fmt.Sprintf(", %s=%s@%d", pair.Key, pair.Value, pair.ModRevision)
+		text += fmt.Sprintf(", %s=%.20s (%08x)@%d", pair.Key, pair.Value, crc32.ChecksumIEEE(pair.Value), pair.ModRevision)
 	}
 	return text, nil
 }
@@ -115,10 +276,7 @@ func compact(ctx context.Context, c *etcd.Client) error {
 	if err == nil {
 		_, err = c.Compact(ctx, reply.Header.Revision)
 	}
-	if errors.Is(err, rpctypes.ErrCompacted) {
-		return nil
-	}
-	return err
+	return except(rpctypes.ErrCompacted, err)
 }
 
 func defragment(ctx context.Context, c *etcd.Client) error {

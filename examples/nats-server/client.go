@@ -27,7 +27,8 @@ type connection struct {
 
 func init() {
 	client.Register(client.Client[connection]{
-		Connect: connect, Setup: setup, Append: publish, Read: read, Watch: watch, Consecutive: true, State: state, Leader: leads,
+		Connect: connect, Setup: setup, Append: publish, Read: read, Deduplicates: true, ValueMax: 500_000,
+		Watch: watch, WatchFrom: watchFrom, Consecutive: true, State: state, Leader: leads,
 		Administer: map[string]func(context.Context, connection) error{"step_down": stepDown},
 		// The leader of a stream answers a read without asking a quorum.
 		StaleReads: true,
@@ -44,12 +45,14 @@ func connect(_ context.Context, node client.Node) (connection, error) {
 }
 
 func setup(ctx context.Context, c connection) error {
-	_, err := c.AddStream(&nats.StreamConfig{Name: stream, Replicas: len(client.Founders())}, nats.Context(ctx))
+	// It must remember the identifier of each message for the whole run.
+	config := nats.StreamConfig{Name: stream, Replicas: len(client.Founders()), Duplicates: 24 * time.Hour}
+	_, err := c.AddStream(&config, nats.Context(ctx))
 	return err
 }
 
 func publish(ctx context.Context, c connection, value string) (uint64, error) {
-	ack, err := c.Publish(stream, []byte(value), nats.Context(ctx), nats.RetryAttempts(0))
+	ack, err := c.Publish(stream, []byte(value), nats.Context(ctx), nats.RetryAttempts(0), nats.MsgId(client.WriteID(ctx)))
 	if err != nil {
 		return 0, err
 	}
@@ -68,7 +71,21 @@ func read(ctx context.Context, c connection, position uint64) (string, error) {
 }
 
 func watch(ctx context.Context, c connection, report func(client.Event)) error {
-	subscription, err := c.SubscribeSync(stream, nats.BindStream(stream), nats.OrderedConsumer())
+	return follow(ctx, c, report, nats.DeliverAll())
+}
+
+func watchFrom(ctx context.Context, c connection, position uint64, report func(client.Event)) error {
+	// Some versions begin at the end of the stream if the position is beyond it.
+	fromPosition := func(event client.Event) {
+		if event.Position >= position {
+			report(event)
+		}
+	}
+	return follow(ctx, c, fromPosition, nats.StartSequence(position))
+}
+
+func follow(ctx context.Context, c connection, report func(client.Event), start nats.SubOpt) error {
+	subscription, err := c.SubscribeSync(stream, nats.BindStream(stream), nats.OrderedConsumer(), start)
 	if err != nil {
 		return err
 	}

@@ -32,7 +32,10 @@ func init() {
 			return err
 		},
 
-		Watch: watch, Consecutive: true,
+		Watch: func(ctx context.Context, node api.Node, report func(client.Event)) error {
+			return watch(ctx, node, 1, report)
+		},
+		WatchFrom: watch, Consecutive: true, ValueMax: 100_000,
 		State:  func(ctx context.Context, node api.Node) (string, error) { return node.Hash(ctx) },
 		Leader: func(ctx context.Context, node api.Node) (bool, error) { return node.Leads(ctx) },
 		Administer: map[string]func(context.Context, api.Node) error{
@@ -51,8 +54,8 @@ func execute(ctx context.Context, node api.Node, command api.Command) (string, e
 	return result.Value, err
 }
 
-func watch(ctx context.Context, node api.Node, report func(client.Event)) error {
-	var revision uint64
+func watch(ctx context.Context, node api.Node, position uint64, report func(client.Event)) error {
+	revision := position - 1
 	for {
 		changes, err := node.Changes(ctx, revision)
 		if err != nil {

@@ -24,5 +24,6 @@ func init() {
 			result, err := node.Execute(ctx, api.Command{Operation: "history", Revision: position})
 			return result.Value, err
 		},
+		ValueMax: 100_000,
 	})
 }

@@ -25,4 +25,4 @@ class Dqlite:
         self.http.close()
 
 
-serve(Dqlite)
+serve(Dqlite, value_max=300_000)

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import json
-from binascii import a2b_base64, b2a_base64
+from binascii import a2b_base64, b2a_base64, crc32
 
-from seaworthy_client import Http, Node, NoEffect, revision, serve
+from seaworthy_client import Http, Node, NoEffect, progress, revision, serve, users
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -13,6 +13,9 @@ if TYPE_CHECKING:
     from typing import Any
 
 ALL_KEYS = {"key": "AA==", "range_end": "AA=="}
+
+# That of every user.
+PASSWORD = "password"
 
 # With these, etcd refuses a change that would endanger its quorum.
 REFUSALS = ("unhealthy cluster", "not enough started members")
@@ -30,6 +33,19 @@ def value_in(reply: Any) -> str | None:
     return decode(reply["kvs"][0]["value"]) if "kvs" in reply else None
 
 
+def holds(key: str, expected: str | None) -> dict[str, str]:
+    condition = {"target": "VALUE", "value": encode(expected)} if expected else {"target": "VERSION", "version": "0"}
+    return {"key": encode(key), **condition}
+
+
+def with_prefix(prefix: str) -> dict[str, str]:
+    return {"key": encode(prefix), "range_end": encode(prefix + "\x7f")}
+
+
+def pairs_in(reply: Any) -> dict[str, str]:
+    return {decode(pair["key"]): decode(pair["value"]) for pair in reply.get("kvs", [])}
+
+
 def peer_urls(node: Node) -> list[str]:
     return [f"http://{node.host}:2380"]
 
@@ -37,9 +53,18 @@ def peer_urls(node: Node) -> list[str]:
 class Etcd:
     def __init__(self, node: Node) -> None:
         self.http = Http(node, 2379)
+        self.headers: dict[str, str] = {}
+        if users():
+            self.headers = self.log_in("root")
 
-    def call(self, path: str, *, tolerated: str | None = None, **request: Any) -> Any:
-        status, body = self.http.request("POST", "/v3/" + path, json.dumps(request))
+    def log_in(self, user: str) -> dict[str, str]:
+        """Returns the headers for the requests of a user."""
+        reply = self.call("auth/authenticate", tolerated="not enabled", headers={}, name=user, password=PASSWORD)
+        return {"Authorization": reply["token"]} if "token" in reply else {}
+
+    def call(self, path: str, *, tolerated: str | None = None, headers: dict[str, str] | None = None, **request: Any) -> Any:
+        headers = self.headers if headers is None else headers
+        status, body = self.http.request("POST", "/v3/" + path, json.dumps(request), headers)
         reply = json.loads(body)
         if status != 200 and not (tolerated and tolerated in body):
             is_refused = any(refusal in body for refusal in REFUSALS)
@@ -51,6 +76,17 @@ class Etcd:
         revision(int(reply["header"]["revision"]))
         return reply
 
+    def setup(self) -> None:
+        """Switches authentication on, if the run has users. Each has a role of its name."""
+        if not users():
+            return
+        for user in [*users(), "root"]:
+            self.call("auth/user/add", tolerated="already exists", name=user, password=PASSWORD)
+            self.call("auth/role/add", tolerated="already exists", name=user)
+            self.call("auth/user/grant", user=user, role=user)
+        self.call("auth/enable")
+        self.headers = self.log_in("root")
+
     def put(self, key: str, value: str) -> None:
         self.on_keys("put", key=encode(key), value=encode(value))
 
@@ -59,9 +95,8 @@ class Etcd:
 
     def compare_and_swap(self, key: str, expected: str | None, value: str) -> str | None:
         named = {"key": encode(key)}
-        condition = {"target": "VALUE", "value": encode(expected)} if expected else {"target": "VERSION", "version": "0"}
         put = {"request_put": {**named, "value": encode(value)}}
-        reply = self.on_keys("txn", compare=[named | condition], success=[put], failure=[{"request_range": named}])
+        reply = self.on_keys("txn", compare=[holds(key, expected)], success=[put], failure=[{"request_range": named}])
         return expected if reply.get("succeeded") else value_in(reply["responses"][0]["response_range"])
 
     def delete(self, key: str) -> None:
@@ -70,8 +105,54 @@ class Etcd:
         if "deleted" in reply:
             revision(int(reply["header"]["revision"]))
 
+    def range(self, prefix: str) -> dict[str, str]:
+        return pairs_in(self.on_keys("range", **with_prefix(prefix)))
+
+    def range_at(self, prefix: str, at: int) -> dict[str, str]:
+        return pairs_in(self.on_keys("range", revision=at, **with_prefix(prefix)))
+
+    def transact(self, reads: list[str], conditions: dict[str, str | None], writes: dict[str, str]) -> dict[str, str | None]:
+        compare = [holds(key, expected) for key, expected in conditions.items()]
+        gets = [{"request_range": {"key": encode(key)}} for key in reads]
+        puts = [{"request_put": {"key": encode(key), "value": encode(value)}} for key, value in writes.items()]
+        reply = self.on_keys("txn", compare=compare, success=gets + puts, failure=gets)
+        return {key: value_in(reply["responses"][index]["response_range"]) for index, key in enumerate(reads)}
+
+    def lease(self, key: str, value: str, seconds: int) -> str:
+        lease: str = self.call("lease/grant", TTL=seconds)["ID"]
+        self.call("kv/put", key=encode(key), value=encode(value), lease=lease)
+        return lease
+
+    def renew(self, lease: str) -> bool:
+        # The answer is a stream, so its error has the status 200.
+        reply = self.call("lease/keepalive", ID=lease)
+        if "result" not in reply:
+            raise OSError(reply["error"]["message"])
+        return int(reply["result"].get("TTL", 0)) > 0
+
+    def revoke(self, lease: str) -> None:
+        self.call("lease/revoke", tolerated="lease not found", ID=lease)
+
+    def permit(self, user: str, allowed: bool) -> None:
+        """Decides whether a user may write the key of its name."""
+        if allowed:
+            self.call("auth/role/grant", name=user, perm={"permType": "WRITE", "key": encode(user)})
+        else:
+            self.call("auth/role/revoke", tolerated="not granted", role=user, key=encode(user))
+
+    def access(self, user: str) -> bool:
+        headers = self.log_in(user)
+        reply = self.call("kv/put", tolerated="permission denied", headers=headers, key=encode(user), value=encode("here"))
+        return "header" in reply
+
     def watch(self) -> Iterator[tuple[int, str, str | None]]:
-        _, chunks = self.http.stream("POST", "/v3/watch", json.dumps({"create_request": ALL_KEYS}))
+        return self.follow(ALL_KEYS)
+
+    def watch_from(self, position: int) -> Iterator[tuple[int, str, str | None]]:
+        return self.follow({**ALL_KEYS, "start_revision": position, "progress_notify": True})
+
+    def follow(self, request: dict[str, Any]) -> Iterator[tuple[int, str, str | None]]:
+        _, chunks = self.http.stream("POST", "/v3/watch", json.dumps({"create_request": request}), self.headers)
         rest = b""
         for chunk in chunks:
             *lines, rest = (rest + chunk).split(b"\n")
@@ -79,14 +160,19 @@ class Etcd:
                 result = json.loads(line)["result"]
                 if result.get("canceled"):
                     return
+                if "events" not in result and not result.get("created"):
+                    progress(int(result["header"]["revision"]))
                 for pair in (event["kv"] for event in result.get("events", [])):
                     yield int(pair["mod_revision"]), decode(pair["key"]), decode(pair.get("value", ""))
 
     def state(self) -> str:
         # Each member answers a read from its own store.
         reply = self.call("kv/range", **ALL_KEYS)
-        pairs = (f"{decode(pair['key'])}={decode(pair['value'])}@{pair['mod_revision']}" for pair in reply.get("kvs", []))
-        return ", ".join([f"revision {reply['header']['revision']}", *pairs])
+        parts = [f"revision {reply['header']['revision']}"]
+        for pair in reply.get("kvs", []):
+            value = decode(pair["value"])
+            parts.append(f"{decode(pair['key'])}={value[:20]} ({crc32(value.encode()):08x})@{pair['mod_revision']}")
+        return ", ".join(parts)
 
     def leader(self) -> bool:
         status = self.call("maintenance/status")
@@ -111,4 +197,4 @@ class Etcd:
         self.http.close()
 
 
-serve(Etcd, consecutive=True)
+serve(Etcd, consecutive=True, value_max=1 << 20)

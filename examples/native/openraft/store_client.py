@@ -53,4 +53,4 @@ class Store:
         self.http.close()
 
 
-serve(Store)
+serve(Store, value_max=20_000)

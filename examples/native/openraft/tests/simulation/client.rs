@@ -19,6 +19,7 @@ pub async fn serve() {
             api.change(Command::CompareAndSwap { key: key.into(), expected, value: value.into() }).await
         })
         .delete(async |api, key| api.change(Command::Delete { key: key.into() }).await.map(drop))
+        .value_max(20_000)
         .execute(async |api, command: Command| api.write(command).await.map(Reply::Done))
         .query(async |api, name: String| api.get(&format!("locks/{name}")).await.map(Reply::Holder))
         .state(async |api| Ok(format!("{:?}", api.replica().await?.state)))
