@@ -12,6 +12,7 @@
 //! is in the runner, as [`BranchState`](seaworthy_runner::internals::BranchState).
 
 pub mod explore;
+mod never;
 mod recorder;
 
 pub use recorder::{Ended, Recorder};

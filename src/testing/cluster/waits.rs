@@ -1,8 +1,9 @@
 //! Lets virtual time pass.
 
 use super::Cluster;
+use crate::execute::Recorder;
 use crate::node::ClientOperation;
-use crate::scenario::{If, Predicate, Sleep, Step};
+use crate::scenario::{Sleep, Step};
 use crate::testing::View;
 use sim_core::Span;
 
@@ -69,13 +70,9 @@ impl<M> Cluster<M> {
     /// Asks whole servers whether they lead, which takes virtual time. Does nothing for other nodes.
     #[track_caller]
     pub(super) fn ask_who_leads(&mut self) {
-        if !self.can_ask_who_leads() {
-            return;
+        if self.can_ask_who_leads() {
+            self.step(Recorder::leader_question());
         }
-
-        // A step asks if its predicate is about the leader. This one does nothing else.
-        let never = Predicate::All(vec![Predicate::single_leader(), Predicate::single_leader().negated()]);
-        self.step(Step::If(If { that: never, then: vec![Step::Heal], otherwise: Vec::new() }));
     }
 
     /// Returns whether the condition came to hold within the span.

@@ -1,11 +1,12 @@
 //! The moments of a run, and for each of them a scenario that ends there.
 
 use super::danger::{Danger, Dangers};
+use crate::never;
 use seaworthy_checker::violation::Violation;
 use seaworthy_runner::internals::{BegunStep, Driver, Executor, Halt, key_numbers};
 use seaworthy_runner::{DynObserver, Limits, Unavailable, build};
 use seaworthy_scenario::{
-    Call, End, Expect, If, Predicate, Provoke, Read, ReadAnswer, Scenario, Seed, Sleep, Step, Target,
+    Call, End, Expect, Predicate, Provoke, Read, ReadAnswer, Scenario, Seed, Sleep, Step, Target,
 };
 use sim_core::{ProcessId, RandomStream, Span, Stamp, VirtualTime};
 use std::borrow::Cow;
@@ -244,8 +245,7 @@ impl<'s> Course<'s> {
 
         if !keeps_names(&scenario, whole) {
             // Clients and keys are numbered as they appear in the steps, also in steps that never run.
-            let that = Predicate::All(vec![Predicate::single_leader(), Predicate::single_leader().negated()]);
-            scenario.steps.insert(0, Step::If(If { that, then: whole.steps.clone(), otherwise: Vec::new() }));
+            scenario.steps.insert(0, never::step(Predicate::single_leader(), whole.steps.clone()));
         }
         scenario
     }

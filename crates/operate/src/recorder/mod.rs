@@ -5,6 +5,7 @@
 
 mod past;
 
+use crate::never;
 use core::{fmt, slice};
 use past::Past;
 use seaworthy_checker::record;
@@ -12,7 +13,7 @@ use seaworthy_node::ServerOffer;
 use seaworthy_runner::build::{self, Purpose};
 use seaworthy_runner::internals::{Driver, Executor, Halt, Numbering, SLEEP_MIN, finish};
 use seaworthy_runner::{DynObserver, Evaluator, Limits, Outcome, Unavailable};
-use seaworthy_scenario::{If, Name, Predicate, Scenario, Sleep, Step};
+use seaworthy_scenario::{Name, Predicate, Scenario, Sleep, Step};
 use serde_json::json;
 use sim_core::{Span, VirtualTime};
 use std::borrow::Cow;
@@ -126,7 +127,14 @@ impl Recorder {
         let operation = if has_keys { json!({ "get": "k0" }) } else { json!({ "execute": "null" }) };
         let call = json!({ "call": { "client": name, "op": operation } });
         let call = Step::from_json(&call.to_string()).expect("a call may have any name as its client");
-        Step::If(If { that: never(), then: vec![call], otherwise: Vec::new() })
+        never::step(all_down(), vec![call])
+    }
+
+    /// Returns the step that only asks whole servers whether they lead.
+    #[must_use]
+    pub fn leader_question() -> Step {
+        // A step asks if its predicate is about the leader.
+        never::step(Predicate::single_leader(), vec![Step::Heal])
     }
 
     /// Adds what a step needs to the running cluster. Returns what cannot be added, if there is something.
@@ -165,7 +173,7 @@ impl Recorder {
         let step = &self.scenario.steps[index];
         let played = self.executor.step_at("steps".into(), index, step);
         // Each further client changes the start of servers. A caller that only adds clients cannot tell.
-        if !matches!(step, Step::If(condition) if condition.that == never()) {
+        if !never::asks(step, all_down()) {
             self.past.extend(&self.executor);
         }
         self.note_result(played)
@@ -304,10 +312,9 @@ impl Recorder {
     }
 }
 
-/// Returns a predicate that is false on any kind of node.
-fn never() -> Predicate {
-    let all_down = Predicate::from_json(r#"{ "up": 0 }"#).expect("this is a predicate");
-    Predicate::All(vec![all_down.clone(), all_down.negated()])
+/// Returns a predicate that works on any kind of node, and asks no server.
+fn all_down() -> Predicate {
+    Predicate::from_json(r#"{ "up": 0 }"#).expect("this is a predicate")
 }
 
 /// What a step needs that a running cluster cannot get.
