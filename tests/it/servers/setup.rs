@@ -88,7 +88,15 @@ fn the_test_of_init_names_a_binary_of_the_package() {
     project.write("Cargo.toml", "[package]\nname = 'team'\n");
     project.ends("init --server ./store --proptest", 2, &["without a path"]);
 
-    let texts = [r#"features = ["servers", "strategy"]"#, r#""team".opt-level = 1"#, "--test simulation"];
+    for file in ["src/main.rs", "src/bin/store.rs", "src/bin/my-tool/main.rs", "src/bin/notes.md"] {
+        project.write(file, "");
+    }
+    project.ends("init --server stroe --proptest", 3, &["only `my-tool`, `store`, `team` did you mean"]);
+    project.write("tests/simulation/main.rs", "");
+    project.ends("init --server store --proptest", 3, &["main.rs: this file exists already"]);
+    std::fs::remove_dir_all(project.path().join("tests")).expect("it has just been written");
+
+    let texts = [r#"["servers", "strategy"]"#, r#""team".opt-level = 1"#, ".gitignore", "--test simulation"];
     project.ends("init --server store --proptest", 0, &texts);
     project.ends("init --server store --proptest", 3, &["exists already"]);
 

@@ -2,6 +2,7 @@
 //!
 //! It never replaces a user's file.
 
+mod cargo;
 mod server;
 mod server_test;
 

@@ -2,14 +2,15 @@
 //!
 //! The manifest is the user's, so the lines that it needs are printed.
 
+use super::cargo::{NO_PACKAGE, Package};
 use super::{check_new, simulator, template, warn_without_sources, write_all};
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use seaworthy_failure::report::{argument, quoted};
+use seaworthy_failure::stored::FOLDER;
 use seaworthy_failure::words::shown;
 use seaworthy_table::FILE_SIZE_MAX;
-use seaworthy_table::values::parse;
-use seaworthy_text::{file, toml_string};
+use seaworthy_text::file;
 use std::path::Path;
 
 /// The line of the client for the command line from which the test has it too.
@@ -22,19 +23,28 @@ pub(super) fn init(folder: &Path, binary: &str, output: &mut Output) -> Result<E
         return Err(Failure::new(Exit::Usage, format!("--server {}: {what}", quoted(binary))));
     }
     let manifest = folder.join("Cargo.toml");
-    let package = package_name(&manifest)?;
+    let refusal = |why: String| Failure::file(&manifest, why);
+    let text = file::read_text(&manifest, FILE_SIZE_MAX);
+    let text = text.map_err(|error| refusal(format!("{error}; {NO_PACKAGE}")))?;
+    let package = Package::read(folder, &text).map_err(refusal)?;
+    package.check_binary(binary).map_err(refusal)?;
 
     let client = template("server/client.rs");
     let api = &client[client.find(API).expect("the client has a connection")..];
     let test = template("server/test.rs").replace("PROGRAM", binary) + "\n" + api;
     let files = [(folder.join("tests/simulation.rs"), test)];
     check_new(&files)?;
+    // Cargo would give this test the same name.
+    check_new(&[(folder.join("tests/simulation/main.rs"), String::new())])?;
     write_all(&files, output)?;
     warn_without_sources(output);
+    if !output.quiet {
+        output.line(&format!("a test that fails writes to {FOLDER}/: add that to your .gitignore"))?;
+    }
 
     let dependencies = simulator(r#"["servers", "strategy"]"#) + "\n" + &template("server/dependencies.toml");
-    let of_server = template("server/test_profile.toml").replace("PROGRAM", &toml_string(&package));
-    let lines = format!("[dev-dependencies]\n{dependencies}\n{}{of_server}\n", template("test_profile.toml"));
+    let profile = package.fill_in(&(template("test_profile.toml") + &template("server/test_profile.toml")));
+    let lines = format!("[dev-dependencies]\n{dependencies}\n{profile}\n");
     output.line(&format!(
         "add this to {}, and the profile to the root of its workspace:\n",
         shown(&manifest)
@@ -43,14 +53,4 @@ pub(super) fn init(folder: &Path, binary: &str, output: &mut Output) -> Result<E
 
     output.next(&format!("cargo test --manifest-path {} --test simulation", quoted(&argument(&manifest))))?;
     Ok(Exit::Clean)
-}
-
-fn package_name(manifest: &Path) -> Result<String, Failure> {
-    let advice = "name the directory of the package that has the server";
-    let text = file::read_text(manifest, FILE_SIZE_MAX)
-        .map_err(|error| Failure::file(manifest, format!("{error}; {advice}")))?;
-
-    let root = parse(&text).map_err(|(_, why)| Failure::file(manifest, why))?;
-    let name = root.get("package").and_then(|package| package.get_ref().get("name")?.get_ref().as_str());
-    name.map(String::from).ok_or_else(|| Failure::file(manifest, format!("this is no package; {advice}")))
 }

@@ -1,0 +1,110 @@
+//! Reads what `init` must know of the user's Cargo package.
+
+use seaworthy_table::values::{Value, parse};
+use seaworthy_text::diagnostics::did_you_mean;
+use seaworthy_text::{short, toml_string};
+use std::collections::BTreeSet;
+use std::path::Path;
+
+/// What to do if a directory has no package.
+pub(super) const NO_PACKAGE: &str = "name the directory of the package that has the server";
+
+pub(super) struct Package {
+    name: String,
+    /// The names that Cargo may give to its binaries. It may omit some, such as with `autobins = false`.
+    binaries: BTreeSet<String>,
+}
+
+impl Package {
+    /// Reads the manifest of the package in `folder`.
+    pub(super) fn read(folder: &Path, manifest: &str) -> Result<Self, String> {
+        let root = parse(manifest).map_err(|(span, why)| {
+            let line = manifest.bytes().take(span.start).filter(|byte| *byte == b'\n').count() + 1;
+            format!("line {line}: {why}")
+        })?;
+        let name = root.get("package").and_then(|package| string(package, "name"));
+        let name = name.ok_or_else(|| format!("this is no package; {NO_PACKAGE}"))?;
+
+        let listed = root.get("bin").and_then(|list| list.get_ref().as_array());
+        let listed: Vec<&Value<'_>> = listed.into_iter().flatten().collect();
+        let mut binaries: BTreeSet<String> =
+            listed.iter().filter_map(|binary| string(binary, "name")).map(String::from).collect();
+
+        let is_main_renamed = listed.iter().any(|binary| string(binary, "path") == Some("src/main.rs"));
+        if folder.join("src/main.rs").is_file() && !is_main_renamed {
+            binaries.insert(name.into());
+        }
+        for entry in folder.join("src/bin").read_dir().into_iter().flatten().flatten() {
+            let file = entry.file_name().to_string_lossy().into_owned();
+            if entry.path().join("main.rs").is_file() {
+                binaries.insert(file);
+            } else if let Some(stem) = file.strip_suffix(".rs") {
+                binaries.insert(stem.into());
+            }
+        }
+        Ok(Self { name: name.into(), binaries })
+    }
+
+    /// Checks that it has this binary. The compiler would say so only after minutes.
+    pub(super) fn check_binary(&self, name: &str) -> Result<(), String> {
+        if self.binaries.contains(name) {
+            return Ok(());
+        }
+        if self.binaries.is_empty() {
+            return Err(format!("this package has no binary; {NO_PACKAGE}"));
+        }
+
+        let all: Vec<&str> = self.binaries.iter().map(String::as_str).collect();
+        let advice = did_you_mean(name, all.iter().copied());
+        Err(format!("this package has no binary `{}`, only `{}`{advice}", short(name), all.join("`, `")))
+    }
+
+    /// Puts its name in place of `PROGRAM` in a profile. Drops that line if the profile has the name already.
+    pub(super) fn fill_in(&self, profile: &str) -> String {
+        let is_own = |line: &str| line.split(['.', ' ']).next() == Some(&self.name);
+        if profile.lines().any(is_own) {
+            return profile.split_inclusive('\n').filter(|line| !line.starts_with("PROGRAM")).collect();
+        }
+        profile.replace("PROGRAM", &toml_string(&self.name))
+    }
+}
+
+fn string<'a>(table: &'a Value<'_>, key: &str) -> Option<&'a str> {
+    table.get_ref().get(key)?.get_ref().as_str()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn package(name: &str, rest: &str) -> Result<Package, String> {
+        Package::read(Path::new("no/such"), &format!("[package]\nname = '{name}'\n{rest}"))
+    }
+
+    #[test]
+    fn a_wrong_binary_is_refused_with_the_right_ones() {
+        let team = package("team", "[[bin]]\nname = 'store'\n[[bin]]\nname = 'admin'").unwrap();
+        assert_eq!(team.check_binary("store"), Ok(()));
+        assert_eq!(
+            team.check_binary("stroe").unwrap_err(),
+            "this package has no binary `stroe`, only `admin`, `store`\ndid you mean `store`?"
+        );
+
+        let error = package("team", "").unwrap().check_binary("team").unwrap_err();
+        assert!(error.starts_with("this package has no binary;"), "{error}");
+    }
+
+    #[test]
+    fn an_invalid_manifest_is_refused_with_its_line() {
+        let error = package("team", "x = ").err().unwrap();
+        assert!(error.starts_with("line 3: invalid TOML"), "{error}");
+    }
+
+    #[test]
+    fn a_profile_names_no_package_twice() {
+        let profile = "raft-node = {}\nPROGRAM.opt-level = 1\n";
+        let of = |name| package(name, "").unwrap().fill_in(profile);
+        assert_eq!(of("raft"), "raft-node = {}\n\"raft\".opt-level = 1\n");
+        assert_eq!(of("raft-node"), "raft-node = {}\n");
+    }
+}
