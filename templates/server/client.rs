@@ -40,10 +40,18 @@ impl Api {
         let mut url = self.keys.clone();
         url.path_segments_mut().map_err(|()| "the URL has no path")?.push(key);
         match self.http.request(method, url).body(body.to_string()).send().await {
-            Err(error) if error.is_connect() => Err(NoEffect(format!("cannot connect: {error}")).into()),
+            Err(error) if error.is_connect() => {
+                let address = self.keys.authority();
+                Err(NoEffect(format!("cannot connect to {address}: {}", cause(&error))).into())
+            }
             result => Ok(result?),
         }
     }
+}
+
+/// Returns the innermost cause of an error, such as "Connection refused".
+fn cause(error: &(dyn std::error::Error + 'static)) -> String {
+    error.source().map_or_else(|| error.to_string(), cause)
 }
 
 /// Returns the body of a success. Any other status is an error, also a redirection.
