@@ -94,18 +94,18 @@ impl Calls {
         Ok(())
     }
 
-    /// Checks that the nodes can answer the queries, and warns if they could and get none.
+    /// Checks that the nodes can answer the queries, and warns if a state machine gets none.
     fn check_queries(&self, server: Option<&ServerOffer>) -> Result<(), Reason> {
         let can_answer = server.is_none_or(|offer| offer.offers(ClientOperation::Query));
         if self.queries.is_some() && !can_answer {
             return Err("`queries` needs a client with `query`".into());
         }
 
-        if self.queries.is_none() && can_answer && !HAS_WARNED.replace(true) {
-            let method = if server.is_some() { "Client::query" } else { "Machine::query" };
-            environment::warn(&format!(
-                "the search makes no query, so `{method}` is not tested: add `.queries(STRATEGY)`"
-            ));
+        // The run of a server has a caveat for this.
+        if self.queries.is_none() && server.is_none() && !HAS_WARNED.replace(true) {
+            environment::warn(
+                "the search makes no query, so `Machine::query` is not tested: add `.queries(STRATEGY)`",
+            );
         }
         Ok(())
     }

@@ -113,6 +113,21 @@ fn commands_without_a_query_get_a_warning() {
 }
 
 #[test]
+fn a_search_needs_no_queries() {
+    let search = queue().search().commands(Just(Command::Pop)).calls(5..=5);
+    runner(2).run(&search, |scenario| check(&scenario)).unwrap();
+}
+
+/// Warnings bypass the harness, so only another process can count them.
+#[test]
+fn a_search_without_queries_warns_once() {
+    let mut test = std::process::Command::new(std::env::current_exe().unwrap());
+    let output = test.args(["servers::queue::a_search_needs_no_queries", "--exact"]).output().unwrap();
+    let warnings = String::from_utf8(output.stderr).unwrap();
+    assert_eq!(warnings.matches(" no query").count(), 1, "{warnings}");
+}
+
+#[test]
 fn a_panic_of_the_model_is_no_failure_of_the_server() {
     let message = failure(|| _ = queue().start().call(Command::Push(13)));
     assert_has(&message, &["the model cannot check the calls: the model is superstitious", "queue.rs:"]);
