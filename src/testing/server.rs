@@ -3,6 +3,7 @@
 //! Each method sets the key of a table in the project file, so both have one reader and the same errors.
 
 use super::builder::Builder;
+use super::environment;
 use super::service::{self, Service, ServiceModel};
 use crate::node::{ClientOperation, Implementation};
 use crate::text::{escaped, file, toml_string};
@@ -18,6 +19,11 @@ use std::sync::{Mutex, PoisonError};
 
 /// The servers that this program has loaded. Loading reads and hashes whole binaries, so tests share it.
 static LOADED: Mutex<BTreeMap<Server, Implementation>> = Mutex::new(BTreeMap::new());
+
+/// The words that need `r#` as a name in some edition.
+const KEYWORDS: &str = "abstract as async await become box break const continue do dyn else enum extern \
+    false final fn for gen if impl in let loop macro match mod move mut override priv pub ref return static \
+    struct trait true try type typeof unsafe unsized use virtual where while yield";
 
 /// A Linux program that runs unchanged on each node, with its threads, storage and transport. It needs Linux
 /// on x86-64.
@@ -48,9 +54,9 @@ pub struct Server {
 
 impl Server {
     /// Describes a server by the path of its program, such as `env!("CARGO_BIN_EXE_store")`.
-    /// Reports call it by the name of that file.
+    /// Reports call it by the name of that file, with `_` for each character that a node's name cannot have.
     pub fn new(program: impl AsRef<Path>) -> Self {
-        let name = program.as_ref().file_name().unwrap_or_default().to_string_lossy().into_owned();
+        let name = node_name(&program.as_ref().file_name().unwrap_or_default().to_string_lossy());
         Self { name, project: None, keys: BTreeMap::new(), client: None }.program(program)
     }
 
@@ -85,7 +91,8 @@ impl Server {
     /// If `test` is a closure or a pointer, which has no name.
     #[track_caller]
     pub fn client<R>(self, test: impl Fn() -> R) -> Self {
-        let path = type_name_of_val(&test);
+        // Only some compilers keep `r#` here.
+        let path = type_name_of_val(&test).replace("r#", "");
         let is_function = path.chars().all(|c| c.is_alphanumeric() || "_:".contains(c));
         match path.split_once("::") {
             Some((_, name)) if is_function => Self { client: Some(name.into()), ..self },
@@ -179,6 +186,10 @@ impl Server {
 
     /// Returns its node. `caller` has asked for it.
     fn node(self, caller: &Location<'_>) -> Result<Implementation, String> {
+        if environment::variable("SEAWORTHY_CLIENT").is_some_and(|value| value == "1") {
+            return Err("this test runs a server itself: give `.client` a test that only serves".into());
+        }
+
         let mut loaded = LOADED.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(node) = loaded.get(&self) {
             return Ok(node.clone());
@@ -200,17 +211,22 @@ impl Server {
         let parent = self.project.as_deref().and_then(Path::parent).filter(|it| !it.as_os_str().is_empty());
 
         let text: String = self.keys.iter().map(|(key, value)| format!("{key} = {value}\n")).collect();
-        let keys = Source { name: &format!("the table of the server at {caller}"), text: &text };
+        // An error appends a line and a column in the table.
+        let name = format!("the server of {}:{}, as a table", caller.file(), caller.line());
+        let keys = Source { name: &name, text: &text };
         let loaded = load_named(&self.name, file, parent.unwrap_or_else(|| Path::new(".")), keys, client);
         loaded.map_err(|error| self.with_advice(error))
     }
 
-    /// Replaces the error about a client that has ended at once, if the harness has found no such test.
+    /// Replaces the error about a client that has ended at once, if the harness's output shows why.
     fn with_advice(&self, error: String) -> String {
         match &self.client {
             Some(test) if error.contains("| running 0 tests") => format!(
                 "the client `{test}` is no test of this test program: give it `#[test]` or `#[tokio::test]`"
             ),
+            Some(test) if error.contains("| test result: ok. 1 passed") => {
+                format!("the client `{test}` returns without serving: end it with `.serve().await`")
+            }
             _ => error,
         }
     }
@@ -221,7 +237,7 @@ impl Builder {
     ///
     /// # Panics
     ///
-    /// If its table is invalid, a program cannot start, or its client lacks an operation.
+    /// If its table is invalid, a program cannot start, or its client does not serve or lacks an operation.
     #[track_caller]
     pub fn server(self, server: Server) -> Self {
         match server.node(Location::caller()) {
@@ -249,8 +265,31 @@ impl Builder {
 fn this_program(test: &str) -> Result<BuiltClient, String> {
     let program =
         std::env::current_exe().map_err(|error| format!("cannot find the test program: {error}"))?;
-    let arguments = [test, "--exact", "--include-ignored", "--nocapture", "--test-threads=1", "--quiet"];
-    Ok(BuiltClient { program, arguments: arguments.map(String::from).into() })
+    let mut arguments = vec![test.to_string(), with_raw_names(test)];
+    arguments.dedup();
+
+    let options = ["--exact", "--include-ignored", "--nocapture", "--test-threads=1", "--quiet"];
+    arguments.extend(options.map(String::from));
+    Ok(BuiltClient { program, arguments })
+}
+
+/// Returns the path of a test with `r#` before each keyword, as the harness writes it.
+fn with_raw_names(path: &str) -> String {
+    let spelled = |name: &str| {
+        let is_keyword = KEYWORDS.split(' ').any(|keyword| keyword == name);
+        if is_keyword { format!("r#{name}") } else { name.to_string() }
+    };
+    Vec::from_iter(path.split("::").map(spelled)).join("::")
+}
+
+/// Returns a valid name for the node whose program is in this file.
+fn node_name(file: &str) -> String {
+    const LENGTH_MAX: usize = 64;
+
+    let plain = |c: char| if c.is_ascii_alphanumeric() || ".+-".contains(c) { c } else { '_' };
+    let from_first_letter = file.chars().skip_while(|c| !c.is_ascii_alphanumeric());
+    let name: String = from_first_letter.map(plain).take(LENGTH_MAX).collect();
+    if name.is_empty() { "server".to_string() } else { name }
 }
 
 /// Returns the name of a project file for messages, and its text.

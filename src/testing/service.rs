@@ -1,9 +1,9 @@
 //! The model of a whole server with commands of its own, and the check of a run against it.
 
-use super::machine::from_json;
 use crate::linear::{ServiceCall, ServiceVerdict, Specification, check_service};
-use crate::text::escaped;
+use crate::text::{escaped, short};
 use crate::violation::Facts;
+use core::any::type_name;
 use core::fmt::Debug;
 use core::marker::PhantomData;
 use serde::Serialize;
@@ -81,11 +81,14 @@ struct TypedCall<S: ServiceModel> {
 }
 
 impl<S: ServiceModel> TypedCall<S> {
-    fn read(call: &ServiceCall) -> Self {
-        let json = call.request.as_bytes();
-        let request =
-            if call.is_query { Request::Query(from_json(json)) } else { Request::Command(from_json(json)) };
-        Self { request, answer: call.answer.as_ref().map(|(_, answer)| from_json(answer.as_bytes())) }
+    fn read(call: &ServiceCall) -> Result<Self, String> {
+        let request = if call.is_query {
+            Request::Query(typed(&call.request, "the query", "Query")?)
+        } else {
+            Request::Command(typed(&call.request, "the command", "Command")?)
+        };
+        let answer = call.answer.as_ref().map(|(_, json)| typed(json, "the client's answer", "Answer"));
+        Ok(Self { request, answer: answer.transpose()? })
     }
 
     /// Makes the call on a model, and returns its answer.
@@ -106,6 +109,13 @@ impl<S: ServiceModel> TypedCall<S> {
             None => format!("{request} had an unknown outcome"),
         }
     }
+}
+
+/// Reads a part of a call as the model's type `name`.
+fn typed<T: DeserializeOwned>(json: &str, part: &str, name: &str) -> Result<T, String> {
+    serde_json::from_str(json).map_err(|error| {
+        escaped(&format!("{part} {} does not fit `{name} = {}`: {error}", short(json), type_name::<T>()))
+    })
 }
 
 /// The calls of a run, and the states of the model that the search has met.
@@ -166,21 +176,23 @@ fn shown(value: &impl Debug) -> String {
 
 /// Checks the calls of a run. A panic of the model, or JSON that does not fit it, is a mistake of the test.
 pub(super) fn check<S: ServiceModel>(calls: &[ServiceCall]) -> Option<Facts> {
-    sim_core::catch_panic(|| search::<S>(calls)).unwrap_or_else(|panic| {
-        let message = format!("the model cannot check the calls: {} (at {})", panic.message, panic.place);
-        Some(Facts::TestFailed { message })
-    })
+    let why = match sim_core::catch_panic(|| search::<S>(calls)) {
+        Ok(Ok(facts)) => return facts,
+        Ok(Err(why)) => why,
+        Err(panic) => format!("{} (at {})", panic.message, panic.place),
+    };
+    Some(Facts::TestFailed { message: format!("the model cannot check the calls: {why}") })
 }
 
-fn search<S: ServiceModel>(calls: &[ServiceCall]) -> Option<Facts> {
+fn search<S: ServiceModel>(calls: &[ServiceCall]) -> Result<Option<Facts>, String> {
     let mut states = States {
-        calls: calls.iter().map(TypedCall::read).collect(),
+        calls: calls.iter().map(TypedCall::read).collect::<Result<_, _>>()?,
         all: vec![S::default()],
         numbers: BTreeMap::from([(S::default(), 0)]),
     };
 
     let budget = BUDGET + BUDGET_PER_CALL * calls.len();
-    match check_service(calls, &mut states, budget) {
+    Ok(match check_service(calls, &mut states, budget) {
         ServiceVerdict::Linearizable => None,
         ServiceVerdict::Undecided => Some(Facts::Undecided { steps: budget as u64, applied: None }),
         ServiceVerdict::Violation { order, state, blocked } => {
@@ -189,7 +201,7 @@ fn search<S: ServiceModel>(calls: &[ServiceCall]) -> Option<Facts> {
             let calls = listed.iter().chain([&blocked]).map(|call| calls[*call].began).collect();
             Some(Facts::NotLinearizable { operations, calls, applied: None })
         }
-    }
+    })
 }
 
 #[cfg(test)]

@@ -78,23 +78,36 @@ fn table_of(
 
     let (span, mut own) = match nodes.get_key_value(name) {
         Some((key, value)) => (key.span(), table(value, "`[node.NAME]`")?.clone()),
-        None if file.is_some() => {
-            let advice = did_you_mean(name, nodes.keys().map(|key| &**key.get_ref()));
-            return Err((0..0, format!("this file has no node `{}`{advice}", short(name))));
-        }
+        None if file.is_some() => return Err(no_such_node(name, nodes)),
         None => (1..1, DeTable::new()),
     };
-    if file.is_some() && !is_server(&own) {
+    let keys = parse(keys)?;
+    let keeps_client_folders = !has_client || keys.contains_key("client_folders");
+    own.extend(keys);
+    if !is_server(&own) {
         return Err((span, "this node is no whole server: expected a `program`".to_string()));
     }
 
-    if has_client {
-        // Those are for the table's own client.
-        own.remove("client_folders");
+    let mut read = read_keys(Text { span: span.clone(), text: name }, &own, nodes, false)?;
+    if let Some(native) = &mut read.server.native {
+        if !has_client && native.client.is_none() && read.directory.is_none() {
+            return Err((span, "this node has no `client`: add `.client(TEST)` to the server".to_string()));
+        }
+        if !keeps_client_folders {
+            // Those are for the client of the table, or of the one that it is `like`.
+            native.client_folders.clear();
+        }
     }
-    own.extend(parse(keys)?);
-    let read = read_keys(Text { span, text: name }, &own, nodes, has_client)?;
     Ok(read.server)
+}
+
+fn no_such_node(name: &str, nodes: &DeTable<'_>) -> SpannedError {
+    let names = || nodes.keys().map(|key| &**key.get_ref());
+    let mut advice = did_you_mean(name, names());
+    if advice.is_empty() && !nodes.is_empty() {
+        advice = format!("\nits nodes are: {}", Vec::from_iter(names().map(short)).join(", "));
+    }
+    (0..0, format!("this file has no node `{}`{advice}", short(name)))
 }
 
 /// Returns an error with its line, which is in the file or among the keys.

@@ -1,7 +1,7 @@
 //! The messages about mistakes in the test of a server.
 
 use super::queue::{Command, Queue, queue};
-use super::{PROGRAM, client, client_of_the_queue, server};
+use super::{client, client_of_the_queue, server};
 use crate::support::{assert_has, failure, folder, found};
 use seaworthy::prelude::*;
 
@@ -12,6 +12,8 @@ fn refusal(server: Server) -> String {
 #[test]
 fn a_wrong_key_of_a_test_is_shown_with_its_value() {
     assert_has(&refusal(server().sizes([0])), &["expected 1 to 255 nodes", "sizes = [0]", "mistakes.rs:"]);
+    assert_has(&refusal(server().sizes([])), &[", as a table:"]);
+    assert_has(&refusal(Server::new("").client(client)), &["expected a path or a name"]);
     assert_has(&refusal(server().arguments(["\"\\\n", "{{ hots }}"])), &["hots"]);
     assert_has(&refusal(server().program("no/such")), &["cannot read no/such"]);
 }
@@ -27,16 +29,67 @@ fn a_wrong_table_of_a_project_file_is_shown_with_its_line() {
     let of_table = |name| refusal(Server::from_project(&path, name).client(client));
     assert_has(&of_table("store"), &["seaworthy.toml:3:10", r#"expected "warn" or "fail""#]);
     assert_has(&of_table("stor"), &["has no node `stor`", "did you mean `store`?"]);
+    assert_has(&of_table("other"), &["has no node `other`", "its nodes are: raft, store"]);
     assert_has(&of_table("raft"), &["no whole server"]);
+}
+
+#[test]
+fn a_table_without_a_client_gets_advice_for_a_test() {
+    let path = folder("server-without-client").join("seaworthy.toml");
+    std::fs::write(&path, "[node.store]\nprogram = 'x'\n").unwrap();
+    assert_has(&refusal(Server::from_project(&path, "store")), &["toml:1:7", "add `.client(TEST)`"]);
+}
+
+#[test]
+fn a_server_needs_a_client() {
+    assert_has(&refusal(Server::new("store")), &["add `.client(TEST)`"]);
 }
 
 #[test]
 fn a_client_must_be_a_test() {
     fn plain() {}
 
-    assert_has(&refusal(Server::new(&*PROGRAM)), &["add `.client(TEST)`"]);
     assert_has(&failure(|| drop(server().client(|| {}))), &["expected the name of a function"]);
     assert_has(&refusal(server().client(plain)), &["plain` is no test of this test program"]);
+}
+
+#[test]
+fn a_client_must_serve() {
+    assert_has(&refusal(server().client(serves_nothing)), &["serves_nothing` returns without serving"]);
+    assert_has(&refusal(server().client(a_server_needs_a_client)), &["runs a server itself"]);
+}
+
+/// A client for [`a_client_must_serve`].
+#[test]
+fn serves_nothing() {}
+
+#[test]
+fn an_answer_of_another_type_than_that_of_the_model_is_named() {
+    #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+    struct Yes;
+
+    impl ServiceModel for Yes {
+        type Command = Command;
+        type Query = ();
+        type Answer = bool;
+
+        fn apply(&mut self, _: &Command) -> bool {
+            true
+        }
+
+        fn query(&self, (): &()) -> bool {
+            true
+        }
+    }
+
+    let message = failure(|| {
+        let mut cluster =
+            Cluster::builder().server(server().client(client_of_the_queue)).service::<Yes>().start();
+        cluster.add_client("other");
+        cluster.send("other", Command::Pop);
+        cluster.advance(secs(1));
+    });
+    assert_has(&message, &["the client's answer null does not fit `Answer = bool`"]);
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Tests of a whole server, whose client is this test program. `program.rs` is the server.
 
+mod describing;
 mod driving;
 mod mistakes;
 #[expect(dead_code, reason = "it is a module only so that it is formatted and linted")]

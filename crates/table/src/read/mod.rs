@@ -61,15 +61,15 @@ pub fn is_server(node: &DeTable<'_>) -> bool {
 
 /// Reads the table `own`, which is one of `nodes`.
 pub fn read<'a>(name: Text<'a>, own: &'a DeTable<'a>, nodes: &'a DeTable<'a>) -> Result<Table, SpannedError> {
-    read_keys(name, own, nodes, false)
+    read_keys(name, own, nodes, true)
 }
 
-/// Reads a table, which needs no client if the caller has one.
+/// Reads a table, which may lack a client unless `needs_client` is set.
 pub(crate) fn read_keys<'a>(
     Text { span, text: name }: Text<'a>,
     own: &'a DeTable<'a>,
     nodes: &'a DeTable<'a>,
-    has_client: bool,
+    needs_client: bool,
 ) -> Result<Table, SpannedError> {
     fields(own, KEYS)?;
     let base = own.get("like").map(|like| base(like, nodes)).transpose()?;
@@ -93,7 +93,7 @@ pub(crate) fn read_keys<'a>(
     server.package = get("server").map(package).transpose()?.unwrap_or_default();
     server.native = native::read(keys)?;
     let directory = get("go").map(directory).transpose()?;
-    if !has_client && directory.is_none() && get("client").is_none() {
+    if needs_client && directory.is_none() && get("client").is_none() {
         let what = match server.native {
             Some(_) => "`client`: name its command, or with `go` the directory of a client in Go",
             None => "`go`: name the directory of its client",

@@ -1,0 +1,53 @@
+//! Unusual but valid descriptions of a server.
+
+use super::{PROGRAM, client, server};
+use crate::support::{assert_has, failure, folder};
+use seaworthy::prelude::*;
+
+fn assert_serves(server: Server) {
+    let mut cluster = Cluster::builder().server(server.arguments(["{{ index }}"]).sizes([1])).start();
+    cluster.put("x", "1").unwrap();
+}
+
+#[test]
+fn a_program_may_have_any_name() {
+    let folder = folder("server-n\u{e4}mes with spaces");
+    for (file, name) in [("_my st\u{f6}re", "my_st_re"), ("\u{65e5}\u{672c}", "server")] {
+        std::fs::hard_link(&*PROGRAM, folder.join(file)).unwrap();
+        let server = Server::new(folder.join(file)).client(client);
+        assert_serves(server.clone());
+
+        let message = failure(|| drop(Cluster::builder().server(server).bug("unknown").start()));
+        assert_has(&message, &[&format!(": {name} is a whole server")]);
+    }
+}
+
+/// A client whose name is a keyword.
+#[test]
+fn r#async() {
+    client();
+}
+
+#[test]
+fn a_client_may_have_a_raw_name() {
+    assert_serves(server().client(r#async));
+}
+
+#[test]
+fn a_test_completes_a_table_and_drops_the_folders_of_its_client() {
+    let path = folder("server-tables").join("seaworthy.toml");
+    let text = r"
+        [node.empty]
+        [node.store]
+        program = 'x'
+        client = 'client.py'
+        client_folders = ['missing']
+        [node.old]
+        like = 'store'
+    ";
+    std::fs::write(&path, text).unwrap();
+
+    for name in ["empty", "store", "old"] {
+        assert_serves(Server::from_project(&path, name).program(&*PROGRAM).client(client));
+    }
+}
