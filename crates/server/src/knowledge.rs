@@ -198,7 +198,7 @@ impl Knowledge {
             caveats.push(format!("the client's `Watch` reported no event{}", last_error(&watcher.error)));
         }
         if self.tallies.has(ClientOperation::Execute) && self.queries.is_empty() {
-            caveats.push("the run has no query, so nothing has read back its last commands".to_string());
+            caveats.push("the run has no query, so nothing has read back its last commands; in a search, add `.queries`".into());
         }
         for (name, error) in &self.unchecked_invariants {
             caveats.push(format!(

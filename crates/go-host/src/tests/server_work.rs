@@ -20,7 +20,7 @@ fn a_correct_store_passes_with_all_work_and_gets_each_operation_that_it_offers()
         let store = Store::new(fields, "");
         let outcome = store.run(ALL, "");
         assert_eq!(outcome.violations, [], "{fields}");
-        assert!(!outcome.to_string().contains("gave up"), "{outcome}");
+        assert_eq!(outcome.program_caveats, [""; 0], "{fields}");
 
         let data = store.data.lock().unwrap();
         let mut operations = Vec::from_iter(fields.split_whitespace());
@@ -76,7 +76,8 @@ fn a_wrong_clock_excuses_a_short_lease_with_a_caveat() {
     let jump = r#"{ "set_clock": { "nodes": 1, "step": "+5s" } },"#;
     let outcome = Store::new(KEYS, "short_leases").run(r#""lease": 6"#, jump);
     assert_eq!(outcome.violations, []);
-    assert!(outcome.to_string().contains("the clock of node 1 is wrong"), "{outcome}");
+    assert_eq!(outcome.tolerated[0].rule_id(), Some(RuleId::LeaseEndedEarly));
+    assert!(outcome.voided[0].1.starts_with("the clock of node 1 is wrong"), "{:?}", outcome.voided);
 }
 
 #[test]
