@@ -208,7 +208,7 @@ impl RunningKernel<Node> {
 
         if !ServerNode::has_cluster_served(fx) {
             let is_success = death.message == "exit with status 0";
-            let hint = if is_success { ", as a daemon does" } else { "" };
+            let hint = if is_success { ", as a daemon does" } else { ", so check its `arguments` first" };
             return Some(format!("it ended before the cluster had served{hint}"));
         }
         let call = ServerNode::missed_call(fx)?;
