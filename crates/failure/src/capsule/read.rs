@@ -86,7 +86,7 @@ impl Capsule {
 
         let signature = capsule.violation.signature();
         if signature != capsule.signature {
-            if capsule.sim_version == SIM_VERSION {
+            if capsule.sim_version == SIM_VERSION && !capsule.signature.covers(&signature) {
                 let expected = signature.as_str();
                 return wrong(format!(
                     "its `signature` is not that of its `violation`: expected {expected:?}"

@@ -75,7 +75,7 @@ impl Pattern {
         let rule = signature.and_then(Signature::rule_id);
         match self {
             Self::Rule(own) => rule == Some(*own),
-            Self::Signature(own) => signature == Some(own),
+            Self::Signature(own) => signature.is_some_and(|found| own.covers(found)),
             Self::Expectations => {
                 let is_mild =
                     |property| property == Property::Expectation || Property::SERVICE.contains(&property);

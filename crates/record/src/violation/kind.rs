@@ -4,7 +4,7 @@
 //! times do not count. The path of a failed step counts without its numbers: `steps[3]` and `steps[7]` both
 //! become `steps[#]`.
 
-use super::{Facts, Response, RuleId, SecondLeader};
+use super::{Facts, Response, RuleId, SecondLeader, quotes};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -27,6 +27,7 @@ impl Kind {
         let step = step.map(without_numbers);
         let (subject, reason) = quoted(facts);
         let quoted = reason.map_or_else(|| subject.clone(), |reason| format!("{subject}: {reason}"));
+        let quoted = quotes::with_plain_json(facts.rule_id(), &quoted, without_numbers).unwrap_or(quoted);
         Self {
             rule: facts.rule_id(),
             words: words(facts),

@@ -9,7 +9,7 @@
 //! | `facts.rs`, `parts.rs` | ids, properties and fields | no: files store them |
 //! | `necessity.rs` | the cases in which a correct Raft may break a rule | yes |
 //! | `explanations.rs` | which facts a replay ignores | yes |
-//! | `kind.rs`, `signature.rs` | which facts separate failures | no: files store signatures |
+//! | `kind.rs`, `quotes.rs`, `signature.rs` | which facts separate failures | no: files store signatures |
 //! | `headline.rs` | the headline and the rule in words | yes |
 //! | `sentence.rs`, `outside.rs`, `promises.rs`, `phrases.rs` | [`Violation::what`] and [`Violation::cause`] | yes |
 //! | `old_texts.rs` | the rule of a violation that has only a text | no: it describes existing files |
@@ -36,6 +36,7 @@ mod parts;
 mod phrases;
 mod promises;
 mod property;
+mod quotes;
 mod sentence;
 mod signature;
 mod table;

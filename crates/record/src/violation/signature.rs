@@ -1,7 +1,7 @@
 //! The signature of a violation: its `Kind` as one line of text, which files store.
 
 use super::kind::Kind;
-use super::{Property, RuleId, old_texts};
+use super::{Property, RuleId, old_texts, quotes};
 use core::cmp::Ordering;
 use core::fmt;
 use serde::{Deserialize, Serialize};
@@ -32,6 +32,13 @@ impl Signature {
         &self.text
     }
 
+    /// Returns whether a failure that was `found` now has this stored signature. Earlier versions left the
+    /// message out of an error in JSON, so such a signature stands for any message.
+    #[must_use]
+    pub fn covers(&self, found: &Self) -> bool {
+        self == found || quotes::differ_only_in_json(&self.text, &found.text)
+    }
+
     /// Returns the rule, or `None` if there is none, and for linearizability, whose rules share a signature.
     #[must_use]
     pub fn rule_id(&self) -> Option<RuleId> {
@@ -44,9 +51,12 @@ impl Signature {
 impl From<String> for Signature {
     fn from(text: String) -> Self {
         let read = Self::new(text);
-        let old = read.rule_id().is_none().then(|| old_texts::kind_of_signature(&read.text));
-        match old.flatten() {
-            Some(kind) => Self { stored: Some(read.text), ..kind.signature() },
+        let current = match read.rule_id() {
+            Some(rule) => quotes::with_first_line(rule, &read.text),
+            None => old_texts::kind_of_signature(&read.text).map(|kind| kind.signature().text),
+        };
+        match current {
+            Some(text) => Self { text, stored: Some(read.text) },
             None => read,
         }
     }
@@ -102,6 +112,6 @@ impl Kind {
         if !self.quoted.is_empty() {
             text.extend([": ", &self.quoted]);
         }
-        Signature::new(text)
+        Signature::new(quotes::with_first_line(rule, &text).unwrap_or(text))
     }
 }

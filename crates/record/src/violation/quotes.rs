@@ -1,0 +1,127 @@
+//! Makes the errors and panics of programs readable in signatures.
+//!
+//! | the program's text | in earlier signatures | now |
+//! |---|---|---|
+//! | `{"error":"no leader","code":14}` | `{"":"","":#}` | `{no leader}` |
+//! | a long text of several lines, joined by `; ` | all of it | its first line |
+
+use super::RuleId;
+use serde_json::Value;
+
+/// The fields of an error in JSON that say what is wrong.
+const MESSAGE_FIELDS: [&str; 6] = ["msg", "message", "description", "error", "err", "reason"];
+
+/// The most bytes of a signature that keeps all its lines.
+const LENGTH_MAX: usize = 200;
+
+/// What the engines put between the lines of a message.
+const LINE_BREAK: &str = "; ";
+
+/// Returns whether violations of a rule quote the words of a program.
+const fn quotes_program(rule: RuleId) -> bool {
+    use RuleId::{CannotStart, NoFirstWrite, NoService, NotRestarted, Panicked, WatchSilent};
+    matches!(rule, Panicked | CannotStart | NoFirstWrite | NoService | NotRestarted | WatchSilent)
+}
+
+/// Replaces the first object of JSON in a text by its messages, which `blank` rids of all that varies.
+pub(super) fn with_plain_json(rule: RuleId, text: &str, blank: fn(&str) -> String) -> Option<String> {
+    if !quotes_program(rule) {
+        return None;
+    }
+
+    let (before, rest) = text.split_at(text.find('{')?);
+    let mut values = serde_json::Deserializer::from_str(rest).into_iter::<Value>();
+    let found = messages(&values.next()?.ok()?);
+    if found.is_empty() {
+        return None;
+    }
+
+    // The signature must not take these characters for its own quotes, braces and lines.
+    let message = blank(&found.join(": ")).replace('"', "'").replace(';', ",").replace(['{', '}'], "");
+    let message = Vec::from_iter(message.split_whitespace()).join(" ");
+    Some(format!("{before}{{{message}}}{}", &rest[values.byte_offset()..]))
+}
+
+fn messages(value: &Value) -> Vec<String> {
+    match value {
+        Value::String(text) if !text.is_empty() => vec![text.clone()],
+        Value::Object(fields) => {
+            MESSAGE_FIELDS.iter().filter_map(|name| fields.get(*name)).flat_map(messages).collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+/// Returns whether an `earlier` signature has an object without its texts where `now` has its messages.
+pub(super) fn differ_only_in_json(earlier: &str, now: &str) -> bool {
+    fn parts(text: &str) -> Option<(&str, &str, &str)> {
+        let (before, rest) = text.split_once('{')?;
+        let (inside, after) = rest.rsplit_once('}')?;
+        Some((before, inside, after))
+    }
+
+    let Some((before, inside, after)) = parts(earlier) else { return false };
+    let Some((own_before, own_inside, own_after)) = parts(now) else { return false };
+    let is_blank = |inside: &str| inside.trim_start().starts_with("\"\"");
+    is_blank(inside) && !is_blank(own_inside) && before == own_before && after == own_after
+}
+
+/// Returns a signature without the further lines of its message, if those are long or indented. A panic
+/// keeps its location. The result depends only on the text, so a stored signature takes the same form.
+pub(super) fn with_first_line(rule: RuleId, signature: &str) -> Option<String> {
+    let (first, rest) = signature.split_once(LINE_BREAK)?;
+    if !quotes_program(rule) || (signature.len() <= LENGTH_MAX && !rest.contains('\t')) {
+        return None;
+    }
+
+    let has_location = rule == RuleId::Panicked && rest.ends_with(')');
+    let location = match rest.rfind(" (") {
+        Some(start) if has_location => &rest[start..],
+        _ => "",
+    };
+    Some(format!("{first}{location}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::violation::kind::Kind;
+    use crate::violation::{Facts, Signature};
+    use sim_core::Span;
+
+    fn of_panic(message: &str) -> Signature {
+        let facts = Facts::Panicked { message: message.into(), location: "db.go:60".into(), death: None };
+        Kind::of(&facts, None).signature()
+    }
+
+    fn of_outage(error: &str) -> Signature {
+        Kind::of(&Facts::NoService { within: Span::from_secs(60), error: error.into() }, None).signature()
+    }
+
+    #[test]
+    fn a_panic_of_several_lines_has_its_first_line_and_equals_its_stored_signature() {
+        let signature = of_panic("panic: bad chunk 7; -- stack trace:; | tan.open; | \t/tan/db.go:12");
+        assert_eq!(signature.as_str(), "no_panic: panicked: panic: bad chunk # (db.go:#)");
+
+        let stored =
+            "no_panic: panicked: panic: bad chunk #; -- stack trace:; | tan.open; | \t/tan/db.go:# (db.go:#)";
+        let read = Signature::from(stored.to_string());
+        assert_eq!(read, signature);
+        assert_eq!(String::from(read), stored);
+
+        assert_eq!(of_panic("no log; giving up").as_str(), "no_panic: panicked: no log; giving up (db.go:#)");
+    }
+
+    #[test]
+    fn an_error_in_json_has_its_message_and_matches_its_stored_signature() {
+        let signature = of_outage(r#"503 {"code":14,"error":{"description":"stream \"a\" has 0 peers"}}."#);
+        assert_eq!(signature.as_str(), "convergence: no_service: # {stream '' has # peers}.");
+
+        let stored = |text: &str| Signature::from(format!("convergence: no_service: {text}"));
+        assert!(stored(r#"# {"":#,"":{"":""a\""}}."#).covers(&signature));
+        assert!(!stored(r#"HTTP # {"":#}."#).covers(&signature));
+        assert!(!of_outage(r#"503 {"error":"no leader"}."#).covers(&signature));
+
+        assert_eq!(of_outage(r#"{"key":"a"}"#).as_str(), r#"convergence: no_service: {"":""}"#);
+        assert_eq!(of_outage(r#"{"error":"cut"#).as_str(), r#"convergence: no_service: {"":""#);
+    }
+}
