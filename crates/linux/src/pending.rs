@@ -7,6 +7,7 @@
 //! |---|---|
 //! | write | [`Unsynced::BeforeSync`] |
 //! | write, begin a sync | [`Unsynced::DuringSync`] |
+//! | write, send, begin a sync | [`Unsynced::LateSync`] |
 //! | write, send | [`Unsynced::NoSync`] |
 //! | write, get killed, start again | [`Unsynced::AfterKill`] |
 
@@ -71,9 +72,11 @@ impl PendingOperations {
             let Pending { operation, has_sent } = self.by_number.remove(&fate.operation)?;
             let why = if operation.number <= self.killed {
                 Unsynced::AfterKill
-            } else if fate.had_sync && !has_sent {
+            } else if fate.had_sync && has_sent {
+                Unsynced::LateSync
+            } else if fate.had_sync {
                 Unsynced::DuringSync
-            } else if !fate.had_sync && operation.number > self.sent {
+            } else if operation.number > self.sent {
                 Unsynced::BeforeSync
             } else {
                 Unsynced::NoSync

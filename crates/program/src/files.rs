@@ -57,7 +57,7 @@ pub struct UnsyncedOperation {
     pub why: Unsynced,
 }
 
-/// Why an operation was not durable at a crash. Only the last two are suspect.
+/// Why an operation was not durable at a crash. Only the last three are suspect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Unsynced {
@@ -65,6 +65,8 @@ pub enum Unsynced {
     DuringSync,
     /// The program had not come to its sync.
     BeforeSync,
+    /// Its sync had not ended, and the program had sent a message before it began.
+    LateSync,
     /// The program had gone on without a sync, and sent a message.
     NoSync,
     /// The program was killed before a sync, and has started again with what it had written.

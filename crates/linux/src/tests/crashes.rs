@@ -55,7 +55,10 @@ fn a_loss_is_suspect_only_after_a_message() {
     let mut sending = world;
     sending.connect();
     sending.socket(FIRST, sockets::CLIENT, SocketCall::Send(b"stored")).unwrap();
-    assert_eq!(reason_of_loss(sending), Unsynced::NoSync);
+    assert_eq!(reason_of_loss(sending.clone()), Unsynced::NoSync);
+
+    assert_eq!(sending.begin(log, FileCall::Sync(SyncCall::File)), None);
+    assert_eq!(reason_of_loss(sending), Unsynced::LateSync);
 }
 
 #[test]

@@ -59,6 +59,9 @@ fn fate(one: &UnsyncedOperation) -> String {
     let why = match one.why {
         Unsynced::DuringSync => "its sync had not ended",
         Unsynced::BeforeSync => "the crash came before any sync",
+        // A message does not explain a tear: any write can tear until its sync ends.
+        Unsynced::LateSync if is_torn(one) => "its sync had not ended",
+        Unsynced::LateSync => "its sync had not ended, and the node had sent messages before that sync",
         Unsynced::NoSync => "the node sent messages without a sync",
         Unsynced::AfterKill => "the node was killed, and restarted with it still unsynced",
     };
@@ -97,9 +100,9 @@ fn is_lasting(one: &UnsyncedOperation, all: &[UnsyncedOperation]) -> bool {
     *action != FileAction::MakeDirectory && !has(|it| *it == FileAction::Remove) && !is_reserve
 }
 
-/// Returns whether an operation was torn, or lost without a sync.
+/// Returns whether an operation was torn, or lost although its node had gone on.
 fn may_matter(one: &UnsyncedOperation) -> bool {
-    is_torn(one) || (one.survival == Survival::Lost && one.why >= Unsynced::NoSync)
+    is_torn(one) || (one.survival == Survival::Lost && one.why >= Unsynced::LateSync)
 }
 
 /// A crash that has lost or torn file operations.
