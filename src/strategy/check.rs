@@ -1,6 +1,7 @@
 //! The check at the end of a property test of a cluster.
 
 use super::seeds::DrawnFrom;
+use super::summary::Summary;
 use crate::execute::{CaveatKind, Limits, Outcome, Run};
 use crate::fuzz::{FaultKind, Scope};
 use crate::scenario::{Expect, Scenario, Validator};
@@ -33,6 +34,17 @@ pub fn check(scenario: &Scenario) -> Result<(), TestCaseError> {
 /// See [`check`].
 #[track_caller]
 pub fn check_in(scenario: &Scenario, folder: &Path) -> Result<(), TestCaseError> {
+    let result = run_case(scenario, folder);
+    if result.is_err()
+        && let Some(summary) = Summary::of(scenario)
+    {
+        summary.note_failure();
+    }
+    result
+}
+
+#[track_caller]
+fn run_case(scenario: &Scenario, folder: &Path) -> Result<(), TestCaseError> {
     let (mut scenario, mut source) = to_run(scenario)?;
     let scope = scenario.attachments.get::<Scope>().cloned();
     match (&scope, source) {
@@ -63,7 +75,7 @@ pub fn check_in(scenario: &Scenario, folder: &Path) -> Result<(), TestCaseError>
     Err(failed(failure.of_outcome(&outcome)))
 }
 
-/// Prints the caveats of a case that has passed.
+/// Prints the caveats of a case that has passed, and adds it to the summary of its search.
 pub(super) fn print_caveats(scenario: &Scenario, source: Source, scope: Option<&Scope>, outcome: &Outcome) {
     // A search leaves Raft's fault model in a few runs. That is news only to a user who has asked for it.
     let faults = scope.and_then(|scope| scope.faults.as_ref());
@@ -71,9 +83,15 @@ pub(super) fn print_caveats(scenario: &Scenario, source: Source, scope: Option<&
     // Any other scenario may have steps that proptest has drawn.
     let is_from_file = scenario.location_of("steps[0]").is_some();
 
+    let summary = Summary::of(scenario);
+    if let Some(summary) = &summary {
+        summary.add(scenario, outcome);
+    }
+
     warnings::print(format_args!("seed {}", scenario.seed), scenario, outcome, |caveat| {
         match caveat.kind() {
             CaveatKind::IdleStep => !is_from_file,
+            _ if summary.is_some() && Summary::covers(outcome, caveat) => true,
             kind => kind.is_warning() && !has_asked,
         }
     });

@@ -26,6 +26,7 @@ mod compat;
 mod faults;
 mod search;
 mod seeds;
+mod summary;
 
 #[doc(inline)]
 pub use crate::fuzz::FaultKind;

@@ -2,6 +2,7 @@
 
 use super::calls::Calls;
 use super::seeds::{DrawnFrom, draw_seed};
+use super::summary::Summary;
 use crate::fuzz::{self, FaultKind, Scope};
 use crate::node::Implementation;
 use crate::scenario::{RaftOptions, Scenario, Summarized};
@@ -16,6 +17,7 @@ use proptest::prelude::*;
 use proptest::strategy::NewTree;
 use proptest::test_runner::TestRunner;
 use sim_core::Span;
+use std::sync::Arc;
 
 /// Draws the scenarios of `seaworthy fuzz` for the built-in node. [`Builder::search`] does so for yours.
 #[track_caller]
@@ -28,6 +30,8 @@ pub fn search() -> Search {
 ///
 /// Make it the first argument of a test: the printed seed then replays your other arguments too. proptest
 /// does not shrink the scenario, because `check` does.
+///
+/// A search on a whole server prints a summary of its runs when it is dropped, unless one has failed.
 #[derive(Clone)]
 #[must_use = "strategies do nothing unless used"]
 pub struct Search<M = Store> {
@@ -35,6 +39,7 @@ pub struct Search<M = Store> {
     scope: Scope,
     calls: Calls,
     created_at: &'static Location<'static>,
+    summary: Arc<Summary>,
 }
 
 impl<M> Builder<M> {
@@ -52,7 +57,13 @@ impl<M> Builder<M> {
             faults: (!self.settings.code.names().is_empty()).then(within_model),
             ..Scope::default()
         };
-        Search { builder: self, scope, calls: Calls::default(), created_at: Location::caller() }
+        Search {
+            builder: self,
+            scope,
+            calls: Calls::default(),
+            created_at: Location::caller(),
+            summary: Arc::default(),
+        }
     }
 }
 
@@ -160,6 +171,7 @@ impl<M> Strategy for Search<M> {
         scenario.attachments.set(DrawnFrom(seed));
         scenario.attachments.set(Summarized);
         scenario.attachments.set(self.scope.clone());
+        self.summary.link(&mut scenario);
         Ok(Just(scenario))
     }
 }

@@ -2,6 +2,7 @@
 
 use super::cluster::{CALLER, Cluster};
 use super::command::TestCommand;
+use super::failure::SkipsShrinking;
 use super::machine::{Machine, Model, Store};
 use super::replicas::ReplicasOf;
 use super::view::View;
@@ -42,6 +43,7 @@ pub(crate) struct Settings {
     bug: Option<String>,
     changes: Vec<ScenarioChange>,
     command: TestCommand,
+    skips_shrinking: bool,
 }
 
 impl Settings {
@@ -63,6 +65,9 @@ impl Settings {
         scenario.test_code = self.code.names();
         scenario.attachments.set(self.code.clone());
         scenario.attachments.set(self.command.clone());
+        if self.skips_shrinking {
+            scenario.attachments.set(SkipsShrinking);
+        }
     }
 }
 
@@ -119,6 +124,13 @@ impl<M> Builder<M> {
     /// the test draws from `seeds()` or a search.
     pub const fn seed(mut self, seed: u64) -> Self {
         self.settings.seed = seed;
+        self
+    }
+
+    /// Sets whether a failure is shrunk before it is reported, as it is by default. For a whole server that
+    /// can take minutes. `SEAWORTHY_SHRINK` replaces the choice.
+    pub const fn shrink(mut self, shrinks: bool) -> Self {
+        self.settings.skips_shrinking = !shrinks;
         self
     }
 

@@ -1,6 +1,6 @@
 //! All that a test takes from its environment: the variables that replay a failure, and its name.
 //!
-//! They choose a seed or a file. No run reads them.
+//! They choose a seed or a file, or skip shrinking. No run reads them.
 
 use crate::scenario::Seed;
 use crate::text::{escaped, short};
@@ -9,6 +9,7 @@ use std::path::PathBuf;
 
 pub(super) const SEED: &str = "SEAWORTHY_SEED";
 pub(super) const FILE: &str = "SEAWORTHY_FILE";
+pub(super) const SHRINK: &str = "SEAWORTHY_SHRINK";
 
 /// Returns the value of a variable without surrounding spaces, unless it is empty.
 pub(super) fn variable(name: &str) -> Option<String> {
@@ -35,6 +36,20 @@ pub(crate) fn file() -> Option<PathBuf> {
     std::env::var_os(FILE).filter(|path| !path.is_empty()).map(PathBuf::from)
 }
 
+/// Returns whether failures are shrunk, if the variable says so.
+///
+/// # Panics
+///
+/// If it holds neither 0 nor 1.
+#[track_caller]
+pub(super) fn shrinks() -> Option<bool> {
+    match variable(SHRINK)?.as_str() {
+        "0" => Some(false),
+        "1" => Some(true),
+        text => panic!("{SHRINK}={}: expected 0 or 1", escaped(&short(text))),
+    }
+}
+
 pub(super) fn is_under_nextest() -> bool {
     variable("NEXTEST").is_some()
 }
@@ -42,7 +57,12 @@ pub(super) fn is_under_nextest() -> bool {
 /// Returns whether another process runs this one, and may end it after a time limit: nextest, or proptest
 /// with `fork` or `timeout`.
 pub(super) fn may_time_out() -> bool {
-    is_under_nextest() || variable("_PROPTEST_FORKFILE").is_some()
+    is_under_nextest() || is_forked()
+}
+
+/// Returns whether proptest has started this process to run its cases.
+pub(crate) fn is_forked() -> bool {
+    variable("_PROPTEST_FORKFILE").is_some()
 }
 
 #[expect(clippy::disallowed_methods, reason = "the name is only for messages and files")]
@@ -75,8 +95,18 @@ pub(super) fn scenario_name() -> String {
 
 /// Prints a line that the harness does not capture, so that it shows although the test passes.
 pub(crate) fn warn(line: &str) {
+    warn_with_details(line, &[]);
+}
+
+/// Does the same, with indented lines below. One write keeps them together while other tests print.
+pub(crate) fn warn_with_details(line: &str, details: &[String]) {
     let test = test_path().unwrap_or_else(|| "seaworthy".to_string());
-    print(&format!("{test}: {line}"));
+    let mut text = escaped(&format!("{test}: {line}")) + "\n";
+    for detail in details {
+        text += &format!("  {}\n", escaped(detail));
+    }
+    // A closed pipe must not fail the test.
+    drop(std::io::stderr().write_all(text.as_bytes()));
 }
 
 /// Prints a line at once, past the harness.

@@ -5,8 +5,9 @@
 use super::determinism::ADVICE;
 use super::replicas::Journal;
 use crate::execute::{Limits, Outcome, Unavailable};
-use crate::report::{clipped, page};
+use crate::report::{Conditions, clipped, milder_disk, page};
 use crate::scenario::{Scenario, Step};
+use crate::shrink::DiskTrial;
 use crate::view::Kept;
 use crate::violation::{RuleId, Violation};
 
@@ -71,4 +72,11 @@ pub(super) fn events(run: &str, violation: &Violation, kept: &Kept) -> Vec<Strin
     let heading = (!events.is_empty()).then(|| format!("the decisive events of {run}:"));
     let evidence = if kept.records().is_opaque() { kept.records().evidence(violation) } else { Vec::new() };
     heading.into_iter().chain(events.iter().chain(&evidence).map(|line| clipped(line))).collect()
+}
+
+/// Returns the version, the settings, the steps and the disk of a whole server, and the `trial` of a milder
+/// disk.
+pub(super) fn conditions(scenario: &Scenario, outcome: &Outcome, trial: Option<DiskTrial>) -> Vec<String> {
+    let lines = Conditions::of(scenario, outcome).into_iter().flat_map(|conditions| conditions.lines());
+    lines.chain(trial.map(milder_disk)).map(|line| clipped(&line)).collect()
 }

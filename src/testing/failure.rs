@@ -2,7 +2,7 @@
 //! that replays it.
 
 use super::command::TestCommand;
-use super::explanation::{ExplainedRun, events, is_between_replicas};
+use super::explanation::{ExplainedRun, conditions, events, is_between_replicas};
 use super::{determinism, environment};
 use crate::capsule::{self, Capsule};
 use crate::execute::{Limits, Outcome, Run, Unavailable, build};
@@ -10,6 +10,7 @@ use crate::fingerprint::Fingerprint;
 use crate::report::page::Heading;
 use crate::report::{self, Replay, page};
 use crate::scenario::{Scenario, Seed};
+use crate::shrink::Progress;
 use crate::text::escaped;
 use crate::view::Kept;
 use crate::violation::{Facts, Property, Violation};
@@ -24,6 +25,12 @@ pub use crate::stored::FOLDER;
 
 /// The most attempts to repeat the failure of code that is not deterministic.
 const ATTEMPTS_MAX: usize = 8;
+
+/// The number of a whole server's runs between two lines of progress.
+pub(super) const PROGRESS_EVERY: u32 = 10;
+
+/// Says that the failure of a scenario is reported without shrinking.
+pub(super) struct SkipsShrinking;
 
 /// What replays a failure.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -173,6 +180,12 @@ impl Failure<'_> {
         outcome: &Outcome,
         violation: &Violation,
     ) -> Result<Vec<String>, Unavailable> {
+        let skips = self.scenario.attachments.get::<SkipsShrinking>().is_some();
+        if !environment::shrinks().unwrap_or(!skips) {
+            return self.explain(capsule, violation);
+        }
+
+        let runs_max = capsule.shrinking_runs_max();
         if environment::may_time_out() || build::abilities(self.scenario).is_costly {
             // Shrinking may outlast the time limit, or the user's patience. The complete message reports a
             // failed write.
@@ -183,6 +196,10 @@ impl Failure<'_> {
             }
             environment::print(&format!("replay: {}", self.replay_of(capsule)));
         }
+        if let Some(runs) = runs_max {
+            let variable = environment::SHRINK;
+            environment::warn(&format!("shrinking takes at most about {runs} runs; {variable}=0 skips it"));
+        }
 
         let is_repeated = Run::unchecked(self.scenario).limits(self.limits).run()?.digest == outcome.digest;
         let is_of_machine = self.scenario.test_code.machine && violation.may_come_from_test_machine();
@@ -190,7 +207,7 @@ impl Failure<'_> {
         let attempts = if may_vary { ATTEMPTS_MAX } else { 1 };
         for _ in 0..attempts {
             // A shrink ends at once if its first run fails in another way.
-            if capsule.shrink()? {
+            if capsule.shrink_with_progress(move |progress| print_progress(progress, runs_max))? {
                 break;
             }
         }
@@ -214,7 +231,8 @@ impl Failure<'_> {
         for _ in 0..2 * ATTEMPTS_MAX {
             let run = ExplainedRun::of(&shown, self.limits)?;
             if let Some(found) = run.outcome.violation().filter(|found| capsule.is_same_failure(found)) {
-                return Ok([self.finding(found), run.lines(name)].concat());
+                let conditions = conditions(&shown, &run.outcome, capsule.milder_disk());
+                return Ok([self.finding(found), run.lines(name), conditions].concat());
             }
         }
         Ok(self.finding(original))
@@ -250,6 +268,7 @@ impl Failure<'_> {
         let steps_only = Scenario { shows, ..self.scenario.clone() };
 
         let mut lines = [self.finding(violation), events("the run", violation, kept)].concat();
+        lines.extend(conditions(self.scenario, outcome, None));
         lines.push(file_line("scenario", capsule::write(self.folder, &name, &steps_only.to_text())));
         lines.push(file_line("report", page::write(path.with_extension("html"), kept, &about)));
         lines.push(format!("replay: {replay}"));
@@ -305,6 +324,13 @@ impl Failure<'_> {
         lines.extend(report::finding(violation));
         lines.extend(violation.cause.iter().map(|cause| format!("  cause: {}", report::clipped(cause))));
         lines
+    }
+}
+
+/// Prints the progress of a shrink now and then, if it is so slow that it has a bound to show.
+fn print_progress(progress: Progress, runs_max: Option<u64>) {
+    if runs_max.is_some() && progress.candidates.is_multiple_of(PROGRESS_EVERY) {
+        environment::warn(&progress.line(runs_max));
     }
 }
 

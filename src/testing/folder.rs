@@ -1,9 +1,9 @@
 //! Runs scenario files and capsules with the code of a test.
 
-use super::explanation::ExplainedRun;
-use super::failure::{FOLDER, command_of, file_line};
+use super::explanation::{ExplainedRun, conditions};
+use super::failure::{FOLDER, PROGRESS_EVERY, command_of, file_line};
 use super::{determinism, environment, warnings};
-use crate::capsule::{Answer, Capsule, NEARBY_RUNS, Standing};
+use crate::capsule::{Answer, Capsule, NearbySearch, Standing};
 use crate::execute::{Limits, Run, Unavailable, UserCode, build};
 use crate::node::Builtin;
 use crate::report::{self, page};
@@ -31,7 +31,11 @@ pub(super) fn failures(path: &Path, test: &Scenario) -> Option<String> {
     let files = stored::files_in(path);
     let mut passed = 0;
     let mut failed = Vec::new();
-    for file in &files {
+    for (index, file) in files.iter().enumerate() {
+        // A file takes seconds or minutes on a whole server.
+        if build::abilities(test).is_opaque {
+            environment::warn(&format!("checking file {} of {}: {}", index + 1, files.len(), shown(file)));
+        }
         match check_file(file, test) {
             Ok(FileResult::Passed) => passed += 1,
             Ok(FileResult::Skipped(reason)) => {
@@ -106,7 +110,7 @@ fn check_capsule(path: &Path, mut capsule: Capsule, test: &Scenario) -> Result<F
         reproduction.scenario.attachments = test.attachments.clone();
     }
 
-    let regression = capsule.regress()?;
+    let regression = capsule.regress_with(|| search_nearby(&capsule))?;
     if regression.standing == Standing::AsExpected {
         if regression.replayed.answer == Answer::Fixed {
             warnings::print(path.display(), &capsule.scenario, &regression.replayed.outcome, |_| false);
@@ -115,8 +119,9 @@ fn check_capsule(path: &Path, mut capsule: Capsule, test: &Scenario) -> Result<F
     }
     if regression.standing == Standing::NotReproduced && is_gone(&capsule)? {
         let path = path.display();
+        let runs = capsule.nearby_runs();
         environment::warn(&format!(
-            "{path}: its events can no longer happen, and {NEARBY_RUNS} similar runs do not find its failure"
+            "{path}: its events can no longer happen, and {runs} similar runs do not find its failure"
         ));
         return Ok(FileResult::Passed);
     }
@@ -131,7 +136,18 @@ fn check_capsule(path: &Path, mut capsule: Capsule, test: &Scenario) -> Result<F
 fn is_gone(capsule: &Capsule) -> Result<bool, Unavailable> {
     Ok(capsule.scenario.mutation.is_none()
         && matches!(capsule.replay_approximately()?.answer, Answer::NotPossible { .. })
-        && capsule.search_nearby(NEARBY_RUNS)?.found.is_none())
+        && search_nearby(capsule)?.found.is_none())
+}
+
+/// Looks for the failure of a capsule in similar runs. Shows the progress for a whole server.
+fn search_nearby(capsule: &Capsule) -> Result<NearbySearch, Unavailable> {
+    let is_slow = build::abilities(&capsule.scenario).is_opaque;
+    let runs = capsule.nearby_runs();
+    capsule.search_nearby_with_progress(runs, |done| {
+        if is_slow && done.is_multiple_of(PROGRESS_EVERY.into()) {
+            environment::warn(&format!("looking for the failure in similar runs: {done} of {runs} done"));
+        }
+    })
 }
 
 /// Explains the failure of a capsule, if its shortest run still has it.
@@ -141,7 +157,8 @@ fn explanation_with_finding(path: &Path, capsule: &Capsule) -> Result<Vec<String
     let Some(violation) = outcome.violation().filter(|found| capsule.is_same_failure(found)) else {
         return Ok(Vec::new());
     };
-    Ok([report::finding(violation), explanation(path, &scenario, capsule.limits())?].concat())
+    let conditions = conditions(&scenario, &outcome, capsule.milder_disk());
+    Ok([report::finding(violation), conditions, explanation(path, &scenario, capsule.limits())?].concat())
 }
 
 /// Writes the report of a failing run. Returns its decisive events and the path of the report.

@@ -19,6 +19,7 @@
 //! |---|---|
 //! | `SEAWORTHY_SEED` | replaces the seed that proptest draws, or else that of every cluster |
 //! | `SEAWORTHY_FILE` | runs this scenario file or capsule in place of a folder or of a drawn scenario |
+//! | `SEAWORTHY_SHRINK` | `0` reports a failure without shrinking it; `1` shrinks it despite [`Builder::shrink`] |
 
 mod arguments;
 mod builder;

@@ -21,8 +21,8 @@ const COSTLY_START: u64 = 100;
 /// The cost of a costly node that loops or allocates without end.
 const COSTLY_HANG: u64 = 150_000;
 
-/// The least cost of a run of an opaque node, which takes about a second: a shrink pays for 200.
-const OPAQUE_RUN: u64 = 40_000;
+/// The least cost of a run of an opaque node, which takes about a second.
+pub(crate) const OPAQUE_RUN: u64 = 40_000;
 
 /// The election timeouts that this cost pays for. A run that waits in vain for service lasts far longer.
 const OPAQUE_TIMEOUTS: u64 = 40;

@@ -16,7 +16,7 @@
 // | `capsule/`, `save.rs` | the file of a failure and its replay; the one way to save a failure |
 // | `harm/` | searches on from a broken rule for a lost write, a wrong answer or two states |
 // | `point_of_no_return/` | finds when a failure became certain |
-// | `report/` | a run as text, JSON and HTML |
+// | `report/` | a run as text, JSON and HTML; the conditions of a server's failure |
 // | `stored/` | finds and loads scenario files and capsules, and chooses their node |
 //
 // To add a way to simplify a failure, write its module in `shrink/simplify/`. List it in `mod.rs` there, and

@@ -41,6 +41,21 @@ impl ServerOffer {
     pub fn is_log(&self) -> bool {
         self.offers(ClientOperation::Append)
     }
+
+    /// Returns the operations that the client lacks, and that would test more of such a server.
+    #[must_use]
+    pub fn missing_operations(&self) -> Vec<ClientOperation> {
+        use ClientOperation::*;
+        let would_test_more = |operation: &ClientOperation| match operation {
+            Put | Get | CompareAndSwap | Delete => self.offers(Put),
+            Append | Read => self.is_log(),
+            Watch => self.stores_values(),
+            Query => self.offers(Execute),
+            State | Leader => true,
+            Setup | Execute | Ping => false,
+        };
+        ClientOperation::ALL.into_iter().filter(would_test_more).filter(|it| !self.offers(*it)).collect()
+    }
 }
 
 /// An operation of a server's client. `docs/servers.md` explains them.

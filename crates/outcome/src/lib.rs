@@ -10,6 +10,7 @@
 //! | `sum/` | the caveats of many runs |
 //! | `idle/` | steps that did not do what they say, and those that the file alone shows |
 //! | `stats/` | what happened in a run; the runner's `observers/stats/` counts it |
+//! | `stats/server/` | the faults, calls and steps of a whole server's runs |
 //! | `audit/` | the system calls and the binaries of native programs |
 //!
 //! To add a kind of caveat, add its row in `caveat/kind.rs`, its key in `sum/mod.rs` and its sentence in
@@ -26,5 +27,6 @@ pub use audit::{CallDifference, CallLog, LoadedFile, LoadedFiles, SystemCall};
 pub use caveat::{Caveat, CaveatFacts, CaveatKind, CaveatLine, gather, some_names};
 pub use idle::{IdleReason, IdleStep, refusal_reason};
 pub use outcome::{Outcome, Verdict};
+pub use stats::{Activity, CallCounts, PowerLosses, ServerObserver, ServerRun};
 pub use stats::{DISK_FAULTS, Estimate, Latencies, RunStats, ServiceFigures, Situations};
 pub use sum::{Caveats, IdleSteps, Runs, Warnings};

@@ -83,8 +83,9 @@ pub use limits::Limits;
 pub use run::Run;
 #[doc(inline)]
 pub use seaworthy_outcome::{
-    Caveat, CaveatFacts, CaveatKind, CaveatLine, Caveats, DISK_FAULTS, Estimate, IdleReason, IdleStep,
-    IdleSteps, Latencies, Outcome, RunStats, Runs, ServiceFigures, Situations, Verdict, Warnings, some_names,
+    Activity, CallCounts, Caveat, CaveatFacts, CaveatKind, CaveatLine, Caveats, DISK_FAULTS, Estimate,
+    IdleReason, IdleStep, IdleSteps, Latencies, Outcome, PowerLosses, RunStats, Runs, ServerRun,
+    ServiceFigures, Situations, Verdict, Warnings, some_names,
 };
 #[doc(inline)]
 pub use seaworthy_scenario::resolved;

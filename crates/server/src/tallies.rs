@@ -1,53 +1,111 @@
 //! Counts how the calls of a run's clients have ended.
 
 use crate::task::Job;
-use seaworthy_node::ClientOperation;
+use seaworthy_node::{ClientOperation, ServerOffer};
+use seaworthy_runner::{Activity, CallCounts};
 use seaworthy_text::escaped;
 use std::collections::BTreeMap;
 
 /// How often an operation must fail, without one success, to get a caveat of its own.
 const FAILURES_MIN: u64 = 10;
 
+/// The operations that are not counted, so that no report may say that they were never called.
+const UNCOUNTED: [ClientOperation; 4] =
+    [ClientOperation::Setup, ClientOperation::Watch, ClientOperation::Leader, ClientOperation::Ping];
+
 /// How the calls of one operation have ended.
 #[derive(Clone, Debug, Default)]
 struct Tally {
-    has_succeeded: bool,
+    successes: u64,
     failures: u64,
     last_error: String,
 }
 
-/// The calls of the scenario's clients, by the name of their operation.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Tallies(BTreeMap<String, Tally>);
-
-impl Tallies {
-    pub(crate) fn count(&mut self, job: &Job, error: Option<&str>) {
-        let tally = self.0.entry(job.name().into()).or_default();
+impl Tally {
+    fn count(&mut self, error: Option<&str>) {
         match error {
             Some(error) => {
-                tally.failures += 1;
-                tally.last_error = last_error(error);
+                self.failures += 1;
+                self.last_error = last_error(error);
             }
-            None => tally.has_succeeded = true,
+            None => self.successes += 1,
+        }
+    }
+
+    const fn counts(&self) -> CallCounts {
+        CallCounts { runs: 1, called: self.successes + self.failures, answered: self.successes }
+    }
+}
+
+/// The calls of a run, by the name of their operation.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Tallies {
+    /// Those of the scenario's clients.
+    clients: BTreeMap<String, Tally>,
+    /// The operator's administrative operations, and its reads of a replica's state.
+    operator: BTreeMap<String, Tally>,
+}
+
+impl Tallies {
+    /// Counts a call of one of the scenario's clients.
+    pub(crate) fn count(&mut self, job: &Job, error: Option<&str>) {
+        self.clients.entry(job.name().into()).or_default().count(error);
+    }
+
+    /// Counts a call of the operator, unless it only probes the cluster or reads it back.
+    pub(crate) fn count_of_operator(&mut self, job: &Job, error: Option<&str>) {
+        if matches!(job, Job::Administer { .. } | Job::State) {
+            self.operator.entry(job.name().into()).or_default().count(error);
         }
     }
 
     /// Returns whether a call of this operation has ended.
     pub(crate) fn has(&self, operation: ClientOperation) -> bool {
-        self.0.contains_key(operation.name())
+        self.clients.contains_key(operation.name())
     }
 
     /// Describes the operations that have never succeeded.
     pub(crate) fn caveats(&self) -> Vec<String> {
-        let has_success = self.0.values().any(|tally| tally.has_succeeded);
+        let has_success = self.clients.values().any(|tally| tally.successes > 0);
         let mut caveats = Vec::new();
-        for (name, Tally { has_succeeded, failures, last_error }) in &self.0 {
-            if !has_success || (!has_succeeded && *failures >= FAILURES_MIN) {
+        for (name, Tally { successes, failures, last_error }) in &self.clients {
+            if !has_success || (*successes == 0 && *failures >= FAILURES_MIN) {
                 caveats.push(format!("no call of the client's `{name}` succeeded{last_error}"));
             }
         }
         caveats
     }
+
+    /// Returns the counts of all operations that the client offers, and the names of those that it lacks.
+    pub(crate) fn activity(&self, offer: &ServerOffer) -> Activity {
+        let mut activity = Activity { not_offered: not_offered(offer), ..Activity::default() };
+        for operation in offer.operations.iter().filter(|operation| !UNCOUNTED.contains(operation)) {
+            let is_of_operator = *operation == ClientOperation::State;
+            let counts = if is_of_operator { &mut activity.administration } else { &mut activity.calls };
+            counts.insert(operation.name().into(), CallCounts::default());
+        }
+        activity
+            .administration
+            .extend(offer.administration.iter().map(|it| (it.clone(), CallCounts::default())));
+
+        activity.calls.extend(self.clients.iter().map(|(name, tally)| (name.clone(), tally.counts())));
+        activity
+            .administration
+            .extend(self.operator.iter().map(|(name, tally)| (name.clone(), tally.counts())));
+        activity
+    }
+}
+
+fn not_offered(offer: &ServerOffer) -> Vec<String> {
+    let changes = [ServerOffer::JOIN, ServerOffer::REMOVE];
+    let administration = [
+        ("Administer", offer.administration.iter().any(|name| !changes.contains(&name.as_str()))),
+        ("Join", offer.administers(ServerOffer::JOIN)),
+        ("Remove", offer.administers(ServerOffer::REMOVE)),
+    ];
+    let missing = administration.into_iter().filter(|(_, is_offered)| !is_offered).map(|(name, _)| name);
+    let operations = offer.missing_operations().into_iter().map(ClientOperation::name);
+    operations.chain(missing).map(String::from).collect()
 }
 
 /// Returns the end of a caveat.

@@ -5,6 +5,7 @@ mod mistakes;
 #[expect(dead_code, reason = "it is a module only so that it is formatted and linted")]
 mod program;
 mod queue;
+mod reports;
 
 use crate::support::folder;
 use queue::Command;

@@ -59,9 +59,10 @@ pub(crate) struct Fuzz {
     /// Take the seeds of the runs from A to B, excluding B; for a file, prefer `run --seeds`
     #[arg(long, value_name = "A..B", conflicts_with = "seed")]
     pub(crate) seeds: Option<SeedRange>,
-    /// Stop after N failed runs; accepted failures do not count
-    #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..))]
-    pub(crate) max_fail: u64,
+    /// Stop after N failed runs, or for a server N kinds of failure; accepted failures do not count
+    /// [default: 1; 5 for random scenarios on a server]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
+    pub(crate) max_fail: Option<u64>,
     /// Seed of the campaign [default: random]; the seed of a FAIL line is for `replay`
     #[arg(long)]
     pub(crate) seed: Option<Seed>,

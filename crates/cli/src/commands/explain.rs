@@ -9,13 +9,14 @@ use crate::reports::harm;
 use crate::terminal::output::{Output, print_result};
 use crate::{Exit, Failure};
 use seaworthy_checker::violation::Violation;
-use seaworthy_failure::capsule::Capsule;
+use seaworthy_failure::capsule::{Capsule, MinimalReproduction};
 use seaworthy_failure::point_of_no_return::{
     PointOfNoReturn, is_by_hand, point_of_no_return, point_of_no_return_by_hand, quick_point_of_no_return,
 };
 use seaworthy_failure::replay::Subject;
 use seaworthy_failure::report::page::record;
-use seaworthy_failure::report::{self, Replay, title};
+use seaworthy_failure::report::{self, Conditions, Replay, title};
+use seaworthy_failure::shrink::DiskTrial;
 use seaworthy_failure::words::{counted, shown};
 use seaworthy_fuzz::some_names;
 use seaworthy_runner::{Outcome, Unavailable};
@@ -39,10 +40,13 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
     } else {
         None
     };
-    let has_reproduction = subject.capsule.as_ref().is_some_and(|capsule| capsule.story.is_some());
-    let is_minimal = shrunk.is_some() || has_reproduction && !args.run.whole;
-    let scenario =
-        shrunk.unwrap_or_else(|| Scenario { seed: Seed(subject.seed), ..subject.scenario.clone() });
+    let stored = subject.capsule.as_ref().and_then(|capsule| capsule.story.as_ref());
+    let has_reproduction = stored.is_some();
+    let minimal = if args.run.whole { None } else { shrunk.as_ref().or(stored) };
+    let is_minimal = minimal.is_some();
+    let milder_disk = minimal.and_then(|minimal| minimal.milder_disk);
+    let whole = || Scenario { seed: Seed(subject.seed), ..subject.scenario.clone() };
+    let scenario = shrunk.map_or_else(whole, |shrunk| shrunk.scenario);
 
     let (outcome, kept) = record(&scenario, scenario.seed.0, subject.limits).map_err(unknown)?;
     let violation = match (outcome.violation(), &subject.capsule) {
@@ -90,8 +94,18 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
 
     let capsule = subject.capsule.is_some().then_some(path.as_path());
     let remarks = remarks.collect();
-    let explained =
-        Explained { capsule, scenario: &scenario, is_minimal, violation, explanation, remarks, next };
+    let conditions = Conditions::of(&scenario, &outcome);
+    let explained = Explained {
+        capsule,
+        scenario: &scenario,
+        is_minimal,
+        conditions,
+        milder_disk,
+        violation,
+        explanation,
+        remarks,
+        next,
+    };
     match args.format {
         Format::Json => context.print_json(explained.json(), output)?,
         Format::Text => explained.print(is_folder, output)?,
@@ -104,6 +118,9 @@ struct Explained<'a> {
     capsule: Option<&'a Path>,
     scenario: &'a Scenario,
     is_minimal: bool,
+    /// For a whole server: its version, settings and disk.
+    conditions: Option<Conditions<'a>>,
+    milder_disk: Option<DiskTrial>,
     violation: &'a Violation,
     explanation: Explanation,
     /// The lines after the finding.
@@ -129,6 +146,10 @@ impl Explained<'_> {
         output.line(&self.explanation.events)?;
         print_result(&self.explanation.finding, true, output)?;
 
+        let conditions = self.conditions.iter().flat_map(Conditions::lines_without_steps);
+        for line in conditions.chain(self.milder_disk.map(report::milder_disk)) {
+            output.line(&format!("  {line}"))?;
+        }
         for line in &self.remarks {
             output.line(line)?;
         }
@@ -145,7 +166,7 @@ impl Explained<'_> {
                 "is_decisive": event.is_decisive,
             })
         };
-        json!({
+        let mut document = json!({
             "schema_version": report::SCHEMA_VERSION,
             "capsule": self.capsule.map(Path::to_string_lossy),
             "is_minimal": self.is_minimal,
@@ -156,7 +177,13 @@ impl Explained<'_> {
             "finding": self.explanation.finding.lines().collect::<Vec<_>>(),
             "remarks": self.remarks,
             "next": self.next,
-        })
+        });
+
+        if let Some(conditions) = &self.conditions {
+            document["server"] = conditions.json();
+            document["milder_disk"] = json!(self.milder_disk);
+        }
+        document
     }
 }
 
@@ -185,12 +212,15 @@ fn newest(folder: &Path) -> Result<PathBuf, Failure> {
 }
 
 /// Returns the minimal reproduction of a run, if it fails and can be shrunk.
-fn shrunk(subject: &Subject, output: &mut Output) -> Result<Option<Scenario>, Unavailable> {
+fn shrunk(subject: &Subject, output: &mut Output) -> Result<Option<MinimalReproduction>, Unavailable> {
     let Some(mut capsule) = Capsule::of(&subject.scenario, &subject.run()?, subject.limits)? else {
         return Ok(None);
     };
+    if capsule.shrinking_runs_max().is_some() {
+        output.info("--whole explains the run at once, without shrinking it");
+    }
     shrink_with_spinner(&mut capsule, output)?;
-    Ok(capsule.story.map(|reproduction| reproduction.scenario))
+    Ok(capsule.story)
 }
 
 fn other_failure(path: &Path, capsule: &Capsule, subject: &Subject) -> Failure {

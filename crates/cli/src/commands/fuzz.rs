@@ -15,7 +15,7 @@ use core::num::NonZeroU8;
 use core::time::Duration;
 use seaworthy_failure::campaign_results::file::{ResultsFile, build_digest};
 use seaworthy_failure::campaign_results::{CHUNK, CHUNKS_MAX, Campaign, CampaignResults};
-use seaworthy_failure::search::{Ending, Plan, Seeds, Shard, Watch, scenario_of};
+use seaworthy_failure::search::{Ending, Plan, Seeds, Shard, Summary, Watch, scenario_of};
 use seaworthy_failure::words::{counted, shown};
 use seaworthy_fuzz::Strategy;
 use seaworthy_runner::{IS_OPTIMISED, build};
@@ -32,6 +32,9 @@ const SERVER_TIME_DEFAULT: Span = Span::from_secs(120);
 /// The runs in a chunk for such a node: threads, shards and results go by chunks.
 /// A chunk then has the seeds of one shared start.
 const SERVER_CHUNK: Option<NonZeroU8> = NonZeroU8::new(4);
+
+/// The kinds of failure after which a search for any bug of such a node ends.
+const SERVER_KINDS_DEFAULT: u64 = 5;
 
 pub(crate) fn fuzz(args: &Fuzz, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
     run_campaign(args, context, output)
@@ -82,7 +85,11 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
         shard,
         bound,
         time_limit: bound.is_none().then(|| Duration::from_nanos(args.time.unwrap_or(usual_time).nanos())),
-        failures_max: args.max_fail,
+        failures_max: args.max_fail.unwrap_or(if goes_on(args, &campaign) {
+            SERVER_KINDS_DEFAULT
+        } else {
+            1
+        }),
         accepted: &campaign::accepted(&campaign, &nodes, &args.report),
         counts_states: args.coverage,
         threads: args.jobs.count(),
@@ -96,14 +103,20 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     let mut progress = Progress::new(bound.map(|bound| bound / shard.count), output);
     let summary = plan.run(&mut results, file, &watch, |runs, failed| progress.at(runs, failed, &watch));
     progress.finish();
-    let summary = summary?;
+    let has_failed = || results.failed().any(|run| !plan.accepted.accepts(run));
+    let (summary, no_verdict) = match summary {
+        Ok(summary) => (summary, None),
+        Err(error) if campaign.is_of_opaque_node() && has_failed() => (Summary::default(), Some(error)),
+        Err(error) => return Err(error.into()),
+    };
 
-    let extent = match args.results.as_deref().zip(summary.write_error) {
-        Some((path, error)) => {
+    let extent = match (args.results.as_deref().zip(summary.write_error), no_verdict) {
+        (_, Some(error)) => Extent::Incomplete(format!("the campaign ended early: {error}")),
+        (Some((path, error)), None) => {
             output.not_written(Failure::file(path, error));
             Extent::Incomplete("the results could not be written, so the campaign ended early".to_string())
         }
-        None => extent(plan.ending(&results, summary.chunks), args),
+        (None, None) => extent(plan.ending(&results, summary.chunks), args),
     };
     // Before the report: a failure is the last thing on the screen.
     if summary.chunks > 0 {
@@ -132,6 +145,13 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
         output.info("interrupted; run the same command again to resume");
     }
     result
+}
+
+/// Returns whether a campaign goes on after its first failure, although no option says so. One with a
+/// scenario file or an injected bug looks for a single failure.
+fn goes_on(args: &Fuzz, campaign: &Campaign) -> bool {
+    let seeks_any_bug = campaign.scenario.is_none() && campaign.mutation.is_none();
+    args.max_fail.is_none() && campaign.is_of_opaque_node() && seeks_any_bug
 }
 
 fn write_profile(path: &Path, profile: &Profile<'_>, output: &mut Output) {
@@ -252,6 +272,11 @@ fn announce(args: &Fuzz, campaign: &Campaign, earlier_runs: u64, output: &mut Ou
     let which = if args.seeds.is_some() { "seeds" } else { "campaign seed" };
     output.info(&format!("{which} {}", campaign.seeds));
 
+    if goes_on(args, campaign) {
+        output.info(&format!(
+            "looking for up to {SERVER_KINDS_DEFAULT} kinds of failure; --max-fail 1 stops at the first"
+        ));
+    }
     if earlier_runs > 0 {
         output.info(&format!("resuming after {}", counted(earlier_runs, "run")));
     }

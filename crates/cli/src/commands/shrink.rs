@@ -12,7 +12,7 @@ use crate::{Exit, Failure};
 use seaworthy_failure::capsule::{self, Answer, Capsule, MinimalReproduction};
 use seaworthy_failure::determinism;
 use seaworthy_failure::replay::Subject;
-use seaworthy_failure::report::{Replay, page};
+use seaworthy_failure::report::{Replay, milder_disk, page};
 use seaworthy_failure::words::{counted, shown};
 use seaworthy_runner::{self as execute, Unavailable};
 use seaworthy_scenario::{Expect, Scenario};
@@ -111,6 +111,9 @@ fn find_reproduction(
     };
     output.info(&format!("{}: {}", capsule.violation.property, length(capsule, reproduction)));
     output.info(&format!("shrunk in {}", counted(reproduction.replays, "run")));
+    if let Some(trial) = reproduction.milder_disk {
+        output.info(&milder_disk(trial));
+    }
     Ok(exit)
 }
 

@@ -76,6 +76,9 @@ pub(crate) fn about(path: Option<&Path>, capsule: &Capsule) -> Value {
             "replays": reproduction.replays,
             "one_minimal": reproduction.one_minimal,
         });
+        if let Some(trial) = reproduction.milder_disk {
+            about["milder_disk"] = json!(trial);
+        }
         if path.is_none() {
             about["scenario"] = json!(reproduction.scenario);
         }
@@ -128,14 +131,16 @@ pub(crate) fn shrink_until(
     capsule: &mut Capsule,
     output: &mut Output,
 ) -> Result<bool, Unavailable> {
-    let text = |Progress { candidates, steps, .. }| {
-        let size = steps.map(|steps| format!("{} left, ", counted(steps, "step"))).unwrap_or_default();
-        format!("shrinking the failure: {size}{} tried", counted(candidates, "run"))
-    };
+    let runs_max = capsule.shrinking_runs_max();
+    let text = move |progress: Progress| progress.line(runs_max);
 
     if !output.draws_progress() {
-        let unit = capsule.shrinking_time_unit();
-        output.info(&format!("shrinking the failure; this may take some {unit}"));
+        output.info(&match runs_max {
+            Some(runs) => {
+                format!("shrinking the failure in at most about {runs} runs; this may take minutes")
+            }
+            None => "shrinking the failure; this may take some seconds".to_string(),
+        });
         let mut lines = Lines::new(output);
         let watch = Watch::start();
         let print = move |progress| lines.print_if_due(&watch, || text(progress));

@@ -5,6 +5,7 @@
 //! a union. Must not know the command line.
 
 mod evidence;
+mod features;
 #[cfg(feature = "campaigns")]
 pub mod file;
 mod read;
@@ -14,6 +15,7 @@ mod tests;
 #[doc(hidden)]
 pub use crate::compat::in_campaign_results::*;
 pub use evidence::{Evidence, EvidenceKind};
+pub use features::CommonFeature;
 pub use read::{Reader, ResultsError};
 
 use crate::SIM_VERSION;
@@ -217,6 +219,9 @@ pub struct FailedRun {
     /// What led up to its first violation. Empty if it needs the injected bug, and in older results.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub evidence: Evidence,
+    /// For a whole server: its faults, operations, settings and size. Older results lack them.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub features: BTreeSet<String>,
     /// Its steps that did nothing.
     #[serde(default, skip_serializing_if = "IdleSteps::is_empty")]
     pub idle_steps: IdleSteps,

@@ -27,6 +27,7 @@ fn chunk(number: u64, runs: u64) -> Chunk {
         fails_without_bug: false,
         idle_steps: seaworthy_runner::IdleSteps::default(),
         fails_check_steps: false,
+        features: [].into(),
         evidence: super::Evidence::new(),
         record: 1_000 - number,
         digest,

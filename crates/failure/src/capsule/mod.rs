@@ -31,7 +31,9 @@ pub use schedule::Schedule;
 
 use crate::SIM_VERSION;
 use crate::fingerprint::Fingerprint;
-use crate::shrink::{EVENTS_MAX, Progress, Shrunk, Size, shrink_within, stalling_functions};
+use crate::shrink::{
+    DiskTrial, EVENTS_MAX, Progress, SERVER_RUNS_MAX, Shrunk, Size, shrink_within, stalling_functions,
+};
 use basis::Basis;
 use seaworthy_checker::violation::{Signature, Violation};
 use seaworthy_runner::build::abilities;
@@ -108,14 +110,17 @@ pub struct MinimalReproduction {
     pub replays: u32,
     /// Whether removing any single event was tried and made the violation disappear.
     pub one_minimal: bool,
+    /// For a whole server that fails on a harsher disk than ext4 and XFS: what runs on theirs have shown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub milder_disk: Option<DiskTrial>,
 }
 
 impl MinimalReproduction {
     fn of(shrunk: Shrunk) -> Option<Self> {
-        let Shrunk { scenario, outcome, size, replays, is_minimal, .. } = shrunk;
+        let Shrunk { scenario, outcome, size, replays, is_minimal, milder_disk, .. } = shrunk;
         let violation = outcome.violation()?.clone();
         let digest = Fingerprint::of(&outcome);
-        Some(Self { scenario, violation, digest, size, replays, one_minimal: is_minimal })
+        Some(Self { scenario, violation, digest, size, replays, one_minimal: is_minimal, milder_disk })
     }
 }
 
@@ -231,14 +236,17 @@ impl Capsule {
         Ok(true)
     }
 
-    /// Returns the unit of the time that shrinking usually takes.
+    /// Returns about how many runs shrinking takes at most, if they are so slow that it takes minutes.
     #[doc(hidden)]
     #[must_use]
-    pub fn shrinking_time_unit(&self) -> &'static str {
-        match Basis::of(&self.scenario) {
-            Basis::Schedule => "seconds",
-            Basis::Scenario => "minutes",
-        }
+    pub fn shrinking_runs_max(&self) -> Option<u64> {
+        (Basis::of(&self.scenario) == Basis::Scenario).then_some(SERVER_RUNS_MAX)
+    }
+
+    /// Returns the runs of the minimal reproduction on a milder disk, if none of them had the failure.
+    #[must_use]
+    pub fn milder_disk(&self) -> Option<DiskTrial> {
+        self.story.as_ref()?.milder_disk
     }
 
     /// Returns the file name: the property and the digest of the run.

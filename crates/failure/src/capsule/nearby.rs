@@ -107,8 +107,19 @@ impl Capsule {
     /// Makes at most `runs` runs near the capsule, until one has its failure.
     #[doc(hidden)]
     pub fn search_nearby(&self, runs: u64) -> Result<NearbySearch, Unavailable> {
+        self.search_nearby_with_progress(runs, |_| {})
+    }
+
+    /// Searches as [`Self::search_nearby`] does. `on_progress` gets the count of runs before each one.
+    #[doc(hidden)]
+    pub fn search_nearby_with_progress(
+        &self,
+        runs: u64,
+        mut on_progress: impl FnMut(u64),
+    ) -> Result<NearbySearch, Unavailable> {
         let mut search = NearbySearch::default();
         while search.runs < runs && search.found.is_none() {
+            on_progress(search.runs);
             search.add(self.run_nearby(search.runs)?);
         }
 

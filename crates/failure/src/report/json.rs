@@ -1,6 +1,7 @@
 //! Runs as JSON.
 
 use super::caveats::Sentences;
+use super::conditions::Conditions;
 use crate::SIM_VERSION;
 use seaworthy_checker::record::{MESSAGE_KINDS, Note, ProgramNote, Recognition, Record};
 use seaworthy_runner::Outcome;
@@ -48,6 +49,9 @@ pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
     add_caveats(&mut run, Some(scenario), outcome);
     if outcome.recognition.is_some() {
         run["program"] = program_json(outcome);
+    }
+    if let Some(conditions) = Conditions::of(scenario, outcome) {
+        run["server"] = conditions.json();
     }
     run
 }

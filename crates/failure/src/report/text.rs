@@ -1,6 +1,7 @@
 //! The verdict of a run as text.
 
 use super::caveats::below_verdict;
+use super::conditions::Conditions;
 use super::{on_node, title};
 use seaworthy_checker::record::DeathKind;
 use seaworthy_checker::record::Recognition;
@@ -111,6 +112,9 @@ fn failure(scenario: &Scenario, outcome: &Outcome, violation: &Violation) -> Vec
     if !others.is_empty() {
         lines.push(format!("  also: {}", others.join(", ")));
     }
+
+    let conditions = Conditions::of(scenario, outcome).map(|it| it.lines()).unwrap_or_default();
+    lines.extend(conditions.iter().map(|line| format!("  {}", clipped(line))));
     lines
 }
 

@@ -18,6 +18,7 @@ use seaworthy_fuzz::{Coverage, States, Strategy, Tally, run_seed};
 use seaworthy_process::{Pipeline, Program};
 use seaworthy_runner::{self as execute, KeptStart, Unavailable};
 use seaworthy_scenario::End;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// The number of runs that are made twice, to see that another node is deterministic.
@@ -46,7 +47,7 @@ pub struct Plan<'a> {
     pub bound: Option<u64>,
     /// The wall-clock time after which it ends.
     pub time_limit: Option<Duration>,
-    /// The number of new failures that ends the campaign.
+    /// The number of new failures that ends the campaign; for a whole server, of their kinds.
     pub failures_max: u64,
     /// The failures that the project accepts.
     pub accepted: &'a Accepted,
@@ -95,6 +96,14 @@ struct FinishedRun {
     states: Option<States>,
 }
 
+/// The runs of a chunk.
+struct FinishedChunk {
+    chunk: Chunk,
+    states: States,
+    /// Why its next run has no verdict.
+    error: Option<Unavailable>,
+}
+
 impl Plan<'_> {
     /// Runs the chunks that `results` lacks, and adds them to it and to the `file`.
     ///
@@ -128,7 +137,7 @@ impl Plan<'_> {
     ) -> Result<Summary, Unavailable> {
         let mut summary = Summary::default();
         let mut failed = self.count_new(results.failed());
-        if failed >= self.failures_max {
+        if self.is_enough(failed, results.failed()) {
             return Ok(summary);
         }
 
@@ -142,14 +151,14 @@ impl Plan<'_> {
 
         let mut unavailable = None;
         let mut was_cut = false;
-        in_order(pending.count, self.threads, work, |_, result| {
-            let (chunk, reached) = match result {
-                Ok(done) => done,
-                Err(error) => {
-                    unavailable = Some(error);
-                    return Flow::Stop;
-                }
-            };
+        in_order(pending.count, self.threads, work, |_, FinishedChunk { chunk, states: reached, error }| {
+            unavailable = error;
+            // The failures of a server before a run without a verdict took too long to be dropped.
+            if unavailable.is_some()
+                && !(self.campaign.is_of_opaque_node() && self.count_new(&chunk.failed) > 0)
+            {
+                return Flow::Stop;
+            }
             // Its first run was abandoned.
             if chunk.runs == 0 {
                 return Flow::Stop;
@@ -179,7 +188,8 @@ impl Plan<'_> {
             // An interrupted campaign is no pass, and a failure after the gap would end it too early when it
             // is resumed.
             let is_interrupted = was_cut && self.stop.is_set();
-            if failed >= self.failures_max || is_interrupted || summary.write_error.is_some() {
+            let has_error = unavailable.is_some() || summary.write_error.is_some();
+            if self.is_enough(failed, results.failed()) || is_interrupted || has_error {
                 clock.finish();
                 return Flow::Stop;
             }
@@ -204,6 +214,17 @@ impl Plan<'_> {
     /// Returns how many of these failures are not accepted.
     fn count_new<'a>(&self, failed: impl IntoIterator<Item = &'a FailedRun>) -> u64 {
         failed.into_iter().filter(|run| !self.accepted.accepts(run)).count() as u64
+    }
+
+    /// Returns whether these failures, of which `new` are not accepted, end the campaign. The runs of a
+    /// whole server are few, so one frequent bug must not hide the others: each kind counts once.
+    fn is_enough<'a>(&self, new: u64, failed: impl IntoIterator<Item = &'a FailedRun>) -> bool {
+        if new < self.failures_max || !self.campaign.is_of_opaque_node() {
+            return new >= self.failures_max;
+        }
+        let new = failed.into_iter().filter(|run| !self.accepted.accepts(run));
+        let kinds: BTreeSet<_> = new.map(|run| &run.signature).collect();
+        kinds.len() as u64 >= self.failures_max
     }
 
     /// Returns the results with the planned number of runs of this command, and the chunks that are missing
@@ -248,7 +269,7 @@ impl Plan<'_> {
         }
         // A campaign with failures has its verdict, even if an earlier command found them.
         let failed = self.count_new(results.failed());
-        if chunks > 0 || failed >= self.failures_max || (failed > 0 && left == 0) {
+        if chunks > 0 || self.is_enough(failed, results.failed()) || (failed > 0 && left == 0) {
             return Ending::Complete;
         }
         if left > 0 {
@@ -291,14 +312,8 @@ impl Plan<'_> {
         Ok(())
     }
 
-    /// Runs a chunk, until it has `failures_max` new failures or `clock` ends it.
-    fn chunk(
-        &self,
-        number: u64,
-        length: u64,
-        clock: &Clock<'_>,
-        counter: &RunCounter<'_>,
-    ) -> Result<(Chunk, States), Unavailable> {
+    /// Runs a chunk, until it has enough new failures, a run has no verdict, or `clock` ends it.
+    fn chunk(&self, number: u64, length: u64, clock: &Clock<'_>, counter: &RunCounter<'_>) -> FinishedChunk {
         let mut chunk = Chunk { number, runs: 0, tally: Tally::default(), failed: Vec::new() };
         let mut states = States::default();
         let mut new = 0;
@@ -336,10 +351,10 @@ impl Plan<'_> {
             if is_slow {
                 counter.add_run();
             }
-            if new < self.failures_max { Flow::Continue } else { Flow::Stop }
+            if self.is_enough(new, &chunk.failed) { Flow::Stop } else { Flow::Continue }
         });
 
-        error.map_or(Ok((chunk, states)), Err)
+        FinishedChunk { chunk, states, error }
     }
 
     fn run_one(&self, run: u64, kept: &KeptStart) -> Result<FinishedRun, Unavailable> {
@@ -353,15 +368,15 @@ impl Plan<'_> {
             (plain.run()?, None)
         };
 
-        if run == 0 {
-            determinism::confirm_always(&scenario, limits, &outcome)?;
-        } else {
-            determinism::confirm(&scenario, limits, &outcome)?;
-        }
-
         let failed = (!outcome.verdict.as_expected())
             .then(|| failed_run(run, &scenario, limits, &outcome, self.campaign.mutation.is_some()))
             .transpose()?;
+
+        // The replay for the evidence has confirmed the verdict already.
+        if failed.as_ref().is_none_or(|failed| failed.evidence.is_empty()) {
+            let confirm = if run == 0 { determinism::confirm_always } else { determinism::confirm };
+            confirm(&scenario, limits, &outcome)?;
+        }
         Ok(FinishedRun { outcome, ends_live: matches!(scenario.end, End::Live(_)), failed, states })
     }
 }

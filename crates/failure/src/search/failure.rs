@@ -11,8 +11,8 @@ use seaworthy_fuzz::Strategy;
 use seaworthy_runner::{IdleSteps, Limits, Outcome, Run, Unavailable};
 use seaworthy_scenario::{Scenario, Seed};
 
-/// Describes a failed run. It repeats the run for the evidence, and with `has_bug` also without the
-/// injected bug.
+/// Describes a failed run. It repeats the run for the evidence, which also confirms its verdict. With
+/// `has_bug` it runs without the injected bug first, and needs evidence only if that fails too.
 pub fn failed_run(
     run: u64,
     scenario: &Scenario,
@@ -31,7 +31,7 @@ pub fn failed_run(
     let violation = outcome.violation();
     let evidence = match violation {
         Some(violation) if !has_bug || fails_without_bug => {
-            evidence::collect(scenario, outcome.seed, limits, violation)?
+            evidence::collect(scenario, outcome, limits, violation)?
         }
         _ => Evidence::new(),
     };
@@ -48,6 +48,12 @@ pub fn failed_run(
         other_signatures: signatures.collect(),
         fails_without_bug,
         evidence,
+        features: outcome
+            .happened
+            .server
+            .iter()
+            .flat_map(|run| run.activity.features().into_keys())
+            .collect(),
         fails_check_steps: scenario.check_steps && !idle_steps.is_empty(),
         idle_steps,
         record: violation.map_or(outcome.records, |violation| violation.record),

@@ -17,7 +17,7 @@ mod sweep;
 mod toml;
 
 pub use accepted::{Accepted, Review};
-pub use campaign::{Ending, Plan, Seeds};
+pub use campaign::{Ending, Plan, Seeds, Summary};
 pub use clock::{StopFlag, Watch};
 pub use failure::{ReplayedFailure, failed_run};
 pub use known::AcceptedRuns;

@@ -23,6 +23,10 @@ pub(super) struct Budget {
     /// The value of `events` at which the current pass ends.
     until: u64,
     meter: Meter,
+    /// The number of runs in a row without progress that ends a pass.
+    pub(super) idle_max: Option<u32>,
+    /// The runs of the current pass since its last progress.
+    idle: u32,
     /// Set when the user wants the best result so far.
     pub(super) stop: Arc<AtomicBool>,
 }
@@ -30,7 +34,15 @@ pub(super) struct Budget {
 impl Budget {
     /// Returns a full budget for the nodes of a scenario.
     pub(super) fn of(scenario: &Scenario) -> Self {
-        Self { runs: 0, events: 0, until: EVENTS_MAX, meter: Meter::of(scenario), stop: Arc::default() }
+        Self {
+            runs: 0,
+            events: 0,
+            until: EVENTS_MAX,
+            meter: Meter::of(scenario),
+            idle_max: None,
+            idle: 0,
+            stop: Arc::default(),
+        }
     }
 
     /// Forgets what was spent.
@@ -50,11 +62,18 @@ impl Budget {
     /// Allows this many events from now on, or as many as remain.
     pub(super) fn allow(&mut self, events: u64) {
         self.until = EVENTS_MAX.min(self.events + events);
+        self.idle = 0;
+    }
+
+    /// Notes that a simpler candidate has failed in the same way.
+    pub(super) const fn note_progress(&mut self) {
+        self.idle = 0;
     }
 
     /// Counts the run that has just ended.
     pub(super) fn pay(&mut self, outcome: &Outcome) {
         self.runs += 1;
+        self.idle += 1;
         self.events += SET_UP + self.meter.cost(outcome);
     }
 
@@ -64,7 +83,8 @@ impl Budget {
     }
 
     pub(super) fn is_spent(&self) -> bool {
-        self.runs >= REPLAYS_MAX || self.left() == 0 || self.is_stopped()
+        let has_stalled = self.idle_max.is_some_and(|idle_max| self.idle >= idle_max);
+        self.runs >= REPLAYS_MAX || self.left() == 0 || has_stalled || self.is_stopped()
     }
 
     /// Returns whether the shrink was so cheap until now that it may try for a second result.

@@ -29,10 +29,12 @@ mod small_clusters;
 
 pub use budget::{EVENTS_MAX, REPLAYS_MAX};
 pub(crate) use lead_up::LeadUp;
+pub(crate) use opaque::RUNS_MAX as SERVER_RUNS_MAX;
 pub(crate) use plan::is_set_up;
 pub use recorded::Size;
 pub(crate) use recorded::{ByHand, as_it_ran, by_hand, run_reproduction, stalling_functions, up_to};
 
+use crate::words::counted;
 use passes::{Method, Reproduction};
 use plan::Plan;
 use recorded::Recorded;
@@ -41,6 +43,7 @@ use seaworthy_checker::violation::Property;
 use seaworthy_runner::build::abilities;
 use seaworthy_runner::{Limits, Outcome, Run, Unavailable};
 use seaworthy_scenario::{End, Expect, Origin, Scenario, Seed};
+use serde::{Deserialize, Serialize};
 use sim_core::{Span, VirtualTime};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -69,6 +72,20 @@ pub struct Shrunk {
     pub replays: u32,
     /// Whether removing any single event was tried and made the violation disappear.
     pub is_minimal: bool,
+    /// For a whole server that fails on a harsher disk than ext4 and XFS: what runs on theirs have shown.
+    pub milder_disk: Option<DiskTrial>,
+}
+
+/// Runs of a minimal reproduction with an ordered journal and whole sectors, none of which had its failure.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct DiskTrial {
+    /// The number of seeds, including that of the reproduction.
+    pub seeds: u32,
+    /// How many of them have the failure on the reproduction's own disk.
+    pub failures_on_own_disk: u32,
+    /// How many have another failure on the milder disk.
+    pub other_failures: u32,
 }
 
 /// How far shrinking has come.
@@ -80,6 +97,17 @@ pub struct Progress {
     /// The steps of the shortest candidate that fails, without those that only pass time; `None` before the
     /// first one.
     pub steps: Option<usize>,
+}
+
+impl Progress {
+    /// Returns a line about it. `runs_max` is the bound of the shrink, if users need to know it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn line(self, runs_max: Option<u64>) -> String {
+        let size = self.steps.map(|steps| format!("{} left, ", counted(steps, "step"))).unwrap_or_default();
+        let bound = runs_max.map(|runs| format!(" of at most about {runs}")).unwrap_or_default();
+        format!("shrinking the failure: {size}{} tried{bound}", counted(self.candidates, "run"))
+    }
 }
 
 /// Shrinks a failing run. Returns `None` if it does not fail, or if no reproduction was found.
@@ -232,6 +260,7 @@ impl Original {
                     before: self.size,
                     replays: self.replays,
                     is_minimal,
+                    milder_disk: reducer.disk_trial,
                 }));
             }
         }

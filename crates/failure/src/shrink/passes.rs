@@ -36,7 +36,7 @@ const FRUGAL_PASSES: [(Pass, u64); 3] = [
 ];
 
 /// The pass for an opaque node, whose messages cannot become steps.
-const OPAQUE_PASSES: [(Pass, u64); 1] = [(shrink_as_written, EVENTS_MAX)];
+const OPAQUE_PASSES: [(Pass, u64); 1] = [(shrink_as_written, opaque::EVENTS)];
 
 /// How the failures of a node are shrunk. The passes ask this, and not for the kind of the cluster.
 #[derive(Clone, Copy)]
@@ -67,8 +67,7 @@ impl Method {
 }
 
 fn simplify_as_written(search: &mut Search<'_>, plan: &mut Plan) {
-    let blamed = search.run.outcome.violation().and_then(|violation| violation.node);
-    opaque::shrink(search.reducer, plan, blamed);
+    opaque::shrink(search.reducer, plan, &search.run.outcome);
 }
 
 fn simplify_in_phases(search: &mut Search<'_>, plan: &mut Plan) {

@@ -3,6 +3,7 @@
 mod binaries;
 mod engine;
 mod replays;
+mod shrinks;
 mod starts;
 
 use crate::campaign_results::{Campaign, CampaignResults};

@@ -9,7 +9,7 @@ use seaworthy_checker::oracles::Judge;
 use seaworthy_checker::record::Recognition;
 use seaworthy_checker::violation::Property;
 use seaworthy_runner::{
-    CaveatKind, Caveats, DISK_FAULTS, Estimate, IdleSteps, Outcome, Situations, Warnings,
+    Activity, CaveatKind, Caveats, DISK_FAULTS, Estimate, IdleSteps, Outcome, Situations, Warnings,
 };
 use seaworthy_scenario::Seed;
 use serde::{Deserialize, Serialize};
@@ -50,7 +50,7 @@ pub struct Tally {
     pub crashed_at_operation: u64,
     /// Runs in which each disk fault had an effect, by the verb of its step.
     pub disk_faults: BTreeMap<String, u64>,
-    /// Runs in which a goroutine stalled.
+    /// Runs in which a thread or a goroutine stalled.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub stalled: u64,
     /// Runs with client operations.
@@ -86,6 +86,9 @@ pub struct Tally {
     /// In how many runs each situation occurred.
     #[serde(default, skip_serializing_if = "Situations::is_empty")]
     pub situations: Situations,
+    /// For whole servers: their faults and calls. Older results lack it.
+    #[serde(default, skip_serializing_if = "Activity::is_empty")]
+    pub activity: Activity,
     /// A hash of the digests of all runs, in order.
     #[serde(with = "hexadecimal")]
     pub digest: u64,
@@ -170,6 +173,9 @@ impl Tally {
         self.client_answers += happened.answers;
         self.add_caveats(&Caveats::of(outcome));
         self.situations.add(&happened.situations);
+        if let Some(server) = &happened.server {
+            self.activity.merge(&server.activity);
+        }
 
         let counts = Judge::SAFETY.into_iter().zip(happened.judged);
         let lives = is_live && outcome.excused.is_none() && !outcome.is_waived(Property::Convergence);
@@ -216,12 +222,14 @@ impl Tally {
             idle_steps: _,
             recognition,
             situations,
+            activity,
             digest,
         } = next;
 
         self.add_caveats(&next.all_caveats());
         keep_common(&mut self.recognition, recognition.as_ref());
         self.situations.add(situations);
+        self.activity.merge(activity);
 
         for (sum, next) in [
             (&mut self.runs, runs),
@@ -302,6 +310,7 @@ impl Tally {
         let of_runs = of_runs.iter().chain(self.disk_faults.values());
         of_runs.into_iter().all(|count| *count <= self.runs)
             && self.caveats.is_plausible(self.runs)
+            && self.activity.is_plausible(self.runs)
             && sums.into_iter().all(|sum| sum <= SUM_MAX)
     }
 
@@ -330,10 +339,31 @@ impl Tally {
     /// Returns what a run can do, each with the number of runs that did it.
     #[must_use]
     pub fn reached(&self) -> Vec<(String, u64)> {
-        let stalled = self.recognition.as_ref().map(|_| ("stalled a goroutine", self.stalled));
+        if self.activity.runs == self.runs && !self.activity.is_empty() {
+            let faults = self.activity.all_faults().into_iter();
+            return faults.map(|(name, runs)| (format!("met the fault `{name}`"), runs)).collect();
+        }
+
+        let stalled = self.recognition.as_ref().map(|_| (self.stall_label(), self.stalled));
         let actions = self.actions().chain(stalled).map(|(what, runs)| (what.to_string(), runs));
         let faults = DISK_FAULTS.iter().filter_map(|name| self.disk_faults.get_key_value(*name));
         actions.chain(faults.map(|(name, runs)| (format!("met the disk fault {name}"), *runs))).collect()
+    }
+
+    /// Returns lines about what the runs of a whole server have done, and what they have not.
+    #[must_use]
+    pub fn activity_lines(&self) -> Vec<String> {
+        let mut lines = self.activity.lines();
+        if !lines.is_empty() && self.activity.runs < self.runs {
+            let older = self.runs - self.activity.runs;
+            lines.push(format!("these counts leave out {older} of the runs, whose results are older"));
+        }
+        lines
+    }
+
+    /// Returns the row of the stalls. A whole server may be in any language.
+    fn stall_label(&self) -> &'static str {
+        if self.is_seen_inside() { "stalled a goroutine" } else { "stalled a thread" }
     }
 
     /// Returns whether the records of the runs show their Raft, and not only their clients.
@@ -375,7 +405,7 @@ impl Tally {
         let rows = self.actions().map(|(name, runs)| (name, share(runs))).chain(others);
         let mut lines: Vec<String> = rows.map(|(name, value)| format!("  {name:<32}{value}")).collect();
         if self.recognition.is_some() {
-            lines.push(format!("  {:<32}{}", "stalled a goroutine", share(self.stalled)));
+            lines.push(format!("  {:<32}{}", self.stall_label(), share(self.stalled)));
         }
 
         lines.push("  disk faults".to_string());

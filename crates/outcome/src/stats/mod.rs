@@ -1,9 +1,11 @@
 //! Statistics of a run. They show whether a campaign exercised what it was meant to.
 
 mod latencies;
+mod server;
 mod situations;
 
 pub use latencies::Latencies;
+pub use server::{Activity, CallCounts, PowerLosses, ServerObserver, ServerRun};
 pub use situations::{Estimate, Situations};
 
 use seaworthy_checker::oracles::Judge;
@@ -60,6 +62,8 @@ pub struct RunStats {
     pub stalls: u64,
     /// The last records of programs that a short report needs: stalls with their ends, stacks and goroutines.
     pub evidence: Vec<(Stamp, Record)>,
+    /// For whole servers: their faults, calls and steps.
+    pub server: Option<Box<ServerRun>>,
 }
 
 /// How well clients were served.

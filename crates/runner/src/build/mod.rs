@@ -84,6 +84,7 @@ pub fn cluster<'w>(
     let makes_calls = kinds.declarations().any(|node| node.abilities().makes_calls);
     stats.disruptions = makes_calls.then(|| Disruptions::new(scenario.nodes));
     stats.operator = requests.operator;
+    stats.server = requests.operator.map(|_| Box::new(seaworthy_outcome::ServerObserver::new(scenario)));
     stats.bootstraps = kinds.any_differs(Difference::Bootstraps);
     if kinds.any_differs(Difference::ConfigurationOnApply) {
         stats.expect_configurations_on_apply();

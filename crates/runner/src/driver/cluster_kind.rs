@@ -15,6 +15,7 @@ use crate::driver::{Driver, Halt};
 use crate::observers::Cluster;
 use seaworthy_checker::record::{Members, Role};
 use seaworthy_checker::violation::Property;
+use seaworthy_outcome::Activity;
 use seaworthy_scenario::{Administer, Predicate, RestartWith, Step};
 use sim_core::{ProcessId, VirtualTime};
 use std::borrow::Cow;
@@ -115,5 +116,10 @@ pub trait ClusterKind: Send + Sync {
     /// Describes what the clients of the run have not tested.
     fn untested(&self, _: &Cluster<'_>) -> Vec<String> {
         Vec::new()
+    }
+
+    /// Counts the calls of whole servers' clients, by operation.
+    fn calls(&self, _: &Cluster<'_>) -> Activity {
+        Activity::default()
     }
 }

@@ -14,7 +14,7 @@ use crate::unavailable::Unavailable;
 use drills::Drills;
 use seaworthy_checker::record::Directive;
 use seaworthy_checker::violation::Property;
-use seaworthy_outcome::{Caveat, CaveatFacts, IdleStep, Outcome, Verdict, gather};
+use seaworthy_outcome::{Caveat, CaveatFacts, IdleStep, Outcome, ServerRun, Verdict, gather};
 use seaworthy_scenario::{End, Expect, Live, Scenario};
 use seaworthy_text::escaped;
 use sim_core::record::MarkKind;
@@ -169,6 +169,8 @@ impl Ending {
         let at = sim.now();
         let digest = sim.digest();
         let program_caveats = crate::driver::notebook::caveats(&sim, &*kinds.cluster);
+        let calls = kinds.cluster.calls(&sim);
+        let untested = kinds.cluster.untested(&sim);
         let notebook = sim.notebook::<Notebook>();
         let system_calls = notebook.map(|it| it.system_calls.clone()).unwrap_or_default();
         let loaded = notebook.map(|it| it.files.clone()).unwrap_or_default();
@@ -179,7 +181,7 @@ impl Ending {
         let misdirected = files.map(|(node, file)| sim.misdirected_appends(node, file)).sum();
         let recognition = all_nodes(&sim).find_map(|node| kinds[node].declaration().recognition());
 
-        let Observers { judge, stats: collector, .. } = sim.into_observer();
+        let Observers { judge, stats: mut collector, .. } = sim.into_observer();
         let violations = judge.verdict();
         let verdict = match scenario.expect {
             Expect::Pass if violations.is_empty() => Verdict::Passed,
@@ -190,7 +192,11 @@ impl Ending {
             Expect::Pass | Expect::Violation(_) => Verdict::Failed,
         };
 
-        let happened = collector.conclude(&judge, misdirected, at);
+        let server = collector.server.take();
+        let mut happened = collector.conclude(&judge, misdirected, at);
+        let server = server.map(|server| server.conclude(whole, calls, &happened.disk_faults));
+        happened.server = server.map(|run| Box::new(ServerRun { untested, ..run }));
+
         let mut caveats = gather::of_checks(&judge, recognition);
         caveats.extend(self.take_caveats());
         caveats.extend(program_caveats);

@@ -322,6 +322,7 @@ impl Caller {
                 }
             }
             Source::Operator => {
+                knowledge(fx).tallies.count_of_operator(&job, reply.error());
                 knowledge(fx).reply = Some(reply);
                 return;
             }

@@ -19,7 +19,7 @@ use seaworthy_checker::record::{Members, Role};
 use seaworthy_checker::violation::Property;
 use seaworthy_runner::adapter::{ClientConfig, ProcessConfig};
 use seaworthy_runner::internals::{ClusterKind, Core, Driver, Halt, Liveness};
-use seaworthy_runner::{Cluster, Evaluator};
+use seaworthy_runner::{Activity, Cluster, Evaluator};
 use seaworthy_scenario::{Administer, Predicate, RestartWith, Step, Target};
 use sim_core::{ProcessId, Span, VirtualTime};
 use std::borrow::Cow;
@@ -173,5 +173,9 @@ impl ClusterKind for ThroughClients {
 
     fn untested(&self, sim: &Cluster<'_>) -> Vec<String> {
         known(sim).map(Knowledge::caveats).unwrap_or_default()
+    }
+
+    fn calls(&self, sim: &Cluster<'_>) -> Activity {
+        known(sim).map(|known| known.tallies.activity(&self.server.offer)).unwrap_or_default()
     }
 }

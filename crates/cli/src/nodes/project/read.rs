@@ -215,6 +215,7 @@ fn evidence_name(kind: EvidenceKind, name: &str) -> Result<String, String> {
         EvidenceKind::After | EvidenceKind::AfterAnywhere => {
             ("event", Event::ALL.iter().map(|event| event.name()).collect())
         }
+        EvidenceKind::Step if name.starts_with(evidence::ADMINISTER) => return Ok(name.to_string()),
         EvidenceKind::Step => ("step", Step::verbs().collect()),
     };
 

@@ -40,6 +40,7 @@ fn failure(signatures: &[&str]) -> FailedRun {
         fails_without_bug: false,
         idle_steps: seaworthy_runner::IdleSteps::default(),
         fails_check_steps: false,
+        features: [].into(),
         evidence: Evidence::from([(EvidenceKind::After, [].into())]),
         record: 1,
         digest: "0123456789abcdef".parse().expect("it is a digest"),

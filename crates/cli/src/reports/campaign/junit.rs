@@ -2,7 +2,7 @@
 //!
 //! It must not depend on the wall clock: resuming or merging a campaign does not change its report.
 
-use crate::reports::campaign::{FailureKind, ReportInput, mostly_accepted, ranges};
+use crate::reports::campaign::{FailureKind, ReportInput, ranges, weak_pass_warnings};
 use crate::reports::junit::{Finding, Package, Properties, Report, plain};
 use crate::terminal::output::Output;
 use core::time::Duration;
@@ -28,7 +28,7 @@ pub(crate) fn write_campaign<'a>(
     let mut properties = Properties::new(scenario);
     properties.add_passes(&tally);
     properties.add_known(known, results.runs());
-    properties.notes.extend(mostly_accepted(results, known));
+    properties.notes.extend(weak_pass_warnings(results, known));
     for kind in failures {
         if kind.violations().is_empty() {
             let property = kind.group.shortest.property.or_else(|| properties.expected());

@@ -13,7 +13,7 @@ use seaworthy_checker::violation::{Signature, Violation};
 use seaworthy_failure::campaign_results::{Campaign, CampaignResults, FailedRun, Group};
 use seaworthy_failure::capsule::{Capsule, MinimalReproduction};
 use seaworthy_failure::fingerprint::Fingerprint;
-use seaworthy_failure::report::{self, Replay};
+use seaworthy_failure::report::{self, Conditions, Replay};
 use seaworthy_failure::save::{self, Destination};
 use seaworthy_failure::search::{Accepted, ReplayedFailure, Review};
 use seaworthy_failure::words::shown;
@@ -163,6 +163,14 @@ impl<'a> FailureKind<'a> {
         )
     }
 
+    /// Runs the minimal reproduction of a whole server, and returns its conditions as JSON.
+    fn minimal_conditions(&self) -> Option<Value> {
+        let run = self.replayed.as_ref().filter(|run| run.outcome.happened.server.is_some())?;
+        let scenario = &self.saved.as_ref()?.capsule.story.as_ref()?.scenario;
+        let outcome = execute::Run::unchecked(scenario).limits(run.limits).run().ok()?;
+        Some(Conditions::of(scenario, &outcome)?.json())
+    }
+
     /// Returns the failure as JSON. What only a replay could show is null.
     pub(super) fn json(&self, campaign: &Campaign) -> Value {
         let mut run = match &self.replayed {
@@ -214,6 +222,9 @@ impl<'a> FailureKind<'a> {
         let capsule =
             saved.map(|SavedCapsule { capsule, path, .. }| capsules::about(path.as_deref(), capsule));
         run["capsule"] = capsule.unwrap_or_default();
+        if let Some(conditions) = self.minimal_conditions() {
+            run["capsule"]["story"]["server"] = conditions;
+        }
         run["harm"] = self.harm.as_ref().map(harm::Report::json).unwrap_or_default();
         run
     }
@@ -354,6 +365,7 @@ fn print_stalls(scenario: &Scenario, limits: Limits, output: &mut Output) -> Res
 /// Prints the other seeds of a kind of failure, its files, and a finding that was deferred.
 pub(super) fn print_saved(
     one: &FailureKind<'_>,
+    results: &CampaignResults,
     defers_finding: bool,
     output: &mut Output,
 ) -> Result<(), Failure> {
@@ -362,6 +374,9 @@ pub(super) fn print_saved(
         let seeds: Vec<String> = all.iter().take(SEEDS_SHOWN).map(|found| found.seed.to_string()).collect();
         let more = if all.len() > SEEDS_SHOWN { ", …" } else { "" };
         output.line(&format!("{} runs fail in this way: seeds {}{more}", all.len(), seeds.join(", ")))?;
+        for feature in one.group.common_features(&results.tally().activity) {
+            output.line(&format!("  {feature}"))?;
+        }
     }
 
     if let Some(SavedCapsule { capsule, path, page }) = &one.saved {
@@ -381,7 +396,13 @@ pub(super) fn print_saved(
             }
         }
     }
-    if defers_finding { print_finding(one, output) } else { Ok(()) }
+    if defers_finding {
+        print_finding(one, output)?;
+    }
+    if let Some(trial) = one.saved.as_ref().and_then(|saved| saved.capsule.milder_disk()) {
+        output.line(&format!("  {}", report::milder_disk(trial)))?;
+    }
+    Ok(())
 }
 
 /// Prints the harm of a kind of failure, and the entry that would accept the failure.

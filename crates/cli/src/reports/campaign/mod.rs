@@ -138,6 +138,9 @@ pub(crate) fn print_report(
         if tally.runs > 0 {
             output.detail(&format!("in the {} that passed:\n{}", counted(tally.runs, "run"), tally.text()));
         }
+        for line in tally.activity_lines() {
+            output.detail(&format!("  {line}"));
+        }
 
         let mut notes = Vec::new();
         if !output.quiet {
@@ -169,7 +172,7 @@ pub(crate) fn print_report(
 
         save(args, input, &mut one, output)?;
         if args.format == Format::Text {
-            print_saved(&one, defers_finding, output)?;
+            print_saved(&one, results, defers_finding, output)?;
         }
 
         one.harm = find_harm(args, input, &one, output)?;
@@ -312,6 +315,11 @@ pub(crate) fn mostly_accepted(results: &CampaignResults, known: &AcceptedRuns<'_
     })
 }
 
+/// Returns the warnings about runs that have checked little.
+pub(crate) fn weak_pass_warnings(results: &CampaignResults, known: &AcceptedRuns<'_>) -> Vec<String> {
+    mostly_accepted(results, known).into_iter().chain(results.tally().activity.warning()).collect()
+}
+
 /// Prints the verdict on runs without a new failure, and what it does not show.
 fn print_pass(
     results: &CampaignResults,
@@ -332,8 +340,8 @@ fn print_pass(
     let caveats = all_caveats(&tally, known);
     let is_news = |kind| campaign.scenario.is_some() || kind != CaveatKind::NodeStayedDown;
     let is_urgent = caveats.kinds().any(|kind| kind.is_urgent() && is_news(kind));
-    let mostly = mostly_accepted(results, known);
-    if output.quiet && !is_urgent && lost.is_none() && mostly.is_none() && known.warnings().is_empty() {
+    let weak = weak_pass_warnings(results, known);
+    if output.quiet && !is_urgent && lost.is_none() && weak.is_empty() && known.warnings().is_empty() {
         return Ok(());
     }
 
@@ -350,7 +358,7 @@ fn print_pass(
     };
     output.line(&format!("{} {runs}, {what}", input.extent.verdict()))?;
     let occurred = known.occurred().into_iter().map(|(_, line)| line);
-    for note in occurred.chain(known.not_occurred(results.runs())).chain(known.warnings()).chain(mostly) {
+    for note in occurred.chain(known.not_occurred(results.runs())).chain(known.warnings()).chain(weak) {
         output.line(&format!("  {note}"))?;
     }
 
@@ -362,7 +370,7 @@ fn print_pass(
     let usual = if is_brief(input, output) { caveats.usual_if_drawn() } else { None };
     let recognition = report::recognition(recognition(results).as_ref());
     let warnings = printed_caveats(&tally, known, input, output).into_iter().chain(lost).chain(usual);
-    for note in warnings.chain(recognition).chain(unchecked).chain(states) {
+    for note in warnings.chain(recognition).chain(unchecked).chain(tally.activity_lines()).chain(states) {
         output.line(&format!("  {note}"))?;
     }
 
@@ -408,6 +416,7 @@ fn about(
 ) -> Value {
     let campaign = results.campaign();
     let key = if campaign.seeds.contains("..") { "seeds" } else { "campaign_seed" };
+    let tally = results.tally();
     let kinds = failures.iter().map(|kind| {
         let group = kind.group;
         json!({
@@ -418,14 +427,14 @@ fn about(
             "evidence": group.shortest.evidence,
             "not_accepted": kind.objections(),
             "count": group.all.len(),
+            "in_common": group.common_features(&tally.activity),
             "seeds": group.all.iter().take(SEEDS_SHOWN).map(|found| found.seed).collect::<Vec<Seed>>(),
         })
     });
 
-    let tally = results.tally();
     let Sentences { mut warnings, caveats } = Sentences::of_runs(&caveat_lines(&tally, known, input));
     warnings.extend(known.warnings());
-    warnings.extend(mostly_accepted(results, known));
+    warnings.extend(weak_pass_warnings(results, known));
 
     json!({
         "sim_version": campaign.sim_version,

@@ -2,9 +2,10 @@
 
 use super::event::{Event, EventFinder};
 use crate::campaign_results::{Evidence, EvidenceKind};
+use crate::determinism;
 use seaworthy_checker::record::{Frame, MessageFacts, Note, ProgramNote, Record, Thread};
 use seaworthy_checker::violation::{RuleId, Violation};
-use seaworthy_runner::{Limits, Run, Unavailable, build};
+use seaworthy_runner::{Limits, Outcome, Run, Unavailable, build};
 use seaworthy_scenario::{RaftOptions, Scenario, Step};
 use sim_core::{Interest, Observer, ProcessId, Stamp};
 use std::collections::BTreeMap;
@@ -21,14 +22,17 @@ pub const OPTIONS: [&str; 8] = [
     "transfer_on_shutdown",
 ];
 
+/// What precedes the name of an administrative operation in the evidence of a step.
+pub const ADMINISTER: &str = "administer ";
+
 /// The most printed lines to keep, and the most characters of each. Results hold them for every failure.
 const LINES_MAX: usize = 32;
 const CHARACTERS_MAX: usize = 160;
 
-/// Returns the evidence of the run that has this violation.
+/// Returns the evidence of a run with this violation. Fails if the replay of a native program differs.
 pub fn collect(
     scenario: &Scenario,
-    seed: u64,
+    outcome: &Outcome,
     limits: Limits,
     violation: &Violation,
 ) -> Result<Evidence, Unavailable> {
@@ -39,7 +43,8 @@ pub fn collect(
         events: BTreeMap::new(),
         stalled: Vec::new(),
     };
-    Run::unchecked(scenario).seed(seed).limits(limits).observer(&mut collector).run()?;
+    let again = Run::unchecked(scenario).seed(outcome.seed).limits(limits).observer(&mut collector).run()?;
+    determinism::compare(scenario, outcome, &again)?;
 
     for ((node, event), age) in core::mem::take(&mut collector.events) {
         collector.add(EvidenceKind::AfterAnywhere, event.name(), age);
@@ -52,6 +57,9 @@ pub fn collect(
     let mut steps: Vec<&Step> = scenario.steps.iter().collect();
     while let Some(step) = steps.pop() {
         collector.add(EvidenceKind::Step, step.verb(), 0);
+        if let Step::Administer(administer) = step {
+            collector.add(EvidenceKind::Step, &format!("{ADMINISTER}{}", administer.operation), 0);
+        }
         steps.extend(step.blocks().into_iter().flatten());
         if let Step::RestartWith(restart) = step {
             options.extend(restart.raft.iter().map(|change| scenario.raft.with(change)));

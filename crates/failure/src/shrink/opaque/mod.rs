@@ -1,19 +1,24 @@
-//! Shrinks the run of a node that only its clients see, in about 200 runs.
+//! Shrinks the run of a node that only its clients see, in at most about [`RUNS_MAX`] runs.
 //!
 //! Its steps begin after a first write, and some of them wait, so they keep their written form. Any change
 //! draws the rest of the run again. The end is therefore cut off first, which leaves the rest as it was. Then
 //! large parts go. A candidate that passes may only have been unlucky, so each round tries again with all
-//! steps a little later. The seed stays, and with it the first leader.
+//! steps a little later. The seed stays, and with it the first leader. `disks` looks for the failure on a
+//! milder disk, before and after all that.
 
+mod disks;
 mod stalls;
 mod windows;
 
+use super::budget::EVENTS_MAX;
 use super::plan::{Plan, TimedStep};
 use super::reducer::Reducer;
 use super::simplify::{header, nodes};
+use crate::cost::OPAQUE_RUN;
 use core::cmp::Reverse;
+use seaworthy_runner::Outcome;
 use seaworthy_runner::build::node_of;
-use seaworthy_scenario::{Sleep, Step};
+use seaworthy_scenario::{Journal, Sleep, Step};
 use sim_core::{ProcessId, Span};
 use std::collections::BTreeMap;
 
@@ -23,18 +28,44 @@ const IDLE_ROUNDS: u32 = 3;
 /// The most parts into which a round divides the steps.
 const PARTS_MAX: usize = 8;
 
-/// Simplifies a plan with the budget that is allowed now. `blamed` is the node of the violation.
-pub(super) fn shrink(reducer: &mut Reducer, plan: &mut Plan, blamed: Option<ProcessId>) {
+/// The number of runs in a row without progress, after which removing or polishing ends.
+const IDLE_RUNS: u32 = 24;
+
+/// The most candidates. Long runs count as several.
+const CANDIDATES_MAX: u64 = 120;
+
+/// The budget for them.
+pub(super) const EVENTS: u64 = CANDIDATES_MAX * OPAQUE_RUN;
+
+/// The most runs of a shrink, with the trial of a milder disk and the checks of the result.
+pub(crate) const RUNS_MAX: u64 = CANDIDATES_MAX + 2 * disks::SEEDS as u64 + 8;
+
+/// Simplifies a plan with the budget that is allowed now. `original` is the outcome of its run.
+pub(super) fn shrink(reducer: &mut Reducer, plan: &mut Plan, original: &Outcome) {
     let all = reducer.budget.left();
     let end = reducer.budget.events + all;
+    let own_journal = plan.header.storage.journal;
+    let is_harsh = disks::power_losses(original).without_journal > 0;
     let mut search = Search { reducer, plan, delay: Span::ZERO };
 
+    search.reducer.budget.idle_max = Some(IDLE_RUNS);
     search.reducer.budget.allow(all / 5 * 4);
-    search.remove_in_rounds(blamed);
+    if is_harsh {
+        search.attempt(disks::add_journal);
+    }
+    search.remove_in_rounds(original.violation().and_then(|violation| violation.node));
 
     search.reducer.budget.allow(end.saturating_sub(search.reducer.budget.events));
     search.delay = Span::ZERO;
     search.polish();
+    search.reducer.is_cut_short = search.reducer.budget.is_spent();
+
+    // The report needs this even if the budget is spent.
+    search.reducer.budget.idle_max = None;
+    search.reducer.budget.allow(EVENTS_MAX);
+    if is_harsh {
+        search.choose_disk(own_journal);
+    }
 }
 
 struct Search<'a> {
@@ -70,7 +101,7 @@ impl Search<'_> {
             self.delay = Span::from_millis(round);
             self.remove_kinds();
             if round == 0 {
-                windows::find(self.reducer, self.plan, blamed);
+                self.find_window(blamed);
             }
             if stalls::write_out(self.reducer, self.plan) {
                 self.remove_kinds();
@@ -85,6 +116,34 @@ impl Search<'_> {
             if idle == IDLE_ROUNDS || self.reducer.budget.is_spent() {
                 return;
             }
+        }
+    }
+
+    /// Tries one stall in place of all steps. Most sites show nothing, so only the budget ends that.
+    fn find_window(&mut self, blamed: Option<ProcessId>) {
+        let idle_max = self.reducer.budget.idle_max.take();
+        let runs = self.reducer.budget.runs;
+        windows::find(self.reducer, self.plan, blamed);
+
+        self.reducer.budget.idle_max = idle_max;
+        if self.reducer.budget.runs > runs {
+            self.reducer.budget.note_progress();
+        }
+    }
+
+    /// Tries a milder disk if the plan still loses power on a harsh one. If it loses none, the scenario gets
+    /// its `own` journal back.
+    fn choose_disk(&mut self, own: Journal) {
+        if self.reducer.budget.is_stopped() {
+            return;
+        }
+        let Some(outcome) = self.reducer.outcome(&self.plan.scenario()) else { return };
+
+        let losses = disks::power_losses(&outcome);
+        if losses.count == 0 {
+            self.attempt(|plan| plan.header.storage.journal = own);
+        } else if losses.without_journal > 0 {
+            self.reducer.disk_trial = disks::try_journal(self.reducer, self.plan);
         }
     }
 
@@ -159,6 +218,7 @@ impl Search<'_> {
 
     /// Shortens the run, resets its settings, and removes the last single steps.
     fn polish(&mut self) {
+        self.attempt(disks::remove_tears);
         self.cut_end();
         self.shorten_sleeps();
         self.attempt(|plan| {

@@ -11,7 +11,7 @@ use super::budget::Budget;
 use super::floor::Floor;
 use super::lead_up::LeadUp;
 use super::plan::{Form, Plan, since_begin};
-use super::{Progress, Recorded, Size};
+use super::{DiskTrial, Progress, Recorded, Size};
 use crate::determinism;
 use seaworthy_checker::record::{MessageFacts, Note};
 use seaworthy_checker::violation::{Property, RuleId, Signature, Violation};
@@ -83,6 +83,8 @@ pub(super) struct Reducer {
     kept_start: KeptStart,
     /// Why the failure has no verdict, if two runs of a reproduction have diverged.
     pub(super) divergence: Option<Unavailable>,
+    /// For a whole server: the runs of its reproduction on a milder disk, if none had the failure.
+    pub(super) disk_trial: Option<DiskTrial>,
 }
 
 impl Reducer {
@@ -115,6 +117,7 @@ impl Reducer {
             progress: Progress::default(),
             kept_start: KeptStart::default(),
             divergence: None,
+            disk_trial: None,
         }
     }
 
@@ -195,6 +198,7 @@ impl Reducer {
 
         let broke = Stamp { number: violation.record, at: violation.at };
         let done = plan.as_done(done, broke, outcome.ending);
+        self.budget.note_progress();
         self.progress.steps = self.progress.steps.into_iter().chain([done.actions()]).min();
         Some(done)
     }

@@ -20,7 +20,7 @@ use seaworthy_checker::record::{
 };
 use seaworthy_checker::small_map::SmallMap;
 use seaworthy_checker::violation::Property;
-use seaworthy_outcome::{RunStats, Situations};
+use seaworthy_outcome::{RunStats, ServerObserver, Situations};
 use sim_core::{CrashMode, DiskQuality, Interest, Observer, ProcessId, RecordKind, Stamp, VirtualTime};
 
 /// The most records in [`RunStats::evidence`].
@@ -45,6 +45,8 @@ pub struct StatsCollector {
     pub(crate) bootstraps: bool,
     /// The operator of opaque servers, whose calls are not those of the scenario.
     pub(crate) operator: Option<ProcessId>,
+    /// The faults and steps of opaque servers.
+    pub(crate) server: Option<Box<ServerObserver>>,
     /// The highest index that any node knows to be committed.
     committed: u64,
     /// Whether the steps are done. From then on, injected changes heal the cluster and do not count as
@@ -222,12 +224,17 @@ const fn may_be_heartbeat(facts: &MessageFacts) -> bool {
 
 impl Observer<MessageFacts, Note> for StatsCollector {
     fn interest(&self) -> Interest {
-        if self.disruptions.is_some() {
-            Self::INTEREST.union(Disruptions::INTEREST)
-        } else if self.quiet.is_some() || self.links.is_some() {
-            Self::INTEREST.union(Interest::of(&[RecordKind::Sent]))
+        let own = if self.server.is_some() {
+            Self::INTEREST.union(ServerObserver::INTEREST)
         } else {
             Self::INTEREST
+        };
+        if self.disruptions.is_some() {
+            own.union(Disruptions::INTEREST)
+        } else if self.quiet.is_some() || self.links.is_some() {
+            own.union(Interest::of(&[RecordKind::Sent]))
+        } else {
+            own
         }
     }
 
@@ -238,6 +245,9 @@ impl Observer<MessageFacts, Note> for StatsCollector {
         }
         if let Some(disruptions) = &mut self.disruptions {
             disruptions.observe(stamp.at, record);
+        }
+        if let Some(server) = &mut self.server {
+            server.observe(stamp.at, record);
         }
 
         match record {

@@ -1,0 +1,175 @@
+//! The conditions under which a whole server has failed: what its maintainer needs besides the finding.
+
+use crate::shrink::DiskTrial;
+use crate::words::counted;
+use seaworthy_node::Implementation;
+use seaworthy_runner::build::node_of;
+use seaworthy_runner::{Outcome, PowerLosses, ServerRun};
+use seaworthy_scenario::Scenario;
+use seaworthy_text::{escaped, time};
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+
+/// The version of a server whose table has none.
+const NO_VERSION: &str = "local";
+
+/// The server, the steps and the disks of a run.
+pub struct Conditions<'a> {
+    node: Implementation,
+    scenario: &'a Scenario,
+    run: &'a ServerRun,
+    /// Whether the run came to its liveness check.
+    was_healed: bool,
+}
+
+impl<'a> Conditions<'a> {
+    /// Returns the conditions of a run, if its nodes are whole servers.
+    #[must_use]
+    pub fn of(scenario: &'a Scenario, outcome: &'a Outcome) -> Option<Self> {
+        let run = outcome.happened.server.as_deref()?;
+        Some(Self { node: node_of(scenario)?, scenario, run, was_healed: outcome.ending.is_some() })
+    }
+
+    /// Returns the server, the steps and the disk as printable lines.
+    #[must_use]
+    pub fn lines(&self) -> Vec<String> {
+        [self.server(), self.steps(), vec![self.disk()]].concat()
+    }
+
+    /// Returns the lines without the steps, for a report that lists its events.
+    #[must_use]
+    pub fn lines_without_steps(&self) -> Vec<String> {
+        [self.server(), vec![self.disk()]].concat()
+    }
+
+    /// Returns the conditions as JSON.
+    #[must_use]
+    pub fn json(&self) -> Value {
+        let declaration = self.node.declaration();
+        let settings: BTreeMap<_, _> = self.settings().into_iter().map(|it| (it.name, it.value)).collect();
+        let steps = self.run.steps.iter().map(|(at, text)| json!({ "at_ns": at, "text": text }));
+        json!({
+            "name": declaration.name(),
+            "version": self.version(),
+            "nodes": self.scenario.nodes,
+            "settings": settings,
+            "step_count": self.run.step_count,
+            "first_steps": steps.collect::<Vec<_>>(),
+            "power_losses": self.run.power_losses,
+            "activity": self.run.activity,
+        })
+    }
+
+    fn version(&self) -> Option<&str> {
+        Some(self.node.declaration().version()).filter(|version| *version != NO_VERSION)
+    }
+
+    /// Returns all settings of the server, also those that the scenario leaves at their defaults.
+    fn settings(&self) -> Vec<ChosenSetting<'_>> {
+        let mut all = Vec::new();
+        for setting in self.node.declaration().settings() {
+            let Some(default) = setting.values.first() else { continue };
+            let value = self.scenario.program.settings.get(&setting.name).unwrap_or(default);
+            all.push(ChosenSetting { name: &setting.name, value, default });
+        }
+        all
+    }
+
+    fn server(&self) -> Vec<String> {
+        let name = self.node.declaration().name();
+        let version = self.version().unwrap_or("(its table has no `version`)");
+        let nodes = counted(self.scenario.nodes, "node");
+        let bug = self.scenario.mutation.as_ref().map(|bug| format!(", with the injected bug {bug}"));
+        let mut lines = vec![format!("server: {name} {version} on {nodes}{}", bug.unwrap_or_default())];
+
+        let settings = Vec::from_iter(self.settings().iter().map(ChosenSetting::in_words));
+        if !settings.is_empty() {
+            lines.push(format!("settings: {}", settings.join(", ")));
+        }
+        lines.iter().map(|line| escaped(line)).collect()
+    }
+
+    /// Lists a few steps. Of many, it names the faults and the administrative operations.
+    fn steps(&self) -> Vec<String> {
+        let ServerRun { activity, steps, step_count, .. } = self.run;
+        let mut lines = Vec::new();
+        if let Some((workload, calls)) = self.scenario.workload.as_ref().zip(activity.calls_in_words()) {
+            lines.push(format!("workload: {}; calls answered: {calls}", counted(workload.clients, "client")));
+        }
+
+        if *step_count > steps.len() as u64 {
+            let faults = activity.all_faults().into_iter().filter(|(_, runs)| *runs > 0);
+            let operations = activity.administration.iter().filter(|(_, counts)| counts.called > 0);
+            let names = faults.map(|(name, _)| name).chain(operations.map(|(name, _)| name.as_str()));
+            lines.push(escaped(&format!("steps: {step_count}, with {}", Vec::from_iter(names).join(", "))));
+        } else if steps.is_empty() {
+            lines.push("steps: none".to_string());
+        } else {
+            lines.push("steps:".to_string());
+            let times = Vec::from_iter(steps.iter().map(|(at, _)| time(at.nanos())));
+            let width = times.iter().map(String::len).max().unwrap_or(0);
+            for (at, (_, text)) in times.iter().zip(steps) {
+                lines.push(format!("  {at:>width$}  {}", escaped(text)));
+            }
+            if self.was_healed {
+                lines.push(format!(
+                    "  {:>width$}  heal all faults, start all nodes, and check the cluster",
+                    "then"
+                ));
+            }
+        }
+        lines
+    }
+
+    /// Describes the disks of this run. Only [`milder_disk`] says what other disks have shown.
+    fn disk(&self) -> String {
+        let power = match self.run.power_losses {
+            PowerLosses { count: 0, .. } => "no node loses power",
+            PowerLosses { without_journal: 0, .. } => {
+                "power is lost with an ordered journal and whole sectors, as on ext4 and XFS"
+            }
+            PowerLosses { tears_sector: true, .. } => {
+                "power is lost without an ordered journal, and a write tears inside a sector: harsher than \
+                 ext4 and XFS"
+            }
+            PowerLosses { .. } => "power is lost without an ordered journal: harsher than ext4 and XFS",
+        };
+
+        match &self.run.disk_faults[..] {
+            [] => format!("disk: {power}"),
+            faults => format!("disk: {}; {power}", faults.join(", ")),
+        }
+    }
+}
+
+/// A setting with its value in a run.
+struct ChosenSetting<'a> {
+    name: &'a str,
+    value: &'a str,
+    default: &'a str,
+}
+
+impl ChosenSetting<'_> {
+    fn in_words(&self) -> String {
+        let Self { name, value, default } = self;
+        if value == default {
+            format!("{name}={value}")
+        } else {
+            format!("{name}={value} (default {default})")
+        }
+    }
+}
+
+/// Says what a minimal reproduction has shown on a milder disk, and no more than that.
+#[must_use]
+pub fn milder_disk(DiskTrial { seeds, failures_on_own_disk, other_failures }: DiskTrial) -> String {
+    let others = match other_failures {
+        0 => String::new(),
+        count => format!(" ({count} in another way)"),
+    };
+    format!(
+        "milder disk: of {}, {failures_on_own_disk} failed in this way on the disk above, and 0 with an \
+         ordered journal and whole sectors{others}; that is no proof that ext4 and XFS are safe",
+        counted(seeds, "seed")
+    )
+}

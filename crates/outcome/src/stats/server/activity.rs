@@ -1,0 +1,182 @@
+//! The faults and calls of one run or of many, and the lines about them.
+
+use super::faults::Kind;
+use seaworthy_text::escaped;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A report warns if fewer than this percentage of the calls were answered.
+const ANSWERED_PERCENT_MIN: u64 = 50;
+
+/// What runs of a whole server have done. A sum does not depend on the order of its runs.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Activity {
+    /// The number of runs.
+    pub runs: u64,
+    /// The number of runs with each kind of fault that has occurred.
+    pub faults: BTreeMap<String, u64>,
+    /// The calls of the scenario's clients that have ended, by operation.
+    pub calls: BTreeMap<String, CallCounts>,
+    /// The same for administrative operations and reads of a replica's state.
+    pub administration: BTreeMap<String, CallCounts>,
+    /// The operations that the client lacks, although they could apply to it.
+    pub not_offered: Vec<String>,
+    /// The number of runs with each number of nodes.
+    pub sizes: BTreeMap<u16, u64>,
+    /// The number of runs that have set each setting, such as `sync=off`.
+    pub settings: BTreeMap<String, u64>,
+}
+
+/// The calls of one operation.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct CallCounts {
+    /// The number of runs that have called it.
+    pub runs: u64,
+    /// The number of calls.
+    pub called: u64,
+    /// How many of them the server has served.
+    pub answered: u64,
+}
+
+impl CallCounts {
+    const fn add(&mut self, next: Self) {
+        self.runs = self.runs.saturating_add(next.runs);
+        self.called = self.called.saturating_add(next.called);
+        self.answered = self.answered.saturating_add(next.answered);
+    }
+
+    /// Returns the share of the calls that were answered, rounded down.
+    fn percent(self) -> Option<u64> {
+        self.answered.saturating_mul(100).checked_div(self.called)
+    }
+}
+
+fn add_counts<K: Ord + Clone>(sums: &mut BTreeMap<K, u64>, next: &BTreeMap<K, u64>) {
+    for (key, count) in next {
+        let sum = sums.entry(key.clone()).or_default();
+        *sum = sum.saturating_add(*count);
+    }
+}
+
+/// Returns "Get 40 of 52, Put 38 of 47" for the operations that were called.
+fn answered(operations: &BTreeMap<String, CallCounts>) -> String {
+    let called = operations.iter().filter(|(_, counts)| counts.called > 0);
+    let parts = called.map(|(name, counts)| format!("{name} {} of {}", counts.answered, counts.called));
+    Vec::from_iter(parts).join(", ")
+}
+
+impl Activity {
+    /// Returns whether it has no run. That holds for all but whole servers, and for older results.
+    #[must_use]
+    pub const fn is_empty(&self) -> bool {
+        self.runs == 0
+    }
+
+    /// Adds other runs.
+    pub fn merge(&mut self, next: &Self) {
+        let Self { runs, faults, calls, administration, not_offered, sizes, settings } = next;
+
+        self.runs = self.runs.saturating_add(*runs);
+        add_counts(&mut self.faults, faults);
+        add_counts(&mut self.sizes, sizes);
+        add_counts(&mut self.settings, settings);
+        for (sums, next) in [(&mut self.calls, calls), (&mut self.administration, administration)] {
+            for (name, counts) in next {
+                sums.entry(name.clone()).or_default().add(*counts);
+            }
+        }
+        // All runs have the same client.
+        if self.not_offered.is_empty() {
+            self.not_offered.clone_from(not_offered);
+        }
+    }
+
+    /// Returns whether the numbers can be true of at most `runs` runs.
+    #[must_use]
+    pub fn is_plausible(&self, runs: u64) -> bool {
+        let mut counts = self.faults.values().chain(self.sizes.values()).chain(self.settings.values());
+        self.runs <= runs
+            && counts.all(|count| *count <= self.runs)
+            && self
+                .operations()
+                .all(|(_, counts)| counts.runs <= self.runs && counts.answered <= counts.called)
+    }
+
+    fn operations(&self) -> impl Iterator<Item = (&String, &CallCounts)> {
+        self.calls.iter().chain(&self.administration)
+    }
+
+    fn all_calls(&self) -> CallCounts {
+        let mut all = CallCounts::default();
+        for counts in self.calls.values() {
+            all.add(*counts);
+        }
+        all
+    }
+
+    /// Returns every kind of fault with the number of runs that had it, which may be 0.
+    #[must_use]
+    pub fn all_faults(&self) -> Vec<(&str, u64)> {
+        let known = Vec::from_iter(Kind::ALL.iter().map(|kind| kind.name()));
+        // Results of a later version may have further kinds.
+        let others = self.faults.keys().map(String::as_str).filter(|name| !known.contains(name));
+        let names = known.iter().copied().chain(others);
+        names.map(|name| (name, self.faults.get(name).copied().unwrap_or(0))).collect()
+    }
+
+    /// Returns all that can set runs apart, each as a phrase with the number of runs that have it.
+    #[must_use]
+    pub fn features(&self) -> BTreeMap<String, u64> {
+        let mut features = BTreeMap::new();
+        features.extend(self.faults.iter().map(|(name, runs)| (format!("the fault `{name}`"), *runs)));
+        features.extend(self.operations().map(|(name, counts)| (format!("a call of `{name}`"), counts.runs)));
+        features.extend(self.settings.iter().map(|(name, runs)| (format!("the setting `{name}`"), *runs)));
+        features.extend(self.sizes.iter().map(|(size, runs)| (format!("a cluster of {size}"), *runs)));
+        features.retain(|_, runs| *runs > 0);
+        features
+    }
+
+    /// Returns a warning if so few calls were answered that the checks had little to see.
+    #[must_use]
+    pub fn warning(&self) -> Option<String> {
+        let percent = self.all_calls().percent().filter(|percent| *percent < ANSWERED_PERCENT_MIN)?;
+        Some(format!(
+            "warning: only {percent}% of the calls were answered, so the checks saw little: check the \
+             client's errors and `election_timeout`"
+        ))
+    }
+
+    /// Returns how many calls of the scenario's clients were answered, unless there was none.
+    #[must_use]
+    pub fn calls_in_words(&self) -> Option<String> {
+        let all = self.all_calls();
+        let percent = all.percent()?;
+        Some(escaped(&format!("{} of {} ({percent}%): {}", all.answered, all.called, answered(&self.calls))))
+    }
+
+    /// Returns printable lines about what ran and what did not, without [the warning](Self::warning).
+    #[must_use]
+    pub fn lines(&self) -> Vec<String> {
+        if self.is_empty() {
+            return Vec::new();
+        }
+
+        let uncalled = self.operations().filter(|(_, counts)| counts.called == 0);
+        let uncalled: BTreeSet<&str> = uncalled.map(|(name, _)| name.as_str()).collect();
+        let (met, missed): (Vec<_>, Vec<_>) = self.all_faults().into_iter().partition(|(_, runs)| *runs > 0);
+        let met = Vec::from_iter(met.iter().map(|(name, runs)| format!("{name} {runs}")));
+
+        let lists = [
+            ("calls answered", self.calls_in_words().unwrap_or_default()),
+            ("other operations answered", answered(&self.administration)),
+            ("offered, but never called", Vec::from_iter(uncalled).join(", ")),
+            ("not offered by the client", self.not_offered.join(", ")),
+            ("runs with each fault", met.join(", ")),
+            ("faults in no run", Vec::from_iter(missed.iter().map(|(name, _)| *name)).join(", ")),
+        ];
+        let lists = lists.into_iter().filter(|(_, list)| !list.is_empty());
+        lists.map(|(label, list)| escaped(&format!("{label}: {list}"))).collect()
+    }
+}

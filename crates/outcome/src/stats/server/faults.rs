@@ -1,0 +1,81 @@
+//! The kinds of fault that a whole server can meet, with their names in reports and results files.
+
+macro_rules! kinds {
+    ($($kind:ident $name:literal)+) => {
+        /// A kind of fault.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+        pub(super) enum Kind {
+            $($kind,)+
+        }
+
+        impl Kind {
+            /// All kinds, in the order of reports.
+            pub(super) const ALL: &[Self] = &[$(Self::$kind,)+];
+
+            pub(super) const fn name(self) -> &'static str {
+                match self {
+                    $(Self::$kind => $name,)+
+                }
+            }
+        }
+    };
+}
+
+kinds! {
+    Kill "kill"
+    KillInWrite "kill at a file operation"
+    PowerLoss "power loss"
+    PowerLossInWrite "power loss at a file operation"
+    LostWrite "lost unsynced data"
+    TornWrite "torn write"
+    Shutdown "shutdown"
+    Pause "paused node"
+    PausedClient "paused client"
+    Stall "stalled thread"
+
+    Isolation "isolated node"
+    PartitionOfOne "partition of one node"
+    OtherPartition "other partition"
+    Cut "cut link"
+    DelayedMessages "delayed messages"
+    LostMessages "lost messages"
+    DuplicatedMessages "duplicated messages"
+
+    ClockJump "clock jump"
+    ClockDrift "clock drift"
+
+    SlowDisk "slow disk"
+    StalledDisk "stalled disk"
+    FullDisk "full disk"
+    FailedWrite "failed write"
+    FailedSync "failed sync"
+    // No record shows whether a read has met it.
+    ReadError "armed read error"
+    LyingSync "lying sync"
+    DamagedFile "damaged file"
+    LostFile "lost file"
+    WipedDisk "wiped disk"
+
+    WhileForming "fault while the cluster forms"
+}
+
+impl Kind {
+    /// Returns the kind of one of [`DISK_FAULTS`](crate::DISK_FAULTS), unless the records show it better.
+    pub(super) fn of_disk_fault(name: &str) -> Option<Self> {
+        Some(match name {
+            "slow_disk" => Self::SlowDisk,
+            "hold_writes" => Self::StalledDisk,
+            "fail_write append" => Self::FailedWrite,
+            "fail_write fsync" => Self::FailedSync,
+            "fill_disk" => Self::FullDisk,
+            "rot" | "misdirect_write" => Self::DamagedFile,
+            "lie_about_fsync" => Self::LyingSync,
+            _ => return None,
+        })
+    }
+
+    /// Returns whether it is a fault of a disk that has power.
+    pub(super) fn is_of_disk(self) -> bool {
+        (Self::SlowDisk..=Self::WipedDisk).contains(&self)
+    }
+}

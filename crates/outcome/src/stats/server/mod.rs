@@ -1,0 +1,49 @@
+//! What the runs of a whole server have done: their faults, calls and steps.
+//!
+//! A pass is worth as much as its [`Activity`], and the report of a failure needs its [`ServerRun`].
+//! `observer` finds both in the records.
+
+mod activity;
+mod faults;
+mod observer;
+#[cfg(test)]
+mod tests;
+
+pub use activity::{Activity, CallCounts};
+pub use observer::ServerObserver;
+
+use serde::Serialize;
+use sim_core::VirtualTime;
+
+/// What one run of a whole server has done.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ServerRun {
+    /// Its faults and calls.
+    pub activity: Activity,
+    /// The times and captions of its first [`Self::STEPS_MAX`] steps that had an effect.
+    pub steps: Vec<(VirtualTime, String)>,
+    /// The number of all such steps.
+    pub step_count: u64,
+    /// How its disks lost power.
+    pub power_losses: PowerLosses,
+    /// The faults of its disks, other than a loss of power.
+    pub disk_faults: Vec<&'static str>,
+    /// The sentences of its caveats about what the clients have not tested.
+    pub untested: Vec<String>,
+}
+
+impl ServerRun {
+    /// The most steps that are kept.
+    pub const STEPS_MAX: usize = 12;
+}
+
+/// How the disks of a run lost power.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct PowerLosses {
+    /// The number of times that a node lost power.
+    pub count: u64,
+    /// How many of those were on a disk without an ordered journal, which is harsher than ext4 and XFS.
+    pub without_journal: u64,
+    /// Whether one tore a write inside a sector.
+    pub tears_sector: bool,
+}

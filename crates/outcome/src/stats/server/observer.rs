@@ -1,0 +1,291 @@
+//! Finds the faults and the steps of a server's run in its records.
+//!
+//! The match on [`Fault`] has no wildcard, so a new fault needs its kind in `faults.rs`.
+
+use super::faults::Kind;
+use super::{Activity, PowerLosses, ServerRun};
+use crate::stats::DISK_FAULTS;
+use seaworthy_checker::record::{
+    ClientNote, Directive, FileAction, Note, Outcome, ProgramNote, Record, StepResult, UnsyncedOperation,
+};
+use seaworthy_scenario::Scenario;
+use sim_core::disk::tree::Survival;
+use sim_core::record::MarkKind;
+use sim_core::{ClockChange, Fault, Interest, LinkQuality, ProcessId, Ratio, RecordKind, VirtualTime};
+use std::collections::BTreeSet;
+
+/// The bytes that a disk writes at once.
+const SECTOR: u64 = 512;
+
+/// Collects a [`ServerRun`].
+#[derive(Clone, Debug, Default)]
+pub struct ServerObserver {
+    nodes: u16,
+    kinds: BTreeSet<Kind>,
+    run: ServerRun,
+    /// The nodes whose disks have an ordered journal now.
+    journaled: BTreeSet<ProcessId>,
+    /// The node whose next `Crashed` record is a kill.
+    killed: Option<ProcessId>,
+    /// The kind of the last mark, if the step that left it may still end without an effect.
+    mark: Option<MarkKind>,
+    has_served: bool,
+    /// Whether the liveness check has begun, whose changes heal the cluster.
+    is_healing: bool,
+}
+
+impl ServerObserver {
+    /// The records that it needs.
+    pub const INTEREST: Interest = Interest::of(&[
+        RecordKind::Injected,
+        RecordKind::Crashed,
+        RecordKind::Paused,
+        RecordKind::Noted,
+        RecordKind::Marked,
+        RecordKind::Declared,
+    ]);
+
+    /// Creates the observer for a run of this scenario.
+    #[must_use]
+    pub fn new(scenario: &Scenario) -> Self {
+        let has_journal =
+            |node: &ProcessId| scenario.storage.of(node.0).journal.is_some_and(|journal| !journal.is_none());
+        let journaled = ProcessId::all(scenario.nodes).filter(has_journal).collect();
+
+        let mut observer = Self { nodes: scenario.nodes, journaled, ..Self::default() };
+        observer.kinds.extend(kinds_of_link(&scenario.network.quality()));
+        observer
+    }
+
+    /// Notes that a node was asked to stop, which no record shows.
+    pub fn note_shutdown(&mut self) {
+        self.add(Kind::Shutdown);
+    }
+
+    /// Reads the next record.
+    pub fn observe(&mut self, at: VirtualTime, record: &Record) {
+        match record {
+            Record::Injected { fault } => self.inject(at, fault),
+            Record::Crashed { process, operation, .. } => self.crash(*process, operation.is_some()),
+            Record::Paused { process } if process.0 < self.nodes => self.add(Kind::Pause),
+            Record::Paused { .. } => self.add(Kind::PausedClient),
+            Record::Captioned { kind, text } => self.caption(at, *kind, text),
+            Record::Noted { note: Note::Program(note), .. } => self.note(note),
+            Record::Noted { note: Note::Return(back), .. } => {
+                self.has_served |= !matches!(back.outcome, Outcome::Refused | Outcome::Unknown);
+            }
+            _ => {
+                if let Some(Directive::StepEnded { result: StepResult::NoEffect, .. }) = Directive::of(record)
+                {
+                    self.forget_step();
+                }
+            }
+        }
+    }
+
+    /// Returns the run. `calls` has what its clients did, and `disk_faults` the counts of [`DISK_FAULTS`].
+    #[must_use]
+    pub fn conclude(mut self, scenario: &Scenario, calls: Activity, disk_faults: &[u64]) -> ServerRun {
+        let met = DISK_FAULTS.into_iter().zip(disk_faults).filter(|(_, count)| **count > 0);
+        self.kinds.extend(met.filter_map(|(name, _)| Kind::of_disk_fault(name)));
+
+        let settings = scenario.program.settings.iter().map(|(name, value)| format!("{name}={value}"));
+        let activity = Activity {
+            runs: 1,
+            faults: self.kinds.iter().map(|kind| (kind.name().to_string(), 1)).collect(),
+            sizes: [(self.nodes, 1)].into(),
+            settings: settings.map(|setting| (setting, 1)).collect(),
+            ..calls
+        };
+        let disk_faults =
+            self.kinds.iter().filter(|kind| kind.is_of_disk()).map(|kind| kind.name()).collect();
+        ServerRun { activity, disk_faults, ..self.run }
+    }
+
+    fn add(&mut self, kind: Kind) {
+        if self.is_healing {
+            return;
+        }
+        self.kinds.insert(kind);
+        if !self.has_served {
+            self.kinds.insert(Kind::WhileForming);
+        }
+    }
+
+    fn caption(&mut self, at: VirtualTime, kind: MarkKind, text: &str) {
+        use MarkKind::{Check, FailedExpectation, Failure, Liveness, Waiver};
+        self.is_healing |= kind == Liveness;
+        if self.is_healing || matches!(kind, MarkKind::Note | Check | Waiver | FailedExpectation | Failure) {
+            return;
+        }
+
+        self.mark = Some(kind);
+        self.run.step_count += 1;
+        if self.run.steps.len() < ServerRun::STEPS_MAX {
+            self.run.steps.push((at, text.to_string()));
+        }
+    }
+
+    fn forget_step(&mut self) {
+        if self.mark.take().is_some() {
+            self.run.step_count -= 1;
+            self.run.steps.truncate(usize::try_from(self.run.step_count).unwrap_or(usize::MAX));
+        }
+    }
+
+    fn note(&mut self, note: &ProgramNote) {
+        match note {
+            ProgramNote::Client(ClientNote::Answer(answer)) => self.has_served |= answer.is_served(),
+            ProgramNote::Stalled(_) => self.add(Kind::Stall),
+            ProgramNote::Unsynced(all) => {
+                for one in all {
+                    self.note_loss(one);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Notes what a crash has done. The restart shows that, also if it is part of the liveness check.
+    fn note_loss(&mut self, UnsyncedOperation { operation, survival, .. }: &UnsyncedOperation) {
+        self.kinds.extend(match survival {
+            Survival::Kept => None,
+            Survival::Lost => Some(Kind::LostWrite),
+            Survival::Torn { .. } | Survival::Sectors { .. } => Some(Kind::TornWrite),
+        });
+
+        if let Survival::Torn { bytes: kept @ 1.., .. } = *survival
+            && let FileAction::Write { offset, bytes } = operation.action
+        {
+            self.run.power_losses.tears_sector |= kept < bytes && !(offset + kept).is_multiple_of(SECTOR);
+        }
+    }
+
+    fn crash(&mut self, node: ProcessId, is_in_write: bool) {
+        if self.killed.take() == Some(node) {
+            self.add(if is_in_write { Kind::KillInWrite } else { Kind::Kill });
+        } else if is_in_write {
+            self.lose_power(node, Kind::PowerLossInWrite);
+        }
+    }
+
+    fn lose_power(&mut self, node: ProcessId, kind: Kind) {
+        let PowerLosses { count, without_journal, .. } = &mut self.run.power_losses;
+        *count += 1;
+        *without_journal += u64::from(!self.journaled.contains(&node));
+        self.add(kind);
+    }
+
+    fn inject(&mut self, at: VirtualTime, fault: &Fault) {
+        use ClockChange::{Ahead, Back, Drift, Right, Wander};
+        self.killed = None;
+        // At time zero, faults set the cluster up. And `join` gives its node a new machine.
+        let is_setup = at == VirtualTime::ZERO && self.mark.is_none();
+        let is_replacement = self.mark == Some(MarkKind::Action);
+
+        match fault {
+            Fault::SetCrashMode { process, mode } if mode.journal.is_none() => {
+                self.journaled.remove(process);
+            }
+            Fault::SetCrashMode { process, .. } => {
+                self.journaled.insert(*process);
+            }
+            Fault::SetQuality { quality, .. } if is_setup => self.kinds.extend(kinds_of_link(quality)),
+            Fault::SetClock { clock: Drift { ppm: 0 } | Right, .. } => {}
+            Fault::SetClock { clock: Drift { .. } | Wander { .. }, .. } if is_setup => {
+                self.kinds.insert(Kind::ClockDrift);
+            }
+            _ if is_setup => {}
+            Fault::Crash { .. } | Fault::WipeDisk { .. } if is_replacement => {}
+
+            Fault::Crash { process } => self.lose_power(*process, Kind::PowerLoss),
+            Fault::Kill { process } => self.killed = Some(*process),
+            Fault::Isolate { .. } => self.add(Kind::Isolation),
+            Fault::Partition { groups, .. } => self.partition(groups),
+            Fault::Cut { .. } => self.add(Kind::Cut),
+            Fault::Hold { .. } | Fault::HoldPending { .. } | Fault::Clog { .. } | Fault::Shuffle { .. } => {
+                self.add(Kind::DelayedMessages);
+            }
+            Fault::DropPending { .. } | Fault::DropAfter { .. } => self.add(Kind::LostMessages),
+            Fault::DuplicatePending { .. } => self.add(Kind::DuplicatedMessages),
+            Fault::SetQuality { quality, .. } => self.change_link(quality),
+
+            Fault::SetClock { clock: Ahead { .. } | Back { .. }, .. } => {
+                self.add(Kind::ClockJump);
+            }
+            Fault::SetClock { .. } => self.add(Kind::ClockDrift),
+            Fault::FailRead { nth: 1.., .. } => self.add(Kind::ReadError),
+            Fault::LoseFile { .. } => self.add(Kind::LostFile),
+            Fault::WipeDisk { .. } => self.add(Kind::WipedDisk),
+
+            // Other records, or the counts of the disks, show whether these take effect.
+            Fault::Pause { .. }
+            | Fault::CrashAt { .. }
+            | Fault::CrashAtComing { .. }
+            | Fault::KeepAtCrash { .. }
+            | Fault::KillInstead { .. }
+            | Fault::SetDisk { .. }
+            | Fault::StallDisk { .. }
+            | Fault::FailOperation { .. }
+            | Fault::FailSync { .. }
+            | Fault::LimitDisk { .. }
+            | Fault::FlipBits { .. }
+            | Fault::Misdirect { .. }
+            | Fault::SetHonesty { .. }
+            // These end a fault.
+            | Fault::Restore { .. }
+            | Fault::Reconnect { .. }
+            | Fault::Heal
+            | Fault::Release { .. }
+            | Fault::DeliverOne { .. }
+            | Fault::DeliverThis { .. }
+            | Fault::DeliverAll { .. }
+            | Fault::StopDropping { .. }
+            | Fault::Restart { .. }
+            | Fault::Resume { .. }
+            | Fault::UnstallDisk { .. }
+            | Fault::CompleteSync { .. }
+            | Fault::DisarmCrash { .. }
+            | Fault::HealDisk { .. }
+            | Fault::FailRead { .. }
+            // A server's messages have no kinds to redirect.
+            | Fault::Redirect { .. } => {}
+        }
+    }
+
+    fn partition(&mut self, groups: &[Vec<ProcessId>]) {
+        let nodes_in = |group: &Vec<ProcessId>| group.iter().filter(|it| it.0 < self.nodes).count();
+        let mut sizes: Vec<usize> = groups.iter().map(nodes_in).collect();
+        // The nodes that are not named form another group.
+        sizes.push(usize::from(self.nodes).saturating_sub(sizes.iter().sum()));
+        sizes.retain(|size| *size > 0);
+
+        self.add(if matches!(sizes[..], [1, _] | [_, 1]) {
+            Kind::PartitionOfOne
+        } else {
+            Kind::OtherPartition
+        });
+    }
+
+    /// Notes a change of a link. One that neither loses nor duplicates messages changes their delay.
+    fn change_link(&mut self, quality: &LinkQuality) {
+        let mut kinds = kinds_of_link(quality);
+        if kinds.is_empty() {
+            kinds.push(Kind::DelayedMessages);
+        }
+        for kind in kinds {
+            self.add(kind);
+        }
+    }
+}
+
+/// Returns the faults that a link of this quality has all the time.
+fn kinds_of_link(quality: &LinkQuality) -> Vec<Kind> {
+    let rates = [
+        (quality.loss, Kind::LostMessages),
+        (quality.corrupt, Kind::LostMessages),
+        (quality.duplicate, Kind::DuplicatedMessages),
+        (quality.reorder, Kind::DelayedMessages),
+    ];
+    rates.into_iter().filter(|(rate, _)| *rate != Ratio::ZERO).map(|(_, kind)| kind).collect()
+}

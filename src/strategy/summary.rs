@@ -1,0 +1,102 @@
+//! The summary of a search on a whole server: how many runs have passed, and what they have done.
+//!
+//! proptest has no hook for the end of a test, but it drops the strategy then. So the strategy owns the
+//! summary and prints it when it is dropped. Its scenarios hold a weak link, through which `check` adds their
+//! runs. Without that link, each run prints its own caveats.
+
+use crate::execute::{Activity, Caveat, CaveatFacts, Outcome};
+use crate::report;
+use crate::scenario::Scenario;
+use crate::testing::environment;
+use seaworthy_failure::words::counted;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+
+/// The runs of one search and of its clones.
+#[derive(Default)]
+pub(super) struct Summary(Mutex<Runs>);
+
+#[derive(Default)]
+struct Runs {
+    /// The label of the server.
+    node: String,
+    /// What no run on it checks.
+    unchecked: Vec<String>,
+    activity: Activity,
+    /// The number of runs that served no call.
+    unserved: u64,
+    /// The seed and the first caveat of one of those, which has the client's last error.
+    example: Option<String>,
+    has_failed: bool,
+}
+
+impl Summary {
+    /// Lets `check` find the summary.
+    pub(super) fn link(self: &Arc<Self>, scenario: &mut Scenario) {
+        // A process that proptest has forked exits without dropping anything.
+        if !environment::is_forked() {
+            scenario.attachments.set(Arc::downgrade(self));
+        }
+    }
+
+    /// Returns the summary of the search that has drawn a scenario, unless it is printed already.
+    pub(super) fn of(scenario: &Scenario) -> Option<Arc<Self>> {
+        scenario.attachments.get::<Weak<Self>>()?.upgrade()
+    }
+
+    /// Adds a run that has passed, if its nodes are whole servers.
+    pub(super) fn add(&self, scenario: &Scenario, outcome: &Outcome) {
+        let Some(run) = &outcome.happened.server else { return };
+        let mut runs = self.runs();
+        runs.node = report::node(scenario).to_string();
+        let about_node = outcome.caveats.iter().filter(|caveat| caveat.kind().is_about_node());
+        runs.unchecked = about_node.map(ToString::to_string).collect();
+        runs.activity.merge(&run.activity);
+
+        if is_unserved(outcome) {
+            let caveat = run.untested.first().map(|what| format!(": {what}")).unwrap_or_default();
+            runs.unserved += 1;
+            runs.example.get_or_insert_with(|| format!("seed {}{caveat}", scenario.seed));
+        }
+    }
+
+    /// Notes that a case has failed. Its message is then all that the test prints.
+    pub(super) fn note_failure(&self) {
+        self.runs().has_failed = true;
+    }
+
+    /// Returns whether a summary stands for this caveat of a run: it holds for every run, or only repeats
+    /// that no call was served.
+    pub(super) fn covers(outcome: &Outcome, caveat: &Caveat) -> bool {
+        let Some(run) = &outcome.happened.server else { return false };
+        let is_untested =
+            matches!(&caveat.facts, CaveatFacts::ServerProblem { what } if run.untested.contains(what));
+        caveat.kind().is_about_node() || (is_untested && is_unserved(outcome))
+    }
+
+    fn runs(&self) -> MutexGuard<'_, Runs> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+const fn is_unserved(outcome: &Outcome) -> bool {
+    outcome.happened.calls > 0 && outcome.happened.answers == 0
+}
+
+impl Drop for Summary {
+    fn drop(&mut self) {
+        let runs = self.runs();
+        if runs.activity.is_empty() || runs.has_failed || std::thread::panicking() {
+            return;
+        }
+
+        let mut lines = Vec::from_iter(runs.activity.warning());
+        if let Some(example) = &runs.example {
+            lines.push(format!("{} served no call, such as {example}", counted(runs.unserved, "run")));
+        }
+        lines.extend(runs.unchecked.iter().cloned());
+        lines.extend(runs.activity.lines());
+
+        let heading = format!("{} on {}, no violation", counted(runs.activity.runs, "run"), runs.node);
+        environment::warn_with_details(&heading, &lines);
+    }
+}

@@ -1,0 +1,115 @@
+//! What the report of a server's failure says, and what that of a pass does.
+
+use super::Project;
+use crate::support::{program, text};
+use serde_json::{Value, json};
+
+/// Keys with which the store syncs, unless its setting says otherwise.
+const WITH_SETTING: &str = "arguments = ['serve', '/data', '{{ settings.sync }}']\nversion = '1.2'\n\
+    settings = { sync = ['on', 'off'] }\nelection_timeout = ['100ms', '200ms']";
+
+/// A write, and then a loss of power.
+const POWER_LOSS: &str = r#""steps": [{ "call": { "put": { "key": "a", "value": "1" }, "expect": "ok" } },
+    { "crash": { "nodes": 0, "keep": "lose" } }, { "restart": 0 }]"#;
+
+impl Project {
+    /// Runs a command with `--format json`, and returns its document.
+    fn json(&self, arguments: &str) -> Value {
+        let mut command = program();
+        command.current_dir(self.path()).args(arguments.split(' ')).args(["--format", "json"]);
+        serde_json::from_str(&text(&command.output().unwrap().stdout)).unwrap()
+    }
+}
+
+#[test]
+fn a_failure_names_its_server_its_settings_its_steps_and_a_disk_like_ext4() {
+    let project = Project::new("conditions", WITH_SETTING);
+    project.write_scenario(&format!(r#""program": {{ "settings": {{ "sync": "off" }} }}, {POWER_LOSS}"#));
+    let server = "server: store 1.2 on 1 node settings: sync=off (default on)";
+    let mild = "disk: power is lost with an ordered journal and whole sectors, as on ext4 and XFS";
+
+    project.ends("run story.json", 1, &[server, "crash node 0", "without an ordered journal: harsher than"]);
+    let output = project.ends("fuzz story.json --seed 1 --runs 1", 1, &[server, "crash node 0", mild]);
+    assert!(!output.contains("milder disk"), "{output}");
+    project.ends("explain --quick", 0, &[server, mild]);
+
+    let explained = &project.json("explain --quick")["server"];
+    assert_eq!(explained["settings"], json!({ "sync": "off" }));
+    assert_eq!(explained["power_losses"], json!({ "count": 1, "without_journal": 0, "tears_sector": false }));
+}
+
+#[test]
+fn a_failure_that_an_ordered_journal_hides_has_the_counts_of_both_disks() {
+    // With a journal, the sync of the log also stores the earlier creation of the marker.
+    let project = Project::new("harsh", "program = './start'\nfolders = ['store']\narguments = []");
+    project.write_program(
+        "start",
+        "#!/bin/sh\n[ -s /data/log ] && [ ! -e /marker ] && exit 1\n: > /marker\nexec store serve /data on\n",
+    );
+    project.write_scenario(POWER_LOSS);
+
+    let trial =
+        "milder disk: of 6 seeds, 6 failed in this way on the disk above, and 0 with an ordered journal";
+    let facts = ["(its table has no `version`)", "harsher than ext4 and XFS", trial, "no proof"];
+    project.ends("fuzz story.json --seed 1 --runs 1", 1, &facts);
+    project.ends("explain --quick", 0, &facts);
+
+    let story = &project.json("fuzz story.json --seed 1 --runs 1")["runs"][0]["capsule"]["story"];
+    assert_eq!(story["milder_disk"], json!({ "seeds": 6, "failures_on_own_disk": 6, "other_failures": 0 }));
+    assert_eq!(story["server"]["power_losses"]["without_journal"], 1);
+}
+
+#[test]
+fn a_search_goes_on_after_a_failure_and_says_what_sets_its_runs_apart() {
+    let project = Project::new("kinds", WITH_SETTING);
+    let search = "fuzz --seed 1 --runs 24 --no-capsule";
+    let all = project.json(&format!("{search} --max-fail 2"));
+    assert_eq!(all["runs_done"], 24);
+    assert!(all["failed"].as_u64() > Some(2), "{all}");
+
+    let features = all["failures"][0]["in_common"].as_array().unwrap();
+    let mut names = Vec::from_iter(features.iter().map(|it| it["feature"].as_str().unwrap()));
+    names.retain(|name| *name == "the setting `sync=off`");
+    assert_eq!(names.len(), 1, "{features:?}");
+
+    assert_eq!(project.json(search)["failures"], all["failures"]);
+    assert_eq!(project.json(&format!("{search} --max-fail 1"))["failed"], 1);
+}
+
+#[test]
+fn a_run_without_a_verdict_does_not_hide_the_failures_before_it() {
+    let project = Project::new("unverified", &WITH_SETTING.replace("'on'", "'invalid'"));
+    let facts = ["FAIL linearizability", "the campaign ended early: cannot simulate node 0"];
+    project.ends("fuzz --seed 1 --runs 40 --no-capsule", 1, &facts);
+}
+
+#[test]
+fn a_pass_says_what_ran_and_merges_with_results_that_do_not() {
+    let project = Project::new("worth", "");
+    project.write_scenario(POWER_LOSS);
+    let facts = [
+        "calls answered: 8 of 8 (100%): Put 8 of 8",
+        "offered, but never called: Get",
+        "not offered by the client: CompareAndSwap, Delete, Watch, State, Leader, Administer, Join, Remove",
+        "runs with each fault: power loss 8 faults in no run: kill, ",
+        "stalled a thread",
+    ];
+    let output = project.ends("fuzz story.json --seed 1 --runs 8 -v --results all.ndjson", 0, &facts);
+    assert!(!output.contains("warning"), "{output}");
+
+    let results = std::fs::read_to_string(project.path().join("all.ndjson")).unwrap();
+    let mut lines = Vec::from_iter(results.lines().map(|line| line.parse::<Value>().unwrap()));
+    let last = lines.last_mut().unwrap()["chunk"]["tally"].as_object_mut().unwrap();
+    assert!(last.remove("activity").is_some());
+    project.write("older.ndjson", &String::from_iter(lines.iter().map(|line| format!("{line}\n"))));
+    project.ends("merge older.ndjson", 0, &["PASS 8 runs", "Put 4 of 4", "leave out 4 of the runs"]);
+}
+
+#[test]
+fn a_pass_with_few_answers_warns_even_if_it_is_quiet() {
+    let project = Project::new("unanswered", "");
+    project.write_scenario(
+        r#""workload": { "clients": 1, "operations": 9 }, "steps": [{ "kill": 0 }, { "sleep": "30s" }]"#,
+    );
+    project.ends("fuzz story.json --seed 1 --runs 1 --quiet", 0, &["warning: only 0% of the calls"]);
+}

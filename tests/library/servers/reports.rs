@@ -1,0 +1,55 @@
+//! What a test of a server prints: the summary of a search, and the progress of a shrink.
+
+use super::server;
+use crate::support::{assert_has, capsule, found, runner};
+use seaworthy::prelude::*;
+use seaworthy::scenario::{Step, document};
+use std::process::Command;
+
+/// Runs another test of this file, and returns what it prints past the harness.
+fn printed_by(test: &str, shrinks: &str) -> String {
+    let mut command = Command::new(std::env::current_exe().unwrap());
+    command.args(["--exact", &format!("servers::reports::{test}")]).env("SEAWORTHY_SHRINK", shrinks);
+    String::from_utf8(command.output().unwrap().stderr).unwrap()
+}
+
+/// Returns a builder whose searches have these steps.
+fn with_steps(steps: &str) -> Builder {
+    let steps: Vec<Step> = document(steps).unwrap();
+    Cluster::builder().server(server()).configure(move |scenario| scenario.steps.clone_from(&steps))
+}
+
+#[test]
+fn a_search_on_a_server_that_is_down_passes() {
+    let search = with_steps(r#"[{ "kill": 0 }, { "sleep": "1s" }]"#).search();
+    runner(3).run(&search, |scenario| check(&scenario)).unwrap();
+}
+
+#[test]
+fn a_search_that_passes_prints_one_summary() {
+    let printed = printed_by("a_search_on_a_server_that_is_down_passes", "");
+    let facts =
+        ["3 runs on store@local, no violation", "warning: only 0%", "3 runs served no call", "kill 3"];
+    assert_has(&printed, &facts);
+    assert_eq!(printed.matches("servers::reports::").count(), 1, "{printed}");
+}
+
+#[test]
+fn a_failure_is_reported_without_shrinking_on_request() {
+    let steps = r#"[{ "sleep": "300ms" }, { "crash": { "nodes": 0, "keep": "lose" } }, { "restart": 0 }]"#;
+    let message = found(with_steps(steps).bug("no_sync").shrink(false).search());
+    assert_has(
+        &message,
+        &["on 1 node, with the injected bug no_sync", "crash node 0", "disk: power is lost"],
+    );
+    assert_eq!(capsule(&message).story, None);
+}
+
+#[test]
+fn a_shrink_shows_its_bound_and_its_progress() {
+    let test = "a_failure_is_reported_without_shrinking_on_request";
+    assert_has(
+        &printed_by(test, "1"),
+        &["SEAWORTHY_SHRINK=0 skips it", "10 runs tried of at most about 140"],
+    );
+}
