@@ -53,6 +53,8 @@ struct Slot {
     ended: usize,
     /// How many have ended since the last event.
     empty: u32,
+    /// Whether the running one is in the tallies.
+    is_counted: bool,
 }
 
 impl Watches {
@@ -64,6 +66,13 @@ impl Watches {
     /// Returns the number of the watch that runs as this task.
     pub(super) fn of_task(&self, task: u64) -> Option<usize> {
         self.slots.iter().position(|slot| slot.attempt == Attempt::Running(task))
+    }
+
+    fn count(&mut self, watch: usize, error: Option<&str>, fx: Fx<'_, '_>) {
+        if !core::mem::replace(&mut self.slots[watch].is_counted, true) {
+            let operation = if watch == 0 { ClientOperation::Watch } else { ClientOperation::WatchFrom };
+            knowledge(fx).tallies.count_watch(operation, error);
+        }
     }
 
     fn note(&mut self, watch: usize, note: ClientNote, fx: Fx<'_, '_>) {
@@ -81,7 +90,10 @@ impl Caller {
         let work = worker.server_work();
         let count = 1 + work.watches as usize;
         self.watches.pause = work.watch_pause;
-        self.watches.slots.resize(count, Slot { attempt: Attempt::None, deadline: None, ended: 0, empty: 0 });
+        self.watches.slots.resize(
+            count,
+            Slot { attempt: Attempt::None, deadline: None, ended: 0, empty: 0, is_counted: false },
+        );
 
         let first = usize::from(!self.server.offer.offers(ClientOperation::Watch));
         for slot in self.watches.slots[first..].iter_mut().filter(|slot| slot.attempt == Attempt::None) {
@@ -140,10 +152,12 @@ impl Caller {
             knowledge(fx).end_watch(client, error);
         }
         self.watches.note(watch, ClientNote::WatchEnds(error.map(Into::into)), fx);
+        self.watches.count(watch, error, fx);
 
         let slot = &mut self.watches.slots[watch];
         slot.attempt = Attempt::Due(now.saturating_add(RETRY << slot.empty.min(DOUBLINGS_MAX)));
         slot.deadline = None;
+        slot.is_counted = false;
         slot.ended += 1;
         slot.empty += 1;
     }
@@ -154,6 +168,7 @@ impl Caller {
             entry.value.iter_mut().for_each(large_values::shorten);
         }
         self.watches.slots[watch].empty = 0;
+        self.watches.count(watch, None, fx);
 
         let client = fx.id();
         let known = knowledge(fx);
