@@ -8,7 +8,9 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"math/rand/v2"
 	"strconv"
+	"sync"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -228,11 +230,14 @@ func watch(ctx context.Context, c *etcd.Client, report func(client.Event)) error
 	return follow(ctx, c.Watch(ctx, "", etcd.WithPrefix()), report)
 }
 
-// watchFrom also asks how far the watches of its connection have come, as Kubernetes does.
+// asksForProgress says whether this client asks how far its watches have come, as Kubernetes does. Few do, because a server that
+// answers wrongly would fail most runs in this one way.
+var asksForProgress = sync.OnceValue(func() bool { return rand.IntN(8) == 0 })
+
 func watchFrom(ctx context.Context, c *etcd.Client, position uint64, report func(client.Event)) error {
 	replies := c.Watch(ctx, "", etcd.WithPrefix(), etcd.WithRev(int64(position)), etcd.WithProgressNotify())
 	go func() {
-		for ctx.Err() == nil && c.RequestProgress(ctx) == nil {
+		for asksForProgress() && ctx.Err() == nil && c.RequestProgress(ctx) == nil {
 			time.Sleep(time.Second)
 		}
 	}()

@@ -56,6 +56,10 @@ func publish(ctx context.Context, c connection, value string) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
+	// Version 2.10 answers a retry in this way while the first attempt is not committed.
+	if ack.Sequence == 0 {
+		return 0, errors.New("a duplicate without a sequence number")
+	}
 	return ack.Sequence, nil
 }
 

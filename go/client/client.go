@@ -17,8 +17,8 @@ import (
 // Client has the operations of a server, on connections of the type C. It needs Connect, and either Put and Get for a key-value
 // store or Append and Read for a log.
 //
-// Keys and values are texts in ASCII, and short unless ValueMax is set. No value is empty, so "" stands for none. The context of an operation ends at its
-// time limit. Several operations may use one connection at the same time.
+// Keys and values are texts in ASCII, and short unless ValueMax is set. No value is empty, so "" stands for none. The context of
+// an operation ends at its time limit. Several operations may use one connection at the same time.
 type Client[C any] struct {
 	// Connect returns a connection to one node. It is called again if it fails, and the connection must outlast the context.
 	Connect func(ctx context.Context, node Node) (C, error)
@@ -48,7 +48,7 @@ type Client[C any] struct {
 
 	// Lease writes a key that is removed after a lifetime of whole seconds. It returns a name for the lease.
 	Lease func(ctx context.Context, c C, key, value string, lifetime time.Duration) (lease string, err error)
-	// Renew lets the lifetime of a lease begin again. It returns false if the lease has ended.
+	// Renew renews a lease for its whole lifetime. It returns false if the lease has ended.
 	Renew func(ctx context.Context, c C, lease string) (isAlive bool, err error)
 	// Revoke ends a lease, and removes its key.
 	Revoke func(ctx context.Context, c C, lease string) error

@@ -95,7 +95,9 @@ func TestALogIsWatchedWhileOtherTasksRun(t *testing.T) {
 }
 
 func TestFurtherOperationsGetTheirArguments(t *testing.T) {
-	found := func(all ...any) (map[string]string, error) { return map[string]string{"got": fmt.Sprintf("%v", []any(all))}, nil }
+	found := func(all ...any) (map[string]string, error) {
+		return map[string]string{"got": fmt.Sprintf("%v", []any(all))}, nil
+	}
 	c := Client[int]{
 		Connect: connect,
 		Range:   func(context.Context, int, string) (map[string]string, error) { return nil, nil },

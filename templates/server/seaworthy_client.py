@@ -307,7 +307,7 @@ def _watch(method: Any, task: Json) -> None:
             _emit({"task": task["task"], "event": {"position": position, "key": key, "value": value}})
             if task.get("pause_ms"):
                 time.sleep(task["pause_ms"] / 1000)
-                time_left()
+            time_left()
     except TimeoutError:
         if task["operation"] == "watch":
             raise

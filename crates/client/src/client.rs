@@ -137,7 +137,7 @@ impl<C: 'static> Client<C> {
         })
     }
 
-    /// Lets the lifetime of a lease begin again. Returns false if the lease has ended.
+    /// Renews a lease for its whole lifetime. Returns false if it has ended.
     pub fn renew(self, run: impl AsyncFn(&mut C, &str) -> Result<bool> + 'static) -> Self {
         self.with("renew", async move |to, request| Ok(Message::of("alive", run(to, request.name()).await?)))
     }
@@ -220,7 +220,10 @@ impl<C: 'static> Client<C> {
         let watch = boxed(async move |connections, request| {
             let mut connection = connections.open(&request.node).await?;
             Task::current().remove_limit();
-            attempt(run(&mut connection, &Watcher::new(request))).await.map(no_fields)
+            let watcher = Watcher::new(request);
+            let result = attempt(run(&mut connection, &watcher)).await;
+            watcher.end();
+            result.map(no_fields)
         });
         self.offer.operations.insert("watch".into(), watch);
         self
@@ -233,7 +236,9 @@ impl<C: 'static> Client<C> {
         let watch = boxed(async move |connections, request| {
             let mut connection = connections.open(&request.node).await?;
             let watcher = Watcher::new(request);
-            attempt(watcher.pace(run(&mut connection, request.position, &watcher))).await.map(no_fields)
+            let result = attempt(watcher.pace(run(&mut connection, request.position, &watcher))).await;
+            watcher.end();
+            result.map(no_fields)
         });
         self.offer.operations.insert("watch_from".into(), watch);
         self

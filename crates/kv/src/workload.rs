@@ -33,7 +33,7 @@ pub struct Workload {
     pub give_up: Span,
     /// When the clients start. Each of them pauses once before its first operation. Default 0ms.
     pub start: Span,
-    /// What the clients of a whole server do besides. They leave out what their client does not offer.
+    /// Further operations for a whole server. Those that its client lacks are skipped.
     #[serde(skip_serializing_if = "ServerWork::is_none")]
     pub server: ServerWork,
 }
@@ -172,14 +172,15 @@ pub struct ServerWork {
     #[serde(skip_serializing_if = "is_zero")]
     #[schemars(range(max = 16))]
     pub watches: u32,
-    /// How long every other one of those watches waits after each event.
+    /// How long half of those watches wait after each event.
     #[serde(skip_serializing_if = "is_zero")]
     pub watch_pause: Span,
     /// How often a write with an unknown outcome is sent again with the same identifier. At most 10.
     #[serde(skip_serializing_if = "is_zero")]
     #[schemars(range(max = 10))]
     pub retries: u32,
-    /// The most bytes in a large value, at most 1048576. A quarter of the writes are large, up to 3 MiB in all.
+    /// The most bytes in a large value, at most 1048576. A quarter of the writes are large, until a run has
+    /// written 3 MiB.
     #[serde(skip_serializing_if = "is_zero")]
     #[schemars(range(max = 1_048_576))]
     pub value_size: u32,

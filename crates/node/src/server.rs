@@ -106,7 +106,7 @@ pub enum ClientOperation {
     Transact,
     /// Writes a key that expires.
     Lease,
-    /// Lets a lease begin again.
+    /// Renews a lease.
     Renew,
     /// Ends a lease.
     Revoke,

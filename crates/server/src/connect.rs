@@ -4,7 +4,9 @@ use crate::cluster::ThroughClients;
 use crate::engine::{ClientDescription, Engine, NoDescription, OnEngine};
 use crate::node::ServerNode;
 use crate::server::{ConnectedServer, Server};
+use crate::task::{LEASE_PREFIX, TRANSACTION_KEYS};
 use core::fmt;
+use seaworthy_kv::ServerWork;
 use seaworthy_node::{
     BUILTIN, ClientOperation, Declaration, Difference, Implementation, Program, Recognition, ServerOffer,
 };
@@ -13,7 +15,7 @@ use seaworthy_runner::adapter::program::ForeignConfig;
 use seaworthy_runner::adapter::{self, NodeConfig};
 use seaworthy_runner::build::clients::Clients;
 use seaworthy_runner::internals::{
-    Choices, ClusterKind, ForeignProgram, InvalidTiming, implementation_of, own_timing,
+    Choices, ClusterKind, ForeignProgram, InvalidTiming, implementation_of, key_numbers, own_timing,
 };
 use seaworthy_scenario::{Name, Scenario};
 use seaworthy_text::escaped;
@@ -184,6 +186,15 @@ fn recognition(offer: &ServerOffer, has_stale_reads: bool) -> Recognition {
     Recognition::opaque(recognised)
 }
 
+/// Returns a key that a step names, and that belongs to the workload's transactions or leases.
+fn reserved_key(scenario: &Scenario, work: ServerWork) -> Option<String> {
+    let is_reserved = |key: &String| {
+        let is_of_lease = key.strip_prefix(LEASE_PREFIX).is_some_and(|number| number.parse::<u64>().is_ok());
+        (work.lease > 0 && is_of_lease) || (work.transaction > 0 && TRANSACTION_KEYS.contains(&key.as_str()))
+    };
+    key_numbers(scenario).keys().map(ToString::to_string).find(is_reserved)
+}
+
 /// A server as the runner knows it.
 struct ServerProgram {
     server: Arc<ConnectedServer>,
@@ -200,6 +211,11 @@ impl ForeignProgram for ServerProgram {
             return Some(
                 "has neither keys nor a log for a workload: a Rust test must draw its commands".into(),
             );
+        }
+
+        let work = scenario.workload.as_ref().map(|workload| self.server.offered(workload.server));
+        if let Some(key) = work.and_then(|work| reserved_key(scenario, work)) {
+            return Some(format!("needs the key `{key}` for `workload.server`, so no step may use it"));
         }
 
         let has_too_many = Clients::of(scenario).count() > CLIENTS_MAX;

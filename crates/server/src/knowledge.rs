@@ -39,7 +39,7 @@ pub(crate) struct Watcher {
     has_event: bool,
     /// The values of the operator's writes that it has seen.
     pub(crate) probes: BTreeSet<Bytes>,
-    /// The position with which its latest watch began, and all that it has delivered.
+    /// The position with which its latest watch began, and all that any of its watches has delivered.
     first: Option<u64>,
     delivered: BTreeSet<u64>,
     /// The last error that has ended one of its watches since its last event.
@@ -47,7 +47,7 @@ pub(crate) struct Watcher {
 }
 
 impl Watcher {
-    /// Returns the first of these positions that its latest watch has not delivered, after its beginning.
+    /// Returns the first of these positions that it lacks, after the beginning of its latest watch.
     pub(crate) fn first_missing(&self, positions: &BTreeSet<u64>) -> Option<u64> {
         positions.range(self.first?..).copied().find(|position| !self.delivered.contains(position))
     }
@@ -169,7 +169,6 @@ impl Knowledge {
         });
         watcher.node = node;
         watcher.first = None;
-        watcher.delivered.clear();
     }
 
     pub(crate) fn add_event(&mut self, client: ProcessId, entry: &StreamEntry) {

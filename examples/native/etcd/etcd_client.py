@@ -142,6 +142,8 @@ class Etcd:
 
     def access(self, user: str) -> bool:
         headers = self.log_in(user)
+        if not headers:
+            raise NoEffect("authentication is still off")
         reply = self.call("kv/put", tolerated="permission denied", headers=headers, key=encode(user), value=encode("here"))
         return "header" in reply
 

@@ -61,7 +61,11 @@ class Nats:
         self.request(f"$JS.API.STREAM.CREATE.{STREAM}", json.dumps(config))
 
     def append(self, value: str) -> int:
-        return self.request(STREAM, value, header=f"NATS/1.0\r\nNats-Msg-Id: {write_id()}\r\n\r\n")["seq"]
+        sequence: int = self.request(STREAM, value, header=f"NATS/1.0\r\nNats-Msg-Id: {write_id()}\r\n\r\n")["seq"]
+        # Version 2.10 answers a retry in this way while the first attempt is not committed.
+        if sequence == 0:
+            raise OSError("a duplicate without a sequence number")
+        return sequence
 
     def read(self, position: int) -> str | None:
         reply = self.request(f"$JS.API.STREAM.MSG.GET.{STREAM}", json.dumps({"seq": position}), tolerated=NO_MESSAGE)

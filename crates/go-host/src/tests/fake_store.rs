@@ -7,7 +7,7 @@ use crate::frames::ToProgram;
 use crate::server_implementation;
 use crate::value::Value;
 use seaworthy_program::{Death, Input, Instance, Module, Output, Stalls, Thread};
-use seaworthy_runner::{Outcome, Run};
+use seaworthy_runner::{Outcome, Run, Unavailable};
 use seaworthy_scenario::Scenario;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -53,6 +53,12 @@ impl Store {
 
     /// Runs a workload with these further fields. Asserts that a second run is the same.
     pub(super) fn run(&self, work: &str, steps: &str) -> Outcome {
+        let outcome = self.run_once(work, steps).unwrap();
+        assert_eq!(outcome, self.run_once(work, steps).unwrap());
+        outcome
+    }
+
+    pub(super) fn run_once(&self, work: &str, steps: &str) -> Result<Outcome, Unavailable> {
         let text = format!(
             r#"{{ "name": "store", "nodes": 3, "steps": [{steps} {{ "await_clients": {{ "within": "200s" }} }}],
                  "workload": {{ "clients": 3, "operations": 80, "think": ["0ms", "400ms"], "server": {{ {work} }},
@@ -63,16 +69,8 @@ impl Store {
         let server =
             server_implementation(nodes.server("1"), Arc::new(nodes), Arc::new(self.clone())).unwrap();
 
-        let once = || {
-            *self.data.lock().unwrap() = Data::default();
-            (0..3)
-                .fold(Run::new(&scenario), |run, node| run.implementation(node, server.clone()))
-                .run()
-                .unwrap()
-        };
-        let outcome = once();
-        assert_eq!(outcome, once());
-        outcome
+        *self.data.lock().unwrap() = Data::default();
+        (0..3).fold(Run::new(&scenario), |run, node| run.implementation(node, server.clone())).run()
     }
 
     fn answer(&mut self, task: &Value<'_>, now: u64, outputs: &mut Vec<Output>) {

@@ -81,6 +81,16 @@ fn a_wrong_clock_excuses_a_short_lease_with_a_caveat() {
 }
 
 #[test]
+fn a_step_cannot_use_a_key_of_transactions_or_leases() {
+    for (work, key) in [(r#""transaction": 1"#, "t0"), (r#""lease": 1"#, "lease3")] {
+        let call = format!(r#"{{ "call": {{ "get": "{key}" }} }},"#);
+        let error = Store::new(KEYS, "").run_once(work, &call).unwrap_err();
+        assert!(error.message.contains(&format!("needs the key `{key}`")), "{}", error.message);
+        assert_eq!(Store::new(KEYS, "").run_once("", &call).unwrap().violations, []);
+    }
+}
+
+#[test]
 fn operations_that_do_not_fit_together_are_refused() {
     let cases = [
         ("Put Get Renew", "has `Renew`, so it also needs `Lease`"),

@@ -120,7 +120,7 @@ pub enum LeaseAction {
         /// How long it stays after the grant, and after each renewal.
         lifetime: Span,
     },
-    /// Lets its lifetime begin again.
+    /// Renews the lease.
     Renew,
     /// Removes the key.
     Revoke,

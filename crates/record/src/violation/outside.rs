@@ -92,7 +92,7 @@ impl Facts {
                 "{} had acknowledged {} at {}, but the log that {node} returns lacks it",
                 named(append.node), append.text(), time(append.at.nanos())),
             Self::AppendsReordered { first, second } => format!(
-                "the log has {} after {}, whose append began when the other was acknowledged already",
+                "{} follows {} in the log, but was acknowledged before the append of that one began",
                 second.entry(Stream::Log), first.entry(Stream::Log)),
 
             Self::LeaseEndedEarly { key, lifetime, renewal, ended } => format!(

@@ -5,7 +5,7 @@
 
 use crate::knowledge::knowledge;
 use crate::server::ConnectedServer;
-use crate::task::{Job, Reply, TRANSACTION_KEYS, USERS};
+use crate::task::{Job, LEASE_PREFIX, Reply, TRANSACTION_KEYS, USERS};
 use seaworthy_checker::record::{Action, Bytes, LeaseAction, Transaction};
 use seaworthy_kv::Workload;
 use seaworthy_node::ClientOperation;
@@ -160,11 +160,12 @@ impl FurtherCalls {
                 Job::Lease { key, action: LeaseAction::Renew, lease }
             }
             (10, Some((key, lease)), _) if offers(ClientOperation::Revoke) => {
+                self.lease = None;
                 Job::Lease { key, action: LeaseAction::Revoke, lease }
             }
             _ => {
                 self.lease = None;
-                let key = bytes(&format!("lease{}", knowledge(fx).leases.len()));
+                let key = bytes(&format!("{LEASE_PREFIX}{}", knowledge(fx).leases.len()));
                 knowledge(fx).leases.push(key.clone());
 
                 let action =

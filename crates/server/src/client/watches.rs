@@ -44,7 +44,7 @@ pub(super) struct Watches {
     begun: u64,
 }
 
-/// The watches with one number, of which each follows the other.
+/// A series of watches that share one number.
 #[derive(Clone)]
 struct Slot {
     attempt: Attempt,
@@ -144,6 +144,11 @@ impl Caller {
         fx.note(ClientNote::Asks(node).into());
         self.watches.note(watch, ClientNote::WatchBegins { stream, from, is_dense, may_repeat }, fx);
         self.watches.slots[watch].attempt = Attempt::Running(self.send(&task));
+
+        // The watch has used the note that says where the open call has moved.
+        if let Some(open) = self.open.as_ref().filter(|open| open.retries > 0) {
+            fx.note(ClientNote::Asks(open.task.node).into());
+        }
     }
 
     pub(super) fn end_watch(&mut self, watch: usize, error: Option<&str>, now: u64, fx: Fx<'_, '_>) {

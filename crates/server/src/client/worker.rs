@@ -22,6 +22,7 @@ const POSITION: u32 = 34;
 const DEPTH: u32 = 35;
 const IS_LARGE: u32 = 36;
 const SIZE: u32 = 37;
+const IS_AHEAD: u32 = 38;
 
 /// One of this many writes has a large value, if the workload has such values.
 const LARGE_ONE_IN: u64 = 4;
@@ -122,7 +123,7 @@ impl Worker {
         let mut call = call(0, 0, choose(&self.workload, &self.last_seen, which, &mut KeyedDraws(fx)));
 
         if server.offer.is_log() {
-            call.key = self.position_to_read(fx);
+            call.key = self.position_to_read(server, fx);
         }
         if let Action::Put(value) | Action::Cas(_, value) = &mut call.action
             && let Some(size) = self.large_size(fx)
@@ -148,7 +149,12 @@ impl Worker {
         Some(size)
     }
 
-    fn position_to_read(&self, fx: Fx<'_, '_>) -> u64 {
+    fn position_to_read(&self, server: &ConnectedServer, fx: Fx<'_, '_>) -> u64 {
+        // Without a watch, only reads find out where published values are.
+        if server.offer.offers(ClientOperation::Publish) && fx.draw(IS_AHEAD, self.begun, 2) == 0 {
+            return knowledge(fx).highest_position.saturating_add(1);
+        }
+
         let known = knowledge(fx).positions.len();
         let among = if fx.draw(DEPTH, self.begun, DEEP_READ_ONE_IN) == 0 { known } else { known.min(RECENT) };
         let drawn = usize::try_from(fx.draw(POSITION, self.begun, among.max(1) as u64)).unwrap_or(0);

@@ -155,7 +155,7 @@ struct Store<'a> {
     keys: BTreeSet<&'a Bytes>,
     /// The calls to those keys, each after the record that began it.
     calls: Vec<(u64, &'a Access)>,
-    /// The record that began the first write of this to one key with an unknown outcome.
+    /// By key and value: the record that began the first such write with an unknown outcome.
     unknown_writes: BTreeMap<(&'a Bytes, Option<&'a Bytes>), u64>,
     states: Vec<State<'a>>,
     numbers: BTreeMap<State<'a>, usize>,
@@ -233,7 +233,7 @@ impl<'a> Store<'a> {
         let found = Vec::from_iter(differences.iter().map(|(key, value)| holding(key, *value, false)));
         let held = differences.iter().map(|(key, _)| holding(key, state.get(key).copied(), false));
         let operations = format!(
-            "the calls to several keys fit no one order: {} finds {}, but the best order has {} there",
+            "no single order fits the calls to several keys: {} finds {}, but the best order has {} there",
             access.request.as_deref().unwrap_or("a call to one key"),
             found.join(" and "),
             Vec::from_iter(held).join(" and "),

@@ -3,12 +3,13 @@
 //! The lifetime counts from the *beginning* of the last grant or renewal that succeeded, because the server
 //! cannot have begun earlier. A server that counts whole seconds may end a lease up to [`ROUNDING`] early.
 //!
-//! Not asserted: how soon a lease expires, except by the runner at the end; anything about a lease whose
-//! grant has an unknown outcome.
+//! Not asserted: how soon a lease expires, which the runner checks at the end; anything about a lease whose
+//! grant has an unknown outcome; that a renewal which fails is right, because any node may answer it.
 //!
 //! Cost: a few sightings for each lease.
 
 use crate::oracles::Check;
+use crate::record::wording::holding;
 use crate::record::{Answer, Bytes, LeaseAction};
 use crate::violation::{Facts, Sighting};
 use sim_core::{Span, Stamp, VirtualTime};
@@ -22,6 +23,7 @@ pub(super) struct Leases(BTreeMap<Bytes, Lease>);
 
 #[derive(Clone, Debug, Hash)]
 struct Lease {
+    value: Bytes,
     lifetime: Span,
     /// The record that acknowledged the grant.
     granted: u64,
@@ -29,7 +31,7 @@ struct Lease {
     renewal: Sighting,
     /// Whether a revocation has begun.
     may_be_revoked: bool,
-    /// The first sign of its end, if that came before any revocation.
+    /// The first sign that the key is gone, if that came before any revocation.
     expiry: Option<Sighting>,
     /// The first sign that the key is gone, after the record that gave it.
     removal: Option<(u64, Sighting)>,
@@ -52,8 +54,11 @@ impl Leases {
         answer: &Answer,
     ) -> Check {
         let seen = |at: VirtualTime, what: &str| Sighting { at, content: Some(what.into()), ..call };
-        if let (LeaseAction::Grant { lifetime, .. }, Answer::Done) = (action, answer) {
-            self.0.insert(key.clone(), Lease::new(*lifetime, stamp.number, seen(call.at, "the grant")));
+        if let (LeaseAction::Grant { value, lifetime }, Answer::Done) = (action, answer) {
+            self.0.insert(
+                key.clone(),
+                Lease::new(value.clone(), *lifetime, stamp.number, seen(call.at, "the grant")),
+            );
         }
         let Some(lease) = self.0.get_mut(key).filter(|lease| lease.granted < call.record) else {
             return Ok(());
@@ -64,13 +69,15 @@ impl Leases {
                 lease.renewal = seen(call.at, "a renewal");
                 lease.check_alive(key, lease.renewal.clone())?;
             }
-            // The key may stay for a moment after that.
-            (LeaseAction::Renew, Answer::Expired) => lease.expire(seen(stamp.at, "a renewal")),
             (LeaseAction::Revoke, Answer::Done) => lease.remove(stamp, seen(stamp.at, "a revocation")),
-            (LeaseAction::Read, Answer::Found(found)) if found.value_of(key).is_some() => {
-                lease.check_alive(key, seen(stamp.at, "a read"))?;
-            }
-            (LeaseAction::Read, Answer::Found(_)) => lease.remove(stamp, seen(stamp.at, "a read")),
+            (LeaseAction::Read, Answer::Found(found)) => match found.value_of(key) {
+                None => lease.remove(stamp, seen(stamp.at, "a read")),
+                Some(value) if *value == lease.value => lease.check_alive(key, seen(stamp.at, "a read"))?,
+                other => {
+                    let read = seen(stamp.at, &holding(key, other, false));
+                    return Err(Facts::ValueInvented { read }.into());
+                }
+            },
             _ => {}
         }
         lease.check_lifetime(key)
@@ -90,18 +97,14 @@ impl Leases {
 }
 
 impl Lease {
-    const fn new(lifetime: Span, granted: u64, renewal: Sighting) -> Self {
-        Self { lifetime, granted, renewal, may_be_revoked: false, expiry: None, removal: None }
-    }
-
-    fn expire(&mut self, sign: Sighting) {
-        if !self.may_be_revoked {
-            self.expiry.get_or_insert(sign);
-        }
+    const fn new(value: Bytes, lifetime: Span, granted: u64, renewal: Sighting) -> Self {
+        Self { value, lifetime, granted, renewal, may_be_revoked: false, expiry: None, removal: None }
     }
 
     fn remove(&mut self, stamp: Stamp, sign: Sighting) {
-        self.expire(sign.clone());
+        if !self.may_be_revoked {
+            self.expiry.get_or_insert_with(|| sign.clone());
+        }
         self.removal.get_or_insert((stamp.number, sign));
     }
 

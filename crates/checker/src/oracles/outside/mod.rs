@@ -442,6 +442,6 @@ fn report_as(property: Property, check: Check, stamp: Stamp, violations: &mut Vi
     violations.count_check(property);
     if let Err(facts) = check {
         let node = facts.sightings().last().and_then(|sighting| sighting.node);
-        violations.add(property, stamp, node, || *facts);
+        violations.add(facts.rule_id().property(), stamp, node, || *facts);
     }
 }

@@ -16,6 +16,7 @@ const LAST_LINES: usize = 12;
 
 const WATCH: &str = "Watch";
 const WATCH_FROM: &str = "WatchFrom";
+
 const SWAP: &str = "CompareAndSwap";
 
 /// The attempts at one operation.

@@ -47,11 +47,8 @@ const QUERIES_MAX: usize = 32;
 /// The most positions without a known entry that a read of the whole log includes.
 const UNKNOWN_MAX: u64 = 1_000;
 
-/// The highest position that a read of the whole log includes if appends name none.
+/// The highest position that the operator reads if appends name none.
 const PUBLISHED_MAX: u64 = 1_000_000;
-
-/// The number of positions at which the operator first looks for a value that it has published.
-const WINDOW_MIN: u64 = 2;
 
 const BEHIND: &str = "its reads do not show the last write";
 
@@ -280,26 +277,24 @@ impl<'r, 's> Service<'r, 's> {
         Ok(Probe { value, read })
     }
 
-    /// Reads the log from a position on, until it finds a value that was published.
-    fn locate(&mut self, value: &Bytes, mut first: u64) -> Result<u64, Outage> {
-        let mut window = WINDOW_MIN;
+    /// Reads the log from a position on, until it finds a value that was published. Each attempt goes on past
+    /// twice as many empty positions as the one before.
+    fn locate(&mut self, value: &Bytes, first: u64) -> Result<u64, Outage> {
+        let mut gap = 0;
         self.retry_on_any(|service, node| {
-            loop {
-                let positions = Vec::from_iter(first..first.saturating_add(window));
-                let values = match service.attempt(Job::Read { positions, is_complete: false }, node)? {
-                    Ok(served) => served.values,
+            gap = (gap * 2).clamp(1, UNKNOWN_MAX);
+            let mut empty = 0;
+            for position in first..=PUBLISHED_MAX {
+                let read = Job::Read { positions: vec![position], is_complete: false };
+                match service.attempt(read, node)?.map(|served| served.value()) {
+                    Ok(Some(entry)) if entry == *value => return Ok(Ok(position)),
+                    Ok(Some(_)) => empty = 0,
+                    Ok(None) if empty + 1 < gap => empty += 1,
+                    Ok(None) => break,
                     Err(error) => return Ok(Err(error)),
-                };
-                window = (window * 2).min(UNKNOWN_MAX);
-
-                let found = (first..).zip(values).filter_map(|(position, entry)| Some((position, entry?)));
-                let found = Vec::from_iter(found);
-                match (found.iter().find(|(_, entry)| entry == value), found.last()) {
-                    (Some((position, _)), _) => return Ok(Ok(*position)),
-                    (None, Some((last, _))) => first = last + 1,
-                    (None, None) => return Ok(Err(BEHIND.into())),
                 }
             }
+            Ok(Err(BEHIND.into()))
         })
     }
 

@@ -70,7 +70,7 @@ impl Service<'_, '_> {
         Ok(Some(Breach { node: Some(watcher.node), facts, error: watcher.error.clone() }))
     }
 
-    /// Reads the keys with leases until they are gone. A new leader may let each lease begin again.
+    /// Reads the keys with leases until they are gone. A new leader may renew each lease.
     fn await_expiry(&mut self) -> Result<Option<Breach>, Outage> {
         if self.driver.is_waived(Property::LeaseConsistency) {
             return Ok(None);
