@@ -9,6 +9,7 @@ use sim_core::Span;
 const TIMERS: &str = "runs its own timers";
 const FILES: &str = "has no files that a scenario can fill, damage or inspect";
 const FORMAT: &str = "has its own format on disk";
+const ONE_NAME: &str = "has all its files under the name `log`";
 const COMMANDS: &str = "does not replicate commands yet";
 const APPLIES: &str = "applies entries at its own pace";
 
@@ -23,6 +24,7 @@ pub(crate) fn against_step(step: &Step, node: &Declaration) -> Option<&'static s
             abilities.owns_state_machine.then_some(APPLIES)
         }
         Step::Compact(_) => abilities.owns_storage().then_some("compacts its log by itself"),
+        Step::LoseFile(lose) if node.server().is_some() => (lose.file != File::Log).then_some(ONE_NAME),
         Step::Backup(_) | Step::Restore(_) | Step::LoseFile(_) | Step::ForceNewCluster(_) => {
             abilities.owns_storage().then_some(FORMAT)
         }
@@ -37,7 +39,7 @@ pub(crate) fn against_step(step: &Step, node: &Declaration) -> Option<&'static s
         Step::Rot(Rot { file, .. }) | Step::MisdirectWrite(MisdirectWrite { file, .. })
             if abilities.storage == Storage::OwnFiles =>
         {
-            (*file != File::Log).then_some("has all its files under the name `log`")
+            (*file != File::Log).then_some(ONE_NAME)
         }
         Step::Propose(_) | Step::Call(_) | Step::Read(_) if node.lacks_commands() => Some(COMMANDS),
         Step::Crash(_)

@@ -89,6 +89,12 @@ fn lacking(step: &Step, node: &Declaration) -> Option<Lack> {
                 "has no administrative operations"
             }))
         }
+        Step::ResetConnections(_) if !node.abilities().has_sockets => {
+            Some(Lack::Other("has no TCP connections"))
+        }
+        Step::SetClock(set) if set.wall.is_some() && node.server().is_none() => {
+            Some(Lack::Other("is no whole server, and has only one clock"))
+        }
         Step::Redirect(_) if node.follows(Convention::OrderedTransport) => {
             Some(Lack::Other("has an ordered transport"))
         }

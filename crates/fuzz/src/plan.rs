@@ -52,6 +52,7 @@ pub fn step_of(fault: &Fault) -> Option<Step> {
         }),
         Fault::DropPending { from, to, kind: of } => Step::DropPending(pending(from, to, of)),
         Fault::Clog { from, to, span } => Step::Clog(Clog { from: node(from), to: node(to), span: *span }),
+        Fault::ResetConnections { from, to } => Step::ResetConnections(Links { ends: ends(from, to) }),
         Fault::SetQuality { from, to, quality } => Step::SetLink(LinkRule {
             latency: Some(quality.latency),
             loss: Some(quality.loss),
@@ -149,7 +150,7 @@ const fn crash_point(when: sim_core::CrashPoint) -> CrashPoint {
 }
 
 fn set_clock(nodes: Target, change: ClockChange) -> Option<SetClock> {
-    let still = SetClock { nodes, drift: None, periodic: None, step: None };
+    let still = SetClock { nodes, drift: None, periodic: None, step: None, wall: None };
     Some(match change {
         ClockChange::Drift { ppm } => SetClock { drift: Some(Drift::from_ppm(ppm)), ..still },
         ClockChange::Wander { ppm, period } => {

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::Span;
 use std::collections::BTreeMap;
 
-/// The options of nodes that are Go programs. Other nodes ignore them.
+/// The options of nodes that are Go programs or whole servers. Other nodes ignore them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ProgramOptions {
@@ -16,6 +16,12 @@ pub struct ProgramOptions {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"pipelining": "off"}]))]
     pub settings: BTreeMap<String, String>,
+    /// Whether the steps begin as soon as whole servers have started, while their cluster forms. The first
+    /// `start_clients` or `call` then waits for the first write, and the workload needs that `start_clients`.
+    /// Until it has served, a node may exit, and is started again. Default: the steps begin after that write.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    #[schemars(extend("examples" = [true]))]
+    pub while_forming: bool,
 }
 
 impl ProgramOptions {

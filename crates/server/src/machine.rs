@@ -12,7 +12,8 @@ use seaworthy_linux::{Clock, FileRecord, Files, Host, Notebook, Sockets};
 use seaworthy_program::{Death, DeathKind, Stalls};
 use seaworthy_runner::adapter::program::{self, Fx, die, page};
 use seaworthy_runner::adapter::{AnyProcess, LOG};
-use sim_core::Span;
+use sim_core::{ProcessId, Span};
+use std::collections::BTreeSet;
 
 /// The purpose of the draw for a step.
 const RANDOM: u32 = 19;
@@ -21,6 +22,10 @@ const RANDOM: u32 = 19;
 /// counted, a program that polls would reach the limit of a run, and get few runs in a shrink.
 const IDLE_COUNTED: u64 = 2;
 const IDLE_ONE_IN: u64 = 16;
+
+/// The page of the run's notebook with the nodes that have started from a damaged or wiped disk.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct DamagedNodes(pub(crate) BTreeSet<ProcessId>);
 
 /// The [`Host`] of every program in a run. It turns what a machine reports into the records of its process.
 #[derive(Clone, Debug)]
@@ -52,6 +57,8 @@ pub struct Machine<T = ()> {
     /// Its connections.
     pub sockets: Sockets<MachineHost, T>,
     clock: Clock,
+    /// How far a fault had put its time of day off at the last reading of that clock.
+    wall_clock_error: i64,
     /// The number of steps at the last reading of that clock.
     steps: u64,
     /// The number of its wake-ups since the program was last active.
@@ -71,6 +78,7 @@ impl<T> Machine<T> {
             files,
             sockets: Sockets::default(),
             clock: Clock::start::<MachineHost>(life, fx),
+            wall_clock_error: 0,
             steps: 0,
             idle_wake_ups: 0,
             wake: None,
@@ -89,11 +97,15 @@ impl<T> Machine<T> {
     /// Returns what its wall clock adds to that, apart from the date.
     #[must_use]
     pub const fn wall_offset(&self) -> u64 {
-        self.clock.wall_offset()
+        self.clock.wall_offset().saturating_add_signed(self.wall_clock_error)
     }
 
     /// Sets its clock from that of the process, and returns its time.
     pub fn read_clock(&mut self, fx: Fx<'_, '_>) -> u64 {
+        let id = fx.id();
+        let errors = &fx.notebook::<program::Notebook>().wall_clock_errors;
+        self.wall_clock_error = errors.get(&id).copied().unwrap_or(0);
+
         let before = self.clock.now();
         let now = self.clock.read(fx);
         if now > before {
@@ -176,7 +188,9 @@ impl<T> Machine<T> {
 
     /// Returns whether its disk has given the program a reason to end in this way.
     pub fn excuses(&self, death: &Death, fx: Fx<'_, '_>) -> bool {
-        let has_reason = fx.tree().is_damaged() || (self.files.excuses_exit() && death.kind.is_on_purpose());
+        let id = fx.id();
+        let is_damaged = fx.tree().is_damaged() || page::<DamagedNodes>(fx).0.contains(&id);
+        let has_reason = is_damaged || (self.files.excuses_exit() && death.kind.is_on_purpose());
         has_reason && death.kind != DeathKind::Unsupported
     }
 

@@ -2,6 +2,10 @@
 //!
 //! A member may exit only after SIGTERM. A node that joins may exit at any time, for example because it
 //! reaches no member. A node that may be no member may also panic: some servers do so when they are removed.
+//!
+//! If faults hit a cluster while it [forms](Forming), its founders count as nodes that join. Until the first
+//! write, nothing shows that the simulator can run the server, so even a panic is only a caveat. The node is
+//! started again after that write, and a panic that repeats then fails the run.
 
 use crate::knowledge::{Standing, knowledge};
 use crate::machine::MachineHost;
@@ -10,7 +14,7 @@ use core::fmt;
 use seaworthy_checker::record::ProgramNote;
 use seaworthy_linux::Files;
 use seaworthy_program::{Death, DeathKind};
-use seaworthy_runner::adapter::program::{Fx, Notebook, beyond_limit};
+use seaworthy_runner::adapter::program::{Fx, Notebook, beyond_limit, page};
 use seaworthy_runner::internals::Choices;
 use seaworthy_text::escaped;
 use sim_core::{ProcessId, Span};
@@ -18,6 +22,17 @@ use std::sync::Arc;
 
 /// The most frames in the caveat about a panic.
 const FRAMES_MAX: usize = 8;
+
+/// The page of the run's notebook that says when the cluster forms.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Forming {
+    #[default]
+    BeforeSteps,
+    /// The steps have begun, and none has waited for the first write.
+    InSteps,
+    /// One has waited, with success or not.
+    Waited,
+}
 
 /// One process of a server, apart from its program.
 #[derive(Clone)]
@@ -131,8 +146,12 @@ impl ServerNode {
         }
 
         if death.kind != DeathKind::Exit {
-            let warning =
-                format!("node {}, which may be no member, ended: {}", fx.id(), escaped(&death.message));
+            let message = escaped(&death.message);
+            let warning = if Self::is_forming(fx) {
+                format!("node {} ended while the cluster formed: {message}", fx.id())
+            } else {
+                format!("node {}, which may be no member, ended: {message}", fx.id())
+            };
             fx.notebook::<Notebook>().warnings.insert(warning);
         }
         fx.note(ProgramNote::Exited(death.message.as_str().into()).into());
@@ -141,10 +160,16 @@ impl ServerNode {
         true
     }
 
+    fn is_forming(fx: Fx<'_, '_>) -> bool {
+        *page::<Forming>(fx) != Forming::BeforeSteps && !Self::has_cluster_served(fx)
+    }
+
     fn may_end(&self, kind: DeathKind, fx: Fx<'_, '_>) -> bool {
         let node = fx.id().index();
-        match knowledge(fx).standings[node] {
+        let standing = knowledge(fx).standings[node];
+        match standing {
             Standing::Member => self.is_terminating && kind == DeathKind::Exit,
+            Standing::Joining if Self::is_forming(fx) => kind != DeathKind::Unsupported,
             Standing::Joining => kind == DeathKind::Exit,
             Standing::Uncertain | Standing::Removed | Standing::Spare => kind.is_on_purpose(),
         }

@@ -187,7 +187,7 @@ impl<P: NodeProgram> ForeignProcess for NodeProcess<P> {
 
 impl<P: NodeProgram> RunningNode for NodeProcess<P> {
     fn has_disk_error(&self) -> bool {
-        self.program.machine().files.has_failed()
+        self.program.machine().files.excuses_exit()
     }
 }
 

@@ -318,6 +318,14 @@ impl Disk {
         self.has_anomalies = true;
     }
 
+    /// Empties a file, or damages one file of the tree that it stands for. The process must be down.
+    pub(crate) fn lose_file(&mut self, file: FileId, draws: (u64, u64)) {
+        match self.tree.as_mut().filter(|tree| tree.file == file) {
+            Some(tree) => tree.lose_file(draws),
+            None => self.set_initial(file, Vec::new()),
+        }
+    }
+
     /// Empties every file. The process must be down.
     pub(crate) fn wipe(&mut self) {
         for file in &mut self.files {

@@ -120,6 +120,7 @@ impl Encode for Fault {
             }
             Self::Kill { process } => digest.pair(45, u64::from(process.0)),
             Self::KillInstead { process } => digest.pair(46, u64::from(process.0)),
+            Self::ResetConnections { from, to } => digest.pair(47, link(from, to)),
             Self::DeliverThis { id, copy } => {
                 digest.word(39 | u64::from(*copy) << 8);
                 id.encode(digest);

@@ -389,6 +389,8 @@ pub enum Fault {
         nth: u32,
     },
     /// Empties one file, which destroys durable data unless the process has a copy. The process must be down.
+    ///
+    /// Of a [tree](crate::disk::tree), one random file is deleted or loses its end.
     LoseFile {
         /// The process that the disk belongs to.
         process: ProcessId,
@@ -408,5 +410,13 @@ pub enum Fault {
     KillInstead {
         /// The process.
         process: ProcessId,
+    },
+    /// Breaks the established [TCP](crate::tcp) connections that one process has opened to another. Both
+    /// ends get a reset now, also over a cut link, and the bytes in flight are lost.
+    ResetConnections {
+        /// The process that has connected.
+        from: ProcessId,
+        /// The process that listens.
+        to: ProcessId,
     },
 }

@@ -144,6 +144,7 @@ pub enum FaultKind {
     HealDisk,
     SetClock,
     Kill,
+    ResetConnections,
 }
 
 impl Fault {
@@ -169,6 +170,7 @@ impl Fault {
             Self::DropAfter { .. } => FaultKind::DropAfter,
             Self::StopDropping { .. } => FaultKind::StopDropping,
             Self::Clog { .. } => FaultKind::Clog,
+            Self::ResetConnections { .. } => FaultKind::ResetConnections,
             Self::SetQuality { .. } => FaultKind::SetQuality,
             Self::Crash { .. }
             | Self::CrashAt { .. }

@@ -30,6 +30,7 @@ fn faults() -> Vec<Fault> {
         faults.push(Fault::DisarmCrash { process });
         faults.push(Fault::HealDisk { process });
     }
+    faults.extend([P(0), P(2)].map(|to| Fault::ResetConnections { from: process, to }));
     faults.extend([1, 2].map(|nth| Fault::FailOperation { process, nth }));
     faults.extend([Unsynced::Gone, Unsynced::Kept].map(|unsynced| Fault::FailSync {
         process,

@@ -126,8 +126,12 @@ static void serve(const char *directory, const char *sync) {
 
     int log = open_log(directory, 0);
     struct record next;
-    while (read(log, &next, sizeof next) == sizeof next && next.checksum == checksum(&next)) {
+    ssize_t size;
+    while ((size = read(log, &next, sizeof next)) == sizeof next && next.checksum == checksum(&next)) {
         records[count++] = next;
+    }
+    if (size < 0) {
+        fail("cannot read");
     }
     if (strcmp(sync, "abort") == 0) {
         const char *last = count == 0 ? "" : records[count - 1].key;

@@ -18,11 +18,11 @@ use seaworthy_scenario::{Drill, Pin, Reaction, Step, Trigger};
 pub enum FaultKind {
     /// Partitions, isolated nodes, and links that are cut or held, in one direction or both.
     Partitions,
-    /// Lost, corrupted, duplicated, delayed and reordered messages, and slow links.
+    /// Lost, corrupted, duplicated, delayed and reordered messages, slow links and reset connections.
     Messages,
     /// Crashes, shutdowns and restarts. A crash may lose or tear writes that are not yet durable.
     Crashes,
-    /// Paused nodes, paused state machines and stalled threads.
+    /// Paused nodes and clients, paused state machines and stalled threads.
     Pauses,
     /// Slow and hanging disks. With `Crashes`, also failed reads and writes, full disks and corruption, which
     /// stop a node.
@@ -37,7 +37,7 @@ pub enum FaultKind {
     /// new cluster forced from one node.
     Operations,
     /// Faults outside Raft's model, which waive some checks: wiped disks, lost files, old backups and disks
-    /// that ignore syncs. Needs `Crashes`.
+    /// that ignore syncs. For a whole server, also corruption. Needs `Crashes`.
     DataLoss,
 }
 
@@ -62,6 +62,7 @@ pub(crate) const fn of_step(step: &Step) -> &'static [FaultKind] {
         | Step::Hold(_)
         | Step::Release(_) => &[Partitions],
         Step::SetLink(_)
+        | Step::ResetConnections(_)
         | Step::DeliverOne(_)
         | Step::HoldPending(_)
         | Step::DropPending(_)

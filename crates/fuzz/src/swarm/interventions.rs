@@ -140,6 +140,7 @@ pub(crate) fn jumps(timeline: &mut Timeline, stream: &mut RandomStream, nodes: u
         } else {
             Jump::back(MS(stream.between(1, 1_000)))
         };
-        timeline.at(at, Step::SetClock(SetClock { nodes, drift: None, periodic: None, step: Some(jump) }));
+        let set = SetClock { nodes, drift: None, periodic: None, step: Some(jump), wall: None };
+        timeline.at(at, Step::SetClock(set));
     }
 }

@@ -104,6 +104,12 @@ pub trait ClusterKind: Send + Sync {
     /// Returns whether the cluster relies on nothing that a node which is down has promised.
     fn may_forget(&self, driver: &Driver<'_>, node: ProcessId) -> bool;
 
+    /// Prepares the start of a node whose disk is damaged or has lost data. Returns whether the other nodes
+    /// hold all that it has promised, so that nothing is waived. Time may pass.
+    fn confine_damage(&self, _: &mut Driver<'_>, _node: ProcessId) -> Result<bool, Halt> {
+        Ok(false)
+    }
+
     // After the steps.
 
     /// Heals the cluster, and checks that it makes progress. Returns the core on which drills can follow.

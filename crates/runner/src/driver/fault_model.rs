@@ -136,23 +136,25 @@ impl Driver<'_> {
 
     /// Waives what depends on disks if a node is about to restart from one that has lost durable data, and
     /// the cluster still relies on that data. Until then the node is only down, which Raft must survive.
-    pub(crate) fn waive_for_restart(&mut self, node: ProcessId) {
+    pub(crate) fn waive_for_restart(&mut self, node: ProcessId) -> Result<(), Halt> {
         self.follow_disks();
         self.declare_contents(node);
 
+        if self.damages.affects(node) && self.cluster_kind().confine_damage(self, node)? {
+            self.damages.losses.remove(&node);
+            return Ok(());
+        }
+
         // No inferred record shows what a node recovers, so it may have lost anything.
         if self.kinds[node].abilities().has_inferred_records && !self.damages.of(node).is_empty() {
-            self.waive(
-                self.needs_disks(),
-                Cause::DamagedFiles,
-                format!("the files of node {node} were damaged"),
-            );
+            self.waive_for_damage(node);
         }
 
         let has_late_promises = self.damages.late_promises.remove(&node);
-        let Some(cause) = self.damages.losses.remove(&node) else { return };
+        let Some(cause) = self.damages.losses.remove(&node) else { return Ok(()) };
         if !has_late_promises && self.may_forget(node) {
-            return self.direct(Directive::Replaced { node });
+            self.direct(Directive::Replaced { node });
+            return Ok(());
         }
 
         let because = match cause {
@@ -161,6 +163,13 @@ impl Driver<'_> {
             _ => format!("the disk of node {node} lost writes that it had reported as durable"),
         };
         self.waive(self.needs_disks(), cause, because);
+        Ok(())
+    }
+
+    /// Waives what depends on disks, because a node with damaged files may have lost anything.
+    pub fn waive_for_damage(&mut self, node: ProcessId) {
+        let because = format!("the files of node {node} were damaged");
+        self.waive(self.needs_disks(), Cause::DamagedFiles, because);
     }
 
     /// Returns whether the cluster relies on nothing that a node which is down has promised.

@@ -294,7 +294,7 @@ impl<'s> Driver<'s> {
                 self.result.add_effect(false);
                 return Ok(());
             }
-            self.waive_for_restart(process);
+            self.waive_for_restart(process)?;
         }
         if let Fault::SetHonesty { process, .. } = *fault {
             self.operated.may_have_lied.insert(process);

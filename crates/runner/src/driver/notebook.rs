@@ -9,6 +9,7 @@ use crate::unavailable::Unavailable;
 use seaworthy_checker::violation::Property;
 use seaworthy_outcome::{Caveat, CaveatFacts};
 use seaworthy_program::{PlannedStall, Stalls};
+use seaworthy_scenario::Jump;
 use sim_core::ProcessId;
 
 /// Describes where a thread is to stall.
@@ -74,6 +75,14 @@ impl Driver<'_> {
     /// Adds a caveat about something that was excused or left out.
     pub fn warn(&mut self, warning: String) {
         self.sim.notebook_mut::<Notebook>().warnings.insert(warning);
+    }
+
+    /// Sets how far the time of day on a node is off.
+    pub(crate) fn set_wall_clock(&mut self, node: ProcessId, off: Jump) {
+        let nanos = i64::try_from(off.span().nanos()).unwrap_or(i64::MAX);
+        let error = if off.is_back() { -nanos } else { nanos };
+        let before = self.sim.notebook_mut::<Notebook>().wall_clock_errors.insert(node, error);
+        self.result.add_effect(before.unwrap_or(0) != error);
     }
 
     /// Returns the stalls that are still to come on a node.

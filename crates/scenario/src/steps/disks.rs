@@ -72,6 +72,7 @@ shorthand!(
 );
 
 /// Deletes one file of crashed nodes. A node must go on with another copy of the data, or refuse to start.
+/// Of a whole server, one random file is deleted or loses its end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LoseFile {

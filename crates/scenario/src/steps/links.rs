@@ -53,7 +53,7 @@ pub enum Ends {
     },
 }
 
-/// Undoes a `cut` of the same links: both directions with `between` and `and`, or one with `from` and `to`.
+/// Links: both directions with `between` and `and`, or one with `from` and `to`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(try_from = "LinkFields", into = "LinkFields")]
 pub struct Links {

@@ -198,6 +198,9 @@ steps! {
         "heal" Heal;
         /// Stalls links for a time: messages sent meanwhile leave at its end.
         "clog" Clog(Clog);
+        /// Breaks the TCP connections of whole programs: both ends get a reset now. With `from` and `to`,
+        /// only those that `from` has opened.
+        "reset_connections" ResetConnections(Links);
         /// Changes how links treat messages sent from now on.
         "set_link" SetLink(LinkRule);
         /// Lets the requests for one node reach another.
@@ -249,9 +252,9 @@ steps! {
         "reboot" Reboot(Nodes);
         /// Restarts nodes with other options, other settings or another version.
         "restart_with" RestartWith(RestartWith);
-        /// Pauses nodes: messages to them wait, and their timers fire late.
+        /// Pauses nodes or clients: messages to them wait, and their timers fire late.
         "pause" Pause(Nodes);
-        /// Resumes paused nodes.
+        /// Resumes paused nodes or clients.
         "resume" Resume(Nodes);
         /// Crashes a node at one of its file operations.
         "crash_at" CrashAt(CrashAt);

@@ -41,8 +41,8 @@ pub(crate) use on_nodes;
 
 impl StepValue for Nodes {
     fn check(&self, checker: &mut Checker) {
-        if checker.is_under("stop_dropping") {
-            // Clients send messages too.
+        if ["stop_dropping", "pause", "resume"].iter().any(|verb| checker.is_under(verb)) {
+            // Clients are processes too.
             checker.link_target_at("nodes", &self.nodes);
         } else {
             checker.target_at("nodes", &self.nodes);

@@ -73,7 +73,7 @@ pub enum Target {
     Random,
     /// `clients`: every client of the workload and of calls.
     Clients,
-    /// `client 0` or `client alice`: one client. Only links and counts accept clients.
+    /// `client 0` or `client alice`: one client. Only links, pauses and counts accept clients.
     Client(#[schemars(with = "String")] Client),
     /// `old`: the nodes bound to this name.
     Named(Name),

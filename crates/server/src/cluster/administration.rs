@@ -3,6 +3,7 @@
 //! A `join` or `remove` without an answer may take effect at any later time. Its node then stays uncertain:
 //! it need not serve, may exit, and blocks every later `join`.
 
+use super::damage;
 use super::operator::{assign, knowledge, operate, reachable};
 use crate::knowledge::Standing;
 use crate::task::{Job, Reply, Task};
@@ -79,7 +80,7 @@ fn add_server(driver: &mut Driver<'_>, process: ProcessId, within: Span) -> Resu
         driver.inject(&Fault::WipeDisk { process })?;
     }
     // The cluster relies on nothing that the node has stored.
-    driver.damages.losses.remove(&process);
+    damage::prepare_join(driver, process);
 
     let reply = change_members(driver, ServerOffer::JOIN, process, within)?;
     knowledge(driver).standings[process.index()] = match reply {

@@ -1,13 +1,14 @@
 //! The liveness check for whole servers: after healing, the cluster must take a write and every member must
 //! serve. Then everything is read back, the replicas are compared, and each watch must report a new write.
 
+use super::damage;
 use super::operator::knowledge;
 use super::service::{Outage, Service, doubt_outage, patience};
 use crate::knowledge::Standing;
 use crate::server::ConnectedServer;
 use seaworthy_checker::violation::{Facts, Property};
 use seaworthy_runner::adapter::AnyProcess;
-use seaworthy_runner::adapter::program::ClientStatus;
+use seaworthy_runner::adapter::program::{ClientStatus, Notebook};
 use seaworthy_runner::internals::{Driver, Halt, Liveness};
 use seaworthy_scenario::Core;
 use sim_core::record::MarkKind;
@@ -25,9 +26,12 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
 
     let members = knowledge(liveness.driver).nodes(Standing::may_be_member);
     kill_damaged(liveness.driver, &members)?;
+    let excused = damage::leave_down(liveness.driver)?;
+    let healed: Vec<ProcessId> = members.iter().copied().filter(|node| !excused.contains(node)).collect();
     let down: Vec<ProcessId> =
-        members.iter().copied().filter(|node| !liveness.driver.sim.is_up(*node)).collect();
-    let stragglers = liveness.heal_all(members.clone())?;
+        healed.iter().copied().filter(|node| !liveness.driver.sim.is_up(*node)).collect();
+    liveness.driver.sim.notebook_mut::<Notebook>().wall_clock_errors.clear();
+    let stragglers = liveness.heal_all(healed)?;
 
     let driver = &mut *liveness.driver;
     await_clients(driver)?;
@@ -35,7 +39,8 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     let usual = Span::from_nanos(patience(driver, server).nanos() / divisor).plus(stragglers);
     let within = liveness.live.within.unwrap_or(usual);
 
-    let serving = knowledge(driver).serving();
+    let mut serving = knowledge(driver).serving();
+    serving.retain(|node| !excused.contains(node));
     let has_quorum = serving.len() * 2 > members.len();
     let mut service = Service::new(driver, server, serving, within);
     let written = service.await_write();
@@ -70,8 +75,7 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     }
 }
 
-/// Kills the nodes with damaged files. A server may find damage at any time, and then stop. Its restart
-/// waives what rests on its disk.
+/// Kills the nodes with damaged files. A server may find damage at any time, and then stop.
 fn kill_damaged(driver: &mut Driver<'_>, nodes: &[ProcessId]) -> Result<(), Halt> {
     for process in nodes.iter().copied() {
         if driver.sim.is_up(process) && !driver.damages.of(process).is_empty() {

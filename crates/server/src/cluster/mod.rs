@@ -4,6 +4,7 @@
 //! (`operator.rs`) or through a fault.
 
 mod administration;
+mod damage;
 mod leaders;
 mod liveness;
 mod operator;
@@ -107,6 +108,9 @@ impl ClusterKind for ThroughClients {
         if let Some(why) = seaworthy_fit::refusal(step, driver.current_kind(ProcessId(0)).declaration()) {
             return Err(driver.impossible(why));
         }
+        if let Step::StartClients(_) | Step::Call(_) = step {
+            start::finish_forming(driver, &self.server)?;
+        }
         if step.needs_leader() {
             leaders::find_leaders(driver, &self.server)?;
         }
@@ -160,6 +164,10 @@ impl ClusterKind for ThroughClients {
 
     fn may_forget(&self, driver: &Driver<'_>, node: ProcessId) -> bool {
         known(&driver.sim).is_some_and(|known| !known.standings[node.index()].may_be_member())
+    }
+
+    fn confine_damage(&self, driver: &mut Driver<'_>, node: ProcessId) -> Result<bool, Halt> {
+        damage::confine(driver, &self.server, node)
     }
 
     fn check_liveness(&self, liveness: &mut Liveness<'_, '_>) -> Result<Option<Core>, Halt> {

@@ -2,6 +2,7 @@
 
 use crate::knowledge::{Knowledge, Standing};
 use crate::task::{Job, Reply, Task};
+use core::any::Any;
 use seaworthy_runner::Cluster;
 use seaworthy_runner::adapter::Request;
 use seaworthy_runner::adapter::program::Notebook;
@@ -17,6 +18,11 @@ pub(super) fn known<'a>(sim: &'a Cluster<'_>) -> Option<&'a Knowledge> {
 
 /// Returns what is known about the servers, to change it.
 pub(super) fn knowledge<'a>(driver: &'a mut Driver<'_>) -> &'a mut Knowledge {
+    page(driver)
+}
+
+/// Returns a page of the run's notebook, to change it.
+pub(super) fn page<'a, T: Any + Clone + Default + Send + Sync>(driver: &'a mut Driver<'_>) -> &'a mut T {
     driver.sim.notebook_mut::<Notebook>().page_mut()
 }
 

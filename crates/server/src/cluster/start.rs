@@ -2,10 +2,13 @@
 //!
 //! The steps begin after the first write. A cluster that takes none fails the run only if all its founders
 //! have started, and its links and disks are healthy.
+//!
+//! With `while_forming`, the steps begin before that write, and [`finish_forming`] waits for it later.
 
-use super::operator::{knowledge, start_invariants};
+use super::operator::{knowledge, page, start_invariants};
 use super::service::{Outage, Service, doubt_outage, patience};
 use crate::knowledge::Standing;
+use crate::node::Forming;
 use crate::server::ConnectedServer;
 use seaworthy_checker::violation::Facts;
 use seaworthy_runner::adapter::{self, Request};
@@ -21,8 +24,14 @@ const DELAYS_PER_TIMEOUT: u64 = 10;
 /// Starts the clients and the founders, waits for a first write, and starts the workload.
 pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result<(), Halt> {
     let founders = adapter::members(&driver.founders());
-    let standing = |node| if founders.contains(node) { Standing::Member } else { Standing::Spare };
+    let is_forming = driver.scenario.program.while_forming;
+    let of_founder = if is_forming { Standing::Joining } else { Standing::Member };
+    let standing = |node| if founders.contains(node) { of_founder } else { Standing::Spare };
     knowledge(driver).standings = all_nodes(&driver.sim).map(standing).collect();
+
+    if is_forming {
+        *page(driver) = Forming::InSteps;
+    }
 
     for process in ProcessId::all(driver.sim.count()).skip(driver.scenario.nodes.into()) {
         driver.inject(&Fault::Restart { process })?;
@@ -37,6 +46,9 @@ pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result
         }
     }
     driver.check()?;
+    if is_forming {
+        return Ok(());
+    }
 
     if starting.len() * 2 > founders.voters.len() {
         let must_serve = starting.len() == founders.voters.len() && begins_healthy(&driver.scenario, server);
@@ -47,6 +59,39 @@ pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result
     }
     for client in driver.memory.clients.workers() {
         driver.request(client, Request::Start);
+    }
+    driver.check()
+}
+
+/// Waits for the first write, if the steps have begun without it. Faults may go on, so only the liveness
+/// check decides whether the cluster must serve.
+pub(super) fn finish_forming(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result<(), Halt> {
+    let forming = page::<Forming>(driver);
+    if *forming != Forming::InSteps {
+        return Ok(());
+    }
+    *forming = Forming::Waited;
+
+    let nodes = knowledge(driver).serving();
+    let within = patience(driver, server);
+    let written = Service::new(driver, server, nodes.clone(), within).await_write();
+    let served = written.and_then(|probe| {
+        knowledge(driver).note_service();
+        Service::new(driver, server, nodes.clone(), within).await_nodes(&probe)
+    });
+
+    match served {
+        Ok(()) => {
+            for node in nodes {
+                knowledge(driver).standings[node.index()] = Standing::Member;
+            }
+            driver.annotate(MarkKind::Check, "waited until the cluster serves");
+        }
+        Err(Outage::Halted(halt)) => return Err(halt),
+        Err(Outage::Unserved { .. }) => driver.annotate(MarkKind::Action, "not all nodes serve yet"),
+    }
+    if !server.invariants.is_empty() {
+        start_invariants(driver, &server.invariants);
     }
     driver.check()
 }

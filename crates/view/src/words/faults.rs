@@ -54,6 +54,7 @@ impl Words {
                 format!("{verb} {}{}", kind(k, "messages"), ends.into_iter().flatten().collect::<String>())
             }
             Fault::Clog { from, to, span } => format!("{verb} the link {} for {span}", link(from, to)),
+            Fault::ResetConnections { from, to } => format!("{verb} {}", link(from, to)),
             Fault::SetQuality { from, to, .. } => format!("{verb} the link {}", link(from, to)),
 
             Fault::KillInstead { process } => format!("{verb} {} there instead", name(process)),
@@ -147,6 +148,7 @@ const fn verb(fault: &Fault) -> &'static str {
         Fault::DropAfter { .. } => "drop the messages",
         Fault::StopDropping { .. } => "stop dropping",
         Fault::Clog { .. } => "clog",
+        Fault::ResetConnections { .. } => "reset the connections",
         Fault::SetQuality { .. } => "set the quality of",
         Fault::Crash { .. } => "crash",
         Fault::Kill { .. } | Fault::KillInstead { .. } => "kill",

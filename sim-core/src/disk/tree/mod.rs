@@ -16,6 +16,7 @@ pub use contents::{Attributes, Bytes, Contents, Entry, Inode};
 pub use durability::{Fate, Survival};
 pub use errors::ErrorCursor;
 
+use crate::bits::multiply_high;
 use crate::{FileId, Span, VirtualTime};
 use core::ops::Range;
 use journal::Commit;
@@ -440,6 +441,28 @@ impl Tree {
                 }
             }
         }
+    }
+
+    /// Deletes one file that has data, or cuts off its end. All pending changes become durable first.
+    pub(super) fn lose_file(&mut self, (which, how): (u64, u64)) {
+        self.write_back();
+        let mut files = self.durable.reachable([Inode::ROOT]);
+        files.retain(|inode| self.durable.0[inode].written().next().is_some());
+        let index = contents::position(multiply_high(which, files.len() as u64));
+        let Some(lost) = files.into_iter().nth(index) else { return };
+
+        if how.is_multiple_of(2) {
+            let file = self.durable.file(lost);
+            file.resize(multiply_high(how, file.written_end()));
+        } else {
+            for contents in self.durable.0.values_mut() {
+                if let Contents::Directory(entries) = contents {
+                    entries.retain(|_, inode| *inode != lost);
+                }
+            }
+        }
+        self.is_damaged = true;
+        self.reload();
     }
 
     /// Lets the process read what is durable, cached or pending.

@@ -110,6 +110,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             | Fault::Hold { from, to, .. }
             | Fault::Release { from, to }
             | Fault::Clog { from, to, .. }
+            | Fault::ResetConnections { from, to }
             | Fault::SetQuality { from, to, .. } => link(*from, *to),
             Fault::DeliverOne { from, to, kind } => {
                 link(*from, *to)?;

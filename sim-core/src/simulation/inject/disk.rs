@@ -1,7 +1,7 @@
 //! Faults of disks and clocks.
 
 use crate::simulation::Simulation;
-use crate::simulation::world::storage::FLIP;
+use crate::simulation::world::storage::{FLIP, LOSS};
 use crate::{ClockChange, CrashPoint, FileId, Observer, Process, ProcessId, TimerId};
 
 impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
@@ -59,6 +59,11 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         if !self.world.status[process.index()].up {
             disk.apply_damage();
         }
+    }
+
+    pub(super) fn lose_file(&mut self, process: ProcessId, file: FileId) {
+        let block = self.world.chance.damage(process, LOSS, self.world.now.nanos());
+        self.world.disks[process.index()].lose_file(file, (block.0, block.1));
     }
 
     pub(super) fn set_clock(&mut self, process: ProcessId, change: ClockChange) {

@@ -56,6 +56,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             Fault::SetQuality { from, to, quality } => self.quality(from, to) != quality,
             Fault::Cut { from, to, .. } => !network.is_cut(from, to),
             Fault::Restore { from, to } => network.is_cut(from, to),
+            Fault::ResetConnections { from, to } => !self.world.connections(from, to).is_empty(),
             Fault::Isolate { process, .. } => !network.is_isolated(process),
             Fault::Reconnect { process } => network.is_disconnected(process),
             Fault::Partition { ref groups, .. } => network.differs_from_partition(groups),

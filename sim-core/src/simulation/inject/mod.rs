@@ -62,6 +62,9 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
                 let link = self.world.network.link_mut(*from, *to);
                 link.clogged_until = link.clogged_until.max(until);
             }
+            Fault::ResetConnections { from, to } => {
+                self.world.reset_connections(&mut self.observer, *from, *to);
+            }
             Fault::SetQuality { from, to, quality } => {
                 let records = self.world.records;
                 let link = self.world.network.link_mut(*from, *to);
@@ -136,7 +139,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             Fault::FailRead { process, nth } => {
                 self.disk(*process).set_faults(|faults| faults.fail_read_in = *nth)
             }
-            Fault::LoseFile { process, file } => self.disk(*process).set_initial(*file, Vec::new()),
+            Fault::LoseFile { process, file } => self.lose_file(*process, *file),
         }
     }
 

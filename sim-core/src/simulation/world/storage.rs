@@ -14,6 +14,7 @@ use crate::{
 /// Kinds of damage, to keep their draws apart.
 pub(crate) const FLIP: u32 = 0;
 const MISDIRECTION: u32 = 1;
+pub(crate) const LOSS: u32 = 2;
 
 /// What faults need to know of an operation that changes a file.
 struct Modification {

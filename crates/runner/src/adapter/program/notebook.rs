@@ -25,6 +25,8 @@ pub struct Notebook {
     pub system_calls: CallLog,
     /// Their binaries.
     pub files: LoadedFiles,
+    /// The nanoseconds by which the time of day on each server is off.
+    pub wall_clock_errors: BTreeMap<ProcessId, i64>,
     stalls: Vec<Stalls>,
     installs: BTreeMap<ProcessId, Installs>,
     pages: Vec<Box<dyn Page>>,

@@ -41,6 +41,11 @@ impl Damages {
         self.files.keys().filter(|(damaged, _)| *damaged == node).map(|(_, file)| *file).collect()
     }
 
+    /// Returns whether a node has damaged files, or has lost durable data since it last ran.
+    pub fn affects(&self, node: ProcessId) -> bool {
+        self.losses.contains_key(&node) || self.files.keys().any(|(damaged, _)| *damaged == node)
+    }
+
     fn landed(&self, sim: &Cluster<'_>) -> impl Iterator<Item = NodeFile> {
         let landed = self
             .expected

@@ -158,7 +158,13 @@ impl Chain<'_, '_> {
             return Ok(false);
         }
         let set = |nodes, ppm: Option<i32>, step| {
-            Step::SetClock(SetClock { nodes, drift: ppm.map(Drift::from_ppm), periodic: None, step })
+            Step::SetClock(SetClock {
+                nodes,
+                drift: ppm.map(Drift::from_ppm),
+                periodic: None,
+                step,
+                wall: None,
+            })
         };
         if self.executor.driver.noticed_until(node, JUMP).is_some() && self.draws.coin() {
             return self.step(&set(target(&[node]), None, Some(Jump::back(JUMP))));

@@ -24,6 +24,10 @@ impl Executor<'_> {
         })
     }
 
+    fn is_server(&self, node: ProcessId) -> bool {
+        self.driver.kinds[node].abilities().is_opaque
+    }
+
     pub(super) fn fill_disk(&mut self, step: &Step, fill: &FillDisk) -> Result<(), Halt> {
         for process in self.annotate_step(step, &fill.nodes, "")? {
             let bytes = Some(self.driver.sim.disk_bytes(process).saturating_add(fill.free));
@@ -69,7 +73,12 @@ impl Executor<'_> {
         for process in self.annotate_step(step, &lose.nodes, "")? {
             self.require_down(process, "changed")?;
             let file = self.file_of(process, lose.file)?;
-            if self.driver.sim.file(process, file).is_empty() {
+            let is_empty = if self.is_server(process) {
+                self.driver.sim.disk_bytes(process) == 0
+            } else {
+                self.driver.sim.file(process, file).is_empty()
+            };
+            if is_empty {
                 self.driver.result.add_effect(false);
                 continue;
             }
@@ -143,6 +152,12 @@ impl Executor<'_> {
             let count = usize::try_from(rot.bits).unwrap_or(usize::MAX).min(order.len());
             let bits = order[..count].iter().fold(0, |all, bit| all | bit);
             let fault = Fault::FlipBits { process, file: Some(file), offset, bits: Some(bits) };
+
+            // No scenario can know when a server first syncs.
+            if self.is_server(process) && offset.is_none() && !self.driver.sim.has_effect(&fault) {
+                self.driver.result.add_effect(false);
+                continue;
+            }
             self.driver.sim.inject(&fault).map_err(|why| {
                 self.driver
                     .impossible(format!("{why}: choose another file or place, or let the node write first"))

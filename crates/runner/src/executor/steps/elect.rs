@@ -113,6 +113,7 @@ impl Executor<'_> {
 
         let nodes = Target::List(nodes.iter().map(|other| Target::Node(other.0)).collect());
         self.step(&Step::SetClock(SetClock {
+            wall: None,
             nodes,
             drift: None,
             periodic: None,

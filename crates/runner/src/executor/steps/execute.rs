@@ -55,6 +55,7 @@ impl Executor<'_> {
                 self.driver.inject(&Fault::Heal)
             }
             Step::Clog(clog) => self.clog(step, clog),
+            Step::ResetConnections(links) => self.reset_connections(step, links),
             Step::SetLink(rule) => self.set_link(step, rule),
             Step::Hold(hold) => self.hold(step, hold),
             Step::Release(held) => self.release(step, held),

@@ -57,6 +57,13 @@ impl Executor<'_> {
         self.over(&links, |from, to| Fault::Clog { from, to, span: clog.span })
     }
 
+    pub(super) fn reset_connections(&mut self, step: &Step, links: &Links) -> Result<(), Halt> {
+        let links = self.ends(step, &links.ends)?;
+        self.driver.annotate(mark_kind(step), format_args!("reset the connections on {links}"));
+        self.over(&links, |from, to| Fault::ResetConnections { from, to })?;
+        self.catch_up()
+    }
+
     /// Returns the links from some processes to others.
     pub(super) fn links(&mut self, step: &Step, from: &Target, to: &Target) -> Result<LinkSet, Halt> {
         let from = self.nodes(step, from)?;

@@ -35,6 +35,7 @@ pub(super) const fn mark_kind(step: &Step) -> MarkKind {
         Step::Partition(_) => MarkKind::Fault(FaultKind::Partition),
         Step::Heal => MarkKind::Fault(FaultKind::Heal),
         Step::Clog(_) => MarkKind::Fault(FaultKind::Clog),
+        Step::ResetConnections(_) => MarkKind::Fault(FaultKind::ResetConnections),
         Step::SetLink(_) => MarkKind::Fault(FaultKind::SetQuality),
         Step::Redirect(_) => MarkKind::Fault(FaultKind::Redirect),
         Step::Release(_) => MarkKind::Fault(FaultKind::Release),

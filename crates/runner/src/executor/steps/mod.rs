@@ -46,7 +46,7 @@ use seaworthy_checker::record::{Directive, Refusal, StepRefusal};
 use seaworthy_checker::violation::{self, Facts};
 use seaworthy_node::Difference;
 use seaworthy_outcome::IdleReason;
-use seaworthy_scenario::{Answer, Nodes, Step, Target};
+use seaworthy_scenario::{Answer, Client, Nodes, Step, Target};
 use sim_core::{Fault, ProcessId, Span};
 
 /// The immediate response of a node to a request.
@@ -94,7 +94,7 @@ impl<'s> Executor<'s> {
         let verb = Lazy(|| before_nodes(step));
         let list = self.listed(&nodes);
         match target {
-            Target::Node(_) | Target::List(_) => {
+            Target::Node(_) | Target::List(_) | Target::Client(Client::Number(_)) => {
                 self.driver.annotate(kind, format_args!("{verb} {list}{rest}"))
             }
             target => self.driver.annotate(kind, format_args!("{verb} {list} ({target}){rest}")),

@@ -203,7 +203,13 @@ impl Executor<'_> {
             let by = jump.span();
             if jump.is_back() { ClockChange::Back { by } } else { ClockChange::Ahead { by } }
         });
-        for process in self.annotate_step(step, &set.nodes, "")? {
+        let wall = set.wall.map(|off| {
+            format!(": the time of day is {} {}", off.span(), if off.is_back() { "behind" } else { "ahead" })
+        });
+        for process in self.annotate_step(step, &set.nodes, &wall.unwrap_or_default())? {
+            if let Some(off) = set.wall {
+                self.driver.set_wall_clock(process, off);
+            }
             for clock in rate.into_iter().chain(jump) {
                 self.driver.waive_for_clock(process, clock);
                 self.driver.inject(&Fault::SetClock { process, clock })?;

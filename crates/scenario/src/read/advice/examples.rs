@@ -26,6 +26,7 @@ const STEPS: &[(&str, &str)] = &[
     ("partition", "[[0, 1], [2, 3, 4]]"),
     ("heal", "{}"),
     ("clog", "{ \"from\": 0, \"to\": 1, \"for\": \"200ms\" }"),
+    ("reset_connections", "{ \"between\": 0, \"and\": 1 }"),
     ("set_link", "{ \"from\": 0, \"to\": \"all\", \"loss\": \"10%\" }"),
     ("hold", "{ \"from\": 0, \"to\": 1 }"),
     ("release", "{ \"from\": 0, \"to\": 1 }"),

@@ -235,7 +235,7 @@ fn of_value(site: &Site<'_, '_>, flaw: &Flaw) -> Vec<String> {
             vec![format!("{{ \"name\": \"x\", \"nodes\": 3, \"steps\": {plain} }}")]
         }
         Value::Array(array) => match array.elements.as_slice() {
-            [one, other] if key == "cut" || key == "join" => {
+            [one, other] if key == "cut" || key == "join" || key == "reset_connections" => {
                 vec![format!("{{ \"between\": {}, \"and\": {} }}", written(one), written(other))]
             }
             [only] => vec![written(only)],

@@ -75,11 +75,17 @@ impl Checker {
     }
 
     pub(crate) fn clock_change(&mut self, set: &SetClock) {
-        let nothing = set.drift.is_none() && set.periodic.is_none() && set.step.is_none();
-        self.wrong_if(nothing, || "this changes nothing: expected `drift`, `periodic` or `step`".to_owned());
+        let nothing =
+            set.drift.is_none() && set.periodic.is_none() && set.step.is_none() && set.wall.is_none();
+        self.wrong_if(nothing, || {
+            "this changes nothing: expected `drift`, `periodic`, `step` or `wall`".to_owned()
+        });
         self.rates(set.drift, set.periodic);
         if let Some(step) = set.step {
             self.under("step", |c| c.longest(step.span()));
+        }
+        if let Some(wall) = set.wall {
+            self.under("wall", |c| c.longest(wall.span()));
         }
     }
 

@@ -75,8 +75,14 @@ impl<P: Process> World<P> {
 
     /// Makes sure that the queue has an event for a machine by its next deadline.
     pub(super) fn set_alarm(&mut self, process: ProcessId) {
+        if let Some(due) = self.tcp.machine(process).next_deadline() {
+            self.set_alarm_at(process, due.max(self.now));
+        }
+    }
+
+    /// Makes sure that the queue has an event for a machine by this time.
+    pub(super) fn set_alarm_at(&mut self, process: ProcessId, due: VirtualTime) {
         let machine = self.tcp.machine(process);
-        let Some(due) = machine.next_deadline().map(|due| due.max(self.now)) else { return };
         if machine.alarms.first().is_none_or(|alarm| *alarm > due) {
             machine.alarms.insert(due);
             let slot = self.store(Scheduled::Sockets { process });

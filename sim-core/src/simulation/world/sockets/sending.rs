@@ -106,6 +106,27 @@ impl<P: Process> World<P> {
         self.remove_socket(observer, id);
     }
 
+    /// Returns the sockets with which a process has connected to another.
+    pub(crate) fn connections(&self, from: ProcessId, to: ProcessId) -> Vec<SocketId> {
+        let sockets = self.tcp.machines.get(from.index()).into_iter().flat_map(|machine| &machine.sockets);
+        let established = sockets.filter(|(_, socket)| socket.phase != Phase::Connecting);
+        established.map(|(id, _)| *id).filter(|id| id.is_client && id.peer == to).collect()
+    }
+
+    /// Fails both ends of those connections. Their processes learn of it in events that are due now.
+    pub(crate) fn reset_connections(&mut self, observer: DynObserver<'_, P>, from: ProcessId, to: ProcessId) {
+        let connections = self.connections(from, to);
+        for id in &connections {
+            self.fail_socket(observer, *id, Failure::Reset);
+            self.fail_socket(observer, id.other_end(), Failure::Reset);
+        }
+
+        if !connections.is_empty() {
+            self.set_alarm_at(from, self.now);
+            self.set_alarm_at(to, self.now);
+        }
+    }
+
     /// Queues an event for the process, unless it has closed the socket.
     pub(super) fn report(&mut self, id: SocketId, event: Event<P::Message>) {
         if self.tcp.socket(id).is_some_and(|socket| socket.phase != Phase::Closed) {

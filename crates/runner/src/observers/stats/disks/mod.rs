@@ -227,6 +227,7 @@ impl Disks {
             | Fault::DropAfter { .. }
             | Fault::StopDropping { .. }
             | Fault::Clog { .. }
+            | Fault::ResetConnections { .. }
             | Fault::SetQuality { .. }
             | Fault::Crash { .. }
             | Fault::Kill { .. }

@@ -1,0 +1,111 @@
+//! Faults of whole servers: resets, paused clients, the time of day, a cluster that forms, and damage.
+
+use super::Project;
+
+/// Three stores whose clients only ever ask the first, which so stands for a cluster with a fixed leader.
+const THREE_NODES: &str = r#"client = ['sh', '-c', 'sed -u "s/10\.0\.0\.[23]/10.0.0.1/" | store client']
+client_folders = ['store']
+arguments = ['serve', '/data', '{{ "off" if bugs.no_sync else "on" }}']
+bugs.no_sync = 'no sync'
+sizes = [3]"#;
+
+const PUT: &str = r#"{ "call": { "put": { "key": "a", "value": "1" }, "expect": "ok" } }"#;
+
+const RUN: &str = "run story.json --seed 1 --view full";
+
+/// Runs the scenario of a project twice. It must pass in the same way, and print each of `texts`.
+#[track_caller]
+fn passes_twice(project: &Project, texts: &[&str]) -> String {
+    let output = project.ends(RUN, 0, texts);
+    assert_eq!(project.ends(RUN, 0, &[]), output);
+    output
+}
+
+fn write_steps_for_three(project: &Project, steps: &str) {
+    project.write("story.json", &format!(r#"{{ "name": "story", "nodes": 3, "steps": [{steps}] }}"#));
+}
+
+#[test]
+fn a_reset_ends_an_open_call_at_once() {
+    let project = Project::new("reset", "");
+    let scenario = |fault: &str| {
+        project.write_scenario(&format!(
+            r#""workload": {{ "clients": 1, "operations": 1, "think": ["0s", "0s"], "mix": {{ "put": 1 }} }},
+            "steps": [{{ "hold_writes": 0 }}, {{ "sleep": "100ms" }}, {fault}
+                {{ "await_clients": {{ "within": "1ms" }} }}]"#
+        ));
+    };
+
+    scenario(r#"{ "reset_connections": { "from": "clients", "to": 0 } },"#);
+    passes_twice(&project, &["reset the connections"]);
+    // The store has opened no connection.
+    scenario(r#"{ "reset_connections": { "from": 0, "to": "clients" } },"#);
+    project.ends(RUN, 1, &["expectation"]);
+}
+
+#[test]
+fn a_paused_client_makes_no_call_until_it_resumes() {
+    let project = Project::new("paused-client", "");
+    project.write_scenario(
+        r#""workload": { "clients": 2, "operations": 3 }, "steps": [{ "pause": "client 0" }, { "sleep": "3s" },
+            { "assert": { "clients_done": "client 1" } }, { "assert": { "not": { "clients_done": "client 0" } } },
+            { "resume": "client 0" }, { "await_clients": { "within": "1s" } }]"#,
+    );
+    passes_twice(&project, &[]);
+}
+
+#[test]
+fn the_time_of_day_jumps_both_ways_and_sleeps_keep_their_length() {
+    let keys = "program = 'sh'\nfolders = ['store']\n\
+        arguments = ['-c', 'for i in 1 2 3; do sleep 1; date +time=%s; done & exec store serve /data on']";
+    let project = Project::new("wall-clock", keys);
+    project.write_scenario(
+        r#""steps": [{ "sleep": "1500ms" }, { "set_clock": { "nodes": 0, "wall": "100s" } }, { "sleep": "1s" },
+            { "set_clock": { "nodes": 0, "wall": "-50s" } }, { "sleep": "1s" }]"#,
+    );
+
+    let output = passes_twice(&project, &["the time of day is 50s behind"]);
+    let times = Vec::from_iter(output.split("time=").skip(1).map(|rest| rest[..10].parse::<i64>().unwrap()));
+    assert_eq!([times[1] - times[0], times[2] - times[0]], [101, -48], "{output}");
+}
+
+#[test]
+fn a_node_may_exit_while_its_cluster_forms_and_is_started_again() {
+    let keys = "program = 'sh'\nfolders = ['store']\n\
+        arguments = ['-c', '{% if not restart %}exit 1; {% endif %}exec store serve /data on']";
+    let project = Project::new("forming", keys);
+    let steps = r#""workload": { "clients": 1, "operations": 3 },
+        "steps": [{ "sleep": "1s" }, "start_clients", { "await_clients": { "within": "1s" } }]"#;
+
+    project.write_scenario(&format!(r#""program": {{ "while_forming": true }}, {steps}"#));
+    passes_twice(&project, &["exit with status 1", "waited until the cluster serves"]);
+    project.write_scenario(steps);
+    project.ends(RUN, 3, &["before the cluster had served"]);
+}
+
+#[test]
+fn a_minority_with_lost_files_need_not_start_and_waives_nothing() {
+    let project = Project::new("confined", THREE_NODES);
+    let damage = r#"{ "kill": 1 }, { "wipe": 1 }, { "restart": 1 }"#;
+    write_steps_for_three(&project, &format!(r#"{damage}, {PUT}, {{ "crash": 0 }}, {{ "restart": 0 }}"#));
+
+    let output = passes_twice(&project, &["takes a write without the damaged node 1", "must serve without"]);
+    assert!(!output.contains("waived"), "{output}");
+    project.ends(&format!("{RUN} --mutation no_sync"), 1, &["linearizability"]);
+}
+
+#[test]
+fn damage_waives_if_it_hits_a_majority_or_the_others_take_no_write() {
+    let project = Project::new("unconfined", THREE_NODES);
+    let lose = r#"{ "kill": 0 }, { "lose_file": { "nodes": 0, "file": "log" } }, { "restart": 0 }"#;
+    write_steps_for_three(&project, &format!("{PUT}, {lose}"));
+    passes_twice(&project, &["waived, because the", "of node 0"]);
+
+    write_steps_for_three(&project, r#"{ "kill": [1, 2] }, { "wipe": [1, 2] }, { "restart": [1, 2] }"#);
+    project.ends(RUN, 0, &["waived", "the disk of node 1 was wiped"]);
+}
+
+#[test]
+fn the_search_passes_on_a_correct_store_also_beyond_the_model() {
+    Project::new("search", "").ends("fuzz --seed 1 --runs 16 --beyond-model", 0, &["PASS 16 runs"]);
+}
