@@ -1,6 +1,6 @@
 //! Adds calls of a user's state machine or server to a drawn scenario.
 
-use crate::fuzz::spread;
+use crate::fuzz::{replace_workload, spread};
 use crate::node::{ClientOperation, Declaration, Feature, ServerOffer};
 use crate::scenario::{Call, Operation, ReadKind, Scenario, Step};
 use crate::testing::environment;
@@ -83,10 +83,10 @@ impl Calls {
             steps.push(Step::Call(Call { client, kind, within, wait: false, ..Call::of(operation) }));
         }
 
-        spread(scenario, seed, steps);
         if server.is_some() {
-            scenario.workload = None;
+            replace_workload(scenario, seed, steps);
         } else {
+            spread(scenario, seed, steps);
             scenario.retry_after = Some(scenario.raft.election_timeout.0);
         }
         let more_events = count * EVENTS_PER_CALL * u64::from(scenario.nodes);

@@ -151,7 +151,7 @@ impl<M> Strategy for Search<M> {
 
         let seed = draw_seed(runner);
         let mut scenario = self.scope.draw(seed, node).map_err(|error| located(&error))?;
-        scenario.events_max = Some(fuzz::LIMITS.events_max);
+        scenario.events_max = Some(node.map_or(fuzz::LIMITS, fuzz::limits_for).events_max);
         if settings.code.machine.is_some() || settings.code.service.is_some() {
             self.calls.add_to(&mut scenario, node, runner).map_err(|error| located(&error))?;
         }

@@ -72,6 +72,8 @@ pub use plan::step_of;
 pub use portfolio::{draw, draw_by, draw_for};
 pub use scope::{OptionsChange, Scope, ScopeError};
 pub use seaworthy_runner::{Runs, Warnings, some_names};
+#[doc(hidden)]
+pub use servers::replace_workload;
 pub use splice::splice;
 pub use spread::spread;
 pub use strategy::Strategy;

@@ -209,9 +209,9 @@ fn set_pace(campaign: &mut Campaign, args: &Fuzz) -> Result<Span, Failure> {
 
     campaign.chunk_runs = SERVER_CHUNK;
     check_bound(args, campaign.runs_per_chunk())?;
-    if args.strategy != Strategy::Portfolio || args.overrides.beyond_model || args.coverage {
-        let message = "--strategy, --beyond-model and --coverage need a node that shows its Raft: leave \
-                       them out for a whole server";
+    if args.strategy != Strategy::Portfolio || args.coverage {
+        let message =
+            "--strategy and --coverage need a node that shows its Raft: leave them out for a whole server";
         return Err(Failure::new(Exit::Usage, message));
     }
     Ok(SERVER_TIME_DEFAULT)

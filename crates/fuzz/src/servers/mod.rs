@@ -2,24 +2,31 @@
 //!
 //! A campaign has hundreds of such runs, not millions. Faults hide each other's bugs, because a cluster
 //! without a leader writes nothing. So each run repeats one to three kinds of fault under load. Their
-//! times are shares of the shortest election timeout. Every fault is within Raft's model.
+//! times are shares of the shortest election timeout. Only damaged files are beyond Raft's model.
 //!
 //! If the server shares starts, all that decides a start is drawn from the start seed: the size, the
-//! settings, the version, the environment and the workload. Its runs differ only in their steps and seeds.
+//! settings, the version, the environment and the workload. Its runs differ only in their steps and seeds,
+//! except the few that are busy or long.
 
+mod callers;
 mod faults;
+mod forming;
 mod operations;
+mod size;
 #[cfg(test)]
 mod tests;
 mod workload;
+
+pub use callers::replace_workload;
 
 use crate::shares::Percent;
 use crate::timeline::Timeline;
 use crate::{random_node, stream_for};
 use core::ops::RangeInclusive;
 use faults::Fault;
+use forming::FORMING_ONE_IN;
 use seaworthy_node::{Declaration, ServerOffer};
-use seaworthy_scenario::{Keep, Scenario, Seed, Target};
+use seaworthy_scenario::{Keep, Scenario, Seed, Step, Target};
 use sim_core::{Latency, RandomStream, Span};
 
 struct Drawing<'a> {
@@ -31,6 +38,14 @@ struct Drawing<'a> {
     faults: Vec<Fault>,
     /// When the last fault may begin.
     horizon: Span,
+    /// How many times further apart the faults are than in a usual run.
+    stretch: u64,
+    /// The node that the next faults hit, if they have no choice.
+    only: Option<Target>,
+    /// When the last sequence of forced quorums ends.
+    sequence_end: Span,
+    /// The nodes whose files are damaged, once they are drawn.
+    damaged: Vec<u16>,
 }
 
 /// Draws the scenario of a seed.
@@ -39,7 +54,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &S
     let start_seed = node.abilities().start_seed(seed);
     let mut of_start = node.abilities().shares_starts.then(|| stream_for(start_seed, "start"));
 
-    let nodes = nodes.unwrap_or_else(|| size(of_start.as_mut().unwrap_or(&mut stream), server));
+    let nodes = nodes.unwrap_or_else(|| size::nodes(of_start.as_mut().unwrap_or(&mut stream), server));
     let mut scenario = Scenario::new("fuzz_portfolio", nodes);
     scenario.seed = Seed(seed);
     scenario.origin = crate::Strategy::Portfolio.origin().into();
@@ -52,10 +67,9 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &S
     }
 
     let wants_upgrade = node.previous().is_some() && !stream_for(start_seed, "versions").one_in(4);
+    scenario.program.while_forming = stream_for(start_seed, "forming").one_in(FORMING_ONE_IN);
 
-    let faults = Fault::draw_kinds(&mut stream, scenario.nodes);
-    let horizon = scenario.raft.election_timeout.0.times(stream.between(6, 12));
-    let mut drawing = Drawing { server, stream, scenario, timeline: Timeline::default(), faults, horizon };
+    let mut drawing = Drawing::new(server, stream, scenario);
     if wants_upgrade
         && let Some(current) = seaworthy_node::find(&node.label())
         && let Some(previous) = current.previous()
@@ -70,24 +84,54 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &S
         drawing.stream = stream;
     }
 
-    drawing.stalls();
-    drawing.administration();
-    drawing.replacement();
     let back = drawing.absence(&mut stream_for(start_seed, "absence"));
-    drawing.add_faults(back);
-
-    let mut scenario = Scenario { steps: drawing.timeline.steps(horizon), ..drawing.scenario };
+    let steps = drawing.steps(back);
+    let mut scenario = Scenario { steps, ..drawing.scenario };
     seaworthy_runner::adapt(&mut scenario, node);
     scenario
 }
 
-/// Draws a number of nodes. The first that the server lists is twice as likely as each other one.
-fn size(stream: &mut RandomStream, server: &ServerOffer) -> u16 {
-    let index = stream.index(server.sizes.len() + 1).saturating_sub(1);
-    server.sizes.get(index).copied().unwrap_or(3)
-}
+impl<'a> Drawing<'a> {
+    /// Begins a run, and draws its kinds of fault.
+    fn new(server: &'a ServerOffer, mut stream: RandomStream, scenario: Scenario) -> Self {
+        Self {
+            server,
+            faults: Fault::draw_kinds(&mut stream, scenario.nodes),
+            stream,
+            scenario,
+            timeline: Timeline::default(),
+            horizon: Span::ZERO,
+            stretch: 1,
+            only: None,
+            sequence_end: Span::ZERO,
+            damaged: Vec::new(),
+        }
+    }
 
-impl Drawing<'_> {
+    /// Draws the length and the remaining steps of the run, and returns all steps. Its faults begin after
+    /// `back`, when a node returns from its absence.
+    fn steps(&mut self, back: Span) -> Vec<Step> {
+        self.length();
+        self.horizon = self.horizon.max(back.plus(self.of_timeout(Percent(200))));
+
+        // A run in which no call is served has nothing to lose, so the clients get a head start.
+        let first = self.share_of_timeout(Percent(40)..=Percent(80)).times(self.stretch);
+        // Stalls would starve a busy run, and multiply the cost of a long one.
+        if self.stretch == 1 {
+            self.stalls(first);
+        }
+        self.administration(first);
+        self.replacement(first);
+        self.add_faults(first.max(back));
+
+        let forming = if self.scenario.program.while_forming { self.forming() } else { Vec::new() };
+        let mut steps = core::mem::take(&mut self.timeline).steps(self.horizon);
+        // The version with which the nodes begin must stay the first step.
+        let index = usize::from(matches!(steps.first(), Some(Step::RestartWith(_))));
+        steps.splice(index..index, forming);
+        steps
+    }
+
     /// Returns a share of the shortest election timeout. One percent is rounded up, so that time advances.
     const fn of_timeout(&self, share: Percent) -> Span {
         Span::from_nanos(self.scenario.raft.election_timeout.0.nanos().div_ceil(100) * share.0)
@@ -106,16 +150,17 @@ impl Drawing<'_> {
     }
 
     fn any_node(&mut self) -> Target {
-        Target::node(random_node(&mut self.stream, self.scenario.nodes))
+        self.only.clone().unwrap_or_else(|| Target::node(random_node(&mut self.stream, self.scenario.nodes)))
     }
 
-    /// Returns times up to the horizon, at most `gap_max` apart.
-    fn moments(&mut self, gap_max: Percent) -> Vec<Span> {
+    /// Returns at least one time from `first` on, and more up to the horizon. In a usual run, they are at
+    /// most `gap_max` apart.
+    fn moments(&mut self, first: Span, gap_max: Percent) -> Vec<Span> {
         let mut moments = Vec::new();
-        let mut at = self.share_of_timeout(Percent(10)..=gap_max);
-        while at < self.horizon {
+        let mut at = first.plus(self.share_of_timeout(Percent(0)..=Percent(100)));
+        while moments.is_empty() || at < self.horizon {
             moments.push(at);
-            at = at.plus(self.share_of_timeout(Percent(10)..=gap_max));
+            at = at.plus(self.share_of_timeout(Percent(10)..=gap_max).times(self.stretch));
         }
         moments
     }

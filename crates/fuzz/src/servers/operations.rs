@@ -39,7 +39,7 @@ impl Drawing<'_> {
     }
 
     /// Repeats one administrative operation or all, in half of the runs. Crashes interrupt some of them.
-    pub(super) fn administration(&mut self) {
+    pub(super) fn administration(&mut self, first: Span) {
         let offered = self.server.administration.iter().map(String::as_str);
         let mut names: Vec<&str> = offered.filter(|name| !MEMBERSHIP.contains(name)).collect();
         if names.is_empty() || self.stream.coin() {
@@ -50,7 +50,7 @@ impl Drawing<'_> {
         }
 
         let crash = self.faults.iter().copied().find(|kind| kind.is_crash());
-        for at in self.moments(Percent(150)) {
+        for at in self.moments(first, Percent(150)) {
             let node = self.any_node();
             let name = *self.stream.pick(&names);
             self.administer(at, name, node.clone());
@@ -62,19 +62,29 @@ impl Drawing<'_> {
         }
     }
 
-    /// Removes a node and lets it join again, in some runs.
-    pub(super) fn replacement(&mut self) {
+    /// Removes a node and lets it join again, in some runs. In half of those, one fault begins just before
+    /// each change, and one hits that node just after it.
+    pub(super) fn replacement(&mut self, first: Span) {
         let can_remove = self.scenario.nodes >= 3 && self.server.administers(ServerOffer::REMOVE);
-        if !can_remove || !self.stream.one_in(6) {
+        if !can_remove || self.has_damage() || !self.stream.one_in(6) {
             return;
         }
 
         let node = self.any_node();
-        let mut at = Span::ZERO;
-        for name in MEMBERSHIP {
-            at = at.plus(self.share_of_timeout(Percent(50)..=Percent(600)));
-            if self.server.administers(name) {
-                self.administer(at, name, node.clone());
+        let has_faults = self.stream.coin();
+        let mut at = first;
+        for name in MEMBERSHIP.into_iter().filter(|name| self.server.administers(name)) {
+            at = at.plus(self.share_of_timeout(Percent(10)..=Percent(550)));
+            if has_faults {
+                self.add_any_fault(at);
+            }
+            self.administer(at, name, node.clone());
+
+            if has_faults {
+                let after = at.plus(self.share_of_timeout(Percent(0)..=Percent(30)));
+                self.only = Some(node.clone());
+                self.add_any_fault(after);
+                self.only = None;
             }
         }
     }

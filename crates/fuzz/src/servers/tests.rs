@@ -1,61 +1,191 @@
 //! Tests of what is drawn for a server.
 
-use crate::{Strategy, draw_for, within_model};
+use super::replace_workload;
+use crate::walk::for_each_step;
+use crate::{FaultKind, Scope, Strategy, draw_for, duration, within_model};
 use seaworthy_node::{ClientOperation, Declaration, Program, ServerOffer, Setting};
-use seaworthy_scenario::{Scenario, Sleep, Step};
+use seaworthy_scenario::{Call, Cut, Ends, Operation, Scenario, Sleep, Step, Target};
 use sim_core::Span;
+use std::collections::BTreeSet;
 
-fn drawn(operations: &[ClientOperation], administration: &[&str]) -> Vec<Scenario> {
+const RUNS: u64 = 1_000;
+
+fn server(operations: &[ClientOperation], administration: &[&str]) -> Declaration {
     let mut program = Program::default();
     program.has_files = true;
+    program.has_sockets = true;
     program.settings = vec![Setting { name: "sync".into(), values: vec!["lazy".into(), "always".into()] }];
     program.server = Some(ServerOffer {
-        sizes: vec![3, 1],
+        sizes: vec![3, 1, 5],
         operations: operations.to_vec(),
         administration: administration.iter().map(ToString::to_string).collect(),
     });
 
-    let node = Declaration::new("server", "1").with_program(program);
-    (0..300).map(|seed| draw_for(Strategy::Portfolio, seed, &node)).collect()
+    Declaration::new("server", "1").with_program(program)
+}
+
+fn drawn(node: &Declaration) -> Vec<Scenario> {
+    (0..RUNS).map(|seed| draw_for(Strategy::Portfolio, seed, node)).collect()
+}
+
+fn offering_everything() -> Declaration {
+    let operations = [ClientOperation::Put, ClientOperation::Get, ClientOperation::Leader];
+    server(&operations, &["compact", "join", "remove"])
 }
 
 fn with_everything() -> Vec<Scenario> {
-    drawn(
-        &[ClientOperation::Put, ClientOperation::Get, ClientOperation::Leader],
-        &["compact", "join", "remove"],
-    )
+    drawn(&offering_everything())
 }
 
-fn count(scenarios: &[Scenario], word: &str) -> usize {
-    scenarios.iter().filter(|scenario| scenario.to_json().contains(&format!("\"{word}\""))).count()
+fn count(texts: &[String], word: &str) -> usize {
+    texts.iter().filter(|text| text.contains(&format!("\"{word}\""))).count()
 }
+
+fn texts(scenarios: &[Scenario]) -> Vec<String> {
+    scenarios.iter().map(Scenario::to_json).collect()
+}
+
+fn verbs(scenario: &Scenario) -> BTreeSet<&'static str> {
+    let mut verbs = BTreeSet::new();
+    for_each_step(&mut scenario.steps.clone(), |step| {
+        verbs.insert(step.verb());
+    });
+    verbs
+}
+
+#[track_caller]
+fn assert_valid(scenario: &Scenario) {
+    let read = Scenario::parse("drawn.json", &scenario.to_json());
+    assert_eq!(read.unwrap_or_else(|error| panic!("{}", error.render(false, 100))), *scenario);
+}
+
+const DAMAGE: [&str; 5] = ["rot", "lose_file", "wipe", "misdirect_write", "lie_about_fsync"];
 
 #[test]
-fn scenarios_are_valid_repeatable_and_within_the_fault_model() {
-    assert_eq!(with_everything(), with_everything());
-    for scenario in with_everything() {
-        let read = Scenario::parse("drawn.json", &scenario.to_json());
-        assert_eq!(read.unwrap_or_else(|error| panic!("{}", error.render(false, 100))), scenario);
-        assert_eq!(within_model(scenario.clone()), scenario);
-        assert!([1, 3].contains(&scenario.nodes));
-    }
+fn scenarios_are_valid_and_repeatable() {
+    let scenarios = with_everything();
+    assert_eq!(scenarios, with_everything());
+    scenarios.iter().for_each(assert_valid);
 }
 
 #[test]
 fn each_fault_operation_and_setting_is_in_some_runs_and_missing_in_others() {
-    let scenarios = with_everything();
-    let words = "kill kill_at crash_at shutdown pause partition cut isolate slow_disk drag kills leader \
-                 compact join remove lazy always";
-    for word in words.split(' ') {
-        assert!((10..200).contains(&count(&scenarios, word)), "{word}: {}", count(&scenarios, word));
+    let texts = texts(&with_everything());
+    let words = "kill kill_at crash_at shutdown pause partition cut isolate hold set_link reset_connections \
+                 slow_disk hold_writes fill_disk fail_write fail_read wall drift drag kills leader \
+                 while_forming compact join remove lazy always";
+    for word in words.split_whitespace().chain(DAMAGE).chain(["client 0"]) {
+        assert!((5..700).contains(&count(&texts, word)), "{word}: {}", count(&texts, word));
     }
 }
 
 #[test]
+fn most_runs_have_a_kill_or_a_loss_of_power() {
+    let crashes = BTreeSet::from(["kill", "kill_at", "crash", "crash_at"]);
+    let count = with_everything().iter().filter(|scenario| !verbs(scenario).is_disjoint(&crashes)).count();
+    assert!(count > 650, "{count}");
+}
+
+#[test]
+fn only_a_minority_without_the_first_node_is_damaged_and_only_beyond_the_model() {
+    for scenario in with_everything() {
+        let mut damaged = BTreeSet::new();
+        for mut step in scenario.steps.iter().filter(|step| DAMAGE.contains(&step.verb())).cloned() {
+            damaged.extend(step.targets_mut()[0].literal().unwrap());
+        }
+        assert!(damaged.len() * 2 < scenario.nodes.into() && !damaged.contains(&0), "{scenario:?}");
+
+        let within = within_model(scenario.clone());
+        assert_eq!(within == scenario, damaged.is_empty());
+        assert!(DAMAGE.iter().all(|verb| !verbs(&within).contains(verb)));
+    }
+}
+
+#[test]
+fn a_scope_keeps_only_its_kinds_of_fault() {
+    let node = offering_everything();
+    let drawn_with = |kinds: &[FaultKind]| {
+        let scope = Scope { faults: Some(kinds.to_vec()), ..Scope::default() };
+        let scenarios = (0..300).map(|seed| scope.draw(seed, Some(&node)).unwrap());
+        BTreeSet::from_iter(scenarios.inspect(assert_valid).flat_map(|scenario| verbs(&scenario)))
+    };
+
+    let harmless = BTreeSet::from(["heal", "sleep", "start_clients"]);
+    assert_eq!(drawn_with(&[]), harmless);
+    let of_messages = &drawn_with(&[FaultKind::Messages]) - &harmless;
+    assert_eq!(of_messages, BTreeSet::from(["reset_connections", "set_link"]));
+
+    let of_disks = drawn_with(&[FaultKind::Disks, FaultKind::Crashes]);
+    assert!(of_disks.contains("fail_write") && DAMAGE.iter().all(|verb| !of_disks.contains(verb)));
+    assert!(drawn_with(&FaultKind::ALL).contains("rot"));
+}
+
+#[test]
+fn runs_have_several_sizes() {
+    let scenarios = with_everything();
+    let count = |is_meant: &dyn Fn(&Scenario) -> bool| scenarios.iter().filter(|it| is_meant(it)).count();
+    let timeouts = |it: &Scenario| duration::of_steps(it).nanos() / it.raft.election_timeout.0.nanos();
+    let is_busy = |it: &Scenario| {
+        let workload = it.workload.as_ref().unwrap();
+        (600..3_010).contains(&(workload.operations * u32::from(workload.clients)))
+    };
+
+    assert!((100..300).contains(&count(&|it| timeouts(it) < 6)));
+    assert!((25..75).contains(&count(&|it| duration::of_steps(it) >= Span::from_secs(60))));
+    assert!((20..60).contains(&count(&is_busy)));
+    assert!((120..240).contains(&count(&|it| it.nodes == 5)));
+}
+
+#[test]
+fn some_quorums_of_five_nodes_follow_one_with_which_they_share_one_node() {
+    let has_pivot = |scenario: &&Scenario| {
+        let quorums = Vec::from_iter(scenario.steps.iter().filter_map(|step| match step {
+            Step::Partition(partition) => partition.groups[0].literal().filter(|nodes| nodes.len() == 3),
+            _ => None,
+        }));
+        quorums.windows(2).any(|pair| pair[0].iter().filter(|node| pair[1].contains(node)).count() == 1)
+    };
+    assert!(with_everything().iter().filter(has_pivot).count() > 20);
+}
+
+#[test]
+fn in_a_ring_each_of_five_nodes_reaches_two_others() {
+    let is_ring = |steps: &[Step]| {
+        let mut lost = [0; 5];
+        for step in steps {
+            let Step::Cut(Cut { ends: Ends::Between(Target::Node(one), others), .. }) = step else {
+                return false;
+            };
+            for other in others.literal().unwrap_or_default() {
+                lost[usize::from(*one)] += 1;
+                lost[usize::from(other)] += 1;
+            }
+        }
+        lost == [2; 5]
+    };
+    assert!(with_everything().iter().any(|scenario| scenario.steps.windows(3).any(is_ring)));
+}
+
+#[test]
+fn the_calls_of_a_test_follow_the_forming_and_their_clients_get_the_pauses() {
+    let call = Call { wait: false, ..Call::of(Operation::Execute("1".into())) };
+    let mut scenarios = with_everything();
+    for scenario in &mut scenarios {
+        let forming = scenario.steps.iter().position(|step| matches!(step, Step::StartClients(_)));
+        scenario.test_code.model = true;
+        replace_workload(scenario, 1, vec![Step::Call(call.clone()); 20]);
+
+        assert_eq!(scenario.check(), Ok(()));
+        assert!(scenario.steps.iter().position(|step| matches!(step, Step::Call(_))) >= forming);
+    }
+    assert!(count(&texts(&scenarios), "client caller") > 20);
+}
+
+#[test]
 fn nothing_is_drawn_that_the_client_does_not_offer() {
-    let scenarios = drawn(&[ClientOperation::Put, ClientOperation::Get], &[]);
+    let texts = texts(&drawn(&server(&[ClientOperation::Put, ClientOperation::Get], &[])));
     for word in ["leader", "administer", "restart_with"] {
-        assert_eq!(count(&scenarios, word), 0, "{word}");
+        assert_eq!(count(&texts, word), 0, "{word}");
     }
 }
 
@@ -63,8 +193,8 @@ fn nothing_is_drawn_that_the_client_does_not_offer() {
 fn some_runs_begin_with_the_long_absence_of_one_node() {
     let is_absence = |scenario: &&Scenario| {
         let steps = &scenario.steps;
-        let from_partition = steps.iter().skip_while(|step| !matches!(step, Step::Partition(_)));
-        let until_healed = from_partition.take_while(|step| **step != Step::Heal);
+        let Some(healed) = steps.iter().position(|step| *step == Step::Heal) else { return false };
+        let until_healed = steps[..healed].iter().skip_while(|step| !matches!(step, Step::Partition(_)));
         let slept = until_healed.fold(Span::ZERO, |sum, step| match step {
             Step::Sleep(Sleep::For(span)) => sum.plus(*span),
             _ => sum,
@@ -72,5 +202,5 @@ fn some_runs_begin_with_the_long_absence_of_one_node() {
         slept >= scenario.raft.election_timeout.0.times(4)
     };
     let count = with_everything().iter().filter(is_absence).count();
-    assert!((35..70).contains(&count), "{count}");
+    assert!((100..200).contains(&count), "{count}");
 }

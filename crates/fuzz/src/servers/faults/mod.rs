@@ -1,0 +1,193 @@
+//! The faults of a server's run, each with the step that ends it and no other, so that they can overlap.
+//!
+//! | module | faults |
+//! |---|---|
+//! | `processes.rs` | kills, losses of power, shutdowns, pauses of nodes and clients, stalled threads |
+//! | `network.rs` | partitions, bad links, reset connections |
+//! | `quorums.rs` | partitions that force one quorum after another |
+//! | `disks.rs`, `damage.rs` | slow, full and failing disks; damaged and lost files |
+//! | `clocks.rs` | jumps and drift |
+
+mod clocks;
+mod damage;
+mod disks;
+mod network;
+mod processes;
+mod quorums;
+
+use super::Drawing;
+use crate::shares::{Percent, weighted};
+use core::ops::RangeInclusive;
+use seaworthy_node::ClientOperation;
+use seaworthy_scenario::{If, Predicate, SingleLeader, Step, Target};
+use sim_core::{RandomStream, Span};
+
+/// One of this many runs with three or more nodes has only [`Fault::Damage`].
+const DAMAGE_ONE_IN: u64 = 8;
+
+/// One of this many faults lasts `LONG_FACTOR` times longer, while others come and go.
+const LONG_ONE_IN: u64 = 8;
+const LONG_FACTOR: u64 = 3;
+
+/// A fault ends at most this long after the horizon.
+const OVERTIME: Percent = Percent(300);
+
+/// A kind of fault.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Fault {
+    Kill,
+    PowerLoss,
+    Shutdown,
+    Pause,
+    PausedClient,
+    Partition,
+    Quorums,
+    BadLinks,
+    Reset,
+    SlowDisk,
+    FullDisk,
+    DiskError,
+    Clock,
+    Damage,
+}
+
+impl Fault {
+    const WEIGHTS: [(Self, u32); 13] = [
+        (Self::Kill, 13),
+        (Self::PowerLoss, 11),
+        (Self::Shutdown, 2),
+        (Self::Pause, 4),
+        (Self::PausedClient, 2),
+        (Self::Partition, 9),
+        (Self::Quorums, 3),
+        (Self::BadLinks, 2),
+        (Self::Reset, 2),
+        (Self::SlowDisk, 2),
+        (Self::FullDisk, 2),
+        (Self::DiskError, 3),
+        (Self::Clock, 2),
+    ];
+
+    /// Draws the kinds of one run.
+    pub(super) fn draw_kinds(stream: &mut RandomStream, nodes: u16) -> Vec<Self> {
+        // Other faults would keep the cluster from confining the damage, which waives most checks.
+        if nodes >= Self::Damage.nodes_min() && stream.one_in(DAMAGE_ONE_IN) {
+            return vec![Self::Damage];
+        }
+
+        let count = *stream.pick(&[1, 1, 2, 2, 3]);
+        (0..count).map(|_| Self::draw(stream, Self::WEIGHTS, nodes)).collect()
+    }
+
+    /// Draws one of these kinds that a cluster of this size can have.
+    pub(super) fn draw<const N: usize>(
+        stream: &mut RandomStream,
+        kinds: [(Self, u32); N],
+        nodes: u16,
+    ) -> Self {
+        weighted(
+            stream,
+            kinds.map(|(kind, weight)| (kind, if nodes < kind.nodes_min() { 0 } else { weight })),
+        )
+    }
+
+    const fn nodes_min(self) -> u16 {
+        match self {
+            Self::Quorums | Self::Damage => 3,
+            Self::Pause | Self::Partition => 2,
+            _ => 1,
+        }
+    }
+
+    pub(super) const fn is_crash(self) -> bool {
+        matches!(self, Self::Kill | Self::PowerLoss)
+    }
+}
+
+impl Drawing<'_> {
+    /// Adds the faults of the run, but none before `first`.
+    pub(super) fn add_faults(&mut self, first: Span) {
+        let gap_max = *self.stream.pick(&[150, 300, 400].map(Percent));
+        for at in self.moments(first, gap_max) {
+            self.add_any_fault(at);
+        }
+    }
+
+    /// Adds a fault of one of the run's kinds.
+    pub(super) fn add_any_fault(&mut self, at: Span) {
+        let kind = *self.stream.pick(&self.faults);
+        self.add_fault(at, kind);
+    }
+
+    pub(super) fn add_fault(&mut self, at: Span, kind: Fault) {
+        match kind {
+            Fault::Kill | Fault::PowerLoss => self.crash(at, kind),
+            Fault::Shutdown => self.shutdown(at),
+            Fault::Pause => self.pause(at),
+            Fault::PausedClient => self.pause_client(at),
+            Fault::Partition => self.partition(at),
+            Fault::BadLinks => self.bad_links(at),
+            Fault::Reset => self.reset_connections(at),
+            Fault::SlowDisk => self.slow_or_hanging_disk(at),
+            Fault::FullDisk => self.full_disk(at),
+            Fault::DiskError => self.disk_error(at),
+            Fault::Clock => self.wrong_clock(at),
+
+            // These are sequences, and a second one would undo the first.
+            Fault::Quorums | Fault::Damage if at < self.sequence_end => {}
+            Fault::Quorums => self.sequence_end = self.force_quorums(at),
+            Fault::Damage => self.sequence_end = self.damage(at),
+        }
+    }
+
+    /// Returns whether the run has damaged files, and so must have no other fault.
+    pub(super) fn has_damage(&self) -> bool {
+        self.faults.contains(&Fault::Damage)
+    }
+
+    /// Draws the end of a fault that usually has this length. In a long run, half of them grow with it.
+    fn end_of(&mut self, at: Span, usual: RangeInclusive<Percent>) -> Span {
+        let long = if self.stream.one_in(LONG_ONE_IN) { LONG_FACTOR } else { 1 };
+        let stretch = if self.stream.coin() { self.stretch } else { 1 };
+        let end = at.plus(self.share_of_timeout(usual).times(long * stretch));
+        end.min(self.horizon.max(at).plus(self.of_timeout(OVERTIME)))
+    }
+
+    /// Draws one node, or the leader if the client can name it.
+    fn victim(&mut self) -> Target {
+        let has_leader = self.scenario.nodes > 1 && self.server.offers(ClientOperation::Leader);
+        if self.only.is_none() && has_leader && self.stream.one_in(3) {
+            Target::Leader
+        } else {
+            self.any_node()
+        }
+    }
+
+    /// Draws one node, or all in one of `count` cases.
+    fn one_or_all(&mut self, count: u64) -> Target {
+        if self.only.is_none() && self.stream.one_in(count) { Target::All } else { self.any_node() }
+    }
+
+    /// Returns the numbers of all nodes in a random order.
+    fn shuffled_nodes(&mut self) -> Vec<u16> {
+        let mut nodes = Vec::from_iter(0..self.scenario.nodes);
+        self.stream.shuffle(&mut nodes);
+        nodes
+    }
+
+    /// Adds a step. One about the leader runs only if there is a leader.
+    fn add(&mut self, at: Span, victim: &Target, mut step: Step) {
+        if *victim == Target::Leader {
+            let that = Predicate::SingleLeader(SingleLeader::default());
+            step = Step::If(If { that, then: vec![step], otherwise: Vec::new() });
+        }
+        self.timeline.at(at, step);
+    }
+}
+
+/// Returns the target for these nodes, in its shortest form.
+fn group(nodes: &[u16]) -> Target {
+    let mut nodes = nodes.to_vec();
+    nodes.sort_unstable();
+    if let [node] = nodes[..] { Target::node(node) } else { Target::nodes(nodes) }
+}

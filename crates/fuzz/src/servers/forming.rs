@@ -1,0 +1,53 @@
+//! Faults while the cluster forms: during the first writes to each disk, the first election and the setup.
+
+use super::Drawing;
+use super::faults::Fault;
+use crate::shares::Percent;
+use crate::timeline::Timeline;
+use core::mem::{replace, take};
+use seaworthy_scenario::{ClientSet, Nodes, Step, Target};
+use sim_core::Span;
+
+/// One of this many starts has such faults.
+pub(super) const FORMING_ONE_IN: u64 = 10;
+
+/// The time in which they begin.
+const FORMING: Percent = Percent(200);
+
+const WEIGHTS: [(Fault, u32); 7] = [
+    (Fault::Kill, 4),
+    (Fault::PowerLoss, 5),
+    (Fault::Shutdown, 1),
+    (Fault::Pause, 1),
+    (Fault::Partition, 4),
+    (Fault::FullDisk, 1),
+    (Fault::DiskError, 1),
+];
+
+impl Drawing<'_> {
+    /// Draws the steps up to the first write. Only one node crashes or has a bad disk: if it never starts
+    /// again, the others show that the simulator can run the server, and so the run has a verdict.
+    pub(super) fn forming(&mut self) -> Vec<Step> {
+        let end = self.of_timeout(FORMING);
+        let timeline = take(&mut self.timeline);
+        let horizon = replace(&mut self.horizon, end);
+        let stretch = replace(&mut self.stretch, 1);
+        self.only = Some(self.any_node());
+
+        let mut at = Span::ZERO;
+        for _ in 0..self.stream.between(1, 3) {
+            let kind = Fault::draw(&mut self.stream, WEIGHTS, self.scenario.nodes);
+            self.add_fault(at, kind);
+            at = self.stream.span(at, end);
+        }
+
+        self.only = None;
+        self.stretch = stretch;
+        self.horizon = horizon;
+        let mut steps = Timeline::steps(replace(&mut self.timeline, timeline), Span::ZERO);
+        steps.push(Step::Disarm(Nodes { nodes: Target::All }));
+        steps.push(Step::Restart(Nodes { nodes: Target::Crashed }));
+        steps.push(Step::StartClients(ClientSet::default()));
+        steps
+    }
+}
