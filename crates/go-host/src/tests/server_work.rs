@@ -73,11 +73,13 @@ fn claims_of_watches_and_logs_with_weaker_promises_are_checked() {
 
 #[test]
 fn a_wrong_clock_excuses_a_short_lease_with_a_caveat() {
-    let jump = r#"{ "set_clock": { "nodes": 1, "step": "+5s" } },"#;
-    let outcome = Store::new(KEYS, "short_leases").run(r#""lease": 6"#, jump);
-    assert_eq!(outcome.violations, []);
-    assert_eq!(outcome.tolerated[0].rule_id(), Some(RuleId::LeaseEndedEarly));
-    assert!(outcome.voided[0].1.starts_with("the clock of node 1 is wrong"), "{:?}", outcome.voided);
+    for field in ["step", "wall"] {
+        let jump = format!(r#"{{ "set_clock": {{ "nodes": 1, "{field}": "+5s" }} }},"#);
+        let outcome = Store::new(KEYS, "short_leases").run(r#""lease": 6"#, &jump);
+        assert_eq!(outcome.violations, []);
+        assert_eq!(outcome.tolerated[0].rule_id(), Some(RuleId::LeaseEndedEarly));
+        assert!(outcome.voided[0].1.starts_with("the clock of node 1 is wrong"), "{:?}", outcome.voided);
+    }
 }
 
 #[test]

@@ -110,6 +110,7 @@ impl Search<'_> {
             self.remove_parts(|step| !stalls::is_stall(step));
             self.remove_parts(stalls::is_stall);
             if round == 0 {
+                self.attempt(|plan| plan.header.program.while_forming = false);
                 self.remove_server_work();
                 self.remove_nodes();
             }

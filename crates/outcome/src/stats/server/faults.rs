@@ -37,6 +37,7 @@ kinds! {
     PartitionOfOne "partition of one node"
     OtherPartition "other partition"
     Cut "cut link"
+    Reset "reset connections"
     DelayedMessages "delayed messages"
     LostMessages "lost messages"
     DuplicatedMessages "duplicated messages"

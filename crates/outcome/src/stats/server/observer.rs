@@ -62,6 +62,11 @@ impl ServerObserver {
         self.add(Kind::Shutdown);
     }
 
+    /// Notes that the time of day has jumped on a node, which no record shows either.
+    pub fn note_wall_clock_jump(&mut self) {
+        self.add(Kind::ClockJump);
+    }
+
     /// Reads the next record.
     pub fn observe(&mut self, at: VirtualTime, record: &Record) {
         match record {
@@ -202,6 +207,7 @@ impl ServerObserver {
             Fault::Kill { process } => self.killed = Some(*process),
             Fault::Isolate { .. } => self.add(Kind::Isolation),
             Fault::Partition { groups, .. } => self.partition(groups),
+            Fault::ResetConnections { .. } => self.add(Kind::Reset),
             Fault::Cut { .. } => self.add(Kind::Cut),
             Fault::Hold { .. } | Fault::HoldPending { .. } | Fault::Clog { .. } | Fault::Shuffle { .. } => {
                 self.add(Kind::DelayedMessages);
