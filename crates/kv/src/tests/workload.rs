@@ -1,6 +1,6 @@
 //! Tests of workloads: their JSON form, defaults, limits and schema.
 
-use crate::{Mix, ReadMix, Workload};
+use crate::{Mix, ReadMix, ServerWork, Workload};
 use serde_json::json;
 use sim_core::Span;
 
@@ -71,6 +71,7 @@ fn limits_are_inclusive_and_values_beyond_them_are_reported() {
         timeout: Span::from_nanos(1),
         give_up: Span::from_nanos(1),
         start: Span::ZERO,
+        server: ServerWork::default(),
     };
     let hundred_days = Span::from_secs(100 * 86_400);
     let most = Workload {
@@ -96,10 +97,30 @@ fn limits_are_inclusive_and_values_beyond_them_are_reported() {
         timeout: hundred_days,
         give_up: hundred_days,
         start: hundred_days,
+        server: ServerWork {
+            range: 1_000_000,
+            range_at: 1_000_000,
+            transaction: 1_000_000,
+            lease: 1_000_000,
+            permission: 1_000_000,
+            watches: 16,
+            watch_pause: hundred_days,
+            retries: 10,
+            value_size: 1 << 20,
+        },
     };
     for workload in [Workload::default(), least, most] {
         assert_eq!(wrong(&workload), Vec::<String>::new());
     }
+
+    let server = ServerWork {
+        lease: 1_000_001,
+        watches: 17,
+        retries: 11,
+        value_size: (1 << 20) + 1,
+        ..ServerWork::default()
+    };
+    assert_eq!(wrong(&Workload { server, ..Workload::default() }).len(), 4);
 
     let beyond = Workload {
         clients: 1_001,
