@@ -49,7 +49,7 @@ fn a_failure_that_an_ordered_journal_hides_has_the_counts_of_both_disks() {
     project.write_scenario(POWER_LOSS);
 
     let trial =
-        "milder disk: of 6 seeds, 6 failed in this way on the disk above, and 0 with an ordered journal";
+        "milder disk: of 6 seeds, 6 failed in this way on its own disk, and 0 with an ordered journal";
     let facts = ["(its table has no `version`)", "harsher than ext4 and XFS", trial, "no proof"];
     project.ends("fuzz story.json --seed 1 --runs 1", 1, &facts);
     project.ends("explain --quick", 0, &facts);
@@ -62,8 +62,8 @@ fn a_failure_that_an_ordered_journal_hides_has_the_counts_of_both_disks() {
 #[test]
 fn a_search_goes_on_after_a_failure_and_says_what_sets_its_runs_apart() {
     let project = Project::new("kinds", WITH_SETTING);
-    let search = "fuzz --seed 1 --runs 24 --no-capsule";
-    let all = project.json(&format!("{search} --max-fail 2"));
+    let search = "fuzz --seed 3 --runs 24 --no-capsule";
+    let all = project.json(&format!("{search} --max-fail 24"));
     assert_eq!(all["runs_done"], 24);
     assert!(all["failed"].as_u64() > Some(2), "{all}");
 
@@ -73,7 +73,7 @@ fn a_search_goes_on_after_a_failure_and_says_what_sets_its_runs_apart() {
     assert_eq!(names.len(), 1, "{features:?}");
 
     assert_eq!(project.json(search)["failures"], all["failures"]);
-    assert_eq!(project.json(&format!("{search} --max-fail 1"))["failed"], 1);
+    assert_eq!(project.json(&format!("{search} --max-fail 2"))["failed"], 2);
 }
 
 #[test]

@@ -59,8 +59,8 @@ pub(crate) struct Fuzz {
     /// Take the seeds of the runs from A to B, excluding B; for a file, prefer `run --seeds`
     #[arg(long, value_name = "A..B", conflicts_with = "seed")]
     pub(crate) seeds: Option<SeedRange>,
-    /// Stop after N failed runs, or for a server N kinds of failure; accepted failures do not count
-    /// [default: 1; 5 for random scenarios on a server]
+    /// Stop after N failed runs; accepted failures do not count [default: 1; for random scenarios on a
+    /// server, after 5 kinds of failure]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) max_fail: Option<u64>,
     /// Seed of the campaign [default: random]; the seed of a FAIL line is for `replay`

@@ -90,6 +90,7 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
         } else {
             1
         }),
+        counts_kinds: goes_on(args, &campaign),
         accepted: &campaign::accepted(&campaign, &nodes, &args.report),
         counts_states: args.coverage,
         threads: args.jobs.count(),

@@ -117,7 +117,7 @@ impl<'a> Conditions<'a> {
             }
             if self.was_healed {
                 lines.push(format!(
-                    "  {:>width$}  heal all faults, start all nodes, and check the cluster",
+                    "  {:>width$}  heal all faults, start all undamaged nodes, and check the cluster",
                     "then"
                 ));
             }
@@ -172,7 +172,7 @@ pub fn milder_disk(DiskTrial { seeds, failures_on_own_disk, other_failures }: Di
         count => format!(" ({count} in another way)"),
     };
     format!(
-        "milder disk: of {}, {failures_on_own_disk} failed in this way on the disk above, and 0 with an \
+        "milder disk: of {}, {failures_on_own_disk} failed in this way on its own disk, and 0 with an \
          ordered journal and whole sectors{others}; that is no proof that ext4 and XFS are safe",
         counted(seeds, "seed")
     )

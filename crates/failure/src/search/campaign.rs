@@ -47,8 +47,10 @@ pub struct Plan<'a> {
     pub bound: Option<u64>,
     /// The wall-clock time after which it ends.
     pub time_limit: Option<Duration>,
-    /// The number of new failures that ends the campaign; for a whole server, of their kinds.
+    /// The number of new failures that ends the campaign.
     pub failures_max: u64,
+    /// Whether the failures of one kind count once for that, so that a frequent bug does not hide the others.
+    pub counts_kinds: bool,
     /// The failures that the project accepts.
     pub accepted: &'a Accepted,
     /// Whether to count the protocol states that the runs reach.
@@ -216,10 +218,9 @@ impl Plan<'_> {
         failed.into_iter().filter(|run| !self.accepted.accepts(run)).count() as u64
     }
 
-    /// Returns whether these failures, of which `new` are not accepted, end the campaign. The runs of a
-    /// whole server are few, so one frequent bug must not hide the others: each kind counts once.
+    /// Returns whether these failures, of which `new` are not accepted, end the campaign.
     fn is_enough<'a>(&self, new: u64, failed: impl IntoIterator<Item = &'a FailedRun>) -> bool {
-        if new < self.failures_max || !self.campaign.is_of_opaque_node() {
+        if new < self.failures_max || !self.counts_kinds {
             return new >= self.failures_max;
         }
         let new = failed.into_iter().filter(|run| !self.accepted.accepts(run));

@@ -69,6 +69,7 @@ fn campaign(name: &str, threads: usize) -> Result<(CampaignResults, Vec<u64>), U
         bound: Some(8),
         time_limit: None,
         failures_max: 1,
+        counts_kinds: false,
         accepted: &Accepted::default(),
         counts_states: false,
         threads,

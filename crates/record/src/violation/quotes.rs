@@ -3,16 +3,13 @@
 //! | the program's text | in earlier signatures | now |
 //! |---|---|---|
 //! | `{"error":"no leader","code":14}` | `{"":"","":#}` | `{no leader}` |
-//! | a long text of several lines, joined by `; ` | all of it | its first line |
+//! | lines that are joined by `; `, and indented as a stack is | all of it | its first line |
 
 use super::RuleId;
 use serde_json::Value;
 
 /// The fields of an error in JSON that say what is wrong.
 const MESSAGE_FIELDS: [&str; 6] = ["msg", "message", "description", "error", "err", "reason"];
-
-/// The most bytes of a signature that keeps all its lines.
-const LENGTH_MAX: usize = 200;
 
 /// What the engines put between the lines of a message.
 const LINE_BREAK: &str = "; ";
@@ -66,11 +63,11 @@ pub(super) fn differ_only_in_json(earlier: &str, now: &str) -> bool {
     is_blank(inside) && !is_blank(own_inside) && before == own_before && after == own_after
 }
 
-/// Returns a signature without the further lines of its message, if those are long or indented. A panic
+/// Returns a signature without the further lines of its message, if those have a stack. A panic
 /// keeps its location. The result depends only on the text, so a stored signature takes the same form.
 pub(super) fn with_first_line(rule: RuleId, signature: &str) -> Option<String> {
     let (first, rest) = signature.split_once(LINE_BREAK)?;
-    if !quotes_program(rule) || (signature.len() <= LENGTH_MAX && !rest.contains('\t')) {
+    if !quotes_program(rule) || !rest.contains('\t') {
         return None;
     }
 
@@ -109,6 +106,9 @@ mod tests {
         assert_eq!(String::from(read), stored);
 
         assert_eq!(of_panic("no log; giving up").as_str(), "no_panic: panicked: no log; giving up (db.go:#)");
+        let long =
+            |end: &str| of_panic(&format!("assertion failed; left: {}; right: {end}", "a ".repeat(200)));
+        assert_ne!(long("b"), long("c"));
     }
 
     #[test]

@@ -21,6 +21,8 @@ const SECTOR: u64 = 512;
 #[derive(Clone, Debug, Default)]
 pub struct ServerObserver {
     nodes: u16,
+    /// The quality of the links at the start, with which a step ends a fault.
+    usual_link: Option<LinkQuality>,
     kinds: BTreeSet<Kind>,
     run: ServerRun,
     /// The nodes whose disks have an ordered journal now.
@@ -52,7 +54,12 @@ impl ServerObserver {
             |node: &ProcessId| scenario.storage.of(node.0).journal.is_some_and(|journal| !journal.is_none());
         let journaled = ProcessId::all(scenario.nodes).filter(has_journal).collect();
 
-        let mut observer = Self { nodes: scenario.nodes, journaled, ..Self::default() };
+        let mut observer = Self {
+            nodes: scenario.nodes,
+            usual_link: Some(scenario.network.quality()),
+            journaled,
+            ..Self::default()
+        };
         observer.kinds.extend(kinds_of_link(&scenario.network.quality()));
         observer
     }
@@ -175,6 +182,11 @@ impl ServerObserver {
     }
 
     fn lose_power(&mut self, node: ProcessId, kind: Kind) {
+        // The liveness check may stop a node that it leaves out.
+        if self.is_healing {
+            return;
+        }
+
         let PowerLosses { count, without_journal, .. } = &mut self.run.power_losses;
         *count += 1;
         *without_journal += u64::from(!self.journaled.contains(&node));
@@ -266,15 +278,20 @@ impl ServerObserver {
         sizes.push(usize::from(self.nodes).saturating_sub(sizes.iter().sum()));
         sizes.retain(|size| *size > 0);
 
-        self.add(if matches!(sizes[..], [1, _] | [_, 1]) {
-            Kind::PartitionOfOne
-        } else {
-            Kind::OtherPartition
-        });
+        match sizes[..] {
+            // This ends a partition.
+            [] | [_] => {}
+            [1, _] | [_, 1] => self.add(Kind::PartitionOfOne),
+            _ => self.add(Kind::OtherPartition),
+        }
     }
 
     /// Notes a change of a link. One that neither loses nor duplicates messages changes their delay.
     fn change_link(&mut self, quality: &LinkQuality) {
+        if self.usual_link.as_ref() == Some(quality) {
+            return;
+        }
+
         let mut kinds = kinds_of_link(quality);
         if kinds.is_empty() {
             kinds.push(Kind::DelayedMessages);
