@@ -35,6 +35,7 @@ pub struct Workload {
     pub start: Span,
     /// Further operations for a whole server. Those that its client lacks are skipped.
     #[serde(skip_serializing_if = "ServerWork::is_none")]
+    #[schemars(extend("examples" = [{"transaction": 3, "watches": 2}]))]
     pub server: ServerWork,
 }
 

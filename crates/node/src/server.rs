@@ -9,6 +9,9 @@ pub struct ServerOffer {
     pub operations: Vec<ClientOperation>,
     /// The names that the step `administer` takes, in order.
     pub administration: Vec<String>,
+    /// Whether a node starts in another way once it has run on its disk, such as without a flag that founds
+    /// the cluster.
+    pub restarts_differently: bool,
     /// Whether the server executes a write only once if it gets it again with the same identifier.
     pub deduplicates: bool,
     /// The most bytes in a value. 0 if the client takes only short ones.

@@ -3,7 +3,7 @@
 use crate::cluster::ThroughClients;
 use crate::engine::{ClientDescription, Engine, NoDescription, OnEngine};
 use crate::node::ServerNode;
-use crate::server::{ConnectedServer, Server};
+use crate::server::{ConnectedServer, Placement, Server};
 use crate::task::{LEASE_PREFIX, TRANSACTION_KEYS};
 use core::fmt;
 use seaworthy_kv::ServerWork;
@@ -133,9 +133,25 @@ fn offer(server: &Server, client: &ClientDescription) -> Result<ServerOffer, Str
         sizes: server.sizes.clone(),
         operations: operations.collect(),
         administration,
+        restarts_differently: restarts_differently(server),
         deduplicates: client.deduplicates,
         value_max: client.value_max.try_into().unwrap_or(u32::MAX),
     })
+}
+
+/// Returns whether the first or the last founder of the usual cluster starts in another way the second time.
+fn restarts_differently(server: &Server) -> bool {
+    let count = server.sizes.first().copied().unwrap_or(1);
+    let defaults = server.settings.iter().map(|setting| (setting.name.clone(), setting.values[0].clone()));
+    let first = Placement {
+        count,
+        members: (0..count).collect(),
+        settings: defaults.collect(),
+        ..Placement::default()
+    };
+
+    let launch = |node, is_restart| (server.launch)(&Placement { node, is_restart, ..first.clone() });
+    [0, count.saturating_sub(1)].into_iter().any(|node| launch(node, false) != launch(node, true))
 }
 
 /// Checks that the operations of a client fit together. An error continues "the client …".

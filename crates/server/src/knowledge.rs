@@ -71,6 +71,10 @@ pub(crate) struct Knowledge {
     pub(crate) missed_calls: BTreeMap<ProcessId, String>,
     /// The calls that were refused before the cluster had served.
     early_refusals: BTreeSet<String>,
+    /// The nodes that have started again on their disks.
+    pub(crate) restarted: BTreeSet<ProcessId>,
+    /// The first founder that has ended at its first start while the cluster formed, and how.
+    pub(crate) false_start: Option<(ProcessId, String)>,
     /// The number of writes that the operator has tried.
     pub(crate) probes: u64,
     /// The result of the operator's last task.
@@ -197,7 +201,8 @@ impl Knowledge {
             caveats.push(format!("the client's `Watch` reported no event{}", last_error(&watcher.error)));
         }
         if self.tallies.has(ClientOperation::Execute) && self.queries.is_empty() {
-            caveats.push("the run has no query, so nothing has read back its last commands; in a search, add `.queries`".into());
+            let why = "the run has no query, so nothing has read back its last commands";
+            caveats.push(format!("{why}; in a search, add `.queries`"));
         }
         for (name, error) in &self.unchecked_invariants {
             caveats.push(format!(

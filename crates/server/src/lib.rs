@@ -7,8 +7,8 @@
 //!
 //! - This crate draws each call, with its node and its time limit. The user's client only executes it, and
 //!   answers that it was served, that it had no effect, or that its outcome is unknown.
-//! - A write with an unknown outcome is repeated only with an identifier, and only if the client declares that
-//!   its server deduplicates. Otherwise it could take effect twice.
+//! - A write with an unknown outcome is repeated only with an identifier, and only if the client declares
+//!   that its server deduplicates. Otherwise it could take effect twice.
 //! - One more client, the *operator*, sets the cluster up, asks who leads, runs administrative operations and
 //!   invariants, and reads everything back at the end.
 //! - The death of a client says nothing about the server, so its run has no verdict.

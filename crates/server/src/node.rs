@@ -80,6 +80,10 @@ impl ServerNode {
     pub fn launch(&self, is_new_disk: bool, fx: Fx<'_, '_>) -> Launch {
         fx.write_back_after(Self::WRITE_BACK);
         Files::<MachineHost>::report_crash(fx);
+        if !is_new_disk {
+            let node = fx.id();
+            knowledge(fx).restarted.insert(node);
+        }
 
         let launch = (self.server.server.launch)(&self.placement(is_new_disk, fx));
         launch.unwrap_or_else(|why| beyond_limit(&why, fx))
@@ -143,6 +147,11 @@ impl ServerNode {
     pub fn accept_end(&self, death: &Death, fx: Fx<'_, '_>) -> bool {
         if !self.may_end(death.kind, fx) {
             return false;
+        }
+
+        let node = fx.id();
+        if Self::is_forming(fx) && !self.is_terminating && !knowledge(fx).restarted.contains(&node) {
+            knowledge(fx).false_start.get_or_insert((node, death.message.clone()));
         }
 
         if death.kind != DeathKind::Exit {

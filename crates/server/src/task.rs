@@ -73,7 +73,7 @@ pub enum Job {
     },
     /// Runs a transaction.
     Transact(Transaction),
-    /// Acts on a key that expires. A grant returns the name of its lease, and a renewal `true` if it was alive.
+    /// Acts on a key that expires. A grant returns the name of its lease, and a renewal whether it was alive.
     Lease {
         /// The key.
         key: Bytes,

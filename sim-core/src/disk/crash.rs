@@ -319,9 +319,10 @@ impl Disk {
     }
 
     /// Empties a file, or damages one file of the tree that it stands for. The process must be down.
-    pub(crate) fn lose_file(&mut self, file: FileId, draws: (u64, u64)) {
+    /// `which` and `how` are random.
+    pub(crate) fn lose_file(&mut self, file: FileId, which: u64, how: u64) {
         match self.tree.as_mut().filter(|tree| tree.file == file) {
-            Some(tree) => tree.lose_file(draws),
+            Some(tree) => tree.lose_file(which, how),
             None => self.set_initial(file, Vec::new()),
         }
     }

@@ -32,12 +32,17 @@ impl Store {
         found.unwrap_or_default()
     }
 
-    fn execute(&mut self, request: &str) -> io::Result<String> {
-        self.log.write_all(format!("{request}\n").as_bytes())?;
-        if self.bug != "no_sync" {
-            self.log.sync_data()?;
+    fn execute(&mut self, request: &str) -> String {
+        // After an error, no later sync would say what the log has lost.
+        if self.store(request).is_err() {
+            std::process::exit(1);
         }
-        Ok(self.apply(request))
+        self.apply(request)
+    }
+
+    fn store(&mut self, request: &str) -> io::Result<()> {
+        self.log.write_all(format!("{request}\n").as_bytes())?;
+        if self.bug == "no_sync" { Ok(()) } else { self.log.sync_data() }
     }
 }
 
@@ -64,7 +69,7 @@ fn serve(mut connection: &TcpStream, leads: bool, store: &Mutex<Store>) -> io::R
             _ if !leads => "refused".to_string(),
             _ => {
                 misbehave(&request, store);
-                store.lock().expect("no thread panics with the lock").execute(&request)?
+                store.lock().expect("no thread panics with the lock").execute(&request)
             }
         };
         connection.write_all(format!("{answer}\n").as_bytes())?;
@@ -77,17 +82,20 @@ fn main() -> io::Result<()> {
     let bug = arguments.get(2).cloned().unwrap_or_default();
     let leads = arguments[1] == "0" || bug == "all_lead";
 
-    let mut log = File::options().read(true).append(true).create(true).open("/log")?;
-    File::open("/")?.sync_all()?;
     let mut bytes = Vec::new();
-    log.read_to_end(&mut bytes)?;
+    File::options().read(true).append(true).create(true).open("/log")?.read_to_end(&mut bytes)?;
 
     // A crash may have torn the last line.
     let text = String::from_utf8_lossy(&bytes);
     let whole = text.split_inclusive('\n').take_while(|line| line.ends_with('\n') && !line.contains('\0'));
     let whole: String = whole.collect();
-    log.set_len(whole.len() as u64)?;
+
+    // After a failed sync, lines may be only in the cache of the old file.
+    let mut log = File::create("/new")?;
+    log.write_all(whole.as_bytes())?;
     log.sync_all()?;
+    std::fs::rename("/new", "/log")?;
+    File::open("/")?.sync_all()?;
 
     let mut store = Store { keys: BTreeMap::new(), queue: VecDeque::new(), log, bug };
     for request in whole.lines() {

@@ -57,8 +57,12 @@ fn the_seeds_of_one_start_draw_the_same_options_and_other_steps() {
     let drawn = |seed| draw_for(Strategy::Portfolio, seed, node.declaration());
     let options = |seed| Scenario { steps: Vec::new(), seed: Seed(0), ..drawn(seed) }.to_json();
 
-    for seed in 0..40 {
-        assert_eq!(options(seed), options(seed / 4 * 4));
+    // A busy or a long run has a pace of its own, with fewer operations.
+    let is_usual = |seed: &u64| drawn(*seed).workload.unwrap().operations == 10_000;
+    assert!((0..40).filter(is_usual).count() > 30);
+
+    for seed in (0..40).filter(is_usual) {
+        assert_eq!(Some(options(seed)), (seed / 4 * 4..).find(is_usual).map(options));
         assert_ne!(drawn(seed).steps, drawn(seed + 1).steps);
     }
     assert!((0..40).map(options).collect::<BTreeSet<_>>().len() > 5);

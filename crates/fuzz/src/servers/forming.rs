@@ -3,13 +3,15 @@
 use super::Drawing;
 use super::faults::Fault;
 use crate::shares::Percent;
+use crate::stream_for;
 use crate::timeline::Timeline;
 use core::mem::{replace, take};
+use seaworthy_node::ServerOffer;
 use seaworthy_scenario::{ClientSet, Nodes, Step, Target};
 use sim_core::Span;
 
 /// One of this many starts has such faults.
-pub(super) const FORMING_ONE_IN: u64 = 10;
+const FORMING_ONE_IN: u64 = 10;
 
 /// The time in which they begin.
 const FORMING: Percent = Percent(200);
@@ -23,6 +25,12 @@ const WEIGHTS: [(Fault, u32); 7] = [
     (Fault::FullDisk, 1),
     (Fault::DiskError, 1),
 ];
+
+/// Returns whether a start has such faults. A single node that never serves would not show whether the
+/// simulator can run it. A node that founds the cluster only at its first start may never do so.
+pub(super) fn is_drawn(start_seed: u64, nodes: u16, server: &ServerOffer) -> bool {
+    nodes > 1 && !server.restarts_differently && stream_for(start_seed, "forming").one_in(FORMING_ONE_IN)
+}
 
 impl Drawing<'_> {
     /// Draws the steps up to the first write. Only one node crashes or has a bad disk: if it never starts

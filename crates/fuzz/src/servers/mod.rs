@@ -24,7 +24,6 @@ use crate::timeline::Timeline;
 use crate::{random_node, stream_for};
 use core::ops::RangeInclusive;
 use faults::Fault;
-use forming::FORMING_ONE_IN;
 use seaworthy_node::{Declaration, ServerOffer};
 use seaworthy_scenario::{Keep, Scenario, Seed, Step, Target};
 use sim_core::{Latency, RandomStream, Span};
@@ -67,7 +66,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &S
     }
 
     let wants_upgrade = node.previous().is_some() && !stream_for(start_seed, "versions").one_in(4);
-    scenario.program.while_forming = stream_for(start_seed, "forming").one_in(FORMING_ONE_IN);
+    scenario.program.while_forming = forming::is_drawn(start_seed, nodes, server);
 
     let mut drawing = Drawing::new(server, stream, scenario);
     if wants_upgrade

@@ -144,6 +144,7 @@ pub(super) fn read_output(frame: &Value<'_>) -> Option<ClientOutput> {
             };
             ClientOutput::Result(number.number(), reply)
         }
+
         [Value::Number(EVENT), number, position, key, value] => {
             let key = bytes_in(key);
             let entry = StreamEntry { position: position.number(), key, value: value_in(value) };

@@ -91,7 +91,7 @@ impl Store {
         }
 
         let id = task.at(&[12]).text();
-        let first = data.answers.get(&id).cloned().filter(|_| !id.is_empty());
+        let first = if id.is_empty() { None } else { data.answers.get(&id).cloned() };
         data.repeats += u64::from(first.is_some());
         let answer = match first {
             Some(first) if self.bug != "forgets_ids" => first,
@@ -102,8 +102,9 @@ impl Store {
         let status = if data.asked.len() % 7 == 0 { 2 } else { 0 };
         let values = Value::list(answer.values.iter().map(String::as_str));
         let pairs = Value::list(answer.pairs.iter().flat_map(|(key, value)| [key.as_str(), value.as_str()]));
+        let hides_revision = self.bug == "old_key_in_range";
         let position =
-            answer.position.filter(|_| self.bug != "old_key_in_range").map_or(Value::Nil, Value::from);
+            if hides_revision { Value::Nil } else { answer.position.map_or(Value::Nil, Value::from) };
         emit([Value::Number(14), number.into(), Value::Number(status), values, position, pairs], outputs);
     }
 
@@ -159,9 +160,11 @@ impl Data {
         let ended = Vec::from_iter(
             self.leases.iter().filter(|(_, (_, end))| *end <= now).map(|(key, _)| key.clone()),
         );
-        for key in ended.iter().filter(|_| bug != "no_expiry") {
-            self.leases.remove(key);
-            self.put(key, "");
+        if bug != "no_expiry" {
+            for key in &ended {
+                self.leases.remove(key);
+                self.put(key, "");
+            }
         }
 
         let [operation, key, expected, mut value] = [2, 5, 6, 7].map(|field| task.at(&[field]).text());
@@ -242,6 +245,7 @@ impl Data {
                 return lease.map(|(lifetime, end)| *end = now + *lifetime).is_some().to_string();
             }
             "Revoke" if bug != "ignores_revoke" && self.leases.remove(value).is_some() => self.put(value, ""),
+
             "Permit" if number == 1 => drop(self.permitted.insert(key.into())),
             "Permit" if bug != "keeps_permission" => drop(self.permitted.remove(key)),
             "Access" => return self.permitted.contains(key).to_string(),

@@ -177,12 +177,31 @@ fn a_panic_is_a_caveat_after_a_removal_and_a_failure_after_a_join() {
 }
 
 #[test]
-fn a_wiped_member_waives_what_rests_on_its_disk() {
+fn a_wiped_majority_waives_what_rests_on_its_disks() {
     let fake = Fake::new(STORE, |it| when(it.operation == "State" && it.node == 1, Return("a")));
-    let outcome = passes(&fake, r#""steps": [{ "kill": 1 }, { "wipe": 1 }]"#);
+    let outcome = passes(&fake, r#""steps": [{ "kill": [1, 2] }, { "wipe": [1, 2] }]"#);
     for property in [Property::Linearizability, Property::ReplicaConsistency, Property::NoPanic] {
         assert!(outcome.is_waived(property), "{property}");
     }
+}
+
+#[test]
+fn a_wiped_minority_waives_nothing_and_stays_down_with_a_caveat() {
+    let wipe = r#""steps": [{ "kill": 1 }, { "wipe": 1 }]"#;
+    let outcome = passes(&Fake::new(STORE, |it| when(it.node == 1 && it.at > 0, Fail)), wipe);
+    assert_eq!(outcome.voided.iter().find(|(property, _)| !property.is_inner()), None);
+    assert_eq!(outcome.program_caveats, ["the liveness check has left out the damaged node 1"]);
+
+    let differs = Fake::new(STORE, |it| when(it.operation == "State" && it.node == 2, Return("a")));
+    assert_eq!(failure(&differs, wipe).rule_id(), Some(RuleId::QuietReplicasDiffer));
+}
+
+#[test]
+fn a_server_that_ends_at_its_first_start_and_never_serves_has_no_verdict_while_forming() {
+    let fake = Fake { exiting: Some(1), ..Fake::new(STORE, |_| Fail) };
+    let error =
+        fake.run(r#""program": { "while_forming": true }, "steps": [{ "sleep": "3s" }]"#).unwrap_err();
+    assert!(error.message.contains("the end; it ended at its first start"), "{}", error.message);
 }
 
 #[test]

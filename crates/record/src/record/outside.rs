@@ -21,7 +21,7 @@ pub enum ClientNote {
     Request(Request),
     /// Its open request ends.
     Answer(Answer),
-    /// The next notes about a watch mean the one with this number. At first, they mean watch 0 of the process.
+    /// The next notes about a watch mean the one with this number. At first, they mean watch 0.
     SelectsWatch(u32),
     /// The process begins to follow all of a stream. This ends its earlier watch with the same number.
     WatchBegins {

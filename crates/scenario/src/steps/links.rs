@@ -56,6 +56,7 @@ pub enum Ends {
 /// Links: both directions with `between` and `and`, or one with `from` and `to`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(try_from = "LinkFields", into = "LinkFields")]
+#[schemars(example = serde_json::json!({ "between": 0, "and": 1 }))]
 pub struct Links {
     /// The links.
     pub ends: Ends,

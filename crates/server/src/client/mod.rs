@@ -1,4 +1,4 @@
-//! Drives one instance of a server's client: gives it tasks, ends them at their limits, and keeps its watches.
+//! Drives one instance of a server's client: gives it tasks and watches, and ends them at their limits.
 //!
 //! A client has at most one open task, besides its watches, and the operator's polls and invariants. A task
 //! without an answer at its limit has an unknown outcome, and the client goes on as a new process of the

@@ -1,9 +1,9 @@
 //! The watches of a client, which run next to its calls.
 //!
-//! Watch 0 lasts until the server ends it, and the next one then goes to the next node. At the end of a run it
-//! must report a new write. The others each last a few election timeouts, from a position that is drawn near
-//! the highest known one, long before it, or in the future. They ask the node of watch 0, so that they can
-//! share its connection, and move on if they get no events there.
+//! Watch 0 lasts until the server ends it, and the next one then goes to the next node. At the end of a run
+//! it must report a new write. The others each last a few election timeouts, from a position that is drawn
+//! near the highest known one, long before it, or in the future. They ask the node of watch 0, so that they
+//! can share its connection, and move on if they get no events there.
 
 use super::worker::member;
 use super::{Attempt, Caller, RETRY, Source, large_values};

@@ -68,6 +68,7 @@ pub(super) fn leave_down(driver: &mut Driver<'_>) -> Result<Vec<ProcessId>, Halt
     if !nodes.is_empty() {
         let what = format_args!("end: the cluster must serve without the damaged {}", node_list(&nodes));
         driver.annotate(MarkKind::Liveness, what);
+        driver.warn(format!("the liveness check has left out the damaged {}", node_list(&nodes)));
     }
     for process in nodes.iter().copied() {
         driver.inject(&Fault::Kill { process })?;

@@ -444,7 +444,7 @@ impl Tree {
     }
 
     /// Deletes one file that has data, or cuts off its end. All pending changes become durable first.
-    pub(super) fn lose_file(&mut self, (which, how): (u64, u64)) {
+    pub(super) fn lose_file(&mut self, which: u64, how: u64) {
         self.write_back();
         let mut files = self.durable.reachable([Inode::ROOT]);
         files.retain(|inode| self.durable.0[inode].written().next().is_some());

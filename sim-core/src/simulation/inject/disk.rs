@@ -63,7 +63,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
 
     pub(super) fn lose_file(&mut self, process: ProcessId, file: FileId) {
         let block = self.world.chance.damage(process, LOSS, self.world.now.nanos());
-        self.world.disks[process.index()].lose_file(file, (block.0, block.1));
+        self.world.disks[process.index()].lose_file(file, block.0, block.1);
     }
 
     pub(super) fn set_clock(&mut self, process: ProcessId, change: ClockChange) {

@@ -1,4 +1,4 @@
-//! Lets time pass while a goroutine runs a loop. `docs/go-reference.md` has the rules.
+//! Lets time pass while a goroutine runs a loop. `docs/contributing/design.md` has the rules.
 //!
 //! Each request for a portion of the [budget](super::budget) is a checkpoint. The engine charges the portion
 //! to the goroutine that asks, [watches](watch) one that has done much, and interrupts it at the start of a

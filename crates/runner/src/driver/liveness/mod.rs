@@ -29,7 +29,7 @@ use seaworthy_checker::record::{Cause, Members, Role};
 use seaworthy_checker::violation::{Property, node_list};
 use seaworthy_node::{BUILTIN, Difference};
 use seaworthy_scenario::{Connectivity, Core as Asked, Live};
-use sim_core::record::MarkKind;
+use sim_core::record::{FaultKind, MarkKind};
 use sim_core::{Fault, ProcessId, Span};
 use std::sync::Arc;
 
@@ -178,6 +178,10 @@ impl<'r, 's> Liveness<'r, 's> {
         for process in all_nodes(&self.driver.sim) {
             let has_failed = running(&self.driver.sim, process).is_some_and(RunningNode::has_disk_error);
             if has_failed || (self.driver.sim.is_up(process) && self.driver.sim.sync_will_fail(process)) {
+                if self.driver.kinds[process].abilities().is_opaque {
+                    let what = format_args!("end: crash node {process}, whose disk has failed");
+                    self.driver.annotate(MarkKind::Fault(FaultKind::Crash), what);
+                }
                 self.driver.inject(&Fault::Crash { process })?;
             }
         }

@@ -24,7 +24,7 @@ impl Executor<'_> {
         })
     }
 
-    fn is_server(&self, node: ProcessId) -> bool {
+    pub(super) fn is_server(&self, node: ProcessId) -> bool {
         self.driver.kinds[node].abilities().is_opaque
     }
 

@@ -111,8 +111,11 @@ impl Executor<'_> {
         let in_flight = partition.in_flight;
         let count = self.driver.scenario.nodes;
         let side = |group: &Vec<ProcessId>| ProcessNames { processes: group, count }.to_string();
+        let is_whole =
+            matches!(&groups[..], [all] if all.len() == usize::from(count) && self.is_server(all[0]));
+        let note = if is_whole { ", which ends the partition" } else { in_flight_note(in_flight) };
         let sides = Lazy(|| groups.iter().map(side).collect::<Vec<_>>().join(" | "));
-        self.driver.annotate(mark_kind(step), format_args!("partition {sides}{}", in_flight_note(in_flight)));
+        self.driver.annotate(mark_kind(step), format_args!("partition {sides}{note}"));
         self.driver.inject(&Fault::Partition { groups, in_flight })
     }
 

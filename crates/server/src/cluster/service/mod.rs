@@ -112,7 +112,10 @@ impl<'r, 's> Service<'r, 's> {
             self.retry_on_any(|service, node| service.attempt(Job::Setup, node))?;
         }
         knowledge(self.driver).is_set_up = true;
-        self.write()
+
+        let probe = self.write()?;
+        knowledge(self.driver).false_start = None;
+        Ok(probe)
     }
 
     /// Waits until every node answers.
@@ -286,7 +289,7 @@ impl<'r, 's> Service<'r, 's> {
             let mut empty = 0;
             for position in first..=PUBLISHED_MAX {
                 let read = Job::Read { positions: vec![position], is_complete: false };
-                match service.attempt(read, node)?.map(|served| served.value()) {
+                match service.read(&read, node)?.map(|served| served.value()) {
                     Ok(Some(entry)) if entry == *value => return Ok(Ok(position)),
                     Ok(Some(_)) => empty = 0,
                     Ok(None) if empty + 1 < gap => empty += 1,
@@ -332,8 +335,8 @@ impl<'r, 's> Service<'r, 's> {
         })
     }
 
-    /// Writes through another node if one takes writes. A node may remember a write that it has passed on, and
-    /// show it before it has the earlier ones.
+    /// Writes through another node if one takes writes. A node may remember a write that it has passed on,
+    /// and show it before it has the earlier ones.
     fn write_elsewhere(&mut self, node: ProcessId) -> Result<Probe, Outage> {
         self.candidates.sort_by_key(|other| *other == node);
         self.write()
@@ -410,11 +413,19 @@ pub(super) fn patience(driver: &Driver<'_>, server: &ConnectedServer) -> Span {
     server.election_timeout_max().times(PATIENCE_TIMEOUTS).max(PATIENCE_MIN).plus(back_off)
 }
 
-/// Leaves the run without a verdict if the cluster may fail to serve because a node has missed a system call.
-/// `error` is the last one of the client.
+/// Leaves the run without a verdict if the cluster may fail to serve because a node has missed a system call,
+/// or cannot start at all. `error` is the last one of the client.
 pub(super) fn doubt_outage(driver: &mut Driver<'_>, error: &str) {
-    let Some((node, call)) = knowledge(driver).missed_calls.first_key_value() else { return };
-    let mut why = format!("Seaworthy has refused it `{call}`, and the cluster does not serve");
+    let known = knowledge(driver);
+    let (node, mut why) = match (known.missed_calls.first_key_value(), &known.false_start) {
+        (Some((node, call)), _) => {
+            (node, format!("Seaworthy has refused it `{call}`, and the cluster does not serve"))
+        }
+        (None, Some((node, death))) => {
+            (node, format!("{death}; it ended at its first start, and the cluster has never served"))
+        }
+        _ => return,
+    };
     if !error.is_empty() {
         why += &format!(": {error}");
     }

@@ -133,7 +133,12 @@ fn has_order(state: &State, left: &[&Exchange]) -> bool {
 }
 
 fn random_request(rng: &mut RandomStream, step: u64, state: &State) -> Request {
-    let mut some_keys = || Vec::from_iter(["t0", "t1", "t2"].into_iter().filter(|_| rng.coin()).map(bytes));
+    let mut some_keys = || {
+        let mut keys = Vec::from(["t0", "t1", "t2"].map(bytes));
+        rng.shuffle(&mut keys);
+        keys.truncate(rng.index(4));
+        keys
+    };
     let reads = some_keys();
     let writes = some_keys().into_iter().map(|key| (key, bytes(&step.to_string()))).collect();
     let expected =
