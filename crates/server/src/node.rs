@@ -151,7 +151,7 @@ impl ServerNode {
 
         let node = fx.id();
         if Self::is_forming(fx) && !self.is_terminating && !knowledge(fx).restarted.contains(&node) {
-            knowledge(fx).false_start.get_or_insert((node, death.message.clone()));
+            knowledge(fx).false_start.get_or_insert_with(|| (node, death.message.clone()));
         }
 
         if death.kind != DeathKind::Exit {

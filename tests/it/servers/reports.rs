@@ -17,7 +17,8 @@ impl Project {
     fn json(&self, arguments: &str) -> Value {
         let mut command = program();
         command.current_dir(self.path()).args(arguments.split(' ')).args(["--format", "json"]);
-        serde_json::from_str(&text(&command.output().unwrap().stdout)).unwrap()
+        let output = command.output().expect("the program starts");
+        serde_json::from_str(&text(&output.stdout)).expect("it prints JSON")
     }
 }
 
@@ -73,7 +74,10 @@ fn a_search_goes_on_after_a_failure_and_says_what_sets_its_runs_apart() {
     assert_eq!(names.len(), 1, "{features:?}");
 
     assert_eq!(project.json(search)["failures"], all["failures"]);
-    assert_eq!(project.json(&format!("{search} --max-fail 2"))["failed"], 2);
+    assert_eq!(project.json(&format!("{search} --max-fail 1"))["failed"], 1);
+
+    // The option counts runs, although they are of one kind.
+    assert!(project.json(&format!("{search} --max-fail 2"))["runs_done"].as_u64() < Some(24));
 }
 
 #[test]

@@ -75,6 +75,7 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     let earlier_runs = results.runs();
     announce(args, &campaign, earlier_runs, output);
 
+    let counts_kinds = goes_on(args, &campaign);
     let plan = Plan {
         campaign: &campaign,
         strategy: args.strategy,
@@ -85,12 +86,8 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
         shard,
         bound,
         time_limit: bound.is_none().then(|| Duration::from_nanos(args.time.unwrap_or(usual_time).nanos())),
-        failures_max: args.max_fail.unwrap_or(if goes_on(args, &campaign) {
-            SERVER_KINDS_DEFAULT
-        } else {
-            1
-        }),
-        counts_kinds: goes_on(args, &campaign),
+        failures_max: args.max_fail.unwrap_or(if counts_kinds { SERVER_KINDS_DEFAULT } else { 1 }),
+        counts_kinds,
         accepted: &campaign::accepted(&campaign, &nodes, &args.report),
         counts_states: args.coverage,
         threads: args.jobs.count(),

@@ -99,7 +99,7 @@ impl Store {
         };
         data.answers.insert(id, answer.clone());
 
-        let status = if data.asked.len() % 7 == 0 { 2 } else { 0 };
+        let status = if data.asked.len().is_multiple_of(7) { 2 } else { 0 };
         let values = Value::list(answer.values.iter().map(String::as_str));
         let pairs = Value::list(answer.pairs.iter().flat_map(|(key, value)| [key.as_str(), value.as_str()]));
         let hides_revision = self.bug == "old_key_in_range";

@@ -221,9 +221,8 @@ impl<'a> Store<'a> {
 
         let mut calls = BTreeSet::from([began]);
         for (key, value) in &differences {
-            let ordered = order.iter().map(|call| self.calls[*call]);
-            let last =
-                ordered.filter(|(_, other)| other.writes.iter().any(|(own, _)| own == *key)).next_back();
+            let mut ordered = order.iter().map(|call| self.calls[*call]);
+            let last = ordered.rfind(|(_, other)| other.writes.iter().any(|(own, _)| own == *key));
             let write = ((*key).clone(), value.cloned());
             let source =
                 self.calls.iter().find(|(_, other)| value.is_some() && other.writes.contains(&write));

@@ -128,7 +128,7 @@ impl StreamState {
 
     /// Returns this write, or all of its transaction.
     fn writes_with<'a>(&'a self, content: &'a Content) -> &'a [Content] {
-        self.transactions.get(content).map_or(core::slice::from_ref(content), Vec::as_slice)
+        self.transactions.get(content).map_or_else(|| core::slice::from_ref(content), Vec::as_slice)
     }
 
     /// Returns the write that stands for this one.

@@ -28,7 +28,7 @@ impl StreamState {
             let value = found.value_of(key);
             let state = Content::new(key, value);
             let last = last_changes.get(key);
-            let is_right = last.map_or(value.is_none(), |(write, _)| write.fits(&state));
+            let is_right = last.map_or_else(|| value.is_none(), |(write, _)| write.fits(&state));
             if is_right || self.has_unplaced_write(&state) {
                 continue;
             }
@@ -36,7 +36,7 @@ impl StreamState {
             let read = Sighting { content: Some(holding(key, value, false)), ..*read };
             let own = self.copies.get(self.first_write(&state)).and_then(|copies| copies.first());
             let later = own.filter(|own| value.is_some() && own.position > read.position);
-            let decisive = later.map(|own| (&state, own)).or(last.copied());
+            let decisive = later.map(|own| (&state, own)).or_else(|| last.copied());
             return Err(Box::new(match decisive {
                 Some((write, entry)) if value.is_none() || self.is_written(&state) => {
                     Facts::RevisionDiffers { entry: Sighting { content: Some(write.text()), ..*entry }, read }
