@@ -12,7 +12,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
     from typing import Any
 
-ALL_KEYS = {"key": "AA==", "range_end": "AA=="}
+ALL_KEYS: dict[str, Any] = {"key": "AA==", "range_end": "AA=="}
 
 # That of every user.
 PASSWORD = "password"

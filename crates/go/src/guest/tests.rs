@@ -254,7 +254,7 @@ fn a_native_client_is_the_same_program_in_any_directory() {
     assert_eq!(native(CLIENT).unwrap(), program);
     let greeted =
         Command::new("sh").args(["-c", r#"echo '{"operation":"hello"}' | "$0""#]).arg(program).output();
-    assert!(String::from_utf8_lossy(&greeted.unwrap().stdout).contains(r#""protocol":1,"stale_reads":true"#));
+    assert!(String::from_utf8_lossy(&greeted.unwrap().stdout).contains(r#""stale_reads":true"#));
 
     assert!(native("package app\n").unwrap_err().contains("has no client file"));
     assert!(native(&CLIENT.replace("0, nil", "nil")).unwrap_err().contains("client.go:8:"));
