@@ -34,7 +34,9 @@ func init() {
 		Lease: grant, Renew: renew, Revoke: revoke, Permit: permit, Access: access,
 		Watch: watch, WatchFrom: watchFrom, Consecutive: true,
 		State: state, Leader: leads, Join: join, Remove: remove,
-		Administer: map[string]func(context.Context, *etcd.Client) error{"compact": compact, "defragment": defragment},
+		Administer: map[string]func(context.Context, *etcd.Client) error{
+			"compact": compact, "defragment": defragment, "move_leader": moveLeader,
+		},
 	})
 }
 
@@ -286,6 +288,21 @@ func compact(ctx context.Context, c *etcd.Client) error {
 
 func defragment(ctx context.Context, c *etcd.Client) error {
 	_, err := c.Defragment(ctx, c.Endpoints()[0])
+	return err
+}
+
+// moveLeader hands over to the next member. Only the leader accepts this.
+func moveLeader(ctx context.Context, c *etcd.Client) error {
+	list, err := c.MemberList(ctx)
+	if err != nil {
+		return err
+	}
+
+	for index, member := range list.Members {
+		if member.ID == list.Header.MemberId {
+			_, err = c.MoveLeader(ctx, list.Members[(index+1)%len(list.Members)].ID)
+		}
+	}
 	return err
 }
 

@@ -187,6 +187,13 @@ class Etcd:
     def administer_defragment(self) -> None:
         self.call("maintenance/defragment")
 
+    def administer_move_leader(self) -> None:
+        """Hands over to the next member. Only the leader accepts this."""
+        reply = self.call("cluster/member/list")
+        members = [member["ID"] for member in reply["members"]]
+        successor = (members.index(reply["header"]["member_id"]) + 1) % len(members)
+        self.call("maintenance/transfer-leadership", targetID=members[successor])
+
     def join(self, node: Node) -> None:
         self.call("cluster/member/add", tolerated="already exist", peerURLs=peer_urls(node))
 
