@@ -1,0 +1,22 @@
+<!-- Lists the libraries that Store.java needs. Choose another version with -Djraft=1.3.14. -->
+<project>
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>example</groupId>
+  <artifactId>jraft-libraries</artifactId>
+  <version>1</version>
+  <properties>
+    <jraft>1.4.0</jraft>
+  </properties>
+  <dependencies>
+    <dependency>
+      <groupId>com.alipay.sofa</groupId>
+      <artifactId>jraft-core</artifactId>
+      <version>${jraft}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-simple</artifactId>
+      <version>1.7.36</version>
+    </dependency>
+  </dependencies>
+</project>
