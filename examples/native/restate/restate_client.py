@@ -1,87 +1,114 @@
-"""Uses the Raft store of Restate's metadata as a key-value store, through just enough of gRPC and HTTP/2."""
+"""Uses the Raft store of Restate's metadata as a key-value store, and administers the log of its only partition.
 
-from seaworthy_client import Node, Socket, serve
+It asks the store itself. Each node also has a proxy, but that repeats a write after a change of the leader.
+"""
 
-SERVICE = "/restate.metadata_proxy_svc.MetadataProxySvc/"
+from binascii import crc32
 
-# The types and the flags of frames.
-DATA, HEADERS, RESET, SETTINGS, PING, GO_AWAY, WINDOW_UPDATE = 0, 1, 3, 4, 6, 7, 8
-END_STREAM, ACK, END_HEADERS = 1, 1, 4
+from seaworthy_client import Http, Node, NoEffect, serve
+from small_grpc import Grpc, GrpcError, Message, field
 
-# Two messages of Protocol Buffers whose first field is 1.
-FIRST_VERSION = NO_PRECONDITION = b"\x08\x01"
+STORE = "/restate.metadata_server_svc.MetadataServerSvc/"
+CLUSTER = "/restate.cluster_ctrl.ClusterCtrlSvc/"
+NODE = "/restate.node_ctl_svc.NodeCtlSvc/"
 
+# The preconditions of a write.
+ALWAYS, IF_ABSENT, IF_VERSION = field(1, 1), field(1, 2), field(1, 3)
 
-def frame(kind: int, flags: int, stream: int, payload: bytes = b"") -> bytes:
-    return len(payload).to_bytes(3, "big") + bytes([kind, flags]) + stream.to_bytes(4, "big") + payload
+# Two statuses of gRPC, and one of a store.
+FAILED_PRECONDITION, UNAVAILABLE = 9, 14
+MEMBER = 3
 
+# A node gives these reasons before it proposes a write. After "lost leadership", which has the same status, the write may commit.
+REFUSALS = ("not leader", "Not being part of")
 
-def field(number: int, data: bytes) -> bytes:
-    """Encodes a string or a message as a field."""
-    head = bytearray([number << 3 | 2])
-    length = len(data)
-    while length >= 128:
-        head.append(length % 128 + 128)
-        length //= 128
-    return bytes([*head, length]) + data
+UNKNOWN_INVOCATION = "inv_1gdJBtdVEcM942bjcDmb1c1khoaJe11Hbz"
 
 
-def fields(message: bytes) -> dict[int, bytes]:
-    """Decodes a message that has only such fields."""
-    found = {}
-    while message:
-        start = next(index for index in range(1, len(message)) if message[index] < 128) + 1
-        end = start + sum((byte % 128) << (7 * index) for index, byte in enumerate(message[1:start]))
-        found[message[0] >> 3] = message[start:end]
-        message = message[end:]
-    return found
+def version_of(value: str) -> bytes:
+    """Returns a checksum as the version, which the writer chooses. A counter would repeat after a deletion.
+
+    The store expects versions to rise. With these it may refuse a swap that could have succeeded.
+    """
+    return field(1, crc32(value.encode()) or 1)
 
 
 class Restate:
     def __init__(self, node: Node) -> None:
-        self.host = node.host
-        self.stream = -1
-        self.socket = Socket(node, 5122)
-        largest_window = frame(WINDOW_UPDATE, 0, 0, (2**31 - 2**16).to_bytes(4, "big"))
-        self.socket.send(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(SETTINGS, 0, 0) + largest_window)
-
-    def call(self, method: str, request: bytes) -> bytes:
-        self.stream += 2
-        target = {":method": "POST", ":scheme": "http", ":authority": self.host, ":path": SERVICE + method}
-        headers = target | {"content-type": "application/grpc"}
-        block = "".join(f"\0{chr(len(name))}{name}{chr(len(value))}{value}" for name, value in headers.items())
-        body = b"\0" + len(request).to_bytes(4, "big") + request
-        self.socket.send(frame(HEADERS, END_HEADERS, self.stream, block.encode()) + frame(DATA, END_STREAM, self.stream, body))
-
-        reply = b""
-        while True:
-            head = self.socket.receive(9)
-            kind, flags = head[3:5]
-            payload = self.socket.receive(int.from_bytes(head[:3], "big"))
-            if kind in (SETTINGS, PING) and not flags & ACK:
-                self.socket.send(frame(kind, ACK, 0, payload if kind == PING else b""))
-            elif kind == DATA:
-                reply += payload
-            elif kind in (RESET, GO_AWAY):
-                raise ConnectionError("the server has ended the stream")
-            elif kind == HEADERS and flags & END_STREAM:
-                break
-
-        # The status is in compressed headers, but only a success has a message.
-        if not reply:
-            raise OSError(f"{method} has failed")
-        return reply[5:]
-
-    def put(self, key: str, value: str) -> None:
-        versioned = field(1, FIRST_VERSION) + field(2, value.encode())
-        self.call("Put", field(1, key.encode()) + field(2, versioned) + field(3, NO_PRECONDITION))
-
-    def get(self, key: str) -> str | None:
-        versioned = fields(self.call("Get", field(1, key.encode()))).get(1)
-        return fields(versioned)[2].decode(errors="replace") if versioned else None
+        self.node = node
+        self.grpc = Grpc(node, 5122)
 
     def close(self) -> None:
-        self.socket.close()
+        self.grpc.close()
+
+    def call(self, method: str, key: str, fields: bytes = b"") -> Message:
+        try:
+            return self.grpc.call(STORE + method, field(1, key.encode()) + fields)
+        except GrpcError as error:
+            is_refused = error.status == UNAVAILABLE and any(reason in str(error) for reason in REFUSALS)
+            if is_refused or error.status == FAILED_PRECONDITION:
+                raise NoEffect(error) from error
+            raise
+
+    def put(self, key: str, value: str, precondition: bytes = ALWAYS) -> None:
+        versioned = field(1, version_of(value)) + field(2, value.encode())
+        self.call("Put", key, field(2, versioned) + field(3, precondition))
+
+    def get(self, key: str) -> str | None:
+        return self.call("Get", key).message(1).text(2) or None
+
+    def delete(self, key: str) -> None:
+        self.call("Delete", key, field(2, ALWAYS))
+
+    def compare_and_swap(self, key: str, expected: str | None, value: str) -> str | None:
+        # A failed precondition does not name the value, so read that first.
+        found = self.get(key)
+        if found == (expected or None):
+            self.put(key, value, IF_VERSION + field(2, version_of(found)) if found else IF_ABSENT)
+        return found
+
+    def leader(self) -> bool:
+        return self.grpc.call(STORE + "Status").number(3) == self.node.id
+
+    def state(self) -> str:
+        """Returns how far this node is, because a follower does not show its data."""
+        status = self.grpc.call(STORE + "Status")
+        configuration = status.message(2).message(1).number(1)
+        if status.number(1) != MEMBER or not configuration:
+            raise NoEffect("the node is no member of the metadata cluster")
+        applied = status.message(5).number(2)
+        return f"configuration {configuration}, applied index {applied}"
+
+    def remove(self, node: Node) -> None:
+        """Removes a node from the store. There is no `join`: Restate rejects a known node with an empty disk."""
+        # The error "not leader" can also follow a proposal, so it is no refusal here.
+        if not self.leader():
+            raise NoEffect("the node does not lead")
+        self.grpc.call(STORE + "RemoveNode", field(1, node.id))
+
+    def administer_compact(self) -> None:
+        """Compacts all databases of this node."""
+        self.grpc.call(NODE + "TriggerCompaction")
+
+    def administer_seal_log(self) -> None:
+        self.grpc.call(CLUSTER + "SealChain")
+
+    def administer_extend_log(self) -> None:
+        """Seals the last segment of the log, and adds a new one."""
+        self.grpc.call(CLUSTER + "SealAndExtendChain")
+
+    def administer_find_tail(self) -> None:
+        self.grpc.call(CLUSTER + "FindTail")
+
+    def administer_purge(self) -> None:
+        """Purges an invocation that does not exist. That appends a command to the log, and needs no service."""
+        http = Http(self.node, 9070)
+        try:
+            status, body = http.request("PATCH", f"/invocations/{UNKNOWN_INVOCATION}/purge")
+        finally:
+            http.close()
+        if status != 404 or UNKNOWN_INVOCATION not in body:
+            raise OSError(f"status {status}: {body}")
 
 
-serve(Restate)
+serve(Restate, value_max=60_000)
