@@ -8,7 +8,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -19,6 +21,8 @@ import (
 // stream is the name of the stream, and its only subject.
 const stream = "log"
 
+var errNoMember = &nats.APIError{ErrorCode: 10044}
+
 type connection struct {
 	nats.JetStreamContext
 	core *nats.Conn
@@ -28,8 +32,10 @@ type connection struct {
 func init() {
 	client.Register(client.Client[connection]{
 		Connect: connect, Setup: setup, Append: publish, Read: read, Deduplicates: true, ValueMax: 500_000,
-		Watch: watch, WatchFrom: watchFrom, Consecutive: true, State: state, Leader: leads,
-		Administer: map[string]func(context.Context, connection) error{"step_down": stepDown},
+		Watch: watch, WatchFrom: watchFrom, Consecutive: true, State: state, Leader: leads, Join: join, Remove: remove,
+		Administer: map[string]func(context.Context, connection) error{
+			"step_down": stepDown, "step_down_meta": stepDownMeta, "update": update, "back_up": backUp,
+		},
 		// The leader of a stream answers a read without asking a quorum.
 		StaleReads: true,
 	})
@@ -44,10 +50,13 @@ func connect(_ context.Context, node client.Node) (connection, error) {
 	return connection{streams, core, node}, err
 }
 
-func setup(ctx context.Context, c connection) error {
+func streamConfig() *nats.StreamConfig {
 	// It must remember the identifier of each message for the whole run.
-	config := nats.StreamConfig{Name: stream, Replicas: len(client.Founders()), Duplicates: 24 * time.Hour}
-	_, err := c.AddStream(&config, nats.Context(ctx))
+	return &nats.StreamConfig{Name: stream, Replicas: len(client.Founders()), Duplicates: 24 * time.Hour}
+}
+
+func setup(ctx context.Context, c connection) error {
+	_, err := c.AddStream(streamConfig(), nats.Context(ctx))
 	return err
 }
 
@@ -132,20 +141,159 @@ func replica(ctx context.Context, c connection) (*nats.StreamInfo, error) {
 	return nil, nats.ErrStreamNotFound
 }
 
+// isLedHere says whether the connection's own node leads a stream or a consumer.
+func isLedHere(c connection, group *nats.ClusterInfo) bool {
+	return len(client.Founders()) == 1 || group != nil && strings.TrimSuffix(group.Leader, "-new") == c.node.Host
+}
+
+func leads(ctx context.Context, c connection) (bool, error) {
+	own, err := replica(ctx, c)
+	return err == nil && isLedHere(c, own.Cluster), err
+}
+
+// subscribeHere reads the replica of the connection's own node. NATS puts each consumer on a random node, and deletes unused ones.
+func subscribeHere(ctx context.Context, c connection) (*nats.Subscription, error) {
+	for {
+		config := nats.ConsumerConfig{DeliverSubject: nats.NewInbox(), Replicas: 1, MemoryStorage: true}
+		consumer, err := c.AddConsumer(stream, &config, nats.Context(ctx))
+		if err != nil {
+			return nil, err
+		}
+		if isLedHere(c, consumer.Cluster) {
+			return c.core.SubscribeSync(config.DeliverSubject)
+		}
+		time.Sleep(50 * time.Millisecond)
+	}
+}
+
 func state(ctx context.Context, c connection) (string, error) {
 	own, err := replica(ctx, c)
 	if err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("%d messages up to %d, %d bytes", own.State.Msgs, own.State.LastSeq, own.State.Bytes), nil
+	subscription, err := subscribeHere(ctx, c)
+	if err != nil {
+		return "", err
+	}
+	defer subscription.Unsubscribe()
+
+	checksum := crc32.NewIEEE()
+	for received := range own.State.Msgs {
+		message, err := subscription.NextMsgWithContext(ctx)
+		if err != nil {
+			return "", err
+		}
+		about, err := message.Metadata()
+		if err != nil || about.Sequence.Consumer != received+1 {
+			return "", errors.New("a delivery is missing")
+		}
+		fmt.Fprintf(checksum, "%d %s\n", about.Sequence.Stream, message.Data)
+	}
+	return fmt.Sprintf("%d messages up to %d, checksum %08x", own.State.Msgs, own.State.LastSeq, checksum.Sum32()), nil
 }
 
-func leads(ctx context.Context, c connection) (bool, error) {
-	own, err := replica(ctx, c)
-	return err == nil && (own.Cluster == nil || own.Cluster.Leader == c.node.Host), err
+// api sends a request for which the library has no method.
+func api(ctx context.Context, core *nats.Conn, name, body string) error {
+	message, err := core.RequestWithContext(ctx, "$JS.API."+name, []byte(body))
+	if err != nil {
+		return err
+	}
+
+	var reply struct{ Error *nats.APIError }
+	if err := json.Unmarshal(message.Data, &reply); err != nil || reply.Error == nil {
+		return err
+	}
+	return reply.Error
+}
+
+func systemAPI(ctx context.Context, c connection, name, body string) error {
+	system, err := nats.Connect(c.node.IP, nats.UserInfo("admin", "password"), nats.NoReconnect())
+	if err != nil {
+		return errors.Join(err, client.ErrNoEffect)
+	}
+	defer system.Close()
+	return api(ctx, system, name, body)
 }
 
 func stepDown(ctx context.Context, c connection) error {
-	_, err := c.core.RequestWithContext(ctx, "$JS.API.STREAM.LEADER.STEPDOWN."+stream, nil)
+	return api(ctx, c.core, "STREAM.LEADER.STEPDOWN."+stream, "")
+}
+
+func stepDownMeta(ctx context.Context, c connection) error {
+	return systemAPI(ctx, c, "META.LEADER.STEPDOWN", "")
+}
+
+func update(ctx context.Context, c connection) error {
+	config := streamConfig()
+	config.Description = time.Now().String()
+	_, err := c.UpdateStream(config, nats.Context(ctx))
 	return err
+}
+
+func backUp(ctx context.Context, c connection) error {
+	chunks, err := c.core.SubscribeSync(nats.NewInbox())
+	if err != nil {
+		return err
+	}
+	defer chunks.Unsubscribe()
+
+	request := fmt.Sprintf(`{"deliver_subject": %q, "jsck": true}`, chunks.Subject)
+	if err := api(ctx, c.core, "STREAM.SNAPSHOT."+stream, request); err != nil {
+		return err
+	}
+	for {
+		// An empty chunk is the last.
+		chunk, err := chunks.NextMsgWithContext(ctx)
+		if err != nil || len(chunk.Data) == 0 {
+			return err
+		}
+		if chunk.Reply != "" {
+			chunk.Respond(nil)
+		}
+	}
+}
+
+// lacksReplica returns true if the leader of the stream says that a founder has no replica.
+func lacksReplica(ctx context.Context, c connection, node client.Node) bool {
+	// No node answers during an election.
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	info, err := c.StreamInfo(stream, nats.Context(ctx))
+	if err != nil || info.Cluster == nil {
+		return false
+	}
+
+	for _, peer := range append(info.Cluster.Replicas, &nats.PeerInfo{Name: info.Cluster.Leader}) {
+		// After a restart, a leader may not know the name of a peer.
+		if peer.Name == node.Host || !strings.HasPrefix(peer.Name, "node") {
+			return false
+		}
+	}
+	return true
+}
+
+// remove removes a founder. The table has no third name for a node, so its replacement stays.
+func remove(ctx context.Context, c connection, node client.Node) error {
+	err := systemAPI(ctx, c, "SERVER.REMOVE", fmt.Sprintf(`{"peer": %q}`, node.Host))
+	if errors.Is(err, errNoMember) {
+		return errors.Join(err, client.ErrNoEffect)
+	}
+
+	// The answer comes before the stream has changed, and in old versions before the commit.
+	for err == nil && !lacksReplica(ctx, c, node) {
+		time.Sleep(500 * time.Millisecond)
+		err = ctx.Err()
+	}
+	return err
+}
+
+// join keeps a replica vacant for the new server, which joins by itself. The old one may have come back in a restart.
+func join(ctx context.Context, c connection, node client.Node) error {
+	if lacksReplica(ctx, c, node) {
+		return nil
+	}
+	if err := remove(ctx, c, node); err != nil {
+		return errors.Join(err, client.ErrNoEffect)
+	}
+	return nil
 }
