@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /**
  * A key-value server on SOFAJRaft. Writes go through the log, and each node serves reads through readIndex.
@@ -38,6 +39,8 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class Store extends StateMachineAdapter {
     private static final int CLIENT_PORT = 8000;
+    private static final int READ_SECONDS = 2;
+    private static final int NO_TIME_LIMIT = -1;
     private static final String SNAPSHOT_FILE = "values";
 
     private final Map<String, String> values = new TreeMap<>();
@@ -80,6 +83,11 @@ public final class Store extends StateMachineAdapter {
         options.setSnapshotIntervalSecs(snapshotSeconds);
         // By default, the library syncs neither the vote nor the metadata of a snapshot.
         options.getRaftOptions().setSyncMeta(true);
+        // A timer that is not shared wakes its thread each millisecond, which is slow to simulate.
+        options.setSharedElectionTimer(true);
+        options.setSharedVoteTimer(true);
+        options.setSharedStepDownTimer(true);
+        options.setSharedSnapshotTimer(true);
         node = new RaftGroupService("store", JRaftUtils.getPeerId(address), options).start();
     }
 
@@ -126,7 +134,9 @@ public final class Store extends StateMachineAdapter {
     }
 
     private void read(String key, Reply reply) {
-        node.readIndex(new byte[0], new ReadIndexClosure() {
+        // The library's own time limit would also wake a thread each millisecond.
+        reply.completeOnTimeout("unknown\ttimed out", READ_SECONDS, TimeUnit.SECONDS);
+        node.readIndex(new byte[0], new ReadIndexClosure(NO_TIME_LIMIT) {
             @Override
             public void run(Status status, long index, byte[] context) {
                 if (status.isOk()) {
