@@ -151,7 +151,7 @@ func leads(ctx context.Context, c connection) (bool, error) {
 	return err == nil && isLedHere(c, own.Cluster), err
 }
 
-// subscribeHere reads the replica of the connection's own node. NATS puts each consumer on a random node, and deletes unused ones.
+// subscribeHere reads the replica of this connection's node. NATS puts each consumer on a random node, and deletes unused ones.
 func subscribeHere(ctx context.Context, c connection) (*nats.Subscription, error) {
 	for {
 		config := nats.ConsumerConfig{DeliverSubject: nats.NewInbox(), Replicas: 1, MemoryStorage: true}
