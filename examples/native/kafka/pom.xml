@@ -1,14 +1,17 @@
-<!-- Lists the libraries that the table runs. Nothing is built from it. -->
+<!-- Lists the libraries that the table runs. Nothing is built from it. Choose another version with -Dkafka=3.4.0. -->
 <project>
   <modelVersion>4.0.0</modelVersion>
   <groupId>example</groupId>
   <artifactId>kafka-libraries</artifactId>
   <version>1</version>
+  <properties>
+    <kafka>3.4.1</kafka>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka_2.13</artifactId>
-      <version>3.4.1</version>
+      <version>${kafka}</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
