@@ -15,7 +15,15 @@ use tokio::signal::unix::{SignalKind, signal};
 type Fatal = Box<dyn std::error::Error>;
 
 #[tokio::main]
-async fn main() -> Result<(), Fatal> {
+async fn main() {
+    if let Err(error) = serve().await {
+        // Exits at once, so that the error is the last line of the log.
+        eprintln!("{error}");
+        std::process::exit(1);
+    }
+}
+
+async fn serve() -> Result<(), Fatal> {
     tracing_subscriber::fmt().with_env_filter(env::var("RUST_LOG")?).with_ansi(false).init();
 
     let mut config = NodeConfig::from_env();
@@ -46,7 +54,7 @@ async fn main() -> Result<(), Fatal> {
 async fn watch_raft(client: &Client) -> Result<(), Fatal> {
     loop {
         tokio::time::sleep(Duration::from_secs(2)).await;
-        client.metrics_db().await?.running_state.map_err(|error| error.to_string())?;
+        client.metrics_db().await?.running_state?;
     }
 }
 
