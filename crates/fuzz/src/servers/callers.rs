@@ -11,8 +11,9 @@ pub fn replace_workload(scenario: &mut Scenario, seed: u64, calls: Vec<Step>) {
 
     // The first call waits for the cluster, as `start_clients` did.
     let start = scenario.steps.iter().position(|step| matches!(step, Step::StartClients(_)));
-    let mut forming = Vec::from_iter(scenario.steps.drain(..start.map_or(0, |index| index + 1)));
-    forming.pop();
+    let formed = if scenario.program.while_forming { start.unwrap_or(0) } else { 0 };
+    let forming = Vec::from_iter(scenario.steps.drain(..formed));
+    scenario.steps.retain(|step| !matches!(step, Step::StartClients(_) | Step::StopClients(_)));
     spread(scenario, seed, calls);
     scenario.steps.splice(..0, forming);
 

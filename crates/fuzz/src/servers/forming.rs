@@ -16,12 +16,14 @@ const FORMING_ONE_IN: u64 = 10;
 /// The time in which they begin.
 const FORMING: Percent = Percent(200);
 
-const WEIGHTS: [(Fault, u32); 7] = [
+const WEIGHTS: [(Fault, u32); 9] = [
     (Fault::Kill, 4),
     (Fault::PowerLoss, 5),
     (Fault::Shutdown, 1),
     (Fault::Pause, 1),
     (Fault::Partition, 4),
+    (Fault::BadLinks, 1),
+    (Fault::Reset, 2),
     (Fault::FullDisk, 1),
     (Fault::DiskError, 1),
 ];

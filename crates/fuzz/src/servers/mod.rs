@@ -25,8 +25,12 @@ use crate::{random_node, stream_for};
 use core::ops::RangeInclusive;
 use faults::Fault;
 use seaworthy_node::{Declaration, ServerOffer};
-use seaworthy_scenario::{Keep, Scenario, Seed, Step, Target};
+use seaworthy_scenario::{Keep, Nodes, Scenario, Seed, Step, Target};
 use sim_core::{Latency, RandomStream, Span};
+
+/// One of this many runs ends with a kill of all nodes, so that the last reads show what their files hold.
+/// The other runs skip it, because a restart would hide a stuck node.
+const FINAL_KILL_ONE_IN: u64 = 5;
 
 struct Drawing<'a> {
     server: &'a ServerOffer,
@@ -41,7 +45,7 @@ struct Drawing<'a> {
     stretch: u64,
     /// The node that the next faults hit, if they have no choice.
     only: Option<Target>,
-    /// When the last sequence of forced quorums ends.
+    /// When the last sequence of faults ends.
     sequence_end: Span,
     /// The nodes whose files are damaged, once they are drawn.
     damaged: Vec<u16>,
@@ -122,12 +126,17 @@ impl<'a> Drawing<'a> {
         self.administration(first);
         self.replacement(first);
         self.add_faults(first.max(back));
+        self.lulls(first.max(back));
 
         let forming = if self.scenario.program.while_forming { self.forming() } else { Vec::new() };
         let mut steps = core::mem::take(&mut self.timeline).steps(self.horizon);
         // The version with which the nodes begin must stay the first step.
         let index = usize::from(matches!(steps.first(), Some(Step::RestartWith(_))));
         steps.splice(index..index, forming);
+
+        if !self.has_damage() && self.stream.one_in(FINAL_KILL_ONE_IN) {
+            steps.push(Step::Kill(Nodes { nodes: Target::All }));
+        }
         steps
     }
 

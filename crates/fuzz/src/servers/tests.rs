@@ -4,7 +4,7 @@ use super::replace_workload;
 use crate::walk::for_each_step;
 use crate::{FaultKind, Scope, Strategy, draw_for, duration, within_model};
 use seaworthy_node::{ClientOperation, Declaration, Program, ServerOffer, Setting};
-use seaworthy_scenario::{Call, Cut, Ends, Operation, Scenario, Sleep, Step, Target};
+use seaworthy_scenario::{Call, Cut, Ends, Nodes, Operation, Scenario, Sleep, Step, Target};
 use sim_core::Span;
 use std::collections::BTreeSet;
 
@@ -74,7 +74,7 @@ fn each_fault_operation_and_setting_is_in_some_runs_and_missing_in_others() {
     let texts = texts(&with_everything());
     let words = "kill kill_at crash_at shutdown pause partition cut isolate hold set_link reset_connections \
                  slow_disk hold_writes fill_disk fail_write fail_read wall drift drag kills leader \
-                 while_forming compact join remove lazy always";
+                 while_forming stop_clients compact join remove lazy always";
     for word in words.split_whitespace().chain(DAMAGE).chain(["client 0"]) {
         assert!((5..700).contains(&count(&texts, word)), "{word}: {}", count(&texts, word));
     }
@@ -111,7 +111,7 @@ fn a_scope_keeps_only_its_kinds_of_fault() {
         BTreeSet::from_iter(scenarios.inspect(assert_valid).flat_map(|scenario| verbs(&scenario)))
     };
 
-    let harmless = BTreeSet::from(["heal", "sleep", "start_clients"]);
+    let harmless = BTreeSet::from(["heal", "sleep", "start_clients", "stop_clients"]);
     assert_eq!(drawn_with(&[]), harmless);
     let of_messages = &drawn_with(&[FaultKind::Messages]) - &harmless;
     assert_eq!(of_messages, BTreeSet::from(["reset_connections", "set_link"]));
@@ -172,7 +172,8 @@ fn the_calls_of_a_test_follow_the_forming_and_their_clients_get_the_pauses() {
     let call = Call { wait: false, ..Call::of(Operation::Execute("1".into())) };
     let mut scenarios = with_everything();
     for scenario in &mut scenarios {
-        let forming = scenario.steps.iter().position(|step| matches!(step, Step::StartClients(_)));
+        let start = scenario.steps.iter().position(|step| matches!(step, Step::StartClients(_)));
+        let forming = if scenario.program.while_forming { start } else { None };
         scenario.test_code.model = true;
         replace_workload(scenario, 1, vec![Step::Call(call.clone()); 20]);
 
@@ -204,4 +205,41 @@ fn some_runs_begin_with_the_long_absence_of_one_node() {
     };
     let count = with_everything().iter().filter(is_absence).count();
     assert!((100..200).contains(&count), "{count}");
+}
+
+/// Counts the runs in which steps with these verbs follow each other at one instant.
+fn count_with_sequence(sequence: &[&str]) -> usize {
+    let is_meant = |steps: &[Step]| steps.iter().map(Step::verb).eq(sequence.iter().copied());
+    with_everything().iter().filter(|scenario| scenario.steps.windows(sequence.len()).any(is_meant)).count()
+}
+
+#[test]
+fn some_crashes_hit_a_node_while_it_starts_or_catches_up() {
+    assert!(count_with_sequence(&["sleep", "crash_at", "restart"]) > 30);
+    assert!(count_with_sequence(&["join", "kill_at", "restart", "stop_clients"]) > 5);
+}
+
+#[test]
+fn some_nodes_start_on_a_slow_disk() {
+    assert!(count_with_sequence(&["slow_disk", "restart"]) > 100);
+}
+
+#[test]
+fn some_voters_return_from_a_crash_into_a_quorum_with_the_old_leader() {
+    assert!(count_with_sequence(&["partition", "reconnect", "disarm", "restart"]) > 30);
+}
+
+#[test]
+fn clients_that_stop_start_again() {
+    for scenario in with_everything() {
+        let last = scenario.steps.iter().map(Step::verb).rfind(|verb| verb.ends_with("_clients"));
+        assert_ne!(last, Some("stop_clients"));
+    }
+}
+
+#[test]
+fn some_runs_end_with_a_kill_of_all_nodes() {
+    let kill = Step::Kill(Nodes { nodes: Target::All });
+    let count = with_everything().iter().filter(|scenario| scenario.steps.last() == Some(&kill)).count();
+    assert!((130..230).contains(&count), "{count}");
 }

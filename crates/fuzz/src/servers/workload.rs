@@ -4,7 +4,11 @@ use super::Drawing;
 use crate::shares::Percent;
 use seaworthy_kv::{Mix, ServerWork, Workload};
 use seaworthy_node::ClientOperation;
+use seaworthy_scenario::{ClientSet, Step};
 use sim_core::Span;
+
+/// In one of this many usual runs, the clients work in bursts.
+const BURSTS_ONE_IN: u64 = 6;
 
 impl Drawing<'_> {
     pub(super) fn workload(&mut self) {
@@ -27,6 +31,23 @@ impl Drawing<'_> {
             server,
             ..Workload::default()
         });
+    }
+
+    /// Stops the clients again and again, in some runs. Faults then hit an idle cluster, where no next write
+    /// wakes a waiting task or repairs the last one.
+    pub(super) fn lulls(&mut self, first: Span) {
+        if self.stretch > 1 || !self.stream.one_in(BURSTS_ONE_IN) {
+            return;
+        }
+        for times in self.moments(first, Percent(300)).chunks(2) {
+            self.lull(times[0], times.get(1).copied().unwrap_or(self.horizon.max(times[0])));
+        }
+    }
+
+    /// Lets the clients begin no call between these times.
+    pub(super) fn lull(&mut self, at: Span, end: Span) {
+        self.timeline.at(at, Step::StopClients(ClientSet::default()));
+        self.timeline.at(end, Step::StartClients(ClientSet::default()));
     }
 
     /// Draws each further kind of work that the client offers, in some of the runs. Each takes calls from the

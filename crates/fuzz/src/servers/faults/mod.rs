@@ -1,10 +1,11 @@
-//! The faults of a server's run, each with the step that ends it and no other, so that they can overlap.
+//! The faults of a server's run, each with its own end, so that faults of different kinds can overlap.
 //!
 //! | module | faults |
 //! |---|---|
 //! | `processes.rs` | kills, losses of power, shutdowns, pauses of nodes and clients, stalled threads |
 //! | `network.rs` | partitions, bad links, reset connections |
 //! | `quorums.rs` | partitions that force one quorum after another |
+//! | `recovery.rs` | crashes while a node starts, catches up or votes |
 //! | `disks.rs`, `damage.rs` | slow, full and failing disks; damaged and lost files |
 //! | `clocks.rs` | jumps and drift |
 
@@ -14,6 +15,7 @@ mod disks;
 mod network;
 mod processes;
 mod quorums;
+mod recovery;
 
 use super::Drawing;
 use crate::shares::{Percent, weighted};
@@ -42,6 +44,8 @@ pub(super) enum Fault {
     PausedClient,
     Partition,
     Quorums,
+    InterruptedRecovery,
+    InterruptedElection,
     BadLinks,
     Reset,
     SlowDisk,
@@ -52,7 +56,7 @@ pub(super) enum Fault {
 }
 
 impl Fault {
-    const WEIGHTS: [(Self, u32); 13] = [
+    const WEIGHTS: [(Self, u32); 15] = [
         (Self::Kill, 13),
         (Self::PowerLoss, 11),
         (Self::Shutdown, 2),
@@ -60,6 +64,8 @@ impl Fault {
         (Self::PausedClient, 2),
         (Self::Partition, 9),
         (Self::Quorums, 3),
+        (Self::InterruptedRecovery, 7),
+        (Self::InterruptedElection, 4),
         (Self::BadLinks, 2),
         (Self::Reset, 2),
         (Self::SlowDisk, 2),
@@ -93,7 +99,7 @@ impl Fault {
 
     const fn nodes_min(self) -> u16 {
         match self {
-            Self::Quorums | Self::Damage => 3,
+            Self::Quorums | Self::InterruptedElection | Self::Damage => 3,
             Self::Pause | Self::Partition => 2,
             _ => 1,
         }
@@ -134,7 +140,10 @@ impl Drawing<'_> {
             Fault::Clock => self.wrong_clock(at),
 
             // These are sequences, and a second one would undo the first.
-            Fault::Quorums | Fault::Damage if at < self.sequence_end => {}
+            Fault::InterruptedRecovery | Fault::InterruptedElection | Fault::Quorums | Fault::Damage
+                if at < self.sequence_end => {}
+            Fault::InterruptedRecovery => self.sequence_end = self.interrupt_recovery(at),
+            Fault::InterruptedElection => self.sequence_end = self.interrupt_election(at),
             Fault::Quorums => self.sequence_end = self.force_quorums(at),
             Fault::Damage => self.sequence_end = self.damage(at),
         }
@@ -153,10 +162,13 @@ impl Drawing<'_> {
         end.min(self.horizon.max(at).plus(self.of_timeout(OVERTIME)))
     }
 
+    fn knows_leader(&self) -> bool {
+        self.scenario.nodes > 1 && self.server.offers(ClientOperation::Leader)
+    }
+
     /// Draws one node, or the leader if the client can name it.
     fn victim(&mut self) -> Target {
-        let has_leader = self.scenario.nodes > 1 && self.server.offers(ClientOperation::Leader);
-        if self.only.is_none() && has_leader && self.stream.one_in(3) {
+        if self.only.is_none() && self.knows_leader() && self.stream.one_in(3) {
             Target::Leader
         } else {
             self.any_node()

@@ -63,7 +63,7 @@ pub(super) fn end_of_partition() -> Step {
     partition_into(vec![Target::All])
 }
 
-fn with_peers(node: Target) -> Ends {
+pub(super) fn with_peers(node: Target) -> Ends {
     Ends::Between(node.clone(), Target::all_but(node))
 }
 
@@ -118,7 +118,7 @@ impl Drawing<'_> {
         }
     }
 
-    fn cut(&mut self, at: Span, end: Span, ends: Ends) {
+    pub(super) fn cut(&mut self, at: Span, end: Span, ends: Ends) {
         self.timeline.at(at, Step::Cut(Cut { ends: ends.clone(), in_flight: InFlight::Drop }));
         self.timeline.at(end, Step::Join(Links { ends }));
     }

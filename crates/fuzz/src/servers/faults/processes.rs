@@ -10,6 +10,9 @@ use seaworthy_scenario::{
 };
 use sim_core::{Ratio, Span};
 
+/// One of this many restarts has a slow disk.
+const SLOW_START_ONE_IN: u64 = 4;
+
 impl Fault {
     /// Returns the step of a kill or a loss of power.
     pub(super) const fn step(self, nodes: Target) -> Step {
@@ -78,6 +81,12 @@ impl Drawing<'_> {
         let nodes = if victim == Target::Leader { Target::Crashed } else { victim };
         let down = *self.stream.pick(&[5, 20, 50, 100, 300].map(Percent));
         let end = self.end_of(at, down..=down);
+
+        // Clients and peers then meet a node that listens, but has not finished its start.
+        if nodes != Target::Crashed && self.stream.one_in(SLOW_START_ONE_IN) {
+            let warm = self.end_of(end, Percent(200)..=Percent(500));
+            self.slow_disk(end, warm, &nodes);
+        }
         self.timeline.at(end, Step::Restart(Nodes { nodes }));
     }
 
@@ -102,9 +111,17 @@ impl Drawing<'_> {
         self.restart_after(at, nodes);
     }
 
-    /// Ends a node at one of its next file operations.
+    /// Ends a node at one of its next file operations, and starts it again.
     pub(in crate::servers) fn crash_in_write(&mut self, at: Span, kind: Fault, node: Target) {
-        let most = *self.stream.pick(&[8, 40]);
+        self.arm_crash(at, kind, node, &[8, 40]);
+
+        // This also starts a node whose operation came after the restart that was meant for it.
+        self.restart_after(at.plus(self.of_timeout(Percent(50))), Target::Crashed);
+    }
+
+    /// Arms a crash within the next N file operations of a node, with N drawn from `bounds`.
+    pub(super) fn arm_crash(&mut self, at: Span, kind: Fault, node: Target, bounds: &[u64]) {
+        let most = *self.stream.pick(bounds);
         let coming = self.stream.between(1, most);
         let step = if kind == Fault::Kill {
             let when = *self.stream.pick(&[CrashPoint::Before, CrashPoint::After]);
@@ -113,9 +130,6 @@ impl Drawing<'_> {
             Step::CrashAt(crash_at(node, coming, &mut self.stream))
         };
         self.timeline.at(at, step);
-
-        // This also starts a node whose operation came after the restart that was meant for it.
-        self.restart_after(at.plus(self.of_timeout(Percent(50))), Target::Crashed);
     }
 
     pub(super) fn pause(&mut self, at: Span) {
