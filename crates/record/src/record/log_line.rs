@@ -6,8 +6,10 @@ use serde_json::{Map, Value};
 const LEFT_OUT: [&str; 8] =
     ["ts", "time", "timestamp", "@timestamp", "caller", "logger", "stacktrace", "source"];
 
-/// The levels above `info`, as the usual loggers spell them.
-const PROBLEMS: [&str; 9] = ["warn", "warning", "wrn", "error", "err", "fatal", "ftl", "panic", "dpanic"];
+/// The levels, as the usual loggers spell them.
+const ROUTINE: [&str; 6] = ["trace", "trc", "debug", "dbg", "info", "inf"];
+const WARNINGS: [&str; 3] = ["warn", "warning", "wrn"];
+const ERRORS: [&str; 6] = ["error", "err", "fatal", "ftl", "panic", "dpanic"];
 
 /// The most characters of [`LogLine::reason`].
 const REASON_MAX: usize = 300;
@@ -72,10 +74,26 @@ impl LogLine {
     /// Returns whether the line is a warning or worse.
     #[must_use]
     pub fn is_problem(&self) -> bool {
+        self.has_level(&WARNINGS) || self.is_error()
+    }
+
+    /// Returns whether the line is an error or worse.
+    #[must_use]
+    pub fn is_error(&self) -> bool {
+        self.has_level(&ERRORS)
+    }
+
+    /// Returns whether the line names a level below that of an error.
+    #[must_use]
+    pub fn is_below_error(&self) -> bool {
+        self.has_level(&ROUTINE) || self.has_level(&WARNINGS)
+    }
+
+    fn has_level(&self, levels: &[&str]) -> bool {
         let words =
             self.level.as_ref().unwrap_or(&self.message).split(|letter: char| !letter.is_alphabetic());
         let level = words.into_iter().find(|word| !word.is_empty() && *word != "level");
-        level.is_some_and(|level| PROBLEMS.contains(&level.to_lowercase().as_str()))
+        level.is_some_and(|level| levels.contains(&level.to_lowercase().as_str()))
     }
 
     fn message_and_error(&self) -> String {

@@ -45,7 +45,10 @@ impl Judge {
                 show!(self, stamp, record, Panicked);
                 self.cluster.apply(stamp, record);
             }
-            Record::Booted { .. } => {
+            Record::Booted { process, .. } => {
+                if let Some(outside) = &mut self.outside {
+                    outside.booted(*process);
+                }
                 show!(self, stamp, record, Booted);
                 self.cluster.apply(stamp, record);
             }

@@ -6,6 +6,7 @@
 mod agreement;
 mod appends;
 mod atomicity;
+mod exits;
 mod leases;
 #[cfg(test)]
 mod reference;
@@ -16,13 +17,14 @@ mod tests;
 
 use super::{Check, Violations};
 use crate::record::{
-    Action, Answer, Bytes, ClientNote, Found, LeaseAction, LogLine, Note, Outcome, ProgramNote, ReadKind,
-    Request, Return, Stream, StreamEntry, Transaction,
+    Action, Answer, Bytes, ClientNote, Found, LeaseAction, Note, Outcome, ProgramNote, ReadKind, Request,
+    Return, Stream, StreamEntry, Transaction,
 };
 use crate::small_map::SmallMap;
 use crate::violation::{Facts, Property, Sighting};
 use appends::Appends;
 use atomicity::{Atomicity, Undecided};
+use exits::LastLines;
 use leases::Leases;
 use replicas::Replicas;
 use sim_core::{DeathKind, PanicReport, ProcessId, Stamp, VirtualTime};
@@ -45,7 +47,7 @@ pub(super) struct Outside {
     /// By process: the number of the watch that its notes mean.
     selected: SmallMap<ProcessId, u32>,
     watches: SmallMap<(ProcessId, u32), Watch>,
-    last_lines: SmallMap<ProcessId, (VirtualTime, Box<str>)>,
+    last_lines: SmallMap<ProcessId, LastLines>,
 }
 
 /// A call or request that has not ended.
@@ -131,13 +133,7 @@ impl Outside {
 
             Note::Program(note) => match &**note {
                 ProgramNote::Client(note) => self.client_note(stamp, process, note, violations),
-                // Go's package `flag` prints its usage after the reason, and a logger may print a stack.
-                ProgramNote::Printed(line) if line.starts_with([' ', '\t']) || line.starts_with("Usage") => {}
-                // An error of `anyhow` has these headings after its reason.
-                ProgramNote::Printed(line) if ["", "Caused by:", "Stack backtrace:"].contains(&&**line) => {}
-                ProgramNote::Printed(line) => {
-                    self.last_lines.insert(process, (stamp.at, line.clone()));
-                }
+                ProgramNote::Printed(line) => self.last_lines.get_or_default(process).add(stamp.at, line),
                 _ => {}
             },
             _ => {}
@@ -400,6 +396,11 @@ impl Outside {
         }
     }
 
+    /// Forgets what a process has printed before this start.
+    pub(super) fn booted(&mut self, process: ProcessId) {
+        self.last_lines.remove(&process);
+    }
+
     /// Reports an exit with its reason, if the process has just logged one.
     pub(super) fn died(
         &self,
@@ -411,12 +412,13 @@ impl Outside {
         if report.kind != Some(DeathKind::Exit) {
             return;
         }
-        let last_line = self.last_lines.get(&process).filter(|(at, _)| *at == stamp.at);
-        let Some((_, line)) = last_line else { return };
+        let Some(reason) = self.last_lines.get(&process).and_then(|lines| lines.reason(stamp.at)) else {
+            return;
+        };
 
         // The message may quote a line in JSON, of which a signature would keep only the punctuation.
         let status = report.message.split(": ").next().unwrap_or_default();
-        let message = format!("{status}: {}", LogLine::parse(line).reason());
+        let message = format!("{status}: {reason}");
         violations.add(Property::NoPanic, stamp, process, || {
             Facts::from(&PanicReport { message, ..report.clone() })
         });

@@ -9,7 +9,7 @@ use crate::record::{
     ReadKind, Recognition, Record, Request, Return, Stream, StreamEntry,
 };
 use crate::violation::{Property, Violation};
-use sim_core::{DeathKind, ProcessId};
+use sim_core::{DeathKind, ProcessId, Span};
 
 const CALLER: u16 = 8;
 const WATCHER: u16 = 9;
@@ -275,7 +275,29 @@ fn exits_differ_by_their_last_lines_but_not_by_times_and_ids() {
     assert!(wal.starts_with("panicked: exit with status #: cannot open WAL: torn at # ("), "{wal}");
     assert_eq!(wal, exit(r#"{"ts":2,"msg":"cannot open WAL","error":"torn at 9","id":"b"}"#, true));
     assert_ne!(wal, exit(r#"{"ts":1,"msg":"cannot open WAL","error":"no file","id":"a"}"#, true));
+    assert_ne!(exit(r#"Error: "no log""#, true), exit(r#"Error: "no vote""#, true));
+    assert_eq!(exit(r#"Error: "no key \"a\"""#, true), exit(r#"Error: "no key \"b\"""#, true));
     assert_eq!(exit("Usage of store:", true), exit("  -id string", true));
     assert_eq!(exit("", true), exit("  -id string", true));
     assert_eq!(exit("elected", false), exit("deposed", false));
+}
+
+#[test]
+fn an_exit_after_a_short_shutdown_has_the_last_error_of_that_start() {
+    let print = |run: Run, line: &str| run.note(1, ProgramNote::Printed(line.into()).into());
+    let has_reason = |run: Run, millis: u64| {
+        let mut run = print(run, "WARN closing").panic(1);
+        let [.., (printed, _), (died, Record::Panicked { report, .. })] = &mut run.history[..] else {
+            unreachable!()
+        };
+        report.kind = Some(DeathKind::Exit);
+        died.at = printed.at.after(Span::from_millis(millis));
+        signature(&run).contains("bad checksum")
+    };
+    let failed = || print(print(servers(), "ERROR no peer"), "ERROR bad checksum");
+
+    assert!(has_reason(failed(), 0));
+    assert!(has_reason(failed(), 100));
+    assert!(!has_reason(failed(), 2_000));
+    assert!(!has_reason(failed().crash(1).boot(1), 100));
 }
