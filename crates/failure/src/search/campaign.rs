@@ -9,7 +9,7 @@ use crate::determinism::{self, Nondeterminism};
 use crate::parallel::{Flow, in_order};
 use crate::replay::ReplayError;
 use crate::search::clock::Clock;
-use crate::search::counter::RunCounter;
+use crate::search::counter::{Count, RunCounter};
 use crate::search::failure::failed_run;
 use crate::search::shard::PendingChunks;
 use crate::search::{Accepted, Shard, StopFlag, Watch, scenario_of};
@@ -144,7 +144,7 @@ impl Plan<'_> {
         }
 
         let mut runs = results.runs();
-        let counter = RunCounter::new(runs, failed, &mut on_progress);
+        let counter = RunCounter::new(Count { runs, failed }, &mut on_progress);
         let (wanted, pending) = self.pending(results);
         let work = |position: u64| {
             let chunk = pending.chunk(position);
@@ -176,9 +176,10 @@ impl Plan<'_> {
             let before = results.chunk(chunk.number);
             let (runs_before, failed_before) =
                 before.map_or((0, 0), |it| (it.runs, self.count_new(&it.failed)));
-            runs = runs - runs_before + chunk.runs.max(runs_before);
-            failed = failed - failed_before + self.count_new(&chunk.failed).max(failed_before);
-            counter.add_chunk(chunk.runs, runs, failed);
+            let added = Count { runs: chunk.runs, failed: self.count_new(&chunk.failed) };
+            runs = runs - runs_before + added.runs.max(runs_before);
+            failed = failed - failed_before + added.failed.max(failed_before);
+            counter.add_chunk(added, Count { runs, failed });
 
             was_cut |= chunk.runs < wanted.length(chunk.number);
             // Cannot fail: the results do not have this chunk, or another part of it.
@@ -341,16 +342,15 @@ impl Plan<'_> {
             if let Some(reached) = &finished.states {
                 states.add(reached);
             }
+            let is_new = self.count_new(&finished.failed) > 0;
+            new += u64::from(is_new);
             match finished.failed {
                 None => chunk.tally.add(&finished.outcome, finished.ends_live),
-                Some(found) => {
-                    new += self.count_new([&found]);
-                    chunk.failed.push(found);
-                }
+                Some(found) => chunk.failed.push(found),
             }
             chunk.runs += 1;
             if is_slow {
-                counter.add_run();
+                counter.add_run(is_new);
             }
             if self.is_enough(new, &chunk.failed) { Flow::Stop } else { Flow::Continue }
         });
