@@ -118,12 +118,12 @@ pub(super) fn take(
 
     let nodes = *offer.sizes.first().expect("a server has a size");
     if step.name != SETTINGS {
-        return Attempt { step, nodes, setting: None }.run(node, replay);
+        return Attempt { step, nodes, setting: None }.run(node, offer, replay);
     }
 
     let mut notes = Vec::new();
     for setting in other_values(node) {
-        match (Attempt { step, nodes, setting: Some(&setting) }).run(node, replay)? {
+        match (Attempt { step, nodes, setting: Some(&setting) }).run(node, offer, replay)? {
             Verdict::Passed(more) => notes.extend(more),
             failed => return Ok(failed),
         }
@@ -149,7 +149,7 @@ impl Attempt<'_> {
         )
     }
 
-    fn run(&self, node: &Declaration, replay: &Replay) -> Result<Verdict, Unavailable> {
+    fn run(&self, node: &Declaration, offer: &ServerOffer, replay: &Replay) -> Result<Verdict, Unavailable> {
         let step = self.step;
         let mut scenario = Scenario::parse(step.name, &self.text()).expect("the steps are valid");
         adapt_written(&mut scenario, node);
@@ -190,7 +190,7 @@ impl Attempt<'_> {
         let belongs_here =
             |violation: &&Violation| step.name != START || violation.property == Property::NoPanic;
         let violation = outcome.violation().filter(belongs_here);
-        let failing = if step.name == CLIENTS { transcript.failing_operation() } else { None };
+        let failing = if step.name == CLIENTS { transcript.failing_operation(offer) } else { None };
         let (mistake, what) = match (violation, failing) {
             (_, Some(what)) if violation.is_none_or(|one| one.property == Property::Convergence) => {
                 (Mistake::FailingOperation, what)

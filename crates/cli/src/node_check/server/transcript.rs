@@ -4,6 +4,7 @@ use seaworthy_checker::record::{
     Action, Answer, ClientNote, LeaseAction, Note, Outcome, ProgramNote, Record, Request,
 };
 use seaworthy_failure::words::counted;
+use seaworthy_node::{ClientOperation, ServerOffer};
 use seaworthy_server::Job;
 use sim_core::{DeathKind, ProcessId};
 use std::collections::BTreeMap;
@@ -26,6 +27,9 @@ struct Attempts<'a> {
     has_succeeded: bool,
     last_error: Option<&'a str>,
 }
+
+/// `Publish` has the same records.
+const APPEND: &str = "Append";
 
 /// The first node or client whose program has died.
 #[derive(Clone, Copy)]
@@ -104,7 +108,7 @@ impl<'a> Transcript<'a> {
     fn add_of_client(&mut self, client: ProcessId, note: &'a ClientNote) {
         let watch = self.watches.get(&client).copied().unwrap_or(WATCH);
         match note {
-            ClientNote::Request(Request::Append(_)) => self.begin(client, "Append"),
+            ClientNote::Request(Request::Append(_)) => self.begin(client, APPEND),
             ClientNote::Request(Request::ReadLog { .. } | Request::ReadEntry(_)) => {
                 self.begin(client, "Read")
             }
@@ -154,8 +158,9 @@ impl<'a> Transcript<'a> {
     }
 
     /// Describes an operation that never succeeded. A search would take its errors for unknown outcomes.
-    pub(super) fn failing_operation(&self) -> Option<String> {
+    pub(super) fn failing_operation(&self, offer: &ServerOffer) -> Option<String> {
         let (name, attempts) = self.operations.iter().find(|(_, attempts)| !attempts.has_succeeded)?;
+        let name = if *name == APPEND && offer.offers(ClientOperation::Publish) { "Publish" } else { name };
         let error = attempts.last_error.map(|error| format!("; its last error: {error}")).unwrap_or_default();
         Some(format!("`{name}` gave no result in {}{error}", counted(attempts.count, "attempt")))
     }
@@ -192,6 +197,7 @@ impl<'a> Transcript<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use seaworthy_checker::record::Bytes;
 
     fn noted(process: u16, note: impl Into<Note>) -> Record {
         Record::Noted { process: ProcessId(process), note: note.into() }
@@ -208,9 +214,21 @@ mod tests {
         ];
         let records = notes.map(|note| noted(1, note));
 
-        let failing = |count: usize| Transcript::new(&records[..count], 1).failing_operation();
+        let failing =
+            |count: usize| Transcript::new(&records[..count], 1).failing_operation(&ServerOffer::default());
         assert_eq!(failing(4).as_deref(), Some("`Read` gave no result in 2 attempts; its last error: 404"));
         assert_eq!(failing(5), None);
+    }
+
+    #[test]
+    fn a_failing_write_to_a_log_has_the_name_that_the_client_uses() {
+        let records = [noted(1, ClientNote::Request(Request::Append(Bytes::default())))];
+        for (operation, name) in [(ClientOperation::Append, "Append"), (ClientOperation::Publish, "Publish")]
+        {
+            let offer = ServerOffer { operations: vec![operation], ..ServerOffer::default() };
+            let failing = Transcript::new(&records, 1).failing_operation(&offer);
+            assert_eq!(failing, Some(format!("`{name}` gave no result in 1 attempt")));
+        }
     }
 
     #[test]
