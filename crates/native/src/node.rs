@@ -43,8 +43,6 @@ pub(crate) struct NativeServer {
     pub(crate) program: String,
     /// The program of each command of `before`.
     pub(crate) before: Vec<String>,
-    /// The most bytes on a disk.
-    pub(crate) disk_max: u64,
     /// Whether a panic in Rust ends the node even if its server would survive it.
     pub(crate) fails_on_panic: bool,
 }
@@ -77,7 +75,6 @@ impl NativeServer {
 
         let (mut machine, is_new_disk) = Machine::start(false, life, fx);
         machine.hide_idle_wake_ups();
-        fx.set_tree_limit(self.disk_max);
 
         let launch = node.launch(is_new_disk, fx);
         let at = Position { machine: id.0, nodes: node.node_count() };

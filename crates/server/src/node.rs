@@ -17,6 +17,7 @@ use seaworthy_program::{Death, DeathKind};
 use seaworthy_runner::adapter::program::{Fx, Notebook, beyond_limit, page};
 use seaworthy_runner::internals::Choices;
 use seaworthy_text::escaped;
+use sim_core::disk::tree::Tree;
 use sim_core::{ProcessId, Span};
 use std::sync::Arc;
 
@@ -78,6 +79,7 @@ impl ServerNode {
     /// Prepares the disk of a machine that has started, and returns what the program starts with. If the
     /// launcher fails, the run ends without a verdict.
     pub fn launch(&self, is_new_disk: bool, fx: Fx<'_, '_>) -> Launch {
+        fx.set_tree_limit(self.server.server.disk.unwrap_or(Tree::DEFAULT_LIMIT));
         fx.write_back_after(Self::WRITE_BACK);
         Files::<MachineHost>::report_crash(fx);
         if !is_new_disk {
@@ -154,7 +156,7 @@ impl ServerNode {
             knowledge(fx).false_start.get_or_insert_with(|| (node, death.message.clone()));
         }
 
-        if death.kind != DeathKind::Exit {
+        if death.kind != DeathKind::Exit || (Self::is_forming(fx) && !self.is_terminating) {
             let message = escaped(&death.message);
             let warning = if Self::is_forming(fx) {
                 format!("node {} ended while the cluster formed: {message}", fx.id())

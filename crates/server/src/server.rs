@@ -23,6 +23,8 @@ pub struct Server {
     pub timing: (u64, TimeoutRange),
     /// The time between the first starts of two nodes.
     pub start_interval: Span,
+    /// The most bytes on the disk of a node, in place of the default.
+    pub disk: Option<u64>,
     /// Returns what a node starts with. An error ends the run without a verdict.
     pub launch: Arc<Launcher>,
 }

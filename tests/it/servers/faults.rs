@@ -78,7 +78,8 @@ fn a_node_may_exit_while_its_cluster_forms_and_is_started_again() {
         "steps": [{ "sleep": "1s" }, "start_clients", { "await_clients": { "within": "1s" } }]"#;
 
     project.write_scenario(&format!(r#""program": {{ "while_forming": true }}, {steps}"#));
-    passes_twice(&project, &["exit with status 1", "waited until the cluster serves"]);
+    let caveat = "ended while the cluster formed: exit with status 1";
+    passes_twice(&project, &[caveat, "waited until the cluster serves"]);
     project.write_scenario(steps);
     project.ends(RUN, 3, &["before the cluster had served"]);
 }

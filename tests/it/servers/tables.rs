@@ -34,8 +34,8 @@ fn a_wrong_key_is_refused() {
 
     project.write("seaworthy.toml", "[node.a]\nprogram = 'a'");
     project.ends("check-node", 3, &["seaworthy.toml:1:7", "has no `client`"]);
-    project.write("seaworthy.toml", "[node.a]\nserver = '.'\ngo = '.'\ndisk = '1GiB'");
-    project.ends("check-node", 3, &["seaworthy.toml:4:8", "`disk` needs a `program`"]);
+    project.write("seaworthy.toml", "[node.a]\nserver = '.'\ngo = '.'\nmemory = '1GiB'");
+    project.ends("check-node", 3, &["seaworthy.toml:4:10", "`memory` needs a `program`"]);
 }
 
 #[test]

@@ -64,7 +64,7 @@ fn removed_files_do_not_count_for_the_limit_of_a_disk() {
 #[test]
 fn a_limit_of_the_simulator_is_an_error_of_the_tool() {
     for (words, text) in [
-        ("file 1025 scatter", "more than 64 MiB of data"),
+        ("file 1025 scatter", "more data on one disk than its limit"),
         ("file 4096 map-writable", "a shared writable mapping"),
         ("file 10000000000 map 30000000 allocate", "grows beyond 20 MiB"),
         ("file 200000000 allocate map", "more than 128 MiB of mapped memory"),

@@ -25,7 +25,7 @@ pub(super) fn of(
 ) -> Result<String, ServerError> {
     let mut digest = Digest::new();
     digest.text(&table.essence());
-    digest.pair(native.memory.unwrap_or(0), native.disk.unwrap_or(0));
+    digest.pair(native.memory.unwrap_or(0), table.disk.unwrap_or(0));
     digest.word(native.fails_on_panic.into());
     for command in native.before.iter().chain(&native.client) {
         digest.word(command.arguments.len() as u64);

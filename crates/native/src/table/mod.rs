@@ -14,7 +14,6 @@ use seaworthy_node::Implementation;
 use seaworthy_server::{
     BuiltClient, ConnectError, Launch, NativeTable, ServerError, ServerTable, Templates, implementation,
 };
-use sim_core::disk::tree::Tree;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -96,7 +95,6 @@ fn server(
         installation,
         program: programs[0].path.clone(),
         before: programs[1..].iter().map(|program| program.path.clone()).collect(),
-        disk_max: native.disk.unwrap_or(Tree::DEFAULT_LIMIT),
         fails_on_panic: native.fails_on_panic,
     };
     Ok((server, programs))

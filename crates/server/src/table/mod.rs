@@ -52,6 +52,8 @@ pub struct ServerTable {
     pub election_timeout_ns: [u64; 2],
     /// The time between the first starts of two nodes.
     pub start_interval: Span,
+    /// The most bytes on the disk of a node, in place of the default.
+    pub disk: Option<u64>,
 }
 
 impl ServerTable {
@@ -87,6 +89,7 @@ impl ServerTable {
             sizes: self.sizes.clone(),
             timing: self.timing(),
             start_interval: self.start_interval,
+            disk: self.disk,
             launch: Arc::new(move |placement| templates.launch(placement)),
         }
     }

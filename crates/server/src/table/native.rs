@@ -18,8 +18,6 @@ pub struct NativeTable {
     pub client_folders: Vec<Folder>,
     /// The most bytes of memory of a node, if the table sets them.
     pub memory: Option<u64>,
-    /// The most bytes on its disk, if the table sets them.
-    pub disk: Option<u64>,
     /// Whether a panic in Rust fails the run even if the server survives it.
     pub fails_on_panic: bool,
 }

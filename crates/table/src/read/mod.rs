@@ -3,6 +3,7 @@
 mod native;
 
 use crate::values::{SpannedError, Text, Value, expected, fields, parsed, string, table};
+use core::ops::RangeInclusive;
 use seaworthy_node::{Declaration, Setting};
 use seaworthy_scenario::NODES_MAX;
 use seaworthy_server::{ServerTable, Template};
@@ -43,6 +44,9 @@ const SIZE_DEFAULT: u16 = 3;
 const ELECTION_TIMEOUT_DEFAULT: Span = Span::from_secs(1);
 const INTERVAL_MIN: Span = Span::from_millis(1);
 const INTERVAL_MAX: Span = Span::from_secs(60);
+
+/// The limits of memory and disk that a table can set, in bytes.
+const LIMITS: RangeInclusive<u64> = 1 << 20..=1 << 40;
 
 /// What the table of a server says.
 #[derive(Debug)]
@@ -138,6 +142,7 @@ fn read_shared_keys(keys: Keys<'_>, server: &mut ServerTable) -> Result<(), Span
 
     server.election_timeout_ns = election_timeout(keys.get("election_timeout"))?;
     server.heartbeat_ns = heartbeat(keys.get("heartbeat"), server.election_timeout_ns[0])?;
+    server.disk = keys.get("disk").map(limit).transpose()?;
     server.start_interval = Span::from_nanos(keys.get("start_interval").map_or(Ok(0), interval_ns)?);
     Ok(())
 }
@@ -316,4 +321,14 @@ fn heartbeat(value: Option<&Value<'_>>, election_ns: u64) -> Result<u64, Spanned
         ));
     }
     Ok(heartbeat_ns)
+}
+
+fn limit(value: &Value<'_>) -> Result<u64, SpannedError> {
+    let Text { span, text } = string(value)?;
+    let in_unit =
+        |unit: &str, bytes: u64| text.strip_suffix(unit)?.trim_end().parse::<u64>().ok()?.checked_mul(bytes);
+    let bytes = in_unit("MiB", 1 << 20).or_else(|| in_unit("GiB", 1 << 30));
+    bytes
+        .filter(|bytes| LIMITS.contains(bytes))
+        .ok_or_else(|| (span, "expected 1MiB to 1024GiB as a whole number, such as \"512MiB\"".to_string()))
 }

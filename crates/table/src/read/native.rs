@@ -1,19 +1,15 @@
 //! Reads the keys that only a server with a `program` has. It looks at no other file.
 
-use super::{Keys, entries, list, template};
+use super::{Keys, entries, limit, list, template};
 use crate::values::{SpannedError, Text, Value, expected, string};
-use core::ops::RangeInclusive;
 use seaworthy_server::{Command, Folder, NativeTable, Template};
 use toml::de::DeValue;
 
 /// The keys besides `program`.
-const KEYS: [&str; 7] = ["client", "before", "folders", "client_folders", "memory", "disk", "panics"];
+const KEYS: [&str; 6] = ["client", "before", "folders", "client_folders", "memory", "panics"];
 
 /// The most commands of `before`, and the most folders in a list.
 const ITEMS_MAX: usize = 256;
-
-/// The limits of memory and disk that a table can set, in bytes.
-const LIMITS: RangeInclusive<u64> = 1 << 20..=1 << 40;
 
 /// Returns `None` for a table without a `program`.
 pub(super) fn read(keys: Keys<'_>) -> Result<Option<NativeTable>, SpannedError> {
@@ -33,7 +29,6 @@ pub(super) fn read(keys: Keys<'_>) -> Result<Option<NativeTable>, SpannedError> 
         client: keys.get("client").map(client).transpose()?,
         client_folders: keys.get("client_folders").map(folders).transpose()?.unwrap_or_default(),
         memory: keys.get("memory").map(limit).transpose()?,
-        disk: keys.get("disk").map(limit).transpose()?,
         fails_on_panic: keys.get("panics").map(fails).transpose()?.unwrap_or(false),
     }))
 }
@@ -108,14 +103,4 @@ fn check_path_on_machine(path: &str) -> Result<(), &'static str> {
     let is_name = |name: &str| !matches!(name, "" | "." | "..") && !name.contains(['\0', '{']);
     let is_valid = path.strip_prefix('/').is_some_and(|rest| rest.split('/').all(is_name));
     is_valid.then_some(()).ok_or("expected an absolute path on the machine, such as \"/opt/kafka\"")
-}
-
-fn limit(value: &Value<'_>) -> Result<u64, SpannedError> {
-    let Text { span, text } = string(value)?;
-    let in_unit =
-        |unit: &str, bytes: u64| text.strip_suffix(unit)?.trim_end().parse::<u64>().ok()?.checked_mul(bytes);
-    let bytes = in_unit("MiB", 1 << 20).or_else(|| in_unit("GiB", 1 << 30));
-    bytes
-        .filter(|bytes| LIMITS.contains(bytes))
-        .ok_or_else(|| (span, "expected 1MiB to 1024GiB as a whole number, such as \"512MiB\"".to_string()))
 }

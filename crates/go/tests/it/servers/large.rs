@@ -21,7 +21,7 @@ fn etcd_and_nats_pass_their_scenarios() {
         return;
     }
 
-    go(ETCD, "check-node").ends(0, &["etcd@3.7.4 passed"]);
+    go(ETCD, "check-node").ends(0, &["etcd@3.7.5 passed"]);
     go(ETCD, "run scenarios").ends(0, &["PASS faults", "PASS idle_watch", "PASS replace_member"]);
     go(NATS, "run scenarios").ends(0, &["PASS faults"]);
 }
