@@ -118,8 +118,8 @@ class Reply:
 # The producer and the sequence number of each write. All attempts of a write come from one process, and send the same.
 stamps: dict[str, tuple[int, int]] = {}
 
-# The next stamp of a producer is free only once its last write is acknowledged. After a write whose outcome stays unknown, a
-# broker could take the next one for a repetition, so that one gets a new producer.
+# The next stamp of a producer is free only once its last write is acknowledged. After an unknown outcome, use a new
+# producer: the broker could drop the next write as a duplicate.
 stamps_after: dict[str, tuple[int, int]] = {}
 free_stamps: list[tuple[int, int]] = []
 

@@ -224,7 +224,7 @@ class Stream(Connection):
         return any(name == node.host or not name.startswith("node") for name in names)
 
     def remove(self, node: Node) -> None:
-        """Removes a founder. The table has no third name for a node, so its replacement stays."""
+        """Removes a founder. A replacement cannot be removed, because the table has no third name for a node."""
         if "error" in self.system_api("SERVER.REMOVE", tolerated=NO_MEMBER, peer=node.host):
             raise NoEffect(f"NATS knows no member {node.host}")
 
@@ -235,7 +235,7 @@ class Stream(Connection):
                 return
 
     def join(self, node: Node) -> None:
-        """Keeps a replica vacant for the new server, which joins by itself. The old one may have come back in a restart."""
+        """Removes the old server again if it has rejoined. The new one joins by itself."""
         try:
             if self.may_have_replica(node):
                 self.remove(node)

@@ -1,6 +1,7 @@
 """Uses the Raft store of Restate's metadata as a key-value store, and administers the log of its only partition.
 
 It asks the store itself. Each node also has a proxy, but that repeats a write after a change of the leader.
+There is no `state`, because a follower does not show its data.
 """
 
 from binascii import crc32
@@ -15,9 +16,8 @@ NODE = "/restate.node_ctl_svc.NodeCtlSvc/"
 # The preconditions of a write.
 ALWAYS, IF_ABSENT, IF_VERSION = field(1, 1), field(1, 2), field(1, 3)
 
-# Two statuses of gRPC, and one of a store.
+# Two statuses of gRPC.
 FAILED_PRECONDITION, UNAVAILABLE = 9, 14
-MEMBER = 3
 
 # A node gives these reasons before it proposes a write. After "lost leadership", which has the same status, the write may commit.
 REFUSALS = ("not leader", "Not being part of")
@@ -70,18 +70,9 @@ class Restate:
     def leader(self) -> bool:
         return self.grpc.call(STORE + "Status").number(3) == self.node.id
 
-    def state(self) -> str:
-        """Returns how far this node is, because a follower does not show its data."""
-        status = self.grpc.call(STORE + "Status")
-        configuration = status.message(2).message(1).number(1)
-        if status.number(1) != MEMBER or not configuration:
-            raise NoEffect("the node is no member of the metadata cluster")
-        applied = status.message(5).number(2)
-        return f"configuration {configuration}, applied index {applied}"
-
     def remove(self, node: Node) -> None:
         """Removes a node from the store. There is no `join`: Restate rejects a known node with an empty disk."""
-        # The error "not leader" can also follow a proposal, so it is no refusal here.
+        # For RemoveNode, unlike for a write, "not leader" can also follow a proposal. So ask first.
         if not self.leader():
             raise NoEffect("the node does not lead")
         self.grpc.call(STORE + "RemoveNode", field(1, node.id))

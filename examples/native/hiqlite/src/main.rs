@@ -17,7 +17,7 @@ type Fatal = Box<dyn std::error::Error>;
 #[tokio::main]
 async fn main() {
     if let Err(error) = serve().await {
-        // Exits at once, so that the error is the last line of the log.
+        // A return would first wait for the blocking tasks of the runtime.
         eprintln!("{error}");
         std::process::exit(1);
     }
