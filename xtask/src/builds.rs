@@ -24,6 +24,9 @@ pub(crate) const GO: &[&str] = &["seaworthy-go", "seaworthy-go-engine"];
 /// The directory of the store on openraft, which is a workspace of its own.
 pub(crate) const OPENRAFT_STORE: &str = "examples/native/openraft";
 
+/// The same for the server that embeds hiqlite.
+pub(crate) const HIQLITE_STORE: &str = "examples/native/hiqlite";
+
 /// The result of work that is done at most once.
 pub(crate) struct Shared<T>(OnceLock<Result<T, String>>);
 

@@ -4,6 +4,7 @@
 use super::assignment;
 use crate::builds;
 use crate::job::{Job, files, output, read};
+use crate::tasks::lints;
 use crate::tools;
 use anyhow::{Result, bail};
 use sha2::{Digest, Sha256};
@@ -11,10 +12,15 @@ use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The directories of `examples/native`, the slowest server last.
-pub(super) const SERVERS: [&str; 6] = ["etcd", "nats", "dqlite", "restate", "openraft", "kafka"];
+/// The directories of `examples/native`, the slowest server last. r-nacos is left out, because it fails the
+/// scenario that all of these must pass.
+pub(super) const SERVERS: [&str; 8] =
+    ["etcd", "nats", "dqlite", "restate", "openraft", "hiqlite", "jraft", "kafka"];
 
-const RESTATE: &str = "@restatedev/restate-server-linux-x64@1.7.12";
+const RESTATE: &str = "@restatedev/restate-server-linux-x64@1.8.1";
+const JRAFT_VERSION: &str = "1.4.0";
+
+const ROOT_CERTIFICATE: &str = "/usr/share/ca-certificates/mozilla/ISRG_Root_X1.crt";
 
 const KAFKA_POM: &str = "examples/native/kafka/pom.xml";
 
@@ -40,6 +46,8 @@ pub(super) fn get(job: &Job, server: &str) -> Result<Package> {
         "dqlite" => (dqlite(job)?, FoundBy::Variable("DQLITE")),
         "restate" => (restate(job)?.join("package/bin/restate-server"), FoundBy::SearchPath),
         "kafka" => (kafka(job)?, FoundBy::Variable("KAFKA_LIBS")),
+        "jraft" => (jraft(job)?, FoundBy::Variable("JRAFT")),
+        "hiqlite" => (hiqlite(job)?, FoundBy::Variable("HIQLITE")),
         "openraft" => {
             let directory = format!("{}/target/debug", builds::OPENRAFT_STORE);
             (builds::openraft_store(job)?, FoundBy::Directory(directory))
@@ -94,7 +102,7 @@ fn dqlite(job: &Job) -> Result<PathBuf> {
 }
 
 fn restate(job: &Job) -> Result<PathBuf> {
-    tools::file(job, "/usr/share/ca-certificates/mozilla/ISRG_Root_X1.crt", "ca-certificates")?;
+    tools::file(job, ROOT_CERTIFICATE, "ca-certificates")?;
     let npm = tools::program(job, "npm", "npm")?;
 
     let name = RESTATE.trim_start_matches('@').replace(['/', '@'], "-");
@@ -118,6 +126,27 @@ fn kafka(job: &Job) -> Result<PathBuf> {
     })
 }
 
+fn jraft(job: &Job) -> Result<PathBuf> {
+    tools::file(job, "/usr/bin/javac", "default-jdk-headless")?;
+    tools::program(job, "mvn", "maven")?;
+
+    job.run(&mut job.command("sh", &format!("examples/native/jraft/build.sh {JRAFT_VERSION} $TMP/jraft")))?;
+    Ok(job.temporary("jraft"))
+}
+
+/// Lints and builds the server that embeds hiqlite.
+fn hiqlite(job: &Job) -> Result<PathBuf> {
+    tools::file(job, ROOT_CERTIFICATE, "ca-certificates")?;
+    let options = format!("--quiet --locked --manifest-path {}/Cargo.toml", builds::HIQLITE_STORE);
+    lints::deny_warnings(job, builds::cargo_in(job, "hiqlite", &format!("clippy {options}")))?;
+    job.run(&mut builds::cargo_in(job, "hiqlite", &format!("build {options}")))?;
+
+    let directory = job.temporary("hiqlite");
+    fs::create_dir(&directory)?;
+    fs::copy(builds::side_target("hiqlite").join("debug/hiqlite-store"), directory.join("hiqlite-store"))?;
+    Ok(directory)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -126,7 +155,7 @@ mod tests {
     fn the_task_has_every_example_and_the_version_of_the_readme() {
         let tables = files("examples/native", "seaworthy.toml").unwrap();
         let examples: Vec<_> = tables.iter().filter_map(|table| table.parent()?.file_name()).collect();
-        let mut servers = SERVERS;
+        let mut servers = [&SERVERS[..], &["rnacos"]].concat();
         servers.sort();
 
         assert_eq!(examples, servers);
