@@ -40,7 +40,8 @@ impl Drawing<'_> {
             return;
         }
         for times in self.moments(first, Percent(300)).chunks(2) {
-            self.lull(times[0], times.get(1).copied().unwrap_or(self.horizon.max(times[0])));
+            let end = times.get(1).copied().unwrap_or(self.horizon);
+            self.lull(times[0], end.max(times[0]));
         }
     }
 
