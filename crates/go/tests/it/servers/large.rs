@@ -39,3 +39,13 @@ fn each_published_bug_fails_in_the_same_way_each_time_and_is_absent_with_its_fix
         run(fixed).ends(0, &["PASS"]);
     }
 }
+
+#[test]
+fn etcd_loses_data_with_the_rename_of_its_database() {
+    if skips_until_night("a bug of the newest etcd") {
+        return;
+    }
+
+    let facts = ["The revision of the store went back", "(backend.go:64)", "as on ext4 and XFS"];
+    go(ETCD, "run bugs/database_rename_lost.json --view none").ends(1, &facts);
+}
