@@ -226,7 +226,18 @@ fn some_nodes_start_on_a_slow_disk() {
 
 #[test]
 fn some_voters_return_from_a_crash_into_a_quorum_with_the_old_leader() {
-    assert!(count_with_sequence(&["partition", "reconnect", "disarm", "restart"]) > 30);
+    let mut count = 0;
+    for Scenario { steps, .. } in with_everything() {
+        for (index, window) in steps.windows(3).enumerate() {
+            let [Step::Partition(_), Step::Reconnect(_), Step::Disarm(voters)] = window else { continue };
+            for voter in voters.nodes.literal().unwrap().into_iter().map(Target::node) {
+                let is_its_crash = |step: &Step| matches!(step, Step::CrashAt(crash) if crash.node == voter);
+                assert!(steps[..index].iter().any(is_its_crash), "{steps:?}");
+            }
+            count += 1;
+        }
+    }
+    assert!(count > 30, "{count}");
 }
 
 #[test]
