@@ -51,6 +51,7 @@ pub use parts::{
 };
 pub use phrases::{configuration, duration, node_list};
 pub use property::Property;
+pub use quotes::EARLIER_ERROR;
 pub use signature::Signature;
 
 use kind::Kind;

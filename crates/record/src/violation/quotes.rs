@@ -4,6 +4,8 @@
 //! |---|---|---|
 //! | `{"error":"no leader","code":14}` | `{"":"","":#}` | `{no leader}` |
 //! | lines that are joined by `; `, and indented as a stack is | all of it | its first line |
+//! | `Error: "no log"` at an exit | `Error: ""` | `Error: 'no log'` |
+//! | an error shortly before an exit | nothing | it follows [`EARLIER_ERROR`] |
 
 use super::RuleId;
 use serde_json::Value;
@@ -13,6 +15,9 @@ const MESSAGE_FIELDS: [&str; 6] = ["msg", "message", "description", "error", "er
 
 /// What the engines put between the lines of a message.
 const LINE_BREAK: &str = "; ";
+
+/// What stands between the message of an exit and an error that the server has logged shortly before.
+pub const EARLIER_ERROR: &str = ", after it logged: ";
 
 /// Returns whether violations of a rule quote the words of a program.
 const fn quotes_program(rule: RuleId) -> bool {
@@ -63,6 +68,20 @@ pub(super) fn differ_only_in_json(earlier: &str, now: &str) -> bool {
     is_blank(inside) && !is_blank(own_inside) && before == own_before && after == own_after
 }
 
+/// Returns whether an `earlier` signature is that of the same exit, without the reason that it has `now`.
+pub(super) fn differ_only_in_reason(earlier: &str, now: &str) -> bool {
+    let Some((earlier, location)) = earlier.rsplit_once(" (") else { return false };
+    let Some((now, own_location)) = now.rsplit_once(" (") else { return false };
+    if location != own_location || !earlier.starts_with("no_panic: panicked: exit with status #") {
+        return false;
+    }
+
+    match earlier.split_once("#: Error: \"") {
+        Some((exit, _)) => now.starts_with(&format!("{exit}#: Error: '")),
+        None => now.split_once(EARLIER_ERROR).is_some_and(|(exit, _)| exit == earlier),
+    }
+}
+
 /// Returns a signature without the further lines of its message, if those have a stack. A panic
 /// keeps its location. The result depends only on the text, so a stored signature takes the same form.
 pub(super) fn with_first_line(rule: RuleId, signature: &str) -> Option<String> {
@@ -109,6 +128,24 @@ mod tests {
         let long =
             |end: &str| of_panic(&format!("assertion failed; left: {}; right: {end}", "a ".repeat(200)));
         assert_ne!(long("b"), long("c"));
+    }
+
+    #[test]
+    fn the_stored_signature_of_an_exit_covers_just_the_exits_that_it_once_covered() {
+        for (stored, now, is_covered) in [
+            (" (db.go:#)", ", after it logged: no log (torn)", true),
+            (": INFO bye (db.go:#)", ": INFO bye, after it logged: no log", true),
+            (r#": Error: "" (db.go:#)"#, ": Error: 'no log'", true),
+            (" (main.go:#)", ", after it logged: no log", false),
+            (" (db.go:#)", ": no log", false),
+            (" (db.go:#)", ": INFO bye, after it logged: no log", false),
+            (r#": Error: "" (db.go:#)"#, ": Error: NoLog", false),
+            (", after it logged: no vote (db.go:#)", ", after it logged: no log", false),
+        ] {
+            let stored = Signature::from(format!("no_panic: panicked: exit with status #{stored}"));
+            let found = of_panic(&format!("exit with status 1{now}"));
+            assert_eq!(stored.covers(&found), is_covered, "{stored} and {found}");
+        }
     }
 
     #[test]

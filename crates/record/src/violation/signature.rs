@@ -32,11 +32,13 @@ impl Signature {
         &self.text
     }
 
-    /// Returns whether a failure that was `found` now has this stored signature. Earlier versions left the
-    /// message out of an error in JSON, so such a signature stands for any message.
+    /// Returns whether a failure that was `found` now has this stored signature. Earlier versions left out
+    /// the message of an error in JSON, and some reasons for an exit. Such a signature stands for any of them.
     #[must_use]
     pub fn covers(&self, found: &Self) -> bool {
-        self == found || quotes::differ_only_in_json(&self.text, &found.text)
+        self == found
+            || quotes::differ_only_in_json(&self.text, &found.text)
+            || quotes::differ_only_in_reason(&self.text, &found.text)
     }
 
     /// Returns the rule, or `None` if there is none, and for linearizability, whose rules share a signature.

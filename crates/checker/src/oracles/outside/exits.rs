@@ -4,6 +4,7 @@
 //! reason a little earlier, as an error.
 
 use crate::record::LogLine;
+use crate::violation::EARLIER_ERROR;
 use sim_core::{Span, VirtualTime};
 use std::collections::VecDeque;
 
@@ -30,23 +31,37 @@ impl LastLines {
         self.0.push_back((at, line.into()));
     }
 
-    /// Returns the reason for an exit at this time, if the log has one.
-    pub(super) fn reason(&self, exit: VirtualTime) -> Option<String> {
-        let recent = self.0.iter().rev().take_while(|(at, _)| exit.since(*at) <= DELAY_MAX);
-        let lines = recent.map(|(at, line)| (*at, LogLine::parse(line)));
-        let reasons = lines.filter(|(at, line)| *at == exit || line.is_error());
+    /// Adds to the message of an exit what the log says about its reason.
+    pub(super) fn explain(&self, message: &str, exit: VirtualTime) -> String {
+        let mut text = message.to_string();
+        if let Some((_, line)) = self.0.back().filter(|(at, _)| *at == exit) {
+            // The message may quote a line in JSON, of which a signature would keep only the punctuation.
+            let status = message.split(": ").next().unwrap_or_default();
+            text = format!("{status}: {}", reason(&LogLine::parse(line)));
+        }
 
-        // A server may log its shutdown after the reason.
-        let (_, line) = reasons.min_by_key(|(_, line)| line.is_below_error())?;
-        Some(without_quotes(line.reason()))
+        match self.last_error(exit) {
+            Some(error) if !text.ends_with(&error) => format!("{text}{EARLIER_ERROR}{error}"),
+            _ => text,
+        }
+    }
+
+    /// Returns the last error before an exit. At the time of the exit, a line without a level counts as one.
+    fn last_error(&self, exit: VirtualTime) -> Option<String> {
+        let recent = self.0.iter().rev().take_while(|(at, _)| exit.since(*at) <= DELAY_MAX);
+        let mut lines = recent.map(|(at, line)| (*at, LogLine::parse(line)));
+        let (_, line) = lines.find(|(at, line)| line.is_error() || *at == exit && !line.is_below_error())?;
+        Some(reason(&line))
     }
 }
 
-/// Removes the quotes in which Rust prints a text that `main` returns. A signature leaves quoted text out.
-fn without_quotes(reason: String) -> String {
+/// Returns the reason in a line. A text that Rust's `main` returns gets single quotes, because a signature
+/// leaves out what is in double quotes.
+fn reason(line: &LogLine) -> String {
+    let reason = line.reason();
     let Some(quoted) = reason.strip_prefix("Error: \"") else { return reason };
     let text = quoted.strip_suffix('"').unwrap_or(quoted);
-    format!("Error: {}", text.replace("\\\"", "\""))
+    format!("Error: '{}'", text.replace("\\\"", "\""))
 }
 
 #[cfg(test)]
@@ -54,17 +69,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_error_counts_before_later_lines_of_lower_levels() {
-        for (lines, reason) in [
-            (["ERROR no log", "INFO stopped"], "ERROR no log"),
-            (["INFO started", "WARN giving up"], "WARN giving up"),
-            (["ERROR no peer", "cannot open the log"], "cannot open the log"),
+    fn an_exit_has_its_last_line_and_an_error_that_this_line_would_hide() {
+        for (lines, expected) in [
+            (["ERROR no log", "INFO stopped"], "exit: INFO stopped, after it logged: ERROR no log"),
+            (["INFO started", "WARN giving up"], "exit: WARN giving up"),
+            (["ERROR no peer", "cannot open the log"], "exit: cannot open the log"),
+            (["INFO started", r#"Error: "no log""#], "exit: Error: 'no log'"),
         ] {
             let mut last = LastLines::default();
             for line in lines {
                 last.add(VirtualTime::ZERO, line);
             }
-            assert_eq!(last.reason(VirtualTime::ZERO).as_deref(), Some(reason));
+            assert_eq!(last.explain("exit", VirtualTime::ZERO), expected);
         }
     }
 }

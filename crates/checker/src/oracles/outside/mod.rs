@@ -412,13 +412,12 @@ impl Outside {
         if report.kind != Some(DeathKind::Exit) {
             return;
         }
-        let Some(reason) = self.last_lines.get(&process).and_then(|lines| lines.reason(stamp.at)) else {
+        let Some(lines) = self.last_lines.get(&process) else { return };
+        let message = lines.explain(&report.message, stamp.at);
+        if message == report.message {
             return;
-        };
+        }
 
-        // The message may quote a line in JSON, of which a signature would keep only the punctuation.
-        let status = report.message.split(": ").next().unwrap_or_default();
-        let message = format!("{status}: {reason}");
         violations.add(Property::NoPanic, stamp, process, || {
             Facts::from(&PanicReport { message, ..report.clone() })
         });
