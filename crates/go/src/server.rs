@@ -33,7 +33,9 @@ fn connect(
     let declared = table.server(templates, guest.version.strip_prefix('v'));
     let node = server_implementation(declared, server.module, client.module);
 
-    let digest = cache::name(&[&server.digest, &client.digest, &table.essence()].map(String::as_bytes));
+    let disk = table.disk.unwrap_or(0).to_string();
+    let digest =
+        cache::name(&[&server.digest, &client.digest, &table.essence(), &disk].map(String::as_bytes));
     Ok(GoNode { node: node.map_err(|why| format!("{why}\nsee `seaworthy-go manual servers`"))?, digest })
 }
 

@@ -84,7 +84,7 @@ func (f *file) request(call, first, second int, text []byte, other string) (int,
 	numbers := [3]int64{f.handle, int64(first), int64(second)}
 	answer := ask(Request{Call: call, Numbers: numbers, Text: text, Other: stamped})
 	if answer.Errno == beyondLimit {
-		unsupported("more data on one disk than its limit")
+		unsupported("more data on one disk than its limit (`disk` in the table of a server)")
 	}
 	return int(answer.Result), answer.Data, syscall.Errno(answer.Errno)
 }

@@ -50,7 +50,7 @@ fn the_previous_version_starts_with_its_own_table() {
 fn the_table_sets_the_limit_of_the_disk() {
     let large = r#"{ "name": "large", "nodes": 1, "steps": [{ "await_clients": { "within": "1min" } }],
         "workload": { "clients": 1, "operations": 100, "mix": { "put": 1 }, "server": { "value_size": 100000 } } }"#;
-    for (limit, code, text) in [("1MiB", 3, "more data on one disk than its limit"), ("1GiB", 0, "PASS")] {
+    for (limit, code, text) in [("1MiB", 3, "than its limit (`disk`"), ("1GiB", 0, "PASS")] {
         let project = project("", &format!("disk = '{limit}'"));
         project.write("large.json", large);
         go(project.path(), "run large.json --view none").ends(code, &[text]);
