@@ -53,8 +53,11 @@ fn sweep(scenario: &Scenario, seeds: Range<u64>, jobs: usize) -> Result<Vec<Outc
     Ok(outcomes)
 }
 
-/// Returns the results of eight drawn runs, and the numbers of runs that its progress has shown.
-fn campaign(name: &str, threads: usize) -> Result<(CampaignResults, Vec<u64>), Unavailable> {
+/// The numbers of runs and of failures that a campaign has shown.
+type Progress = Vec<(u64, u64)>;
+
+/// Returns the results of eight drawn runs, and their progress.
+fn campaign(name: &str, threads: usize) -> Result<(CampaignResults, Progress), Unavailable> {
     let campaign = Campaign {
         implementation: Some(format!("{name}@1")),
         within_model: true,
@@ -79,7 +82,7 @@ fn campaign(name: &str, threads: usize) -> Result<(CampaignResults, Vec<u64>), U
 
     let mut results = CampaignResults::new(campaign.clone(), plan.bound);
     let mut progress = Vec::new();
-    plan.run(&mut results, None, &Watch::start(), |runs, _| progress.push(runs))?;
+    plan.run(&mut results, None, &Watch::start(), |runs, failed| progress.push((runs, failed)))?;
     progress.dedup();
     Ok((results, progress))
 }

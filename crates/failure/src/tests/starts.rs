@@ -69,11 +69,20 @@ fn the_seeds_of_one_start_draw_the_same_options_and_other_steps() {
 }
 
 #[test]
+fn the_progress_of_a_campaign_counts_a_failure_with_its_run() {
+    Fake::register("progress").switches().forgets = true;
+    let (results, progress) = campaign("progress", 1).unwrap();
+
+    let last = results.runs();
+    assert_eq!(progress, Vec::from_iter((1..=last).map(|runs| (runs, u64::from(runs == last)))));
+}
+
+#[test]
 fn a_campaign_starts_one_cluster_for_each_chunk_with_any_number_of_threads() {
     let fake = Fake::register("campaign");
     let (results, progress) = campaign("campaign", 1).unwrap();
     assert_eq!(results.runs(), 8);
-    assert_eq!(progress, [1, 2, 3, 4, 5, 6, 7, 8]);
+    assert_eq!(progress, [1, 2, 3, 4, 5, 6, 7, 8].map(|runs| (runs, 0)));
     let starts = fake.take_clusters();
 
     // Both also make the same replays.

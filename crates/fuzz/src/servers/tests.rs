@@ -241,6 +241,16 @@ fn some_voters_return_from_a_crash_into_a_quorum_with_the_old_leader() {
 }
 
 #[test]
+fn in_some_runs_the_clients_work_in_bursts() {
+    // On a single node, no fault stops the clients.
+    let has_bursts = |scenario: &&Scenario| {
+        scenario.nodes == 1 && scenario.steps.iter().filter(|step| step.verb() == "stop_clients").count() > 1
+    };
+    let count = with_everything().iter().filter(has_bursts).count();
+    assert!((15..60).contains(&count), "{count}");
+}
+
+#[test]
 fn clients_that_stop_start_again() {
     for scenario in with_everything() {
         let last = scenario.steps.iter().map(Step::verb).rfind(|verb| verb.ends_with("_clients"));
