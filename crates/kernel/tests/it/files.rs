@@ -161,6 +161,18 @@ fn a_store_for_which_the_disk_has_no_room_is_a_sigbus() {
 }
 
 #[test]
+fn no_store_after_the_one_without_room_reaches_the_file() {
+    for (offset, bytes, count) in [("5000", 100, "0"), ("13000", 100, "0"), ("13000", 99_000, "1")] {
+        let mut sim = start(vec![MAPPINGS.setup(&["entry", offset])], 1);
+        sim.inject(&Fault::LimitDisk { process: FIRST, bytes: Some(bytes) }).unwrap();
+        settle(&mut sim);
+
+        sim.inject(&Fault::Kill { process: FIRST }).unwrap();
+        assert_eq!(restart(&mut sim), count, "{offset}");
+    }
+}
+
+#[test]
 fn more_data_than_the_simulator_holds_is_no_verdict() {
     let death = run(shell("exec dd if=/dev/zero of=large bs=8M count=9"), 1).death.unwrap();
     assert_eq!(death.kind, DeathKind::Unsupported);

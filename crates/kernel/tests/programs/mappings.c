@@ -197,6 +197,24 @@ static void store_and_wait(const char *way) {
     pause();
 }
 
+// Stores an entry in a hole at this offset, and then counts it in a header.
+static void count_entry(int offset) {
+    int file = open("entries", O_RDWR | O_CREAT, 0644);
+    char count = 0;
+    if (read(file, &count, 1) == 1) {
+        printf("%d\n", count);
+        fflush(stdout);
+        pause();
+    }
+
+    MUST(write(file, &count, 1));
+    MUST(ftruncate(file, 5 * PAGE));
+    volatile char *memory = map(file, 5 * PAGE, BOTH, MAP_SHARED, 0);
+    memory[offset] = 1;
+    memory[0] = 1;
+    exit(0);
+}
+
 // What depends on the file system on Linux.
 static void simulated_disk(void) {
     // The simulator holds only one file of this size.
@@ -215,6 +233,7 @@ static void simulated_disk(void) {
 
 int main(int count, char **arguments) {
     if (count > 1 && !strcmp(arguments[1], "disk")) simulated_disk();
+    if (count > 2) count_entry(atoi(arguments[2]));
     if (count > 1) store_and_wait(arguments[1]);
 
     signal(SIGSEGV, on_fault);

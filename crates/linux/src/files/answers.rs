@@ -40,6 +40,8 @@ pub enum FileAnswer {
         bytes: Vec<u8>,
         /// Whether the file may show data of a failed sync, which no later sync stores.
         has_failed_writes: bool,
+        /// Whether the disk has room for a write to the whole range.
+        has_room: bool,
     },
     /// The answer to `Write`.
     Written {

@@ -32,7 +32,12 @@ impl<H: Host> Files<H> {
             }
             Update::Store { offset, bytes } => {
                 fx.spare_next_change();
-                return self.write(handle, Some(offset), flags, bytes, fx);
+                let growth = self.open_file(handle)?.file(fx.tree())?.growth(offset, bytes.len() as u64);
+                if growth <= fx.room() {
+                    return self.write(handle, Some(offset), flags, bytes, fx);
+                }
+                // The disk refuses this. No part may stay, because the program may have stored that part last.
+                self.change(inode, Change::Write { offset, bytes: bytes.to_vec() }, fx)?;
             }
             Update::Resize(length) => {
                 Errno::Invalid.when(length < 0 || !flags.access.writes())?;

@@ -155,7 +155,8 @@ impl Bytes {
     }
 
     /// Returns the room that a write takes.
-    pub(super) fn growth(&self, offset: u64, count: u64) -> u64 {
+    #[must_use]
+    pub fn growth(&self, offset: u64, count: u64) -> u64 {
         self.added(offset, count, self.allocated)
     }
 

@@ -47,6 +47,15 @@ struct Change {
     new: Vec<u8>,
 }
 
+impl Change {
+    /// Returns the range from the first byte that differs to the last, or with `is_whole` all bytes.
+    fn differing(&self, is_whole: bool) -> Range<usize> {
+        let differs = |index: &usize| is_whole || self.old[*index] != self.new[*index];
+        let first = (0..self.old.len()).find(differs).expect("a change has a difference");
+        first..1 + (0..self.old.len()).rfind(differs).unwrap_or(first)
+    }
+}
+
 /// Whether the kernel knows of a failed sync.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum SyncFailure {
@@ -219,13 +228,30 @@ impl Current<'_> {
 
     /// Writes what this thread has stored in shared mappings to their files.
     pub(in super::super) fn write_stores(&mut self) -> Result<()> {
-        for change in self.find_changes()? {
+        let mut changes = self.find_changes()?;
+        // Linux ends a program at a store without room, before its later stores. We do not know their order,
+        // so that one comes first.
+        for index in 1..changes.len() {
+            if !self.has_room_for(&changes[index])? {
+                changes.swap(0, index);
+                break;
+            }
+        }
+
+        for change in changes {
             self.write_change(change)?;
         }
         if self.kernel.files.sync_failure != SyncFailure::None {
             self.space().protect_stored_pages()?;
         }
         Ok(())
+    }
+
+    fn has_room_for(&mut self, change: &Change) -> Result<bool> {
+        let Range { start, end } = change.differing(self.writes_whole_pages());
+        let in_file = |index: usize| change.size.min(change.offset + index as u64);
+        let handle = self.kernel.files.mapped[&change.inode];
+        Ok(self.load_from_disk(handle, in_file(start)..in_file(end))?.has_room)
     }
 
     fn writes_whole_pages(&self) -> bool {
@@ -236,7 +262,7 @@ impl Current<'_> {
         let mut pages = BTreeMap::new();
         for page in self.space().stored_pages() {
             let handle = self.kernel.files.mapped[&page.inode];
-            let Loaded { size, bytes: mut old, has_failed_writes } =
+            let Loaded { size, bytes: mut old, has_failed_writes, .. } =
                 self.load_from_disk(handle, page.offset..page.offset + PAGE)?;
             old.resize(page.bytes.len(), 0);
             if has_failed_writes && self.kernel.files.sync_failure == SyncFailure::None {
@@ -279,11 +305,8 @@ impl Current<'_> {
     }
 
     fn write_change(&mut self, change: Change) -> Result<()> {
-        let Change { inode, offset, size: file_size, old, mut new } = change;
-        let is_whole = self.writes_whole_pages();
-        let differs = |index: &usize| is_whole || old[*index] != new[*index];
-        let first = (0..old.len()).find(differs).expect("a change has a difference");
-        let end = 1 + (0..old.len()).rfind(differs).unwrap_or(first);
+        let Range { start: first, end } = change.differing(self.writes_whole_pages());
+        let Change { inode, offset, size: file_size, mut new, .. } = change;
 
         // What is stored beyond the end of the file in its last page is lost.
         let end_in_file = size(file_size.saturating_sub(offset)).clamp(first, end);
