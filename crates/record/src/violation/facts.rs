@@ -409,6 +409,8 @@ rules! {
         ValueInvented "value_invented" Safety { read: Sighting }
         /// A `read` at a revision has a key in another state than the `entry` that decides it.
         RevisionDiffers "revision_differs" Safety { entry: Sighting, read: Sighting }
+        /// A `read` of a range has a key without its prefix.
+        KeyOutsideRange "key_outside_range" Safety { read: Sighting }
         /// The final `read` of the log lacks an `append` that was acknowledged without a position.
         AppendLost "append_lost" Safety { append: Sighting, read: Sighting }
         /// The append of `second` was acknowledged before that of `first` began, but follows it in the log.

@@ -210,6 +210,7 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
         LogOutOfOrder => ("returned the log out of order", "The positions in a log rise."),
         WatchWentBack => ("A watch went back", WATCH),
         WatchGap => ("A watch skipped an entry", WATCH),
+        KeyOutsideRange => ("returned a key outside a range", "A range has only keys with its prefix."),
         RevisionDiffers => ("returned a wrong state for a revision",
             "The state at a revision is the result of the writes up to that revision."),
         AppendLost => ("The log has lost an acknowledged append", "An acknowledged append stays in the log."),

@@ -53,6 +53,7 @@ impl Facts {
                 skipped.as_deref().into_iter().chain([first, second]).collect()
             }
             Self::EntryInvented { entry, .. } | Self::ValueInvented { read: entry } => vec![entry],
+            Self::KeyOutsideRange { read } => vec![read],
             _ => Vec::new(),
         }
     }
@@ -85,6 +86,8 @@ impl Facts {
             Self::LogOutOfOrder { first, second } => format!(
                 "{node} returned a log with {} after {}",
                 second.entry(Stream::Log), first.entry(Stream::Log)),
+            Self::KeyOutsideRange { read } =>
+                format!("{node} returned {}, which is outside the range", read.text()),
             Self::RevisionDiffers { entry, read } => format!(
                 "{node} returned {} for revision {}, but {}",
                 read.text(), read.position, entry.earlier(Stream::Keys)),

@@ -438,7 +438,7 @@ impl Facts {
             | EntryRepeated { .. } | WriteRepeated { .. } | ValueInvented { .. }
             | NoFirstWrite { .. } | NoService { .. } | NotRestarted { .. } | WatchSilent { .. }
             | RevisionDiffers { .. } | AppendLost { .. } | AppendsReordered { .. } | NeverDelivered { .. }
-            | LeaseEndedEarly { .. } | LeaseCameBack { .. } | LeaseNeverEnds { .. }
+            | LeaseEndedEarly { .. } | LeaseCameBack { .. } | LeaseNeverEnds { .. } | KeyOutsideRange { .. }
             | ClientAssertion { .. } => self.outside_sentence(subject),
 
             NonVoterLeads { .. } | CommitWithoutVoters { .. } | RequestNeverEnds { .. }

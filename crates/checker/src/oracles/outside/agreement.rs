@@ -107,7 +107,8 @@ fn the_oracle_and_its_reference_agree_and_every_rule_of_a_log_is_broken() {
     }
 
     let all = RuleId::ALL.iter().copied().filter(|rule| rule.property() == Property::StreamConsistency);
-    let of_keys = [RuleId::ValueInvented, RuleId::WriteRepeated, RuleId::RevisionDiffers];
+    let of_keys =
+        [RuleId::ValueInvented, RuleId::WriteRepeated, RuleId::RevisionDiffers, RuleId::KeyOutsideRange];
     let without_positions = [RuleId::AppendLost, RuleId::AppendsReordered];
     assert_eq!(
         rules,

@@ -16,6 +16,7 @@ mod stream;
 mod tests;
 
 use super::{Check, Violations};
+use crate::record::wording::holding;
 use crate::record::{
     Action, Answer, Bytes, ClientNote, Found, LeaseAction, Note, Outcome, ProgramNote, ReadKind, Request,
     Return, Stream, StreamEntry, Transaction,
@@ -326,7 +327,7 @@ impl Outside {
         }
     }
 
-    /// Checks a range against the revision that it has asked for, or else against the one that it names.
+    /// Checks a range against its prefix, and against the revision that it has asked for or else names.
     fn check_range(
         &mut self,
         stamp: Stamp,
@@ -335,6 +336,12 @@ impl Outside {
         asked: Option<u64>,
         found: &Found,
     ) -> Check {
+        if let Some((key, value)) = found.pairs.iter().find(|(key, _)| !key.0.starts_with(&prefix.0)) {
+            let read =
+                Sighting { content: Some(holding(key, Some(value), false)), ..call.sighting(stamp.at, 0) };
+            return Err(Box::new(Facts::KeyOutsideRange { read }));
+        }
+
         let Some(revision) = asked.or(found.revision) else { return Ok(()) };
         let read = call.sighting(stamp.at, revision);
         if asked.is_none() {

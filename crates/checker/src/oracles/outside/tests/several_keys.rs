@@ -24,6 +24,14 @@ fn writes(text: &str) -> Request {
 }
 
 #[test]
+fn a_range_has_no_key_without_its_prefix() {
+    for revision in [None, Some(2)] {
+        let run = servers().puts("a", 2).requests(1, range("k1", revision), found("k0=a", None));
+        assert_eq!(signature(&run), "key_outside_range");
+    }
+}
+
+#[test]
 fn an_old_revision_has_the_last_change_up_to_it() {
     let history = || servers().puts("a", 2).puts("b", 4);
     let read =
