@@ -129,6 +129,10 @@ impl<'a> Conditions<'a> {
     fn disk(&self) -> String {
         let power = match self.run.power_losses {
             PowerLosses { count: 0, .. } => "no node loses power",
+            PowerLosses { without_journal: 0, leaves_zeros: true, .. } => {
+                "power is lost with an ordered journal and whole sectors, but a file grows without its data: \
+                 that may be harsher than ext4 and XFS"
+            }
             PowerLosses { without_journal: 0, .. } => {
                 "power is lost with an ordered journal and whole sectors, as on ext4 and XFS"
             }

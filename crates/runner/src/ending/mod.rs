@@ -171,7 +171,7 @@ impl Ending {
         let records = sim.records();
         let at = sim.now();
         let digest = sim.digest();
-        let program_caveats = crate::driver::notebook::caveats(&sim, &*kinds.cluster);
+        let mut program_caveats = crate::driver::notebook::caveats(&sim, &*kinds.cluster);
         let calls = kinds.cluster.calls(&sim);
         let untested = kinds.cluster.untested(&sim);
         let notebook = sim.notebook::<Notebook>();
@@ -196,6 +196,9 @@ impl Ending {
         };
 
         let server = collector.server.take();
+        for what in server.iter().flat_map(|server| server.excused_ends.clone()) {
+            program_caveats.push(Caveat::new(CaveatFacts::ServerProblem { what }, &[]));
+        }
         let mut happened = collector.conclude(&judge, misdirected, at);
         let server = server.map(|server| server.conclude(whole, calls, &happened.disk_faults));
         happened.server = server.map(|run| Box::new(ServerRun { untested, ..run }));

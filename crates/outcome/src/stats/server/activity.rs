@@ -8,6 +8,9 @@ use std::collections::{BTreeMap, BTreeSet};
 /// A report warns if fewer than this percentage of the calls were answered.
 const ANSWERED_PERCENT_MIN: u64 = 50;
 
+/// It also warns about an operation with this many calls and no answer.
+const UNANSWERED_MIN: u64 = 20;
+
 /// What runs of a whole server have done. A sum does not depend on the order of its runs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -141,6 +144,17 @@ impl Activity {
     /// Returns a warning if so few calls were answered that the checks had little to see.
     #[must_use]
     pub fn warning(&self) -> Option<String> {
+        self.warning_about_all().or_else(|| self.warning_about_operations())
+    }
+
+    fn warning_about_operations(&self) -> Option<String> {
+        let failing = self.operations().filter(|(_, it)| it.answered == 0 && it.called >= UNANSWERED_MIN);
+        let names = escaped(&Vec::from_iter(failing.map(|(name, _)| name.as_str())).join(", "));
+        (!names.is_empty())
+            .then(|| format!("warning: no call of {names} was answered: check the client's errors"))
+    }
+
+    fn warning_about_all(&self) -> Option<String> {
         let percent = self.all_calls().percent().filter(|percent| *percent < ANSWERED_PERCENT_MIN)?;
         Some(format!(
             "warning: only {percent}% of the calls were answered, so the checks saw little: check the \
@@ -168,15 +182,34 @@ impl Activity {
         let (met, missed): (Vec<_>, Vec<_>) = self.all_faults().into_iter().partition(|(_, runs)| *runs > 0);
         let met = Vec::from_iter(met.iter().map(|(name, runs)| format!("{name} {runs}")));
 
+        let sizes = Vec::from_iter(self.sizes.keys().map(u16::to_string));
+
         let lists = [
             ("calls answered", self.calls_in_words().unwrap_or_default()),
             ("other operations answered", answered(&self.administration)),
             ("offered, but never called", Vec::from_iter(uncalled).join(", ")),
             ("not offered by the client", self.not_offered.join(", ")),
+            ("sizes of the cluster", sizes.join(", ")),
             ("runs with each fault", met.join(", ")),
             ("faults in no run", Vec::from_iter(missed.iter().map(|(name, _)| *name)).join(", ")),
         ];
         let lists = lists.into_iter().filter(|(_, list)| !list.is_empty());
         lists.map(|(label, list)| escaped(&format!("{label}: {list}"))).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_operation_that_never_works_gets_a_warning_although_most_calls_do() {
+        let warning = |called, answered| {
+            let get = CallCounts { runs: 1, called: 99, answered: 99 };
+            let calls = [("Get".into(), get), ("Range".into(), CallCounts { runs: 1, called, answered })];
+            Activity { calls: calls.into(), ..Activity::default() }.warning()
+        };
+        assert!(warning(20, 0).unwrap().contains("no call of Range was answered"));
+        assert_eq!((warning(20, 1), warning(3, 0)), (None, None));
     }
 }

@@ -46,4 +46,7 @@ pub struct PowerLosses {
     pub without_journal: u64,
     /// Whether one tore a write inside a sector.
     pub tears_sector: bool,
+    /// Whether one left a file that has grown without its data.
+    #[serde(skip_serializing_if = "core::ops::Not::not")]
+    pub leaves_zeros: bool,
 }

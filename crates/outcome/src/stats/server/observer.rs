@@ -9,6 +9,7 @@ use seaworthy_checker::record::{
     ClientNote, Directive, FileAction, Note, Outcome, ProgramNote, Record, StepResult, UnsyncedOperation,
 };
 use seaworthy_scenario::Scenario;
+use seaworthy_text::escaped;
 use sim_core::disk::tree::Survival;
 use sim_core::record::MarkKind;
 use sim_core::{ClockChange, Fault, Interest, LinkQuality, ProcessId, Ratio, RecordKind, VirtualTime};
@@ -34,6 +35,8 @@ pub struct ServerObserver {
     has_served: bool,
     /// Whether the liveness check has begun, whose changes heal the cluster.
     is_healing: bool,
+    /// The ends of processes that their disks excuse, in words. Such an end may have another cause.
+    pub excused_ends: BTreeSet<String>,
 }
 
 impl ServerObserver {
@@ -83,6 +86,9 @@ impl ServerObserver {
             Record::Paused { .. } => self.add(Kind::PausedClient),
             Record::Captioned { kind, text } => self.caption(at, *kind, text),
             Record::Noted { note: Note::Program(note), .. } => self.note(note),
+            Record::Noted { process, note: Note::StorageFailed { what } } => {
+                self.excused_ends.insert(escaped(&format!("node {process}: {what}")));
+            }
             Record::Noted { note: Note::Return(back), .. } => {
                 self.has_served |= !matches!(back.outcome, Outcome::Refused | Outcome::Unknown);
             }
@@ -166,6 +172,7 @@ impl ServerObserver {
             Survival::Torn { .. } | Survival::Sectors { .. } => Some(Kind::TornWrite),
         });
 
+        self.run.power_losses.leaves_zeros |= matches!(survival, Survival::Torn { is_padded: true, .. });
         if let Survival::Torn { bytes: kept @ 1.., .. } = *survival
             && let FileAction::Write { offset, bytes } = operation.action
         {
