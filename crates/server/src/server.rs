@@ -100,6 +100,22 @@ impl ConnectedServer {
         }
     }
 
+    /// Returns the fields of a workload's further work that [`Self::offered`] lowers.
+    pub(crate) fn not_offered(&self, work: ServerWork) -> Vec<&'static str> {
+        let offered = self.offered(work);
+        let fields = [
+            ("range", offered.range < work.range),
+            ("range_at", offered.range_at < work.range_at),
+            ("transaction", offered.transaction < work.transaction),
+            ("lease", offered.lease < work.lease),
+            ("permission", offered.permission < work.permission),
+            ("watches", offered.watches < work.watches),
+            ("retries", offered.retries < work.retries),
+            ("value_size", offered.value_size < work.value_size),
+        ];
+        fields.into_iter().filter_map(|(name, is_lower)| is_lower.then_some(name)).collect()
+    }
+
     pub(crate) const fn heartbeat(&self) -> Span {
         Span::from_nanos(self.server.timing.0)
     }

@@ -96,12 +96,31 @@ fn a_minority_with_lost_files_need_not_start_and_waives_nothing() {
 }
 
 #[test]
-fn damage_waives_if_it_hits_a_majority_or_the_others_take_no_write() {
-    let project = Project::new("unconfined", THREE_NODES);
+fn a_cluster_must_serve_without_a_damaged_node_once_it_is_healed() {
+    let project = Project::new("needed", THREE_NODES);
     let lose = r#"{ "kill": 0 }, { "lose_file": { "nodes": 0, "file": "log" } }, { "restart": 0 }"#;
     write_steps_for_three(&project, &format!("{PUT}, {lose}"));
-    passes_twice(&project, &["waived, because the", "of node 0"]);
+    project.ends(RUN, 1, &["convergence", "the damaged node 0 stayed down"]);
 
+    write_steps_for_three(&project, r#"{ "kill": [0, 1] }, { "wipe": 1 }, { "restart": 1 }"#);
+    let output = passes_twice(&project, &["the damaged node 1 stayed down"]);
+    assert!(!output.contains("waived"), "{output}");
+}
+
+#[test]
+fn a_pass_names_an_excused_exit_and_the_work_that_the_client_lacks() {
+    let project = Project::new("excused", "");
+    project.write_scenario(
+        r#""workload": { "clients": 1, "operations": 9, "mix": { "put": 1 }, "server": { "lease": 1, "retries": 1 } },
+        "steps": [{ "fail_write": { "nodes": 0, "what": "append" } }, { "sleep": "1s" }]"#,
+    );
+    let caveats = ["node 0: the program ended after an error of its disk: ", "asks for: lease, retries"];
+    project.ends("run story.json --view none", 0, &caveats);
+}
+
+#[test]
+fn damage_waives_if_it_hits_a_majority() {
+    let project = Project::new("unconfined", THREE_NODES);
     write_steps_for_three(&project, r#"{ "kill": [1, 2] }, { "wipe": [1, 2] }, { "restart": [1, 2] }"#);
     project.ends(RUN, 0, &["waived", "the disk of node 1 was wiped"]);
 }

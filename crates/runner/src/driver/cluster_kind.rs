@@ -105,10 +105,9 @@ pub trait ClusterKind: Send + Sync {
     /// Returns whether the cluster relies on nothing that a node which is down has promised.
     fn may_forget(&self, driver: &Driver<'_>, node: ProcessId) -> bool;
 
-    /// Prepares the start of a node whose disk is damaged or has lost data. Returns whether the other nodes
-    /// hold all that it has promised, so that nothing is waived. Time may pass.
-    fn confine_damage(&self, _: &mut Driver<'_>, _node: ProcessId) -> Result<bool, Halt> {
-        Ok(false)
+    /// Prepares the start of a node whose disk is damaged or has lost data. Time may pass.
+    fn confine_damage(&self, _: &mut Driver<'_>, _node: ProcessId) -> Result<Confinement, Halt> {
+        Ok(Confinement::Impossible)
     }
 
     // After the steps.
@@ -128,4 +127,15 @@ pub trait ClusterKind: Send + Sync {
     fn calls(&self, _: &Cluster<'_>) -> Activity {
         Activity::default()
     }
+}
+
+/// Whether the other nodes hold all that a damaged node has promised.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Confinement {
+    /// They do, so its start waives nothing.
+    Confined,
+    /// They have not shown that yet, so it stays down.
+    NotYet,
+    /// They cannot show that, so its start waives what rests on disks.
+    Impossible,
 }

@@ -8,6 +8,7 @@
 //! restart waives `election_safety` with the rest of `NEEDS_DISKS`. A waived property is still watched, and
 //! its breach is a caveat.
 
+use crate::driver::cluster_kind::Confinement;
 use crate::driver::{Driver, Halt};
 use crate::observers::all_nodes;
 use seaworthy_checker::record::{Cause, Directive, MessageFacts};
@@ -146,27 +147,35 @@ impl Driver<'_> {
         self.waive(self.waivable(&NEEDS_LEASES), cause, because);
     }
 
-    /// Waives what depends on disks if a node is about to restart from one that has lost durable data, and
-    /// the cluster still relies on that data. Until then the node is only down, which Raft must survive.
-    pub(crate) fn waive_for_restart(&mut self, node: ProcessId) -> Result<(), Halt> {
+    /// Prepares the checks for the restart of a node. Returns false if it must stay down.
+    pub(crate) fn admit_restart(&mut self, node: ProcessId) -> Result<bool, Halt> {
         self.follow_disks();
         self.declare_contents(node);
 
-        if self.damages.affects(node) && self.cluster_kind().confine_damage(self, node)? {
-            self.damages.losses.remove(&node);
-            return Ok(());
+        let is_damaged = self.damages.affects(node);
+        match is_damaged.then(|| self.cluster_kind().confine_damage(self, node)).transpose()? {
+            Some(Confinement::NotYet) => return Ok(false),
+            Some(Confinement::Confined) => {
+                self.damages.losses.remove(&node);
+            }
+            Some(Confinement::Impossible) | None => self.waive_for_restart(node),
         }
+        Ok(true)
+    }
 
+    /// Waives what depends on disks if a node is about to restart from one that has lost durable data, and
+    /// the cluster still relies on that data. Until then the node is only down, which Raft must survive.
+    fn waive_for_restart(&mut self, node: ProcessId) {
         // No inferred record shows what a node recovers, so it may have lost anything.
         if self.kinds[node].abilities().has_inferred_records && !self.damages.of(node).is_empty() {
             self.waive_for_damage(node);
         }
 
         let has_late_promises = self.damages.late_promises.remove(&node);
-        let Some(cause) = self.damages.losses.remove(&node) else { return Ok(()) };
+        let Some(cause) = self.damages.losses.remove(&node) else { return };
         if !has_late_promises && self.may_forget(node) {
             self.direct(Directive::Replaced { node });
-            return Ok(());
+            return;
         }
 
         let because = match cause {
@@ -175,7 +184,6 @@ impl Driver<'_> {
             _ => format!("the disk of node {node} lost writes that it had reported as durable"),
         };
         self.waive(self.needs_disks(), cause, because);
-        Ok(())
     }
 
     /// Waives what depends on disks, because a node with damaged files may have lost anything.

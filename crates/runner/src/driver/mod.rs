@@ -290,11 +290,12 @@ impl<'s> Driver<'s> {
             && process.0 < self.scenario.nodes
             && !self.sim.is_up(process)
         {
-            if !self.cluster_kind().prepare_start(self, process) {
+            let may_start =
+                self.cluster_kind().prepare_start(self, process) && self.admit_restart(process)?;
+            if !may_start {
                 self.result.add_effect(false);
                 return Ok(());
             }
-            self.waive_for_restart(process)?;
         }
         if let Fault::SetHonesty { process, .. } = *fault {
             self.operated.may_have_lied.insert(process);

@@ -3,7 +3,7 @@
 //! Owns the state that only steps need. What each kind of step does is in `steps/`.
 
 mod provoke;
-mod schedule;
+pub(crate) mod schedule;
 pub(crate) mod steps;
 
 use crate::driver::{Driver, Halt};

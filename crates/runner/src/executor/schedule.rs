@@ -154,6 +154,7 @@ impl Executor<'_> {
 }
 
 /// Whether a step waits, checks, remembers or chooses. The steps that it leads to are logged instead.
-pub(crate) fn is_flow(step: &Step) -> bool {
+#[must_use]
+pub fn is_flow(step: &Step) -> bool {
     step.family() == Family::Flow || matches!(step, Step::AwaitClients(_) | Step::Elect(_) | Step::Replace(_))
 }

@@ -7,7 +7,8 @@
 //! - All nodes that were ever damaged are a minority, and the members are still the founders. Otherwise
 //!   disks without data could form a quorum, perhaps of an old configuration.
 //! - Before each start of the node, the cluster takes a new write without it. A majority of other nodes then
-//!   holds all earlier writes, and refuses its votes to a node that lacks them.
+//!   holds all earlier writes, and refuses its votes to a node that lacks them. Without such a write, the
+//!   node stays down.
 //! - It is not the first founder with a wiped disk, which in many servers creates a new cluster.
 //!
 //! A damaged node may end in any way. In the liveness check it stays down, and the others must serve.
@@ -20,19 +21,19 @@ use crate::server::ConnectedServer;
 use seaworthy_checker::record::Cause;
 use seaworthy_checker::violation::{Property, node_list};
 use seaworthy_runner::adapter;
-use seaworthy_runner::internals::{Driver, Halt, all_nodes};
+use seaworthy_runner::internals::{Confinement, Driver, Halt, all_nodes};
 use sim_core::record::MarkKind;
 use sim_core::{Fault, ProcessId};
 
 /// The other nodes get this many of the longest election timeouts for their write.
 const WRITE_TIMEOUTS: u64 = 10;
 
-/// Prepares the start of a damaged node. Returns whether its damage is confined.
+/// Prepares the start of a damaged node.
 pub(super) fn confine(
     driver: &mut Driver<'_>,
     server: &ConnectedServer,
     node: ProcessId,
-) -> Result<bool, Halt> {
+) -> Result<Confinement, Halt> {
     page::<DamagedNodes>(driver).0.insert(node);
 
     let mut others = knowledge(driver).serving();
@@ -41,7 +42,7 @@ pub(super) fn confine(
     // With `check_anyway`, a scenario asks for the harm of a start at this very moment.
     let is_checked_anyway = driver.scenario.check_anyway.contains(&Property::Linearizability);
     if may_found || is_checked_anyway || !server.offer.stores_values() || minority(driver).is_empty() {
-        return Ok(false);
+        return Ok(Confinement::Impossible);
     }
 
     others.retain(|other| *other != node);
@@ -50,9 +51,14 @@ pub(super) fn confine(
         Ok(_) => {
             let what = format_args!("waited until the cluster takes a write without the damaged node {node}");
             driver.annotate(MarkKind::Check, what);
-            Ok(true)
+            Ok(Confinement::Confined)
         }
-        Err(Outage::Unserved { .. }) => Ok(false),
+        Err(Outage::Unserved { .. }) => {
+            let what = format!("the damaged node {node} stayed down: the others took no write without it");
+            driver.annotate(MarkKind::Check, &what);
+            driver.warn(what);
+            Ok(Confinement::NotYet)
+        }
         Err(Outage::Halted(halt)) => Err(halt),
     }
 }

@@ -20,7 +20,7 @@ use seaworthy_checker::record::{Members, Role};
 use seaworthy_checker::violation::Property;
 use seaworthy_kv::ServerWork;
 use seaworthy_runner::adapter::{ClientConfig, ProcessConfig};
-use seaworthy_runner::internals::{ClusterKind, Core, Driver, Halt, Liveness};
+use seaworthy_runner::internals::{ClusterKind, Confinement, Core, Driver, Halt, Liveness};
 use seaworthy_runner::{Activity, Cluster, Evaluator};
 use seaworthy_scenario::{Administer, Predicate, RestartWith, Step, Target};
 use sim_core::{ProcessId, Span, VirtualTime};
@@ -78,6 +78,11 @@ impl ClusterKind for ThroughClients {
     }
 
     fn start(&self, driver: &mut Driver<'_>) -> Result<(), Halt> {
+        let work = driver.scenario.workload.as_ref().map(|workload| workload.server).unwrap_or_default();
+        let lacking = self.server.not_offered(work).join(", ");
+        if !lacking.is_empty() {
+            driver.warn(format!("the client offers less than `workload.server` asks for: {lacking}"));
+        }
         start::start(driver, &self.server)
     }
 
@@ -176,7 +181,7 @@ impl ClusterKind for ThroughClients {
         known(&driver.sim).is_some_and(|known| !known.standings[node.index()].may_be_member())
     }
 
-    fn confine_damage(&self, driver: &mut Driver<'_>, node: ProcessId) -> Result<bool, Halt> {
+    fn confine_damage(&self, driver: &mut Driver<'_>, node: ProcessId) -> Result<Confinement, Halt> {
         damage::confine(driver, &self.server, node)
     }
 
