@@ -63,7 +63,11 @@ fn an_entry_with_evidence_leaves_another_cause_of_its_signature_failing() {
 fn all_evidence_of_an_entry_must_hold() {
     let directory = project("all");
     for (keys, code) in [
-        ("after_anywhere = ['pause', 'elected']\nstep = 'crash'", 0),
+        ("after_anywhere = ['pause', 'elected']\nstep = ['pause', 'if']", 0),
+        // Those runs skip that step.
+        ("step = 'crash'", 1),
+        ("step = 'pause'\nwithin = '20ms'", 0),
+        ("step = 'pause'\nwithin = '19ms'", 1),
         ("after_anywhere = 'pause'\nwithin = '20ms'", 0),
         ("after_anywhere = 'pause'\nwithin = '19ms'", 1),
         ("after_anywhere = ['pause', 'transfer']", 1),
@@ -73,6 +77,24 @@ fn all_evidence_of_an_entry_must_hold() {
     ] {
         accept(&directory, &["after_anywhere = 'restart'", keys]);
         printed(&directory, FUZZ, code);
+    }
+}
+
+#[test]
+fn only_a_jump_before_the_violation_is_evidence_of_one() {
+    let directory = project("clocks");
+    accept(&directory, &["step = 'set_clock jump'"]);
+    let jump = r#"{ "set_clock": { "nodes": 0, "step": "1ms" } }"#;
+    let drift = r#"{ "set_clock": { "nodes": 0, "drift": "1%" } }"#;
+
+    for (before, after, code) in [(jump, drift, 0), (drift, jump, 1)] {
+        let steps = format!(r#"[{before}, {{ "assert": "single_leader" }}, {after}]"#);
+        fs::write(
+            directory.join("two.json"),
+            format!(r#"{{ "name": "two", "nodes": 3, "steps": {steps} }}"#),
+        )
+        .unwrap();
+        printed(&directory, "run two.json", code);
     }
 }
 

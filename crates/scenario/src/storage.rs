@@ -52,7 +52,7 @@ pub struct StorageOptions {
     pub crash: Keep,
     /// Whether the last surviving write may be torn: only a random prefix of it survives. Default false.
     pub torn: bool,
-    /// The journal under the files of a Go program: `none`, or `ordered` as on ext4 and XFS. Default none.
+    /// The journal under the files of a program: `none`, or `ordered` as on ext4 and XFS. Default none.
     #[serde(skip_serializing_if = "Journal::is_none")]
     pub journal: Journal,
     /// The capacity of a disk in bytes, at least 1; writes that do not fit fail. Absent: no limit.

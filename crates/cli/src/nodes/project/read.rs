@@ -183,7 +183,7 @@ fn demands(
     values: [Option<&Value<'_>>; EVIDENCE.len()],
     within: Option<&Value<'_>>,
 ) -> Result<Demands, SpannedError> {
-    use EvidenceKind::{After, AfterAnywhere, Printed, Stall};
+    use EvidenceKind::{After, AfterAnywhere, Printed, Stall, Step};
     let mut names = Vec::new();
     for (kind, value) in EVIDENCE.into_iter().zip(values) {
         for Text { span, text: name } in strings(value)? {
@@ -191,11 +191,12 @@ fn demands(
         }
     }
 
-    let has_time = names.iter().any(|(kind, _)| matches!(kind, After | AfterAnywhere | Printed | Stall));
+    let has_time =
+        names.iter().any(|(kind, _)| matches!(kind, After | AfterAnywhere | Printed | Stall | Step));
     if !has_time && let Some(within) = within {
         return Err((
             within.span(),
-            "`within` needs `after`, `after_anywhere`, `stall` or `printed`".to_string(),
+            "`within` needs `after`, `after_anywhere`, `step`, `stall` or `printed`".to_string(),
         ));
     }
     Ok(Demands { names, within: within.map(parsed).transpose()? })
@@ -216,7 +217,7 @@ fn evidence_name(kind: EvidenceKind, name: &str) -> Result<String, String> {
             ("event", Event::ALL.iter().map(|event| event.name()).collect())
         }
         EvidenceKind::Step if name.starts_with(evidence::ADMINISTER) => return Ok(name.to_string()),
-        EvidenceKind::Step => ("step", Step::verbs().collect()),
+        EvidenceKind::Step => ("step", Step::verbs().chain([evidence::CLOCK_JUMP]).collect()),
     };
 
     if known.contains(&name) {

@@ -5,10 +5,11 @@ use crate::campaign_results::{Evidence, EvidenceKind};
 use crate::determinism;
 use seaworthy_checker::record::{Frame, MessageFacts, Note, ProgramNote, Record, Thread};
 use seaworthy_checker::violation::{RuleId, Violation};
-use seaworthy_runner::{Limits, Outcome, Run, Unavailable, build};
+use seaworthy_runner::internals::is_flow;
+use seaworthy_runner::{Done, Limits, Outcome, Run, Unavailable, build};
 use seaworthy_scenario::{RaftOptions, Scenario, Step};
 use sim_core::{Interest, Observer, ProcessId, Stamp};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The options that an entry can demand. `mixed_` means on for some nodes and off for others.
 pub const OPTIONS: [&str; 8] = [
@@ -24,6 +25,9 @@ pub const OPTIONS: [&str; 8] = [
 
 /// What precedes the name of an administrative operation in the evidence of a step.
 pub const ADMINISTER: &str = "administer ";
+
+/// The evidence of a step `set_clock` that makes a clock jump.
+pub const CLOCK_JUMP: &str = "set_clock jump";
 
 /// The most printed lines to keep, and the most characters of each. Results hold them for every failure.
 const LINES_MAX: usize = 32;
@@ -43,7 +47,9 @@ pub fn collect(
         events: BTreeMap::new(),
         stalled: Vec::new(),
     };
-    let again = Run::unchecked(scenario).seed(outcome.seed).limits(limits).observer(&mut collector).run()?;
+    let mut log = Vec::new();
+    let run = Run::unchecked(scenario).seed(outcome.seed).limits(limits);
+    let again = run.observer(&mut collector).log(&mut log).run()?;
     determinism::compare(scenario, outcome, &again)?;
 
     for ((node, event), age) in core::mem::take(&mut collector.events) {
@@ -55,16 +61,23 @@ pub fn collect(
 
     let mut options: Vec<RaftOptions> = (0..scenario.nodes).map(|node| scenario.options_of(node)).collect();
     let mut steps: Vec<&Step> = scenario.steps.iter().collect();
+    let mut verbs = BTreeSet::new();
     while let Some(step) = steps.pop() {
-        collector.add(EvidenceKind::Step, step.verb(), 0);
-        if let Step::Administer(administer) = step {
-            collector.add(EvidenceKind::Step, &format!("{ADMINISTER}{}", administer.operation), 0);
+        // The log lacks these, or has only what they consist of.
+        if is_flow(step) || matches!(step, Step::Shutdown(_)) && !build::abilities(scenario).is_opaque {
+            collector.add(EvidenceKind::Step, step.verb(), 0);
         }
+        verbs.insert(step.verb());
         steps.extend(step.blocks().into_iter().flatten());
         if let Step::RestartWith(restart) = step {
             options.extend(restart.raft.iter().map(|change| scenario.raft.with(change)));
         }
     }
+    // The log also has what chains and the liveness check do.
+    for done in log.iter().filter(|done| verbs.contains(done.step.verb())) {
+        collector.add_step(done);
+    }
+
     for name in options_in_use(&options) {
         collector.add(EvidenceKind::Option, name, 0);
     }
@@ -135,6 +148,26 @@ impl Collector<'_> {
         }
     }
 
+    /// Adds a step, if it began before the violation.
+    fn add_step(&mut self, Done { after, step, .. }: &Done) {
+        let Some(age) = self.age(*after) else { return };
+        self.add(EvidenceKind::Step, step.verb(), age);
+        match step {
+            Step::Administer(administer) => {
+                self.add(EvidenceKind::Step, &format!("{ADMINISTER}{}", administer.operation), age);
+            }
+            Step::SetClock(set) if set.wall.is_some() || set.step.is_some() => {
+                self.add(EvidenceKind::Step, CLOCK_JUMP, age);
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns the milliseconds from a record to the violation, unless the record is later.
+    fn age(&self, stamp: Stamp) -> Option<u64> {
+        Some(self.violation.at.nanos().checked_sub(stamp.at.nanos())?.div_ceil(1_000_000))
+    }
+
     fn add_frames(&mut self, kind: EvidenceKind, frames: &[Frame], age: u64) {
         for frame in frames {
             self.add(kind, &frame.function, age);
@@ -181,8 +214,7 @@ impl Observer<MessageFacts, Note> for Collector<'_> {
 
     fn observe(&mut self, stamp: Stamp, record: &Record) {
         // Stacks and inferred records follow the violation, at the same time.
-        let Some(nanos) = self.violation.at.nanos().checked_sub(stamp.at.nanos()) else { return };
-        let age = nanos.div_ceil(1_000_000);
+        let Some(age) = self.age(stamp) else { return };
 
         match record {
             Record::Noted { process, note: Note::Program(note) } => self.add_note(*process, note, age),

@@ -3,7 +3,7 @@
 mod collect;
 mod event;
 
-pub use collect::{ADMINISTER, OPTIONS, collect, without_numbers};
+pub use collect::{ADMINISTER, CLOCK_JUMP, OPTIONS, collect, without_numbers};
 pub use event::Event;
 
 use crate::campaign_results::{Evidence, EvidenceKind};
@@ -109,8 +109,9 @@ impl Demands {
             });
             names.extend(events.take(PROPOSED_MAX));
             names.extend(needed(Option).filter(|name| OPTIONS.contains(name)).map(|name| (Option, name)));
-            let operations = all(Step).filter(|name| name.starts_with(ADMINISTER) && is_needed(Step, name));
-            names.extend(operations.take(PROPOSED_MAX).map(|name| (Step, name)));
+            let is_telling = |name: &str| name.starts_with(ADMINISTER) || name == CLOCK_JUMP;
+            let steps = all(Step).filter(|name| is_telling(name) && is_needed(Step, name));
+            names.extend(steps.take(PROPOSED_MAX).map(|name| (Step, name)));
         }
 
         names.sort_by_key(|(kind, _)| *kind);
