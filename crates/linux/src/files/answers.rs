@@ -40,8 +40,10 @@ pub enum FileAnswer {
         bytes: Vec<u8>,
         /// Whether the file may show data of a failed sync, which no later sync stores.
         has_failed_writes: bool,
-        /// Whether the disk has room for a write to the whole range.
-        has_room: bool,
+        /// The room that a write to the whole range would take.
+        growth: u64,
+        /// The room that the disk has.
+        room: u64,
     },
     /// The answer to `Write`.
     Written {

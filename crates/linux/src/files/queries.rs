@@ -33,14 +33,15 @@ impl OpenFile {
             Query::Read { offset, count } => FileAnswer::Bytes(self.read(tree, offset, count)?),
             Query::Load { offset, count } => {
                 let file = self.file(tree)?;
-                let has_room = file.growth(offset, count.min(READ_MAX)) <= fx.room();
+                let growth = file.growth(offset, count.min(READ_MAX));
                 let count = count.min(READ_MAX).min(file.written_end().saturating_sub(offset));
                 let has_failed_writes = tree.has_failed_writes(self.inode);
                 FileAnswer::Loaded {
                     size: file.size(),
                     bytes: file.read(offset, count),
                     has_failed_writes,
-                    has_room,
+                    growth,
+                    room: fx.room(),
                 }
             }
             Query::Seek { by, whence } => {

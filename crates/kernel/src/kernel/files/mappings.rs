@@ -20,6 +20,7 @@ use super::node::{Device, DiskNode, Fixed, Node, Source, unreadable};
 use crate::image::Image;
 use crate::library::open_unchanged;
 use crate::world::World;
+use core::cmp::Reverse;
 use core::ops::Range;
 use seaworthy_linux::{FileKind, Handle, SyncCall, Update};
 use seaworthy_program::DeathKind;
@@ -228,17 +229,8 @@ impl Current<'_> {
 
     /// Writes what this thread has stored in shared mappings to their files.
     pub(in super::super) fn write_stores(&mut self) -> Result<()> {
-        let mut changes = self.find_changes()?;
-        // Linux ends a program at a store without room, before its later stores. We do not know their order,
-        // so that one comes first.
-        for index in 1..changes.len() {
-            if !self.has_room_for(&changes[index])? {
-                changes.swap(0, index);
-                break;
-            }
-        }
-
-        for change in changes {
+        let changes = self.find_changes()?;
+        for change in self.in_order_of_writing(changes)? {
             self.write_change(change)?;
         }
         if self.kernel.files.sync_failure != SyncFailure::None {
@@ -247,11 +239,28 @@ impl Current<'_> {
         Ok(())
     }
 
-    fn has_room_for(&mut self, change: &Change) -> Result<bool> {
-        let Range { start, end } = change.differing(self.writes_whole_pages());
-        let in_file = |index: usize| change.size.min(change.offset + index as u64);
-        let handle = self.kernel.files.mapped[&change.inode];
-        Ok(self.load_from_disk(handle, in_file(start)..in_file(end))?.has_room)
+    /// Puts the changes that take the most room first, unless all fit on the disk. Linux ends a program at a
+    /// store without room, so it never overwrites a header after that. We do not know the order of the stores.
+    fn in_order_of_writing(&mut self, changes: Vec<Change>) -> Result<Vec<Change>> {
+        if changes.len() < 2 {
+            return Ok(changes);
+        }
+
+        let mut sized = Vec::new();
+        let mut room = 0;
+        for change in changes {
+            let Range { start, end } = change.differing(self.writes_whole_pages());
+            let handle = self.kernel.files.mapped[&change.inode];
+            let loaded =
+                self.load_from_disk(handle, change.offset + start as u64..change.offset + end as u64)?;
+            room = loaded.room;
+            sized.push((loaded.growth, change));
+        }
+
+        if sized.iter().map(|(growth, _)| growth).sum::<u64>() > room {
+            sized.sort_by_key(|(growth, _)| Reverse(*growth));
+        }
+        Ok(sized.into_iter().map(|(_, change)| change).collect())
     }
 
     fn writes_whole_pages(&self) -> bool {
