@@ -68,18 +68,22 @@ pub(super) fn differ_only_in_json(earlier: &str, now: &str) -> bool {
     is_blank(inside) && !is_blank(own_inside) && before == own_before && after == own_after
 }
 
-/// Returns whether an `earlier` signature is that of the same exit, without the reason that it has `now`.
+/// Returns whether an `earlier` signature is that of the same exit, with a part of the reason that it has `now`.
 pub(super) fn differ_only_in_reason(earlier: &str, now: &str) -> bool {
-    let Some((earlier, location)) = earlier.rsplit_once(" (") else { return false };
-    let Some((now, own_location)) = now.rsplit_once(" (") else { return false };
-    if location != own_location || !earlier.starts_with("no_panic: panicked: exit with status #") {
-        return false;
+    fn parts(signature: &str) -> Option<(&str, &str)> {
+        let (reason, location) =
+            signature.strip_prefix("no_panic: panicked: exit with status #")?.rsplit_once(" (")?;
+        Some((reason.trim_start_matches(": "), location))
     }
 
-    match earlier.split_once("#: Error: \"") {
-        Some((exit, _)) => now.starts_with(&format!("{exit}#: Error: '")),
-        None => now.split_once(EARLIER_ERROR).is_some_and(|(exit, _)| exit == earlier),
-    }
+    let Some(((earlier, location), (now, own_location))) = parts(earlier).zip(parts(now)) else {
+        return false;
+    };
+    let is_meant = |part: &str| match part.strip_prefix("Error: '").and_then(|rest| rest.strip_suffix('\'')) {
+        Some(text) => earlier.strip_prefix("Error: ").is_some_and(|own| own == text || own.starts_with('"')),
+        None => part == earlier,
+    };
+    location == own_location && now.split(EARLIER_ERROR).any(is_meant)
 }
 
 /// Returns a signature without the further lines of its message, if those have a stack. A panic
@@ -136,6 +140,8 @@ mod tests {
             (" (db.go:#)", ", after it logged: no log (torn)", true),
             (": INFO bye (db.go:#)", ": INFO bye, after it logged: no log", true),
             (r#": Error: "" (db.go:#)"#, ": Error: 'no log'", true),
+            (": no log (db.go:#)", ": INFO bye, after it logged: no log", true),
+            (": Error: no log (db.go:#)", ": Error: 'no log'", true),
             (" (main.go:#)", ", after it logged: no log", false),
             (" (db.go:#)", ": no log", false),
             (" (db.go:#)", ": INFO bye, after it logged: no log", false),

@@ -41,7 +41,11 @@ impl LastLines {
         }
 
         match self.last_error(exit) {
-            Some(error) if !text.ends_with(&error) => format!("{text}{EARLIER_ERROR}{error}"),
+            Some(error) if !text.ends_with(&error) => {
+                // A signature would take all that follows an open quote for quoted text.
+                let closing = "\"".repeat(text.matches('"').count() % 2);
+                format!("{text}{closing}{EARLIER_ERROR}{error}")
+            }
             _ => text,
         }
     }
@@ -72,6 +76,7 @@ mod tests {
     fn an_exit_has_its_last_line_and_an_error_that_this_line_would_hide() {
         for (lines, expected) in [
             (["ERROR no log", "INFO stopped"], "exit: INFO stopped, after it logged: ERROR no log"),
+            (["ERROR no log", "INFO \"cut"], "exit: INFO \"cut\", after it logged: ERROR no log"),
             (["INFO started", "WARN giving up"], "exit: WARN giving up"),
             (["ERROR no peer", "cannot open the log"], "exit: cannot open the log"),
             (["INFO started", r#"Error: "no log""#], "exit: Error: 'no log'"),
