@@ -9,7 +9,7 @@ use seaworthy_runner::internals::is_flow;
 use seaworthy_runner::{Done, Limits, Outcome, Run, Unavailable, build};
 use seaworthy_scenario::{RaftOptions, Scenario, Step};
 use sim_core::{Interest, Observer, ProcessId, Stamp};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// The options that an entry can demand. `mixed_` means on for some nodes and off for others.
 pub const OPTIONS: [&str; 8] = [
@@ -61,20 +61,18 @@ pub fn collect(
 
     let mut options: Vec<RaftOptions> = (0..scenario.nodes).map(|node| scenario.options_of(node)).collect();
     let mut steps: Vec<&Step> = scenario.steps.iter().collect();
-    let mut verbs = BTreeSet::new();
     while let Some(step) = steps.pop() {
         // The log lacks these, or has only what they consist of.
         if is_flow(step) || matches!(step, Step::Shutdown(_)) && !build::abilities(scenario).is_opaque {
             collector.add(EvidenceKind::Step, step.verb(), 0);
         }
-        verbs.insert(step.verb());
         steps.extend(step.blocks().into_iter().flatten());
         if let Step::RestartWith(restart) = step {
             options.extend(restart.raft.iter().map(|change| scenario.raft.with(change)));
         }
     }
-    // The log also has what chains and the liveness check do.
-    for done in log.iter().filter(|done| verbs.contains(done.step.verb())) {
+    // The log also has what the liveness check does.
+    for done in log.iter().filter(|done| again.ending.is_none_or(|end| done.after.number <= end.number)) {
         collector.add_step(done);
     }
 
