@@ -83,6 +83,9 @@ fn example(kind: CaveatKind) -> (Source, &'static str) {
             let facts = CaveatFacts::OpenCall { node, call: "Apply".into() };
             (Source::Constructed(facts), "Apply had not returned on node 1")
         }
+        CaveatKind::ExcusedExit => {
+            (Source::Constructed(CaveatFacts::ExcusedExit { what: "it panicked".into() }), "excused: it")
+        }
         CaveatKind::RefusedCall => {
             let facts = CaveatFacts::RefusedCall { call: "io_uring_setup".into() };
             (Source::Constructed(facts), "does not offer: io_uring_setup")

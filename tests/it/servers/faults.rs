@@ -108,13 +108,27 @@ fn a_cluster_must_serve_without_a_damaged_node_once_it_is_healed() {
 }
 
 #[test]
+fn a_damaged_node_starts_after_the_others_or_at_once_if_it_must_serve() {
+    // Here the clients ask only the last store.
+    let project = Project::new("order", &THREE_NODES.replace("[23]/10.0.0.1", "[12]/10.0.0.3"));
+    let damage = r#"{ "kill": "all" }, { "wipe": 1 }"#;
+    write_steps_for_three(&project, &format!(r#"{damage}, {{ "restart": "all" }}"#));
+    project.ends(RUN, 0, &["takes a write without the damaged node 1"]);
+
+    let story =
+        format!(r#"{{ "name": "story", "nodes": 3, "check_anyway": ["convergence"], "steps": [{damage}] }}"#);
+    project.write("story.json", &story);
+    assert!(!project.ends(RUN, 0, &[]).contains("stayed down"));
+}
+
+#[test]
 fn a_pass_names_an_excused_exit_and_the_work_that_the_client_lacks() {
     let project = Project::new("excused", "");
     project.write_scenario(
         r#""workload": { "clients": 1, "operations": 9, "mix": { "put": 1 }, "server": { "lease": 1, "retries": 1 } },
         "steps": [{ "fail_write": { "nodes": 0, "what": "append" } }, { "sleep": "1s" }]"#,
     );
-    let caveats = ["node 0: the program ended after an error of its disk: ", "asks for: lease, retries"];
+    let caveats = ["excused: the program ended after an error of its disk: ", "asks for: lease, retries"];
     project.ends("run story.json --view none", 0, &caveats);
 }
 

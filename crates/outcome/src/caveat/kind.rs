@@ -170,6 +170,10 @@ kinds! {
         /// The name of the call.
         call: String,
     },
+    ExcusedExit "a server ended after a fault of its disk" {
+        /// How it ended, as a sentence. The fault need not be the cause.
+        what: String,
+    },
     RefusedCall "a system call was refused" {
         /// The call, such as `io_uring_setup` or `socket(AF_INET6)`.
         call: String,
@@ -227,6 +231,7 @@ impl CaveatKind {
             | Self::SkippedDrill
             | Self::MissedStall
             | Self::ServerProblem
+            | Self::ExcusedExit
             | Self::OpenCall => true,
             Self::LostWrite
             | Self::LostEntry

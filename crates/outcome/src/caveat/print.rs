@@ -126,6 +126,7 @@ impl fmt::Display for Caveat {
             CaveatFacts::OpenCall { node, call } => {
                 write!(f, "{call} had not returned on node {node} when the run ended")
             }
+            CaveatFacts::ExcusedExit { what } => write!(f, "excused: {what}"),
             CaveatFacts::RefusedCall { call } => write!(f, "{REFUSED}: {call}"),
             CaveatFacts::NotChecked { because } => {
                 f.write_str(&Recognition::sentence(&self.properties, because))

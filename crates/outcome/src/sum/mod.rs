@@ -106,6 +106,7 @@ impl<'a> Key<'a> {
             | CaveatFacts::LivenessSkipped { why: text }
             | CaveatFacts::HealedInstead { what: text }
             | CaveatFacts::ServerProblem { what: text }
+            | CaveatFacts::ExcusedExit { what: text }
             | CaveatFacts::RefusedCall { call: text }
             | CaveatFacts::UnusedOption { what: text }
             | CaveatFacts::NotChecked { because: text } => Some(Self { text, ..key }),

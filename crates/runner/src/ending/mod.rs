@@ -197,7 +197,7 @@ impl Ending {
 
         let server = collector.server.take();
         for what in server.iter().flat_map(|server| server.excused_ends.clone()) {
-            program_caveats.push(Caveat::new(CaveatFacts::ServerProblem { what }, &[]));
+            program_caveats.push(Caveat::new(CaveatFacts::ExcusedExit { what }, &[]));
         }
         let mut happened = collector.conclude(&judge, misdirected, at);
         let server = server.map(|server| server.conclude(whole, calls, &happened.disk_faults));

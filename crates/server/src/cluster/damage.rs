@@ -40,7 +40,9 @@ pub(super) fn confine(
     let is_wiped = driver.damages.losses.get(&node) == Some(&Cause::WipedDisk);
     let may_found = is_wiped && others.first() == Some(&node);
     // With `check_anyway`, a scenario asks for the harm of a start at this very moment.
-    let is_checked_anyway = driver.scenario.check_anyway.contains(&Property::Linearizability);
+    let is_checked_anyway = [Property::Linearizability, Property::Convergence]
+        .iter()
+        .any(|property| driver.scenario.check_anyway.contains(property));
     if may_found || is_checked_anyway || !server.offer.stores_values() || minority(driver).is_empty() {
         return Ok(Confinement::Impossible);
     }

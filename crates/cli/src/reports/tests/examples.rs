@@ -5,7 +5,7 @@ use seaworthy_runner::CaveatFacts;
 use sim_core::{ProcessId, Stamp, VirtualTime};
 
 /// Returns a caveat of each kind, and words that each of its sentences has.
-pub(super) fn examples() -> [(CaveatFacts, &'static str); 7] {
+pub(super) fn examples() -> [(CaveatFacts, &'static str); 8] {
     let node = ProcessId(1);
     let facts = Facts::StepImpossible { reason: "harmless".into() };
     let violation = Box::new(Violation::of(facts, Stamp { number: 1, at: VirtualTime::ZERO }, None));
@@ -16,6 +16,7 @@ pub(super) fn examples() -> [(CaveatFacts, &'static str); 7] {
         (CaveatFacts::OpaqueEntries, "log_matching and"),
         (CaveatFacts::ServerProblem { what: "no Put succeeded".into() }, "no Put succeeded"),
         (CaveatFacts::OpenCall { node, call: "Apply".into() }, "Apply had not returned on node 1"),
+        (CaveatFacts::ExcusedExit { what: "it panicked".into() }, "excused: it panicked"),
         (CaveatFacts::RefusedCall { call: "io_uring_setup".into() }, "does not offer: io_uring_setup"),
         (CaveatFacts::NotChecked { because: "it hides its votes".into() }, "because it hides its votes"),
     ]

@@ -86,8 +86,8 @@ impl ServerObserver {
             Record::Paused { .. } => self.add(Kind::PausedClient),
             Record::Captioned { kind, text } => self.caption(at, *kind, text),
             Record::Noted { note: Note::Program(note), .. } => self.note(note),
-            Record::Noted { process, note: Note::StorageFailed { what } } => {
-                self.excused_ends.insert(escaped(&format!("node {process}: {what}")));
+            Record::Noted { note: Note::StorageFailed { what }, .. } => {
+                self.excused_ends.insert(escaped(what));
             }
             Record::Noted { note: Note::Return(back), .. } => {
                 self.has_served |= !matches!(back.outcome, Outcome::Refused | Outcome::Unknown);

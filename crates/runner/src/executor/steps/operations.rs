@@ -57,7 +57,7 @@ impl Executor<'_> {
         }
 
         self.driver.declare_changes();
-        nodes.into_iter().try_for_each(|node| self.restart(node))
+        self.restart_all(nodes)
     }
 
     pub(super) fn redirect(&mut self, step: &Step, redirect: &Redirect) -> Result<(), Halt> {

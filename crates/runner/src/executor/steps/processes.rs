@@ -27,7 +27,15 @@ impl Executor<'_> {
     }
 
     pub(super) fn restart_each(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
-        self.annotate_step(step, &nodes.nodes, "")?.into_iter().try_for_each(|process| self.restart(process))
+        let nodes = self.annotate_step(step, &nodes.nodes, "")?;
+        self.restart_all(nodes)
+    }
+
+    /// Restarts processes. Damaged servers come last, because each waits for a write of the others.
+    pub(super) fn restart_all(&mut self, mut processes: Vec<ProcessId>) -> Result<(), Halt> {
+        let driver = &self.driver;
+        processes.sort_by_key(|it| driver.damages.affects(*it) && driver.kinds[*it].abilities().is_opaque);
+        processes.into_iter().try_for_each(|process| self.restart(process))
     }
 
     /// Does the same as `crash` and then `restart`.
@@ -36,7 +44,7 @@ impl Executor<'_> {
         for process in &nodes {
             self.driver.inject(&Fault::Crash { process: *process })?;
         }
-        nodes.into_iter().try_for_each(|process| self.restart(process))
+        self.restart_all(nodes)
     }
 
     /// Crashes nodes. `keep`, `torn` and `journal` apply to this crash only.
