@@ -21,6 +21,11 @@ fn passes_twice(project: &Project, texts: &[&str]) -> String {
     output
 }
 
+/// Returns three stores whose clients only ever ask the last.
+fn led_by_last_node(name: &str) -> Project {
+    Project::new(name, &THREE_NODES.replace("[23]/10.0.0.1", "[12]/10.0.0.3"))
+}
+
 fn write_steps_for_three(project: &Project, steps: &str) {
     project.write("story.json", &format!(r#"{{ "name": "story", "nodes": 3, "steps": [{steps}] }}"#));
 }
@@ -97,20 +102,19 @@ fn a_minority_with_lost_files_need_not_start_and_waives_nothing() {
 
 #[test]
 fn a_cluster_must_serve_without_a_damaged_node_once_it_is_healed() {
-    let project = Project::new("needed", THREE_NODES);
-    let lose = r#"{ "kill": 0 }, { "lose_file": { "nodes": 0, "file": "log" } }, { "restart": 0 }"#;
+    let project = led_by_last_node("needed");
+    let lose = r#"{ "kill": 2 }, { "lose_file": { "nodes": 2, "file": "log" } }, { "restart": 2 }"#;
     write_steps_for_three(&project, &format!("{PUT}, {lose}"));
-    project.ends(RUN, 1, &["convergence", "the damaged node 0 stayed down"]);
+    project.ends(RUN, 1, &["convergence", "the damaged node 2 stayed down"]);
 
-    write_steps_for_three(&project, r#"{ "kill": [0, 1] }, { "wipe": 1 }, { "restart": 1 }"#);
+    write_steps_for_three(&project, r#"{ "kill": [1, 2] }, { "wipe": 1 }, { "restart": 1 }"#);
     let output = passes_twice(&project, &["the damaged node 1 stayed down"]);
     assert!(!output.contains("waived"), "{output}");
 }
 
 #[test]
 fn a_damaged_node_starts_after_the_others_or_at_once_if_it_must_serve() {
-    // Here the clients ask only the last store.
-    let project = Project::new("order", &THREE_NODES.replace("[23]/10.0.0.1", "[12]/10.0.0.3"));
+    let project = led_by_last_node("order");
     let damage = r#"{ "kill": "all" }, { "wipe": 1 }"#;
     write_steps_for_three(&project, &format!(r#"{damage}, {{ "restart": "all" }}"#));
     project.ends(RUN, 0, &["takes a write without the damaged node 1"]);
@@ -133,8 +137,12 @@ fn a_pass_names_an_excused_exit_and_the_work_that_the_client_lacks() {
 }
 
 #[test]
-fn damage_waives_if_it_hits_a_majority() {
+fn damage_waives_if_it_hits_a_majority_or_wipes_the_first_node() {
     let project = Project::new("unconfined", THREE_NODES);
+    let lose = r#"{ "kill": 0 }, { "lose_file": { "nodes": 0, "file": "log" } }, { "restart": 0 }"#;
+    write_steps_for_three(&project, &format!("{PUT}, {lose}"));
+    passes_twice(&project, &["waived, because the", "of node 0"]);
+
     write_steps_for_three(&project, r#"{ "kill": [1, 2] }, { "wipe": [1, 2] }, { "restart": [1, 2] }"#);
     project.ends(RUN, 0, &["waived", "the disk of node 1 was wiped"]);
 }

@@ -42,10 +42,8 @@ fn a_failure_names_its_server_its_settings_its_steps_and_a_disk_like_ext4() {
 #[test]
 fn a_file_that_ends_in_zeros_is_not_said_to_be_like_ext4() {
     let project = Project::new("zeros", WITH_SETTING);
-    let disk = r#""storage": { "journal": "ordered", "crash": "prefix", "torn": true }"#;
-    project.write_scenario(&format!(
-        r#""program": {{ "settings": {{ "sync": "off" }} }}, {disk}, {POWER_LOSS}"#
-    ));
+    let steps = POWER_LOSS.replace(r#""lose""#, r#""prefix", "journal": "ordered", "torn": true"#);
+    project.write_scenario(&format!(r#""program": {{ "settings": {{ "sync": "off" }} }}, {steps}"#));
 
     let has_zeros = |run: &String| project.json(run).to_string().contains(r#""leaves_zeros":true"#);
     let run = (0..40).map(|seed| format!("run story.json --seed {seed}")).find(has_zeros).unwrap();

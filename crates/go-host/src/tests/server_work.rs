@@ -20,7 +20,9 @@ fn a_correct_store_passes_with_all_work_and_gets_each_operation_that_it_offers()
         let store = Store::new(fields, "");
         let outcome = store.run(ALL, "");
         assert_eq!(outcome.violations, [], "{fields}");
-        assert_eq!(outcome.program_caveats, [""; 0], "{fields}");
+        let [lacking] = &outcome.program_caveats[..] else { panic!("{:?}", outcome.program_caveats) };
+        assert!(lacking.ends_with(" value_size"), "{lacking}");
+        assert_eq!(lacking.contains("retries"), !fields.contains("Deduplicates"), "{lacking}");
 
         let data = store.data.lock().unwrap();
         let mut operations = Vec::from_iter(fields.split_whitespace());

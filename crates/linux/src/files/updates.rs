@@ -36,7 +36,7 @@ impl<H: Host> Files<H> {
                 if growth <= fx.room() {
                     return self.write(handle, Some(offset), flags, bytes, fx);
                 }
-                // The disk refuses this. No part may stay, because the program may have stored that part last.
+                // The disk refuses this. No part may stay: the program may have stored it last.
                 self.change(inode, Change::Write { offset, bytes: bytes.to_vec() }, fx)?;
             }
             Update::Resize(length) => {

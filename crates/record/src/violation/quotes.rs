@@ -68,7 +68,7 @@ pub(super) fn differ_only_in_json(earlier: &str, now: &str) -> bool {
     is_blank(inside) && !is_blank(own_inside) && before == own_before && after == own_after
 }
 
-/// Returns whether an `earlier` signature is that of the same exit, with a part of the reason that it has `now`.
+/// Returns whether an `earlier` signature is that of the same exit, with less of the reason than `now`.
 pub(super) fn differ_only_in_reason(earlier: &str, now: &str) -> bool {
     fn parts(signature: &str) -> Option<(&str, &str)> {
         let (reason, location) =

@@ -33,7 +33,7 @@ impl Signature {
     }
 
     /// Returns whether a failure that was `found` now has this stored signature. Earlier versions left out
-    /// the message of an error in JSON, and some reasons for an exit. Such a signature stands for any of them.
+    /// the message of an error in JSON, and some reasons for an exit. Such a signature stands for any.
     #[must_use]
     pub fn covers(&self, found: &Self) -> bool {
         self == found

@@ -240,7 +240,7 @@ impl Current<'_> {
     }
 
     /// Puts the changes that take the most room first, unless all fit on the disk. Linux ends a program at a
-    /// store without room, so it never overwrites a header after that. We do not know the order of the stores.
+    /// store without room, so it never overwrites a header after that. The order of stores is unknown.
     fn in_order_of_writing(&mut self, changes: Vec<Change>) -> Result<Vec<Change>> {
         if changes.len() < 2 {
             return Ok(changes);
