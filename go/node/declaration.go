@@ -10,6 +10,12 @@ type Declaration struct {
 	Conventions []Convention `json:"conventions,omitempty"`
 	// Pipelining promises that nodes share no state, not even a random generator. `fuzz` then mixes several runs, which is faster.
 	Pipelining bool `json:"pipelining,omitempty"`
+	// Settings has the values of each setting of the node's own, the default first. The search varies them: see [Start].
+	Settings map[string][]string `json:"settings,omitempty"`
+	// Operations names the calls that an application may make at any time. The search mixes them in as [Administer].
+	Operations []string `json:"operations,omitempty"`
+	// Drills names those of `seaworthy manual service` that the node passes, such as "requests". The search draws them.
+	Drills []string `json:"drills,omitempty"`
 }
 
 // A Feature is something that a node can do beyond elections and replication. Seaworthy uses only the declared ones.

@@ -103,6 +103,9 @@ type Unreachable struct{ Node ID }
 // Reconnected reports a new connection to a node, with [OrderedTransport]. Messages of the old one may be lost.
 type Reconnected struct{ Node ID }
 
+// Administer calls one of the operations of the [Declaration]. It has no answer.
+type Administer struct{ Operation string }
+
 func (Received) isEvent()      {}
 func (Timer) isEvent()         {}
 func (Tick) isEvent()          {}
@@ -120,6 +123,7 @@ func (SendSnapshot) isEvent()  {}
 func (ForgetLeader) isEvent()  {}
 func (Unreachable) isEvent()   {}
 func (Reconnected) isEvent()   {}
+func (Administer) isEvent()    {}
 
 // eventFields has the fields of all events except `start`.
 type eventFields struct {
@@ -144,6 +148,7 @@ type eventFields struct {
 	Data       []byte       `json:"data"`
 	Keep       uint64       `json:"keep"`
 	Node       ID           `json:"node"`
+	Operation  string       `json:"operation"`
 }
 
 // event returns nil for an event that a later Seaworthy has added.
@@ -183,6 +188,8 @@ func (e *eventFields) event() Event {
 		return Unreachable{e.Node}
 	case "reconnected":
 		return Reconnected{e.Node}
+	case "administer":
+		return Administer{e.Operation}
 	}
 	return nil
 }

@@ -58,10 +58,14 @@ func read(t *testing.T, path string) string {
 }
 
 func TestHelloGetsTheDeclaration(t *testing.T) {
-	declaration := Declaration{"mine", "0.1", []Feature{Reads}, []Difference{AlwaysNoop}, []Convention{Ticks}, true}
+	declaration := Declaration{
+		"mine", "0.1", []Feature{Reads}, []Difference{AlwaysNoop}, []Convention{Ticks}, true,
+		map[string][]string{"cache": {"on", "off"}}, []string{"flush"}, []string{"requests"},
+	}
 	equal(t, serve(t, declaration, nil, `{"event":"hello","protocol":1}`)[0],
 		`{"protocol":1,"name":"mine","version":"0.1","features":["reads"],"differences":["always_noop"],`+
-			`"conventions":["ticks"],"pipelining":true}`)
+			`"conventions":["ticks"],"pipelining":true,"settings":{"cache":["on","off"]},"operations":["flush"],`+
+			`"drills":["requests"]}`)
 }
 
 func TestEveryNameThatSeaworthyDeclaresHasAConstant(t *testing.T) {
@@ -98,6 +102,7 @@ func TestEachEventArrivesWithItsFields(t *testing.T) {
 		`"forget_leader"`:                          ForgetLeader{},
 		`"unreachable","node":4`:                   Unreachable{4},
 		`"reconnected","node":5`:                   Reconnected{5},
+		`"administer","operation":"flush"`:         Administer{"flush"},
 		`"added_later"`:                            nil,
 	} {
 		var got Event
@@ -116,8 +121,10 @@ func TestStartHasTheDisk(t *testing.T) {
 		`{"slot":0,"now":0,"event":"start","id":2,"configuration":{"voters":[0,2]},"seed":7,"term":3,"vote":0,`+
 			`"options":{"heartbeat_ns":5,"election_timeout_ns":[10,20],"priority":-1},"base_index":4,"base_term":1,`+
 			`"snapshot":{"index":4,"term":1,"configuration":{"voters":[2]},"data":""},"metadata":[1],`+
-			`"entries":[{"term":2},{"term":2,"command":"","fields":{"id":9}}]}`)
+			`"entries":[{"term":2},{"term":2,"command":"","fields":{"id":9}}],"settings":{"cache":"off"}}`)
 	want := Start{
+		Settings: map[string]string{"cache": "off"},
+
 		ID: 2, Configuration: &Configuration{Voters: []ID{0, 2}}, Seed: 7, Term: 3, Vote: 0, BaseIndex: 4, BaseTerm: 1,
 		Snapshot: &Snapshot{4, 1, &Configuration{Voters: []ID{2}}, []byte{}}, Metadata: json.RawMessage(`[1]`),
 		Entries: []Entry{{Term: 2}, {Term: 2, Command: []byte{}, Fields: json.RawMessage(`{"id":9}`)}},

@@ -73,6 +73,8 @@ type Start struct {
 	BaseTerm  uint64  `json:"base_term"`
 	// Metadata is the last durable [Write.Metadata] as JSON, or null.
 	Metadata json.RawMessage `json:"metadata"`
+	// Settings has the value of each setting of the [Declaration].
+	Settings map[string]string `json:"settings"`
 }
 
 // Options are the settings under `raft` in `seaworthy manual scenario-reference`. A limit of 0 means none.

@@ -79,6 +79,9 @@ def serve(
     features: Iterable[str] = (),
     differences: Iterable[str] = (),
     conventions: Iterable[str] = (),
+    settings: dict[str, list[str]] | None = None,
+    operations: Iterable[str] = (),
+    drills: Iterable[str] = (),
 ) -> None:
     """Answers events until the input ends. `start` makes a node from the event `start` and its host.
 
@@ -91,6 +94,9 @@ def serve(
         "features": list(features),
         "differences": list(differences),
         "conventions": list(conventions),
+        "settings": settings,
+        "operations": list(operations),
+        "drills": list(drills),
     }
     output, sys.stdout = sys.stdout.buffer, sys.stderr
     decode, encode = json.JSONDecoder().raw_decode, json.JSONEncoder(separators=(",", ":")).encode

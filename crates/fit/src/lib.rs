@@ -19,11 +19,13 @@ mod abilities;
 mod blocks;
 mod labs;
 mod options;
+mod own;
 mod reason;
 mod runner;
 mod servers;
 mod steps;
 
+pub use own::{lacking_setting, misdeclared};
 pub use runner::Runner;
 pub use steps::{can_do, deep_refusal, refusal};
 

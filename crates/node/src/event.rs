@@ -20,6 +20,8 @@ pub struct Start {
     pub configuration: Configuration,
     /// The options of the scenario. Each [`Feature`] names those that belong to it.
     pub options: Options,
+    /// The value of each [setting of the node's own](crate::Declaration::with_setting).
+    pub settings: BTreeMap<String, String>,
     /// The term, vote, snapshot and log on the disk.
     pub durable: Durable,
     /// The bytes of [`Host::set_metadata`] on the disk; empty if there are none.
@@ -34,8 +36,8 @@ impl Start {
     /// Returns the first start of a node, with an empty disk.
     #[must_use]
     pub fn new(id: NodeId, configuration: Configuration, options: Options) -> Self {
-        let (durable, metadata, entry_fields) = Default::default();
-        Self { id, configuration, options, durable, metadata, entry_fields, seed: 0 }
+        let (settings, durable, metadata, entry_fields) = Default::default();
+        Self { id, configuration, options, settings, durable, metadata, entry_fields, seed: 0 }
     }
 
     /// Returns the timeouts for a node with [`Convention::Ticks`].
@@ -146,6 +148,9 @@ pub enum Event<M> {
     /// either direction were lost, or that node has restarted. The sender of a lost message gets this at its
     /// next timer or message once the link works, and the receiver right before the next message.
     Reconnected(NodeId),
+    /// The application calls the [operation](crate::Declaration::with_operations) of this name. It has no
+    /// answer.
+    Administer(Box<str>),
 }
 
 impl<M> Event<M> {
@@ -167,6 +172,7 @@ impl<M> Event<M> {
             Self::SendSnapshot { to } => Event::SendSnapshot { to },
             Self::ForgetLeader => Event::ForgetLeader,
             Self::Unreachable(node) => Event::Unreachable(node),
+            Self::Administer(name) => Event::Administer(name),
             Self::Tick => Event::Tick,
             Self::Reconnected(node) => Event::Reconnected(node),
         }

@@ -10,6 +10,7 @@ mod fitting;
 mod invalid_actions;
 mod legal;
 mod mixed;
+mod own;
 #[path = "../../../examples/small-raft/src/raft.rs"]
 mod raft;
 mod search;

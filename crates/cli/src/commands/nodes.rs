@@ -24,6 +24,8 @@ fn declared_rows(node: &Declaration) -> Vec<(&'static str, String)> {
             values.map(|(at, value)| if at == 0 { format!("{value} (default)") } else { value.clone() });
         rows.push(("setting", format!("{}: {}", setting.name, values.collect::<Vec<_>>().join(", "))));
     }
+    rows.push(("operations", node.operations().join(", ")));
+    rows.push(("drills", node.drills().join(", ")));
     rows.extend(node.drawn_parts().map(|parts| ("parts", parts)));
     rows.push(("bugs", node.bugs().iter().map(|(name, _)| name.as_str()).collect::<Vec<_>>().join(", ")));
 

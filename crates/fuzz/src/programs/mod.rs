@@ -1,9 +1,9 @@
 //! Changes what any strategy draws for a whole program. Knows only what the program declares.
 //!
 //! [`restrict`] keeps the draw to what is worth testing: its times follow the program's timeouts, and a
-//! solution of a course gets only the course's faults. [`extend`] adds what only a program has: settings,
-//! stalls, kills and administrative operations. Neither removes what a node cannot do: the runner's `adapt`
-//! does that afterwards, as for every node.
+//! solution of a course gets only the course's faults. [`extend`] adds stalls and kills, and for any node
+//! the settings, operations and drills that it names. Neither removes what a node cannot do: the runner's
+//! `adapt` does that afterwards.
 
 mod transfers;
 
@@ -164,7 +164,8 @@ fn add_operations(stream: &mut RandomStream, scenario: &mut Scenario, node: &Dec
     let kinds: Vec<&String> = (0..stream.between(1, 3)).map(|_| stream.pick(node.operations())).collect();
     let mut groups = Vec::new();
     for _ in 0..stream.between(1, 8) {
-        let name = stream.pick(&kinds).parse().expect("a program has only valid names");
+        // The run reports an invalid name.
+        let Ok(name) = stream.pick(&kinds).parse() else { continue };
         let any = Target::node(random_node(stream, scenario.nodes));
         let asked = if stream.coin() { Target::Leader } else { any };
 
@@ -179,7 +180,7 @@ fn add_drill(stream: &mut RandomStream, scenario: &mut Scenario, node: &Declarat
     let declared: Vec<Drill> =
         Drill::EACH.iter().copied().filter(|drill| node.drills().contains(&drill.to_string())).collect();
     let End::Live(live) = &mut scenario.end else { return };
-    if declared.is_empty() {
+    if declared.is_empty() || node.has(Feature::Drills) {
         return;
     }
 

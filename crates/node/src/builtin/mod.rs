@@ -192,7 +192,7 @@ impl Node for Builtin {
             Event::SendSnapshot { to } => Input::SendSnapshot { to },
             Event::ForgetLeader => Input::ForgetLeader,
             Event::Unreachable(node) => Input::Unreachable(node),
-            Event::Tick | Event::Reconnected(_) => return,
+            Event::Tick | Event::Reconnected(_) | Event::Administer(_) => return,
         };
 
         self.raft.step(host.now(), input, &mut self.outputs);

@@ -1,9 +1,11 @@
 //! What an implementation says about itself: its name, its features and conventions, and how it differs from
 //! the Raft paper.
 
+mod own;
 mod program;
 
-pub use program::{Program, Recognition, Setting};
+pub use own::Setting;
+pub use program::{Program, Recognition};
 
 use crate::{Abilities, TimeoutRange, Transition};
 #[cfg(doc)]
@@ -143,6 +145,9 @@ pub struct Declaration {
     features: Vec<Feature>,
     conventions: Vec<Convention>,
     differences: Vec<Difference>,
+    settings: Vec<Setting>,
+    operations: Vec<String>,
+    drills: Vec<String>,
     abilities: Abilities,
     pub(crate) program: Option<Program>,
     previous: Option<String>,
@@ -183,6 +188,9 @@ impl Declaration {
             features: Vec::new(),
             conventions: Vec::new(),
             differences: Vec::new(),
+            settings: Vec::new(),
+            operations: Vec::new(),
+            drills: Vec::new(),
             abilities: Abilities::default(),
             program: None,
             previous: None,
@@ -214,7 +222,14 @@ impl Declaration {
     #[doc(hidden)]
     #[must_use]
     pub fn with_program(self, program: Program) -> Self {
-        Self { abilities: program.abilities(), program: Some(program), ..self }
+        Self {
+            settings: program.settings.clone(),
+            operations: program.operations.clone(),
+            drills: program.drills.clone(),
+            abilities: program.abilities(),
+            program: Some(program),
+            ..self
+        }
     }
 
     /// Changes the abilities.
@@ -225,9 +240,14 @@ impl Declaration {
         self
     }
 
-    /// Adds the previous version, and leaves only the features that both have.
+    /// Adds the previous version, and leaves only the features, operations and drills that both have.
     pub(crate) fn with_previous(mut self, previous: &Self) -> Self {
+        if self.has(Feature::Drills) {
+            self.drills.clone_from(&previous.drills);
+        }
         self.features.retain(|feature| previous.has(*feature));
+        self.operations.retain(|name| previous.operations.contains(name));
+        self.drills.retain(|name| previous.has(Feature::Drills) || previous.drills.contains(name));
         // It may run on another engine.
         self.abilities.may_diverge |= previous.abilities.may_diverge;
         Self { previous: Some(previous.label()), ..self }
@@ -324,12 +344,6 @@ impl Declaration {
     pub fn checks(&self, property: Property) -> bool {
         !self.abilities.has_inferred_records
             || self.program.as_ref().is_none_or(|program| program.checks(property))
-    }
-
-    /// Returns its own settings, which scenarios set and the search varies.
-    #[must_use]
-    pub fn settings(&self) -> &[Setting] {
-        self.program.as_ref().map_or(&[], |program| &program.settings)
     }
 
     /// Returns the name and description of each of [its own injected bugs](Abilities::owns_bugs).

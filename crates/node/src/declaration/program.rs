@@ -1,6 +1,6 @@
 //! What a Raft that runs as a whole program declares besides its features.
 
-use crate::{Abilities, Declaration, ServerOffer, Storage, TimeoutRange};
+use crate::{Abilities, Declaration, ServerOffer, Setting, Storage, TimeoutRange};
 pub use seaworthy_checker::record::Recognition;
 use seaworthy_checker::violation::Property;
 use std::borrow::Cow;
@@ -105,20 +105,6 @@ impl Declaration {
         self.program.as_ref()?.server.as_ref()
     }
 
-    /// Returns the names of [its operations](Program::operations).
-    #[doc(hidden)]
-    #[must_use]
-    pub fn operations(&self) -> &[String] {
-        self.program.as_ref().map_or(&[], |program| &program.operations)
-    }
-
-    /// Returns the names of [the drills that it passes](Program::drills).
-    #[doc(hidden)]
-    #[must_use]
-    pub fn drills(&self) -> &[String] {
-        self.program.as_ref().map_or(&[], |program| &program.drills)
-    }
-
     /// Returns whether it stops by itself when it is shut down.
     #[doc(hidden)]
     #[must_use]
@@ -179,13 +165,4 @@ impl Declaration {
         program.recognition.recognised.insert(0, format!("it runs on {parts}"));
         Cow::Owned(self.clone().with_program(program))
     }
-}
-
-/// A setting of a program.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Setting {
-    /// The name.
-    pub name: String,
-    /// The values that it can have. The first is the default.
-    pub values: Vec<String>,
 }

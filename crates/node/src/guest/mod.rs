@@ -21,6 +21,8 @@ use crate::{
 use conventions::AdaptedNode;
 use inference::Inference;
 use metadata::Metadata;
+use std::collections::BTreeMap;
+use std::sync::Arc;
 
 /// Which implementation a guest runs, and how.
 #[derive(Clone, Debug)]
@@ -29,6 +31,8 @@ pub struct GuestSettings {
     pub implementation: Implementation,
     /// The number of nodes in the cluster.
     pub nodes: u16,
+    /// What the scenario has chosen among the node's own settings.
+    pub chosen: Arc<BTreeMap<String, String>>,
     /// The injected bug.
     pub tampering: Option<Tampering>,
     /// Whether the run may clone the node.
@@ -130,6 +134,7 @@ impl Guest {
             | Event::Propose(_)
             | Event::Campaign
             | Event::Applied(_)
+            | Event::Administer(_)
             | Event::Reconnected(_) => true,
             Event::Tick => false,
             Event::Read { .. } => {
@@ -177,6 +182,7 @@ impl Node for Guest {
         let implementation = &settings.implementation;
         let on_apply = implementation.declaration().differs(Difference::ConfigurationOnApply);
         let mut own = Box::new(start.clone());
+        own.settings = implementation.declaration().setting_values(&settings.chosen);
         let metadata = Metadata::unpack(&mut own);
         let mut guest = Self {
             settings: settings.clone(),

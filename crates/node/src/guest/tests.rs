@@ -60,6 +60,7 @@ impl Rig {
         let settings = GuestSettings {
             implementation,
             nodes: 3,
+            chosen: Arc::default(),
             tampering: None,
             may_be_cloned: true,
             life: 1,

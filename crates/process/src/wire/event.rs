@@ -8,6 +8,7 @@ use seaworthy_node::{
 use serde::Serialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// JavaScript reads integers of up to 53 bits exactly.
@@ -27,6 +28,8 @@ enum Fields<'a> {
         id: u16,
         configuration: Configuration,
         options: Value,
+        #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+        settings: &'a BTreeMap<String, String>,
         seed: u64,
         term: u64,
         vote: Option<u16>,
@@ -82,6 +85,9 @@ enum Fields<'a> {
     Unreachable {
         node: u16,
     },
+    Administer {
+        operation: &'a str,
+    },
     Tick,
     Reconnected {
         node: u16,
@@ -104,6 +110,7 @@ pub(crate) fn start(now: LocalTime, start: &Start) -> String {
         id: start.id.0,
         configuration: Configuration(Arc::new(start.configuration.clone())),
         options: options(start),
+        settings: &start.settings,
         seed: start.seed & SEED_MASK,
         term: durable.hard.term.0,
         vote: durable.hard.vote.map(|node| node.0),
@@ -143,6 +150,7 @@ pub(crate) fn event(now: LocalTime, event: &Event<Message>) -> String {
         Event::SendSnapshot { to } => Fields::SendSnapshot { to: to.0 },
         Event::ForgetLeader => Fields::ForgetLeader,
         Event::Unreachable(node) => Fields::Unreachable { node: node.0 },
+        Event::Administer(operation) => Fields::Administer { operation },
         Event::Tick => Fields::Tick,
         Event::Reconnected(node) => Fields::Reconnected { node: node.0 },
         other => unreachable!("the protocol has every event, but lacks {other:?}"),

@@ -5,6 +5,7 @@ use super::{excerpt, parse};
 use seaworthy_node::{BUILTIN, Declaration};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
+use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
 
 /// The version of the protocol. It rises when a program for the previous one would break.
@@ -29,6 +30,11 @@ struct Hello {
     conventions: List<String>,
     #[serde(default)]
     differences: List<String>,
+    settings: Option<BTreeMap<String, List<String>>>,
+    #[serde(default)]
+    operations: List<String>,
+    #[serde(default)]
+    drills: List<String>,
     pipelining: Option<bool>,
 }
 
@@ -63,7 +69,14 @@ impl Hello {
         if self.name == BUILTIN {
             return Err(format!("the name `{BUILTIN}` belongs to Seaworthy's own node"));
         }
-        Ok(Declaration::try_new(&self.name, &self.version)?
+
+        let mut node = Declaration::try_new(&self.name, &self.version)?;
+        for (name, values) in self.settings.iter().flatten() {
+            node = node.with_setting(name, &values.0);
+        }
+        Ok(node
+            .with_operations(BTreeSet::from_iter(&self.operations.0))
+            .with_drills(BTreeSet::from_iter(&self.drills.0))
             .with_features(named(&self.features)?)
             .with_conventions(named(&self.conventions)?)
             .with_differences(named(&self.differences)?))

@@ -127,6 +127,7 @@ fn every_event_is_written() {
         (Event::SnapshotTaken { index, data: Arc::new(*b"x") }, r#""snapshot_taken","index":3,"data":"eA==""#),
         (Event::Compact { keep: 2 }, r#""compact","keep":2"#),
         (Event::SendSnapshot { to: node }, r#""send_snapshot","to":1"#),
+        (Event::Administer("flush".into()), r#""administer","operation":"flush""#),
         (Event::ForgetLeader, r#""forget_leader""#),
         (Event::Unreachable(node), r#""unreachable","node":1"#),
     ] {
@@ -334,4 +335,17 @@ fn the_go_package_writes_valid_answers() {
     for line in answers.lines() {
         assert_eq!(actions(line).map(|actions| actions.is_empty()), Ok(false), "{line}");
     }
+}
+
+#[test]
+fn a_program_names_its_settings_and_gets_their_values() {
+    let hello = br#"{"protocol":1,"name":"a","version":"1","settings":{"cache":["on","off"]},
+        "operations":["trim","flush"],"drills":["requests"]}"#;
+    let named = Declaration::new("a", "1").with_operations(["flush", "trim"]).with_drills(["requests"]);
+    assert_eq!(greeting(hello).unwrap().declaration, named.with_setting("cache", ["on", "off"]));
+
+    let mut first = Start::new(NodeId(0), Configuration::default(), Options::default());
+    assert!(!start(LocalTime(0), &first).contains("settings"));
+    first.settings.insert("cache".into(), "off".into());
+    assert!(start(LocalTime(0), &first).contains(r#""settings":{"cache":"off"}"#));
 }

@@ -331,6 +331,7 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
                 self.step_rarely(Event::HandOver { among: among.into_iter().map(node_id).collect() }, fx);
             }
             Request::ForgetLeader => self.step_rarely(Event::ForgetLeader, fx),
+            Request::Administer(name) => self.step_rarely(Event::Administer(name), fx),
             Request::Read(Reading { key, kind }) => self.read(Reader { client: None, key }, kind, fx),
 
             Request::Snapshot => {
@@ -355,7 +356,6 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
             | Request::ForgetSession
             | Request::EndStalls
             | Request::Terminate
-            | Request::Administer(_)
             | Request::Operate(_)
             | Request::ShowThreads => {}
         }

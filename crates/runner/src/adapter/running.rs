@@ -149,6 +149,11 @@ impl InspectableNode for Guest {
 }
 
 impl<N: InspectableNode> RunningNode for NodeProcess<N> {
+    /// An operation is one event without an answer.
+    fn operation_result(&self) -> Option<Result<(), &str>> {
+        Some(Ok(()))
+    }
+
     fn store(&self) -> Option<&Machine> {
         Some(self.server.machine())
     }

@@ -19,10 +19,10 @@ pub fn kinds(scenario: &Scenario, own: &BTreeMap<u16, Implementation>) -> Result
         if let Some(program) = program_kind(&implementation, scenario)? {
             return Ok(program);
         }
-        let nodes = scenario.nodes;
         Ok(Arc::new(InServer::Guest(GuestSettings {
+            chosen: InServer::chosen_settings(scenario, implementation.declaration())?,
             implementation,
-            nodes,
+            nodes: scenario.nodes,
             tampering,
             may_be_cloned: false,
             life: 1,

@@ -13,8 +13,6 @@ use seaworthy_checker::external::EventKind;
 use seaworthy_checker::record::Members;
 use seaworthy_node::{Declaration, Implementation, Storage, TimeoutRange};
 use seaworthy_scenario::{File, Scenario};
-use seaworthy_text::diagnostics::did_you_mean;
-use seaworthy_text::escaped;
 use sim_core::{FileId, Span};
 use std::sync::Arc;
 
@@ -119,22 +117,7 @@ fn refusal(node: &Declaration, program: &dyn ForeignProgram, scenario: &Scenario
     if !scenario.initial.is_empty() || scenario.past.is_some() {
         return Some("has its own format on disk, so a scenario cannot set `initial` or `past`".into());
     }
-    if let Some(why) = program.refusal(scenario) {
-        return Some(why);
-    }
-
-    for (name, value) in &scenario.program.settings {
-        let Some(setting) = node.settings().iter().find(|setting| setting.name == *name) else {
-            let shown: Vec<String> = node.settings().iter().map(|one| escaped(&one.name)).collect();
-            let hint = did_you_mean(name, shown.iter().map(String::as_str));
-            return Some(format!("has no setting `{}`{hint}", escaped(name)));
-        };
-        if !setting.values.contains(value) {
-            let values = setting.values.join(", ");
-            return Some(escaped(&format!("has no value `{value}` for `{name}`: expected one of {values}")));
-        }
-    }
-    None
+    program.refusal(scenario).or_else(|| seaworthy_fit::lacking_setting(scenario, node))
 }
 
 impl NodeKind for ProgramKind {

@@ -14,6 +14,7 @@ use seaworthy_kv::Machine;
 use seaworthy_node::{Builtin, Declaration, Difference, GuestSettings};
 use seaworthy_scenario::{File, Scenario};
 use sim_core::{FileId, ProcessId};
+use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
 
 /// A Raft state machine inside our server.
@@ -22,6 +23,21 @@ pub(crate) enum InServer {
     Builtin,
     /// Any implementation of the trait `Node`, with its actions validated.
     Guest(GuestSettings),
+}
+
+impl InServer {
+    /// Returns what a scenario chooses among the settings of a guest. One without any ignores the choice.
+    pub(crate) fn chosen_settings(
+        scenario: &Scenario,
+        node: &Declaration,
+    ) -> Result<Arc<BTreeMap<String, String>>, Unavailable> {
+        let lacking =
+            if node.settings().is_empty() { None } else { seaworthy_fit::lacking_setting(scenario, node) };
+        match seaworthy_fit::misdeclared(node).or(lacking) {
+            Some(why) => Err(Unavailable { name: node.label(), message: format!("{} {why}", node.name()) }),
+            None => Ok(Arc::new(scenario.program.settings.clone())),
+        }
+    }
 }
 
 impl NodeKind for InServer {
@@ -117,6 +133,12 @@ impl NodeKind for InServer {
 
     fn has_metadata(&self, files: Files<'_>) -> bool {
         !recover_log(files).is_some_and(|found| found.wal.metadata().is_empty())
+    }
+
+    fn with_settings(&self, scenario: &Scenario) -> Result<Option<Arc<dyn NodeKind>>, Unavailable> {
+        let Self::Guest(guest) = self else { return Ok(None) };
+        let chosen = Self::chosen_settings(scenario, self.declaration())?;
+        Ok(Some(Arc::new(Self::Guest(GuestSettings { chosen, ..guest.clone() }))))
     }
 
     fn previous(&self, _: &Scenario) -> Result<Arc<dyn NodeKind>, Unavailable> {

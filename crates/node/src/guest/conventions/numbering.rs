@@ -99,6 +99,7 @@ impl Numbering {
             | Event::Read { .. }
             | Event::Compact { .. }
             | Event::ForgetLeader
+            | Event::Administer(_)
             | Event::Tick => {}
         }
 

@@ -74,6 +74,7 @@ impl Rig {
         let settings = GuestSettings {
             implementation,
             nodes: 3,
+            chosen: Arc::default(),
             tampering: None,
             may_be_cloned: false,
             life,

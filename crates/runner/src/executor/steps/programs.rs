@@ -1,4 +1,4 @@
-//! Steps on whole programs: administrative operations, and shutdowns that they do themselves.
+//! Steps that a node carries out in its own way: its operations, and the shutdown of a whole program.
 
 use super::marks::mark_kind;
 use crate::adapter::Request;

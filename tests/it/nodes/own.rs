@@ -1,0 +1,132 @@
+//! Settings, operations and drills that a node names itself.
+
+use crate::support::scenario;
+use seaworthy::fuzz::{LIMITS, Strategy, draw_for};
+use seaworthy::node::{
+    Builtin, BuiltinSettings, Declaration, Event, Host, Implementation, MessageFacts, Node, NodeId, Start,
+    register,
+};
+use seaworthy::scenario::{Drill, End, Step};
+use seaworthy::{Outcome, Run, Scenario};
+
+/// The built-in node with a cache, which it cannot flush while that is off.
+#[derive(Clone)]
+struct Cached {
+    node: Builtin,
+    has_cache: bool,
+}
+
+impl Node for Cached {
+    type Message = <Builtin as Node>::Message;
+    type Settings = ();
+
+    fn start((): &(), start: &Start, host: &mut impl Host<Self::Message>) -> Self {
+        let node = Builtin::start(&BuiltinSettings::default(), start, host);
+        Self { node, has_cache: start.settings["cache"] == "on" }
+    }
+
+    fn handle(&mut self, event: Event<Self::Message>, host: &mut impl Host<Self::Message>) {
+        match event {
+            Event::Administer(name) => assert!(self.has_cache || &*name != "flush", "there is no cache"),
+            event => self.node.handle(event, host),
+        }
+    }
+
+    fn leader(&self) -> Option<NodeId> {
+        self.node.leader()
+    }
+
+    fn describe(message: &Self::Message) -> MessageFacts {
+        Builtin::describe(message)
+    }
+}
+
+fn cached(name: &str) -> Declaration {
+    let node = Declaration::new(name, "1").with_operations(["flush", "status"]);
+    node.with_setting("cache", ["on", "off"]).with_setting("colour", ["red", "blue"])
+}
+
+fn run(node: &Declaration, scenario: &Scenario) -> Result<Outcome, String> {
+    register(Implementation::new::<Cached>(node.clone(), ()));
+    let scenario = Scenario { implementation: Some(node.label()), ..scenario.clone() };
+    Run::new(&scenario).limits(LIMITS).run().map_err(|error| error.to_string())
+}
+
+fn drawn(node: &Declaration) -> impl Iterator<Item = Scenario> {
+    (0..200).map(|seed| draw_for(Strategy::Reactive, seed, node))
+}
+
+#[test]
+fn a_scenario_chooses_settings_and_calls_operations() {
+    let off = r#""settings": { "cache": "off" }"#;
+    let flush = r#"{ "administer": { "operation": "flush", "node": 1 } }"#;
+    let restart = |node| {
+        format!(
+            r#""steps": [{{ "restart_with": {{ "nodes": {node}, {off} }} }}, {{ "sleep": "9ms" }}, {flush}]"#
+        )
+    };
+
+    for (fields, failure) in [
+        (format!(r#""steps": [{flush}]"#), None),
+        (format!(r#""program": {{ {off} }}, "steps": [{flush}]"#), Some("there is no cache")),
+        (restart(1), Some("there is no cache")),
+        (restart(2), None),
+        (format!(r#""steps": [{{ "crash": 1 }}, {flush}]"#), Some("the node is down")),
+    ] {
+        let outcome = run(&cached("cached"), &scenario(&fields)).unwrap();
+        let found = outcome.violation().map(|violation| violation.what.as_str());
+        assert_eq!(found.is_some(), failure.is_some(), "{fields}: {found:?}");
+        assert!(found.unwrap_or_default().contains(failure.unwrap_or_default()), "{found:?}");
+    }
+}
+
+#[test]
+fn the_search_draws_settings_and_operations_and_shrinking_keeps_those_that_matter() {
+    let node = cached("searched");
+    let fails = |scenario: &Scenario| run(&node, scenario).unwrap().violation().is_some();
+    let failing = drawn(&node).filter(|scenario| scenario.program.settings.len() == 2).find(fails).unwrap();
+    assert_eq!(run(&node, &failing), run(&node, &failing));
+
+    let minimal = seaworthy::shrink::shrink(&failing, failing.seed.0, LIMITS).unwrap().unwrap().scenario;
+    assert!(fails(&minimal));
+    assert_eq!(minimal.program.settings, [("cache".into(), "off".into())].into());
+    assert_eq!(minimal.steps.iter().filter(|step| matches!(step, Step::Administer(_))).count(), 1);
+}
+
+#[test]
+fn the_search_draws_just_the_drills_that_a_node_names() {
+    let drills = |node: Declaration| {
+        let ends = drawn(&node).map(|scenario| scenario.end);
+        Vec::from_iter(ends.flat_map(|end| if let End::Live(live) = end { live.drills } else { Vec::new() }))
+    };
+    assert_eq!(drills(cached("plain")), []);
+
+    let named = drills(cached("drilled").with_drills(["requests"]));
+    assert!(named.len() > 10 && named.iter().all(|drill| *drill == Drill::Requests), "{named:?}");
+}
+
+#[test]
+fn a_wrong_name_is_an_error_and_no_failure() {
+    for (node, why) in [
+        (cached("own1").with_drills(["reqests"]), "declares the drill `reqests`: expected one of requests, "),
+        (cached("own2").with_operations(["Flush All"]), "`Flush All` is not a name"),
+        (cached("own3").with_setting("size", [""; 0]), "no value for the setting `size`"),
+        (cached("own4").with_setting("cache", ["on"]), "the setting `cache` twice"),
+    ] {
+        for scenario in drawn(&node).take(20) {
+            let error = run(&node, &scenario).unwrap_err();
+            assert!(error.contains(why), "{error}");
+        }
+    }
+
+    let misspelled = scenario(r#""program": { "settings": { "cach": "off" } }, "steps": []"#);
+    assert!(run(&cached("own5"), &misspelled).unwrap_err().contains("has no setting `cach`"));
+}
+
+#[test]
+fn an_upgrade_has_only_the_operations_of_both_versions() {
+    let version = |node| Implementation::new::<Cached>(node, ());
+    let both =
+        version(cached("new").with_operations(["trim"])).with_previous(version(cached("old"))).unwrap();
+    assert_eq!(both.declaration().operations(), ["flush", "status"]);
+}
