@@ -40,6 +40,7 @@ fn each_trigger_starts_its_operation_and_each_reaction_acts() {
         "change",
         "reboot",
         "hold_pending",
+        "deliver_one",
     ];
     assert_eq!(operations.len(), Trigger::ALL.len());
     for (trigger, verb) in Trigger::ALL.iter().zip(operations) {

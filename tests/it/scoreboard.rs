@@ -34,6 +34,7 @@ fn quick_rows(rows: &[(Mutation, String)]) -> Vec<&(Mutation, String)> {
 
 #[test]
 fn the_scoreboard_is_current() {
+    let mut outdated = Vec::new();
     for nodes in [3, 5] {
         let rows = table(nodes);
         assert_eq!(rows.len(), Mutation::ALL.len(), "a row for each bug");
@@ -48,12 +49,12 @@ fn the_scoreboard_is_current() {
                 Some(found.run)
             };
             let found = row(&(0..CAMPAIGNS).map(search).collect::<Vec<_>>());
-            assert!(
-                written.starts_with(&format!("{found} |")),
-                "{bug:?} in clusters of {nodes}: found {found}, but the table says {written}"
-            );
+            if !written.starts_with(&format!("{found} |")) {
+                outdated.push(format!("{bug:?} in clusters of {nodes}: found {found}, not {written}"));
+            }
         }
     }
+    assert!(outdated.is_empty(), "{outdated:#?}");
 }
 
 #[test]

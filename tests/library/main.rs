@@ -22,6 +22,7 @@ mod searching;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod servers;
 mod sharing;
+mod stale_ack;
 mod support;
 mod transitions;
 mod unusual_machines;

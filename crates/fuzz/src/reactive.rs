@@ -1,16 +1,18 @@
-//! The strategy `reactive`: faults that react to the protocol, in a cluster in which nothing else goes wrong.
+//! The strategy `reactive`: faults that react to the protocol, in a cluster in which little else goes wrong.
 //!
 //! A run has two to four `provoke` steps. Each is a chain: it waits for a trigger, such as a new leader,
 //! answers with a reaction, such as a crash, and waits for the next trigger. That reaches bugs that need
 //! several faults in order, which random times rarely give.
 //!
 //! Each run uses a random part of the triggers and reactions, so that the remaining ones meet more often.
+//! Some runs end with a leader's comeback, and some have one fault that lasts through all their chains.
 
 use crate::shares::weighted;
-use crate::stream_for;
 use crate::swarm::{self, Features, MS};
+use crate::{random_node, stream_for};
 use seaworthy_scenario::{
-    ClockOptions, Crash, End, NetworkOptions, NodeKey, Provoke, Reaction, Scenario, Step, Target, Trigger,
+    ClockOptions, Crash, DiskOptions, End, LinkRule, NetworkOptions, NodeKey, Provoke, Reaction, Scenario,
+    Step, Target, Trigger,
 };
 use sim_core::{Latency, RandomStream, Ratio, Span};
 
@@ -19,6 +21,18 @@ const CHAIN_LENGTHS: [(u32, u32); 5] = [(1, 3), (2, 3), (3, 2), (4, 1), (5, 1)];
 
 /// The share of the runs that have a revealing choice, in eighths.
 const REVEALING_EIGHTHS: u64 = 6;
+
+/// One of this many runs has a fault from its start to its liveness check.
+const LASTING_FAULT_ONE_IN: u64 = 12;
+
+/// A fault of one node that no chain repairs.
+#[derive(Clone, Copy)]
+enum LastingFault {
+    SlowDisk,
+    SlowLinks,
+    LossyLinks,
+    DeadLinks,
+}
 
 /// Draws the scenario of a seed.
 #[must_use]
@@ -51,7 +65,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
         scenario.clocks = (0..scenario.nodes).map(|node| (NodeKey(node), late())).collect();
     }
 
-    let on = part(&mut stream, Trigger::ALL, &[Trigger::TwoLeaders, Trigger::OldMessage]);
+    let on = part(&mut stream, Trigger::USUAL, &[Trigger::TwoLeaders, Trigger::OldMessage]);
     let with = part(&mut stream, Reaction::ALL, &[Reaction::Deliver]);
     // Options that matter only together with a trigger or an action.
     if with.contains(&Reaction::HoldApplies) && stream.coin() {
@@ -78,11 +92,55 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
         }));
     }
 
+    add_comeback(&mut stream_for(seed, "comeback"), &mut scenario);
+    add_lasting_fault(&mut stream_for(seed, "lasting"), &mut scenario);
+
     if stream.one_in(3) {
         // The cluster must also recover from its disks alone.
         scenario.steps.push(Step::Crash(Crash::of(Target::All)));
     }
     scenario
+}
+
+/// Adds a chain with a comeback, unless the last chain leaves its faults in place.
+fn add_comeback(stream: &mut RandomStream, scenario: &mut Scenario) {
+    let Some(Step::Provoke(last @ Provoke { stop_after: None, .. })) = scenario.steps.last() else { return };
+
+    // Only from five nodes on can a leader have a follower while the others elect its successor.
+    if scenario.nodes >= 5 || scenario.nodes >= 3 && stream.one_in(8) {
+        let chain = Provoke { length: 1, on: vec![Trigger::Comeback], ..last.clone() };
+        scenario.steps.push(Step::Provoke(chain));
+    }
+}
+
+fn add_lasting_fault(stream: &mut RandomStream, scenario: &mut Scenario) {
+    use LastingFault::{DeadLinks, LossyLinks, SlowDisk, SlowLinks};
+    if scenario.nodes < 3 || !stream.one_in(LASTING_FAULT_ONE_IN) {
+        return;
+    }
+
+    let node = random_node(stream, scenario.nodes);
+    let others = (0..scenario.nodes).filter(|other| *other != node);
+    let peers = if stream.coin() { Target::nodes(others) } else { Target::node((node + 1) % scenario.nodes) };
+    let mut ends = [Target::node(node), peers];
+    stream.shuffle(&mut ends);
+    let [from, to] = ends;
+
+    let slow = Some(Latency::Uniform(MS(5), MS(stream.between(20, 200))));
+    let mut rule = LinkRule::new(from, to);
+    match stream.pick(&[SlowDisk, SlowLinks, LossyLinks, DeadLinks]) {
+        SlowDisk => {
+            scenario
+                .storage
+                .nodes
+                .insert(NodeKey(node), DiskOptions { write: slow, ..DiskOptions::default() });
+            return;
+        }
+        SlowLinks => rule.latency = slow,
+        LossyLinks => rule.loss = Some(Ratio::from_percent(30)),
+        DeadLinks => rule.loss = Some(Ratio::from_percent(100)),
+    }
+    scenario.network.links.push(rule);
 }
 
 /// Draws a part of the choices. It mostly has those of `revealing`, which show what the others have done.
@@ -96,4 +154,19 @@ fn part<T: Copy + PartialEq>(stream: &mut RandomStream, all: &[T], revealing: &[
         }
     }
     part
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_few_runs_have_a_slow_disk_or_dead_links_from_their_start() {
+        let count =
+            |has: fn(&Scenario) -> bool| (0..1_000).map(|seed| draw(seed, Some(3))).filter(has).count();
+        let slow = count(|it| !it.storage.nodes.is_empty());
+        let dead =
+            count(|it| it.network.links.iter().any(|rule| rule.loss == Some(Ratio::from_percent(100))));
+        assert!((8..40).contains(&slow) && (8..40).contains(&dead), "{slow} and {dead}");
+    }
 }

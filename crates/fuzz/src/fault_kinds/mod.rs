@@ -146,6 +146,7 @@ pub(crate) const fn of_trigger(trigger: Trigger) -> &'static [FaultKind] {
     match trigger {
         Trigger::TwoLeaders | Trigger::Snapshot => &[Partitions],
         Trigger::OldMessage => &[Messages],
+        Trigger::Comeback => &[Partitions, Messages],
         Trigger::Restart => &[Crashes],
         Trigger::Change => &[Membership],
         Trigger::Election | Trigger::NewLeader | Trigger::Write | Trigger::Read | Trigger::Transfer => &[],

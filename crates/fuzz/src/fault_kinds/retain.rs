@@ -39,7 +39,7 @@ pub(crate) fn retain(scenario: &mut Scenario, allowed: &[FaultKind]) {
 
     retain_steps(&mut scenario.steps, &mut |step| {
         if let Step::Provoke(chain) = step {
-            retain_choices(&mut chain.on, Trigger::ALL, of_trigger, allows);
+            retain_choices(&mut chain.on, Trigger::USUAL, of_trigger, allows);
             retain_choices(&mut chain.with, Reaction::ALL, of_reaction, allows);
         }
         allows(of_step(step))

@@ -74,7 +74,7 @@ pub struct Scenario {
     /// The options of single nodes, by number: `{"2": {"heartbeat": "40ms"}}`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub node_options: BTreeMap<NodeKey, RaftChange>,
-    /// The options of nodes that are Go programs.
+    /// A node's own settings, and the options of whole programs.
     #[serde(default, skip_serializing_if = "ProgramOptions::is_default")]
     #[schemars(extend("examples" = [{"call_timeout": "200ms"}]))]
     pub program: ProgramOptions,

@@ -35,7 +35,7 @@ pub struct RestartWith {
     /// The options that differ from those that the node began with. `{}` returns to those.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub raft: Option<Box<RaftChange>>,
-    /// The settings of a Go program or a server that differ from those in `program`. `{}` returns to those.
+    /// The node's own settings that differ from those in `program`. `{}` returns to those.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"pipelining": "off"}]))]
     pub settings: Option<BTreeMap<String, String>>,
@@ -183,9 +183,8 @@ impl StepValue for Redirect {
     }
 }
 
-/// Runs an administrative operation that a Go program or the client of a whole server offers. After `remove`,
-/// a server need not serve and may exit. `join` takes a server that is no member, and starts it with an empty
-/// disk.
+/// Runs an operation that a node or the client of a whole server offers. After `remove`, a server need not
+/// serve and may exit. `join` takes a server that is no member, and starts it with an empty disk.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(example = serde_json::json!({ "operation": "compact", "node": "leader" }))]

@@ -16,7 +16,7 @@ pub struct Provoke {
     /// The number of triggers, 1 to 100. Default 3.
     #[schemars(range(min = 1, max = 100))]
     pub length: u32,
-    /// The triggers to draw from. Default: all.
+    /// The triggers to draw from. Default: all but `comeback`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub on: Vec<Trigger>,
     /// The actions to draw from.
@@ -80,7 +80,15 @@ choices! {
         Restart,
         /// A message is still on its way after the term, the configuration or its receiver has changed.
         OldMessage,
+        /// A node leads again after other leaders, and messages of its earlier term arrive only now. Needs
+        /// links without `fifo`.
+        Comeback,
     }
+}
+
+impl Trigger {
+    /// The triggers of a chain that lists none. A comeback takes as long as a whole chain of the others.
+    pub const USUAL: &[Self] = Self::ALL.split_at(Self::Comeback as usize).0;
 }
 
 choices! {

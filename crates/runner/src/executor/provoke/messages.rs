@@ -190,7 +190,7 @@ impl Chain<'_, '_> {
         self.read_at_outdated_leaders().map(|()| true)
     }
 
-    fn deliver(&mut self, id: MessageId, copy: bool) -> Result<(), Halt> {
+    pub(super) fn deliver(&mut self, id: MessageId, copy: bool) -> Result<(), Halt> {
         let clients = &self.executor.driver.memory.clients;
         let one =
             DeliverOne::of(clients.name(id.from), clients.name(id.to), MessageKind::from_index(id.kind));

@@ -8,6 +8,7 @@
 //! damage. None of them knows a bug. They see only what the checker sees, and act only through ordinary
 //! steps. So they work with any node, and the log of a run has steps that the shrinker can remove one by one.
 
+mod comeback;
 mod messages;
 mod nodes;
 mod reactions;
@@ -107,7 +108,7 @@ impl<'r, 's> Chain<'r, 's> {
 
         let processes = || ProcessId::all(executor.driver.sim.count());
         Self {
-            triggers: if provoke.on.is_empty() { Trigger::ALL } else { &provoke.on },
+            triggers: if provoke.on.is_empty() { Trigger::USUAL } else { &provoke.on },
             reactions: if provoke.with.is_empty() { Reaction::ALL } else { &provoke.with },
             stop: provoke
                 .stop_after

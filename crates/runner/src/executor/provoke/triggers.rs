@@ -66,6 +66,7 @@ impl Chain<'_, '_> {
             }
             (Trigger::Snapshot, Some(_)) => self.snapshot(),
             (Trigger::Change, Some(leader)) => self.change(leader),
+            (Trigger::Comeback, Some(leader)) => self.comeback(leader),
         }
     }
 
