@@ -10,6 +10,7 @@
 // |---|---|
 // | `search/` | campaigns and sweeps of seeds; accepted failures and their `evidence/` |
 // | `campaign_results/`, `fingerprint.rs` | the results and digests that are kept |
+// | `comparison/` | how a campaign differs from that of an earlier build |
 // | `replay/` | one run with its records |
 // | `determinism.rs` | two runs of one seed; the replay that confirms a verdict |
 // | `shrink/`, `cost.rs` | minimal reproductions; what a run costs the budget of a search |
@@ -25,6 +26,9 @@
 #[doc(hidden)]
 pub mod campaign_results;
 pub mod capsule;
+#[cfg(feature = "campaigns")]
+#[doc(hidden)]
+pub mod comparison;
 mod compat;
 mod cost;
 #[doc(hidden)]

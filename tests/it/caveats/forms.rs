@@ -187,7 +187,7 @@ fn assert_in_reports_of_an_outcome(facts: CaveatFacts, words: &str) {
     tally.add(&outcome, true);
     let campaign = Campaign::new("0x1".into(), "portfolio".into(), Some(scenario), None);
     let mut results = CampaignResults::new(campaign, Some(1));
-    results.add(Chunk { number: 0, runs: 1, tally, failed: Vec::new() }).expect("the chunk is new");
+    results.add(Chunk { runs: 1, tally, ..Chunk::default() }).expect("the chunk is new");
 
     let directory = directory_with(&format!("caveats/{kind:?}"), &[("results", &results.text())]);
     assert_reported(&directory, "merge results --junit out.xml --html out.html", words);

@@ -6,6 +6,7 @@
 
 mod evidence;
 mod features;
+mod figures;
 #[cfg(feature = "campaigns")]
 pub mod file;
 mod read;
@@ -16,6 +17,7 @@ mod tests;
 pub use crate::compat::in_campaign_results::*;
 pub use evidence::{Evidence, EvidenceKind};
 pub use features::CommonFeature;
+pub use figures::{Figure, MEASURED_RUNS_MAX, RunFigures};
 pub use read::{Reader, ResultsError};
 
 use crate::SIM_VERSION;
@@ -236,7 +238,7 @@ pub struct FailedRun {
 }
 
 /// The results of one chunk.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Chunk {
     /// Its number, from 0. The number of its first run is this times [`Campaign::runs_per_chunk`].
@@ -249,6 +251,9 @@ pub struct Chunk {
     /// The runs that failed, in order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub failed: Vec<FailedRun>,
+    /// The figures of the runs that passed, among the first [`MEASURED_RUNS_MAX`]. Older results lack them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub figures: Vec<RunFigures>,
 }
 
 impl Chunk {
@@ -427,13 +432,19 @@ impl CampaignResults {
         groups
     }
 
+    /// Returns the number of runs up to the last one that is done, with the missing ones.
+    #[must_use]
+    pub fn end(&self) -> u64 {
+        let size = self.campaign.runs_per_chunk();
+        self.chunks().next_back().map_or(0, |chunk| chunk.number * size + chunk.runs)
+    }
+
     /// Returns the missing runs as pairs of first and last. Without a planned number of runs, only gaps
     /// before the last run count.
     #[must_use]
     pub fn holes(&self) -> Vec<(u64, u64)> {
         let size = self.campaign.runs_per_chunk();
-        let last = self.chunks().next_back().map_or(0, |chunk| chunk.number * size + chunk.runs);
-        let end = self.bound.unwrap_or(last);
+        let end = self.bound.unwrap_or_else(|| self.end());
         let mut holes = Vec::new();
         let mut next = 0;
         for chunk in self.chunks() {

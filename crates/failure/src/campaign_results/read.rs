@@ -61,6 +61,10 @@ impl Chunk {
         if self.number >= CHUNKS_MAX || !(1..=size).contains(&self.runs) {
             return false;
         }
+        if self.figures.len() as u64 > self.tally.runs {
+            return false;
+        }
+
         let begin = self.number * size;
         let runs = || self.failed.iter().map(|found| found.run);
         let sums = self.tally.is_plausible() && self.tally.runs + self.failed.len() as u64 == self.runs;

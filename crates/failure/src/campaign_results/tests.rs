@@ -33,7 +33,7 @@ fn chunk(number: u64, runs: u64) -> Chunk {
         digest,
     };
     let tally = Tally { runs: runs - u64::from(fails), events: number, digest: number, ..Tally::default() };
-    Chunk { number, runs, tally, failed: if fails { vec![found] } else { Vec::new() } }
+    Chunk { number, runs, tally, failed: if fails { vec![found] } else { Vec::new() }, ..Chunk::default() }
 }
 
 fn results(chunks: impl IntoIterator<Item = (u64, u64)>) -> CampaignResults {

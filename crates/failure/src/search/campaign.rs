@@ -4,7 +4,7 @@
 //! finish in any order, and join the results in order. So threads, interruptions and shards change no result.
 
 use crate::campaign_results::file::{FileError, ResultsFile};
-use crate::campaign_results::{Campaign, CampaignResults, Chunk, FailedRun};
+use crate::campaign_results::{Campaign, CampaignResults, Chunk, FailedRun, MEASURED_RUNS_MAX, RunFigures};
 use crate::determinism::{self, Nondeterminism};
 use crate::parallel::{Flow, in_order};
 use crate::replay::ReplayError;
@@ -14,7 +14,7 @@ use crate::search::failure::failed_run;
 use crate::search::shard::PendingChunks;
 use crate::search::{Accepted, Shard, StopFlag, Watch, scenario_of};
 use core::time::Duration;
-use seaworthy_fuzz::{Coverage, States, Strategy, Tally, run_seed};
+use seaworthy_fuzz::{Coverage, States, Strategy, run_seed};
 use seaworthy_process::{Pipeline, Program};
 use seaworthy_runner::{self as execute, KeptStart, Unavailable};
 use seaworthy_scenario::End;
@@ -316,7 +316,7 @@ impl Plan<'_> {
 
     /// Runs a chunk, until it has enough new failures, a run has no verdict, or `clock` ends it.
     fn chunk(&self, number: u64, length: u64, clock: &Clock<'_>, counter: &RunCounter<'_>) -> FinishedChunk {
-        let mut chunk = Chunk { number, runs: 0, tally: Tally::default(), failed: Vec::new() };
+        let mut chunk = Chunk { number, ..Chunk::default() };
         let mut states = States::default();
         let mut new = 0;
         let mut error = None;
@@ -344,6 +344,9 @@ impl Plan<'_> {
             }
             let is_new = self.count_new(&finished.failed) > 0;
             new += u64::from(is_new);
+            if finished.failed.is_none() && first + chunk.runs < MEASURED_RUNS_MAX {
+                chunk.figures.push(RunFigures::of(&finished.outcome));
+            }
             match finished.failed {
                 None => chunk.tally.add(&finished.outcome, finished.ends_live),
                 Some(found) => chunk.failed.push(found),

@@ -10,7 +10,7 @@ pub use situations::{Estimate, Situations};
 
 use seaworthy_checker::oracles::Judge;
 use seaworthy_checker::record::Record;
-use sim_core::{Span, Stamp};
+use sim_core::{Span, Stamp, VirtualTime};
 
 /// The disk faults that are counted, by the verbs of the steps that inject them.
 pub const DISK_FAULTS: [&str; 11] = [
@@ -54,6 +54,8 @@ pub struct RunStats {
     pub operations_judged: u64,
     /// The highest committed index at the end of the run, after the liveness check.
     pub committed_at_end: u64,
+    /// When the liveness check first saw the cluster serve again.
+    pub recovered_at: Option<VirtualTime>,
     /// How well clients were served in the whole run.
     pub service: ServiceFigures,
     /// The situations that occurred.

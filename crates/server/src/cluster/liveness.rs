@@ -44,7 +44,7 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     serving.retain(|node| !excused.contains(node));
     let has_quorum = serving.len() * 2 > members.len();
     let mut service = Service::new(driver, server, serving, within);
-    let written = service.await_write();
+    let written = service.await_write().inspect(|_| service.driver.note_recovery());
     let has_quorum = has_quorum || written.is_ok();
     let read = written.and_then(|probe| service.read_back(&probe));
 

@@ -68,6 +68,14 @@ pub(crate) struct Deviations {
     pub(crate) healed_instead: Option<String>,
 }
 
+impl Driver<'_> {
+    /// Notes that the healed cluster serves now, for the time that it took to recover.
+    pub fn note_recovery(&mut self) {
+        let now = self.sim.now();
+        self.sim.observer_mut().stats.recovered(now);
+    }
+}
+
 /// A liveness check in progress.
 pub struct Liveness<'r, 's> {
     /// The cluster to check.

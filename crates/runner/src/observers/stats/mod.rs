@@ -76,6 +76,11 @@ impl StatsCollector {
         self.steps_are_done = true;
     }
 
+    /// Notes that the healed cluster serves.
+    pub(crate) fn recovered(&mut self, at: VirtualTime) {
+        self.stats.recovered_at.get_or_insert(at);
+    }
+
     /// Returns the number of leaders elected so far.
     pub(crate) const fn elections(&self) -> u64 {
         self.stats.elections

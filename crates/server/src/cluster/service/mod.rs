@@ -80,7 +80,7 @@ pub(super) struct Probe {
 
 /// Asks healthy nodes until they serve.
 pub(super) struct Service<'r, 's> {
-    driver: &'r mut Driver<'s>,
+    pub(super) driver: &'r mut Driver<'s>,
     server: &'r ConnectedServer,
     /// The nodes that must serve.
     nodes: Vec<ProcessId>,

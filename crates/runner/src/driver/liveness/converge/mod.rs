@@ -220,6 +220,7 @@ impl Liveness<'_, '_> {
             if !only_elects && !self.commit(&leadership, &clients, &stopped, &mut attempt, due)? {
                 continue;
             }
+            self.driver.note_recovery();
             self.stop_removed(core, &leadership, &mut stopped)?;
 
             let all = if refused.is_empty() { "all nodes" } else { "all nodes that could start" };
