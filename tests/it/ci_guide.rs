@@ -16,7 +16,7 @@ fn block(page: &str, heading: &str, language: &str) -> String {
 }
 
 /// Returns the scripts of the workflow's steps.
-fn steps() -> [String; 4] {
+fn steps() -> [String; 5] {
     let workflow = block("ci.md", "GitHub Actions", "yaml");
     let scripts = workflow.split("\n      - ").filter_map(|step| step.split_once(" run: "));
     let scripts: Vec<String> =
@@ -72,7 +72,7 @@ fn the_workflow_passes_in_a_new_project_and_tests_something_new_every_night() {
     }
 
     let project = Project::new("green");
-    let [_, scenarios, regressions, campaign] = steps();
+    let [_, scenarios, regressions, _, campaign] = steps();
     let night = |build: u64| {
         project.run(&scenarios, 0);
         project.run(&regressions, 0);
@@ -117,13 +117,30 @@ fn the_workflow_installs_the_program_for_a_pull_request_from_a_fork() {
 }
 
 #[test]
+fn a_pull_request_is_compared_with_its_base_whose_bug_it_fixes() {
+    if lacks("bash") || lacks("git") {
+        return;
+    }
+
+    let project = Project::new("compare");
+    let commit =
+        "git -c user.name=test -c user.email=test@example.com commit --allow-empty --no-gpg-sign -m change";
+    project.run(&format!("mkdir seaworthy-out; git init; {commit}; {commit}"), 0);
+
+    let compare = changed(&steps()[3], "--runs 2000", "--runs 9 --no-capsule --mutation vote_not_persisted");
+    let output = project.run(&format!("RUNNER_TEMP=$PWD{compare}"), 0);
+    assert!(output.contains("0 seeds only now") && output.contains("only before: durable_vote"), "{output}");
+    assert!(project.is_green("compare.xml"));
+}
+
+#[test]
 fn a_red_night_leaves_an_annotation_a_capsule_and_a_replay_line_that_works() {
     if lacks("bash") {
         return;
     }
 
     let project = Project::new("red");
-    let [_, scenarios, _, campaign] = steps();
+    let [_, scenarios, .., campaign] = steps();
     project.run(&scenarios, 0);
     let campaign = changed(&campaign, "60min", "1min --mutation vote_not_persisted");
     assert!(project.run(&format!("GITHUB_RUN_ID=1{campaign}"), 1).contains("::error title="));
@@ -140,7 +157,7 @@ fn the_rehearsal_shows_the_real_output_and_fills_the_regression_folder() {
     }
 
     let project = Project::new("rehearsal");
-    let [_, scenarios, regressions, _] = steps();
+    let [_, scenarios, regressions, ..] = steps();
     for example in block("ci.md", "A new campaign every night", "console").split("$ ").skip(1) {
         let (command, lines) = example.split_once('\n').expect("a line ends");
         let code = command.split_once("# exit ").map_or(0, |(_, code)| code.parse().expect("an exit code"));

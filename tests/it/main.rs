@@ -1,6 +1,7 @@
 //! Integration tests of the library and the program.
 
 mod accepted_findings;
+mod baselines;
 mod calm_default;
 mod campaigns;
 mod capsules;

@@ -13,7 +13,7 @@ use std::process::ExitCode;
 pub enum Exit {
     /// Every result was as expected.
     Clean = 0,
-    /// A property was violated, an expected violation did not happen, or two traces differ.
+    /// A property was violated, an expected violation did not happen, or compared runs differ.
     Violation = 1,
     /// The command line is invalid.
     Usage = 2,
@@ -39,7 +39,7 @@ impl Exit {
     pub const TABLE: &str = "\
 Exit codes:
    0  everything passed
-   1  a check failed, a demanded violation did not happen, or two traces differ
+   1  a check failed, a demanded violation is missing, or compared runs differ
    2  the command line is invalid
    3  an input cannot be read or is invalid, or an output cannot be written;
       `explain`: the run passes

@@ -130,6 +130,12 @@ pub(crate) struct ReportOptions {
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text, env = "SEAWORTHY_FORMAT", hide_env = true)]
     pub(crate) format: Format,
+    /// Compare with the --results of an earlier build, on the same seeds
+    #[arg(long, value_name = "FILE", help_heading = "Compare")]
+    pub(crate) baseline: Option<PathBuf>,
+    /// Fail if a figure differs from the baseline, or a failure is more frequent
+    #[arg(long, requires = "baseline", help_heading = "Compare")]
+    pub(crate) fail_on_difference: bool,
 }
 
 #[derive(Args, Debug)]

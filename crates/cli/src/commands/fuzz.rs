@@ -3,9 +3,10 @@
 use crate::args::Fuzz;
 use crate::code_coverage::{CodeCoverage, Profile};
 use crate::context::Context;
-use crate::input::{files, results};
+use crate::input::files;
+use crate::input::results::{self, Baseline};
 use crate::nodes::Nodes;
-use crate::reports::campaign::{self, Extent, ReportInput, find_canary};
+use crate::reports::campaign::{self, Compared, Extent, ReportInput, find_canary};
 use crate::reports::junit;
 use crate::terminal::interrupt;
 use crate::terminal::output::Output;
@@ -47,7 +48,12 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     }
     let shard = shard(args)?;
     check_bound(args, CHUNK)?;
-    let bound = bound(args);
+    let baseline = Baseline::read(args.report.baseline.as_deref(), output)?;
+    let earlier = baseline.as_ref().map(|baseline| &baseline.results);
+    let bound = match bound(args) {
+        None if args.time.is_none() => earlier.map(planned_runs),
+        own => own,
+    };
     let code_coverage = args.cover_profile.is_some().then(|| context.count_code());
     let nodes = Nodes::new(&args.node, context, output)?;
     let scenario = scenario(args, &nodes, output)?;
@@ -55,13 +61,17 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     let opened = args.results.as_deref().map(|path| results::open(path, output)).transpose()?;
     let (mut file, begun) = opened.unzip();
     let begun = begun.flatten();
-    // Without --seed, a resumed campaign keeps its own.
-    let of_file = begun.as_ref().and_then(|begun| begun.campaign().seeds.parse::<Seed>().ok());
+    // Without --seed, a resumed campaign keeps its own, and a new one takes that of its baseline.
+    let of_file =
+        begun.as_ref().or(earlier).and_then(|results| results.campaign().seeds.parse::<Seed>().ok());
     let seed = args.seed.or(of_file).map_or_else(Watch::new_seed, |seed| seed.0);
 
     let mut campaign = define(args, seed, scenario, &nodes)?;
     let usual_time = set_pace(&mut campaign, args)?;
     check_first_run(&campaign, args.strategy, seed)?;
+    if let Some(baseline) = &baseline {
+        baseline.check(&campaign)?;
+    }
     if code_coverage.is_some_and(|coverage| !coverage.is_declared()) {
         return Err(Failure::new(Exit::Usage, "--cover-profile needs a Go package or a whole server"));
     }
@@ -126,7 +136,9 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
         write_profile(path, profile, output);
     }
 
+    let compared = earlier.map(|earlier| Compared::new(&results, earlier, &args.report));
     let input = ReportInput {
+        compared: compared.as_ref(),
         profile: profile.as_ref(),
         strategy: args.strategy,
         scenario: args.scenario.as_deref(),
@@ -172,6 +184,12 @@ fn shard(args: &Fuzz) -> Result<Shard, Failure> {
 /// Returns the number of runs; none if the campaign has a time limit instead.
 fn bound(args: &Fuzz) -> Option<u64> {
     args.seeds.as_ref().map(|seeds| seeds.0.end - seeds.0.start).or(args.runs)
+}
+
+/// Returns the number of runs that a baseline has planned, or has reached in its time.
+fn planned_runs(baseline: &CampaignResults) -> u64 {
+    let most = CHUNKS_MAX * baseline.campaign().runs_per_chunk();
+    baseline.bound().unwrap_or(0).clamp(baseline.end(), most)
 }
 
 fn check_bound(args: &Fuzz, runs_per_chunk: u64) -> Result<(), Failure> {

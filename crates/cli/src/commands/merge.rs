@@ -2,9 +2,10 @@
 
 use crate::args::Merge;
 use crate::context::Context;
-use crate::input::{files, results};
+use crate::input::files;
+use crate::input::results::{self, Baseline};
 use crate::nodes::Nodes;
-use crate::reports::campaign::{self, Extent, ReportInput, find_canary};
+use crate::reports::campaign::{self, Compared, Extent, ReportInput, find_canary};
 use crate::reports::junit;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
@@ -51,6 +52,11 @@ fn merge_files(args: &Merge, context: &Context, output: &mut Output) -> Result<E
     };
 
     let campaign = merged.campaign();
+    let baseline = Baseline::read(args.report.baseline.as_deref(), output)?;
+    if let Some(baseline) = &baseline {
+        baseline.check(campaign)?;
+    }
+
     let strategy: Strategy =
         campaign.strategy.parse().map_err(|why: String| Failure::new(Exit::BadInput, why))?;
     let nodes = Nodes::new(&args.node, context, output)?;
@@ -99,7 +105,9 @@ fn merge_files(args: &Merge, context: &Context, output: &mut Output) -> Result<E
     };
 
     let canary = find_canary(strategy, campaign, output)?;
+    let compared = baseline.map(|baseline| Compared::new(&merged, &baseline.results, &args.report));
     let input = ReportInput {
+        compared: compared.as_ref(),
         profile: None,
         strategy,
         scenario: args.scenario.as_deref(),

@@ -3,8 +3,9 @@
 use crate::Failure;
 use crate::input::text_file;
 use crate::terminal::output::Output;
-use seaworthy_failure::campaign_results::CampaignResults;
 use seaworthy_failure::campaign_results::file::{FileError, ResultsFile, read_lines};
+use seaworthy_failure::campaign_results::{Campaign, CampaignResults};
+use seaworthy_failure::comparison::Comparison;
 use seaworthy_failure::words::shown;
 use std::path::Path;
 
@@ -36,4 +37,35 @@ pub(crate) fn open(
         }
         Failure::file(path, error)
     })
+}
+
+/// The results of an earlier build, which `--baseline` names.
+pub(crate) struct Baseline<'a> {
+    path: &'a Path,
+    pub(crate) results: CampaignResults,
+}
+
+impl<'a> Baseline<'a> {
+    pub(crate) fn read(path: Option<&'a Path>, output: &mut Output) -> Result<Option<Self>, Failure> {
+        let Some(path) = path else { return Ok(None) };
+        let results = read(path, output)?;
+        if results.runs() == 0 {
+            return Err(Failure::file(path, "the baseline has no runs"));
+        }
+        Ok(Some(Self { path, results }))
+    }
+
+    /// Checks that a campaign has the runs of the baseline.
+    pub(crate) fn check(&self, campaign: &Campaign) -> Result<(), Failure> {
+        let obstacles = Comparison::obstacles(campaign, self.results.campaign());
+        if obstacles.is_empty() {
+            return Ok(());
+        }
+
+        let why = format!(
+            "the baseline has other runs: {}. Use the same options and version of Seaworthy for both",
+            obstacles.join("; ")
+        );
+        Err(Failure::file(self.path, why))
+    }
 }

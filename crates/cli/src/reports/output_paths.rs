@@ -40,6 +40,7 @@ impl<'a> Paths<'a> {
     }
 
     fn report(mut self, report: &'a ReportOptions) -> Self {
+        self.inputs.extend(report.baseline.clone());
         self.capsules = (!report.no_capsule).then_some(&report.capsules);
         self.junit(report.junit.as_ref(), Package::Fuzz).output("--html", report.html.as_ref())
     }

@@ -2,7 +2,7 @@
 //!
 //! It must not depend on the wall clock: resuming or merging a campaign does not change its report.
 
-use crate::reports::campaign::{FailureKind, ReportInput, ranges, weak_pass_warnings};
+use crate::reports::campaign::{Compared, FailureKind, ReportInput, ranges, weak_pass_warnings};
 use crate::reports::junit::{Finding, Package, Properties, Report, plain};
 use crate::terminal::output::Output;
 use core::time::Duration;
@@ -63,6 +63,9 @@ pub(crate) fn write_campaign<'a>(
         }
     }
 
+    if let Some(compared) = input.compared {
+        compared.add_to_junit(&mut report);
+    }
     report.write(Some(path), input.extent.reason(), input.nodes.context, output);
 }
 
@@ -78,11 +81,18 @@ fn with_reproduction(finding: Finding, kind: &FailureKind<'_>) -> Finding {
 
 /// Returns the line that makes GitHub annotate the commit.
 pub(crate) fn annotation(one: &FailureKind<'_>) -> String {
-    let escaped = |text: &str| plain(text).replace('%', "%25").replace('\n', "%0A");
     let property = one.violations().first().map(|violation| violation.property);
     let property = property.or(one.group.shortest.property).map_or("no violation", Property::name);
-    format!(
-        "::error title=seaworthy: {property}::{}",
-        escaped(&format!("{}\nreplay: {}", one.what(), one.line))
-    )
+    github_line("error", property, &format!("{}\nreplay: {}", one.what(), one.line))
+}
+
+/// Returns that line for a difference from the baseline.
+pub(crate) fn annotation_of_difference(compared: &Compared) -> String {
+    let level = if compared.fails() { "error" } else { "warning" };
+    github_line(level, "differs from the baseline", &compared.text())
+}
+
+fn github_line(level: &str, title: &str, text: &str) -> String {
+    let text = plain(text).replace('%', "%25").replace('\n', "%0A");
+    format!("::{level} title=seaworthy: {title}::{text}")
 }

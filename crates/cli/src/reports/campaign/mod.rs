@@ -1,9 +1,13 @@
-//! The report of a campaign as text and JSON. `page.rs` writes it as a page, and [`junit`] writes the reports
-//! for build servers.
+//! The report of a campaign as text. `json.rs` and `page.rs` write it in their formats, and [`junit`] writes
+//! the reports for build servers.
 
+mod baseline;
+mod json;
 mod junit;
 mod kind;
 mod page;
+
+pub(crate) use baseline::Compared;
 
 use crate::args::{Format, ReportOptions};
 use crate::code_coverage::Profile;
@@ -16,14 +20,13 @@ use kind::{FailureKind, defers_finding, find_harm, print_harm_and_entry, print_s
 use seaworthy_checker::record::Recognition;
 use seaworthy_failure::SIM_VERSION;
 use seaworthy_failure::campaign_results::{Campaign, CampaignResults, FailedRun, Group};
-use seaworthy_failure::report::{self, Replay, Sentences};
+use seaworthy_failure::report::{self, Replay};
 use seaworthy_failure::search::{Accepted, AcceptedRuns, StopFlag};
 use seaworthy_failure::words::counted;
 use seaworthy_fuzz::{CANARY, CANARY_RUNS, States, Strategy, Tally, canary, has_canary, some_names};
 use seaworthy_runner::{CaveatKind, CaveatLine, Caveats};
-use seaworthy_scenario::{Expect, Scenario, Seed};
+use seaworthy_scenario::{Expect, Scenario};
 use seaworthy_text::escaped;
-use serde_json::{Value, json};
 use std::path::Path;
 
 /// At most this many kinds of failure are shown, each by its shortest run, shrunk and saved.
@@ -101,6 +104,15 @@ pub(crate) struct ReportInput<'a> {
     pub(crate) nodes: &'a Nodes<'a>,
     pub(crate) stop: &'a StopFlag,
     pub(crate) accepted: &'a Accepted,
+    /// The comparison with `--baseline`.
+    pub(crate) compared: Option<&'a Compared>,
+}
+
+impl ReportInput<'_> {
+    /// Returns whether a difference from the baseline fails the command.
+    fn fails_comparison(&self) -> bool {
+        self.compared.is_some_and(Compared::fails)
+    }
 }
 
 /// Reports the results of a campaign.
@@ -117,13 +129,14 @@ pub(crate) fn print_report(
     let mut groups = results.groups_where(|run| !input.accepted.accepts(run) && !is_too_frequent(run));
     groups.extend(results.groups_where(is_too_frequent));
 
-    let all_accepted = Extent::Incomplete(
-        "every run ended in an accepted failure, so none was checked to its end".to_string(),
-    );
-    let is_vacuous =
-        known.runs == results.runs() && known.runs > 0 && matches!(input.extent, Extent::Complete);
-    let input = &ReportInput { extent: if is_vacuous { &all_accepted } else { input.extent }, ..*input };
+    let vacuous = why_vacuous(results, input, &known).map(|why| Extent::Incomplete(why.to_string()));
+    let input = &ReportInput { extent: vacuous.as_ref().unwrap_or(input.extent), ..*input };
 
+    if args.format == Format::Text
+        && let Some(compared) = input.compared
+    {
+        compared.print(&replay_command(results.campaign(), input), output)?;
+    }
     if version != SIM_VERSION && !groups.is_empty() && args.format == Format::Json {
         output.info(&format!(
             "these results have sim_version {version}, this program has {SIM_VERSION}: replay failures with \
@@ -192,8 +205,10 @@ pub(crate) fn print_report(
 
     if args.format == Format::Json {
         let runs = failures.iter().map(|one| one.json(results.campaign())).collect();
-        let about =
-            report::with_recognition(about(results, input, &all, &known), recognition(results).as_ref());
+        let about = report::with_recognition(
+            json::about(results, input, &all, &known),
+            recognition(results).as_ref(),
+        );
         let document = report::document(runs, about);
         input.nodes.context.print_json(document, output)?;
     } else if groups.is_empty() {
@@ -218,10 +233,13 @@ pub(crate) fn print_report(
         for one in &failures {
             output.warn(&junit::annotation(one));
         }
+        if let Some(compared) = input.compared.filter(|compared| compared.differs()) {
+            output.warn(&junit::annotation_of_difference(compared));
+        }
     }
 
     let reason = input.extent.reason();
-    if !groups.is_empty() {
+    if !groups.is_empty() || input.fails_comparison() {
         if let Some(reason) = &reason {
             output.info(reason);
         }
@@ -231,6 +249,21 @@ pub(crate) fn print_report(
         output.error(reason);
     }
     Ok(input.extent.exit())
+}
+
+/// Returns why a complete campaign has shown too little to pass.
+fn why_vacuous(
+    results: &CampaignResults,
+    input: &ReportInput<'_>,
+    known: &AcceptedRuns<'_>,
+) -> Option<&'static str> {
+    if !matches!(input.extent, Extent::Complete) {
+        return None;
+    }
+    if known.runs == results.runs() && known.runs > 0 {
+        return Some("every run ended in an accepted failure, so none was checked to its end");
+    }
+    input.compared?.why_undecided()
 }
 
 /// Returns the caveats of the runs that passed, and the idle steps of the accepted ones.
@@ -356,7 +389,8 @@ fn print_pass(
         0 => format!("{} events, {what}", tally.events),
         runs => format!("{runs} with an accepted failure, none with a new one"),
     };
-    output.line(&format!("{} {runs}, {what}", input.extent.verdict()))?;
+    let verdict = if input.fails_comparison() { "DIFFERENT:" } else { input.extent.verdict() };
+    output.line(&format!("{verdict} {runs}, {what}"))?;
     let occurred = known.occurred().into_iter().map(|(_, line)| line);
     for note in occurred.chain(known.not_occurred(results.runs())).chain(known.warnings()).chain(weak) {
         output.line(&format!("  {note}"))?;
@@ -378,7 +412,8 @@ fn print_pass(
     let next = look_at_warning(&caveats, &replay);
     let next = next.unwrap_or_else(|| format!("{} --time 10min", replay.command("fuzz", None)));
     let can_run = campaign.scenario.is_some() == input.scenario.is_some();
-    if can_run && matches!(input.extent, Extent::Complete) { output.next(&next) } else { Ok(()) }
+    let has_passed = matches!(input.extent, Extent::Complete) && !input.fails_comparison();
+    if can_run && has_passed { output.next(&next) } else { Ok(()) }
 }
 
 /// Prints how many runs failed, and in how many ways.
@@ -406,59 +441,6 @@ fn print_missing(results: &CampaignResults, output: &mut Output) {
     if !holes.is_empty() {
         output.info(&format!("missing runs: {}", ranges(&holes)));
     }
-}
-
-fn about(
-    results: &CampaignResults,
-    input: &ReportInput<'_>,
-    failures: &[&FailureKind<'_>],
-    known: &AcceptedRuns<'_>,
-) -> Value {
-    let campaign = results.campaign();
-    let key = if campaign.seeds.contains("..") { "seeds" } else { "campaign_seed" };
-    let tally = results.tally();
-    let kinds = failures.iter().map(|kind| {
-        let group = kind.group;
-        json!({
-            "property": group.shortest.property,
-            "signature": group.shortest.signature,
-            "new_signatures": input.accepted.new_signatures(group.shortest),
-            "entry": kind.entry(results),
-            "evidence": group.shortest.evidence,
-            "not_accepted": kind.objections(),
-            "count": group.all.len(),
-            "in_common": group.common_features(&tally.activity),
-            "seeds": group.all.iter().take(SEEDS_SHOWN).map(|found| found.seed).collect::<Vec<Seed>>(),
-        })
-    });
-
-    let Sentences { mut warnings, caveats } = Sentences::of_runs(&caveat_lines(&tally, known, input));
-    warnings.extend(known.warnings());
-    warnings.extend(weak_pass_warnings(results, known));
-
-    json!({
-        "sim_version": campaign.sim_version,
-        key: campaign.seeds,
-        "strategy": campaign.strategy,
-        "implementation": campaign.implementation,
-        "node": campaign.node(),
-        "beyond_model": campaign.is_beyond_model(),
-        "runs_done": results.runs(),
-        "failed": results.failed().count() as u64 - known.runs,
-        "accepted_runs": known.runs,
-        "accepted": known.json(),
-        "failures": kinds.collect::<Vec<_>>(),
-        "holes": results.holes().iter().map(|(first, last)| json!([first, last])).collect::<Vec<_>>(),
-        "canary": input.canary.map(|run| json!({ "bug": CANARY, "found_in_run": run })),
-        "warnings": warnings,
-        "caveats": caveats,
-        "tally": Tally { recognition: None, ..tally.clone() },
-        "situations": tally.estimate(),
-        "coverage": input.states.map(|states| json!({
-            "reached": states.reached.len(),
-            "dangerous": states.dangerous.len(),
-        })),
-    })
 }
 
 /// Searches for an injected bug that every search must find, and returns the run that found it. Skipped with

@@ -26,6 +26,7 @@ pub(super) fn write(
     let runs = counted(results.runs(), "run");
     let failed = failures.iter().map(|kind| kind.group.all.len()).sum::<usize>();
     let (verdict, headline) = match (failed, input.extent) {
+        (0, _) if input.fails_comparison() => ("DIFFERENT", "The runs differ from the baseline".to_string()),
         (0, Extent::Complete) if known.runs > 0 => ("PASS", format!("No new failure in {runs}")),
         (0, Extent::Complete) => ("PASS", format!("No failure in {runs}")),
         (0, _) => ("INCOMPLETE", format!("No verdict after {runs}")),
@@ -67,6 +68,9 @@ pub(super) fn write(
     }
     for kind in failures {
         page.block(&failure(kind, path));
+    }
+    if let Some(compared) = input.compared {
+        compared.add_to_page(&mut page);
     }
     let accepted: Vec<String> = known
         .occurred()

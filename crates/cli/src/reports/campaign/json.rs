@@ -1,0 +1,63 @@
+//! The report of a campaign as JSON, without its single runs.
+
+use super::{Compared, FailureKind, ReportInput, SEEDS_SHOWN, caveat_lines, weak_pass_warnings};
+use seaworthy_failure::campaign_results::CampaignResults;
+use seaworthy_failure::report::Sentences;
+use seaworthy_failure::search::AcceptedRuns;
+use seaworthy_fuzz::{CANARY, Tally};
+use seaworthy_scenario::Seed;
+use serde_json::{Value, json};
+
+pub(super) fn about(
+    results: &CampaignResults,
+    input: &ReportInput<'_>,
+    failures: &[&FailureKind<'_>],
+    known: &AcceptedRuns<'_>,
+) -> Value {
+    let campaign = results.campaign();
+    let key = if campaign.seeds.contains("..") { "seeds" } else { "campaign_seed" };
+    let tally = results.tally();
+    let kinds = failures.iter().map(|kind| {
+        let group = kind.group;
+        json!({
+            "property": group.shortest.property,
+            "signature": group.shortest.signature,
+            "new_signatures": input.accepted.new_signatures(group.shortest),
+            "entry": kind.entry(results),
+            "evidence": group.shortest.evidence,
+            "not_accepted": kind.objections(),
+            "count": group.all.len(),
+            "in_common": group.common_features(&tally.activity),
+            "seeds": group.all.iter().take(SEEDS_SHOWN).map(|found| found.seed).collect::<Vec<Seed>>(),
+        })
+    });
+
+    let Sentences { mut warnings, caveats } = Sentences::of_runs(&caveat_lines(&tally, known, input));
+    warnings.extend(known.warnings());
+    warnings.extend(weak_pass_warnings(results, known));
+
+    json!({
+        "sim_version": campaign.sim_version,
+        key: campaign.seeds,
+        "strategy": campaign.strategy,
+        "implementation": campaign.implementation,
+        "node": campaign.node(),
+        "beyond_model": campaign.is_beyond_model(),
+        "runs_done": results.runs(),
+        "failed": results.failed().count() as u64 - known.runs,
+        "accepted_runs": known.runs,
+        "accepted": known.json(),
+        "failures": kinds.collect::<Vec<_>>(),
+        "holes": results.holes().iter().map(|(first, last)| json!([first, last])).collect::<Vec<_>>(),
+        "canary": input.canary.map(|run| json!({ "bug": CANARY, "found_in_run": run })),
+        "baseline": input.compared.map(Compared::json),
+        "warnings": warnings,
+        "caveats": caveats,
+        "tally": Tally { recognition: None, ..tally.clone() },
+        "situations": tally.estimate(),
+        "coverage": input.states.map(|states| json!({
+            "reached": states.reached.len(),
+            "dangerous": states.dangerous.len(),
+        })),
+    })
+}
