@@ -13,6 +13,10 @@ use std::collections::VecDeque;
 
 type Node = RawNode<MemStorage>;
 
+fn logger() -> slog::Logger {
+    slog::Logger::root(slog::Discard, slog::o!())
+}
+
 /// Starts a node whose election timeout is 10 ticks plus its id.
 fn start(id: u64, voters: &[u64], learners: &[u64], configure: fn(&mut Config)) -> Node {
     let ticks = 10 + id as usize;
@@ -24,7 +28,7 @@ fn start(id: u64, voters: &[u64], learners: &[u64], configure: fn(&mut Config)) 
     };
     configure(&mut config);
     let store = MemStorage::new_with_conf_state((voters.to_vec(), learners.to_vec()));
-    RawNode::new(&config, store, &slog::Logger::root(slog::Discard, slog::o!())).unwrap()
+    RawNode::new(&config, store, &logger()).unwrap()
 }
 
 /// Begins the write of the next `Ready`. Returns the messages that may be sent before it is durable.
@@ -88,6 +92,9 @@ impl Cluster {
         loop {
             while let Some(node) = self.nodes.iter_mut().find(|node| node.has_ready()) {
                 let mut ready = node.ready();
+                if !ready.snapshot().is_empty() {
+                    node.store().wl().apply_snapshot(ready.snapshot().clone()).unwrap();
+                }
                 node.store().wl().append(ready.entries()).unwrap();
                 self.reads.extend(ready.read_states().iter().map(|read| read.index));
                 network.extend(ready.take_messages().into_iter().chain(ready.take_persisted_messages()));
@@ -100,12 +107,29 @@ impl Cluster {
                     }
                 }
                 node.advance_apply();
+                node.store().wl().set_hardstate(node.raft.hard_state());
             }
             let Some(message) = network.pop_front() else { return };
             if message.to != self.deaf && ![message.from, message.to].contains(&self.isolated) {
                 self.delivered.push(message.clone());
                 _ = self.node(message.to).step(message);
             }
+        }
+    }
+
+    /// Handles the next `Ready` of a node, and returns its messages instead of delivering them.
+    fn take_messages(&mut self, id: u64) -> Vec<Message> {
+        let node = self.node(id);
+        let mut ready = node.ready();
+        node.store().wl().append(ready.entries()).unwrap();
+        let messages = [ready.take_messages(), ready.take_persisted_messages()].concat();
+        [messages, node.advance(ready).take_messages()].concat()
+    }
+
+    /// Delivers the messages of the next `Ready` of a node.
+    fn deliver_from(&mut self, id: u64) {
+        for message in self.take_messages(id) {
+            self.node(message.to).step(message).unwrap();
         }
     }
 
@@ -298,4 +322,101 @@ fn mixed_check_quorum() {
     cluster.isolated = 0;
     cluster.tick(1_000);
     assert_eq!((cluster.node(1).raft.term, cluster.node(3).raft.state), (1, StateRole::Candidate));
+}
+
+#[test]
+#[should_panic(expected = "to_commit 2 is out of range [last_index 1]")]
+fn snapshot_request_takes_old_snapshot() {
+    let mut cluster = Cluster::new(&[1, 2], &[], |_| {});
+    cluster.node(2).request_snapshot().unwrap();
+    cluster.deliver_from(2);
+    let late = cluster.take_messages(1).remove(0);
+    assert_eq!(late.msg_type(), MessageType::MsgSnapshot);
+
+    // Node 2 restarts while the snapshot is on its way.
+    let old = cluster.node(2);
+    *old = RawNode::new(&Config::new(2), old.store().clone(), &logger()).unwrap();
+    cluster.node(1).report_snapshot(2, SnapshotStatus::Finish);
+    cluster.tick(2);
+
+    // Node 2 acknowledges index 2, and does not learn that it is committed.
+    cluster.propose(1, "x");
+    cluster.deliver_from(1);
+    cluster.deliver_from(2);
+    cluster.take_messages(1);
+    assert_eq!(cluster.node(1).raft.raft_log.committed, 2);
+
+    cluster.node(2).request_snapshot().unwrap();
+    cluster.take_messages(2);
+    cluster.node(2).step(late).unwrap();
+    cluster.tick(2);
+}
+
+#[test]
+fn snapshot_request_blocks_commit() {
+    for requests in [false, true] {
+        let mut cluster =
+            Cluster { deaf: 1, ..Cluster::new(&[1, 2], &[], |config| config.check_quorum = true) };
+        cluster.propose(1, "x");
+        cluster.settle();
+        cluster.deaf = 0;
+        if requests {
+            cluster.node(2).request_snapshot().unwrap();
+        }
+        for _ in 0..1_000 {
+            cluster.node(1).tick();
+            cluster.node(2).tick();
+            cluster.deliver_from(1);
+            for message in cluster.take_messages(2) {
+                // No snapshot can cover an uncommitted entry. `MemStorage` would relabel an older one.
+                cluster.node(1).store().wl().trigger_snap_unavailable();
+                cluster.node(1).step(message).unwrap();
+            }
+        }
+        let leader = &cluster.node(1).raft;
+        assert_eq!(
+            (leader.state, leader.raft_log.committed),
+            (StateRole::Leader, if requests { 1 } else { 2 })
+        );
+    }
+}
+
+#[test]
+fn batch_joins_empty_append() {
+    for batches in [false, true] {
+        let mut cluster = Cluster::new(&[1, 2, 3], &[], |config| config.max_size_per_msg = raft::NO_LIMIT);
+        cluster.node(1).set_batch_append(batches);
+        cluster.propose(1, "x");
+        cluster.deliver_from(1);
+        cluster.take_messages(3);
+
+        // The commit queues an empty append after index 2. The entries 2 and 3 then join it.
+        cluster.deliver_from(2);
+        cluster.node(1).report_unreachable(3);
+        cluster.propose(1, "y");
+        cluster.deliver_from(1);
+
+        // Index 4 reaches no follower.
+        cluster.propose(1, "z");
+        cluster.take_messages(1);
+        cluster.deliver_from(3);
+        assert!([2, 3].into_iter().all(|id| cluster.node(id).raft.raft_log.last_index() < 4));
+        assert_eq!(cluster.node(1).raft.raft_log.committed, if batches { 4 } else { 2 });
+    }
+}
+
+#[test]
+fn joint_sole_voter_reads() {
+    for (transition, reads) in [(ConfChangeTransition::Auto, 1), (ConfChangeTransition::Explicit, 0)] {
+        let mut cluster = Cluster::new(&[1], &[2], |_| {});
+        let changes = vec![ConfChangeSingle { change_type: ConfChangeType::RemoveNode.into(), node_id: 2 }];
+        let change = ConfChangeV2 { transition: transition.into(), changes, context: Vec::new() };
+        cluster.node(1).propose_conf_change(Vec::new(), change.clone()).unwrap();
+        cluster.settle();
+        cluster.node(1).apply_conf_change(&change).unwrap();
+        cluster.node(1).read_index("new".into());
+        cluster.propose(1, "x");
+        cluster.tick(1_000);
+        assert_eq!((cluster.node(1).raft.raft_log.committed, cluster.reads.len()), (3, reads));
+    }
 }
