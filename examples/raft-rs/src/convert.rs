@@ -63,6 +63,12 @@ pub fn raft_change(request: &ChangeRequest) -> ConfChangeV2 {
     ConfChangeV2 { transition: transition.into(), changes, context: Vec::new() }
 }
 
+/// Returns a change in the first version of its format, if it has one.
+pub fn first_version(change: &ConfChangeV2) -> Option<proto::ConfChange> {
+    let [proto::ConfChangeSingle { change_type, node_id }] = change.changes[..] else { return None };
+    change.enter_joint().is_none().then(|| proto::ConfChange { change_type, node_id, ..Default::default() })
+}
+
 fn request(change: &ConfChangeV2) -> ChangeRequest {
     let single = |single: &proto::ConfChangeSingle| match single.change_type() {
         ConfChangeType::AddNode => Change::AddVoter(node_id(single.node_id)),
@@ -115,9 +121,17 @@ pub fn context(command: &Payload) -> Vec<u8> {
     if command.as_slice().is_empty() { vec![1] } else { Vec::new() }
 }
 
-/// Returns the configuration change in an entry that holds one.
-pub fn change_in(entry: &proto::Entry) -> ConfChangeV2 {
-    ConfChangeV2::decode(entry.data.as_slice()).expect("the entry holds a configuration change")
+/// Decodes the configuration change in an entry, in either version of its format.
+pub fn decode_change<C: prost::Message + Default>(entry: &proto::Entry) -> C {
+    C::decode(entry.data.as_slice()).expect("the entry holds a configuration change")
+}
+
+fn change_in(entry: &proto::Entry) -> ConfChangeV2 {
+    if entry.entry_type() == EntryType::EntryConfChangeV2 {
+        return decode_change(entry);
+    }
+    let proto::ConfChange { change_type, node_id, .. } = decode_change(entry);
+    ConfChangeV2 { changes: vec![proto::ConfChangeSingle { change_type, node_id }], ..Default::default() }
 }
 
 /// Converts an entry that follows the configuration `before`.

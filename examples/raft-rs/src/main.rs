@@ -1,5 +1,6 @@
 //! Seaworthy's command line with TiKV's `raft` crate in every node.
 
+mod choices;
 mod context;
 mod convert;
 mod messages;
@@ -7,8 +8,14 @@ mod node;
 mod store;
 mod timers;
 
-use node::{RaftRs, Settings};
-use seaworthy::node::{Declaration, Difference, Feature, Implementation};
+use node::{OPERATIONS, RaftRs, Settings};
+use seaworthy::node::{Convention, Declaration, Difference, Feature, Implementation};
+
+/// The drills that the crate passes with every value of the settings.
+const DRILLS: [&str; 3] = ["rejoin", "catch_up", "transfer"];
+
+/// The drills that can ask for a lease after a failed transfer. The guards have given it up by then.
+const LEASE_DRILLS: [&str; 2] = ["requests", "failed_transfer"];
 
 fn implementation(name: &str, settings: Settings) -> Implementation {
     let declaration = Declaration::new(name, "0.7.0")
@@ -37,13 +44,18 @@ fn implementation(name: &str, settings: Settings) -> Implementation {
             Difference::AlwaysNoop,
             Difference::LateSends,
             Difference::PanicsAfterDataLoss,
-        ]);
-    Implementation::new::<RaftRs>(declaration, settings)
+        ])
+        .with_conventions(settings.blocks.then_some(Convention::BlockingStorage))
+        .with_operations(OPERATIONS)
+        .with_drills(DRILLS)
+        .with_drills(if settings.is_guarded { Vec::new() } else { LEASE_DRILLS.to_vec() });
+    Implementation::new::<RaftRs>(choices::declare(declaration), settings)
 }
 
 fn main() -> std::process::ExitCode {
     seaworthy::main([
-        implementation("raft-rs", Settings { is_guarded: true }),
-        implementation("raft-rs-unguarded", Settings { is_guarded: false }),
+        implementation("raft-rs", Settings { is_guarded: true, blocks: false }),
+        implementation("raft-rs-unguarded", Settings { is_guarded: false, blocks: false }),
+        implementation("raft-rs-blocking", Settings { is_guarded: true, blocks: true }),
     ])
 }

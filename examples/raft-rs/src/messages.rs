@@ -57,6 +57,7 @@ pub fn describe(message: &Message) -> MessageFacts {
             MessageFacts::ReadIndexResponse { term, read: read(), index: Some(index) }
         }
         MessageType::MsgPropose => MessageFacts::Forward { term, bytes: saturated(entries[0].data.len()) },
+        MessageType::MsgTransferLeader => MessageFacts::other("TransferLeader", term),
         local => unreachable!("{local:?} does not leave a node"),
     }
 }

@@ -19,10 +19,14 @@ pub struct Store {
     configurations: Vec<(u64, Arc<Configuration>)>,
     /// Whether the crate waits for a newer snapshot.
     pub needs_snapshot: Cell<bool>,
+    /// Whether a read of entries is asynchronous, where the crate allows that.
+    pub must_fetch: bool,
+    /// The asynchronous reads in progress.
+    pub fetches: Cell<Vec<GetEntriesContext>>,
 }
 
 impl Store {
-    pub fn recover(Start { durable, configuration, metadata, .. }: &Start) -> Self {
+    pub fn recover(Start { durable, configuration, metadata, .. }: &Start, must_fetch: bool) -> Self {
         let (covered, configuration) = match &durable.snapshot {
             Some(snapshot) => (snapshot.index.0, Arc::clone(&snapshot.membership)),
             None => (0, Arc::new(configuration.clone())),
@@ -38,6 +42,8 @@ impl Store {
             entries: Vec::new(),
             configurations: vec![(0, configuration)],
             needs_snapshot: Cell::new(false),
+            must_fetch,
+            fetches: Cell::default(),
         };
 
         for (index, entry) in (store.base.0 + 1..).zip(&durable.log) {
@@ -135,10 +141,16 @@ impl Storage for Store {
         low: u64,
         high: u64,
         bytes_max: impl Into<Option<u64>>,
-        _: GetEntriesContext,
+        context: GetEntriesContext,
     ) -> raft::Result<Vec<proto::Entry>> {
         if low <= self.base.0 {
             return Err(StorageError::Compacted.into());
+        }
+        if self.must_fetch && context.can_async() {
+            let mut fetches = self.fetches.take();
+            fetches.push(context);
+            self.fetches.set(fetches);
+            return Err(StorageError::LogTemporarilyUnavailable.into());
         }
         let entries = &self.entries[self.position(low)..self.position(high)];
         let mut bytes = 0;

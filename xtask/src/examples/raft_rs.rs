@@ -26,6 +26,8 @@ pub(crate) fn check(job: &Job) -> Result<()> {
     program.campaign(job.size.pick([100, 5_000, 1_000_000]))?;
     program.finds_tamperings(20_000, 11)?;
 
+    program.with_node("raft-rs-blocking").campaign(job.size.pick([50, 500, 5_000]))?;
+
     let report = unguarded(job)?.campaign(job.size.pick([100, 500, 20_000]))?;
     ensure!(number(&report, "accepted_runs")? > 0, "the search finds nothing without the guards");
     unguarded(job)?.finds_tamperings(20_000, 11)

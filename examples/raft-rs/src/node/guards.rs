@@ -31,6 +31,16 @@ impl Guards {
 }
 
 impl RaftRs {
+    fn is_sole_voter(&self) -> bool {
+        let configuration = self.raw.store().configuration_at(self.applied);
+        configuration.is_quorum(|node| crate::convert::raft_id(node) == self.raw.raft.id)
+    }
+
+    /// Whether a read must skip the round of heartbeats, which no node may answer (`joint_sole_voter_reads`).
+    pub fn reads_alone(&self) -> bool {
+        self.guards.is_some() && self.is_sole_voter()
+    }
+
     /// Whether the crate can start an election without a panic.
     fn may_campaign(&self) -> bool {
         let raft = &self.raw.raft;
@@ -38,11 +48,7 @@ impl RaftRs {
         // `campaign_during_snapshot_write`
         let writes_snapshot = log.applied + 1 < log.first_index();
         // `sole_voter_campaigns_during_write`
-        let wins_early = !self.unsynced.is_empty()
-            && raft
-                .store()
-                .configuration_at(self.applied)
-                .is_quorum(|node| crate::convert::raft_id(node) == raft.id);
+        let wins_early = !self.unsynced.is_empty() && self.is_sole_voter();
         // `campaign_outside_configuration`
         raft.promotable() && !writes_snapshot && !wins_early
     }
@@ -55,6 +61,10 @@ impl RaftRs {
     /// Returns whether the crate gets a message, and may change it first.
     pub fn admit(&mut self, message: &mut Message, now: LocalTime) -> bool {
         let Some(guards) = &mut self.guards else { return true };
+        // `snapshot_request_blocks_commit`: the next leader may need this node to learn what is committed.
+        if message.term > self.raw.raft.term {
+            self.raw.raft.pending_request_snapshot = raft::INVALID_INDEX;
+        }
         let raft = &self.raw.raft;
 
         match message.msg_type() {
@@ -69,6 +79,7 @@ impl RaftRs {
                 self.raw.raft.msgs.push(response);
             }
             MessageType::MsgPropose => return !self.must_wait_for_term(),
+            MessageType::MsgTransferLeader => self.give_up_lease(),
             MessageType::MsgTimeoutNow => return self.may_campaign(),
             // `duplicated_read_request`
             MessageType::MsgReadIndex => {
@@ -89,6 +100,24 @@ impl RaftRs {
             _ => {}
         }
         true
+    }
+
+    /// Whether the node may request a snapshot: only if its whole log is committed
+    /// (`snapshot_request_takes_old_snapshot`, `snapshot_request_blocks_commit`).
+    pub fn may_request_snapshot(&self) -> bool {
+        let log = &self.raw.raft.raft_log;
+        self.guards.is_none() || log.committed == log.last_index()
+    }
+
+    /// Suspends `batch_append` while an append without entries waits (`batch_joins_empty_append`).
+    pub fn guard_batching(&mut self) {
+        if self.guards.is_some() && self.batches_appends {
+            let is_empty_append = |message: &Message| {
+                message.msg_type() == MessageType::MsgAppend && message.entries.is_empty()
+            };
+            let is_safe = !self.raw.raft.msgs.iter().any(is_empty_append);
+            self.raw.set_batch_append(is_safe);
+        }
     }
 
     /// Whether a leader must neither send nor append, because its term is not durable
@@ -119,8 +148,7 @@ impl RaftRs {
     /// Returns whether it did.
     pub fn renew_lease(&mut self, now: LocalTime) -> bool {
         let raft = &self.raw.raft;
-        let is_possible =
-            self.options.lease_reads && raft.commit_to_current_term() && !raft.prs().is_singleton();
+        let is_possible = self.options.lease_reads && raft.commit_to_current_term() && !self.is_sole_voter();
         if !is_possible {
             return false;
         }

@@ -1,24 +1,33 @@
 //! A `RawNode` behind Seaworthy's trait: its state, its start, and which call each event becomes.
 
+mod deferred;
 mod guards;
+mod operations;
 mod reads;
 mod ready;
 mod requests;
+mod transport;
+mod writes;
 
+pub use operations::OPERATIONS;
+
+use crate::choices::Choices;
 use crate::convert::{optional_node_id, raft_id};
 use crate::messages;
 use crate::store::Store;
 use crate::timers::{ELECTION_TICKS, Timers};
 use guards::Guards;
+use operations::Operations;
 use prost::Message as _;
 use raft::eraftpb::Message;
 use raft::{Config, RawNode, ReadOnlyOption, StateRole};
 use reads::Reads;
-use ready::Unsynced;
 use seaworthy::node::{
     Event, HardState, Host, MessageFacts, Node, NodeId, Options, Start, Term, Timer, Write,
 };
 use std::collections::VecDeque;
+use transport::Transport;
+use writes::Unsynced;
 
 /// The messages in flight to one follower if the scenario sets no limit. The crate needs one.
 const IN_FLIGHT_MAX: usize = 4_096;
@@ -26,11 +35,16 @@ const IN_FLIGHT_MAX: usize = 4_096;
 pub struct Settings {
     /// Whether the node avoids the known findings; see `guards.rs`.
     pub is_guarded: bool,
+    /// Whether each write blocks the node until it is durable.
+    pub blocks: bool,
 }
 
 pub struct RaftRs {
     pub raw: RawNode<Store>,
     pub options: Options,
+    pub choices: Choices,
+    pub operations: Operations,
+    pub transport: Transport,
     pub timers: Timers,
     pub reads: Reads,
     pub guards: Option<Guards>,
@@ -44,9 +58,17 @@ pub struct RaftRs {
     pub commit: u64,
     /// The index that the state machine has reached.
     pub applied: u64,
+    /// The last index that the crate has handed out to be applied.
+    pub handed_out: u64,
+    /// See [`Settings::blocks`].
+    pub blocks: bool,
+    /// Whether the application has `batch_append` on now.
+    pub batches_appends: bool,
+    /// Whether `Timer::Batch` is running.
+    pub has_batch_timer: bool,
 }
 
-fn config(settings: &Settings, Start { id, options, .. }: &Start, applied: u64) -> Config {
+fn config(settings: &Settings, choices: &Choices, Start { id, options, .. }: &Start, applied: u64) -> Config {
     let limit = |bytes| if bytes == 0 { raft::NO_LIMIT } else { bytes };
     let trusts_lease = options.lease_reads && !settings.is_guarded;
     Config {
@@ -67,6 +89,9 @@ fn config(settings: &Settings, Start { id, options, .. }: &Start, applied: u64) 
             0 => IN_FLIGHT_MAX,
             count => count as usize,
         },
+        batch_append: choices.batch_append,
+        skip_bcast_commit: choices.skip_bcast_commit,
+        max_committed_size_per_ready: choices.max_committed_size_per_ready,
         ..Config::default()
     }
 }
@@ -74,6 +99,50 @@ fn config(settings: &Settings, Start { id, options, .. }: &Start, applied: u64) 
 impl RaftRs {
     pub fn leads(&self) -> bool {
         self.raw.raft.state == StateRole::Leader
+    }
+
+    fn dispatch(&mut self, event: Event<Message>, host: &mut impl Host<Message>) {
+        match event {
+            Event::Message { message, .. } => self.receive(message, host),
+            Event::Timer(Timer::Election) => {
+                self.timers.expire(&mut self.raw.raft);
+                if self.leads() || self.may_time_out(host.now()) {
+                    self.raw.tick();
+                }
+            }
+            Event::Timer(Timer::Heartbeat) => {
+                host.rearm_timer(Timer::Heartbeat);
+                self.report_late_snapshots();
+                if !self.renew_lease(host.now()) {
+                    self.raw.ping();
+                }
+            }
+            Event::Timer(Timer::Batch) => self.on_batch_timer(),
+
+            Event::Administer(operation) => self.administer(&operation, host.now()),
+            Event::Campaign if self.may_time_out(host.now()) => _ = self.raw.campaign(),
+            Event::Durable(write) => self.on_durable(write, host),
+            Event::Applied(index) => self.on_applied(index.0, host),
+            Event::Propose(command) => self.propose(&command, host),
+            Event::Change(request) => self.change(&request, host),
+            Event::Transfer { to } => self.transfer(to, host),
+            Event::Read { id, mode } => self.read(id, mode, host),
+            Event::Unreachable(node) => self.raw.report_unreachable(raft_id(node)),
+
+            // A deferred `Ready` may just have installed a later snapshot.
+            Event::SnapshotTaken { index, data } if index.0 > self.raw.store().snapshot_index() => {
+                let store = self.raw.mut_store();
+                let snapshot = Some(store.add_snapshot(index, data));
+                let compact = store.compact(self.options.snapshot_keep).unwrap_or_default();
+                host.persist(&Write { snapshot, compact, ..Write::default() });
+            }
+            Event::Compact { keep } => {
+                if let Some(compact) = self.raw.mut_store().compact(keep) {
+                    host.persist(&Write { compact, ..Write::default() });
+                }
+            }
+            _ => {}
+        }
     }
 
     fn receive(&mut self, mut message: Message, host: &impl Host<Message>) {
@@ -90,12 +159,14 @@ impl Node for RaftRs {
     type Settings = Settings;
 
     fn start(settings: &Settings, start: &Start, host: &mut impl Host<Message>) -> Self {
-        let store = Store::recover(start);
+        let choices = Choices::of(start);
+        let store = Store::recover(start, choices.fetches_entries);
         let applied = store.snapshot_index();
+        let handed_out = if choices.sets_applied { applied } else { 0 };
         let logger = slog::Logger::root(slog::Discard, slog::o!());
 
         let mut node = Self {
-            raw: RawNode::new(&config(settings, start, applied), store, &logger)
+            raw: RawNode::new(&config(settings, &choices, start, handed_out), store, &logger)
                 .expect("the options are valid"),
             options: start.options.clone(),
             timers: Timers::start(start, host),
@@ -106,52 +177,35 @@ impl Node for RaftRs {
             role: (StateRole::Follower, start.durable.hard.term.0),
             commit: applied,
             applied,
+            handed_out,
+            blocks: settings.blocks,
+            batches_appends: choices.batch_append,
+            has_batch_timer: false,
+            choices,
+            operations: Operations::new(start.seed),
+            transport: Transport::default(),
         };
         node.process_ready(host);
+        node.advance_applied();
         node
     }
 
     fn handle(&mut self, event: Event<Message>, host: &mut impl Host<Message>) {
         self.timers.before_event(&mut self.raw.raft, host.now());
-
-        match event {
-            Event::Message { message, .. } => self.receive(message, host),
-            Event::Timer(Timer::Election) => {
-                self.timers.expire(&mut self.raw.raft);
-                if self.leads() || self.may_time_out(host.now()) {
-                    self.raw.tick();
-                }
-            }
-            Event::Timer(Timer::Heartbeat) => {
-                host.rearm_timer(Timer::Heartbeat);
-                if !self.renew_lease(host.now()) {
-                    self.raw.ping();
-                }
-            }
-            Event::Campaign if self.may_time_out(host.now()) => _ = self.raw.campaign(),
-            Event::Durable(write) => self.on_durable(write, host),
-            Event::Applied(index) => self.on_applied(index.0, host),
-            Event::Propose(command) => self.propose(&command, host),
-            Event::Change(request) => self.change(&request, host),
-            Event::Transfer { to } => self.transfer(to, host),
-            Event::Read { id, mode } => self.read(id, mode, host),
-            Event::Unreachable(node) => self.raw.report_unreachable(raft_id(node)),
-            Event::SnapshotTaken { index, data } => {
-                let store = self.raw.mut_store();
-                let snapshot = Some(store.add_snapshot(index, data));
-                let compact = store.compact(self.options.snapshot_keep).unwrap_or_default();
-                host.persist(&Write { snapshot, compact, ..Write::default() });
-            }
-            Event::Compact { keep } => {
-                if let Some(compact) = self.raw.mut_store().compact(keep) {
-                    host.persist(&Write { compact, ..Write::default() });
-                }
-            }
-            _ => {}
+        let shares_ready = self.may_share_ready(&event);
+        if self.has_batch_timer && !shares_ready {
+            self.process_ready(host);
         }
 
+        self.guard_batching();
+        self.undo_operations(&event, host.now());
+        self.dispatch(event, host);
+
         self.update_reads(host);
-        self.process_ready(host);
+        if !shares_ready {
+            self.process_ready(host);
+        }
+        self.schedule_deferred(host);
         self.timers.after_event(&self.raw.raft, host);
     }
 

@@ -19,16 +19,19 @@ pub struct Reads {
 impl RaftRs {
     pub fn read(&mut self, id: ReadId, mode: ReadMode, host: &mut impl Host<Message>) {
         let raft = &self.raw.raft;
-        if raft.leader_id == raft::INVALID_ID {
-            return host.refuse_read(id);
-        }
-        if self.leads() && !raft.commit_to_current_term() {
-            return self.reads.waiting.push((id, mode));
-        }
-        self.reads.asked.push(id);
         let context = Context { node: raft.id, number: id.0 };
+        let has_leader = raft.leader_id != raft::INVALID_ID;
+        if !has_leader || (self.leads() && !raft.commit_to_current_term()) {
+            if self.choices.passes_invalid {
+                // The crate should drop it. If it answers a read that waits, the host checks that answer.
+                self.raw.read_index(context.encode());
+            }
+            return if has_leader { self.reads.waiting.push((id, mode)) } else { host.refuse_read(id) };
+        }
+
+        self.reads.asked.push(id);
         let usual = raft.read_only.option;
-        if mode == ReadMode::Lease && self.holds_lease(host.now()) {
+        if self.reads_alone() || (mode == ReadMode::Lease && self.holds_lease(host.now())) {
             self.raw.raft.read_only.option = ReadOnlyOption::LeaseBased;
         }
         self.raw.read_index(context.encode());
@@ -57,6 +60,8 @@ impl RaftRs {
             self.confirm_lease(number);
         } else if let Some(place) = self.reads.asked.iter().position(|id| id.0 == number) {
             host.serve_read(self.reads.asked.remove(place), LogIndex(state.index));
+        } else if let Some(place) = self.reads.waiting.iter().position(|(id, _)| id.0 == number) {
+            host.serve_read(self.reads.waiting.remove(place).0, LogIndex(state.index));
         }
     }
 }

@@ -1,57 +1,71 @@
-//! The crate's `Ready` loop, with asynchronous writes and an asynchronous state machine.
+//! The crate's `Ready` loop, with an asynchronous state machine.
 
-use crate::convert::{self, node_id, optional_node_id};
+use crate::convert::{self, node_id};
 use crate::node::RaftRs;
-use raft::eraftpb::{Message, MessageType};
-use raft::{Ready, SnapshotStatus, StateRole};
-use seaworthy::node::{HardState, Host, LogIndex, PersistId, Report, Role, Term, Write};
-
-/// A write in progress, and what waits for it.
-pub struct Unsynced {
-    write: PersistId,
-    /// The number of the last `Ready` that is persisted with it.
-    ready: u64,
-    messages: Vec<Message>,
-    /// Whether it changes the term or the vote.
-    pub has_hard_state: bool,
-}
+use raft::eraftpb::{ConfChange, ConfChangeV2, Entry, EntryType, Message};
+use raft::{Ready, StateRole};
+use seaworthy::node::{Host, LogIndex, Report, Role, Term};
 
 impl RaftRs {
     /// Carries out everything that the crate asks for.
     pub fn process_ready(&mut self, host: &mut impl Host<Message>) {
         while self.raw.has_ready() {
             let mut ready = self.raw.ready();
-            let number = ready.number();
             self.report_role(host);
             self.persist(&mut ready, host);
 
-            for entry in ready.take_committed_entries() {
-                host.apply(LogIndex(entry.index), &self.raw.store().convert(&entry));
-            }
+            self.apply(ready.take_committed_entries(), host);
             for state in ready.take_read_states() {
                 self.finish_read(&state, host);
             }
 
-            let mut now = ready.take_messages();
-            let mut later = ready.take_persisted_messages();
-            self.raw.advance_append_async(ready);
-            if self.must_wait_for_term() {
-                later.append(&mut now);
-            }
-            self.send(now, host);
-
-            // A `Ready` without a write of its own still waits for the earlier ones.
-            if let Some(last) = self.unsynced.back_mut() {
-                last.ready = number;
-                last.messages.append(&mut later);
+            if self.blocks || (self.choices.advances_synchronously && self.unsynced.is_empty()) {
+                self.advance_synchronously(ready, host);
             } else {
-                self.raw.on_persist_ready(number);
-                self.send(later, host);
+                self.advance_asynchronously(ready, host);
             }
         }
 
         if self.raw.store().needs_snapshot.take() {
             host.request_snapshot();
+        }
+    }
+
+    fn advance_asynchronously(&mut self, mut ready: Ready, host: &mut impl Host<Message>) {
+        let number = ready.number();
+        let mut now = ready.take_messages();
+        let mut later = ready.take_persisted_messages();
+        self.raw.advance_append_async(ready);
+        if self.must_wait_for_term() {
+            later.append(&mut now);
+        }
+        self.send(now, host);
+        self.finish_after_writes(number, later, host);
+    }
+
+    /// Finishes a `Ready` whose write is durable, and the `LightReady` that follows from it.
+    fn advance_synchronously(&mut self, mut ready: Ready, host: &mut impl Host<Message>) {
+        let number = ready.number();
+        let mut messages = ready.take_messages();
+        messages.append(&mut ready.take_persisted_messages());
+        let is_applied = self.applied == self.handed_out;
+        let mut light = if is_applied { self.raw.advance(ready) } else { self.raw.advance_append(ready) };
+        self.send(messages, host);
+
+        if let Some(commit) = light.commit_index() {
+            self.persist_commit(commit, number, host);
+        }
+        self.apply(light.take_committed_entries(), host);
+        self.send(light.take_messages(), host);
+    }
+
+    fn apply(&mut self, entries: Vec<Entry>, host: &mut impl Host<Message>) {
+        let store = self.raw.store();
+        for entry in entries {
+            self.handed_out = entry.index;
+            if self.choices.sets_applied || entry.index > store.snapshot_index() {
+                host.apply(LogIndex(entry.index), &store.convert(&entry));
+            }
         }
     }
 
@@ -78,75 +92,17 @@ impl RaftRs {
         host.report(&Report::Role { role, term });
     }
 
-    /// Begins the write of a `Ready`, if it needs one, and reports its commit index.
-    fn persist(&mut self, ready: &mut Ready, host: &mut impl Host<Message>) {
-        let state = self.raw.raft.hard_state();
-        let hard = HardState { term: Term(state.term), vote: optional_node_id(state.vote) };
-        let hard = (std::mem::replace(&mut self.hard, hard) != hard).then_some(hard);
-
-        let store = self.raw.mut_store();
-        let snapshot = (!ready.snapshot().is_empty()).then(|| convert::snapshot(ready.snapshot()));
-        if let Some(snapshot) = &snapshot {
-            store.install(snapshot);
-            host.install(snapshot);
-            self.applied = snapshot.index.0;
-        }
-        let log = store.append(ready.take_entries());
-
-        let before = std::mem::replace(&mut self.commit, state.commit);
-        // The commit index goes with the next write. It gets one of its own only if it decides the
-        // configuration.
-        if before != state.commit {
-            host.set_metadata(&state.commit.to_le_bytes());
-        }
-
-        // A crash can follow the write at once, so the report comes first, unless it covers entries of this
-        // write.
-        let report = Report::Committed(LogIndex(state.commit));
-        let is_written = log.as_ref().is_none_or(|log| state.commit < log.first.0);
-        if before != state.commit && is_written {
-            host.report(&report);
-        }
-        if ready.must_sync() || (ready.hs().is_some() && store.next_change(before, state.commit).is_some()) {
-            self.unsynced.push_back(Unsynced {
-                write: host.persist(&Write { hard, snapshot, log, ..Write::default() }),
-                ready: ready.number(),
-                messages: Vec::new(),
-                has_hard_state: hard.is_some(),
-            });
-        }
-        if !is_written {
-            host.report(&report);
-        }
-    }
-
-    fn send(&mut self, messages: Vec<Message>, host: &mut impl Host<Message>) {
-        for message in messages {
-            // The transport has done its part. If the snapshot is lost, the follower refuses the next
-            // entries.
-            if message.msg_type() == MessageType::MsgSnapshot {
-                self.raw.report_snapshot(message.to, SnapshotStatus::Finish);
-            }
-            host.send(node_id(message.to), message);
-        }
-    }
-
-    pub fn on_durable(&mut self, write: PersistId, host: &mut impl Host<Message>) {
-        // The crate does not wait for the node's own snapshots and compactions.
-        if self.unsynced.front().is_some_and(|first| first.write == write)
-            && let Some(Unsynced { ready, messages, .. }) = self.unsynced.pop_front()
-        {
-            self.raw.on_persist_ready(ready);
-            self.send(messages, host);
-            self.advance_applied();
-        }
-    }
-
     pub fn on_applied(&mut self, applied: u64, host: &mut impl Host<Message>) {
         while let Some(entry) = self.raw.store().next_change(self.applied, applied) {
             self.applied = entry.index;
-            let change = convert::change_in(entry);
-            let state = self.raw.apply_conf_change(&change).expect("the leader has validated the change");
+            let result = if entry.entry_type() == EntryType::EntryConfChange {
+                let change: ConfChange = convert::decode_change(entry);
+                self.raw.apply_conf_change(&change)
+            } else {
+                let change: ConfChangeV2 = convert::decode_change(entry);
+                self.raw.apply_conf_change(&change)
+            };
+            let state = result.expect("the leader has validated the change");
             let membership = convert::configuration(&state);
             assert_eq!(
                 &membership,
@@ -157,15 +113,20 @@ impl RaftRs {
             self.guard_new_configuration();
             self.process_ready(host);
         }
-        self.applied = applied;
+        // A deferred `Ready` may just have installed a later snapshot.
+        self.applied = self.applied.max(applied);
         self.advance_applied();
     }
 
     /// Tells the crate what is applied. It accepts the index of a snapshot only once the snapshot is durable.
-    fn advance_applied(&mut self) {
+    pub fn advance_applied(&mut self) {
         let log = &self.raw.raft.raft_log;
         if log.applied < self.applied && self.applied <= log.persisted {
-            self.raw.advance_apply_to(self.applied);
+            if self.applied == self.handed_out {
+                self.raw.advance_apply();
+            } else {
+                self.raw.advance_apply_to(self.applied);
+            }
         }
     }
 }

@@ -2,8 +2,8 @@
 
 use crate::convert::{self, raft_id};
 use crate::node::RaftRs;
-use raft::eraftpb::Message;
-use seaworthy::node::{ChangeRequest, Host, LogIndex, Node, NodeId, Payload, Refusal, Term};
+use raft::eraftpb::{EntryType, Message};
+use seaworthy::node::{BadChange, ChangeRequest, Host, LogIndex, Node, NodeId, Payload, Refusal, Term};
 
 impl RaftRs {
     pub fn propose(&mut self, command: &Payload, host: &mut impl Host<Message>) {
@@ -15,11 +15,43 @@ impl RaftRs {
     }
 
     pub fn change(&mut self, request: &ChangeRequest, host: &mut impl Host<Message>) {
-        if let Err(reason) = self.check_change(request) {
-            return host.refuse(reason);
+        match self.check_change(request) {
+            Ok(()) => {
+                let is_taken = self.propose_change(request);
+                self.answer(is_taken, host);
+            }
+            Err(reason) if self.choices.passes_invalid && self.takes_invalid_change(request, reason) => {
+                self.answer(true, host)
+            }
+            Err(reason) => host.refuse(reason),
         }
-        let result = self.raw.propose_conf_change(Vec::new(), convert::raft_change(request));
-        self.answer(result.is_ok(), host);
+    }
+
+    fn propose_change(&mut self, request: &ChangeRequest) -> bool {
+        let change = convert::raft_change(request);
+        match convert::first_version(&change) {
+            Some(first) if self.choices.prefers_v1 => self.raw.propose_conf_change(Vec::new(), first).is_ok(),
+            _ => self.raw.propose_conf_change(Vec::new(), change).is_ok(),
+        }
+    }
+
+    /// Passes on a change that the crate should not take. Returns whether it is in the log all the same.
+    fn takes_invalid_change(&mut self, request: &ChangeRequest, reason: Refusal) -> bool {
+        match reason {
+            // The host has no answer for a forwarded change, and the limit on members is its own.
+            Refusal::NotLeader { .. } | Refusal::BadChange(BadChange::TooMany) => false,
+            // The crate checks this only when it applies the entry, which the host's log cannot hold.
+            Refusal::BadChange(BadChange::NoVoters) => {
+                let result = self.raw.apply_conf_change(&convert::raft_change(request));
+                assert!(result.is_err(), "the crate refuses to remove all voters");
+                false
+            }
+            _ => {
+                let is_appended = self.propose_change(request);
+                let last = self.raw.raft.raft_log.unstable_entries().last();
+                is_appended && last.is_some_and(|entry| entry.entry_type() != EntryType::EntryNormal)
+            }
+        }
     }
 
     /// Refuses a change that the crate would replace by an empty entry, or reject only when it is applied.
@@ -40,13 +72,22 @@ impl RaftRs {
 
     pub fn transfer(&mut self, to: NodeId, host: &mut impl Host<Message>) {
         let raft = &self.raw.raft;
-        if !self.leads() {
-            host.refuse(self.not_leader());
-        } else if raft_id(to) == raft.id || !raft.prs().conf().voters().contains(raft_id(to)) {
-            host.refuse(Refusal::NotAVoter(to));
+        let refusal = if self.leads() {
+            let is_other_voter = raft_id(to) != raft.id && raft.prs().conf().voters().contains(raft_id(to));
+            (!is_other_voter).then_some(Refusal::NotAVoter(to))
         } else {
+            let is_forwarded = self.choices.passes_invalid && self.leader().is_some();
+            (!is_forwarded).then(|| self.not_leader())
+        };
+
+        if refusal.is_none() {
             self.give_up_lease();
+        }
+        if refusal.is_none() || self.choices.passes_invalid {
             self.raw.transfer_leader(raft_id(to));
+        }
+        if let Some(reason) = refusal {
+            host.refuse(reason);
         }
     }
 
@@ -55,7 +96,9 @@ impl RaftRs {
     }
 
     fn answer(&mut self, is_taken: bool, host: &mut impl Host<Message>) {
-        self.process_ready(host);
+        if !self.choices.batches_events {
+            self.process_ready(host);
+        }
         let raft = &self.raw.raft;
         match self.leader() {
             _ if is_taken && self.leads() => {
