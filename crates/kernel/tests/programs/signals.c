@@ -240,16 +240,20 @@ static void queues(void) {
 }
 
 static volatile int handler_thread, bystanders_woken;
+static _Atomic int bystanders_started;
 
 static void note_thread(int number, siginfo_t *info, void *context) { handler_thread = gettid(); }
 
 static void *stand_by(void *unused) {
+    bystanders_started++;
     for (;;) bystanders_woken += pause() == -1;
 }
 
 static void receivers(void) {
     pthread_t thread;
     for (int index = 0; index < 3; index++) pthread_create(&thread, NULL, stand_by, NULL);
+    // A thread that starts unblocks its signals, and would take one that is pending.
+    while (bystanders_started < 3) usleep(1000);
     catch(SIGALRM, note_thread, 0);
 
     int in_first_thread = 0;
