@@ -6,7 +6,7 @@ use crate::context::Context;
 use crate::messages::is_transfer;
 use crate::node::RaftRs;
 use raft::eraftpb::{Message, MessageType};
-use seaworthy::node::LocalTime;
+use seaworthy::node::{Event, LocalTime};
 use std::collections::VecDeque;
 
 const MILLION: u128 = 1_000_000;
@@ -38,31 +38,37 @@ impl RaftRs {
 
     /// Whether a read must skip the round of heartbeats, which no node may answer (`joint_sole_voter_reads`).
     pub fn reads_alone(&self) -> bool {
-        self.guards.is_some() && self.is_sole_voter()
+        let is_joint = self.raw.store().configuration_at(self.applied).is_joint();
+        self.guards.is_some() && is_joint && self.is_sole_voter()
     }
 
-    /// Whether the crate can start an election without a panic.
-    fn may_campaign(&self) -> bool {
-        let raft = &self.raw.raft;
+    /// Whether an election would panic because of a write in progress.
+    fn write_blocks_election(&self) -> bool {
         let log = &self.raw.raft.raft_log;
         // `campaign_during_snapshot_write`
         let writes_snapshot = log.applied + 1 < log.first_index();
         // `sole_voter_campaigns_during_write`
         let wins_early = !self.unsynced.is_empty() && self.is_sole_voter();
-        // `campaign_outside_configuration`
-        raft.promotable() && !writes_snapshot && !wins_early
+        writes_snapshot || wins_early
     }
 
     /// Whether the node may start an election that no leader asked for.
     pub fn may_time_out(&self, now: LocalTime) -> bool {
-        self.guards.is_none() || (self.may_campaign() && !self.honours_lease(now))
+        self.guards.is_none() || !(self.write_blocks_election() || self.honours_lease(now))
+    }
+
+    /// Whether the node may call `campaign`, which needs a voter (`campaign_outside_configuration`).
+    pub fn may_campaign(&self, now: LocalTime) -> bool {
+        self.may_time_out(now) && (self.guards.is_none() || self.raw.raft.promotable())
     }
 
     /// Returns whether the crate gets a message, and may change it first.
     pub fn admit(&mut self, message: &mut Message, now: LocalTime) -> bool {
         let Some(guards) = &mut self.guards else { return true };
-        // `snapshot_request_blocks_commit`: the next leader may need this node to learn what is committed.
-        if message.term > self.raw.raft.term {
+        // `snapshot_request_blocks_commit`: the leader may need this node to commit the requested index.
+        if message.msg_type() == MessageType::MsgHeartbeat
+            && message.commit < self.raw.raft.pending_request_snapshot
+        {
             self.raw.raft.pending_request_snapshot = raft::INVALID_INDEX;
         }
         let raft = &self.raw.raft;
@@ -80,11 +86,24 @@ impl RaftRs {
             }
             MessageType::MsgPropose => return !self.must_wait_for_term(),
             MessageType::MsgTransferLeader => self.give_up_lease(),
-            MessageType::MsgTimeoutNow => return self.may_campaign(),
-            // `duplicated_read_request`
+            MessageType::MsgTimeoutNow => return !self.write_blocks_election(),
+            // `snapshot_request_blocks_commit`: the leader would keep the request after it is withdrawn.
+            MessageType::MsgAppendResponse => return message.request_snapshot <= raft.raft_log.committed,
+            // `snapshot_request_takes_old_snapshot`
+            MessageType::MsgSnapshot => {
+                return message.get_snapshot().get_metadata().index >= raft.pending_request_snapshot;
+            }
+            // `duplicated_read_request`: the crate recognises a copy only while the original is queued.
             MessageType::MsgReadIndex => {
-                guards.serial += 1;
-                message.entries[0].data.extend(guards.serial.to_le_bytes());
+                let context = &mut message.entries[0].data;
+                if let Some(original) =
+                    raft.read_only.read_index_queue.iter().find(|queued| queued.starts_with(context))
+                {
+                    context.clone_from(original);
+                } else {
+                    guards.serial += 1;
+                    context.extend(guards.serial.to_le_bytes());
+                }
             }
             kind @ (MessageType::MsgRequestVote | MessageType::MsgRequestPreVote) => {
                 // `priority_blocks_election`
@@ -102,22 +121,23 @@ impl RaftRs {
         true
     }
 
-    /// Whether the node may request a snapshot: only if its whole log is committed
-    /// (`snapshot_request_takes_old_snapshot`, `snapshot_request_blocks_commit`).
-    pub fn may_request_snapshot(&self) -> bool {
-        let log = &self.raw.raft.raft_log;
-        self.guards.is_none() || log.committed == log.last_index()
-    }
-
-    /// Suspends `batch_append` while an append without entries waits (`batch_joins_empty_append`).
-    pub fn guard_batching(&mut self) {
-        if self.guards.is_some() && self.batches_appends {
-            let is_empty_append = |message: &Message| {
-                message.msg_type() == MessageType::MsgAppend && message.entries.is_empty()
-            };
-            let is_safe = !self.raw.raft.msgs.iter().any(is_empty_append);
-            self.raw.set_batch_append(is_safe);
+    /// Suspends `batch_append` if entries could join an empty append that they do not follow
+    /// (`batch_joins_empty_append`).
+    pub fn guard_batching(&mut self, event: &Event<Message>) {
+        if self.guards.is_none() || !self.batches_appends {
+            return;
         }
+
+        let raft = &self.raw.raft;
+        // Other events can move a follower's next index before they send.
+        let is_proposal = matches!(event, Event::Propose(_));
+        let next_index = |to| raft.prs().get(to).map(|progress| progress.next_idx);
+        let is_safe = raft
+            .msgs
+            .iter()
+            .filter(|message| message.msg_type() == MessageType::MsgAppend && message.entries.is_empty())
+            .all(|empty| is_proposal && next_index(empty.to) == Some(empty.index + 1));
+        self.raw.set_batch_append(is_safe);
     }
 
     /// Whether a leader must neither send nor append, because its term is not durable
@@ -127,7 +147,7 @@ impl RaftRs {
     }
 
     /// Ends the lease, which another quorum confirmed. Makes a leader without a vote step down
-    /// (`removed_leader_commits`).
+    /// (`removed_leader_commits`, `removed_leader_reads`).
     pub fn guard_new_configuration(&mut self) {
         let Some(guards) = &mut self.guards else { return };
         guards.lease = None;

@@ -120,7 +120,7 @@ impl RaftRs {
             Event::Timer(Timer::Batch) => self.on_batch_timer(),
 
             Event::Administer(operation) => self.administer(&operation, host.now()),
-            Event::Campaign if self.may_time_out(host.now()) => _ = self.raw.campaign(),
+            Event::Campaign if self.may_campaign(host.now()) => _ = self.raw.campaign(),
             Event::Durable(write) => self.on_durable(write, host),
             Event::Applied(index) => self.on_applied(index.0, host),
             Event::Propose(command) => self.propose(&command, host),
@@ -197,7 +197,7 @@ impl Node for RaftRs {
             self.process_ready(host);
         }
 
-        self.guard_batching();
+        self.guard_batching(&event);
         self.undo_operations(&event, host.now());
         self.dispatch(event, host);
 

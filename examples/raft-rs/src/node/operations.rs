@@ -50,7 +50,8 @@ impl Operations {
 impl RaftRs {
     pub fn administer(&mut self, operation: &str, now: LocalTime) {
         match operation {
-            "request_snapshot" => self.request_snapshot(),
+            // The crate drops the request of a leader, and of a node without one.
+            "request_snapshot" => _ = self.raw.request_snapshot(),
             "report_snapshot" => self.report_any_snapshots(),
             "group_commit" => self.draw_commit_groups(),
             "adjust_inflight" => self.draw_windows(),
@@ -93,13 +94,6 @@ impl RaftRs {
     /// Returns the ids of all members, and one that the crate must ignore.
     fn targets(&self) -> Vec<u64> {
         self.raw.raft.prs().iter().map(|(id, _)| *id).chain([STRANGER]).collect()
-    }
-
-    fn request_snapshot(&mut self) {
-        if self.may_request_snapshot() {
-            // The crate drops the request of a leader, and of a node without one.
-            _ = self.raw.request_snapshot();
-        }
     }
 
     /// Reports a result for every node, as a transport may do for an earlier snapshot.
