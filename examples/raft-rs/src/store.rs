@@ -1,5 +1,6 @@
 //! The crate's `Storage`: the log in memory, with every write that has begun. The disk belongs to the host.
 
+use crate::choices::{Applied, Choices};
 use crate::convert;
 use prost::Message as _;
 use raft::eraftpb as proto;
@@ -11,6 +12,8 @@ use std::sync::Arc;
 pub struct Store {
     /// The term, vote and commit index that the node started with.
     initial: proto::HardState,
+    /// The index of the state machine and the configuration that the crate starts with.
+    pub initially_applied: u64,
     snapshot: Option<Arc<Snapshot>>,
     /// The index and term before the first entry.
     base: (u64, u64),
@@ -19,6 +22,8 @@ pub struct Store {
     configurations: Vec<(u64, Arc<Configuration>)>,
     /// Whether the crate waits for a newer snapshot.
     pub needs_snapshot: Cell<bool>,
+    /// See [`Choices::sends_any_snapshot`].
+    sends_any_snapshot: bool,
     /// Whether a read of entries is asynchronous, where the crate allows that.
     pub must_fetch: bool,
     /// The asynchronous reads in progress.
@@ -26,30 +31,32 @@ pub struct Store {
 }
 
 impl Store {
-    pub fn recover(Start { durable, configuration, metadata, .. }: &Start, must_fetch: bool) -> Self {
+    pub fn recover(Start { durable, configuration, metadata, .. }: &Start, choices: &Choices) -> Self {
         let (covered, configuration) = match &durable.snapshot {
             Some(snapshot) => (snapshot.index.0, Arc::clone(&snapshot.membership)),
             None => (0, Arc::new(configuration.clone())),
         };
+        let commit = metadata.as_slice().try_into().map_or(0, u64::from_le_bytes).max(covered);
         let mut store = Self {
             initial: proto::HardState {
                 term: durable.hard.term.0,
                 vote: durable.hard.vote.map_or(raft::INVALID_ID, convert::raft_id),
-                commit: metadata.as_slice().try_into().map_or(0, u64::from_le_bytes).max(covered),
+                commit,
             },
+            initially_applied: if choices.applied == Applied::Committed { commit } else { covered },
             snapshot: durable.snapshot.clone(),
             base: (durable.base.0.0, durable.base.1.0),
             entries: Vec::new(),
             configurations: vec![(0, configuration)],
             needs_snapshot: Cell::new(false),
-            must_fetch,
+            sends_any_snapshot: choices.sends_any_snapshot,
+            must_fetch: choices.fetches_entries,
             fetches: Cell::default(),
         };
 
         for (index, entry) in (store.base.0 + 1..).zip(&durable.log) {
             if index <= covered && matches!(entry.kind, EntryKind::Change(_)) {
-                // The configuration before this entry is unknown, and so is the change. The log begins after
-                // it.
+                // The change is unknown without the configuration before it, so the log begins here.
                 store.entries.clear();
                 store.base = (index, entry.term.0);
             } else {
@@ -81,7 +88,11 @@ impl Store {
     /// Returns the first configuration entry after `after`, up to `last`.
     pub fn next_change(&self, after: u64, last: u64) -> Option<&proto::Entry> {
         let (index, _) = self.configurations.iter().find(|(at, _)| after < *at && *at <= last)?;
-        Some(&self.entries[self.position(*index)])
+        Some(self.entry(*index))
+    }
+
+    pub fn entry(&self, index: u64) -> &proto::Entry {
+        &self.entries[self.position(index)]
     }
 
     /// Converts an entry of this log for the host.
@@ -113,7 +124,7 @@ impl Store {
 
     /// Stores a snapshot of the node's own state machine, and returns it.
     pub fn add_snapshot(&mut self, index: LogIndex, data: Arc<[u8]>) -> Arc<Snapshot> {
-        let term = seaworthy::node::Term(self.entries[self.position(index.0)].term);
+        let term = seaworthy::node::Term(self.entry(index.0).term);
         let membership = Arc::clone(self.configuration_at(index.0));
         Arc::clone(self.snapshot.insert(Arc::new(Snapshot { index, term, membership, data })))
     }
@@ -132,7 +143,7 @@ impl Store {
 
 impl Storage for Store {
     fn initial_state(&self) -> raft::Result<RaftState> {
-        let configuration = self.configuration_at(self.snapshot_index());
+        let configuration = self.configuration_at(self.initially_applied);
         Ok(RaftState::new(self.initial.clone(), convert::raft_configuration(configuration)))
     }
 
@@ -181,17 +192,15 @@ impl Storage for Store {
     }
 
     fn snapshot(&self, index_min: u64, to: u64) -> raft::Result<proto::Snapshot> {
-        match &self.snapshot {
-            // A node ignores a snapshot from before it joined.
-            Some(snapshot)
-                if snapshot.index.0 >= index_min && snapshot.membership.contains(convert::node_id(to)) =>
-            {
-                Ok(convert::raft_snapshot(snapshot))
-            }
-            _ => {
-                self.needs_snapshot.set(true);
-                Err(StorageError::SnapshotTemporarilyUnavailable.into())
-            }
+        let snapshot = self.snapshot.as_ref().filter(|snapshot| snapshot.index.0 >= index_min);
+        // A node ignores a snapshot from before it joined.
+        let is_usable = snapshot.is_some_and(|snapshot| snapshot.membership.contains(convert::node_id(to)));
+        if !is_usable {
+            self.needs_snapshot.set(true);
+        }
+        match snapshot {
+            Some(snapshot) if is_usable || self.sends_any_snapshot => Ok(convert::raft_snapshot(snapshot)),
+            _ => Err(StorageError::SnapshotTemporarilyUnavailable.into()),
         }
     }
 }

@@ -12,6 +12,9 @@ use seaworthy::node::{Host, LocalTime, Start, TimeoutRange, Timer};
 /// The election timeout in ticks. It is so long that counting never reaches it.
 pub const ELECTION_TICKS: usize = 1 << 30;
 
+/// The heartbeat interval in ticks. The single ticks of a leader's election timer rarely add up to it.
+pub const HEARTBEAT_TICKS: usize = 32;
+
 pub struct Timers {
     election: TimeoutRange,
     heartbeat: TimeoutRange,

@@ -11,11 +11,11 @@ mod writes;
 
 pub use operations::OPERATIONS;
 
-use crate::choices::Choices;
+use crate::choices::{Applied, Choices};
 use crate::convert::{optional_node_id, raft_id};
 use crate::messages;
 use crate::store::Store;
-use crate::timers::{ELECTION_TICKS, Timers};
+use crate::timers::{ELECTION_TICKS, HEARTBEAT_TICKS, Timers};
 use guards::Guards;
 use operations::Operations;
 use prost::Message as _;
@@ -70,20 +70,21 @@ pub struct RaftRs {
 
 fn config(settings: &Settings, choices: &Choices, Start { id, options, .. }: &Start, applied: u64) -> Config {
     let limit = |bytes| if bytes == 0 { raft::NO_LIMIT } else { bytes };
+    // The crate allows no message above its limit on uncommitted bytes.
+    let bytes_max = limit(options.bytes_per_append_max).min(limit(options.uncommitted_bytes_max));
     let trusts_lease = options.lease_reads && !settings.is_guarded;
     Config {
         id: raft_id(*id),
         applied,
         election_tick: ELECTION_TICKS,
-        heartbeat_tick: ELECTION_TICKS - 1,
+        heartbeat_tick: HEARTBEAT_TICKS,
         // This leaves `thread_rng` one value to draw.
         max_election_tick: ELECTION_TICKS + 1,
         pre_vote: options.pre_vote,
         check_quorum: options.check_quorum,
         priority: options.priority,
         read_only_option: if trusts_lease { ReadOnlyOption::LeaseBased } else { ReadOnlyOption::Safe },
-        // The crate allows no message above its limit on uncommitted bytes.
-        max_size_per_msg: limit(options.bytes_per_append_max).min(limit(options.uncommitted_bytes_max)),
+        max_size_per_msg: if choices.sends_single_entries { 0 } else { bytes_max },
         max_uncommitted_size: limit(options.uncommitted_bytes_max),
         max_inflight_msgs: match options.in_flight_messages_max {
             0 => IN_FLIGHT_MAX,
@@ -114,7 +115,7 @@ impl RaftRs {
                 host.rearm_timer(Timer::Heartbeat);
                 self.report_late_snapshots();
                 if !self.renew_lease(host.now()) {
-                    self.raw.ping();
+                    self.tick_until_heartbeat();
                 }
             }
             Event::Timer(Timer::Batch) => self.on_batch_timer(),
@@ -145,10 +146,15 @@ impl RaftRs {
         }
     }
 
+    fn tick_until_heartbeat(&mut self) {
+        for _ in self.raw.raft.heartbeat_elapsed()..HEARTBEAT_TICKS {
+            self.raw.tick();
+        }
+    }
+
     fn receive(&mut self, mut message: Message, host: &impl Host<Message>) {
         if self.admit(&mut message, host.now()) {
-            // An error means that the crate dropped the message: a proposal, or a response from a removed
-            // node.
+            // The crate returns an error if it drops a proposal, or a response from a removed node.
             _ = self.raw.step(message);
         }
     }
@@ -160,9 +166,9 @@ impl Node for RaftRs {
 
     fn start(settings: &Settings, start: &Start, host: &mut impl Host<Message>) -> Self {
         let choices = Choices::of(start);
-        let store = Store::recover(start, choices.fetches_entries);
-        let applied = store.snapshot_index();
-        let handed_out = if choices.sets_applied { applied } else { 0 };
+        let store = Store::recover(start, &choices);
+        let applied = store.initially_applied;
+        let handed_out = if choices.applied == Applied::Unset { 0 } else { applied };
         let logger = slog::Logger::root(slog::Discard, slog::o!());
 
         let mut node = Self {
@@ -175,7 +181,7 @@ impl Node for RaftRs {
             unsynced: VecDeque::new(),
             hard: start.durable.hard,
             role: (StateRole::Follower, start.durable.hard.term.0),
-            commit: applied,
+            commit: 0,
             applied,
             handed_out,
             blocks: settings.blocks,
@@ -185,6 +191,7 @@ impl Node for RaftRs {
             operations: Operations::new(start.seed),
             transport: Transport::default(),
         };
+        node.report_recovery(host);
         node.process_ready(host);
         node.advance_applied();
         node

@@ -1,30 +1,34 @@
 //! The calls that an application may make at any time. Their arguments come from the node's seed.
 //!
-//! Commit groups, a closed window and a priority can stop a cluster by design, so the node undoes them.
+//! Commit groups, a closed window and the options of elections can stop a cluster, so the node undoes them.
 
 use crate::messages::is_transfer;
 use crate::node::RaftRs;
 use raft::SnapshotStatus;
-use raft::eraftpb::{Message, MessageType};
+use raft::eraftpb::{EntryType, Message, MessageType};
 use seaworthy::node::{Event, LocalTime, Timer};
 use seaworthy::sim_core::RandomStream;
 
 /// The names of the operations.
-pub const OPERATIONS: [&str; 10] = [
+pub const OPERATIONS: [&str; 14] = [
     "request_snapshot",
     "report_snapshot",
     "group_commit",
     "adjust_inflight",
     "free_inflight_buffers",
     "set_priority",
+    "set_check_quorum",
     "set_options",
     "broadcast",
+    "transfer_leader",
     "abort_transfer",
     "step_local",
+    "propose_malformed",
+    "status",
 ];
 
-/// How many of the shortest election timeouts a drawn priority lasts.
-const PRIORITY_TIMEOUTS: u64 = 4;
+/// How many of the shortest election timeouts a drawn priority or `check_quorum` lasts.
+const OPTION_TIMEOUTS: u64 = 4;
 
 /// An id that no node has.
 const STRANGER: u64 = u64::MAX;
@@ -33,8 +37,8 @@ pub struct Operations {
     draws: RandomStream,
     /// Whether commit groups or changed windows are in force.
     limits_replication: bool,
-    /// When the node drew the priority that it has now.
-    priority_since: Option<LocalTime>,
+    /// When the node last drew its priority or `check_quorum`.
+    options_since: Option<LocalTime>,
 }
 
 impl Operations {
@@ -42,7 +46,7 @@ impl Operations {
         Self {
             draws: RandomStream::new(seed, "operations", 0),
             limits_replication: false,
-            priority_since: None,
+            options_since: None,
         }
     }
 }
@@ -58,17 +62,27 @@ impl RaftRs {
             "free_inflight_buffers" => self.raw.raft.maybe_free_inflight_buffers(),
             "set_priority" => {
                 self.raw.set_priority(*self.operations.draws.pick(&[-1, 0, 1, 5]));
-                self.operations.priority_since = Some(now);
+                self.operations.options_since = Some(now);
+            }
+            // Leases rely on this option.
+            "set_check_quorum" if self.options.lease_reads => {}
+            "set_check_quorum" => {
+                self.raw.raft.set_check_quorum(!self.raw.raft.check_quorum);
+                self.operations.options_since = Some(now);
             }
             "set_options" => self.draw_options(),
             "broadcast" => self.broadcast(),
+            "transfer_leader" => self.transfer_to_any(),
             "abort_transfer" => self.raw.raft.abort_leader_transfer(),
             "step_local" => self.step_local(),
+            "propose_malformed" => self.propose_malformed(),
+            "status" => self.check_status(),
             _ => unreachable!("the operation `{operation}` is not declared"),
         }
     }
 
-    /// Ends the limits on replication at the next heartbeat, and a priority in time or for a transfer.
+    /// Ends the limits on replication at the next heartbeat. Restores the options of elections when they
+    /// expire, or when a transfer begins.
     pub fn undo_operations(&mut self, event: &Event<Message>, now: LocalTime) {
         if self.operations.limits_replication
             && (!self.leads() || matches!(event, Event::Timer(Timer::Heartbeat)))
@@ -82,12 +96,13 @@ impl RaftRs {
             self.raw.raft.enable_group_commit(false);
         }
 
-        let Some(since) = self.operations.priority_since else { return };
+        let Some(since) = self.operations.options_since else { return };
         let transfers = matches!(event, Event::Message { message, .. }
             if is_transfer(message) || message.msg_type() == MessageType::MsgTimeoutNow);
-        if transfers || now.0.abs_diff(since.0) / PRIORITY_TIMEOUTS > self.options.election_timeout_ns.0 {
-            self.operations.priority_since = None;
+        if transfers || now.0.abs_diff(since.0) / OPTION_TIMEOUTS > self.options.election_timeout_ns.0 {
+            self.operations.options_since = None;
             self.raw.set_priority(self.options.priority);
+            self.raw.raft.set_check_quorum(self.options.check_quorum);
         }
     }
 
@@ -123,10 +138,10 @@ impl RaftRs {
 
     fn draw_options(&mut self) {
         let draws = &mut self.operations.draws;
-        // These two stay off without their settings, which are the evidence for accepted failures.
+        // It stays off without its setting, which is the evidence for an accepted failure.
         self.batches_appends = self.choices.batch_append && draws.coin();
         self.raw.set_batch_append(self.batches_appends);
-        self.raw.skip_bcast_commit(self.choices.skip_bcast_commit && draws.coin());
+        self.raw.skip_bcast_commit(draws.coin());
         self.raw.raft.set_max_committed_size_per_ready(*draws.pick(&[0, 100, raft::NO_LIMIT]));
     }
 
@@ -135,6 +150,29 @@ impl RaftRs {
         if self.leads() {
             self.raw.raft.bcast_append();
         }
+    }
+
+    /// Asks for a transfer in any role. A follower forwards the request.
+    fn transfer_to_any(&mut self) {
+        let targets = self.targets();
+        self.give_up_lease();
+        self.raw.transfer_leader(*self.operations.draws.pick(&targets));
+    }
+
+    fn propose_malformed(&mut self) {
+        if self.leads() {
+            for kind in [EntryType::EntryConfChange, EntryType::EntryConfChangeV2] {
+                let result = self.propose_second(kind, vec![u8::MAX]);
+                assert_eq!(result, Err(raft::Error::ProposalDropped), "the crate drops a malformed change");
+            }
+        }
+    }
+
+    fn check_status(&self) {
+        let status = self.raw.status();
+        assert_eq!((status.ss.raft_state, status.hs.term), self.role, "`Ready` has reported the role");
+        assert_eq!(status.hs.commit, self.commit, "`Ready` has reported the commit index");
+        assert_eq!(status.progress.is_some(), self.leads(), "only a leader reports progress");
     }
 
     /// Delivers the kinds of message that must not come from the network.

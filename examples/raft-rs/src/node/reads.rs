@@ -58,10 +58,10 @@ impl RaftRs {
         let Context { node, number } = Context::decode(&state.request_ctx);
         if node == raft::INVALID_ID {
             self.confirm_lease(number);
-        } else if let Some(place) = self.reads.asked.iter().position(|id| id.0 == number) {
-            host.serve_read(self.reads.asked.remove(place), LogIndex(state.index));
-        } else if let Some(place) = self.reads.waiting.iter().position(|(id, _)| id.0 == number) {
-            host.serve_read(self.reads.waiting.remove(place).0, LogIndex(state.index));
+        } else if let Some(position) = self.reads.asked.iter().position(|id| id.0 == number) {
+            host.serve_read(self.reads.asked.remove(position), LogIndex(state.index));
+        } else if let Some(position) = self.reads.waiting.iter().position(|(id, _)| id.0 == number) {
+            host.serve_read(self.reads.waiting.remove(position).0, LogIndex(state.index));
         }
     }
 }

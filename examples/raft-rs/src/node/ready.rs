@@ -1,17 +1,35 @@
 //! The crate's `Ready` loop, with an asynchronous state machine.
 
+use crate::choices::Applied;
 use crate::convert::{self, node_id};
 use crate::node::RaftRs;
 use raft::eraftpb::{ConfChange, ConfChangeV2, Entry, EntryType, Message};
 use raft::{Ready, StateRole};
-use seaworthy::node::{Host, LogIndex, Report, Role, Term};
+use seaworthy::node::{EntryKind, Host, LogIndex, Report, Role, Term};
 
 impl RaftRs {
+    /// Reports the stored commit index, and brings the host's state machine to where the crate assumes it.
+    pub fn report_recovery(&mut self, host: &mut impl Host<Message>) {
+        let store = self.raw.store();
+        self.commit = self.raw.raft.raft_log.committed;
+        if self.commit > store.snapshot_index() {
+            host.report(&Report::Committed(LogIndex(self.commit)));
+        }
+
+        for index in store.snapshot_index() + 1..=self.applied {
+            let entry = store.convert(store.entry(index));
+            host.apply(LogIndex(index), &entry);
+            if let EntryKind::Change(membership) = entry.kind {
+                host.report(&Report::Membership { index: LogIndex(index), membership });
+            }
+        }
+    }
+
     /// Carries out everything that the crate asks for.
     pub fn process_ready(&mut self, host: &mut impl Host<Message>) {
         while self.raw.has_ready() {
             let mut ready = self.raw.ready();
-            self.report_role(host);
+            self.report_role(&ready, host);
             self.persist(&mut ready, host);
 
             self.apply(ready.take_committed_entries(), host);
@@ -63,21 +81,22 @@ impl RaftRs {
         let store = self.raw.store();
         for entry in entries {
             self.handed_out = entry.index;
-            if self.choices.sets_applied || entry.index > store.snapshot_index() {
+            if self.choices.applied != Applied::Unset || entry.index > store.snapshot_index() {
                 host.apply(LogIndex(entry.index), &store.convert(&entry));
             }
         }
     }
 
-    fn report_role(&mut self, host: &mut impl Host<Message>) {
+    fn report_role(&mut self, ready: &Ready, host: &mut impl Host<Message>) {
         let raft = &self.raw.raft;
-        let before = std::mem::replace(&mut self.role, (raft.state, raft.term));
+        let state = ready.ss().map_or(self.role.0, |soft| soft.raft_state);
+        let before = std::mem::replace(&mut self.role, (state, raft.term));
         if before == self.role {
             return;
         }
 
         let term = Term(raft.term);
-        let role = match raft.state {
+        let role = match state {
             StateRole::Follower => Role::Follower,
             StateRole::PreCandidate => Role::PreCandidate,
             StateRole::Candidate => Role::Candidate,

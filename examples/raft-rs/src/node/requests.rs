@@ -2,7 +2,8 @@
 
 use crate::convert::{self, raft_id};
 use crate::node::RaftRs;
-use raft::eraftpb::{EntryType, Message};
+use prost::Message as _;
+use raft::eraftpb::{Entry, EntryType, Message, MessageType};
 use seaworthy::node::{BadChange, ChangeRequest, Host, LogIndex, Node, NodeId, Payload, Refusal, Term};
 
 impl RaftRs {
@@ -29,23 +30,34 @@ impl RaftRs {
 
     fn propose_change(&mut self, request: &ChangeRequest) -> bool {
         let change = convert::raft_change(request);
-        match convert::first_version(&change) {
-            Some(first) if self.choices.prefers_v1 => self.raw.propose_conf_change(Vec::new(), first).is_ok(),
-            _ => self.raw.propose_conf_change(Vec::new(), change).is_ok(),
-        }
+        let first = if self.choices.prefers_v1 { convert::first_version(&change) } else { None };
+        let result = match (first, self.choices.batches_changes) {
+            (Some(first), false) => self.raw.propose_conf_change(Vec::new(), first),
+            (None, false) => self.raw.propose_conf_change(Vec::new(), change),
+            (Some(first), true) => self.propose_second(EntryType::EntryConfChange, first.encode_to_vec()),
+            (None, true) => self.propose_second(EntryType::EntryConfChangeV2, change.encode_to_vec()),
+        };
+        result.is_ok()
+    }
+
+    /// Proposes an empty entry and this one in a single message.
+    pub fn propose_second(&mut self, kind: EntryType, data: Vec<u8>) -> raft::Result<()> {
+        let entries = vec![Entry::default(), Entry { entry_type: kind.into(), data, ..Entry::default() }];
+        self.raw.step(Message { msg_type: MessageType::MsgPropose.into(), entries, ..Message::default() })
     }
 
     /// Passes on a change that the crate should not take. Returns whether it is in the log all the same.
     fn takes_invalid_change(&mut self, request: &ChangeRequest, reason: Refusal) -> bool {
+        if matches!(reason, Refusal::BadChange(bad) if bad != BadChange::TooMany) {
+            let result = self.raw.apply_conf_change(&convert::raft_change(request));
+            assert!(result.is_err(), "the crate refuses to apply an invalid change");
+        }
+
         match reason {
             // The host has no answer for a forwarded change, and the limit on members is its own.
             Refusal::NotLeader { .. } | Refusal::BadChange(BadChange::TooMany) => false,
             // The crate checks this only when it applies the entry, which the host's log cannot hold.
-            Refusal::BadChange(BadChange::NoVoters) => {
-                let result = self.raw.apply_conf_change(&convert::raft_change(request));
-                assert!(result.is_err(), "the crate refuses to remove all voters");
-                false
-            }
+            Refusal::BadChange(BadChange::NoVoters) => false,
             _ => {
                 let is_appended = self.propose_change(request);
                 let last = self.raw.raft.raft_log.unstable_entries().last();

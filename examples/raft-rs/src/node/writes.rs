@@ -29,8 +29,11 @@ fn write_all_but_last(write: &mut Write, host: &mut impl Host<Message>) {
 impl RaftRs {
     /// Begins the write of a `Ready`, if it needs one, and reports its commit index.
     pub fn persist(&mut self, ready: &mut Ready, host: &mut impl Host<Message>) {
-        let state = self.raw.raft.hard_state();
-        let hard = HardState { term: Term(state.term), vote: optional_node_id(state.vote) };
+        let commit = ready.hs().map_or(self.commit, |state| state.commit);
+        let hard = ready.hs().map_or(self.hard, |state| HardState {
+            term: Term(state.term),
+            vote: optional_node_id(state.vote),
+        });
         let hard = (std::mem::replace(&mut self.hard, hard) != hard).then_some(hard);
 
         let store = self.raw.mut_store();
@@ -43,12 +46,11 @@ impl RaftRs {
         }
         let log = store.append(ready.take_entries());
 
-        let before = std::mem::replace(&mut self.commit, state.commit);
-        // A crash can follow the write at once, so the report comes first, unless it covers entries of this
-        // write.
-        let report = Report::Committed(LogIndex(state.commit));
-        let is_written = log.as_ref().is_none_or(|log| state.commit < log.first.0);
-        if before != state.commit && is_written {
+        let before = std::mem::replace(&mut self.commit, commit);
+        // A crash can follow the write at once, so report first, unless the commit covers new entries.
+        let report = Report::Committed(LogIndex(commit));
+        let is_written = log.as_ref().is_none_or(|log| commit < log.first.0);
+        if before != commit && is_written {
             host.report(&report);
         }
 
