@@ -333,10 +333,10 @@ fn snapshot_request_takes_old_snapshot() {
     let late = cluster.take_messages(1).remove(0);
     assert_eq!(late.msg_type(), MessageType::MsgSnapshot);
 
-    // Node 2 restarts while the snapshot is on its way.
+    // Node 2 restarts while the snapshot is on its way, and the transport reports a timeout.
     let old = cluster.node(2);
     *old = RawNode::new(&Config::new(2), old.store().clone(), &logger()).unwrap();
-    cluster.node(1).report_snapshot(2, SnapshotStatus::Finish);
+    cluster.node(1).report_snapshot(2, SnapshotStatus::Failure);
     cluster.tick(2);
 
     // Node 2 acknowledges index 2, and does not learn that it is committed.
