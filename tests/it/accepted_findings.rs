@@ -56,7 +56,19 @@ fn an_entry_with_evidence_leaves_another_cause_of_its_signature_failing() {
     accept(&directory, &["after_anywhere = 'restart'", "after_anywhere = 'pause'"]);
     let both = report(&directory, FUZZ, 0);
     let second = both["accepted"].as_array().unwrap().iter().find(|entry| entry["line"] == 7).unwrap();
-    assert_eq!((&second["count"], &second["may_hide_others"]), (&one["failed"], &json!(false)));
+    assert_eq!(second["count"], one["failed"]);
+}
+
+#[test]
+fn an_entry_may_hide_another_bug_once_it_accepts_a_run() {
+    let directory = project("hiding");
+    accept(&directory, &["after_anywhere = 'restart'", "step = 'pause'", "after = 'needless_truncation'"]);
+
+    let found = report(&directory, FUZZ, 0);
+    let entries = found["accepted"].as_array().unwrap();
+    let may_hide = Vec::from_iter(entries.iter().map(|entry| entry["may_hide_others"].clone()));
+    assert_eq!(may_hide, [json!(true), json!(true), json!(false)]);
+    assert_eq!(printed(&directory, FUZZ, 0).matches("; may hide another bug").count(), 2);
 }
 
 #[test]

@@ -1,4 +1,7 @@
 //! Counts the runs that failed in an accepted way, and describes them as text and JSON.
+//!
+//! Each accepted run may hide another bug. Evidence makes that less likely, but proves no cause: every kind
+//! of it also occurs in runs that fail for another reason.
 
 use super::Rate;
 use super::accepted::{Accepted, Finding, Pattern, signatures};
@@ -128,12 +131,13 @@ impl<'a> AcceptedRuns<'a> {
             let property = name.split(':').next().and_then(|name| name.parse().ok());
             let runs = counted(runs, "run");
             let reason = &finding.reason;
-            (property, escaped(&format!("accepted in {runs}, such as seed {seed}: {name} ({reason})")))
+            let line = format!("accepted in {runs}, such as seed {seed}: {name} ({reason})");
+            (property, escaped(&line) + "; may hide another bug")
         };
         self.kinds().into_iter().map(line).collect()
     }
 
-    /// Says which entries a sweep has had too often, and which may hide other bugs.
+    /// Says which entries a sweep has had too often, and which have no evidence.
     pub fn warnings(&self) -> Vec<String> {
         self.rate_notes.values().cloned().chain(self.wide_warning()).collect()
     }
@@ -189,7 +193,7 @@ impl<'a> AcceptedRuns<'a> {
                 "signature": signature.map(Signature::as_str),
                 "reason": &*finding.reason,
                 "line": finding.line,
-                "may_hide_others": finding.is_wide(),
+                "may_hide_others": count > 0 || finding.is_wide(),
                 "rate": finding.rate.map(|rate| rate.to_string()),
                 "count": count,
                 "seed": seed,

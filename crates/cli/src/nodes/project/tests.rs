@@ -142,7 +142,9 @@ fn a_rule_reports_each_signature_that_it_accepts() {
     let mut known = AcceptedRuns::new(&accepted);
     assert!([NO_COMMIT, NO_LEADER, NO_LEADER].iter().all(|it| known.add(&failure(&[it]))));
     let lines: Vec<String> = known.occurred().into_iter().map(|(_, line)| line).collect();
-    let line = |runs, signature| format!("accepted in {runs}, such as seed {}: {signature} (known)", Seed(7));
+    let line = |runs, signature| {
+        format!("accepted in {runs}, such as seed {}: {signature} (known); may hide another bug", Seed(7))
+    };
     assert_eq!(lines, [line("2 runs", NO_LEADER), line("1 run", NO_COMMIT)]);
 }
 

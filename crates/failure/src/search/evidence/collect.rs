@@ -154,6 +154,11 @@ impl Collector<'_> {
             Step::Administer(administer) => {
                 self.add(EvidenceKind::Step, &format!("{ADMINISTER}{}", administer.operation), age);
             }
+            Step::RestartWith(restart) => {
+                for (name, value) in restart.settings.iter().flatten() {
+                    self.add(EvidenceKind::Option, &format!("{name}={value}"), 0);
+                }
+            }
             Step::SetClock(set) if set.wall.is_some() || set.step.is_some() => {
                 self.add(EvidenceKind::Step, CLOCK_JUMP, age);
             }
