@@ -102,6 +102,7 @@ impl ClusterKind for Inside {
         let is_blank = driver.operated.blank == Some(node);
         driver.sim.observer().judge.has_released_without(node, &driver.operated.retired, is_blank)
             && !driver.has_promises_in_flight(node)
+            && !driver.counts_for_last_commit(node)
     }
 
     fn check_liveness(&self, liveness: &mut Liveness<'_, '_>) -> Result<Option<Core>, Halt> {

@@ -197,6 +197,13 @@ impl Driver<'_> {
         self.kinds.cluster.may_forget(self, node)
     }
 
+    /// Returns whether the last commit may rest on a removed node. A Raft that uses a configuration only once
+    /// it is applied commits the removal with the old voters.
+    pub(crate) fn counts_for_last_commit(&self, node: ProcessId) -> bool {
+        self.kinds.any_differs(Difference::ConfigurationOnApply)
+            && self.sim.observer().judge.committed_log().committed_under().is_voter(node)
+    }
+
     /// Waives `durability` at the end of a run if wiped disks held the only copies of a committed entry.
     pub(crate) fn waive_for_missing_entries(&mut self) {
         if !self.is_waived(Property::Durability) && self.sim.observer().judge.missing_entry().is_some() {

@@ -170,6 +170,9 @@ impl Executor<'_> {
         }
 
         while !self.driver.may_forget(old) {
+            if self.driver.counts_for_last_commit(old) {
+                self.commit_once_more()?;
+            }
             if occasion == Occasion::Step && self.could_lead_alone(old) {
                 self.prepare_blank_start(old)?;
             }
@@ -187,6 +190,15 @@ impl Executor<'_> {
             self.wait_for_log(new, deadline)?;
         }
         Ok(())
+    }
+
+    /// Proposes a command, if there is a leader that has nothing else to commit.
+    fn commit_once_more(&mut self) -> Result<(), Halt> {
+        let idle = leader(&self.driver.sim).filter(|(_, state)| state.commit == state.log.last_index());
+        let Some((node, state)) = idle else { return Ok(()) };
+
+        let command = format!("seaworthy replace after {}", state.commit);
+        self.step(&Step::Propose(Propose { to: Target::Node(node.0), ..Propose::to_leader(command) }))
     }
 
     /// Gives a removed node that still leads the time to hand over, if its options say that it steps down.
