@@ -12,10 +12,7 @@ use node::{OPERATIONS, RaftRs, Settings};
 use seaworthy::node::{Convention, Declaration, Difference, Feature, Implementation};
 
 /// The drills that the crate passes with every value of the settings.
-const DRILLS: [&str; 3] = ["rejoin", "catch_up", "transfer"];
-
-/// The drills that can ask for a lease after a failed transfer. The guards have given it up by then.
-const LEASE_DRILLS: [&str; 2] = ["requests", "failed_transfer"];
+const DRILLS: [&str; 5] = ["requests", "rejoin", "catch_up", "transfer", "failed_transfer"];
 
 fn implementation(name: &str, settings: Settings) -> Implementation {
     let declaration = Declaration::new(name, "0.7.0")
@@ -47,8 +44,7 @@ fn implementation(name: &str, settings: Settings) -> Implementation {
         ])
         .with_conventions(settings.blocks.then_some(Convention::BlockingStorage))
         .with_operations(OPERATIONS)
-        .with_drills(DRILLS)
-        .with_drills(if settings.is_guarded { Vec::new() } else { LEASE_DRILLS.to_vec() });
+        .with_drills(DRILLS);
     Implementation::new::<RaftRs>(choices::declare(declaration), settings)
 }
 

@@ -31,7 +31,8 @@ impl HealthyCluster<'_, '_> {
         let renewal = times.heartbeat.plus(times.round_trip);
         let drift = u64::from(self.options(self.leader).clock_drift_max.ppm());
         let lease = Span::from_nanos(times.election_min.nanos() / 1_000_000 * (1_000_000 - 2 * drift));
-        if renewal < lease && self.all_have(|raft| raft.lease_reads) {
+        // Another Raft may give up its lease for the rest of the term, such as after a failed transfer.
+        if self.has(Feature::Drills) && renewal < lease && self.all_have(|raft| raft.lease_reads) {
             self.pass(renewal)?;
             self.read(self.leader, ReadKind::Lease, Span::from_micros(1))
         } else {
