@@ -4,7 +4,7 @@ use crate::blocks::for_each_block;
 use crate::{abilities, servers};
 use seaworthy_node::{Convention, Declaration, Difference, Feature, Program, Transition as NodeTransition};
 use seaworthy_scenario::{
-    Call, Change, Fate, MemberChange, Pin, Read, ReadKind, RestartWith, Scenario, Step, Transition,
+    Call, Change, Fate, MemberChange, Name, Pin, Read, ReadKind, RestartWith, Scenario, Step, Transition,
 };
 
 /// Why a node cannot do something.
@@ -78,17 +78,10 @@ fn lacking(step: &Step, node: &Declaration) -> Option<Lack> {
         {
             Some(Lack::Other("cannot change its parts during a run"))
         }
-        Step::Administer(administer)
-            if node.server().is_none()
-                && !node.operations().iter().any(|name| name == administer.operation.as_str()) =>
-        {
-            let has_any = !node.operations().is_empty();
-            Some(Lack::Other(if has_any {
-                "has no such operation"
-            } else {
-                "has no administrative operations"
-            }))
+        Step::Administer(administer) if node.server().is_none() => {
+            lacking_operation(&administer.operation, node)
         }
+        Step::Provoke(chain) => chain.administer.iter().find_map(|name| lacking_operation(name, node)),
         Step::ResetConnections(_) if !node.abilities().has_sockets => {
             Some(Lack::Other("has no TCP connections"))
         }
@@ -101,6 +94,13 @@ fn lacking(step: &Step, node: &Declaration) -> Option<Lack> {
         _ => None,
     };
     lacking_feature(step, node).map(Lack::Feature).or(by_ability).or(other)
+}
+
+fn lacking_operation(name: &Name, node: &Declaration) -> Option<Lack> {
+    if node.operations().is_empty() {
+        return Some(Lack::Other("has no administrative operations"));
+    }
+    node.operations().iter().all(|own| own != name.as_str()).then_some(Lack::Other("has no such operation"))
 }
 
 fn lacking_feature(step: &Step, node: &Declaration) -> Option<Feature> {

@@ -89,6 +89,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
             on: on.clone(),
             with: with.clone(),
             stop_after,
+            ..Provoke::default()
         }));
     }
 

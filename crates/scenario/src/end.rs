@@ -43,6 +43,10 @@ pub struct Live {
     /// How long the leader must stay. Default: ten times the shortest election timeout.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stable_for: Option<Span>,
+    /// Whether the cluster must then serve each kind of request that its nodes declare: reads, a forwarded
+    /// command, the removal of a follower, and a transfer. Whole servers ignore it. Default: false.
+    #[serde(skip_serializing_if = "core::ops::Not::not")]
+    pub each_request: bool,
     /// The drills that follow and check service, at most 100. Default: none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub drills: Vec<Drill>,

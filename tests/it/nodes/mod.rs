@@ -11,6 +11,7 @@ mod invalid_actions;
 mod legal;
 mod mixed;
 mod own;
+mod promises;
 #[path = "../../../examples/small-raft/src/raft.rs"]
 mod raft;
 mod search;

@@ -65,12 +65,17 @@ fn a_scenario_chooses_settings_and_calls_operations() {
             r#""steps": [{{ "restart_with": {{ "nodes": {node}, {off} }} }}, {{ "sleep": "9ms" }}, {flush}]"#
         )
     };
+    let chain = |name| {
+        format!(r#""program": {{ {off} }}, "steps": [{{ "provoke": {{ "administer": ["{name}"] }} }}]"#)
+    };
 
     for (fields, failure) in [
         (format!(r#""steps": [{flush}]"#), None),
         (format!(r#""program": {{ {off} }}, "steps": [{flush}]"#), Some("there is no cache")),
         (restart(1), Some("there is no cache")),
         (restart(2), None),
+        (chain("flush"), Some("there is no cache")),
+        (chain("status"), None),
         (format!(r#""steps": [{{ "crash": 1 }}, {flush}]"#), Some("the node is down")),
     ] {
         let outcome = run(&cached("cached"), &scenario(&fields)).unwrap();
@@ -91,6 +96,13 @@ fn the_search_draws_settings_and_operations_and_shrinking_keeps_those_that_matte
     assert!(fails(&minimal));
     assert_eq!(minimal.program.settings, [("cache".into(), "off".into())].into());
     assert_eq!(minimal.steps.iter().filter(|step| matches!(step, Step::Administer(_))).count(), 1);
+}
+
+#[test]
+fn the_search_calls_operations_within_chains() {
+    let calls = |step: &Step| matches!(step, Step::Provoke(chain) if !chain.administer.is_empty());
+    let count = drawn(&cached("chained")).filter(|scenario| scenario.steps.iter().any(calls)).count();
+    assert!((70..130).contains(&count), "{count} of 200");
 }
 
 #[test]

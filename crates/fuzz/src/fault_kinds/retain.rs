@@ -41,6 +41,9 @@ pub(crate) fn retain(scenario: &mut Scenario, allowed: &[FaultKind]) {
         if let Step::Provoke(chain) = step {
             retain_choices(&mut chain.on, Trigger::USUAL, of_trigger, allows);
             retain_choices(&mut chain.with, Reaction::ALL, of_reaction, allows);
+            if !allows(&[FaultKind::Operations]) {
+                chain.administer.clear();
+            }
         }
         allows(of_step(step))
     });
@@ -66,9 +69,9 @@ pub(crate) fn retain(scenario: &mut Scenario, allowed: &[FaultKind]) {
     }
 
     retain_drills(scenario, |drill| allows(of_drill(drill)));
-    if let End::Live(live) = &mut scenario.end
-        && !allows(OF_QUORUM_ENDING)
-    {
+    let End::Live(live) = &mut scenario.end else { return };
+    live.each_request &= allows(&[FaultKind::Membership]);
+    if !allows(OF_QUORUM_ENDING) {
         live.core = Core::All;
     }
 }

@@ -16,7 +16,7 @@ use crate::{FaultKind, duration, fault_kinds, random_node, stream_for};
 use seaworthy_node::{Declaration, Feature, Program, Storage};
 use seaworthy_scenario::{
     Administer, Connectivity, Core, Crash, CrashAt, Cut, Drill, End, Ends, Held, Hold, InitialMembers,
-    KillAt, Nodes, RaftOptions, Scenario, Sleep, StallRandomly, Step, StorageOptions, Target,
+    KillAt, Name, Nodes, RaftOptions, Scenario, Sleep, StallRandomly, Step, StorageOptions, Target,
 };
 use sim_core::{Latency, RandomStream, Ratio, Span};
 use std::collections::BTreeMap;
@@ -69,7 +69,9 @@ pub(crate) fn extend(seed: u64, scenario: &mut Scenario, node: &Declaration) {
         add_kills(&mut stream("kills"), scenario);
     }
     add_operations(&mut stream("administer"), scenario, node);
+    add_operations_to_chains(&mut stream("administer in chains"), scenario, node);
     add_drill(&mut stream("program drill"), scenario, node);
+    add_requests(&mut stream("requests"), scenario, node);
     if abilities.can_stall {
         add_stalls(&mut stream("stalls"), scenario);
     }
@@ -155,7 +157,23 @@ fn add_kills(stream: &mut RandomStream, scenario: &mut Scenario) {
     }
 }
 
-/// Adds a random part of the operations that the program offers, in half of the runs.
+/// Lets the chains call up to four of the node's operations at their triggers, in half of the runs.
+fn add_operations_to_chains(stream: &mut RandomStream, scenario: &mut Scenario, node: &Declaration) {
+    if node.operations().is_empty() || stream.coin() {
+        return;
+    }
+
+    let mut names: Vec<Name> = node.operations().iter().filter_map(|name| name.parse().ok()).collect();
+    stream.shuffle(&mut names);
+    names.truncate(1 + stream.index(4));
+    for_each_step(&mut scenario.steps, |step| {
+        if let Step::Provoke(chain) = step {
+            chain.administer.clone_from(&names);
+        }
+    });
+}
+
+/// Adds calls of up to three of the node's operations between the steps, in half of the runs.
 fn add_operations(stream: &mut RandomStream, scenario: &mut Scenario, node: &Declaration) {
     if node.operations().is_empty() || stream.coin() {
         return;
@@ -192,6 +210,19 @@ fn add_drill(stream: &mut RandomStream, scenario: &mut Scenario, node: &Declarat
         // With tiny limits, a Raft may need a heartbeat for each entry, and a snapshot for each follower.
         scenario.raft.snapshot_keep = DRILL_SNAPSHOT_KEEP * u64::from(scenario.raft.snapshot_after.is_some());
         scenario.raft.entries_per_append = RaftOptions::default().entries_per_append;
+    }
+}
+
+/// Ends half of the runs without a drill with each kind of request. The drills ask more of a node that
+/// passes all of them.
+fn add_requests(stream: &mut RandomStream, scenario: &mut Scenario, node: &Declaration) {
+    let kinds = [Feature::Reads, Feature::ForwardProposals, Feature::ConfigurationChanges, Feature::Transfer];
+    if let End::Live(live) = &mut scenario.end
+        && kinds.iter().any(|kind| node.has(*kind))
+        && !node.has(Feature::Drills)
+    {
+        let has_drill = live.drills.iter().any(|drill| node.drills().contains(&drill.to_string()));
+        live.each_request = !has_drill && stream.coin();
     }
 }
 

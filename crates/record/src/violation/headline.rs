@@ -157,6 +157,12 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
         NoProgress if is(word(&Goal::Install)) => ("A follower installs snapshots without end", ""),
         NoProgress if is(word(&Goal::Discard)) =>
             ("A follower with a conflicting log installs snapshots without end", ""),
+        NoProgress if is(word(&Goal::Read)) => ("The leader serves no read", ""),
+        NoProgress if is(word(&Goal::LeaseRead)) => ("The leader serves no lease read", ""),
+        NoProgress if is(word(&Goal::FollowerRead)) => ("A follower serves no read", ""),
+        NoProgress if is(word(&Goal::Forward)) => ("No forwarded command is committed", ""),
+        NoProgress if is(word(&Goal::Change)) => ("The leader does not change the members", ""),
+        NoProgress if is(word(&Goal::Transfer)) => ("The leader does not hand over", ""),
         NoProgress if is(word(&Goal::Idle)) => ("The cluster never becomes idle", ""),
         NoProgress => ("The cluster does not converge after healing", ""),
         EventLimit => ("The run exceeds its limit of events", ""),

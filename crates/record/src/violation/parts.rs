@@ -134,6 +134,18 @@ stored! {
         Install,
         /// It does so although its log was in conflict with the snapshot.
         Discard,
+        /// The leader serves a ReadIndex read.
+        Read,
+        /// The leader serves a lease read.
+        LeaseRead,
+        /// Each follower serves a read.
+        FollowerRead,
+        /// A command for a follower is committed.
+        Forward,
+        /// A change of the members is committed.
+        Change,
+        /// A transfer of the leadership starts an election.
+        Transfer,
     }
 
     /// What an idle node keeps.

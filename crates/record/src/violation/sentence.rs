@@ -330,6 +330,12 @@ impl Facts {
                     Goal::Commit => "the cluster did not converge",
                     Goal::KeepLeader => "the cluster did not keep one leader",
                     Goal::Idle => "the cluster did not become idle",
+                    Goal::Read => "the leader served no read",
+                    Goal::LeaseRead => "the leader served no lease read",
+                    Goal::FollowerRead => "a follower served no read",
+                    Goal::Forward => "no forwarded command was committed",
+                    Goal::Change => "the leader did not change the members",
+                    Goal::Transfer => "no transfer started an election",
                     Goal::Install | Goal::Discard => return format!("after healing, {obstacle}"),
                 };
                 format!("after healing, {failed} (time limit {}): {obstacle}", duration(*within))

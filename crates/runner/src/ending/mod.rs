@@ -1,9 +1,10 @@
 //! Ends a run after its steps: checks liveness, runs the drills, waits for open calls and makes the outcome.
 
 mod drills;
+mod requests;
 
 use crate::adapter::program::Notebook;
-use crate::driver::liveness::{Deviations, Liveness};
+use crate::driver::liveness::{Core, Deviations, Liveness};
 use crate::driver::log::Done;
 use crate::driver::step_path::StepPath;
 use crate::driver::{Driver, Halt};
@@ -12,6 +13,7 @@ use crate::kind::running;
 use crate::observers::{Cluster, Observers, all_nodes};
 use crate::unavailable::Unavailable;
 use drills::Drills;
+use requests::Requests;
 use seaworthy_checker::record::Directive;
 use seaworthy_checker::violation::Property;
 use seaworthy_outcome::{Caveat, CaveatFacts, IdleStep, Outcome, ServerRun, Verdict, gather};
@@ -150,6 +152,9 @@ impl Ending {
         self.liveness = liveness.deviations;
 
         let Some(core) = checked? else { return Ok(()) };
+        if live.each_request {
+            check_requests(executor, live, &core)?;
+        }
         self.drills.run(executor, &live.drills, &core)
     }
 
@@ -246,6 +251,14 @@ impl Ending {
         }
         .with_caveats(caveats)
     }
+}
+
+/// Checks that a core which has made progress serves each kind of request, and then makes progress again.
+fn check_requests(executor: &mut Executor<'_>, live: &Live, core: &Core) -> Result<(), Halt> {
+    let Some(within) = Liveness::new(&mut executor.driver, live).limit_for_requests() else { return Ok(()) };
+    executor.driver.annotate(MarkKind::Liveness, "end: make each kind of request");
+    Requests::new(executor, core, within).check()?;
+    Liveness::new(&mut executor.driver, live).check_again(core, within)
 }
 
 /// Returns the name of a call that a node has begun by the time `end`, and that must still return.

@@ -1,5 +1,6 @@
 //! The step that injects faults in reaction to the protocol.
 
+use crate::Name;
 use crate::steps::Checker;
 use crate::steps::StepValue;
 use schemars::JsonSchema;
@@ -23,6 +24,9 @@ pub struct Provoke {
     /// A trigger causes the faults that it needs, even if they are not listed. Default: all.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub with: Vec<Reaction>,
+    /// Operations of the node's own, which it calls before and after its actions. Default: none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub administer: Vec<Name>,
     /// Breaks the chain off after this time, and leaves its faults in place. Default: it runs to its end.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stop_after: Option<Span>,
@@ -30,7 +34,7 @@ pub struct Provoke {
 
 impl Default for Provoke {
     fn default() -> Self {
-        Self { length: 3, on: Vec::new(), with: Vec::new(), stop_after: None }
+        Self { length: 3, on: Vec::new(), with: Vec::new(), administer: Vec::new(), stop_after: None }
     }
 }
 

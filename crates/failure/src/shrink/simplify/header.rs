@@ -81,7 +81,13 @@ fn change_work(file: &mut Scenario, change: impl FnOnce(&mut seaworthy_kv::Workl
 
 /// Resets whole groups of settings.
 pub(crate) fn coarse(reducer: &mut Reducer, plan: &mut Plan) -> bool {
-    several(reducer, plan, &COARSE)
+    attempt(reducer, plan, without_requests) | several(reducer, plan, &COARSE)
+}
+
+const fn without_requests(file: &mut Scenario) {
+    if let End::Live(live) = &mut file.end {
+        live.each_request = false;
+    }
 }
 
 /// Applies all changes at once. If that fails, tries each half, and so on: few settings are ever needed.

@@ -15,6 +15,7 @@ mod probe;
 mod promises;
 
 pub(crate) use budget::snapshot_parts;
+pub(crate) use converge::current_leader;
 pub use core::Core;
 pub(crate) use heal::{fast_enough, healed_disk, healed_link};
 pub(crate) use probe::Probe;
@@ -146,6 +147,21 @@ impl<'r, 's> Liveness<'r, 's> {
         Ok(Some(core))
     }
 
+    /// Returns the time limit for a request after the check, unless the cluster need not keep a leader.
+    pub(crate) fn limit_for_requests(&self) -> Option<Span> {
+        let must_serve = self.heartbeats_suffice() && !self.driver.is_waived(Property::Convergence);
+        must_serve.then(|| self.live.within.unwrap_or_else(|| self.budget()))
+    }
+
+    /// Checks once more that a healed core makes progress.
+    pub(crate) fn check_again(&mut self, core: &Core, within: Span) -> Result<(), Halt> {
+        self.check_progress(core, &self.down_in(core), within)
+    }
+
+    fn down_in(&self, core: &Core) -> Vec<ProcessId> {
+        core.nodes.iter().copied().filter(|node| !self.driver.sim.is_up(*node)).collect()
+    }
+
     /// Returns whether a configuration has come into force that the core was not chosen for. Another Raft may
     /// keep a change or entries in a queue or in a TCP connection, where no record shows them.
     fn is_outgrown(&self, core: &Core) -> bool {
@@ -157,8 +173,7 @@ impl<'r, 's> Liveness<'r, 's> {
     fn check_core(&mut self, core: &Core) -> Result<(), Halt> {
         let stragglers = self.heal_with_stragglers(core)?;
 
-        let refused: Vec<ProcessId> =
-            core.nodes.iter().copied().filter(|node| !self.driver.sim.is_up(*node)).collect();
+        let refused = self.down_in(core);
         if self.is_excused(core, &refused) {
             return Ok(());
         }
@@ -207,7 +222,8 @@ impl<'r, 's> Liveness<'r, 's> {
                 // Nodes that were paused have now processed their input, or are about to.
                 self.crash_nodes_with_failed_syncs()?;
 
-                let mut draws = self.driver.draws_for(self.live);
+                // Shrinking can leave the requests out, and keep the core.
+                let mut draws = self.driver.draws_for(&Live { each_request: false, ..self.live.clone() });
                 let core = self.survey().draw(quorum.connectivity, &mut draws);
                 let shape = shape(core.connectivity);
                 self.deviations.healed_instead = healed_instead(&core, quorum.connectivity);

@@ -18,7 +18,7 @@ mod triggers;
 use crate::driver::Halt;
 use crate::executor::Executor;
 use crate::observers::Cluster;
-use seaworthy_scenario::{Provoke, Reaction, Step, Trigger};
+use seaworthy_scenario::{Administer, Name, Provoke, Reaction, Step, Target, Trigger};
 use sim_core::{ProcessId, RandomStream, Span, Stats, VirtualTime};
 use traffic::Traffic;
 
@@ -67,6 +67,7 @@ struct Chain<'r, 's> {
     executor: &'r mut Executor<'s>,
     triggers: &'r [Trigger],
     reactions: &'r [Reaction],
+    operations: &'r [Name],
     /// When to break off.
     stop: VirtualTime,
     is_broken_off: bool,
@@ -110,6 +111,7 @@ impl<'r, 's> Chain<'r, 's> {
         Self {
             triggers: if provoke.on.is_empty() { Trigger::USUAL } else { &provoke.on },
             reactions: if provoke.with.is_empty() { Reaction::ALL } else { &provoke.with },
+            operations: &provoke.administer,
             stop: provoke
                 .stop_after
                 .map_or(VirtualTime::from_nanos(u64::MAX), |span| executor.driver.sim.now().after(span)),
@@ -136,9 +138,11 @@ impl<'r, 's> Chain<'r, 's> {
         for _ in 0..length {
             let involved = self.any_trigger()?;
             self.delay()?;
+            self.administer(involved)?;
             for _ in 0..self.choose(REACTION_COUNTS) {
                 self.any_reaction(involved)?;
             }
+            self.administer(involved)?;
         }
         // Most damage shows only under another leader.
         if self.triggers.contains(&Trigger::TwoLeaders) && !self.draws.one_in(4) {
@@ -184,6 +188,18 @@ impl<'r, 's> Chain<'r, 's> {
             }
         }
         Ok(())
+    }
+
+    /// Calls one of the node's own operations, half of the time.
+    fn administer(&mut self, involved: InvolvedNodes) -> Result<(), Halt> {
+        if self.operations.is_empty() || self.draws.coin() {
+            return Ok(());
+        }
+
+        let name = self.draws.pick(self.operations).clone();
+        let node = *self.draws.pick(&[involved.node, involved.peer, self.focus]);
+        let call = Administer { wait: false, ..Administer::of(name, Target::Node(node.0)) };
+        self.step(&Step::Administer(call)).map(drop)
     }
 
     /// Lets late messages arrive, and undoes the faults in a random order.

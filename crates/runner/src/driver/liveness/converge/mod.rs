@@ -38,7 +38,7 @@ struct Deadline {
 }
 
 /// Returns the leader of the highest term in the core.
-fn current_leader(sim: &Cluster<'_>, core: &Core) -> Option<ProcessId> {
+pub(crate) fn current_leader(sim: &Cluster<'_>, core: &Core) -> Option<ProcessId> {
     let leads = |node: &ProcessId| state_of(sim, *node).up && state_of(sim, *node).leads();
     core.nodes.iter().copied().filter(leads).max_by_key(|node| state_of(sim, *node).term)
 }

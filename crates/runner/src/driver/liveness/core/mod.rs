@@ -312,7 +312,7 @@ impl Core {
     }
 
     /// Returns `node` and its neighbours: the nodes of the core that are linked with it in both directions.
-    pub(super) fn neighbours(&self, node: ProcessId) -> impl Iterator<Item = ProcessId> + use<'_> {
+    pub(crate) fn neighbours(&self, node: ProcessId) -> impl Iterator<Item = ProcessId> + use<'_> {
         let count = self.nodes.len();
         let has_all_links = self.connectivity == Connectivity::Full
             && self.links.len() + count == count * count
