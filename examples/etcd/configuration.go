@@ -83,10 +83,39 @@ func simplest(change *pb.ConfChangeV2) pb.ConfChangeI {
 	if _, enters := change.EnterJoint(); enters || change.LeaveJoint() {
 		return change
 	}
-	return &pb.ConfChange{Type: change.Changes[0].Type, NodeId: change.Changes[0].NodeId}
+	return &pb.ConfChange{Type: change.Changes[0].Type, NodeId: change.Changes[0].NodeId, Context: change.Context}
 }
 
-func decodeChange(e *pb.Entry) *pb.ConfChangeV2 {
+// rejection is the context of a change that the state machine rejects.
+const rejection = "rejected"
+
+func isRejected(change pb.ConfChangeI) bool { return string(change.AsV2().Context) == rejection }
+
+// fulfils returns whether next differs from c exactly as a change asks. It does not rely on the library.
+func fulfils(c, next *node.Configuration, change *pb.ConfChangeV2) bool {
+	wanted := map[node.ID]pb.ConfChangeType{}
+	for _, id := range slices.Concat(c.Voters, c.Learners, c.LearnersNext, next.Voters, next.Learners) {
+		wanted[id] = part(c, id)
+	}
+	for _, one := range change.Changes {
+		wanted[one.GetNodeId()] = one.GetType()
+	}
+
+	for id, kind := range wanted {
+		if part(next, id) != kind {
+			return false
+		}
+	}
+	return true
+}
+
+func encodeChange(change pb.ConfChangeI) *pb.Entry {
+	kind, data, err := pb.MarshalConfChange(change)
+	check(err)
+	return &pb.Entry{Type: &kind, Data: data}
+}
+
+func decodeChange(e *pb.Entry) pb.ConfChangeI {
 	var change interface {
 		pb.ConfChangeI
 		proto.Message
@@ -95,5 +124,5 @@ func decodeChange(e *pb.Entry) *pb.ConfChangeV2 {
 		change = &pb.ConfChange{}
 	}
 	check(proto.Unmarshal(e.Data, change))
-	return change.AsV2()
+	return change
 }

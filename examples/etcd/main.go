@@ -5,6 +5,9 @@ import (
 	"flag"
 	"io"
 	"log"
+	"maps"
+	"runtime/debug"
+	"slices"
 
 	"go.etcd.io/raft/v3"
 	"seaworthy/node"
@@ -13,11 +16,15 @@ import (
 // version is that of the library in go.mod.
 const version = "3.7.0"
 
-var unguarded = flag.Bool("unguarded", false, "do not avoid the findings about stale reads")
+var unguarded = flag.Bool("unguarded", false, "do not avoid the findings")
+
+var logger = quiet{&raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)}}
 
 func main() {
 	flag.Parse()
-	raft.SetLogger(quiet{&raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)}})
+	raft.SetLogger(logger)
+	// The live heap is small, so the default would collect garbage very often.
+	debug.SetGCPercent(400)
 	node.Main(declaration(), start)
 }
 
@@ -29,13 +36,22 @@ func declaration() node.Declaration {
 			node.PreVotes, node.CheckQuorum, node.Transfers, node.ForgetsLeader, node.ReportUnreachable, node.ForwardProposals,
 			node.Reads, node.FollowerReads, node.ConfigurationChanges, node.JointConsensus, node.ExplicitJoint, node.Learners,
 			node.Snapshots, node.BytesPerAppend, node.InFlightMessages, node.InFlightBytes, node.UncommittedBytes, node.SetTerm,
+			node.LeadAfterRemoval, node.Operations,
 		},
 		Differences: []node.Difference{node.ConfigurationOnApply, node.AlwaysNoop, node.LateSends, node.PanicsAfterDataLoss},
 		Conventions: []node.Convention{node.IDsFromOne},
 		Pipelining:  true,
+		Settings:    settings,
+		Operations:  slices.Sorted(maps.Keys(operations)),
+		Drills: []string{
+			"requests", "rejoin", "catch_up", "idle", "growth", "outage", "restarts", "steady_load", "overload",
+			"change_members", "replace_node", "transfer", "failed_transfer", "rolling_restart", "rolling_upgrade",
+		},
 	}
 	if *unguarded {
-		d.Name, d.Features = "etcd-unguarded", append(d.Features, unsafeFeatures...)
+		d.Name = "etcd-unguarded"
+		// With the guards, a lease read is not served at once.
+		d.Features = append(d.Features, node.LeaseReads)
 	}
 	return d
 }

@@ -30,9 +30,7 @@ func TestAChangeIsRestoredFromItsResult(t *testing.T) {
 		if next == nil {
 			continue
 		}
-		kind, data, err := pb.MarshalConfChange(simplest(changeBetween(current, next)))
-		check(err)
-		restored := changed(current, decodeChange(&pb.Entry{Type: &kind, Data: data}))
+		restored := changed(current, decodeChange(encodeChange(simplest(changeBetween(current, next)))).AsV2())
 		if restored == nil || stateOf(restored).Equivalent(stateOf(next)) != nil {
 			t.Fatalf("%+v became %+v instead of %+v", current, restored, next)
 		}

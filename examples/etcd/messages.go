@@ -46,6 +46,8 @@ func describe(m *pb.Message) node.Facts {
 		return node.ReadIndex{Read: readOf(m.Entries[0].Data)}
 	case pb.MsgReadIndexResp:
 		return node.ReadIndexResponse{Read: readOf(m.Entries[0].Data), Index: &index}
+	case pb.MsgTransferLeader:
+		return node.Other{Kind: "TransferLeader"}
 	case pb.MsgProp:
 		return node.Forward{Bytes: len(m.Entries[0].Data)}
 	}

@@ -1,4 +1,4 @@
-// The loop of the library's documentation: write a Ready, send its messages, apply its entries, advance.
+// The two loops of the library's documentation: Ready and Advance, or messages to the storage threads.
 //
 // As in raft.Node, the library keeps receiving messages, proposals and ticks while a Ready is in progress.
 
@@ -10,121 +10,145 @@ import (
 	"seaworthy/node"
 )
 
-// batch is a Ready in progress.
-type batch struct {
-	raft.Ready
-	// The write that it waits for; 0 for none.
-	write uint64
-	// Whether its messages and entries have left.
-	isReleased bool
-	// Its configuration changes that are not applied yet.
-	changes []*pb.Entry
+// batchesPerHeartbeat is how many of the longest delays of a batched Ready fit in a heartbeat interval.
+const batchesPerHeartbeat = 100
+
+// A queue holds tasks that wait, in order, for the disk or for the state machine.
+type queue struct {
+	// The last durable write, or the last applied index.
+	reached uint64
+	tasks   []task
+}
+
+type task struct {
+	awaited uint64
+	run     func()
+}
+
+func (q *queue) add(awaited uint64, run func()) { q.tasks = append(q.tasks, task{awaited, run}) }
+
+// runNext runs the first task if it is due, and returns whether it was.
+func (q *queue) runNext() bool {
+	if len(q.tasks) == 0 || q.tasks[0].awaited > q.reached {
+		return false
+	}
+	first := q.tasks[0]
+	q.tasks = q.tasks[1:]
+	first.run()
+	return true
 }
 
 // work runs the loop until the node must wait for an event.
-func (s *server) work() {
-	for s.report(); s.proceed(); s.report() {
+func (s *server) work(event node.Event) {
+	s.report()
+	for s.writes.runNext() || s.applies.runNext() || s.takeReady(event) {
+		s.report()
 	}
 }
 
-// proceed does the next step of the loop. It returns false if there is none.
-func (s *server) proceed() bool {
-	switch b := s.batch; {
-	case b == nil:
-		return s.begin()
-	case b.write > s.durable:
+// takeReady begins the next Ready, and returns whether it did.
+func (s *server) takeReady(event node.Event) bool {
+	s.compactMemory()
+	if s.mustAdvance || s.isBatching || !s.raw.HasReady() {
 		return false
-	case !b.isReleased:
-		s.release(b)
-	case len(b.changes) == 0:
-		s.raw.Advance(b.Ready)
-		s.batch = nil
-	case b.changes[0].GetIndex() > s.applied:
-		return false
-	default:
-		s.applyChange(b.changes[0])
-		b.changes = b.changes[1:]
 	}
-	return true
-}
-
-// begin does what has waited for the end of a Ready, or begins the next one. It returns false if there is nothing to do.
-func (s *server) begin() bool {
-	hasSnapshot := *s.unstableSnapshot != nil
-	switch {
-	case !hasSnapshot && s.compacted >= must(s.storage.FirstIndex()):
-		check(s.storage.Compact(s.compacted))
-	case !hasSnapshot && len(s.delayed) > 0:
-		s.receive(s.delayed[0])
-		s.delayed = s.delayed[1:]
-	case s.raw.HasReady():
-		s.batch = &batch{Ready: s.raw.Ready()}
-		s.save(s.batch)
-	default:
+	if s.chosen["ready"] == "batched" && event != node.BatchTimer {
+		s.isBatching = true
+		s.host.SetTimer(node.BatchTimer, 1, 1+s.options.Heartbeat/batchesPerHeartbeat)
 		return false
+	}
+
+	if ready := s.raw.Ready(); s.config.AsyncStorageWrites {
+		s.dispatch(ready)
+	} else {
+		s.process(ready)
 	}
 	return true
 }
 
-func (s *server) save(b *batch) {
-	for _, e := range b.CommittedEntries {
+// process writes a Ready, sends its messages, applies its entries, and advances.
+func (s *server) process(ready raft.Ready) {
+	s.mustAdvance = true
+	written := s.save(update{ready.HardState, ready.Snapshot, ready.Entries}, ready.MustSync)
+	schedule := func(isEarly bool, run func()) {
+		if isEarly {
+			run()
+		} else {
+			s.writes.add(written, run)
+		}
+	}
+	schedule(s.leads() && s.chosen["leader_sends"] == "during_write", func() { s.deliver(ready.Messages) })
+	schedule(s.chosen["apply"] == "during_write", func() {
+		s.apply(ready.CommittedEntries)
+		s.serve(ready.ReadStates)
+	})
+
+	var applied uint64
+	if s.chosen["advance"] == "after_apply" {
+		applied = lastIndex(ready.CommittedEntries)
+	}
+	advance := func() {
+		s.raw.Advance(ready)
+		s.mustAdvance = false
+	}
+	s.writes.add(written, func() { s.applies.add(applied, advance) })
+}
+
+// dispatch passes the messages of a Ready to the disk, the state machine and the network.
+func (s *server) dispatch(ready raft.Ready) {
+	var held []*pb.Message
+	for _, m := range ready.Messages {
+		switch {
+		case m.GetTo() == raft.LocalAppendThread:
+			u := update{&pb.HardState{Term: m.Term, Vote: m.Vote, Commit: m.Commit}, m.Snapshot, m.Entries}
+			// A response may rest on the term of an earlier message, which had none and was not synced.
+			isDirty := !u.isEmpty() || s.hard.GetTerm() != s.hardOnDisk.Term
+			written := s.save(u, len(m.Responses) > 0 && isDirty)
+			s.writes.add(written, func() { s.deliver(m.Responses) })
+		case m.GetTo() == raft.LocalApplyThread:
+			s.apply(m.Entries)
+			s.applies.add(lastIndex(m.Entries), func() { s.deliver(m.Responses) })
+		case mustWaitForWrites(m):
+			held = append(held, m)
+		default:
+			s.send(m)
+		}
+	}
+
+	if held != nil {
+		s.writes.add(0, func() { s.deliver(held) })
+	}
+	s.serve(ready.ReadStates)
+}
+
+func lastIndex(entries []*pb.Entry) uint64 {
+	if len(entries) == 0 {
+		return 0
+	}
+	return entries[len(entries)-1].GetIndex()
+}
+
+// apply hands entries to the state machine, except those that it has from its start or from a snapshot.
+func (s *server) apply(entries []*pb.Entry) {
+	for _, e := range entries {
+		index := e.GetIndex()
+		if index <= s.recovered && s.config.Applied == 0 {
+			continue
+		}
+		if index <= s.recovered || index > s.log.base {
+			s.host.Apply(index, s.log.convertOne(e))
+		}
 		if e.GetType() != pb.EntryNormal {
-			b.changes = append(b.changes, e)
+			s.applies.add(index, func() { s.applyChange(e) })
 		}
 	}
-	write := node.Write{Metadata: s.reported.GetCommit()}
-	if hard := s.storage.hard; !raft.IsEmptyHardState(b.HardState) {
-		if b.GetTerm() != hard.GetTerm() || b.GetVote() != hard.GetVote() {
-			write.Hard = &node.HardState{Term: b.GetTerm(), Vote: b.GetVote()}
-		}
-		s.storage.hard = b.HardState
-	}
-	if !raft.IsEmptySnap(b.Snapshot) {
-		write.Snapshot = s.storage.snapshot
-		check(s.storage.ApplySnapshot(b.Snapshot))
-	}
-	if len(b.Entries) > 0 {
-		write.First, write.Entries = b.Entries[0].GetIndex(), s.log.convert(b.Entries)
-		check(s.storage.Append(b.Entries))
-	}
-	// A new commit index alone goes with the next write, unless it decides which configuration the node restarts with.
-	if b.MustSync || write.Snapshot != nil || len(b.changes) > 0 {
-		b.write = s.host.Persist(write)
-	}
-	// As in the etcd server, a leader sends while it writes.
-	if s.leads() {
-		s.send(b)
-	}
-}
-
-func (s *server) release(b *batch) {
-	b.isReleased = true
-	s.send(b)
-	for i, e := range s.log.convert(b.CommittedEntries) {
-		s.host.Apply(b.CommittedEntries[i].GetIndex(), e)
-	}
-	for _, state := range b.ReadStates {
-		s.serve(state)
-	}
-}
-
-func (s *server) send(b *batch) {
-	for _, m := range b.Messages {
-		if m.GetType() == pb.MsgSnap {
-			if !decodeSnapshot(m.Snapshot).Configuration.Contains(m.GetTo()) {
-				// The receiver joined later, and would ignore it. The etcd server always sends a new snapshot.
-				s.host.RequestSnapshot()
-				s.raw.ReportSnapshot(m.GetTo(), raft.SnapshotFailure)
-				continue
-			}
-			s.raw.ReportSnapshot(m.GetTo(), raft.SnapshotFinish)
-		}
-		s.host.Send(m.GetTo(), encodeMessage(m))
-	}
-	b.Messages = nil
 }
 
 func (s *server) applyChange(e *pb.Entry) {
-	s.storage.configuration = configurationOf(s.raw.ApplyConfChange(decodeChange(e)))
-	s.host.ReportConfiguration(e.GetIndex(), s.storage.configuration)
+	change := decodeChange(e)
+	if isRejected(change) || s.mustSkipChange(e) {
+		return
+	}
+	s.configuration = configurationOf(s.raw.ApplyConfChange(change))
+	s.host.ReportConfiguration(e.GetIndex(), s.configuration)
 }

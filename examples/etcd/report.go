@@ -35,8 +35,11 @@ func (s *server) reportLog() {
 	if snapshot := *s.unstableSnapshot; snapshot.GetMetadata().GetIndex() > s.log.base {
 		installed := decodeSnapshot(snapshot)
 		s.host.Install(installed)
-		s.log, s.compacted = outlineFrom(installed), installed.Index
-		s.storage.snapshot, s.storage.configuration = installed, installed.Configuration
+		s.log = outlineFrom(installed)
+		s.snapshot = installed
+		s.configuration = installed.Configuration
+		s.compacted = installed.Index
+		s.applies.reached = installed.Index
 	}
 	fresh := *s.unstableEntries
 	for len(fresh) > 0 && s.log.has(fresh[0]) {

@@ -1,11 +1,8 @@
-// Proposals, changes, transfers and reads. The library drops what it cannot do, so the adapter finds the reason.
+// Proposals, changes and transfers. The library drops what it cannot do, so the adapter finds the reason.
 
 package main
 
 import (
-	"encoding/binary"
-	"slices"
-
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 	"seaworthy/node"
@@ -33,7 +30,7 @@ func (s *server) answer(dropped error) {
 		s.host.Forward(status.Lead)
 	case !s.leads():
 		s.host.Refuse(node.NotLeader(status.Lead))
-	case !s.storage.configuration.Contains(status.ID):
+	case !s.configuration.Contains(status.ID):
 		s.host.Refuse(node.NotLeader(node.None))
 	case status.LeadTransferee != raft.None:
 		s.host.Refuse(node.Transferring)
@@ -52,58 +49,86 @@ func (s *server) change(request node.Change) {
 		change.Changes = append(change.Changes, &pb.ConfChangeSingle{Type: new(changeTypes[one.Type]), NodeId: &one.Node})
 		change.Transition = new(transitions[request.Transition])
 	}
-	status, current := s.reported, s.storage.configuration
-	switch isPending := *s.pendingConfIndex > status.Applied; {
-	case !s.leads():
-		s.host.Refuse(node.NotLeader(status.Lead))
-	case isPending && !s.hasCommittedInTerm():
-		s.host.Refuse(node.NoCommitInTerm)
-	case isPending:
-		s.host.Refuse(node.ChangePending)
-	case changed(current, change) != nil:
-		s.answer(s.raw.ProposeConfChange(simplest(change)))
-	case current.IsJoint():
-		s.host.Refuse(node.Joint)
-	case change.LeaveJoint():
-		s.host.Refuse(node.NotJoint)
-	default:
-		s.host.Refuse(node.NoVoters)
+	if !s.leads() {
+		// Seaworthy has no answer for a forwarded change. The operation propose_batch forwards some.
+		s.host.Refuse(node.NotLeader(s.Leader()))
+		return
 	}
+
+	reason, isValid := s.validate(change)
+	if isValid {
+		next := changed(s.configuration, change)
+		expect(fulfils(s.configuration, next, change), "a change has the result that it asks for")
+		s.answer(s.raw.ProposeConfChange(s.versioned(change)))
+	} else if !s.config.DisableConfChangeValidation && s.takesInvalid(change, reason) {
+		s.answer(nil)
+	} else {
+		s.host.Refuse(reason)
+	}
+}
+
+// validate returns whether the leader should take a change, and the reason if not.
+func (s *server) validate(change *pb.ConfChangeV2) (node.Refusal, bool) {
+	switch isPending := *s.pendingConfIndex > s.reported.Applied; {
+	case isPending && !s.hasCommittedInTerm():
+		return node.NoCommitInTerm, false
+	case isPending:
+		return node.ChangePending, false
+	case s.configuration.IsJoint():
+		return node.Joint, len(change.Changes) == 0
+	case len(change.Changes) == 0:
+		return node.NotJoint, false
+	}
+	return node.NoVoters, changed(s.configuration, change) != nil
+}
+
+// takesInvalid passes on a change that should have no effect. It returns whether it will have one.
+func (s *server) takesInvalid(change *pb.ConfChangeV2, reason node.Refusal) bool {
+	if reason == node.NoVoters {
+		// The library leaves this check to the state machine.
+		change.Context = []byte(rejection)
+	}
+	if s.raw.ProposeConfChange(s.versioned(change)) != nil || isRejected(change) {
+		return false
+	}
+	entries := *s.unstableEntries
+	return entries[len(entries)-1].GetType() != pb.EntryNormal
+}
+
+// mayPropose validates the changes in a message, which is the application's job if the library does not.
+func (s *server) mayPropose(entries []*pb.Entry) bool {
+	if !s.config.DisableConfChangeValidation || !s.leads() {
+		return true
+	}
+
+	hasChange := false
+	for _, e := range entries {
+		if e.GetType() != pb.EntryNormal {
+			if _, isValid := s.validate(decodeChange(e).AsV2()); !isValid || hasChange {
+				return false
+			}
+			hasChange = true
+		}
+	}
+	return true
+}
+
+func (s *server) versioned(change *pb.ConfChangeV2) pb.ConfChangeI {
+	if s.chosen["conf_change"] == "v1" {
+		return simplest(change)
+	}
+	return change
 }
 
 func (s *server) transfer(to node.ID) {
 	switch {
-	case !s.leads():
-		s.host.Refuse(node.NotLeader(s.Leader()))
-	case to == s.reported.ID || !s.storage.configuration.IsVoter(to):
+	case s.leads() && (to == s.config.ID || !s.configuration.IsVoter(to)):
 		s.host.Refuse(node.NotAVoter(to))
-	default:
-		s.raw.TransferLeader(to)
-	}
-}
-
-// readOf returns the id of a read from its context.
-func readOf(context []byte) uint64 { return binary.BigEndian.Uint64(context) }
-
-func (s *server) read(id uint64) {
-	if s.Leader() == raft.None || s.mustNotRead() {
-		s.host.RefuseRead(id)
+	case s.Leader() == raft.None:
+		s.host.Refuse(node.NotLeader(node.None))
+	case !s.leads() && s.chosen["follower_transfer"] == "refused":
+		s.host.Refuse(node.NotLeader(s.Leader()))
 		return
 	}
-	s.reads = append(s.reads, id)
-	s.raw.ReadIndex(binary.BigEndian.AppendUint64(nil, id))
-}
-
-func (s *server) serve(state raft.ReadState) {
-	if i := slices.Index(s.reads, readOf(state.RequestCtx)); i >= 0 {
-		s.host.ServeRead(s.reads[i], state.Index)
-		s.reads = slices.Delete(s.reads, i, i+1)
-	}
-}
-
-func (s *server) refuseReads() {
-	for _, id := range s.reads {
-		s.host.RefuseRead(id)
-	}
-	s.reads = nil
+	s.raw.TransferLeader(to)
 }

@@ -3,8 +3,8 @@
 package main
 
 import (
-	"cmp"
-	"math"
+	"math/rand/v2"
+	"time"
 
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -15,56 +15,59 @@ import (
 type server struct {
 	host    *node.Host
 	options node.Options
+	chosen  choices
+	random  *rand.Rand
+	config  *raft.Config
 	raw     *raft.RawNode
 	internals
-	storage *storage
-	log     outline
-	timers  timers
+	storage   *storage
+	log       outline
+	timers    timers
+	transport transport
+	rounds    rounds
+
 	// The role, term, vote and commit index that Seaworthy knows.
 	reported raft.BasicStatus
-	// The Ready in progress, if any.
-	batch *batch
-	// The snapshots that wait for its end.
-	delayed []*pb.Message
-	// The last durable write.
-	durable uint64
-	// The indexes that the state machine has reached, and up to which the disk is compacted.
-	applied, compacted uint64
-	// The reads without an answer.
-	reads []uint64
+	// The hard state of the last Ready, and that of the last write.
+	hard       *pb.HardState
+	hardOnDisk node.HardState
+	// The latest snapshot. Its index is 0 if there is none.
+	snapshot *node.Snapshot
+	// The last applied configuration.
+	configuration *node.Configuration
+	// The index that the state machine starts with, and that up to which the disk is compacted.
+	recovered, compacted uint64
+
+	// What waits for the disk, and for the state machine.
+	writes, applies queue
+	// Whether the next Ready waits for Advance, or for the batch timer.
+	mustAdvance, isBatching bool
+	// The reads without an answer, the oldest first.
+	reads []pendingRead
+	// For how long all heartbeats have had an older term.
+	ignoredFor time.Duration
 }
 
 func start(from *node.Start, host *node.Host) node.Node {
-	s := &server{host: host, options: from.Options, compacted: from.BaseIndex}
-	s.storage, s.log = load(from)
-	s.applied = s.log.base
-	config := raft.Config{
-		ID:                        from.ID,
-		Storage:                   s.storage,
-		Applied:                   s.applied,
-		ElectionTick:              electionTicks,
-		HeartbeatTick:             electionTicks - 1,
-		PreVote:                   s.options.PreVote,
-		CheckQuorum:               s.options.CheckQuorum,
-		DisableProposalForwarding: !s.options.ForwardProposals,
-		StepDownOnRemoval:         s.options.StepDownOnRemoval,
-		MaxSizePerMsg:             cmp.Or(s.options.BytesPerAppendMax, math.MaxInt32),
-		MaxInflightMsgs:           int(cmp.Or(s.options.InFlightMessagesMax, math.MaxInt32)),
-		MaxInflightBytes:          s.options.InFlightBytesMax,
-		MaxUncommittedEntriesSize: s.options.UncommittedBytesMax,
+	s := &server{
+		host:      host,
+		options:   from.Options,
+		chosen:    from.Settings,
+		random:    rand.New(rand.NewPCG(from.Seed, 0)),
+		transport: transport{failed: map[node.ID]bool{}},
+		rounds:    rounds{answered: map[node.ID]uint64{}},
 	}
-	if config.MaxInflightBytes != 0 {
-		// The library refuses messages that are larger than all bytes in flight.
-		config.MaxSizePerMsg = min(config.MaxSizePerMsg, config.MaxInflightBytes)
+	s.load(from)
+	if s.chosen["applied"] == "commit" {
+		s.replay(from)
 	}
-	if s.options.LeaseReads {
-		config.ReadOnlyOption = raft.ReadOnlyLeaseBased
-	}
-	s.raw = must(raft.NewRawNode(&config))
+
+	s.config = s.newConfig(from.ID)
+	s.raw = must(raft.NewRawNode(s.config))
 	s.internals = internalsOf(s.raw)
 	s.reported = s.raw.BasicStatus()
-	s.reported.Commit = new(s.applied)
-	s.work()
+	s.reported.Commit = new(s.recovered)
+	s.work(nil)
 	s.startTimers()
 	return s
 }
@@ -75,18 +78,22 @@ func (s *server) leads() bool { return s.reported.RaftState == raft.StateLeader 
 
 func (s *server) Handle(event node.Event) {
 	before := s.reported
+	s.repeatReads()
 	s.setTicks(event)
+
 	switch e := event.(type) {
 	case node.Received:
 		s.receive(decodeMessage(e))
 	case node.Timer:
-		s.raw.Tick()
+		s.fire(e)
+	case node.Administer:
+		operations[e.Operation](s)
 	case node.Campaign:
 		check(s.raw.Campaign())
 	case node.Durable:
-		s.durable = e.Write
+		s.writes.reached = e.Write
 	case node.Applied:
-		s.applied = e.Index
+		s.applies.reached = max(s.applies.reached, e.Index)
 	case node.Propose:
 		s.answer(s.raw.Propose(e.Command))
 	case node.Change:
@@ -101,37 +108,15 @@ func (s *server) Handle(event node.Event) {
 		s.raw.ReportUnreachable(e.Node)
 	case node.SnapshotTaken:
 		last := s.log.at(e.Index)
-		s.storage.snapshot = &node.Snapshot{Index: e.Index, Term: last.term, Configuration: last.configuration, Data: e.Data}
-		s.compact(s.options.SnapshotKeep, s.storage.snapshot)
+		s.snapshot = &node.Snapshot{Index: e.Index, Term: last.term, Configuration: last.configuration, Data: e.Data}
+		s.compact(s.options.SnapshotKeep, s.snapshot)
 	case node.Compact:
 		s.compact(e.Keep, nil)
 	}
-	s.work()
+
+	s.work(event)
 	if s.reported.GetTerm() != before.GetTerm() || s.reported.Lead != before.Lead {
 		s.refuseReads()
 	}
 	s.setTimers(event, before)
-}
-
-func (s *server) receive(m *pb.Message) {
-	switch kind := m.GetType(); {
-	case kind == pb.MsgSnap && (s.batch != nil || *s.unstableSnapshot != nil):
-		// The state machine must get the entries of the current Ready first. To the library, the network is slower.
-		s.delayed = append(s.delayed, m)
-	case kind != pb.MsgReadIndex || !s.mustNotRead():
-		// The library returns an error for a message that it drops.
-		_ = s.raw.Step(m)
-	}
-}
-
-// compact writes a new snapshot, if any, and drops the entries of the latest one, except for the last keep.
-func (s *server) compact(keep uint64, snapshot *node.Snapshot) {
-	write := node.Write{Snapshot: snapshot}
-	if covered := s.storage.snapshot.Index; keep < covered-s.compacted {
-		s.compacted = covered - keep
-		write.Compact = s.compacted
-	}
-	if write.Snapshot != nil || write.Compact != 0 {
-		s.host.Persist(write)
-	}
 }

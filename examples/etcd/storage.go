@@ -1,8 +1,9 @@
-// The library's storage, and an outline of its log. The disk belongs to Seaworthy.
+// The library's storage. The disk belongs to Seaworthy.
 
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 
 	"go.etcd.io/raft/v3"
@@ -10,24 +11,74 @@ import (
 	"seaworthy/node"
 )
 
-// storage holds every write that has begun.
+// usesOfSnapshot is how often a snapshot on demand is sent. With fewer uses than followers, the same follower
+// could find it unavailable at every heartbeat.
+const usesOfSnapshot = 10
+
+// storage is a MemoryStorage that can take the liberties which the interface Storage allows.
 type storage struct {
 	*raft.MemoryStorage
-	hard *pb.HardState
-	// The latest snapshot. Its index is 0 if there is none.
-	snapshot *node.Snapshot
-	// The last applied configuration.
-	configuration *node.Configuration
+	host   *node.Host
+	chosen choices
+	// The configuration at the start, if the state machine is ahead of the snapshot.
+	initial *pb.ConfState
+	// The index of the snapshot.
+	covered uint64
+	// The index up to which entries may be dropped.
+	obsolete uint64
+	// How many calls of Snapshot succeed before it asks for a new one.
+	prepared int
 }
 
 func (s *storage) InitialState() (*pb.HardState, *pb.ConfState, error) {
-	return s.hard, stateOf(s.configuration), nil
+	hard, state, err := s.MemoryStorage.InitialState()
+	return hard, cmp.Or(s.initial, state), err
+}
+
+func (s *storage) Entries(low, high, sizeMax uint64) ([]*pb.Entry, error) {
+	// Another goroutine may compact after the library has checked the first index.
+	s.dropObsolete()
+	if s.chosen["entries"] == "half" {
+		high -= (high - low) / 2
+	}
+	return s.MemoryStorage.Entries(low, high, sizeMax)
 }
 
 func (s *storage) Snapshot() (*pb.Snapshot, error) {
-	latest := s.snapshot
-	metadata := &pb.SnapshotMetadata{Index: &latest.Index, Term: &latest.Term, ConfState: stateOf(latest.Configuration)}
-	return &pb.Snapshot{Metadata: metadata, Data: latest.Data}, nil
+	if s.chosen["snapshot"] == "on_demand" {
+		if s.prepared == 0 {
+			s.prepared = usesOfSnapshot
+			s.host.RequestSnapshot()
+			return nil, raft.ErrSnapshotTemporarilyUnavailable
+		}
+		s.prepared--
+	}
+	return s.MemoryStorage.Snapshot()
+}
+
+func (s *storage) put(u update) {
+	if !raft.IsEmptyHardState(u.hard) {
+		check(s.SetHardState(u.hard))
+	}
+	if !raft.IsEmptySnap(u.snapshot) {
+		check(s.ApplySnapshot(u.snapshot))
+		s.covered = u.snapshot.Metadata.GetIndex()
+	}
+	check(s.Append(u.entries))
+}
+
+// cover stores a snapshot of the node's own log, if it is new.
+func (s *storage) cover(snapshot *node.Snapshot) {
+	if snapshot.Index > s.covered {
+		must(s.CreateSnapshot(snapshot.Index, stateOf(snapshot.Configuration), snapshot.Data))
+		s.covered = snapshot.Index
+	}
+}
+
+func (s *storage) dropObsolete() {
+	if s.obsolete >= must(s.FirstIndex()) {
+		check(s.Compact(s.obsolete))
+	}
 }
 
 func decodeSnapshot(snapshot *pb.Snapshot) *node.Snapshot {
@@ -35,89 +86,67 @@ func decodeSnapshot(snapshot *pb.Snapshot) *node.Snapshot {
 	return &node.Snapshot{Index: m.GetIndex(), Term: m.GetTerm(), Configuration: configurationOf(m.ConfState), Data: snapshot.Data}
 }
 
-// clear empties the log. It continues after this index.
-func (s *storage) clear(index, term uint64) {
-	s.MemoryStorage = raft.NewMemoryStorage()
-	check(s.ApplySnapshot(&pb.Snapshot{Metadata: &pb.SnapshotMetadata{Index: &index, Term: &term}}))
-}
-
-// outline has the term and the configuration at each index from base on, also for entries that are not written yet.
-type outline struct {
-	base   uint64
-	places []place
-}
-
-type place struct {
-	term          uint64
-	configuration *node.Configuration
-}
-
-func outlineFrom(s *node.Snapshot) outline {
-	return outline{s.Index, []place{{s.Term, s.Configuration}}}
-}
-
-func (o *outline) at(index uint64) place { return o.places[index-o.base] }
-
-func (o *outline) last() uint64 { return o.base + uint64(len(o.places)) - 1 }
-
-func (o *outline) has(e *pb.Entry) bool {
-	return e.GetIndex() <= o.last() && e.GetTerm() == o.at(e.GetIndex()).term
-}
-
-// put makes an entry the last one.
-func (o *outline) put(e *pb.Entry) {
-	current := o.at(e.GetIndex() - 1).configuration
-	if e.GetType() != pb.EntryNormal {
-		if next := changed(current, decodeChange(e)); next != nil {
-			current = next
-		}
-	}
-	o.places = append(o.places[:e.GetIndex()-o.base], place{e.GetTerm(), current})
-}
-
-// convert returns entries of this log in Seaworthy's form. An invalid change has no such form, and becomes an empty entry.
-func (o *outline) convert(entries []*pb.Entry) []node.Entry {
-	converted := make([]node.Entry, len(entries))
-	for i, e := range entries {
-		converted[i].Term = e.GetTerm()
-		if e.GetType() == pb.EntryNormal {
-			converted[i].Command = e.Data
-		} else if next := o.at(e.GetIndex()).configuration; next != o.at(e.GetIndex()-1).configuration {
-			converted[i].Configuration = next
-		}
-	}
-	return converted
+// clear empties the log, which then continues after this index. If the snapshot is later, cover must follow.
+func (s *storage) clear(index, term uint64, snapshot *node.Snapshot) {
+	metadata := &pb.SnapshotMetadata{Index: &index, Term: &term, ConfState: stateOf(snapshot.Configuration)}
+	check(s.ApplySnapshot(&pb.Snapshot{Metadata: metadata, Data: snapshot.Data}))
+	s.covered = index
 }
 
 // load reads the disk.
-func load(from *node.Start) (*storage, outline) {
-	s := &storage{snapshot: from.Snapshot}
-	if s.snapshot == nil {
-		s.snapshot = &node.Snapshot{Configuration: from.Configuration}
-	}
+func (s *server) load(from *node.Start) {
+	s.snapshot = cmp.Or(from.Snapshot, &node.Snapshot{Configuration: from.Configuration})
 	s.configuration = s.snapshot.Configuration
+	s.compacted = from.BaseIndex
+	s.recovered = s.snapshot.Index
+	s.applies.reached = s.snapshot.Index
+	s.log = outlineFrom(s.snapshot)
+
 	var commit uint64
 	check(json.Unmarshal(from.Metadata, &commit))
 	s.hard = &pb.HardState{Term: &from.Term, Vote: &from.Vote, Commit: new(max(commit, s.snapshot.Index))}
-	s.clear(from.BaseIndex, from.BaseTerm)
-	log := outlineFrom(s.snapshot)
+	s.hardOnDisk = node.HardState{Term: from.Term, Vote: from.Vote}
+
+	s.storage = &storage{MemoryStorage: raft.NewMemoryStorage(), host: s.host, chosen: s.chosen}
+	s.storage.clear(from.BaseIndex, from.BaseTerm, s.snapshot)
+	s.storage.put(update{hard: s.hard})
 	for i, stored := range from.Entries {
-		index := from.BaseIndex + 1 + uint64(i)
-		e := &pb.Entry{Index: &index, Term: &stored.Term, Data: stored.Command}
-		if stored.Configuration != nil {
-			if index <= log.base {
-				// Without the previous configuration, the change cannot be restored. The snapshot covers it.
-				s.clear(index, stored.Term)
-				continue
-			}
-			kind, data, err := pb.MarshalConfChange(simplest(changeBetween(log.at(index-1).configuration, stored.Configuration)))
-			check(err)
-			e.Type, e.Data = &kind, data
+		s.loadEntry(from.BaseIndex+1+uint64(i), stored)
+	}
+	s.storage.cover(s.snapshot)
+}
+
+func (s *server) loadEntry(index uint64, stored node.Entry) {
+	e := &pb.Entry{Data: stored.Command}
+	if stored.Configuration != nil {
+		if index <= s.log.base {
+			// Without the previous configuration, the change cannot be restored. The snapshot covers it.
+			s.storage.clear(index, stored.Term, s.snapshot)
+			return
 		}
-		check(s.Append([]*pb.Entry{e}))
-		if index > log.base {
-			log.put(e)
+		e = encodeChange(s.versioned(changeBetween(s.log.at(index-1).configuration, stored.Configuration)))
+	}
+
+	e.Index = &index
+	e.Term = &stored.Term
+	check(s.storage.Append([]*pb.Entry{e}))
+	if index > s.log.base {
+		s.log.put(e)
+	}
+}
+
+// replay applies the committed entries without the library, as if the state machine were durable.
+func (s *server) replay(from *node.Start) {
+	commit := min(s.hard.GetCommit(), s.log.last())
+	s.host.ReportCommitted(commit)
+	for s.recovered < commit {
+		stored := from.Entries[s.recovered-from.BaseIndex]
+		s.recovered++
+		s.host.Apply(s.recovered, stored)
+		if stored.Configuration != nil {
+			s.configuration = stored.Configuration
+			s.storage.initial = stateOf(s.configuration)
+			s.host.ReportConfiguration(s.recovered, s.configuration)
 		}
 	}
-	return s, log
 }

@@ -35,6 +35,24 @@ func (s *server) setTicks(event node.Event) {
 	}
 }
 
+func (s *server) fire(timer node.Timer) {
+	if timer == node.BatchTimer {
+		s.isBatching = false
+		return
+	}
+	s.reportLateSnapshots()
+	s.raw.Tick()
+	if timer == node.ElectionTimer {
+		s.handOverIfRemoved()
+	}
+}
+
+// beat makes the leader send heartbeats now.
+func (s *server) beat() {
+	*s.heartbeatElapsed = electionTicks
+	s.raw.Tick()
+}
+
 func (s *server) startTimers() {
 	s.timers.resetAt = s.host.Now()
 	s.host.SetTimer(node.ElectionTimer, s.options.ElectionTimeout[0], s.options.ElectionTimeout[1])
