@@ -37,6 +37,13 @@ type choices map[string]string
 
 var committedSizes = map[string]uint64{"unset": 0, "1": 1, "100": 100, "unlimited": math.MaxUint64}
 
+// The library sends its whole window again after a message was overtaken. With hundreds of small messages in
+// flight, that exceeds the limit of events of a run.
+const (
+	smallMessageBytes = 256
+	smallMessagesMax  = 6
+)
+
 func (s *server) newConfig(id uint64) *raft.Config {
 	config := &raft.Config{
 		ID:                          id,
@@ -65,6 +72,9 @@ func (s *server) newConfig(id uint64) *raft.Config {
 	if config.MaxInflightBytes != 0 {
 		// The library refuses messages that are larger than all bytes in flight.
 		config.MaxSizePerMsg = min(config.MaxSizePerMsg, config.MaxInflightBytes)
+	}
+	if config.MaxSizePerMsg < smallMessageBytes {
+		config.MaxInflightMsgs = min(config.MaxInflightMsgs, smallMessagesMax)
 	}
 	if s.options.LeaseReads || config.CheckQuorum && s.chosen["read_only"] == "lease_based" {
 		config.ReadOnlyOption = raft.ReadOnlyLeaseBased
