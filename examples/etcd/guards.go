@@ -48,10 +48,12 @@ func (s *server) answerStaleLeader(m *pb.Message) {
 	}
 }
 
-// handOverIfRemoved ends the term of a leader that drops all proposals (fixed/removed_leader_stays).
+// handOverIfRemoved ends the term of a leader that drops all proposals (fixed/removed_leader_stays),
+// or that is a learner and must not read.
 func (s *server) handOverIfRemoved() {
 	c := s.configuration
-	if !*unguarded && !s.config.StepDownOnRemoval && s.leads() && !c.Contains(s.config.ID) {
+	isStuck := !c.Contains(s.config.ID) || !c.IsVoter(s.config.ID) && s.mustNotRead()
+	if !*unguarded && !s.config.StepDownOnRemoval && s.leads() && isStuck {
 		s.raw.TransferLeader(c.Voters[s.random.IntN(len(c.Voters))])
 	}
 }
