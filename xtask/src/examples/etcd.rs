@@ -23,7 +23,8 @@ pub(crate) fn check(job: &Job) -> Result<()> {
     let go = tools::go(job)?;
     let unformatted = output(&mut job.command(go.with_file_name("gofmt"), "-l go examples/etcd"))?;
     ensure!(unformatted.is_empty(), "run `gofmt -w go examples/etcd`");
-    for arguments in ["-C go vet ./...", "-C go test ./...", "-C examples/etcd vet", "-C examples/etcd test"]
+    for arguments in
+        ["-C go vet ./...", "-C go test ./...", "-C examples/etcd vet ./...", "-C examples/etcd test ./..."]
     {
         job.run(job.command(&go, arguments).env("CGO_ENABLED", "0"))?;
     }
@@ -35,7 +36,7 @@ pub(crate) fn check(job: &Job) -> Result<()> {
     match job.size {
         Size::Gate => guarded.scenarios("scenarios/eliben", 1, 30)?,
         Size::Night => guarded.scenarios(some, 1, 55)?,
-        Size::Full => guarded.scenarios("scenarios", 3, 265)?,
+        Size::Full => guarded.scenarios("scenarios", 3, 275)?,
     };
     guarded.repeats(&format!("fuzz --seed 2 --runs {}", job.size.pick([3, 10, 10])))?;
     guarded.campaign(job.size.pick([10, 60, 5_000]))?;
@@ -44,7 +45,7 @@ pub(crate) fn check(job: &Job) -> Result<()> {
     let unguarded = with_options(job, "--unguarded")?;
     unguarded.passes("run examples/etcd/fixed")?;
     unguarded.shows_findings("etcd")?;
-    // The other stale reads need features that the guarded node lacks.
-    ensure!(guarded.prevented_findings("etcd")? == 1, "the guard does not prevent its finding");
+    // Two more need lease reads, which the guarded node lacks, and one has no guard.
+    ensure!(guarded.prevented_findings("etcd")? == 7, "a guard does not prevent its finding");
     Ok(())
 }
