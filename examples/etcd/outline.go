@@ -7,7 +7,7 @@ import (
 	"seaworthy/node"
 )
 
-// outline has the term and the configuration at each index from base on, also for entries that are not written yet.
+// outline has the term and the configuration at each index from base on, also of unwritten entries.
 type outline struct {
 	base   uint64
 	places []place

@@ -1,7 +1,7 @@
 // Seaworthy's timers in place of ticks. The library would draw its timeouts from crypto/rand.
 //
-// Before each event, the adapter sets the count of ticks to say whether a timeout has passed. If the count is 0 afterwards, the
-// library has reset it, and the timer starts again.
+// Before each event, the adapter sets the count of ticks to say whether a timeout has passed.
+// If the count is 0 afterwards, the library has reset it, and the timer starts again.
 
 package main
 
