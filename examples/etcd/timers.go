@@ -1,7 +1,7 @@
 // Seaworthy's timers in place of ticks. The library would draw its timeouts from crypto/rand.
 //
-// Before each event, the adapter sets the count of ticks to say whether a timeout has passed. If the count is 0 afterwards, the
-// library has reset it, and the timer starts again.
+// Before each event, the adapter sets the count of ticks to say whether a timeout has passed.
+// If the count is 0 afterwards, the library has reset it, and the timer starts again.
 
 package main
 
@@ -33,6 +33,24 @@ func (s *server) setTicks(event node.Event) {
 		// With CheckQuorum, the node answers vote requests again from here on.
 		*s.electionElapsed = electionTicks
 	}
+}
+
+func (s *server) fire(timer node.Timer) {
+	if timer == node.BatchTimer {
+		s.isBatching = false
+		return
+	}
+	s.reportLateSnapshots()
+	s.raw.Tick()
+	if timer == node.ElectionTimer {
+		s.handOverIfRemoved()
+	}
+}
+
+// beat makes the leader send heartbeats now.
+func (s *server) beat() {
+	*s.heartbeatElapsed = electionTicks
+	s.raw.Tick()
 }
 
 func (s *server) startTimers() {
