@@ -56,7 +56,7 @@ fn an_entry_with_evidence_leaves_another_cause_of_its_signature_failing() {
     accept(&directory, &["after_anywhere = 'restart'", "after_anywhere = 'pause'"]);
     let both = report(&directory, FUZZ, 0);
     let second = both["accepted"].as_array().unwrap().iter().find(|entry| entry["line"] == 7).unwrap();
-    assert_eq!(second["count"], one["failed"]);
+    assert_eq!((&second["count"], &second["has_evidence"]), (&one["failed"], &json!(true)));
 }
 
 #[test]

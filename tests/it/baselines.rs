@@ -33,6 +33,18 @@ fn the_same_build_takes_the_seed_and_the_runs_of_its_baseline_and_does_not_diffe
 }
 
 #[test]
+fn a_comparison_names_the_node_of_the_baseline_if_that_is_another() {
+    let directory = directory_with("baselines/other_node", &[]);
+    printed(&directory, "fuzz --seed 3 --runs 2 --results before", 0);
+    assert!(!printed(&directory, "fuzz --baseline before", 0).contains("the baseline ran on"));
+
+    let results = fs::read_to_string(directory.join("before")).unwrap();
+    let other = results.replacen(r#""strategy":"#, r#""implementation":"old@1","strategy":"#, 1);
+    fs::write(directory.join("other"), other).unwrap();
+    assert!(printed(&directory, "fuzz --baseline other", 0).contains("the baseline ran on old@1"));
+}
+
+#[test]
 fn worse_service_is_a_difference_with_a_seed_that_shows_it() {
     let directory = with_baseline("worse");
     let found = comparison(&directory, &format!("{WORSE} --results now"), 0);

@@ -100,7 +100,10 @@ fn lacking_operation(name: &Name, node: &Declaration) -> Option<Lack> {
     if node.operations().is_empty() {
         return Some(Lack::Other("has no administrative operations"));
     }
-    node.operations().iter().all(|own| own != name.as_str()).then_some(Lack::Other("has no such operation"))
+    node.operations()
+        .iter()
+        .all(|own| own != name.as_str())
+        .then_some(Lack::Other("has no such operation: `nodes` lists its own"))
 }
 
 fn lacking_feature(step: &Step, node: &Declaration) -> Option<Feature> {
@@ -164,6 +167,9 @@ pub(crate) fn retain(steps: &mut Vec<Step>, node: &Declaration) {
     let mut removed = None;
     steps.retain_mut(|step| {
         for_each_block(step, |steps| retain(steps, node));
+        if let Step::Provoke(chain) = step {
+            chain.administer.retain(|name| lacking_operation(name, node).is_none());
+        }
         let Some(lack) = lacking(step, node) else { return true };
         removed = Some((lack, step.verb()));
         false

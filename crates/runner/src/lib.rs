@@ -104,6 +104,7 @@ pub use {
     observers::requests::RequestTracker,
     observers::stats::{CallMeter, StatsCollector},
     observers::{Cluster, Observers},
+    seaworthy_fit::misdeclared,
     seaworthy_outcome::{CallDifference, CallLog, LoadedFile, LoadedFiles, SystemCall},
 };
 

@@ -59,6 +59,9 @@ fn example(kind: CaveatKind) -> (Source, &'static str) {
             let end = r#""end": { "live": { "core": { "quorum": { "connectivity": "chain" } } } }"#;
             (fields(&format!(r#""nodes": 5, {end}"#)), "every link was healed at the end instead of a chain")
         }
+        CaveatKind::SkippedRequest => {
+            (fields(r#""nodes": 2, "end": { "live": { "each_request": true } }"#), "no change was requested")
+        }
         CaveatKind::SkippedDrill => {
             (fields(r#""nodes": 2, "end": { "live": { "drills": ["catch_up"] } }"#), "`catch_up` was skipped")
         }

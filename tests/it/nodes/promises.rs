@@ -120,6 +120,12 @@ fn a_node_may_drop_most_requests() {
 }
 
 #[test]
+fn the_requests_leave_the_members_as_they_were() {
+    let outcome = play(&scenario(r#""end": { "live": { "each_request": true, "drills": ["catch_up"] } }"#));
+    assert_eq!((outcome.violations, outcome.skipped_drills), (vec![], vec![]));
+}
+
+#[test]
 fn the_search_asks_for_each_request_and_accuses_no_correct_node() {
     let node = deaf("nothing", 1);
     let runs = bulk(400, 5_000);

@@ -34,10 +34,11 @@ impl Program<'_> {
         ensure!(ran.code == Some(0), "the campaign has a new failure: {new} {why}\nreplay: {replay}");
         ran.check(number(&report, "runs_done")? == runs, &format!("the campaign did not make {runs} runs"))?;
 
-        let have_rates = array(&report, "accepted")?.iter().all(|entry| !entry["rate"].is_null());
-        ran.check(have_rates, "an entry lacks its rate")?;
-        let have_evidence = !report.to_string().contains("an entry without evidence");
-        ran.check(have_evidence, "an entry lacks its evidence")?;
+        let is_narrow = |entry: &Value| entry["has_evidence"] == true && !entry["rate"].is_null();
+        ran.check(
+            array(&report, "accepted")?.iter().all(is_narrow),
+            "an entry lacks its evidence or its rate",
+        )?;
         self.job.say(format!("{runs} random runs: {} fail in accepted ways", report["accepted_runs"]));
         Ok(report)
     }

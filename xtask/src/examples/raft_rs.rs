@@ -21,7 +21,7 @@ pub(crate) fn check(job: &Job) -> Result<()> {
     let prevented = program.with_node("raft-rs").prevented_findings("raft-rs")?;
     ensure!(prevented == findings, "a guard does not prevent its finding");
 
-    program.passes("run examples/raft-rs/tests/join_after_snapshot.json")?;
+    program.passes("run examples/raft-rs/tests")?;
     program.repeats(&format!("fuzz --seed 2 --runs {}", job.size.pick([20, 300, 300])))?;
     program.campaign(job.size.pick([100, 5_000, 1_000_000]))?;
     program.finds_tamperings(20_000, 11)?;

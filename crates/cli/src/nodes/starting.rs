@@ -85,7 +85,12 @@ pub(super) fn launch(
     let limit = Duration::from_nanos(timeout.unwrap_or(TIMEOUT_DEFAULT).nanos());
     let program =
         Program::connect_in(directory, command, limit, print_errors).map_err(|error| error.to_string())?;
-    Ok(Started { node: program.implementation(), program: Some(program), package_digest: None })
+
+    let node = program.implementation();
+    if let Some(why) = seaworthy_runner::misdeclared(node.declaration()) {
+        return Err(format!("the node {why}"));
+    }
+    Ok(Started { node, program: Some(program), package_digest: None })
 }
 
 /// Starts the program of `--node-command`.

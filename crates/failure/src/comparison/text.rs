@@ -45,7 +45,11 @@ impl Comparison {
 
 impl ChangedFailure {
     fn line(&self) -> String {
-        let verdict = if self.is_more_frequent { "fails more often" } else { "no clear rise" };
+        let verdict = match (self.is_more_frequent, self.only_now.is_empty()) {
+            (true, _) => "fails more often",
+            (false, true) => "fails less often",
+            (false, false) => "no clear rise",
+        };
         let name = self.signature.as_ref().map_or("the demanded violation does not occur", Signature::as_str);
         let now = counted(self.only_now.len(), "seed");
         let example = self.only_now.first().map(|seed| format!(", such as {seed}")).unwrap_or_default();

@@ -194,6 +194,7 @@ impl<'a> AcceptedRuns<'a> {
                 "reason": &*finding.reason,
                 "line": finding.line,
                 "may_hide_others": count > 0 || finding.is_wide(),
+                "has_evidence": !finding.demands.are_trivial(),
                 "rate": finding.rate.map(|rate| rate.to_string()),
                 "count": count,
                 "seed": seed,

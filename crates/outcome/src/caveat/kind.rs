@@ -147,6 +147,10 @@ kinds! {
         /// What was healed and why, as a sentence.
         what: String,
     },
+    SkippedRequest "a kind of request was left out at the end" {
+        /// Which kind and why, as a sentence.
+        what: String,
+    },
     SkippedDrill "a drill was skipped" {
         /// The drill.
         drill: Drill,
@@ -228,6 +232,7 @@ impl CaveatKind {
             | Self::LocalReads
             | Self::Stopped
             | Self::HealedInstead
+            | Self::SkippedRequest
             | Self::SkippedDrill
             | Self::MissedStall
             | Self::ServerProblem

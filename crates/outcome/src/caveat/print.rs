@@ -110,6 +110,7 @@ impl fmt::Display for Caveat {
             CaveatFacts::Stopped => {
                 write!(f, "the `stop` at {step} ended the run: no later step or liveness check ran")
             }
+            CaveatFacts::SkippedRequest { what } => write!(f, "at the end, {what}"),
             CaveatFacts::SkippedDrill { drill, why } => write!(f, "the drill `{drill}` was skipped: {why}"),
             CaveatFacts::HealedInstead { what }
             | CaveatFacts::ServerProblem { what }

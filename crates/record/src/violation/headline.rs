@@ -162,7 +162,7 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
         NoProgress if is(word(&Goal::FollowerRead)) => ("A follower serves no read", ""),
         NoProgress if is(word(&Goal::Forward)) => ("No forwarded command is committed", ""),
         NoProgress if is(word(&Goal::Change)) => ("The leader does not change the members", ""),
-        NoProgress if is(word(&Goal::Transfer)) => ("The leader does not hand over", ""),
+        NoProgress if is(word(&Goal::Transfer)) => ("The leader carries out no transfer", ""),
         NoProgress if is(word(&Goal::Idle)) => ("The cluster never becomes idle", ""),
         NoProgress => ("The cluster does not converge after healing", ""),
         EventLimit => ("The run exceeds its limit of events", ""),

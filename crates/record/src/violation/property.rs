@@ -89,7 +89,7 @@ properties! {
     NoPanic, "no_panic",
         "No process panics.";
     Convergence, "convergence",
-        "Once a quorum is healed, the cluster elects a leader, commits, and agrees.";
+        "Once a quorum is healed, the cluster elects a leader, commits, agrees, and serves requests.";
     Expectation, "expectation",
         "The scenario's assertions hold.";
     CandidateIsVoter, "candidate_is_voter",

@@ -78,6 +78,7 @@ struct Ending {
     /// When the steps were done and the liveness check began.
     began: Option<Stamp>,
     liveness: Deviations,
+    skipped_requests: Vec<&'static str>,
     drills: Drills,
     idle_steps: Vec<IdleStep>,
     stopped_at: Option<String>,
@@ -153,7 +154,7 @@ impl Ending {
 
         let Some(core) = checked? else { return Ok(()) };
         if live.each_request {
-            check_requests(executor, live, &core)?;
+            self.skipped_requests = check_requests(executor, live, &core)?;
         }
         self.drills.run(executor, &live.drills, &core)
     }
@@ -165,6 +166,9 @@ impl Ending {
         let healed = self.liveness.healed_instead.take().map(|what| CaveatFacts::HealedInstead { what });
         for facts in skipped.into_iter().chain(healed) {
             caveats.push(Caveat::new(facts, &[Property::Convergence]));
+        }
+        for what in &self.skipped_requests {
+            caveats.push(Caveat::new(CaveatFacts::SkippedRequest { what: what.to_string() }, &[]));
         }
         caveats.append(&mut self.drills.skipped);
         caveats
@@ -254,11 +258,20 @@ impl Ending {
 }
 
 /// Checks that a core which has made progress serves each kind of request, and then makes progress again.
-fn check_requests(executor: &mut Executor<'_>, live: &Live, core: &Core) -> Result<(), Halt> {
-    let Some(within) = Liveness::new(&mut executor.driver, live).limit_for_requests() else { return Ok(()) };
+/// Returns what it has left out.
+fn check_requests(executor: &mut Executor<'_>, live: &Live, core: &Core) -> Result<Vec<&'static str>, Halt> {
+    let liveness = Liveness::new(&mut executor.driver, live);
+    let down = liveness.down_in(core);
+    let Some(within) = liveness.limit_for_requests() else {
+        return Ok(vec![
+            "no request was made: that needs heartbeats in time, and disks that kept their data",
+        ]);
+    };
+
     executor.driver.annotate(MarkKind::Liveness, "end: make each kind of request");
-    Requests::new(executor, core, within).check()?;
-    Liveness::new(&mut executor.driver, live).check_again(core, within)
+    let skipped = Requests::new(executor, core, within).check()?;
+    Liveness::new(&mut executor.driver, live).check_progress(core, &down, within)?;
+    Ok(skipped)
 }
 
 /// Returns the name of a call that a node has begun by the time `end`, and that must still return.

@@ -1,7 +1,8 @@
 //! Checks that a cluster which has passed the liveness check serves each kind of request that it declares.
 //!
 //! The rule holds for any Raft. A node may refuse or drop a request, and the leader may change: the request
-//! is repeated until the time limit of the liveness check. The drills have the tight limits.
+//! is repeated until one leadership has had many attempts, or until the time limit of the liveness check. The
+//! drills have the tight limits.
 //!
 //! A transfer comes last, because a new leader would not have the state that the faults left in the old one.
 
@@ -10,15 +11,17 @@ use crate::driver::liveness::{Core, current_leader};
 use crate::executor::Executor;
 use crate::observers::requests::ReadResult;
 use crate::observers::{Cluster, all_nodes, state_of};
-use seaworthy_checker::record::Hash64;
+use seaworthy_checker::record::{Hash64, Members};
 use seaworthy_checker::violation::{Facts, Goal};
 use seaworthy_node::Feature;
 use seaworthy_scenario::{
     Answer, Change, LeaveJoint, MemberChange, MemberChanges, Propose, RaftOptions, Read, ReadKind, Step,
-    Target, Transfer, Transition,
+    Target, Transfer,
 };
 use sim_core::{ProcessId, Span};
-use std::sync::Arc;
+
+/// The most attempts at one request in one term. Each has four election timeouts.
+const ATTEMPTS_MAX: u32 = 20;
 
 /// The node that has not served a request, if there is one.
 type Unserved = Option<ProcessId>;
@@ -31,15 +34,17 @@ pub(super) struct Requests<'r, 's> {
     within: Span,
     /// The number of commands so far.
     commands: u32,
+    /// What was left out, each as a sentence with the reason.
+    skipped: Vec<&'static str>,
 }
 
 impl<'r, 's> Requests<'r, 's> {
     pub(super) const fn new(executor: &'r mut Executor<'s>, core: &'r Core, within: Span) -> Self {
-        Self { executor, core, within, commands: 0 }
+        Self { executor, core, within, commands: 0, skipped: Vec::new() }
     }
 
-    /// Makes the requests. Afterwards the cluster may have fewer members, and be in an election.
-    pub(super) fn check(&mut self) -> Result<(), Halt> {
+    /// Makes the requests, and returns what it has left out. Afterwards the cluster may be in an election.
+    pub(super) fn check(mut self) -> Result<Vec<&'static str>, Halt> {
         if self.has(Feature::Reads) {
             self.repeat(&Goal::Read, |it, leader| it.read(leader, ReadKind::ReadIndex))?;
         }
@@ -53,18 +58,13 @@ impl<'r, 's> Requests<'r, 's> {
             self.at_each_follower(&Goal::Forward, Self::forward)?;
         }
 
-        // A bare quorum can spare no node, and may have only one that can lead.
-        if !self.is_whole() {
-            return Ok(());
-        }
         if self.has(Feature::ConfigurationChanges) {
             self.change()?;
         }
-        let priority = self.executor.driver.options_of(0).priority;
-        if self.has(Feature::Transfer) && self.all_have(|raft| raft.priority == priority) {
+        if self.has(Feature::Transfer) {
             self.repeat(&Goal::Transfer, Self::transfer)?;
         }
-        Ok(())
+        Ok(self.skipped)
     }
 
     /// Makes an attempt with the leader of the moment, until one succeeds.
@@ -73,28 +73,32 @@ impl<'r, 's> Requests<'r, 's> {
         goal: &Goal,
         attempt: impl Fn(&mut Self, ProcessId) -> Result<Unserved, Halt>,
     ) -> Result<(), Halt> {
-        let deadline = self.sim().now().after(self.within);
+        let began = self.sim().now();
+        let mut term = 0;
         let mut attempts = 0;
+        let mut obstacle = "no node leads".to_string();
+
         loop {
             let next = self.sim().now().after(self.patience());
-            let (goal, obstacle) = match current_leader(self.sim(), self.core) {
-                Some(leader) => {
-                    attempts += 1;
-                    let Some(node) = attempt(self, leader)? else { return Ok(()) };
-                    (goal.clone(), format!("attempt {attempts} was at node {node}, while node {leader} led"))
-                }
-                None => (Goal::Elect, "no node leads".to_string()),
-            };
+            if let Some(leader) = current_leader(self.sim(), self.core) {
+                let earlier = core::mem::replace(&mut term, state_of(self.sim(), leader).term);
+                attempts = if term == earlier { attempts + 1 } else { 1 };
 
-            if self.sim().now() >= deadline {
-                let facts = Facts::NoProgress { goal, within: self.within, obstacle };
+                let Some(node) = attempt(self, leader)? else { return Ok(()) };
+                obstacle =
+                    format!("attempt {attempts} was at node {node}, while node {leader} led term {term}");
+            }
+
+            let within = self.sim().now().since(began);
+            if attempts == ATTEMPTS_MAX || within >= self.within {
+                let facts = Facts::NoProgress { goal: goal.clone(), within, obstacle };
                 return Err(self.executor.driver.failed(None, facts));
             }
             self.executor.driver.run_to(next.max(self.sim().now()), |_| false)?;
         }
     }
 
-    /// Repeats an attempt at each node, for as long as that node is a follower.
+    /// Repeats an attempt at each node, for as long as that node is a follower with a vote.
     fn at_each_follower(
         &mut self,
         goal: &Goal,
@@ -130,52 +134,67 @@ impl<'r, 's> Requests<'r, 's> {
         Ok((!is_served).then_some(node))
     }
 
-    /// Leaves a joint configuration, or else removes a follower. It is served once a leader uses another
-    /// configuration, and has committed it.
+    /// Takes the vote from a follower, and gives it back. A joint configuration ends first.
     fn change(&mut self) -> Result<(), Halt> {
-        let core = self.core;
-        let Some(leader) = current_leader(self.sim(), core) else { return Ok(()) };
-        let before = Arc::clone(&state_of(self.sim(), leader).members);
-        let is_served = |sim: &Cluster<'_>| {
-            let leader = current_leader(sim, core).map(|leader| state_of(sim, leader));
-            leader.is_some_and(|it| {
-                it.members != before && !it.members.is_joint() && it.members_index <= it.commit
+        let Some(node) = self.spare_voter() else {
+            self.skipped.push("no change was requested: it needs all members, and a voter to spare");
+            return Ok(());
+        };
+
+        // Unlike a removed node, a learner knows that it has no vote, and starts no election.
+        let leave = if self.has(Feature::Learners) { MemberChange::AddLearner } else { MemberChange::Remove };
+        let step = |to, change: fn(Target) -> MemberChange| {
+            Step::Change(Change {
+                to,
+                ..Change::of_leader(MemberChanges(vec![change(Target::Node(node.0))]))
             })
         };
 
+        self.reach(|it| !it.is_joint(), |to| Step::LeaveJoint(LeaveJoint { to, expect: Answer::Any }))?;
+        self.reach(|it| !it.voters.contains(&node), |to| step(to, leave))?;
+        self.reach(|it| it.voters.contains(&node), |to| step(to, MemberChange::AddVoter))
+    }
+
+    /// Returns a follower without which the leader and enough other voters remain.
+    fn spare_voter(&self) -> Option<ProcessId> {
+        let leader = current_leader(self.sim(), self.core)?;
+        let voters = &state_of(self.sim(), leader).members.voters;
+        let fewest = if self.executor.driver.kinds[leader].abilities().needs_three_voters { 3 } else { 2 };
+
+        let can_spare = self.is_whole(leader) && voters.contains(&leader) && voters.len() > fewest;
+        if can_spare { self.followers(leader).pop() } else { None }
+    }
+
+    /// Repeats a step at the leader until it has committed a configuration that `is_asked`, and not joint.
+    fn reach(
+        &mut self,
+        is_asked: impl Fn(&Members) -> bool,
+        step: impl Fn(Target) -> Step,
+    ) -> Result<(), Halt> {
         self.repeat(&Goal::Change, |it, leader| {
-            if state_of(it.sim(), leader).members == before {
-                let Some(step) = it.change_at(leader) else { return Ok(None) };
-                it.executor.step(&step)?;
+            if !is_asked(&state_of(it.sim(), leader).members) {
+                it.executor.step(&step(Target::Node(leader.0)))?;
             }
-            Ok((!it.wait(is_served)?).then_some(leader))
+
+            let is_served = it.wait(|sim| {
+                let state = state_of(sim, leader);
+                is_asked(&state.members) && !state.members.is_joint() && state.members_index <= state.commit
+            })?;
+            Ok((!is_served).then_some(leader))
         })
     }
 
-    /// Returns a change after which the leader is still a voter, if there is one.
-    fn change_at(&self, leader: ProcessId) -> Option<Step> {
-        let members = &state_of(self.sim(), leader).members;
-        let to = Target::Node(leader.0);
-        if !members.voters.contains(&leader) {
-            return None;
-        }
-        if members.is_joint() {
-            return Some(Step::LeaveJoint(LeaveJoint { to, expect: Answer::Any }));
-        }
-
-        let follower = self.followers(leader).pop()?;
-        let changes = MemberChanges(vec![MemberChange::Remove(Target::Node(follower.0))]);
-        Some(Step::Change(Change { to, changes, transition: Transition::Auto, expect: Answer::Any }))
-    }
-
-    /// Asks for a transfer to a voter. It is served once that voter is in a later term: nobody can promise
-    /// that it wins.
+    /// Asks for a transfer to a voter. It is served once that voter is in a later term: it need not win.
     fn transfer(&mut self, leader: ProcessId) -> Result<Unserved, Halt> {
-        let state = state_of(self.sim(), leader);
-        let term = state.term;
-        let voter = self.followers(leader).into_iter().find(|node| state.members.voters.contains(node));
-        let Some(voter) = voter else { return Ok(None) };
+        let priority = self.executor.driver.options_of(leader.0).priority;
+        let is_possible = self.is_whole(leader) && self.all_have(|raft| raft.priority == priority);
+        let (true, Some(&voter)) = (is_possible, self.followers(leader).first()) else {
+            self.skipped
+                .push("no transfer was requested: it needs all members, two voters and equal priorities");
+            return Ok(None);
+        };
 
+        let term = state_of(self.sim(), leader).term;
         let from = Target::Node(leader.0);
         let to = Target::Node(voter.0);
         self.executor.step(&Step::Transfer(Transfer { from, to, expect: Answer::Any }))?;
@@ -200,19 +219,18 @@ impl<'r, 's> Requests<'r, 's> {
     }
 
     /// Returns whether all members run, and have working links with each other.
-    fn is_whole(&self) -> bool {
+    fn is_whole(&self, leader: ProcessId) -> bool {
         let sim = self.sim();
-        let Some(leader) = current_leader(sim, self.core) else { return false };
         let members = || all_nodes(sim).filter(|node| state_of(sim, leader).members.contains(*node));
         let are_linked = |one, other| self.core.neighbours(one).any(|node| node == other);
         members().all(|one| sim.is_up(one) && members().all(|other| are_linked(one, other)))
     }
 
-    /// Returns the running members that are linked with a leader.
+    /// Returns the running voters that are linked with a leader.
     fn followers(&self, leader: ProcessId) -> Vec<ProcessId> {
         let members = &state_of(self.sim(), leader).members;
         let follows =
-            |node: &ProcessId| *node != leader && members.contains(*node) && self.sim().is_up(*node);
+            |node: &ProcessId| *node != leader && members.voters.contains(node) && self.sim().is_up(*node);
         self.core.neighbours(leader).filter(follows).collect()
     }
 

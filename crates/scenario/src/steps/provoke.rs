@@ -24,7 +24,7 @@ pub struct Provoke {
     /// A trigger causes the faults that it needs, even if they are not listed. Default: all.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub with: Vec<Reaction>,
-    /// Operations of the node's own, which it calls before and after its actions. Default: none.
+    /// The node's own operations that the chain may call before and after its actions. Default: none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub administer: Vec<Name>,
     /// Breaks the chain off after this time, and leaves its faults in place. Default: it runs to its end.

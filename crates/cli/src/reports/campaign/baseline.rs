@@ -7,6 +7,8 @@ use core::time::Duration;
 use seaworthy_failure::campaign_results::CampaignResults;
 use seaworthy_failure::comparison::Comparison;
 use seaworthy_failure::report::Replay;
+use seaworthy_node::BUILTIN;
+use seaworthy_text::escaped;
 use seaworthy_view::{Content, Document};
 use serde_json::{Value, json};
 
@@ -15,11 +17,21 @@ pub(crate) struct Compared {
     comparison: Comparison,
     /// Whether a difference fails the command.
     is_strict: bool,
+    /// The node of the baseline, if it has another name or version.
+    other_node: Option<String>,
 }
 
 impl Compared {
     pub(crate) fn new(results: &CampaignResults, baseline: &CampaignResults, args: &ReportOptions) -> Self {
-        Self { comparison: Comparison::of(results, baseline), is_strict: args.fail_on_difference }
+        let [node, earlier] =
+            [results, baseline].map(|it| it.campaign().implementation.as_deref().unwrap_or(BUILTIN));
+        let other_node = (earlier != node).then(|| escaped(earlier));
+        Self { comparison: Comparison::of(results, baseline), is_strict: args.fail_on_difference, other_node }
+    }
+
+    fn lines(&self) -> Vec<String> {
+        let node = self.other_node.iter().map(|node| format!("the baseline ran on {node}"));
+        node.chain(self.comparison.lines()).collect()
     }
 
     pub(super) fn differs(&self) -> bool {
@@ -42,7 +54,7 @@ impl Compared {
         }
 
         output.line(&self.comparison.headline())?;
-        for line in self.comparison.lines() {
+        for line in self.lines() {
             output.line(&format!("  {line}"))?;
         }
 
@@ -60,7 +72,7 @@ impl Compared {
     pub(super) fn add_to_page(&self, page: &mut Document) {
         page.heading("Compared with the baseline");
         page.paragraph(&Content::Text(format!("Result: {}.", self.comparison.headline())));
-        page.list(&self.comparison.lines());
+        page.list(&self.lines());
     }
 
     pub(super) fn add_to_junit(&self, report: &mut Report) {
@@ -75,6 +87,6 @@ impl Compared {
 
     /// Returns the headline and all lines.
     pub(super) fn text(&self) -> String {
-        [vec![self.comparison.headline()], self.comparison.lines()].concat().join("\n")
+        [vec![self.comparison.headline()], self.lines()].concat().join("\n")
     }
 }

@@ -153,12 +153,8 @@ impl<'r, 's> Liveness<'r, 's> {
         must_serve.then(|| self.live.within.unwrap_or_else(|| self.budget()))
     }
 
-    /// Checks once more that a healed core makes progress.
-    pub(crate) fn check_again(&mut self, core: &Core, within: Span) -> Result<(), Halt> {
-        self.check_progress(core, &self.down_in(core), within)
-    }
-
-    fn down_in(&self, core: &Core) -> Vec<ProcessId> {
+    /// Returns the nodes of a core that do not run.
+    pub(crate) fn down_in(&self, core: &Core) -> Vec<ProcessId> {
         core.nodes.iter().copied().filter(|node| !self.driver.sim.is_up(*node)).collect()
     }
 

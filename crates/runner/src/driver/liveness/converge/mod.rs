@@ -176,7 +176,7 @@ fn are_answered(clients: &[ProcessId], sim: &Cluster<'_>) -> Result<(), Pending>
 impl Liveness<'_, '_> {
     /// Waits until a leader is followed, a new command is committed, all nodes agree and every client is
     /// answered, within `budget`. The leader must then keep its leadership, and the nodes must become quiet.
-    pub(super) fn check_progress(
+    pub(crate) fn check_progress(
         &mut self,
         core: &Core,
         refused: &[ProcessId],
