@@ -87,8 +87,6 @@ type server struct {
 	start       StartFunc
 	slots       map[int]slot
 	answer      *encoder
-	// The current event. It is here to save an allocation.
-	fields eventFields
 	// The node's own value for no node.
 	none ID
 }
@@ -100,8 +98,8 @@ type slot struct {
 
 // serve replaces the answer by the one to this line.
 func (s *server) serve(line []byte) error {
-	e := &s.fields
-	if err := e.decode(line); err != nil {
+	var e eventFields
+	if err := json.Unmarshal(line, &e); err != nil {
 		return fmt.Errorf("cannot read an event: %w; start this program with `seaworthy --node-command`", err)
 	}
 	s.answer.Reset()
