@@ -1,11 +1,10 @@
 //! openraft's RPCs as messages, and their description in the terms of the Raft paper.
 
-use crate::types::{Types, Vote, position};
+use crate::types::{LogId, RaftSnapshot, Types, Vote, position};
 use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, TransferLeaderRequest, VoteRequest, VoteResponse,
 };
-use seaworthy::node::{MessageFacts, Snapshot};
-use std::sync::Arc;
+use seaworthy::node::MessageFacts;
 
 /// A request or a response, with the id of its call.
 #[derive(Clone, Debug)]
@@ -18,9 +17,25 @@ pub(crate) enum Message {
 pub(crate) enum Request {
     Vote(VoteRequest<Types>),
     PreVote(VoteRequest<Types>),
-    Append(AppendEntriesRequest<Types>),
-    Snapshot(Vote, Arc<Snapshot>),
+    Append(AppendEntriesRequest<Types>, Option<StreamPosition>),
+    Snapshot(Vote, Box<RaftSnapshot>),
     Transfer(TransferLeaderRequest<Types>),
+    /// A follower asks which entry a read must wait for.
+    Read {
+        term: u64,
+        read: u64,
+    },
+    /// A follower asks for an empty entry.
+    Blank {
+        term: u64,
+    },
+}
+
+/// Where a pipelined request belongs.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct StreamPosition {
+    pub(crate) stream: u64,
+    pub(crate) seq: usize,
 }
 
 /// openraft's responses have a meaning only together with their request. The numbers repeat the request for
@@ -31,6 +46,7 @@ pub(crate) enum Response {
     PreVote { term: u64, response: VoteResponse<Types> },
     Append { term: u64, prev_index: u64, last_index: u64, response: AppendEntriesResponse<Types> },
     Snapshot { term: u64, index: u64, bytes: u64, vote: Vote },
+    Read { term: u64, read: u64, entry: Option<LogId> },
 }
 
 /// Returns the index before the entries of a request, and that of the last one.
@@ -56,7 +72,7 @@ impl Request {
                 MessageFacts::PreVote { term: vote.leader_id.term, last_index, last_term }
             }
 
-            Self::Append(request) => {
+            Self::Append(request, _) => {
                 let (prev_index, last_index) = span(request);
                 MessageFacts::AppendEntries {
                     term: request.vote.leader_id.term,
@@ -68,12 +84,14 @@ impl Request {
             }
             Self::Snapshot(vote, snapshot) => MessageFacts::InstallSnapshot {
                 term: vote.leader_id.term,
-                index: snapshot.index.0,
+                index: snapshot.snapshot.index.0,
                 offset: 0,
-                bytes: snapshot.data.len() as u32,
+                bytes: snapshot.snapshot.data.len() as u32,
                 done: true,
             },
 
+            &Self::Read { term, read } => MessageFacts::ReadIndex { term, read },
+            &Self::Blank { term } => MessageFacts::Forward { term, bytes: 0 },
             Self::Transfer(request) => {
                 MessageFacts::TimeoutNow { term: request.from_leader().leader_id.term }
             }
@@ -107,6 +125,10 @@ impl Response {
                     AppendEntriesResponse::Conflict => refused(term),
                     AppendEntriesResponse::HigherVote(vote) => refused(vote.leader_id.term),
                 }
+            }
+
+            Self::Read { term, read, entry } => {
+                MessageFacts::ReadIndexResponse { term, read, index: entry.map(|entry| entry.index) }
             }
             // The leader takes every response without a higher vote as a confirmation.
             Self::Snapshot { term, index, bytes, vote } => MessageFacts::InstallSnapshotResponse {

@@ -1,38 +1,14 @@
 //! openraft's log store on the host's write-ahead log.
 
-use crate::server::{Handle, Server, Waiter};
-use crate::types::{Content, LogId, RaftEntry, Types, Vote, host_entry, log_id, position};
+use crate::choices::{LogReads, LogWrites, SaveCommitted};
+use crate::server::{Handle, STORAGE_DELAY, Server, Waiter};
+use crate::types::{Content, LogId, NO_NODE, RaftEntry, Types, Vote, host_entry, log_id, position};
 use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
-use seaworthy::node::{Entries, EntryKind, HardState, Host, LogIndex, LogWrite, NodeId, Role, Term, Write};
+use seaworthy::node::{Entries, Entry, EntryKind, HardState, LogIndex, LogWrite, NodeId, Role, Term, Write};
 use std::io::Result;
 use std::ops::{Bound, RangeBounds};
 use std::sync::Arc;
 use tokio::sync::oneshot;
-
-/// openraft has no term without a vote. If a scenario puts one on a disk, the node has voted for this id.
-const NO_NODE: u16 = u16::MAX;
-
-/// The durable state that a [`Write`] has no field for.
-#[derive(Default)]
-pub(crate) struct Metadata {
-    /// The last committed vote: the term and its leader. It replaces openraft's vote in that term, but not
-    /// Raft's.
-    pub(crate) leader: Option<(Term, NodeId)>,
-    commit: u64,
-}
-
-impl Metadata {
-    fn encode(&self) -> Vec<u8> {
-        let leader = self.leader.into_iter().flat_map(|(term, node)| [term.0, node.0.into()]);
-        [self.commit].into_iter().chain(leader).flat_map(u64::to_le_bytes).collect()
-    }
-
-    pub(crate) fn decode(bytes: &[u8]) -> Self {
-        let word = |place: usize| bytes.as_chunks().0.get(place).copied().map(u64::from_le_bytes);
-        let leader = word(1).zip(word(2)).map(|(term, node)| (Term(term), NodeId(node as u16)));
-        Self { leader, commit: word(0).unwrap_or(0) }
-    }
-}
 
 impl Server {
     pub(crate) fn last_log_id(&self) -> LogId {
@@ -54,7 +30,8 @@ impl Server {
         let node = NodeId(vote.leader_id.voted_for);
         let candidate = if vote.committed {
             self.metadata.leader = Some((term, node));
-            self.host.set_metadata(&self.metadata.encode());
+            self.metadata.may_restore = node == self.id && self.config.enable_leader_restore == Some(true);
+            self.save_metadata();
             if self.disk.hard.term == term { self.disk.hard.vote } else { None }
         } else {
             Some(node).filter(|node| node.0 != NO_NODE)
@@ -71,25 +48,51 @@ impl Server {
         durable
     }
 
-    /// Reports the commit index. Writes it only for leader restore, whose documentation asks for that.
+    /// Reports the commit index, and saves it as the setting says. Returns what to wait for.
     fn write_commit(&mut self, index: u64) -> Option<oneshot::Receiver<()>> {
         self.report_commit(index);
-        self.settings.restores_leader.then(|| {
+        if self.choices.save_committed != SaveCommitted::Off {
             self.metadata.commit = index;
-            self.host.set_metadata(&self.metadata.encode());
-            self.write_durably(Write::default())
-        })
+            self.save_metadata();
+        }
+        (self.choices.save_committed == SaveCommitted::Durable).then(|| self.write_durably(Write::default()))
+    }
+
+    /// Begins to write entries. Returns what to wait for.
+    fn write_entries(
+        &mut self,
+        log: Option<LogWrite>,
+        callback: IOFlushed<Types>,
+    ) -> Option<oneshot::Receiver<()>> {
+        let blocks = self.choices.log_writes == LogWrites::Blocking || self.writes_before_sending();
+        // The checks would count the votes of a restored leader in its new configuration.
+        let is_change = |entry: &Entry| matches!(entry.kind, EntryKind::Change(_));
+        if self.metadata.may_restore && log.iter().any(|log| log.entries.as_slice().iter().any(is_change)) {
+            self.metadata.may_restore = false;
+            self.save_metadata();
+        }
+
+        self.is_log_blank = false;
+        self.guards.has_entries_after_snapshot = false;
+        let id = self.write(Write { log, ..Write::default() });
+        self.writes.push_back((id, Waiter::Callback(callback)));
+        blocks.then(|| self.await_writes())
     }
 }
 
 impl Handle {
-    /// Makes openraft's main task wait for a write.
-    async fn block_until(&self, durable: oneshot::Receiver<()>) -> Result<()> {
-        self.lock().is_blocked = true;
-        durable.await.map_err(std::io::Error::other)?;
-        self.lock().is_blocked = false;
+    /// Removes entries. That need not wait: openraft asks only that writes become durable in order.
+    async fn remove(&self, write: Write) -> Result<()> {
+        let durable = self.lock().write_durably(write);
+        if self.lock().choices.log_writes == LogWrites::Blocking {
+            wait_for(durable).await?;
+        }
         Ok(())
     }
+}
+
+async fn wait_for(durable: oneshot::Receiver<()>) -> Result<()> {
+    durable.await.map_err(std::io::Error::other)
 }
 
 impl RaftLogReader<Types> for Handle {
@@ -102,6 +105,16 @@ impl RaftLogReader<Types> for Handle {
         };
         let indexes = (first..=server.disk.last_index().0).take_while(|index| range.contains(index));
         Ok(indexes.filter_map(|index| server.raft_entry(index)).collect())
+    }
+
+    async fn limited_get_log_entries(&mut self, start: u64, mut end: u64) -> Result<Vec<RaftEntry>> {
+        let form = self.lock().choices.log_reads;
+        match form {
+            LogReads::Short if start < end => end = self.lock().draws.between(start + 1, end),
+            LogReads::Slow => seaworthy_runtime::sleep(STORAGE_DELAY).await,
+            LogReads::Short | LogReads::Full => {}
+        }
+        self.try_get_log_entries(start..end).await
     }
 
     async fn read_vote(&mut self) -> Result<Option<Vote>> {
@@ -119,6 +132,9 @@ impl RaftLogStorage<Types> for Handle {
 
     async fn get_log_state(&mut self) -> Result<LogState<Types>> {
         let server = self.lock();
+        if server.is_log_blank {
+            return Ok(LogState::default());
+        }
         let (base, term) = server.disk.base;
         Ok(LogState {
             last_purged_log_id: (base.0 > 0).then(|| log_id(base, term)),
@@ -132,19 +148,21 @@ impl RaftLogStorage<Types> for Handle {
 
     async fn save_vote(&mut self, vote: &Vote) -> Result<()> {
         let durable = self.lock().write_vote(vote);
-        self.block_until(durable).await
+        wait_for(durable).await
     }
 
     async fn save_committed(&mut self, commit: Option<LogId>) -> Result<()> {
         let Some(durable) = self.lock().write_commit(position(commit).0) else { return Ok(()) };
-        self.block_until(durable).await
+        wait_for(durable).await
     }
 
     async fn read_committed(&mut self) -> Result<Option<LogId>> {
         let mut server = self.lock();
         let index = server.metadata.commit;
         let commit = server.entry(index).map(|entry| log_id(LogIndex(index), entry.term));
-        server.report_commit(position(commit).0);
+        if position(commit).0 > server.commit.0 {
+            server.report_commit(index);
+        }
         Ok(commit)
     }
 
@@ -156,23 +174,19 @@ impl RaftLogStorage<Types> for Handle {
         let (indexes, entries): (Vec<_>, Vec<_>) = entries.into_iter().filter_map(host_entry).unzip();
         let log =
             indexes.first().map(|first| LogWrite { first: *first, entries: Entries::from_slice(&entries) });
-        let mut server = self.lock();
-        let id = server.write(Write { log, ..Write::default() });
-        server.writes.push_back((id, Waiter::Callback(callback)));
-        Ok(())
+        let Some(durable) = self.lock().write_entries(log, callback) else { return Ok(()) };
+        wait_for(durable).await
     }
 
-    // This and `purge` need not wait: openraft asks only that writes become durable in order.
     async fn truncate_after(&mut self, last: Option<LogId>) -> Result<()> {
         let log = LogWrite { first: LogIndex(position(last).0 + 1), entries: Entries::from_slice(&[]) };
-        self.lock().write(Write { log: Some(log), ..Write::default() });
-        Ok(())
+        self.remove(Write { log: Some(log), ..Write::default() }).await
     }
 
     async fn purge(&mut self, last: LogId) -> Result<()> {
-        let mut server = self.lock();
-        if last.index > server.disk.base.0.0 {
-            server.write(Write { compact: LogIndex(last.index), ..Write::default() });
+        self.lock().is_log_blank = false;
+        if last.index > self.lock().disk.base.0.0 {
+            self.remove(Write { compact: LogIndex(last.index), ..Write::default() }).await?;
         }
         Ok(())
     }

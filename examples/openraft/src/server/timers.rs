@@ -38,7 +38,7 @@ impl Timers {
 impl Server {
     /// Restarts the timer of the current role. `has_lease` says that the node has just heard from its leader.
     pub(crate) fn restart_timer(&mut self, has_lease: bool) {
-        if self.settings.ticks {
+        if self.config.enable_tick {
             return;
         }
 
@@ -72,6 +72,9 @@ impl Server {
 
     /// Notes a message from the leader of a term. If the term is new, `save_vote` starts the timer.
     pub(crate) fn on_leader_contact(&mut self, term: u64) {
+        if term >= self.disk.hard.term.0 {
+            self.guards.leader_contact = Some(self.now);
+        }
         if term == self.disk.hard.term.0 && self.role != Role::Leader {
             if self.role == Role::PreCandidate {
                 self.report_role(Role::Follower);

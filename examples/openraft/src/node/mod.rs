@@ -1,12 +1,22 @@
 //! The `Node`: turns each event into a task or a wake-up, runs the tasks until all wait, and performs what
 //! they recorded.
 
+mod changes;
+mod lifecycle;
+mod observers;
+mod operations;
+mod reads;
+mod requests;
+
+pub(crate) use operations::OPERATIONS;
+
 use crate::binding::watch;
-use crate::message::Message;
-use crate::network::serve;
-use crate::server::{Handle, Raft, Timers};
-use crate::settings::{Settings, config};
-use crate::types::Types;
+use crate::choices::Choices;
+use crate::message::{Message, Request, Response};
+use crate::network::{Streams, serve};
+use crate::server::{Handle, Raft};
+use crate::settings::Settings;
+use crate::types::{Types, Vote};
 use openraft::RaftMetrics;
 use openraft::rt::WatchReceiver;
 use seaworthy::node::{
@@ -17,15 +27,19 @@ use std::sync::Arc;
 use std::time::Duration;
 
 pub(crate) struct OpenRaft {
-    pub(crate) runtime: Runtime,
-    pub(crate) raft: Arc<Raft>,
-    pub(crate) server: Handle,
-    pub(crate) options: Options,
+    runtime: Runtime,
+    raft: Arc<Raft>,
+    server: Handle,
+    options: Options,
+    choices: Choices,
+    streams: Streams,
     metrics: watch::Receiver<RaftMetrics<Types>>,
     /// The host's clock at the last event.
     clock: LocalTime,
     /// The runtime's time for which [`Timer::Batch`] is set.
     alarm: Option<Duration>,
+    /// A request that openraft's main task had not taken when it was last looked at.
+    probe: Option<JoinHandle<()>>,
 }
 
 impl Node for OpenRaft {
@@ -33,16 +47,27 @@ impl Node for OpenRaft {
     type Settings = Settings;
 
     fn start(settings: &Settings, start: &Start, host: &mut impl Host<Message>) -> Self {
-        let config = Arc::new(config(*settings, &start.options));
-        let server = Handle::new(*settings, start, Timers::new(start, &config));
+        let server = Handle::new(*settings, start);
         server.lock().report_configuration();
+        server.lock().load_machine();
         let mut runtime = Runtime::new(start.seed);
-        let raft =
-            runtime.block_on(Raft::new(start.id.0, config, server.clone(), server.clone(), server.clone()));
-        let raft = Arc::new(raft.unwrap_or_else(|error| panic!("openraft does not start: {error}")));
+        let raft = lifecycle::open(&mut runtime, &server);
+
+        let choices = server.lock().choices;
         let metrics = raft.metrics();
         let options = start.options.clone();
-        let mut node = Self { runtime, raft, server, options, metrics, clock: host.now(), alarm: None };
+        let mut node = Self {
+            runtime,
+            raft,
+            server,
+            options,
+            choices,
+            streams: Streams::default(),
+            metrics,
+            clock: host.now(),
+            alarm: None,
+            probe: None,
+        };
         node.launch();
         node.finish(host);
         node
@@ -54,11 +79,12 @@ impl Node for OpenRaft {
         let before = std::mem::replace(&mut self.clock, host.now());
         self.runtime
             .advance_to(self.runtime.now() + Duration::from_nanos(self.clock.0.saturating_sub(before.0)));
+        self.server.lock().now = self.runtime.now();
         self.runtime.run_until_idle();
 
         match event {
             Event::Message { from, message } => self.receive(from, message),
-            Event::Durable(id) => self.server.lock().on_durable(id),
+            Event::Durable(id) => self.server.lock().on_durable(id, &self.runtime),
             Event::Applied(index) => self.server.lock().machine.on_applied(index),
             Event::Timer(Timer::Batch) => self.alarm = None,
             Event::Timer(Timer::Heartbeat) => {
@@ -70,17 +96,19 @@ impl Node for OpenRaft {
                 self.server.lock().restart_timer(false);
                 // openraft's ticks check the deadline when they are read, so elections do not pile up behind
                 // a slow disk.
-                if !self.server.lock().is_blocked {
-                    self.campaign();
+                if self.is_idle() {
+                    self.campaign(self.options.pre_vote);
                 }
             }
-            Event::Campaign => self.campaign(),
+
+            Event::Campaign => self.campaign(self.options.pre_vote),
             Event::Propose(command) => self.propose(command),
             Event::Change(request) => self.change(&request),
             Event::Read { id, mode } => self.read(id, mode),
             Event::Transfer { to } => self.transfer(to),
             Event::SnapshotTaken { index, data } => self.server.lock().machine.taken = Some((index, data)),
             Event::Compact { keep } => self.compact(keep),
+            Event::Administer(operation) => self.administer(&operation),
             _ => {}
         }
 
@@ -101,30 +129,48 @@ impl Node for OpenRaft {
 
 impl OpenRaft {
     /// Starts a task that calls openraft.
-    pub(crate) fn spawn<T: Send + 'static, F: Future<Output = T> + Send + 'static>(
+    fn spawn<T: Send + 'static, F: Future<Output = T> + Send + 'static>(
         &self,
         task: impl FnOnce(Arc<Raft>) -> F,
     ) -> JoinHandle<T> {
         self.runtime.spawn(task(Arc::clone(&self.raft)))
     }
 
-    /// Runs openraft's tasks for the first time.
-    fn launch(&mut self) {
-        self.server.lock().has_started = true;
-        let before = self.server.lock().host.list.len();
-        self.runtime.run_until_idle();
-        let mut server = self.server.lock();
-        // A restored leader saves no vote, so only the metrics show its role. The report must precede its
-        // first action.
-        if self.raft.is_leader() {
-            server.report_role(Role::Leader);
-            server.host.list[before..].rotate_right(1);
-        }
-        server.restart_timer(false);
+    fn pick<T: Clone>(&self, items: &[T]) -> T {
+        self.server.lock().draws.pick(items).clone()
     }
 
-    fn receive(&self, from: NodeId, message: Message) {
+    fn coin(&self) -> bool {
+        self.server.lock().draws.coin()
+    }
+
+    /// Returns whether openraft's main task takes a request at once. It may wait for the storage, or for a batch.
+    fn is_idle(&mut self) -> bool {
+        if self.probe.as_mut().is_none_or(|probe| probe.try_join().is_some()) {
+            self.probe = Some(self.spawn(|raft| async move { _ = raft.with_raft_state(|_| ()).await }));
+            self.runtime.run_until_idle();
+        }
+        self.probe.take_if(|probe| probe.try_join().is_some()).is_some()
+    }
+
+    /// Returns whether a response shows that a follower has lost entries, which openraft must be prepared for.
+    fn shows_reversion(&self, from: NodeId, response: &Response) -> bool {
+        let Response::Append { prev_index, response, .. } = response else { return false };
+        if !response.is_conflict() || self.raft.config().allow_log_reversion == Some(true) {
+            return false;
+        }
+        let metrics = self.metrics.borrow_watched();
+        let matched = metrics.replication.as_ref().and_then(|all| *all.get(&from.0)?);
+        matched.is_some_and(|matched| matched.index >= *prev_index)
+    }
+
+    fn receive(&mut self, from: NodeId, message: Message) {
         match message {
+            Message::Request(id, Request::Append(request, Some(position))) => {
+                if let Some(calls) = self.streams.receive(position, (id, request)) {
+                    self.spawn(|raft| Streams::serve(raft, self.server.clone(), from, calls));
+                }
+            }
             Message::Request(id, request) => {
                 let server = self.server.clone();
                 self.spawn(|raft| async move {
@@ -133,8 +179,16 @@ impl OpenRaft {
                     }
                 });
             }
+
             Message::Response(id, response) => {
-                if let Some(call) = self.server.lock().calls.remove(&id) {
+                self.server.lock().guards.unanswered.remove(&from);
+                let Some(call) = self.server.lock().calls.remove(&id) else { return };
+                if self.shows_reversion(from, &response) {
+                    self.spawn(|raft| async move {
+                        _ = raft.trigger().allow_next_revert(&from.0, true).await;
+                        _ = call.send(response);
+                    });
+                } else {
                     _ = call.send(response);
                 }
             }
@@ -146,10 +200,11 @@ impl OpenRaft {
         self.runtime.run_until_idle();
         self.read_metrics();
         self.leave_joint();
-        if self.server.lock().machine.starts_building() {
+        self.end_failed_transfer();
+        if self.server.lock().starts_building() {
             self.spawn(|raft| async move { raft.trigger().snapshot().await });
-            self.runtime.run_until_idle();
         }
+        self.runtime.run_until_idle();
 
         for action in self.server.lock().host.list.drain(..) {
             action.perform(host);
@@ -173,7 +228,9 @@ impl OpenRaft {
         if let Err(error) = &metrics.running_state {
             panic!("openraft stopped: {error}");
         }
-        let is_current = !server.is_blocked && metrics.current_term == server.disk.hard.term.0;
+        let term = server.disk.hard.term.0;
+        let is_current =
+            metrics.current_term == term && metrics.vote == Vote::new_committed(term, server.id.0);
         if is_current && server.role == Role::Leader && !metrics.state.is_leader() {
             server.report_role(Role::Follower);
             server.restart_timer(false);
