@@ -3,7 +3,7 @@
 use seaworthy::node::{Declaration, Start};
 
 /// Each setting with its values, the default first.
-const SETTINGS: [(&str, &[&str]); 31] = [
+const SETTINGS: [(&str, &[&str]); 30] = [
     ("enable_tick", &["off", "on"]),
     ("enable_leader_restore", &["off", "on"]),
     ("removed_leader_step_down", &["at_once", "delayed"]),
@@ -30,7 +30,6 @@ const SETTINGS: [(&str, &[&str]); 31] = [
     ("build_snapshot", &["prompt", "slow"]),
     ("appends", &["sequential", "pipelined", "partial"]),
     ("rpc_error", &["timeout", "unreachable", "network"]),
-    ("rpc_ttl", &["hard", "soft"]),
     ("write_call", &["client_write", "any"]),
     ("read_call", &["get_read_linearizer", "any"]),
     ("change_call", &["append_membership", "any"]),
@@ -117,7 +116,6 @@ pub(crate) struct Choices {
     pub(crate) builds_slowly: bool,
     pub(crate) appends: Appends,
     pub(crate) rpc_error: RpcError,
-    pub(crate) uses_soft_ttl: bool,
     pub(crate) has_own_backoff: bool,
     pub(crate) varies_writes: bool,
     pub(crate) varies_reads: bool,
@@ -146,7 +144,6 @@ impl Choices {
 
             appends: chosen(start, "appends", &[Appends::Sequential, Appends::Pipelined, Appends::Partial]),
             rpc_error: chosen(start, "rpc_error", &RpcError::ALL),
-            uses_soft_ttl: is("rpc_ttl", "soft"),
             has_own_backoff: is("backoff", "transport"),
 
             varies_writes: is("write_call", "any"),

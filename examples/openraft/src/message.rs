@@ -5,12 +5,13 @@ use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, TransferLeaderRequest, VoteRequest, VoteResponse,
 };
 use seaworthy::node::MessageFacts;
+use std::time::Duration;
 
-/// A request or a response, with the id of its call.
+/// A request or a response, with the id of its call. A response also has the length of its sender's leases.
 #[derive(Clone, Debug)]
 pub(crate) enum Message {
     Request(u64, Request),
-    Response(u64, Response),
+    Response { call: u64, response: Response, lease: Duration },
 }
 
 #[derive(Clone, Debug)]

@@ -10,7 +10,7 @@ const VERSION: &str = "0.10.0-alpha.37";
 pub(crate) const NANOS_PER_MILLI: u64 = 1_000_000;
 
 /// The drills that openraft passes with every value of the settings.
-const DRILLS: &[&str] = &["requests", "rejoin", "catch_up", "idle", "transfer", "remove_leader"];
+const DRILLS: &[&str] = &["requests", "rejoin", "idle", "transfer", "remove_leader"];
 
 /// What the name of a node decides.
 #[derive(Clone, Copy)]
@@ -40,6 +40,7 @@ pub(crate) fn declaration(name: &str) -> Declaration {
             Feature::Learners,
             Feature::LeadAfterRemoval,
             Feature::Snapshots,
+            Feature::Refill,
             Feature::EntriesPerAppend,
         ])
         .with_differences([

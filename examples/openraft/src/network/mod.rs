@@ -9,7 +9,7 @@ pub(crate) use streams::Streams;
 
 use crate::choices::{Appends, Choices, RpcError};
 use crate::message::{Message, Request, Response, StreamPosition};
-use crate::server::Handle;
+use crate::server::{Handle, Raft};
 use crate::types::{LogId, RaftSnapshot, Types, Vote};
 use futures_util::future::{BoxFuture, Either, select};
 use futures_util::stream::BoxStream;
@@ -87,7 +87,7 @@ impl Peer {
     }
 
     async fn call(&self, action: RPCTypes, request: Request, option: RPCOption) -> Reply<Response> {
-        let timeout = if self.choices.uses_soft_ttl { option.soft_ttl() } else { option.hard_ttl() };
+        let timeout = option.hard_ttl();
         let (_call, response) = self.send(request);
         let error = if self.server.lock().breaks_call() {
             *self.server.lock().draws.pick(&RpcError::ALL)
@@ -119,8 +119,7 @@ impl Peer {
     }
 
     /// Asks the leader which entry a read must wait for.
-    pub(crate) async fn ask_for_read(&self, read: u64) -> Option<LogId> {
-        let term = self.server.lock().disk.hard.term.0;
+    pub(crate) async fn ask_for_read(&self, term: u64, read: u64) -> Option<LogId> {
         let timeout = self.server.lock().lease();
         let (_call, response) = self.send(Request::Read { term, read });
         match seaworthy_runtime::timeout(timeout, response).await.ok()?.ok()? {
@@ -147,6 +146,10 @@ impl Peer {
         let response = self.append(Request::Append(request, Some(position)), option).await?;
         Ok(response.into_stream_result(prev, last))
     }
+}
+
+pub(crate) fn durable_term(raft: &Raft) -> u64 {
+    raft.watch_vote_progress().get().map_or(0, |vote| vote.leader_id.term)
 }
 
 fn last_log_id(request: &AppendEntriesRequest<Types>) -> Option<LogId> {
@@ -236,6 +239,10 @@ impl RaftNetworkV2<Types> for Peer {
         _: RPCOption,
     ) -> Reply<TransferLeaderResponse<Types>> {
         self.server.lock().on_transfer();
+        let durable = self.server.lock().give_up_restore();
+        if let Some(durable) = durable {
+            _ = durable.await;
+        }
         self.send(Request::Transfer(request));
         Ok(Ok(()))
     }

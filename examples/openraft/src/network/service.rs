@@ -1,6 +1,7 @@
 //! The serving end of the RPCs.
 
 use crate::message::{Message, Request, Response, span};
+use crate::network::durable_term;
 use crate::server::{Handle, Raft};
 use crate::types::{RaftSnapshot, Types, Vote, position};
 use openraft::ReadPolicy;
@@ -27,9 +28,10 @@ pub(crate) async fn serve(raft: &Raft, server: &Handle, request: Request) -> Opt
 
         Request::Read { read, .. } => {
             server.recover(raft).await?;
-            let linearizer = raft.get_read_linearizer(ReadPolicy::ReadIndex).await;
-            let entry = linearizer.ok().map(|linearizer| *linearizer.read_log_id().log_id());
-            Some(Response::Read { term: server.lock().disk.hard.term.0, read, entry })
+            // The checks allow only a committed index in the response.
+            let entry = raft.ensure_linearizable(ReadPolicy::ReadIndex).await.ok().map(|read| *read.log_id());
+            let term = entry.map_or_else(|| durable_term(raft), |entry| entry.leader_id.term);
+            Some(Response::Read { term, read, entry })
         }
         Request::Blank { .. } => {
             _ = raft.write_blank().await;

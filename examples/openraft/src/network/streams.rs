@@ -1,11 +1,11 @@
 //! The serving end of pipelined appends. It puts the requests of a stream in order, as a connection would.
 
-use crate::message::{Message, Response, StreamPosition, span};
+use crate::message::{Response, StreamPosition, span};
 use crate::server::{Handle, Raft};
 use crate::types::Types;
 use futures_util::{StreamExt, stream};
 use openraft::raft::AppendEntriesRequest;
-use seaworthy::node::{Host, NodeId};
+use seaworthy::node::NodeId;
 use std::collections::{BTreeMap, VecDeque};
 use std::pin::pin;
 use std::sync::Arc;
@@ -68,7 +68,7 @@ impl Streams {
                 unanswered.try_recv().expect("each result has a request");
             let last_index = result.as_ref().map_or(last_index, |matched| crate::types::position(*matched).0);
             let response = Response::Append { term, prev_index, last_index, response: result.into() };
-            server.lock().host.send(from, Message::Response(id, response));
+            server.lock().respond(from, id, response);
         }
     }
 }

@@ -90,8 +90,8 @@ impl OpenRaft {
         }
 
         let left = configuration.left();
-        let call = if self.choices.varies_changes {
-            ChangeCall::WithPayload(ids(left.voters()).into(), Configuration::clone(configuration))
+        let call = if self.choices.varies_changes && configuration.learners_next().is_empty() {
+            ChangeCall::Plain(ids(left.voters()).into())
         } else {
             ChangeCall::append(left.clone())
         };

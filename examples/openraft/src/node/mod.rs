@@ -106,7 +106,10 @@ impl Node for OpenRaft {
             Event::Change(request) => self.change(&request),
             Event::Read { id, mode } => self.read(id, mode),
             Event::Transfer { to } => self.transfer(to),
-            Event::SnapshotTaken { index, data } => self.server.lock().machine.taken = Some((index, data)),
+            Event::SnapshotTaken { index, data } => {
+                self.server.lock().machine.taken = Some((index, data));
+                self.purge_remainder(index);
+            }
             Event::Compact { keep } => self.compact(keep),
             Event::Administer(operation) => self.administer(&operation),
             _ => {}
@@ -122,7 +125,7 @@ impl Node for OpenRaft {
     fn describe(message: &Message) -> MessageFacts {
         match message {
             Message::Request(_, request) => request.describe(),
-            Message::Response(_, response) => response.describe(),
+            Message::Response { response, .. } => response.describe(),
         }
     }
 }
@@ -175,23 +178,31 @@ impl OpenRaft {
                 let server = self.server.clone();
                 self.spawn(|raft| async move {
                     if let Some(response) = serve(&raft, &server, request).await {
-                        server.lock().host.send(from, Message::Response(id, response));
+                        server.lock().respond(from, id, response);
                     }
                 });
             }
 
-            Message::Response(id, response) => {
-                self.server.lock().guards.unanswered.remove(&from);
-                let Some(call) = self.server.lock().calls.remove(&id) else { return };
-                if self.shows_reversion(from, &response) {
-                    self.spawn(|raft| async move {
-                        _ = raft.trigger().allow_next_revert(&from.0, true).await;
-                        _ = call.send(response);
-                    });
-                } else {
-                    _ = call.send(response);
-                }
-            }
+            Message::Response { call, response, lease } => self.receive_response(from, call, response, lease),
+        }
+    }
+
+    fn receive_response(&self, from: NodeId, call: u64, response: Response, lease: Duration) {
+        let mut server = self.server.lock();
+        server.shortest_lease = server.shortest_lease.min(lease);
+        server.guards.unanswered.remove(&from);
+        let Some(call) = server.calls.remove(&call) else { return };
+        if let MessageFacts::AppendEntriesAccepted { term, match_index } = response.describe() {
+            server.acknowledgements.add(from, term, match_index);
+        }
+
+        if self.shows_reversion(from, &response) {
+            self.spawn(|raft| async move {
+                _ = raft.trigger().allow_next_revert(&from.0, true).await;
+                _ = call.send(response);
+            });
+        } else {
+            _ = call.send(response);
         }
     }
 

@@ -1,11 +1,11 @@
 //! Reads at the leader and at followers, through each of openraft's calls.
 
-use crate::network::Peer;
+use crate::network::{Peer, durable_term};
 use crate::node::OpenRaft;
 use crate::server::{Handle, Raft};
 use openraft::ReadPolicy;
 use openraft::raft::linearizable_read::{Linearizer, LinearizerOption, ReadLogId};
-use seaworthy::node::{Host, LogIndex, Node, NodeId, ReadId, ReadMode};
+use seaworthy::node::{Host, LogIndex, Node, NodeId, ReadId, ReadMode, Role};
 use std::time::Duration;
 
 /// How long `try_await_ready` waits for the state machine. After that, the host does.
@@ -23,22 +23,23 @@ enum ReadCall {
 
 impl OpenRaft {
     pub(super) fn read(&self, id: ReadId, mode: ReadMode) {
-        // A restored leader has forgotten whether it gave up its lease for a transfer.
         let uses_lease =
-            mode == ReadMode::Lease && self.options.lease_reads && !self.server.lock().is_restored();
+            mode == ReadMode::Lease && self.options.lease_reads && self.server.lock().trusts_lease();
+        let lease = self.server.lock().shortest_lease;
         let drift = self.options.clock_drift_max_ppm;
         let option = if uses_lease {
             // The leader's clock may be slow, and a follower's fast.
-            let lease = self.server.lock().lease();
+
             LinearizerOption::new(Some(lease * (1_000_000 - drift) / (1_000_000 + drift)), true)
         } else {
             ReadPolicy::ReadIndex.into()
         };
 
+        let leads = self.server.lock().role == Role::Leader;
         let call = match self.leader() {
-            Some(leader) if leader.0 != *self.raft.node_id() => ReadCall::AskLeader(leader),
+            Some(leader) if !leads && leader.0 != *self.raft.node_id() => ReadCall::AskLeader(leader),
             _ if !self.choices.varies_reads => ReadCall::Linearizer,
-            _ if uses_lease && drift == 0 => ReadCall::LeasePolicy,
+            _ if uses_lease && drift == 0 && lease == self.server.lock().lease() => ReadCall::LeasePolicy,
             _ => self.pick(&[ReadCall::LogId, ReadCall::Ensure]),
         };
         let server = self.server.clone();
@@ -71,7 +72,7 @@ impl ReadCall {
             }
             Self::Ensure => (raft.ensure_linearizable(option).await.ok()?.index(), true),
             Self::AskLeader(leader) => {
-                let entry = Peer::new(server, leader).ask_for_read(id.0).await?;
+                let entry = Peer::new(server, leader).ask_for_read(durable_term(raft), id.0).await?;
                 let linearizer = Linearizer::new(leader.0, ReadLogId::from_log_id(entry), None);
                 (entry.index, linearizer.try_await_ready(raft, Some(APPLY_TIMEOUT)).await.ok()?.is_ok())
             }

@@ -7,7 +7,7 @@ use futures_util::StreamExt;
 use openraft::errors::{ChangeMembershipError, ClientWriteError, ForwardReason};
 use openraft::impls::ProgressResponder;
 use openraft::raft::{VoteRequest, WriteResult};
-use seaworthy::node::{BadChange, EntryKind, Host, Node, NodeId, Payload, Refusal, Role};
+use seaworthy::node::{BadChange, EntryKind, Host, LogIndex, Node, NodeId, Payload, Refusal, Role};
 
 #[derive(Clone, Copy)]
 enum WriteCall {
@@ -116,6 +116,19 @@ impl OpenRaft {
             leadership_transfer: true,
         };
         self.spawn(|raft| async move { raft.vote(request).await });
+    }
+
+    /// Purges later what is too little for a batch, because the scenario limits what an idle node keeps.
+    pub(super) fn purge_remainder(&self, snapshot: LogIndex) {
+        if self.raft.config().purge_batch_size > 1
+            && let Some(last) = snapshot.0.checked_sub(self.options.snapshot_keep)
+        {
+            let delay = self.server.lock().lease();
+            self.spawn(|raft| async move {
+                seaworthy_runtime::sleep(delay).await;
+                raft.trigger().purge_log(last).await
+            });
+        }
     }
 
     pub(super) fn compact(&self, keep: u64) {

@@ -2,9 +2,10 @@
 //! scenario in `findings/`.
 
 use crate::server::Server;
-use seaworthy::node::{LogIndex, NodeId, Role, Snapshot, Term};
+use seaworthy::node::{LogIndex, NodeId, Role, Snapshot, Term, Write};
 use std::collections::BTreeMap;
 use std::time::Duration;
+use tokio::sync::oneshot;
 
 /// How many leases a stall lasts before a guard ends it. Until then, openraft can end it by itself.
 const STALL_LEASES: u32 = 3;
@@ -50,6 +51,13 @@ impl Server {
         self.is_in_lease(self.guards.leader_contact)
     }
 
+    /// `lease_read_after_change_to_one_voter`: reads ask the quorum.
+    pub(crate) fn trusts_lease(&self) -> bool {
+        let configuration = &self.configuration.1;
+        let depends_on_one = configuration.voters().len() == 1 && !configuration.is_voter(self.id);
+        !(self.settings.is_guarded && depends_on_one)
+    }
+
     /// `restored_leader_reuses_an_index`: `append` returns only when the entries are durable.
     pub(crate) fn writes_before_sending(&self) -> bool {
         self.settings.is_guarded && self.metadata.may_restore
@@ -67,6 +75,15 @@ impl Server {
             && self.guards.has_entries_after_snapshot
             && leader_commit == self.disk.last_index()
             && leader_commit > self.commit.max(self.snapshot_index())
+    }
+
+    /// Rules out leader restore before a transfer, which ends the leases of this term. Returns what to wait for.
+    pub(crate) fn give_up_restore(&mut self) -> Option<oneshot::Receiver<()>> {
+        (self.config.enable_leader_restore == Some(true) && self.options.lease_reads).then(|| {
+            self.metadata.may_restore = false;
+            self.save_metadata();
+            self.write_durably(Write::default())
+        })
     }
 
     pub(crate) fn on_transfer(&mut self) {

@@ -26,6 +26,10 @@ impl Server {
 
     /// Begins to write a vote. In openraft, the vote also decides the role.
     fn write_vote(&mut self, vote: &Vote) -> oneshot::Receiver<()> {
+        if self.role == Role::Leader {
+            self.report_last_commit();
+        }
+
         let term = Term(vote.leader_id.term);
         let node = NodeId(vote.leader_id.voted_for);
         let candidate = if vote.committed {
@@ -75,7 +79,7 @@ impl Server {
         self.is_log_blank = false;
         self.guards.has_entries_after_snapshot = false;
         let id = self.write(Write { log, ..Write::default() });
-        self.writes.push_back((id, Waiter::Callback(callback)));
+        self.writes.push_back((id, Waiter::Callback(callback, self.last_log_id())));
         blocks.then(|| self.await_writes())
     }
 }

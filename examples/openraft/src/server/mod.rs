@@ -1,5 +1,6 @@
 //! What the tasks of a node share: the recording host, a copy of the disk, and what waits for an event.
 
+mod commits;
 mod guards;
 mod log_store;
 mod metadata;
@@ -9,7 +10,8 @@ mod timers;
 use crate::choices::{Choices, LogWrites, SaveCommitted};
 use crate::message::{Message, Response};
 use crate::settings::{Settings, config};
-use crate::types::Types;
+use crate::types::{LogId, Types};
+use commits::Acknowledgements;
 use guards::Guards;
 use metadata::Metadata;
 use openraft::Config;
@@ -61,6 +63,9 @@ pub(crate) struct Server {
     /// The last configuration in the log, and its index.
     pub(crate) configuration: (LogIndex, Arc<Configuration>),
     pub(crate) commit: LogIndex,
+    pub(crate) acknowledgements: Acknowledgements,
+    /// The shortest lease of this node and of those that have answered it. openraft takes all to be equal.
+    pub(crate) shortest_lease: Duration,
     pub(crate) has_started: bool,
     pub(crate) machine: Machine,
     /// The RPCs that wait for a response, by id.
@@ -74,7 +79,8 @@ pub(crate) struct Server {
 /// What waits for a write to be durable.
 pub(crate) enum Waiter {
     Task(oneshot::Sender<()>),
-    Callback(IOFlushed<Types>),
+    /// An append, with its last entry.
+    Callback(IOFlushed<Types>, LogId),
 }
 
 impl Handle {
@@ -95,6 +101,8 @@ impl Handle {
             id: start.id,
             settings,
             host: Actions::default(),
+            acknowledgements: Acknowledgements::default(),
+            shortest_lease: Duration::from_millis(config.election_timeout_max),
             timers: Timers::new(start, &config),
             choices,
             config,
@@ -156,6 +164,11 @@ impl Server {
         !self.writes.is_empty() || self.machine.is_busy()
     }
 
+    /// Sends the response to a call.
+    pub(crate) fn respond(&mut self, to: NodeId, call: u64, response: Response) {
+        self.host.send(to, Message::Response { call, response, lease: self.lease() });
+    }
+
     /// Adds the metadata to the next write.
     fn save_metadata(&mut self) {
         self.host.set_metadata(&self.metadata.encode());
@@ -197,15 +210,18 @@ impl Server {
         while self.writes.front().is_some_and(|(first, _)| *first == id)
             && let Some((_, waiter)) = self.writes.pop_front()
         {
+            if let Waiter::Callback(_, last) = &waiter {
+                self.acknowledgements.add(self.id, last.leader_id.term, last.index);
+            }
             match waiter {
                 Waiter::Task(task) => _ = task.send(()),
-                Waiter::Callback(callback) if self.choices.log_writes == LogWrites::Late => {
+                Waiter::Callback(callback, _) if self.choices.log_writes == LogWrites::Late => {
                     runtime.spawn(async {
                         seaworthy_runtime::sleep(STORAGE_DELAY).await;
                         callback.io_completed(Ok(()));
                     });
                 }
-                Waiter::Callback(callback) => callback.io_completed(Ok(())),
+                Waiter::Callback(callback, _) => callback.io_completed(Ok(())),
             }
         }
     }
@@ -234,11 +250,6 @@ impl Server {
         self.configuration = self.configuration_at(self.disk.last_index());
         let (index, membership) = self.configuration.clone();
         self.host.report(&Report::Membership { index, membership });
-    }
-
-    pub(crate) fn report_commit(&mut self, index: u64) {
-        self.commit = LogIndex(index);
-        self.host.report(&Report::Committed(self.commit));
     }
 
     pub(crate) fn report_role(&mut self, role: Role) {
