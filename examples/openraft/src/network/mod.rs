@@ -101,7 +101,10 @@ impl Peer {
             RpcError::Timeout => {
                 Timeout { action, id: self.server.lock().id.0, target: self.target.0, timeout }.into()
             }
-            RpcError::Unreachable => Unreachable::from_string("no response").into(),
+            RpcError::Unreachable => {
+                self.server.lock().unreachable.insert(self.target);
+                Unreachable::from_string("no response").into()
+            }
             RpcError::Network => NetworkError::from_string("no response").into(),
         })
     }

@@ -191,6 +191,11 @@ impl OpenRaft {
         let mut server = self.server.lock();
         server.shortest_lease = server.shortest_lease.min(lease);
         server.guards.unanswered.remove(&from);
+        // One lost message starts a backoff of up to a second, which no drill allows.
+        if server.unreachable.remove(&from) {
+            self.spawn(|raft| async move { raft.trigger().reset_backoff([from.0]).await });
+        }
+
         let Some(call) = server.calls.remove(&call) else { return };
         if let MessageFacts::AppendEntriesAccepted { term, match_index } = response.describe() {
             server.acknowledgements.add(from, term, match_index);

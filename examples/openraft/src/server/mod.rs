@@ -22,7 +22,7 @@ use seaworthy::node::{
 };
 use seaworthy::sim_core::RandomStream;
 use state_machine::Machine;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use timers::Timers;
@@ -71,6 +71,8 @@ pub(crate) struct Server {
     /// The RPCs that wait for a response, by id.
     pub(crate) calls: BTreeMap<u64, oneshot::Sender<Response>>,
     last_call: u64,
+    /// The nodes that were reported as unreachable, and have not answered since.
+    pub(crate) unreachable: BTreeSet<NodeId>,
     /// The end of the operation `break_calls`.
     pub(crate) breaks_calls_until: Duration,
     pub(crate) writes: VecDeque<(PersistId, Waiter)>,
@@ -124,6 +126,7 @@ impl Handle {
             has_started: false,
             machine: Machine::default(),
             calls: BTreeMap::new(),
+            unreachable: BTreeSet::new(),
             // A response to a call from before a crash must not match a new call.
             last_call: start.seed,
             writes: VecDeque::new(),
