@@ -10,7 +10,7 @@ const VERSION: &str = "0.10.0-alpha.37";
 pub(crate) const NANOS_PER_MILLI: u64 = 1_000_000;
 
 /// The drills that openraft passes with every value of the settings.
-const DRILLS: &[&str] = &["requests", "rejoin", "idle", "refill", "transfer", "remove_leader"];
+const DRILLS: &[&str] = &["requests", "rejoin", "idle", "transfer", "remove_leader"];
 
 /// What the name of a node decides.
 #[derive(Clone, Copy)]

@@ -5,7 +5,7 @@ use crate::builds;
 use crate::job::Job;
 use crate::options::Size;
 use crate::program::Program;
-use anyhow::Result;
+use anyhow::{Result, ensure};
 
 const FINDINGS: &str = "examples/openraft/findings";
 
@@ -15,7 +15,10 @@ pub(super) fn program<'a>(job: &'a Job) -> Result<Program<'a>> {
 
 pub(crate) fn check(job: &Job) -> Result<()> {
     let program = program(job)?;
-    program.shows_findings("openraft")?;
+    let findings = program.shows_findings("openraft")?;
+    // Unequal election timeouts have no guard, and one scenario needs a leader that is restored.
+    let prevented = program.with_node("openraft").prevented_findings("openraft")?;
+    ensure!(prevented + 2 == findings, "a guard does not prevent its finding");
 
     // Any step can violate `expectation`. These findings must get as far as their last one.
     for (finding, text) in [
@@ -38,9 +41,10 @@ pub(crate) fn check(job: &Job) -> Result<()> {
     let node = program.with_node("openraft");
     node.finds_tamperings(5_000, 9)?;
     if job.size >= Size::Night {
-        program.scenarios("scenarios", job.size.pick([1, 1, 20]), 245)?;
+        program.scenarios("scenarios", job.size.pick([1, 1, 20]), 254)?;
         node.repeats("fuzz --seed 2 --runs 50")?;
         node.campaign(job.size.pick([500, 500, 100_000]))?;
+        program.with_node("openraft-unguarded").campaign(job.size.pick([200, 200, 2_000]))?;
         tools_work_without_clones(&node)?;
     }
     Ok(())

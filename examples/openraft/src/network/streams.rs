@@ -2,7 +2,7 @@
 
 use crate::message::{Response, StreamPosition, span};
 use crate::server::{Handle, Raft};
-use crate::types::Types;
+use crate::types::{Types, position};
 use futures_util::{StreamExt, stream};
 use openraft::raft::AppendEntriesRequest;
 use seaworthy::node::NodeId;
@@ -66,7 +66,7 @@ impl Streams {
         while let Some(Ok(result)) = results.next().await {
             let (id, term, (prev_index, last_index)) =
                 unanswered.try_recv().expect("each result has a request");
-            let last_index = result.as_ref().map_or(last_index, |matched| crate::types::position(*matched).0);
+            let last_index = result.as_ref().map_or(last_index, |matched| position(*matched).0);
             let response = Response::Append { term, prev_index, last_index, response: result.into() };
             server.lock().respond(from, id, response);
         }

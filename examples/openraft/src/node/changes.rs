@@ -104,7 +104,14 @@ impl OpenRaft {
     /// Appends the current configuration again.
     pub(super) fn repeat_configuration(&mut self) {
         let current = self.configuration();
-        if !current.is_joint() {
+        if current.is_joint() {
+            return;
+        }
+
+        if self.coin() && self.is_idle() {
+            let node = self.pick(&Vec::from_iter(current.members())).0;
+            self.start_change(ChangeCall::AddLearner { node, blocks: true }, Some(&current));
+        } else {
             let members = nodes(current.members().map(|node| node.0));
             let change = self.pick(&[
                 ChangeMembers::AddNodes(members.clone()),

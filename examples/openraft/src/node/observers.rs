@@ -39,10 +39,23 @@ pub(super) async fn observe(raft: Arc<Raft>, server: Handle) -> Option<()> {
             .await;
     }
 
+    _ = seaworthy_runtime::timeout(lease, follow_commit(&raft, &server)).await;
     own.close().await;
     any.close().await;
     raft.extensions().remove::<Arc<Recorder>>();
     raft.set_metrics_recorder(None).await.ok()
+}
+
+/// Waits for the next commit, and until its entry is flushed and applied.
+async fn follow_commit(raft: &Raft, server: &Handle) -> Option<()> {
+    let commit = raft.watch_commit_progress().next().await.ok()?;
+    raft.watch_log_progress()
+        .wait_until(|point| point.as_ref().is_some_and(|point| point.last_log_id >= commit))
+        .await
+        .ok()?;
+    raft.watch_apply_progress().wait_until_ge(&commit).await.ok()?;
+    assert!(position(commit).0 <= server.lock().machine.applied.0, "the awaited entry was applied");
+    Some(())
 }
 
 fn compare_metrics(raft: &Raft, server: &Handle) {

@@ -60,7 +60,7 @@ impl Server {
 
     /// `restored_leader_reuses_an_index`: `append` returns only when the entries are durable.
     pub(crate) fn writes_before_sending(&self) -> bool {
-        self.settings.is_guarded && self.metadata.may_restore
+        !self.settings.restores_leader && self.metadata.may_restore
     }
 
     /// `snapshot_confirmed_before_it_is_durable`: the response waits for the writes in progress.

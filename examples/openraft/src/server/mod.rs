@@ -54,7 +54,7 @@ pub(crate) struct Server {
     /// The disk after all writes so far, durable or not.
     pub(crate) disk: Durable,
     pub(crate) metadata: Metadata,
-    /// The content of entry 0. Every node knows it from its start, so it is never written.
+    /// The content of entry 0. It is never written: the host provides it at each start.
     pub(crate) founders: Arc<Configuration>,
     /// Whether openraft sees a log without entry 0 that was never purged.
     pub(crate) is_log_blank: bool,
@@ -89,6 +89,8 @@ impl Handle {
     pub(crate) fn new(settings: Settings, start: &Start) -> Self {
         let config = config(settings, start);
         let mut choices = Choices::of(start);
+        // Without its guard, such a transfer would never end.
+        choices.passes_invalid_transfers &= settings.is_guarded;
         if settings.restores_leader {
             choices.save_committed = SaveCommitted::Durable;
         }
