@@ -73,7 +73,10 @@ pub(crate) fn config(settings: Settings, start: &Start) -> Config {
         enable_tick: settings.ticks || is_on("enable_tick"),
         enable_leader_restore: Some(settings.restores_leader || is_on("enable_leader_restore")),
         enable_pre_vote: Some(options.pre_vote),
-        quorum_loss_probe_interval: options.check_quorum.then_some(2 * election_timeout_max),
+        // A pause must outlast the lease and the timeout of a follower, whose own may be longer.
+        quorum_loss_probe_interval: options
+            .check_quorum
+            .then_some(2 * (election_timeout_max + election_timeout_min)),
         removed_leader_step_down: if options.step_down_on_removal {
             StepDownPolicy::After(chosen(start, "removed_leader_step_down", &[0, election_timeout_min / 4]))
         } else {

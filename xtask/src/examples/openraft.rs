@@ -41,11 +41,12 @@ pub(crate) fn check(job: &Job) -> Result<()> {
     let node = program.with_node("openraft");
     node.finds_tamperings(5_000, 9)?;
     if job.size >= Size::Night {
-        program.scenarios("scenarios", job.size.pick([1, 1, 20]), 254)?;
+        program.scenarios("scenarios", job.size.pick([1, 1, 20]), 256)?;
         node.repeats("fuzz --seed 2 --runs 50")?;
         node.campaign(job.size.pick([500, 500, 100_000]))?;
-        program.with_node("openraft-unguarded").campaign(job.size.pick([200, 200, 2_000]))?;
-        tools_work_without_clones(&node)?;
+        let unguarded = program.with_node("openraft-unguarded");
+        unguarded.campaign(job.size.pick([200, 200, 2_000]))?;
+        tools_work_without_clones(&unguarded)?;
     }
     Ok(())
 }

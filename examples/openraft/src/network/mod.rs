@@ -180,6 +180,9 @@ impl RaftNetworkV2<Types> for Peer {
 
         let last = last_log_id(&request);
         let response = self.append(Request::Append(request, None), option).await?;
+        if response.is_success() {
+            self.server.lock().acknowledgements.add(self.target, last);
+        }
         Ok(if is_partial && response.is_success() {
             AppendEntriesResponse::PartialSuccess(last)
         } else {
@@ -200,10 +203,16 @@ impl RaftNetworkV2<Types> for Peer {
         }
 
         let stream = self.server.lock().next_call();
+        let peer = self.clone();
         let calls = input.enumerate().map(move |(seq, request)| {
             self.clone().append_in_stream(request, StreamPosition { stream, seq }, option.clone())
         });
-        Box::pin(std::future::ready(Ok(calls.buffered(WINDOW).boxed())))
+        let results = calls.buffered(WINDOW).inspect(move |result| {
+            if let Ok(Ok(last)) = result {
+                peer.server.lock().acknowledgements.add(peer.target, *last);
+            }
+        });
+        Box::pin(std::future::ready(Ok(results.boxed())))
     }
 
     async fn vote(&mut self, request: VoteRequest<Types>, option: RPCOption) -> Reply<VoteResponse<Types>> {

@@ -147,7 +147,7 @@ impl OpenRaft {
         self.server.lock().draws.coin()
     }
 
-    /// Returns whether openraft's main task takes a request at once. It may wait for the storage, or for a batch.
+    /// Returns whether openraft's main task takes a request at once. It may wait for storage or a batch.
     fn is_idle(&mut self) -> bool {
         if self.probe.as_mut().is_none_or(|probe| probe.try_join().is_some()) {
             self.probe = Some(self.spawn(|raft| async move { _ = raft.with_raft_state(|_| ()).await }));
@@ -156,7 +156,7 @@ impl OpenRaft {
         self.probe.take_if(|probe| probe.try_join().is_some()).is_some()
     }
 
-    /// Returns whether a response shows that a follower has lost entries, which openraft must be prepared for.
+    /// Returns whether a response shows that a follower has lost entries, and openraft needs a warning.
     fn shows_reversion(&self, from: NodeId, response: &Response) -> bool {
         let Response::Append { prev_index, response, .. } = response else { return false };
         if !response.is_conflict() || self.raft.config().allow_log_reversion == Some(true) {
@@ -191,15 +191,13 @@ impl OpenRaft {
         let mut server = self.server.lock();
         server.shortest_lease = server.shortest_lease.min(lease);
         server.guards.unanswered.remove(&from);
-        // One lost message starts a backoff of up to a second, which no drill allows.
-        if server.unreachable.remove(&from) {
+        // A lost or late response can start a backoff of up to a second, which no drill allows.
+        let is_late = matches!(response, Response::Append { .. }) && !server.calls.contains_key(&call);
+        if server.unreachable.remove(&from) || is_late {
             self.spawn(|raft| async move { raft.trigger().reset_backoff([from.0]).await });
         }
 
         let Some(call) = server.calls.remove(&call) else { return };
-        if let MessageFacts::AppendEntriesAccepted { term, match_index } = response.describe() {
-            server.acknowledgements.add(from, term, match_index);
-        }
 
         if self.shows_reversion(from, &response) {
             self.spawn(|raft| async move {

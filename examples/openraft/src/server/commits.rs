@@ -5,21 +5,22 @@
 //! what a quorum has acknowledged.
 
 use crate::server::Server;
+use crate::types::{LogId, log_id};
 use seaworthy::node::{Host, LogIndex, NodeId, Report};
 use std::collections::BTreeMap;
 
 #[derive(Default)]
 pub(crate) struct Acknowledgements {
-    /// The highest term and index that each node has acknowledged.
-    highest: BTreeMap<NodeId, (u64, u64)>,
+    /// The last entry that each node has acknowledged.
+    highest: BTreeMap<NodeId, Option<LogId>>,
     /// The commit index that was reported ahead of openraft.
     reported: u64,
 }
 
 impl Acknowledgements {
-    pub(crate) fn add(&mut self, node: NodeId, term: u64, index: u64) {
+    pub(crate) fn add(&mut self, node: NodeId, entry: Option<LogId>) {
         let highest = self.highest.entry(node).or_default();
-        *highest = (term, index).max(*highest);
+        *highest = entry.max(*highest);
     }
 }
 
@@ -32,7 +33,9 @@ impl Server {
     pub(super) fn report_last_commit(&mut self) {
         let term = self.disk.hard.term;
         let is_committed = |index: &u64| {
-            let holds = |node| self.acknowledgements.highest.get(&node) >= Some(&(term.0, *index));
+            let holds = |node| {
+                self.acknowledgements.highest.get(&node) >= Some(&Some(log_id(LogIndex(*index), term)))
+            };
             self.entry(*index).is_some_and(|entry| entry.term == term)
                 && self.configuration.1.is_quorum(holds)
         };

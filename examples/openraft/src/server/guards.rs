@@ -77,7 +77,7 @@ impl Server {
             && leader_commit > self.commit.max(self.snapshot_index())
     }
 
-    /// Rules out leader restore before a transfer, which ends the leases of this term. Returns what to wait for.
+    /// Rules out leader restore before a transfer, which ends the leases. Returns what to wait for.
     pub(crate) fn give_up_restore(&mut self) -> Option<oneshot::Receiver<()>> {
         (self.config.enable_leader_restore == Some(true) && self.options.lease_reads).then(|| {
             self.metadata.may_restore = false;

@@ -216,7 +216,7 @@ impl Server {
             && let Some((_, waiter)) = self.writes.pop_front()
         {
             if let Waiter::Callback(_, last) = &waiter {
-                self.acknowledgements.add(self.id, last.leader_id.term, last.index);
+                self.acknowledgements.add(self.id, Some(*last));
             }
             match waiter {
                 Waiter::Task(task) => _ = task.send(()),

@@ -42,12 +42,11 @@ fn a_full_notification_channel_stops_the_node() {
 }
 
 #[test]
-#[ignore = "needs --config profile.dev.package.openraft.debug-assertions=true"]
-#[should_panic(expected = "Only leader is allowed to call update_effective_membership()")]
-fn a_removed_leader_panics_at_its_next_change() {
+#[cfg_attr(debug_assertions, should_panic(expected = "Only leader is allowed to call"))]
+fn a_removed_leader_takes_a_change_that_a_debug_assertion_forbids() {
     Runtime::new(0).block_on(async {
         let leader = Cluster::start(3, Config::default()).await.node(0);
         leader.change_membership([1, 2], false).await.expect("node 0 leads");
-        _ = leader.add_learner(0, (), false).await;
+        leader.add_learner(0, (), false).await.expect("node 0 still leads");
     });
 }
