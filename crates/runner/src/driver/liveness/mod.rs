@@ -24,14 +24,14 @@ use crate::adapter;
 use crate::driver::step_path::StepPath;
 use crate::driver::{Driver, Halt};
 use crate::kind::{Recovered, RunningNode, running};
-use crate::observers::all_nodes;
+use crate::observers::{all_nodes, state_of};
 use core::{EVERY_NODE, NodeFacts, Survey};
 use seaworthy_checker::record::{Cause, Members, Role};
 use seaworthy_checker::violation::{Property, node_list};
 use seaworthy_node::{BUILTIN, Difference};
 use seaworthy_scenario::{Connectivity, Core as Asked, Live};
 use sim_core::record::{FaultKind, MarkKind};
-use sim_core::{Fault, ProcessId, Span};
+use sim_core::{EventKind, Fault, ProcessId, Span};
 use std::sync::Arc;
 
 /// Describes the links that are healed.
@@ -267,6 +267,23 @@ impl<'r, 's> Liveness<'r, 's> {
         if founders.contains(node) { founders } else { Members::default() }
     }
 
+    /// Returns whether a node may have received messages that it has not handled. One that answers late has
+    /// tasks, which may wait for its disk or its state machine.
+    fn may_have_waiting_input(&self, node: ProcessId) -> bool {
+        let sim = &self.driver.sim;
+        let Some(running) = running(sim, node) else { return false };
+        if running.is_blocked() || !self.driver.answers_late(node) {
+            return running.is_blocked();
+        }
+
+        let is_notice =
+            |kind: &EventKind<_>| matches!(kind, EventKind::News { process, .. } if *process == node);
+        let state = state_of(sim, node);
+        sim.syncs_under_way(node) > 0
+            || state.applied < state.commit
+            || sim.pending_events().iter().any(|event| is_notice(&event.what))
+    }
+
     fn node_facts(&self, node: ProcessId) -> NodeFacts {
         let raft = self.driver.options_of(node.0);
         let mut facts = NodeFacts {
@@ -277,7 +294,7 @@ impl<'r, 's> Liveness<'r, 's> {
             priority: raft.priority,
             is_guarded: raft.pre_vote && raft.check_quorum,
             may_lead: false,
-            is_blocked: running(&self.driver.sim, node).is_some_and(RunningNode::is_blocked),
+            is_blocked: self.may_have_waiting_input(node),
             has_bytes_in_flight: self.driver.sim.has_outstanding_segments(node),
             boots: true,
         };
