@@ -45,7 +45,7 @@ func declaration() node.Declaration {
 		Operations:  slices.Sorted(maps.Keys(operations)),
 		Drills: []string{
 			"requests", "rejoin", "catch_up", "idle", "growth", "outage", "restarts", "steady_load", "overload",
-			"change_members", "transfer", "failed_transfer", "rolling_restart", "rolling_upgrade",
+			"change_members", "replace_node", "transfer", "failed_transfer", "rolling_restart", "rolling_upgrade",
 		},
 	}
 	if *unguarded {
