@@ -3,8 +3,8 @@
 use crate::support::{bulk, example_scenarios, play, scenario};
 use seaworthy::fuzz::{LIMITS, Strategy, draw_for, run_seed};
 use seaworthy::node::{
-    Builtin, BuiltinSettings, Declaration, Event, Feature, Host, Implementation, MessageFacts, Node, NodeId,
-    ReadMode, Start, TimeoutRange, Timer, register,
+    Builtin, BuiltinSettings, Change, Declaration, Event, Feature, Host, Implementation, MessageFacts, Node,
+    NodeId, ReadMode, Start, TimeoutRange, Timer, register,
 };
 use seaworthy::scenario::{End, Expect};
 use seaworthy::{Run, Scenario};
@@ -39,6 +39,7 @@ impl Deaf {
             Event::Read { mode: ReadMode::Lease, .. } => "lease_read",
             Event::Read { .. } => "read",
             Event::Propose(_) if follows => "forward",
+            Event::Change(request) if matches!(request.changes[..], [Change::AddLearner(_)]) => "demotion",
             Event::Change(_) => "change",
             Event::Transfer { .. } => "transfer",
             Event::Timer(Timer::Election) if follows => "timeout",
@@ -117,6 +118,11 @@ fn a_node_may_drop_most_requests() {
     for kind in KINDS {
         assert_eq!(play(&requests(&deaf(kind, 5), true)).violations, [], "{kind}");
     }
+}
+
+#[test]
+fn a_node_with_learners_need_not_demote_a_voter() {
+    assert_eq!(play(&requests(&deaf("demotion", u32::MAX), true)).violations, []);
 }
 
 #[test]

@@ -23,6 +23,9 @@ use sim_core::{ProcessId, Span};
 /// The most attempts at one request in one term. Each has four election timeouts.
 const ATTEMPTS_MAX: u32 = 20;
 
+/// The attempts that make a voter a learner, before it is removed instead.
+const DEMOTIONS_MAX: usize = 2;
+
 /// The node that has not served a request, if there is one.
 type Unserved = Option<ProcessId>;
 
@@ -71,7 +74,7 @@ impl<'r, 's> Requests<'r, 's> {
     fn repeat(
         &mut self,
         goal: &Goal,
-        attempt: impl Fn(&mut Self, ProcessId) -> Result<Unserved, Halt>,
+        mut attempt: impl FnMut(&mut Self, ProcessId) -> Result<Unserved, Halt>,
     ) -> Result<(), Halt> {
         let began = self.sim().now();
         let mut term = 0;
@@ -141,8 +144,10 @@ impl<'r, 's> Requests<'r, 's> {
             return Ok(());
         };
 
-        // Unlike a removed node, a learner knows that it has no vote, and starts no election.
-        let leave = if self.has(Feature::Learners) { MemberChange::AddLearner } else { MemberChange::Remove };
+        // Unlike a removed node, a learner knows that it has no vote, and starts no election. But some
+        // Rafts with learners cannot demote a voter, so the later attempts remove it.
+        let demotions = if self.has(Feature::Learners) { DEMOTIONS_MAX } else { 0 };
+        let mut ways = core::iter::repeat_n(MemberChange::AddLearner as fn(_) -> _, demotions);
         let step = |to, change: fn(Target) -> MemberChange| {
             Step::Change(Change {
                 to,
@@ -151,7 +156,10 @@ impl<'r, 's> Requests<'r, 's> {
         };
 
         self.reach(|it| !it.is_joint(), |to| Step::LeaveJoint(LeaveJoint { to, expect: Answer::Any }))?;
-        self.reach(|it| !it.voters.contains(&node), |to| step(to, leave))?;
+        self.reach(
+            |it| !it.voters.contains(&node),
+            |to| step(to, ways.next().unwrap_or(MemberChange::Remove)),
+        )?;
         self.reach(|it| it.voters.contains(&node), |to| step(to, MemberChange::AddVoter))
     }
 
@@ -169,7 +177,7 @@ impl<'r, 's> Requests<'r, 's> {
     fn reach(
         &mut self,
         is_asked: impl Fn(&Members) -> bool,
-        step: impl Fn(Target) -> Step,
+        mut step: impl FnMut(Target) -> Step,
     ) -> Result<(), Halt> {
         self.repeat(&Goal::Change, |it, leader| {
             if !is_asked(&state_of(it.sim(), leader).members) {
