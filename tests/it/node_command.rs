@@ -109,6 +109,7 @@ fn a_program_that_does_not_connect_gets_an_error_with_the_cause() {
         let (_, errors) = streams(mock.command(arguments, command).output(), 3);
         assert!(errors.contains(cause), "{errors}");
     }
+
     assert!(mock.run("nodes --node builtin", 2).1.contains("starts the node mock"));
     assert!(mock.run("nodes --node-timeout 0s", 2).1.contains("at least 1ms"));
     assert!(streams(mock.command("nodes", " ").output(), 2).1.contains("expected a command"));
