@@ -1,9 +1,8 @@
 //! Time and memory of each command at 1, 10 and 100 times the usual size of its input.
 //!
-//! `cargo bench --bench limits` prints the limits of docs/performance.md, and the table of times in
-//! docs/contributing/measurements.md. It runs `seaworthy` on inputs
-//! that it writes into a temporary directory. `-- events` measures only the rows whose command contains that
-//! word.
+//! `cargo bench --bench limits` prints the limits of docs/performance.md, and a table of times. It runs
+//! `seaworthy` on inputs that it writes into a temporary directory. `-- events` measures only the rows whose
+//! command contains that word.
 #![expect(
     clippy::print_stdout,
     clippy::print_stderr,

@@ -10,14 +10,13 @@ use std::fs;
 use std::path::Path;
 
 /// The number of campaigns for each row.
-const CAMPAIGNS: u64 = 30;
+const CAMPAIGNS: u64 = 5;
 
-/// Returns the rows of the table for clusters of this size.
-fn table(nodes: u16) -> Vec<(Mutation, String)> {
+/// Returns the rows of the table of the known bugs.
+fn table() -> Vec<(Mutation, String)> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/contributing/scoreboard.md");
     let text = fs::read_to_string(path).expect("the file is readable");
-    let begin = format!("## Clusters of {nodes}\n");
-    let section = text.split(&begin).nth(1).expect("there is a table for this size");
+    let section = text.split("## Known bugs\n").nth(1).expect("the table exists");
     let section = section.split("\n## ").next().unwrap_or(section);
     let rows = section.lines().filter_map(|line| {
         let (name, rest) = line.strip_prefix("| ")?.split_once(" | ")?;
@@ -26,32 +25,26 @@ fn table(nodes: u16) -> Vec<(Mutation, String)> {
     rows.collect()
 }
 
-/// Returns some rows of bugs that are found quickly. The last column is the longest search.
+/// Returns the rows of the bugs that every campaign finds quickly.
 fn quick_rows(rows: &[(Mutation, String)]) -> Vec<&(Mutation, String)> {
     let longest = |row: &str| row.split(" | ").nth(3).and_then(|runs| runs.parse::<u64>().ok());
-    rows.iter().filter(|(_, row)| longest(row).is_some_and(|runs| runs <= 25)).take(6).collect()
+    rows.iter().filter(|(_, row)| longest(row).is_some_and(|runs| runs <= 25)).collect()
 }
 
 #[test]
 fn the_scoreboard_is_current() {
+    let rows = table();
+    assert_eq!(rows.len(), Mutation::ALL.len(), "a row for each bug");
+    let quick_rows = quick_rows(&rows);
+    assert!(quick_rows.len() >= 20, "many bugs are found quickly");
+
+    let field = Field { runs: 1_000, nodes: None, strategy: Strategy::Portfolio, is_guided: false };
     let mut outdated = Vec::new();
-    for nodes in [3, 5] {
-        let rows = table(nodes);
-        assert_eq!(rows.len(), Mutation::ALL.len(), "a row for each bug");
-        let quick_rows = quick_rows(&rows);
-        assert_eq!(quick_rows.len(), 6, "some bugs are found quickly");
-        for (bug, written) in quick_rows {
-            let field =
-                Field { runs: 1_000, nodes: Some(nodes), strategy: Strategy::Portfolio, is_guided: false };
-            let search = |number| {
-                let found = field.search(*bug, number)?;
-                assert_eq!(found.scenario.nodes, nodes);
-                Some(found.run)
-            };
-            let found = row(&(0..CAMPAIGNS).map(search).collect::<Vec<_>>());
-            if !written.starts_with(&format!("{found} |")) {
-                outdated.push(format!("{bug:?} in clusters of {nodes}: found {found}, not {written}"));
-            }
+    for (bug, written) in quick_rows {
+        let search = |number| field.search(*bug, number).map(|found| found.run);
+        let found = row(&(0..CAMPAIGNS).map(search).collect::<Vec<_>>());
+        if !written.starts_with(&format!("{found} |")) {
+            outdated.push(format!("{bug:?}: found {found}, not {written}"));
         }
     }
     assert!(outdated.is_empty(), "{outdated:#?}");
@@ -69,5 +62,5 @@ fn guided_searches_are_reproducible_and_differ_from_unguided_ones() {
     let guided = search(true);
     assert_eq!(search(true), guided);
     assert_ne!(search(false), guided);
-    assert!(guided.iter().all(Option::is_some));
+    assert!(guided.iter().all(|found| found.as_ref().is_some_and(|(_, scenario)| scenario.nodes == 3)));
 }
