@@ -127,7 +127,8 @@ fn a_node_with_learners_need_not_demote_a_voter() {
 
 #[test]
 fn the_requests_leave_the_members_as_they_were() {
-    let outcome = play(&scenario(r#""end": { "live": { "each_request": true, "drills": ["catch_up"] } }"#));
+    let outcome =
+        play(&scenario(r#""end": { "live": { "each_request": true, "drills": ["failed_transfer"] } }"#));
     assert_eq!((outcome.violations, outcome.skipped_drills), (vec![], vec![]));
 }
 
