@@ -39,6 +39,8 @@ pub(crate) fn check(job: &Job) -> Result<()> {
     }
 
     let node = program.with_node("openraft");
+    // With this seed, one follower gets snapshot after snapshot. Its log file must not grow.
+    node.passes("run scenarios/mit/snapshot_install_3d.json --seed 3")?;
     node.finds_tamperings(5_000, 9)?;
     if job.size >= Size::Night {
         program.scenarios("scenarios", job.size.pick([1, 1, 20]), 256)?;

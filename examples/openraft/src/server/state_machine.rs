@@ -130,7 +130,10 @@ impl Server {
     fn write_snapshot(&mut self, snapshot: &Arc<Snapshot>, configuration: LogId) -> oneshot::Receiver<()> {
         self.metadata.snapshot_configuration = (snapshot.index, configuration);
         self.save_metadata();
-        self.write_durably(Write { snapshot: Some(Arc::clone(snapshot)), ..Write::default() })
+
+        // A snapshot beyond the log leaves nothing to `purge`, and only a compaction shortens the file.
+        let compact = if snapshot.index > self.disk.last_index() { snapshot.index } else { LogIndex::ZERO };
+        self.write_durably(Write { snapshot: Some(Arc::clone(snapshot)), compact, ..Write::default() })
     }
 }
 
