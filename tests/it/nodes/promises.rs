@@ -1,7 +1,7 @@
 //! What any node must do: serve each kind of request that it declares. It need not be quick to campaign.
 
 use crate::support::{bulk, example_scenarios, play, scenario};
-use seaworthy::fuzz::{LIMITS, Strategy, draw_for, run_seed};
+use seaworthy::fuzz::{FaultKind, LIMITS, Scope, Strategy, draw_for, run_seed};
 use seaworthy::node::{
     Builtin, BuiltinSettings, Change, Declaration, Event, Feature, Host, Implementation, MessageFacts, Node,
     NodeId, ReadMode, Start, TimeoutRange, Timer, register,
@@ -14,7 +14,8 @@ type Message = <Builtin as Node>::Message;
 /// The kinds of request, as signatures name them.
 const KINDS: [&str; 6] = ["read", "lease_read", "follower_read", "forward", "change", "transfer"];
 
-/// Of the events of a `kind`, a node handles only every `nth`.
+/// Of the events of a `kind`, a node handles only every `nth`. With the kind `lease`, it confirms lease reads
+/// with a quorum instead.
 #[derive(Clone, Copy, Debug)]
 struct Deafness {
     kind: &'static str,
@@ -57,7 +58,11 @@ impl Node for Deaf {
         Self { node, id: start.id, timeout: start.election_timeout(), deafness: *deafness, count: 0 }
     }
 
-    fn handle(&mut self, event: Event<Message>, host: &mut impl Host<Message>) {
+    fn handle(&mut self, mut event: Event<Message>, host: &mut impl Host<Message>) {
+        if let ("lease", Event::Read { mode, .. }) = (self.deafness.kind, &mut event) {
+            *mode = ReadMode::Index;
+        }
+
         let is_counted = self.kind_of(&event) == self.deafness.kind;
         self.count += u32::from(is_counted);
         if !is_counted || self.count.is_multiple_of(self.deafness.nth) {
@@ -123,6 +128,46 @@ fn a_node_may_drop_most_requests() {
 #[test]
 fn a_node_with_learners_need_not_demote_a_voter() {
     assert_eq!(play(&requests(&deaf("demotion", u32::MAX), true)).violations, []);
+}
+
+#[test]
+fn a_short_time_limit_leaves_a_request_all_its_attempts() {
+    let violations = |kind, nth| {
+        let hurried = scenario(r#""end": { "live": { "within": "2s", "each_request": true } }"#);
+        play(&Scenario { implementation: Some(deaf(kind, nth).label()), ..hurried }).violations
+    };
+    assert_eq!(violations("demotion", u32::MAX), []);
+    assert_eq!(violations("read", 20), []);
+
+    let what = &violations("read", 21)[0].what;
+    assert!(what.contains("(time limit 24s): attempt 20 was at node"), "{what}");
+}
+
+#[test]
+fn a_leader_may_lack_its_lease_only_after_a_transfer() {
+    let node = deaf("lease", u32::MAX);
+    let drilled = |drill| {
+        let fields = format!(
+            r#""raft": {{ "check_quorum": true, "lease_reads": true }},
+               "end": {{ "live": {{ "drills": ["{drill}"] }} }}"#
+        );
+        play(&Scenario { implementation: Some(node.label()), ..scenario(&fields) })
+    };
+
+    let signature = drilled("requests").violation().unwrap().signature();
+    assert!(signature.as_str().starts_with("availability: read_not_served lease"), "{signature:?}");
+
+    let outcome = drilled("failed_transfer");
+    assert_eq!((outcome.violations, outcome.skipped_drills), (vec![], vec![]));
+}
+
+#[test]
+fn a_scope_without_changes_of_members_has_no_requests() {
+    let node = deaf("nothing", 1);
+    for (kind, is_asked) in [(FaultKind::Membership, true), (FaultKind::Crashes, false)] {
+        let scope = Scope { faults: Some(vec![kind]), ..Scope::default() };
+        assert_eq!((0..40).any(|seed| asks_for_requests(&scope.draw(seed, Some(&node)).unwrap())), is_asked);
+    }
 }
 
 #[test]

@@ -1,8 +1,8 @@
 //! Checks that a cluster which has passed the liveness check serves each kind of request that it declares.
 //!
 //! The rule holds for any Raft. A node may refuse or drop a request, and the leader may change: the request
-//! is repeated until one leadership has had many attempts, or until the time limit of the liveness check. The
-//! drills have the tight limits.
+//! is repeated until one leadership has had many attempts. If leaders keep changing, it fails at the time
+//! limit of the liveness check, but no sooner than with one leader. The drills have the tight limits.
 //!
 //! A transfer comes last, because a new leader would not have the state that the faults left in the old one.
 
@@ -29,11 +29,24 @@ const DEMOTIONS_MAX: usize = 2;
 /// The node that has not served a request, if there is one.
 type Unserved = Option<ProcessId>;
 
+/// Reads at a node, and returns whether it serves the read in time.
+pub(super) fn serves_read(
+    executor: &mut Executor<'_>,
+    node: ProcessId,
+    kind: ReadKind,
+    within: Span,
+) -> Result<bool, Halt> {
+    executor.step(&Step::Read(Read { at: Target::Node(node.0), within, ..Read::at_leader(kind) }))?;
+
+    let reads = executor.driver.sim.observer().requests.tracked_reads();
+    Ok(reads.iter().any(|read| matches!(read.end, Some(ReadResult::Served(_)))))
+}
+
 /// The check in progress.
 pub(super) struct Requests<'r, 's> {
     executor: &'r mut Executor<'s>,
     core: &'r Core,
-    /// The time limit for each request.
+    /// The time limit of the liveness check.
     within: Span,
     /// The number of commands so far.
     commands: u32,
@@ -77,6 +90,9 @@ impl<'r, 's> Requests<'r, 's> {
         mut attempt: impl FnMut(&mut Self, ProcessId) -> Result<Unserved, Halt>,
     ) -> Result<(), Halt> {
         let began = self.sim().now();
+        let limit_in_term = self.patience().times(ATTEMPTS_MAX.into());
+        let limit = self.within.max(limit_in_term);
+
         let mut term = 0;
         let mut attempts = 0;
         let mut obstacle = "no node leads".to_string();
@@ -91,13 +107,13 @@ impl<'r, 's> Requests<'r, 's> {
                 obstacle =
                     format!("attempt {attempts} was at node {node}, while node {leader} led term {term}");
             }
+            self.executor.driver.run_to(next.max(self.sim().now()), |_| false)?;
 
-            let within = self.sim().now().since(began);
-            if attempts == ATTEMPTS_MAX || within >= self.within {
+            if attempts == ATTEMPTS_MAX || self.sim().now().since(began) >= limit {
+                let within = if attempts == ATTEMPTS_MAX { limit_in_term } else { limit };
                 let facts = Facts::NoProgress { goal: goal.clone(), within, obstacle };
                 return Err(self.executor.driver.failed(None, facts));
             }
-            self.executor.driver.run_to(next.max(self.sim().now()), |_| false)?;
         }
     }
 
@@ -116,11 +132,8 @@ impl<'r, 's> Requests<'r, 's> {
     }
 
     fn read(&mut self, node: ProcessId, kind: ReadKind) -> Result<Unserved, Halt> {
-        let read = Read { at: Target::Node(node.0), within: self.patience(), ..Read::at_leader(kind) };
-        self.executor.step(&Step::Read(read))?;
-
-        let reads = self.sim().observer().requests.tracked_reads();
-        let is_served = reads.iter().any(|read| matches!(read.end, Some(ReadResult::Served(_))));
+        let within = self.patience();
+        let is_served = serves_read(self.executor, node, kind, within)?;
         Ok((!is_served).then_some(node))
     }
 
@@ -215,7 +228,7 @@ impl<'r, 's> Requests<'r, 's> {
     }
 
     fn has(&self, feature: Feature) -> bool {
-        self.executor.driver.kinds.declarations().all(|node| node.has(feature))
+        self.executor.driver.kinds.all_have(feature)
     }
 
     fn options(&self) -> impl Iterator<Item = RaftOptions> {

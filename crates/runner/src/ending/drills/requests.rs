@@ -3,13 +3,13 @@
 use super::{Abort, HealthyCluster};
 use crate::adapter::{Reading, Request};
 use crate::driver::liveness::Probe;
+use crate::ending::requests::serves_read;
 use crate::kind::running;
-use crate::observers::requests::ReadResult;
 use crate::observers::{Cluster, all_nodes, state_of};
 use seaworthy_checker::record;
 use seaworthy_checker::violation::{Facts, Kept};
 use seaworthy_node::Feature;
-use seaworthy_scenario::{Propose, Read, ReadKind, Step, Target};
+use seaworthy_scenario::{Propose, ReadKind, Step, Target};
 use sim_core::record::MarkKind;
 use sim_core::{ProcessId, Span, VirtualTime};
 
@@ -31,8 +31,9 @@ impl HealthyCluster<'_, '_> {
         let renewal = times.heartbeat.plus(times.round_trip);
         let drift = u64::from(self.options(self.leader).clock_drift_max.ppm());
         let lease = Span::from_nanos(times.election_min.nanos() / 1_000_000 * (1_000_000 - 2 * drift));
-        // Another Raft may give up its lease for the rest of the term, such as after a failed transfer.
-        if self.has(Feature::Drills) && renewal < lease && self.all_have(|raft| raft.lease_reads) {
+        // Another Raft may give up its lease for the rest of the term after a failed transfer.
+        let keeps_lease = self.has(Feature::Drills) || !self.executor.driver.operated.has_asked_for_transfer;
+        if keeps_lease && renewal < lease && self.all_have(|raft| raft.lease_reads) {
             self.pass(renewal)?;
             self.read(self.leader, ReadKind::Lease, Span::from_micros(1))
         } else {
@@ -79,13 +80,7 @@ impl HealthyCluster<'_, '_> {
         if !self.has(Feature::Reads) {
             return Ok(());
         }
-        self.executor.step(&Step::Read(Read {
-            at: Target::Node(node.0),
-            within,
-            ..Read::at_leader(kind)
-        }))?;
-        let reads = self.sim().observer().requests.tracked_reads();
-        let is_served = reads.iter().any(|read| matches!(read.end, Some(ReadResult::Served(_))));
+        let is_served = serves_read(self.executor, node, kind, within)?;
         let kind = crate::driver::predicates::read_kind(kind);
         self.demand(is_served, node, Facts::ReadNotServed { kind, within })
     }
