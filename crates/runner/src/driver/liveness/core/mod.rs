@@ -38,7 +38,7 @@ pub(super) struct NodeFacts {
     pub(super) is_guarded: bool,
     /// Whether it is a leader, or a candidate, which may win with votes that it got before the healing.
     pub(super) may_lead: bool,
-    /// Whether it waits for a write, with input that may still change its log or role.
+    /// Whether it waits for its disk or state machine, with input that may still change its log or role.
     pub(super) is_blocked: bool,
     /// Whether TCP will still deliver bytes that it has sent, which may change another node's log or role.
     pub(super) has_bytes_in_flight: bool,
@@ -242,7 +242,7 @@ impl Survey {
             return Core { instead: Some("a node has a configuration that it has not applied"), ..full };
         }
         if nodes.iter().any(|node| self.facts(*node).is_blocked) {
-            return Core { instead: Some("a node has input that waits for its disk"), ..full };
+            return Core { instead: Some("a node may have input that it has not handled"), ..full };
         }
         if nodes.iter().any(|node| self.facts(*node).has_bytes_in_flight) {
             return Core { instead: Some("TCP has bytes of a node that have not arrived"), ..full };
