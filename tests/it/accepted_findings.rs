@@ -57,6 +57,9 @@ fn an_entry_with_evidence_leaves_another_cause_of_its_signature_failing() {
     let both = report(&directory, FUZZ, 0);
     let second = both["accepted"].as_array().unwrap().iter().find(|entry| entry["line"] == 7).unwrap();
     assert_eq!((&second["count"], &second["has_evidence"]), (&one["failed"], &json!(true)));
+
+    accept(&directory, &[""]);
+    assert_eq!(report(&directory, FUZZ, 0)["accepted"][0]["has_evidence"], false);
 }
 
 #[test]

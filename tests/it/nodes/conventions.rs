@@ -456,3 +456,23 @@ fn a_sender_learns_of_a_loss_once_the_link_works_although_nothing_comes_back() {
         assert_eq!((run.violation(), run.stats.traffic(None, None).messages), (None, sent), "{faults}");
     }
 }
+
+#[test]
+fn a_node_that_answers_late_gets_all_links_while_it_waits_for_its_disk_or_state_machine() {
+    let node = Declaration::new("waiting", "1").with_features(Feature::ALL.iter().copied());
+    let node = node.with_conventions([Convention::LateAnswers]);
+    register(Implementation::new::<Builtin>(node, BuiltinSettings::default()));
+
+    for (step, delay, waits) in
+        [("hold_writes", "1ms", true), ("release_writes", "200ms", true), ("release_writes", "1ms", false)]
+    {
+        let fields = format!(
+            r#""raft": {{ "pre_vote": true, "check_quorum": true, "apply_delay": "{delay}" }},
+               "steps": [{{ "elect": 0 }}, {{ "{step}": "all" }}, {{ "propose": "a" }}, {{ "sleep": "90ms" }}],
+               "end": {{ "live": {{ "core": {{ "quorum": {{ "connectivity": "chain" }} }} }} }}"#
+        );
+        let five = seaworthy::Scenario { nodes: 5, ..scenario(&fields) };
+        let instead = play(&on("waiting", five)).healed_instead.unwrap_or_default();
+        assert_eq!(instead.ends_with("input that it has not handled"), waits, "{step}, {delay}: {instead}");
+    }
+}

@@ -1,13 +1,14 @@
 //! Settings, operations and drills that a node names itself.
 
 use crate::support::scenario;
-use seaworthy::fuzz::{LIMITS, Strategy, draw_for};
+use seaworthy::fuzz::{FaultKind, LIMITS, Scope, Strategy, draw_for};
 use seaworthy::node::{
     Builtin, BuiltinSettings, Declaration, Event, Host, Implementation, MessageFacts, Node, NodeId, Start,
     register,
 };
 use seaworthy::scenario::{Drill, End, Step};
 use seaworthy::{Outcome, Run, Scenario};
+use seaworthy_failure::search::evidence;
 
 /// The built-in node with a cache, which it cannot flush while that is off.
 #[derive(Clone)]
@@ -98,11 +99,48 @@ fn the_search_draws_settings_and_operations_and_shrinking_keeps_those_that_matte
     assert_eq!(minimal.steps.iter().filter(|step| matches!(step, Step::Administer(_))).count(), 1);
 }
 
+fn has_operation_in_chain(scenario: &Scenario) -> bool {
+    scenario.steps.iter().any(|step| matches!(step, Step::Provoke(chain) if !chain.administer.is_empty()))
+}
+
 #[test]
 fn the_search_calls_operations_within_chains() {
-    let calls = |step: &Step| matches!(step, Step::Provoke(chain) if !chain.administer.is_empty());
-    let count = drawn(&cached("chained")).filter(|scenario| scenario.steps.iter().any(calls)).count();
+    let count = drawn(&cached("chained")).filter(has_operation_in_chain).count();
     assert!((70..130).contains(&count), "{count} of 200");
+}
+
+#[test]
+fn chains_call_no_operation_outside_the_scope() {
+    let node = cached("scoped");
+    for (left_out, is_called) in [(FaultKind::Operations, false), (FaultKind::Membership, true)] {
+        let faults = FaultKind::ALL.iter().copied().filter(|kind| *kind != left_out).collect();
+        let scope = Scope { strategy: Strategy::Reactive, faults: Some(faults), ..Scope::default() };
+        let mut drawn = (0..40).map(|seed| scope.draw(seed, Some(&node)).unwrap());
+        assert_eq!(drawn.any(|scenario| has_operation_in_chain(&scenario)), is_called);
+    }
+}
+
+#[test]
+fn an_adapted_chain_loses_only_the_operations_that_the_node_lacks() {
+    let chain = |names| scenario(&format!(r#""steps": [{{ "provoke": {{ "administer": [{names}] }} }}]"#));
+    let mut adapted = chain(r#""trim", "flush""#);
+    seaworthy::adapt(&mut adapted, &cached("adapted"));
+    assert_eq!(adapted.steps, chain(r#""flush""#).steps);
+}
+
+#[test]
+fn a_setting_of_a_restart_is_evidence_only_before_the_failure() {
+    let node = cached("restarted");
+    let steps = r#""steps": [
+        { "restart_with": { "nodes": 1, "settings": { "cache": "off" } } }, { "sleep": "9ms" },
+        { "administer": { "operation": "flush", "node": 1 } },
+        { "restart_with": { "nodes": 2, "settings": { "colour": "blue" } } }]"#;
+    let failing = Scenario { implementation: Some(node.label()), ..scenario(steps) };
+    let outcome = run(&node, &failing).unwrap();
+
+    let found = evidence::collect(&failing, &outcome, LIMITS, outcome.violation().unwrap()).unwrap();
+    let has = |name| found.values().any(|names| names.contains_key(name));
+    assert!(has("cache=off") && !has("colour=blue"), "{found:?}");
 }
 
 #[test]
