@@ -33,7 +33,7 @@ const SETTINGS: [(&str, &[&str]); 30] = [
     ("write_call", &["client_write", "any"]),
     ("read_call", &["get_read_linearizer", "any"]),
     ("change_call", &["append_membership", "any"]),
-    ("invalid_transfers", &["refused", "passed_on"]),
+    ("invalid_calls", &["refused", "passed_on"]),
 ];
 
 /// Adds the settings to a declaration.
@@ -120,7 +120,7 @@ pub(crate) struct Choices {
     pub(crate) varies_writes: bool,
     pub(crate) varies_reads: bool,
     pub(crate) varies_changes: bool,
-    pub(crate) passes_invalid_transfers: bool,
+    pub(crate) passes_invalid_calls: bool,
 }
 
 impl Choices {
@@ -149,7 +149,7 @@ impl Choices {
             varies_writes: is("write_call", "any"),
             varies_reads: is("read_call", "any"),
             varies_changes: is("change_call", "any"),
-            passes_invalid_transfers: is("invalid_transfers", "passed_on"),
+            passes_invalid_calls: is("invalid_calls", "passed_on"),
         }
     }
 }

@@ -66,13 +66,40 @@ impl OpenRaft {
                 let change = ChangeMembers::RemoveVoters(ids(current.voters()));
                 self.start_change(ChangeCall::Conditional(change), None)
             }
-            // These are valid in openraft, but the checks have no such transitions.
-            Err(bad) if self.server.lock().role == Role::Leader => Some(Refusal::BadChange(bad)),
-            Err(_) => Some(Refusal::NotLeader { leader: self.leader() }),
+            // openraft takes this request, and appends the same configuration again.
+            Err(BadChange::NotJoint) if self.choices.passes_invalid_calls => {
+                let change = ChangeMembers::AddVoterIds([].into());
+                self.start_change(ChangeCall::Conditional(change), Some(&current))
+            }
+            Err(bad) => {
+                if current.is_joint() && self.choices.passes_invalid_calls {
+                    self.try_second_change(&current, request);
+                }
+                let leads = self.server.lock().role == Role::Leader;
+                Some(if leads {
+                    Refusal::BadChange(bad)
+                } else {
+                    Refusal::NotLeader { leader: self.leader() }
+                })
+            }
         };
 
         if let Some(reason) = reason {
             self.server.lock().host.refuse(reason);
+        }
+    }
+
+    /// Passes on a change during a joint configuration, if openraft must refuse it. A leader that has
+    /// committed the first would enter a second joint configuration, which the checks do not allow.
+    fn try_second_change(&mut self, current: &Configuration, request: &ChangeRequest) {
+        let request = ChangeRequest { transition: Transition::Implicit, ..request.clone() };
+        let (Ok(next), true) = (current.left().changed(&request), self.is_idle()) else { return };
+
+        let server = self.server.lock();
+        let must_refuse = server.role != Role::Leader || server.configuration.0 > server.commit;
+        drop(server);
+        if must_refuse {
+            self.start_change(ChangeCall::append(next), None);
         }
     }
 
@@ -145,7 +172,9 @@ impl OpenRaft {
         self.spawn(|raft| async move {
             for (call, condition) in calls {
                 let result = call.make(&raft, Vec::from_iter(condition)).await;
-                assert!(result.is_err(), "openraft refuses an invalid change");
+                let was_appended =
+                    matches!(result, Ok(_) | Err(Some(ClientWriteError::LogEntryDiscarded(_))));
+                assert!(!was_appended, "openraft refuses an invalid change");
             }
         });
     }

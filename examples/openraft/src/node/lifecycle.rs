@@ -71,7 +71,7 @@ impl OpenRaft {
 
         let mut server = self.server.lock();
         server.report_role(Role::Follower);
-        // The checks know no second leadership in one term without a crash.
+        // The checks let a node lead twice in one term only after a crash.
         server.metadata.may_restore = false;
         server.settings.restores_leader = false;
         drop(server);

@@ -54,7 +54,7 @@ async fn follow_commit(raft: &Raft, server: &Handle) -> Option<()> {
         .await
         .ok()?;
     raft.watch_apply_progress().wait_until_ge(&commit).await.ok()?;
-    assert!(position(commit).0 <= server.lock().machine.applied.0, "the awaited entry was applied");
+    assert!(position(commit).0 <= server.lock().machine.finished().0, "the awaited entry was applied");
     Some(())
 }
 
@@ -64,7 +64,7 @@ fn compare_metrics(raft: &Raft, server: &Handle) {
     assert!(data.purged <= data.snapshot, "a snapshot covers the purged entries");
     assert!(data.last_applied <= raft.watch_commit_progress().get(), "applied entries are committed");
     assert!(
-        position(raft.watch_apply_progress().get()).0 <= server.machine.applied.0,
+        position(raft.watch_apply_progress().get()).0 <= server.machine.finished().0,
         "the entry was applied"
     );
     assert!(

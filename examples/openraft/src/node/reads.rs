@@ -29,7 +29,6 @@ impl OpenRaft {
         let drift = self.options.clock_drift_max_ppm;
         let option = if uses_lease {
             // The leader's clock may be slow, and a follower's fast.
-
             LinearizerOption::new(Some(lease * (1_000_000 - drift) / (1_000_000 + drift)), true)
         } else {
             ReadPolicy::ReadIndex.into()
@@ -80,7 +79,7 @@ impl ReadCall {
 
         // The host waits for the index anyway, so its checks would miss this.
         assert!(
-            !is_ready || server.lock().machine.applied.0 >= index,
+            !is_ready || server.lock().machine.finished().0 >= index,
             "a read is ready only after its entry"
         );
         Some(index)

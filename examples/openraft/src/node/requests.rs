@@ -87,13 +87,16 @@ impl OpenRaft {
         let is_idle = self.is_idle();
         let mut server = self.server.lock();
         let is_valid = to != server.id && server.configuration.1.is_voter(to);
+        // Without its guard, an invalid transfer would never end.
+        let passes_invalid = self.choices.passes_invalid_calls && server.settings.is_guarded;
+
         if server.role != Role::Leader {
             server.host.refuse(Refusal::NotLeader { leader: self.leader() });
             // A request that waits could take effect after an election.
             if !is_idle {
                 return;
             }
-        } else if is_valid || self.choices.passes_invalid_transfers {
+        } else if is_valid || passes_invalid {
             server.on_transfer();
         } else {
             return server.host.refuse(Refusal::NotAVoter(to));
@@ -118,7 +121,7 @@ impl OpenRaft {
         self.spawn(|raft| async move { raft.vote(request).await });
     }
 
-    /// Purges later what is too little for a batch, because the scenario limits what an idle node keeps.
+    /// Purges the last partial batch after one lease, because the scenario limits what an idle node keeps.
     pub(super) fn purge_remainder(&self, snapshot: LogIndex) {
         if self.raft.config().purge_batch_size > 1
             && let Some(last) = snapshot.0.checked_sub(self.options.snapshot_keep)
@@ -137,7 +140,7 @@ impl OpenRaft {
     }
 }
 
-/// Returns why a request has no effect, unless it may have one.
+/// Returns the refusal, or `None` if the request may still take effect.
 pub(super) fn refusal(error: &ClientWriteError<Types>) -> Option<Refusal> {
     Some(match error {
         ClientWriteError::ForwardToLeader(forward) if forward.reason == ForwardReason::LeadershipTransfer => {

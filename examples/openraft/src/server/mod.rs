@@ -89,8 +89,6 @@ impl Handle {
     pub(crate) fn new(settings: Settings, start: &Start) -> Self {
         let config = config(settings, start);
         let mut choices = Choices::of(start);
-        // Without its guard, such a transfer would never end.
-        choices.passes_invalid_transfers &= settings.is_guarded;
         if settings.restores_leader {
             choices.save_committed = SaveCommitted::Durable;
         }

@@ -27,6 +27,8 @@ pub(crate) struct Machine {
     asked: Option<Duration>,
     /// The last index that the host's state machine was given.
     pub(crate) applied: LogIndex,
+    /// That index before the latest call of `apply`.
+    applied_before: LogIndex,
     /// Whether a transient state machine still waits for its snapshot.
     is_empty: bool,
     /// Whether a persistent state machine has yet to build its snapshot again.
@@ -42,6 +44,11 @@ impl Machine {
 
     pub(crate) fn is_busy(&self) -> bool {
         self.applying.is_some()
+    }
+
+    /// Returns the last index that openraft may take for applied.
+    pub(crate) fn finished(&self) -> LogIndex {
+        if self.is_busy() { self.applied_before } else { self.applied }
     }
 }
 
@@ -69,9 +76,14 @@ impl RaftSnapshotBuilder<Types> for Builder {
 impl Server {
     /// Brings the state machine into the form that its setting asks for. The host's holds the snapshot.
     pub(crate) fn load_machine(&mut self) {
-        // A damaged log may have lost these entries.
-        self.metadata.commit = self.metadata.commit.min(self.disk.last_index().0);
-        self.metadata.applied = self.metadata.applied.min(self.disk.last_index().0);
+        // A damaged log may have lost these entries. The disk must not keep their indexes for other ones.
+        let last = self.disk.last_index().0;
+        if self.metadata.commit.max(self.metadata.applied) > last {
+            self.metadata.commit = self.metadata.commit.min(last);
+            self.metadata.applied = self.metadata.applied.min(last);
+            self.save_metadata();
+        }
+
         self.machine.applied = self.snapshot_index();
         self.machine.is_empty =
             self.choices.state_machine == StateMachine::Transient && self.disk.snapshot.is_some();
@@ -80,7 +92,7 @@ impl Server {
             return;
         }
 
-        self.machine.lacks_snapshot = self.disk.base.0 > LogIndex::ZERO;
+        self.machine.lacks_snapshot = self.disk.base.0 > LogIndex::ZERO && self.draws.coin();
         for index in self.machine.applied.0 + 1..=self.metadata.applied {
             let entry = self.entry(index).expect("the log has the entries after the snapshot").clone();
             self.report_commit(index);
@@ -158,6 +170,7 @@ impl RaftStateMachine<Types> for Handle {
         &mut self,
         mut entries: S,
     ) -> Result<()> {
+        let before = self.lock().machine.applied;
         let mut last = None;
         while let Some((entry, responder)) = entries.try_next().await? {
             // This only ends the task of the proposal. The host answers the client.
@@ -181,6 +194,7 @@ impl RaftStateMachine<Types> for Handle {
 
         let (sender, applied) = oneshot::channel();
         self.lock().machine.applying = Some((last, sender));
+        self.lock().machine.applied_before = before;
         let durable = self.lock().write_applied();
         if let Some(durable) = durable {
             durable.await.map_err(Error::other)?;
