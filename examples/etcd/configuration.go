@@ -91,23 +91,52 @@ const rejection = "rejected"
 
 func isRejected(change pb.ConfChangeI) bool { return string(change.AsV2().Context) == rejection }
 
+// wantedPart returns the part that a node should have after a change.
+func wantedPart(c *node.Configuration, change *pb.ConfChangeV2, id node.ID) pb.ConfChangeType {
+	wanted := part(c, id)
+	for _, one := range change.Changes {
+		if one.GetNodeId() == id && one.GetType() != pb.ConfChangeUpdateNode {
+			wanted = one.GetType()
+		}
+	}
+	return wanted
+}
+
+// concerned returns the members, and the nodes that a change names.
+func concerned(c *node.Configuration, change *pb.ConfChangeV2) []node.ID {
+	ids := slices.Concat(c.Voters, c.Learners, c.LearnersNext)
+	for _, one := range change.Changes {
+		if one.GetNodeId() != node.None {
+			ids = append(ids, one.GetNodeId())
+		}
+	}
+	return ids
+}
+
+// leavesVoter returns whether a voter remains after a change. It does not rely on the library.
+func leavesVoter(c *node.Configuration, change *pb.ConfChangeV2) bool {
+	return slices.ContainsFunc(concerned(c, change), func(id node.ID) bool {
+		return wantedPart(c, change, id) == pb.ConfChangeAddNode
+	})
+}
+
 // fulfils returns whether next differs from c exactly as a change asks. It does not rely on the library.
 func fulfils(c, next *node.Configuration, change *pb.ConfChangeV2) bool {
-	wanted := map[node.ID]pb.ConfChangeType{}
-	for _, id := range slices.Concat(c.Voters, c.Learners, c.LearnersNext, next.Voters, next.Learners) {
-		wanted[id] = part(c, id)
-	}
-	for _, one := range change.Changes {
-		wanted[one.GetNodeId()] = one.GetType()
-	}
-
-	for id, kind := range wanted {
-		if part(next, id) != kind {
+	for _, id := range slices.Concat(concerned(c, change), concerned(next, change)) {
+		if part(next, id) != wantedPart(c, change, id) {
 			return false
 		}
 	}
-	return true
+
+	transition := change.GetTransition()
+	if transition == pb.ConfChangeTransitionAuto && len(change.Changes) <= 1 {
+		return !next.IsJoint() && !next.AutoLeave
+	}
+	keepsOldVoters := slices.Equal(sorted(next.Outgoing), sorted(c.Voters))
+	return keepsOldVoters && next.AutoLeave == (transition != pb.ConfChangeTransitionJointExplicit)
 }
+
+func sorted(ids []node.ID) []node.ID { return slices.Sorted(slices.Values(ids)) }
 
 func encodeChange(change pb.ConfChangeI) *pb.Entry {
 	kind, data, err := pb.MarshalConfChange(change)

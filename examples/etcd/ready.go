@@ -10,7 +10,7 @@ import (
 	"seaworthy/node"
 )
 
-// batchesPerHeartbeat is how many of the longest delays of a batched Ready fit in a heartbeat interval.
+// batchesPerHeartbeat limits the delay of a batched Ready to this part of a heartbeat interval.
 const batchesPerHeartbeat = 100
 
 // A queue holds tasks that wait, in order, for the disk or for the state machine.
@@ -101,7 +101,7 @@ func (s *server) dispatch(ready raft.Ready) {
 		switch {
 		case m.GetTo() == raft.LocalAppendThread:
 			u := update{&pb.HardState{Term: m.Term, Vote: m.Vote, Commit: m.Commit}, m.Snapshot, m.Entries}
-			// A response may rest on the term of an earlier message, which had none and was not synced.
+			// Sync also if an earlier message has changed the term without a sync.
 			isDirty := !u.isEmpty() || s.hard.GetTerm() != s.hardOnDisk.Term
 			written := s.save(u, len(m.Responses) > 0 && isDirty)
 			s.writes.add(written, func() { s.deliver(m.Responses) })

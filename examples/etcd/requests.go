@@ -35,6 +35,7 @@ func (s *server) answer(dropped error) {
 	case status.LeadTransferee != raft.None:
 		s.host.Refuse(node.Transferring)
 	default:
+		expect(s.options.UncommittedBytesMax != 0, "a leader drops a proposal only for a reason")
 		s.host.Refuse(node.TooMuchUncommitted)
 	}
 }
@@ -50,7 +51,10 @@ func (s *server) change(request node.Change) {
 		change.Transition = new(transitions[request.Transition])
 	}
 	if !s.leads() {
-		// Seaworthy has no answer for a forwarded change. The operation propose_batch forwards some.
+		// The node protocol cannot answer a change with `forward`. The operation propose_batch forwards some.
+		if s.Leader() == raft.None || s.config.DisableProposalForwarding {
+			expect(s.raw.ProposeConfChange(s.versioned(change)) != nil, "a node drops a change that it cannot forward")
+		}
 		s.host.Refuse(node.NotLeader(s.Leader()))
 		return
 	}
@@ -59,7 +63,9 @@ func (s *server) change(request node.Change) {
 	if isValid {
 		next := changed(s.configuration, change)
 		expect(fulfils(s.configuration, next, change), "a change has the result that it asks for")
-		s.answer(s.raw.ProposeConfChange(s.versioned(change)))
+		dropped := s.raw.ProposeConfChange(s.versioned(change))
+		expect(dropped != nil || s.hasAppendedChange(), "a valid change does not become an empty entry")
+		s.answer(dropped)
 	} else if !s.config.DisableConfChangeValidation && s.takesInvalid(change, reason) {
 		s.answer(nil)
 	} else {
@@ -69,7 +75,13 @@ func (s *server) change(request node.Change) {
 
 // validate returns whether the leader should take a change, and the reason if not.
 func (s *server) validate(change *pb.ConfChangeV2) (node.Refusal, bool) {
-	switch isPending := *s.pendingConfIndex > s.reported.Applied; {
+	pending := *s.pendingConfIndex
+	if s.config.DisableConfChangeValidation {
+		// The library also notes a change that it then drops for its size.
+		pending = min(pending, s.log.last())
+	}
+
+	switch isPending := pending > s.reported.Applied; {
 	case isPending && !s.hasCommittedInTerm():
 		return node.NoCommitInTerm, false
 	case isPending:
@@ -79,18 +91,24 @@ func (s *server) validate(change *pb.ConfChangeV2) (node.Refusal, bool) {
 	case len(change.Changes) == 0:
 		return node.NotJoint, false
 	}
-	return node.NoVoters, changed(s.configuration, change) != nil
+
+	isValid := changed(s.configuration, change) != nil
+	expect(isValid == leavesVoter(s.configuration, change), "a change is valid if it leaves a voter")
+	return node.NoVoters, isValid
 }
 
-// takesInvalid passes on a change that should have no effect. It returns whether it will have one.
+// takesInvalid proposes an invalid change, and returns whether the library has accepted it.
 func (s *server) takesInvalid(change *pb.ConfChangeV2, reason node.Refusal) bool {
 	if reason == node.NoVoters {
 		// The library leaves this check to the state machine.
 		change.Context = []byte(rejection)
 	}
-	if s.raw.ProposeConfChange(s.versioned(change)) != nil || isRejected(change) {
-		return false
-	}
+	dropped := s.raw.ProposeConfChange(s.versioned(change))
+	return dropped == nil && !isRejected(change) && s.hasAppendedChange()
+}
+
+// hasAppendedChange returns whether the proposal that the library has just taken is still a change.
+func (s *server) hasAppendedChange() bool {
 	entries := *s.unstableEntries
 	return entries[len(entries)-1].GetType() != pb.EntryNormal
 }
@@ -130,5 +148,10 @@ func (s *server) transfer(to node.ID) {
 		s.host.Refuse(node.NotLeader(s.Leader()))
 		return
 	}
+
+	before := s.raw.BasicStatus().LeadTransferee
 	s.raw.TransferLeader(to)
+	if after := s.raw.BasicStatus().LeadTransferee; after != before && after != raft.None {
+		expect(after == to && s.configuration.IsVoter(to), "a transfer goes only to the voter that was named")
+	}
 }
