@@ -35,7 +35,7 @@ pub(crate) fn check(job: &Job) -> Result<()> {
             job.size.pick([1, 5, 1_000])
         );
         let ran = program.with_node(name).repeats(&arguments)?;
-        ran.check(ran.lines("PASS").count() == 5, &format!("{name} does not pass all five scenarios"))?;
+        ran.check(ran.lines("PASS").count() == 6, &format!("{name} does not pass all six scenarios"))?;
     }
 
     let node = program.with_node("openraft");

@@ -71,17 +71,7 @@ impl OpenRaft {
                 let change = ChangeMembers::AddVoterIds([].into());
                 self.start_change(ChangeCall::Conditional(change), Some(&current))
             }
-            Err(bad) => {
-                if current.is_joint() && self.choices.passes_invalid_calls {
-                    self.try_second_change(&current, request);
-                }
-                let leads = self.server.lock().role == Role::Leader;
-                Some(if leads {
-                    Refusal::BadChange(bad)
-                } else {
-                    Refusal::NotLeader { leader: self.leader() }
-                })
-            }
+            Err(bad) => self.try_second_change(&current, request).or_else(|| Some(self.own_refusal(bad))),
         };
 
         if let Some(reason) = reason {
@@ -89,18 +79,24 @@ impl OpenRaft {
         }
     }
 
+    fn own_refusal(&self, bad: BadChange) -> Refusal {
+        let leads = self.server.lock().role == Role::Leader;
+        if leads { Refusal::BadChange(bad) } else { Refusal::NotLeader { leader: self.leader() } }
+    }
+
     /// Passes on a change during a joint configuration, if openraft must refuse it. A leader that has
     /// committed the first would enter a second joint configuration, which the checks do not allow.
-    fn try_second_change(&mut self, current: &Configuration, request: &ChangeRequest) {
+    fn try_second_change(&mut self, current: &Configuration, request: &ChangeRequest) -> Option<Refusal> {
+        if !(self.choices.passes_invalid_calls && current.is_joint() && self.is_idle()) {
+            return None;
+        }
         let request = ChangeRequest { transition: Transition::Implicit, ..request.clone() };
-        let (Ok(next), true) = (current.left().changed(&request), self.is_idle()) else { return };
+        let next = current.left().changed(&request).ok()?;
 
         let server = self.server.lock();
         let must_refuse = server.role != Role::Leader || server.configuration.0 > server.commit;
         drop(server);
-        if must_refuse {
-            self.start_change(ChangeCall::append(next), None);
-        }
+        if must_refuse { self.start_change(ChangeCall::append(next), None) } else { None }
     }
 
     /// Leaves a committed joint configuration that no call is about to leave. After a refusal, the next event
