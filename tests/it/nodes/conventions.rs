@@ -467,8 +467,10 @@ fn a_node_that_answers_late_gets_all_links_while_it_waits_for_its_disk_or_state_
         [("hold_writes", "1ms", true), ("release_writes", "200ms", true), ("release_writes", "1ms", false)]
     {
         let fields = format!(
-            r#""raft": {{ "pre_vote": true, "check_quorum": true, "apply_delay": "{delay}" }},
-               "steps": [{{ "elect": 0 }}, {{ "{step}": "all" }}, {{ "propose": "a" }}, {{ "sleep": "90ms" }}],
+            r#""raft": {{ "pre_vote": true, "check_quorum": true,
+                          "apply_delay": {{ "constant": "{delay}" }} }},
+               "steps": [{{ "elect": 0 }}, {{ "{step}": "all" }},
+                         {{ "propose": "a" }}, {{ "sleep": "90ms" }}],
                "end": {{ "live": {{ "core": {{ "quorum": {{ "connectivity": "chain" }} }} }} }}"#
         );
         let five = seaworthy::Scenario { nodes: 5, ..scenario(&fields) };
