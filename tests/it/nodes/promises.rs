@@ -63,6 +63,12 @@ impl Node for Deaf {
             *mode = ReadMode::Index;
         }
 
+        // The wait for an election begins anew with each message of the leader.
+        let is_from_leader = matches!(event, Event::Message { from, .. } if self.leader() == Some(from));
+        if self.deafness.kind == "timeout" && is_from_leader {
+            self.count = 0;
+        }
+
         let is_counted = self.kind_of(&event) == self.deafness.kind;
         self.count += u32::from(is_counted);
         if !is_counted || self.count.is_multiple_of(self.deafness.nth) {
