@@ -51,7 +51,7 @@ pub(super) fn confine(
     let within = server.election_timeout_max().times(WRITE_TIMEOUTS);
     match Service::new(driver, server, others, within).await_write() {
         Ok(_) => {
-            let what = format_args!("waited until the cluster takes a write without the damaged node {node}");
+            let what = format!("waited until the cluster takes a write without the damaged node {node}");
             driver.annotate(MarkKind::Check, what);
             Ok(Confinement::Confined)
         }
@@ -74,7 +74,7 @@ pub(super) fn leave_down(driver: &mut Driver<'_>) -> Result<Vec<ProcessId>, Halt
 
     let nodes = minority(driver);
     if !nodes.is_empty() {
-        let what = format_args!("end: the cluster must serve without the damaged {}", node_list(&nodes));
+        let what = format!("end: the cluster must serve without the damaged {}", node_list(&nodes));
         driver.annotate(MarkKind::Liveness, what);
         driver.warn(format!("the liveness check has left out the damaged {}", node_list(&nodes)));
     }

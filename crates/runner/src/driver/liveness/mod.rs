@@ -198,7 +198,7 @@ impl<'r, 's> Liveness<'r, 's> {
             let has_failed = running(&self.driver.sim, process).is_some_and(RunningNode::has_disk_error);
             if has_failed || (self.driver.sim.is_up(process) && self.driver.sim.sync_will_fail(process)) {
                 if self.driver.kinds[process].abilities().is_opaque {
-                    let what = format_args!("end: crash node {process}, whose disk has failed");
+                    let what = format!("end: crash node {process}, whose disk has failed");
                     self.driver.annotate(MarkKind::Fault(FaultKind::Crash), what);
                 }
                 self.driver.inject(&Fault::Crash { process })?;
