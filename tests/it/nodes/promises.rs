@@ -15,14 +15,14 @@ type Message = <Builtin as Node>::Message;
 const KINDS: [&str; 6] = ["read", "lease_read", "follower_read", "forward", "change", "transfer"];
 
 /// Of the events of a `kind`, a node handles only every `nth`. With the kind `lease`, it confirms lease reads
-/// with a quorum instead.
+/// with a quorum instead. With `read_and_resign`, a leader begins a transfer in place of each read.
 #[derive(Clone, Copy, Debug)]
 struct Deafness {
     kind: &'static str,
     nth: u32,
 }
 
-/// The built-in node, which ignores some events.
+/// The built-in node, which ignores some events. It takes any operation for a request to transfer.
 #[derive(Clone)]
 struct Deaf {
     node: Builtin,
@@ -63,6 +63,12 @@ impl Node for Deaf {
             *mode = ReadMode::Index;
         }
 
+        if let ("read_and_resign", Event::Read { .. }) | (_, Event::Administer(_)) =
+            (self.deafness.kind, &event)
+        {
+            event = Event::Transfer { to: NodeId((self.id.0 + 1) % 3) };
+        }
+
         // The wait for an election begins anew with each message of the leader.
         let is_from_leader = matches!(event, Event::Message { from, .. } if self.leader() == Some(from));
         if self.deafness.kind == "timeout" && is_from_leader {
@@ -95,6 +101,7 @@ impl Node for Deaf {
 fn deaf(kind: &'static str, nth: u32) -> Declaration {
     let features = Feature::ALL.iter().copied().filter(|feature| *feature != Feature::Drills);
     let node = Declaration::new(&format!("deaf-{kind}-{nth}"), "1").with_features(features);
+    let node = node.with_operations((kind == "lease").then_some("resign"));
     register(Implementation::new::<Deaf>(node.clone(), Deafness { kind, nth }));
     node
 }
@@ -150,21 +157,36 @@ fn a_short_time_limit_leaves_a_request_all_its_attempts() {
 }
 
 #[test]
-fn a_leader_may_lack_its_lease_only_after_a_transfer() {
+fn a_request_fails_at_the_time_limit_if_leaders_keep_changing() {
+    let node = deaf("read_and_resign", 1);
+    for (within, limit) in [("2s", "24s"), ("50s", "50s")] {
+        let end = format!(r#""end": {{ "live": {{ "within": "{within}", "each_request": true }} }}"#);
+        let outcome = play(&Scenario { implementation: Some(node.label()), ..scenario(&end) });
+
+        let what = &outcome.violations[0].what;
+        assert!(what.contains(&format!("(time limit {limit}): attempt 1 was at node")), "{what}");
+    }
+}
+
+#[test]
+fn a_leader_may_lack_its_lease_only_after_a_transfer_or_an_operation() {
     let node = deaf("lease", u32::MAX);
-    let drilled = |drill| {
+    let drilled = |steps, drill| {
         let fields = format!(
             r#""raft": {{ "check_quorum": true, "lease_reads": true }},
+               "steps": [{steps}],
                "end": {{ "live": {{ "drills": ["{drill}"] }} }}"#
         );
         play(&Scenario { implementation: Some(node.label()), ..scenario(&fields) })
     };
 
-    let signature = drilled("requests").violation().unwrap().signature();
+    let signature = drilled("", "requests").violation().unwrap().signature();
     assert!(signature.as_str().starts_with("availability: read_not_served lease"), "{signature:?}");
 
-    let outcome = drilled("failed_transfer");
-    assert_eq!((outcome.violations, outcome.skipped_drills), (vec![], vec![]));
+    let resign = r#"{ "elect": 0 }, { "administer": { "operation": "resign", "node": 0 } }"#;
+    for outcome in [drilled("", "failed_transfer"), drilled(resign, "requests")] {
+        assert_eq!((outcome.violations, outcome.skipped_drills), (vec![], vec![]));
+    }
 }
 
 #[test]

@@ -32,8 +32,8 @@ pub struct Operated {
     pub(crate) redirected: SmallSet<ProcessId>,
     /// The changes that were asked to stay joint until further notice.
     pub(crate) explicit_changes: Vec<Vec<Change>>,
-    /// Whether any node has got a request to transfer its leadership.
-    pub(crate) has_asked_for_transfer: bool,
+    /// Whether any node has got a request that can start a transfer. Any of its own operations can.
+    pub(crate) may_have_begun_transfer: bool,
     /// The former members that stay down until the replacement in progress is done.
     pub(crate) retired: Vec<ProcessId>,
     /// The node that starts without a configuration until then.

@@ -32,7 +32,7 @@ impl HealthyCluster<'_, '_> {
         let drift = u64::from(self.options(self.leader).clock_drift_max.ppm());
         let lease = Span::from_nanos(times.election_min.nanos() / 1_000_000 * (1_000_000 - 2 * drift));
         // Another Raft may give up its lease for the rest of the term after a failed transfer.
-        let keeps_lease = self.has(Feature::Drills) || !self.executor.driver.operated.has_asked_for_transfer;
+        let keeps_lease = self.has(Feature::Drills) || !self.executor.driver.operated.may_have_begun_transfer;
         if keeps_lease && renewal < lease && self.all_have(|raft| raft.lease_reads) {
             self.pass(renewal)?;
             self.read(self.leader, ReadKind::Lease, Span::from_micros(1))

@@ -156,7 +156,7 @@ impl Executor<'_> {
     }
 
     fn ask_for_transfer(&mut self, node: ProcessId, request: Request, expected: Answer) -> Result<(), Halt> {
-        self.driver.operated.has_asked_for_transfer = true;
+        self.driver.operated.may_have_begun_transfer = true;
         self.await_unblocked(node, expected)?;
         let mut response = self.ask(node, request);
         if response == Response::Silent && expected.is_refusal() && self.driver.answers_late(node) {

@@ -30,6 +30,7 @@ impl Executor<'_> {
 
         let name = administer.operation.as_str();
         self.driver.annotate(mark_kind(step), format_args!("administer node {node}: {name}"));
+        self.driver.operated.may_have_begun_transfer = true;
         self.driver.cluster_kind().administer(&mut self.driver, node, administer)
     }
 }
