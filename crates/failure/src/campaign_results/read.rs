@@ -180,7 +180,8 @@ impl Reader {
     ///
     /// If there was no line.
     pub fn finish(self) -> Result<CampaignResults, ResultsError> {
-        self.results.ok_or_else(|| ResultsError("invalid campaign results: the file is empty".to_string()))
+        let error = "invalid campaign results: the file is empty, or its first line is incomplete";
+        self.results.ok_or_else(|| ResultsError(error.to_string()))
     }
 }
 

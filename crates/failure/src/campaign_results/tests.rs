@@ -150,6 +150,7 @@ fn an_incomplete_last_line_is_ignored_and_other_invalid_lines_are_errors() {
 
     for (bad, expected) in [
         (String::new(), "the file is empty"),
+        (lines[0][..20].to_string(), "its first line is incomplete"),
         ("{}\n".to_string(), "line 1"),
         (format!("{}\n", lines[2]), "line 1: expected the campaign"),
         (format!("{text}{}\n", lines[0].replace("0x1", "0x2")), "line 6: a second campaign begins"),

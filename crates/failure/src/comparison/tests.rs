@@ -61,6 +61,7 @@ fn failures_are_a_difference_only_if_more_begin_than_end() {
     assert_eq!((moved.differences(), moved.first_seed()), (0, None));
     assert_eq!(moved.failures[0].only_now, more.failures[0].only_now);
     assert_eq!(compare(0..0).differences(), 0);
+    assert_eq!(compare(0..5).lines(), ["no rise: 0 seeds only now; 15 only before: linearizability"]);
 }
 
 #[test]

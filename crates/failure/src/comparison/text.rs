@@ -47,7 +47,7 @@ impl ChangedFailure {
     fn line(&self) -> String {
         let verdict = match (self.is_more_frequent, self.only_now.is_empty()) {
             (true, _) => "fails more often",
-            (false, true) => "failed only before",
+            (false, true) => "no rise",
             (false, false) => "no clear rise",
         };
         let name = self.signature.as_ref().map_or("the demanded violation does not occur", Signature::as_str);
