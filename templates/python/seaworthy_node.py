@@ -71,6 +71,11 @@ class Node(Protocol):
         """Returns the leader that this node knows of, which may be itself."""
 
 
+def _names(names: Iterable[str]) -> list[str]:
+    """Lists names. A string is one name."""
+    return [names] if isinstance(names, str) else list(names)
+
+
 def serve(
     start: Callable[[Json, Host], Node],
     name: str,
@@ -91,12 +96,12 @@ def serve(
         "protocol": 1,
         "name": name,
         "version": version,
-        "features": list(features),
-        "differences": list(differences),
-        "conventions": list(conventions),
+        "features": _names(features),
+        "differences": _names(differences),
+        "conventions": _names(conventions),
         "settings": settings,
-        "operations": list(operations),
-        "drills": list(drills),
+        "operations": _names(operations),
+        "drills": _names(drills),
     }
     output, sys.stdout = sys.stdout.buffer, sys.stderr
     decode, encode = json.JSONDecoder().raw_decode, json.JSONEncoder(separators=(",", ":")).encode

@@ -79,6 +79,20 @@ fn names(group: &str, mistakes: &[(&[Edits], &str, &str)]) {
 }
 
 #[test]
+fn a_string_in_place_of_a_list_is_one_name() {
+    if lacks("python3") {
+        return;
+    }
+
+    let directory = edited("one_name", &[(r#"["set_term"]"#, r#""set_term", operations="ping""#)]);
+    let steps = r#"[{ "administer": { "operation": "ping", "node": 0 } }]"#;
+    fs::write(directory.join("ping.json"), format!(r#"{{ "name": "ping", "nodes": 3, "steps": {steps} }}"#))
+        .unwrap();
+    let ran = printed(&directory, "run ping.json --node my-raft --seed 1", 0);
+    assert!(ran.contains("PASS"), "{ran}");
+}
+
+#[test]
 fn what_init_writes_passes_the_check_and_a_search() {
     if lacks("python3") {
         return;
