@@ -131,6 +131,12 @@ fn a_pull_request_is_compared_with_its_base_whose_bug_it_fixes() {
     let output = project.run(&format!("RUNNER_TEMP=$PWD{compare}"), 0);
     assert!(output.contains("0 seeds only now") && output.contains("only before: durable_vote"), "{output}");
     assert!(project.is_green("compare.xml"));
+
+    // The step goes on after the exit code 6 of the base, but not after an error.
+    for (of_base, of_step) in [(6, 0), (3, 1)] {
+        let step = changed(&compare, "--results results)", &format!("--results results || exit {of_base})"));
+        project.run(&format!("RUNNER_TEMP=$PWD/{of_base}{step}"), of_step);
+    }
 }
 
 #[test]
