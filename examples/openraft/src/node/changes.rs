@@ -184,7 +184,7 @@ impl OpenRaft {
         // The call may wait in openraft's queue, and fits only the configuration that it was made for.
         let known = Arc::clone(&self.metrics.borrow_watched().membership_config);
         if known.log_id().is_some() && *known.membership() != membership(&self.configuration()) {
-            return Some(Refusal::ChangePending);
+            return Some(Refusal::Busy);
         }
         let mut conditions =
             vec![Precondition::LastMembershipLogId { last_membership_log_id: *known.log_id() }];
