@@ -97,7 +97,8 @@ func (s *server) validate(change *pb.ConfChangeV2) (node.Refusal, bool) {
 	return node.NoVoters, isValid
 }
 
-// takesInvalid proposes an invalid change, and returns whether the library has accepted it.
+// takesInvalid proposes an invalid change, and returns whether it has entered the log as a change that
+// the state machine will apply.
 func (s *server) takesInvalid(change *pb.ConfChangeV2, reason node.Refusal) bool {
 	if reason == node.NoVoters {
 		// The library leaves this check to the state machine.
