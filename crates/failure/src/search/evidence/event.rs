@@ -78,7 +78,8 @@ struct NodeState {
     own_term: u64,
     /// The term of the entries from each index on.
     terms: BTreeMap<u64, u64>,
-    /// The sender and the last index of the last message, if that was an `AppendEntries`.
+    /// The sender and the last index of the last `AppendEntries`, unless a later message may remove entries
+    /// too. A node that waits for its disk receives other messages before it handles that one.
     append: Option<(ProcessId, u64)>,
     /// The indexes that a message has announced as committed beyond its last entry. A program may receive
     /// other messages before it handles that one.
@@ -143,7 +144,10 @@ impl EventFinder {
                         }
                         Some((id.from, last))
                     }
-                    _ => None,
+                    MessageFacts::InstallSnapshot { .. }
+                    | MessageFacts::Other { .. }
+                    | MessageFacts::Tcp(_) => None,
+                    _ => node.append,
                 };
                 return those([
                     (Event::Duplicate, id.copy > 0),
@@ -159,7 +163,6 @@ impl EventFinder {
     fn events_of_acknowledgement(&mut self, id: &MessageId, term: u64) -> Vec<Event> {
         let is_old = self.nodes.get(&id.from).is_some_and(|sender| sender.term > term);
         let node = self.nodes.entry(id.to).or_default();
-        node.append = None;
 
         let is_of_non_voter = node.is_voter.is_some() && !node.members.is_voter(id.from);
         those([
@@ -271,4 +274,35 @@ impl EventFinder {
 /// Returns the events whose condition holds.
 fn those<const N: usize>(events: [(Event, bool); N]) -> Vec<Event> {
     events.into_iter().filter_map(|(event, holds)| holds.then_some(event)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::{Value, json};
+
+    fn delivered(facts: &Value) -> Record {
+        let id = json!({ "from": 0, "to": 1, "kind": 0, "copy": 0, "ordinal": 0, "epoch": 1 });
+        serde_json::from_value(json!({ "delivered": { "id": id, "facts": facts } })).unwrap()
+    }
+
+    #[test]
+    fn a_truncation_is_needless_even_if_an_unrelated_message_came_before_it() {
+        let heartbeat = json!({ "term": 1, "prev_index": 2, "prev_term": 1, "entries": 0, "commit": 0 });
+        let chunk = json!({ "term": 1, "index": 9, "offset": 0, "bytes": 1, "done": true });
+        let truncation = Record::Noted { process: ProcessId(1), note: Note::Truncate { from: 3 } };
+
+        for (between, is_needless) in [
+            (json!({ "client_request": { "number": 1, "read": false } }), true),
+            (json!({ "append_entries_accepted": { "term": 1, "match_index": 2 } }), true),
+            (json!({ "install_snapshot": chunk }), false),
+        ] {
+            let mut finder = EventFinder::default();
+            finder.events(&delivered(&json!({ "append_entries": heartbeat })));
+            finder.events(&delivered(&between));
+
+            let events = finder.events(&truncation);
+            assert_eq!(events.contains(&Event::NeedlessTruncation), is_needless, "{between}");
+        }
+    }
 }
