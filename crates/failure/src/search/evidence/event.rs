@@ -64,6 +64,15 @@ impl Event {
     }
 }
 
+/// An `AppendEntries` that a node has received.
+#[derive(Clone, Copy)]
+struct Append {
+    leader: ProcessId,
+    term: u64,
+    /// The index at which its entries end.
+    last: u64,
+}
+
 /// What the earlier records say about a node.
 #[derive(Default)]
 struct NodeState {
@@ -78,9 +87,9 @@ struct NodeState {
     own_term: u64,
     /// The term of the entries from each index on.
     terms: BTreeMap<u64, u64>,
-    /// The sender and the last index of the last `AppendEntries`, unless a later message may remove entries
-    /// too. A node that waits for its disk receives other messages before it handles that one.
-    append: Option<(ProcessId, u64)>,
+    /// The last `AppendEntries` of the highest term, unless a later message may remove entries too. A node
+    /// that waits for its disk receives other messages before it handles that one.
+    append: Option<Append>,
     /// The indexes that a message has announced as committed beyond its last entry. A program may receive
     /// other messages before it handles that one.
     unchecked: Option<RangeInclusive<u64>>,
@@ -137,12 +146,14 @@ impl EventFinder {
             }
             Record::Delivered { id, facts } => {
                 node.append = match *facts {
-                    MessageFacts::AppendEntries { prev_index, entries, commit, .. } => {
+                    MessageFacts::AppendEntries { term, prev_index, entries, commit, .. } => {
                         let last = prev_index.saturating_add(entries.into());
                         if commit > last {
                             node.unchecked = Some(last + 1..=commit);
                         }
-                        Some((id.from, last))
+                        // A node refuses the entries of an earlier term.
+                        let of_later_term = node.append.filter(|append| append.term > term);
+                        of_later_term.or(Some(Append { leader: id.from, term, last }))
                     }
                     MessageFacts::InstallSnapshot { .. }
                     | MessageFacts::Other { .. }
@@ -227,7 +238,7 @@ impl EventFinder {
             }
             Note::Truncate { from } => {
                 let own = node.term_at(*from);
-                let is_needless = node.append.is_some_and(|(leader, last)| {
+                let is_needless = node.append.is_some_and(|Append { leader, last, .. }| {
                     let sent = self.nodes.get(&leader).and_then(|leader| leader.term_at(*from));
                     *from > last || (own.is_some() && own == sent)
                 });
@@ -288,13 +299,15 @@ mod tests {
 
     #[test]
     fn a_truncation_is_needless_even_if_an_unrelated_message_came_before_it() {
-        let heartbeat = json!({ "term": 1, "prev_index": 2, "prev_term": 1, "entries": 0, "commit": 0 });
-        let chunk = json!({ "term": 1, "index": 9, "offset": 0, "bytes": 1, "done": true });
+        let heartbeat = json!({ "term": 2, "prev_index": 2, "prev_term": 1, "entries": 0, "commit": 0 });
+        let stale = json!({ "term": 1, "prev_index": 2, "prev_term": 1, "entries": 5, "commit": 0 });
+        let chunk = json!({ "term": 2, "index": 9, "offset": 0, "bytes": 1, "done": true });
         let truncation = Record::Noted { process: ProcessId(1), note: Note::Truncate { from: 3 } };
 
         for (between, is_needless) in [
             (json!({ "client_request": { "number": 1, "read": false } }), true),
             (json!({ "append_entries_accepted": { "term": 1, "match_index": 2 } }), true),
+            (json!({ "append_entries": stale }), true),
             (json!({ "install_snapshot": chunk }), false),
         ] {
             let mut finder = EventFinder::default();
