@@ -100,7 +100,7 @@ const LAYERS: &[(&str, &str)] = &[
     ("crates/import", "sim-core record text"),
     ("crates/checker", "sim-core import record text"),
     ("crates/view", "sim-core checker text"),
-    ("crates/node", "raft-node checker text"),
+    ("crates/node", "raft-node record text"),
     ("crates/process", "sim-core record node text trap"),
     ("crates/scenario", "sim-core record kv text"),
     ("crates/fit", "sim-core record node scenario text"),

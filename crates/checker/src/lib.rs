@@ -54,13 +54,12 @@
 pub mod cluster_state;
 mod compat;
 pub mod external;
-pub mod inference;
 pub mod linear;
 pub mod oracles;
 pub mod violation;
 
 #[doc(inline)]
-pub use seaworthy_record::record;
+pub use seaworthy_record::{inference, record};
 
 #[doc(hidden)]
 pub use compat::root::*;

@@ -107,8 +107,8 @@ pub use raft_node::{
     HardState, LocalTime, LogIndex, LogWrite, NodeId, Options, Payload, PersistId, ReadId, ReadMode, Refusal,
     RoleKind as Role, Snapshot, Term, TimeoutRange, Timer, Transition, Write,
 };
-pub use seaworthy_checker::cluster_state::Difference;
-pub use seaworthy_checker::record::MessageFacts;
+pub use seaworthy_record::raft::Difference;
+pub use seaworthy_record::record::MessageFacts;
 
 // For the runner.
 #[doc(hidden)]

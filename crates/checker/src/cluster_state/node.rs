@@ -7,6 +7,7 @@
 
 use super::disk::{Finding, FoundState, PendingWrites, Survival};
 use super::{Differences, DiskState, LogState};
+use crate::inference::Known;
 use crate::record::{Hash64, Members, Note, ProgramNote, Role, SnapshotFacts};
 use sim_core::{ProcessId, WriteId};
 use std::sync::Arc;
@@ -60,6 +61,19 @@ pub struct NodeState {
     pending: PendingWrites,
     /// How the node may differ from the Raft paper.
     pub(crate) differences: Differences,
+}
+
+impl From<&NodeState> for Known {
+    fn from(node: &NodeState) -> Self {
+        Self {
+            term: node.term,
+            vote: node.vote,
+            base: node.log.base(),
+            last_index: node.log.last_index(),
+            commit: node.commit,
+            snapshot: node.snapshot.as_ref().map(|snapshot| snapshot.index),
+        }
+    }
 }
 
 impl NodeState {

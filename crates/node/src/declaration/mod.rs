@@ -10,9 +10,9 @@ pub use program::{Program, Recognition};
 use crate::{Abilities, TimeoutRange, Transition};
 #[cfg(doc)]
 use crate::{Event, Host, Options, Start};
-use seaworthy_checker::cluster_state::Difference;
-use seaworthy_checker::named_enum;
-use seaworthy_checker::violation::Property;
+use seaworthy_record::named_enum;
+use seaworthy_record::raft::Difference;
+use seaworthy_record::violation::Property;
 use seaworthy_text::escaped;
 
 /// The name of Seaworthy's own node.

@@ -1,8 +1,8 @@
 //! What a Raft that runs as a whole program declares besides its features.
 
 use crate::{Abilities, Declaration, ServerOffer, Setting, Storage, TimeoutRange};
-pub use seaworthy_checker::record::Recognition;
-use seaworthy_checker::violation::Property;
+pub use seaworthy_record::record::Recognition;
+use seaworthy_record::violation::Property;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 

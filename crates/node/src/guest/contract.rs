@@ -5,7 +5,7 @@ use crate::{
     Action, Configuration, EntryKind, Envelope, LogIndex, MessageFacts, NodeId, Refusal, Report, Snapshot,
     Start, Timer, Write,
 };
-use seaworthy_checker::record::DeathKind;
+use seaworthy_record::record::DeathKind;
 
 /// The most starts of a timer in a row with a delay far below the heartbeat interval. Such a run would seem
 /// to hang.

@@ -1,7 +1,7 @@
 //! Passes the actions of a guest to the host, with the reports that follow from them and without repeated
 //! ones.
 //!
-//! [`Host::report`] states what a node must report. [`seaworthy_checker::inference`] derives the rest.
+//! [`Host::report`] states what a node must report. [`seaworthy_record::inference`] derives the rest.
 
 use super::contract::{Contract, invalid};
 use super::metadata::Metadata;
@@ -10,7 +10,7 @@ use crate::{
     Action, Configuration, Entries, Entry, EntryKind, Envelope, HardState, Host, LogIndex, LogWrite,
     MessageFacts, NodeId, Report, Role, Snapshot, Start, Term, Write,
 };
-use seaworthy_checker::inference::{Evidence, Inferred, Known, LogSource, ProcessId, Rules};
+use seaworthy_record::inference::{Evidence, Inferred, Known, LogSource, ProcessId, Rules};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 

@@ -29,7 +29,7 @@
 //! report it.
 //!
 //! ```
-//! use seaworthy_checker::inference::{Evidence, Inferred, Known, LogSource, Rules};
+//! use seaworthy_record::inference::{Evidence, Inferred, Known, LogSource, Rules};
 //!
 //! // This source sees nothing but applied entries.
 //! let rules = Rules { log: LogSource::Applied, commits: true, ..Rules::default() };

@@ -1,6 +1,5 @@
 //! The rules that turn one piece of evidence into reports. They keep no state.
 
-use crate::cluster_state::NodeState;
 use sim_core::ProcessId;
 
 /// The reports to infer for a node. By default, none that a source could give itself.
@@ -45,19 +44,6 @@ pub struct Known {
     pub commit: u64,
     /// The last index that the latest snapshot covers.
     pub snapshot: Option<u64>,
-}
-
-impl From<&NodeState> for Known {
-    fn from(node: &NodeState) -> Self {
-        Self {
-            term: node.term,
-            vote: node.vote,
-            base: node.log.base(),
-            last_index: node.log.last_index(),
-            commit: node.commit,
-            snapshot: node.snapshot.as_ref().map(|snapshot| snapshot.index),
-        }
-    }
 }
 
 /// Something that a source saw a node do.
