@@ -7,7 +7,6 @@
 
 use super::config_safety::keeps_quorums;
 use super::flow_control::FlowControl;
-use super::outside::Outside;
 use super::{Applied, CommittedLog, Linearizability, Moment, Seen, Violations};
 use crate::cluster_state::{ClusterState, Differences, DiskState};
 use crate::record::{Note, ProgramNote, Record};
@@ -16,6 +15,7 @@ use data_loss::Losses;
 pub use data_loss::LostEntry;
 use directives::Findings;
 use oracles::Oracles;
+use outside::OutsideChecks;
 use recovery::Recoveries;
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 
@@ -32,8 +32,7 @@ pub struct Judge {
     flow_control: FlowControl,
     oracles: Oracles,
     linearizability: Linearizability,
-    /// `None` unless the nodes are opaque.
-    outside: Option<Box<Outside>>,
+    outside: OutsideChecks,
     losses: Losses,
     recoveries: Recoveries,
     /// When the first node stopped on an invalid snapshot, if `snapshot_consistency` was still checked.
@@ -79,7 +78,7 @@ impl Judge {
             flow_control: FlowControl::default(),
             oracles: Oracles::new(nodes),
             linearizability: Linearizability::default(),
-            outside: None,
+            outside: OutsideChecks::default(),
             losses: Losses::default(),
             recoveries: Recoveries::default(),
             invalid_snapshot: None,
@@ -210,7 +209,7 @@ impl Judge {
 
     #[inline(never)]
     fn note_rare(&mut self, stamp: Stamp, record: &Record, process: ProcessId, note: &Note) {
-        if let Some(outside) = &mut self.outside {
+        if let Some(outside) = self.outside.get_mut() {
             outside.note(stamp, process, note, &mut self.violations);
         }
 
