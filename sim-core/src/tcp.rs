@@ -5,7 +5,13 @@
 //! ([`Process::segment`](crate::Process::segment)), so all faults, pins and records apply to it.
 //!
 //! There are no acknowledgements. The simulator knows which messages it drops, and sends their segments again
-//! within [`RETRANSMISSION`]. A request and its reply therefore take two events and no timer.
+//! after [`RETRANSMISSION`], or later if that has failed before. A request and its reply therefore take two
+//! events and no timer.
+//!
+//! Bytes that do not fit into the [buffer of the receiver](RECEIVE_BUFFER) wait in the *send queue* of their
+//! socket. A socket that resets its connection discards that queue, and may take back the end of a large
+//! burst that is still on its way. For example, a process writes 200 KiB and closes a socket that has unread
+//! bytes. The other end then gets at most 128 KiB, and a reset.
 //!
 //! Sockets belong to the machine. It accepts connections while its process is paused, and closes and refuses
 //! them after the process was killed. A machine without power is silent, and forgets its connections.
@@ -17,9 +23,15 @@ use core::net::{Ipv4Addr, SocketAddrV4};
 /// The most bytes that one end can have written and the other has not read.
 pub const WINDOW: usize = 256 << 10;
 
-/// The time after which a lost segment is sent again: the minimum of Linux. It never backs off, so that
-/// traffic resumes within this time after a link is healed.
+/// The part of the [`WINDOW`] that can be on its way or at the receiver. The rest waits in the send queue.
+pub const RECEIVE_BUFFER: usize = WINDOW / 2;
+
+/// The time after which a lost segment is first sent again: the minimum of Linux. It doubles with each
+/// attempt, until a segment of the socket arrives in order.
 pub const RETRANSMISSION: Span = Span::from_millis(200);
+
+/// The longest time between two attempts.
+pub const RETRANSMISSION_MAX: Span = Span::from_secs(120);
 
 /// The address of process 0.
 pub(crate) const FIRST_ADDRESS: u32 = Ipv4Addr::new(10, 0, 0, 1).to_bits();
@@ -102,6 +114,15 @@ pub struct KeepAlive {
     pub interval: Span,
     /// The number of unanswered probes after which the connection fails.
     pub probes: u32,
+}
+
+/// The bytes that a process has written to a socket, and that the other end has not received.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Undelivered {
+    /// Those in the send queue.
+    pub queued: usize,
+    /// Those that are on their way, lost, or behind a lost segment.
+    pub sent: usize,
 }
 
 /// What a message must show of its segment.

@@ -12,7 +12,7 @@ use crate::host::{Fx, Host};
 use core::marker::PhantomData;
 use core::net::SocketAddrV4;
 use sim_core::small_map::SmallMap;
-use sim_core::tcp::{Event, KeepAlive, SocketId};
+use sim_core::tcp::{Event, KeepAlive, SocketId, Undelivered};
 use sim_core::{Process, ProcessId, Span};
 
 /// A call for a socket.
@@ -40,6 +40,8 @@ pub enum SocketCall<'a> {
     Send(&'a [u8]),
     /// Says that the program has read this many more bytes, which makes room in the window.
     Consume(usize),
+    /// Asks how many of the bytes that were sent have not arrived.
+    Undelivered,
     /// Ends the bytes of this end. It can still receive.
     ShutDown,
     /// Closes the socket, and frees its number.
@@ -60,6 +62,8 @@ pub enum SocketAnswer {
     Done,
     /// This many bytes have fitted into the window.
     Sent(usize),
+    /// These bytes have not arrived.
+    Undelivered(Undelivered),
 }
 
 /// What a program learns about a socket.
@@ -131,6 +135,9 @@ impl<H: Host, T: Default> Sockets<H, T> {
 
             SocketCall::Send(bytes) => return self.send(number, bytes, None, fx).map(SocketAnswer::Sent),
             SocketCall::Consume(count) => fx.consume(self.id(number)?, count),
+            SocketCall::Undelivered => {
+                return Ok(SocketAnswer::Undelivered(fx.undelivered(self.id(number)?)));
+            }
             SocketCall::KeepAlive(keep_alive) => fx.set_keep_alive(self.id(number)?, keep_alive),
             SocketCall::Patience(patience) => fx.set_patience(self.id(number)?, patience),
 

@@ -2,7 +2,7 @@
 
 use crate::common::{at, inject, ms, steady};
 use core::net::{Ipv4Addr, SocketAddrV4};
-use sim_core::tcp::{Event, Header, KeepAlive, SocketId, WINDOW, address_of};
+use sim_core::tcp::{Event, Header, KeepAlive, RECEIVE_BUFFER, SocketId, WINDOW, address_of};
 use sim_core::{DiskView, Effects, Fault, InFlight, Label, Process, ProcessId, Settings, Simulation, Span};
 
 pub(crate) const LISTENER: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, 80);
@@ -27,6 +27,8 @@ enum Call {
     Write(usize),
     Consume(usize),
     Close,
+    Abort,
+    Undelivered,
     KeepAlive,
     Patience(Span),
 }
@@ -87,6 +89,8 @@ impl Process for Puppet {
             }
             Call::Consume(count) => fx.consume(socket(), count),
             Call::Close => fx.close(socket()),
+            Call::Abort => fx.abort(socket()),
+            Call::Undelivered => self.events.push(format!("{:?}", fx.undelivered(socket()))),
             Call::KeepAlive => fx.set_keep_alive(socket(), Some(KEEP_ALIVE)),
             Call::Patience(span) => fx.set_patience(socket(), Some(span)),
         }
@@ -96,8 +100,8 @@ impl Process for Puppet {
 type Sim = Simulation<Puppet>;
 
 /// Returns a client and a server that are connected, at 100 ms.
-fn connected_with(settings: &Settings) -> Sim {
-    let mut sim = Sim::new(settings, vec![(); 2], 1, ());
+fn connected_with(settings: &Settings, seed: u64) -> Sim {
+    let mut sim = Sim::new(settings, vec![(); 2], seed, ());
     sim.boot_all();
     sim.request(CLIENT, Call::Connect);
     wait(&mut sim, 100);
@@ -106,7 +110,7 @@ fn connected_with(settings: &Settings) -> Sim {
 }
 
 fn connected() -> Sim {
-    connected_with(&steady(1))
+    connected_with(&steady(1), 1)
 }
 
 fn wait(sim: &mut Sim, millis: u64) {
@@ -117,6 +121,19 @@ fn wait(sim: &mut Sim, millis: u64) {
 fn events(sim: &mut Sim, process: ProcessId) -> Vec<String> {
     wait(sim, 3_600_000);
     sim.process(process).expect("it is up").events[1..].to_vec()
+}
+
+/// Returns the number of bytes among events, and the other events without their times.
+fn summary(events: &[String]) -> (usize, Vec<&str>) {
+    let mut bytes = 0;
+    let mut others = Vec::new();
+    for event in events {
+        match event.split_once(" bytes") {
+            Some((count, _)) => bytes += count.parse::<usize>().expect("it is a number"),
+            None => others.push(event.split(" at ").next().expect("a text has a first part")),
+        }
+    }
+    (bytes, others)
 }
 
 fn cut(sim: &mut Sim) {
@@ -135,7 +152,7 @@ fn a_request_and_its_reply_take_two_events() {
 }
 
 #[test]
-fn bytes_follow_a_long_cut_within_one_retransmission_and_without_records_in_between() {
+fn bytes_follow_a_long_cut_with_the_next_retransmission_and_without_records_in_between() {
     let mut sim = connected();
     cut(&mut sim);
     sim.request(CLIENT, Call::Write(1));
@@ -146,7 +163,104 @@ fn bytes_follow_a_long_cut_within_one_retransmission_and_without_records_in_betw
     inject(&mut sim, Fault::Heal);
     sim.request(CLIENT, Call::Write(2));
     sim.request(CLIENT, Call::Close);
-    assert_eq!(events(&mut sim, SERVER), ["1 bytes at 60301", "2 bytes at 60301", "Ended at 60301"]);
+    // The ninth attempt comes after 200 ms * (2^9 - 1).
+    assert_eq!(events(&mut sim, SERVER), ["1 bytes at 102301", "2 bytes at 102301", "Ended at 102301"]);
+}
+
+#[test]
+fn retransmissions_back_off_up_to_two_minutes_and_begin_again_after_a_success() {
+    let mut sim = connected();
+    for (outage, delay) in [(100, 200), (700, 1_400), (500_000, 564_600), (100, 200)] {
+        cut(&mut sim);
+        let start = sim.now().nanos() / 1_000_000;
+        sim.request(CLIENT, Call::Write(1));
+        wait(&mut sim, outage);
+
+        inject(&mut sim, Fault::Heal);
+        assert_eq!(sim.has_backed_off(CLIENT, SERVER), outage > 200);
+        assert_eq!(sim.socket_recovery(), ms(200.max(delay - outage)));
+        assert_eq!(events(&mut sim, SERVER).pop(), Some(format!("1 bytes at {}", start + delay + 1)));
+        assert!(!sim.has_backed_off(CLIENT, SERVER));
+    }
+}
+
+#[test]
+fn a_reset_discards_the_send_queue_and_a_close_sends_it() {
+    for (ending, has_unread, expected) in [
+        (Call::Close, false, (WINDOW, "Ended")),
+        (Call::ShutDown, true, (WINDOW, "Ended")),
+        (Call::Close, true, (RECEIVE_BUFFER, "Failed(Reset)")),
+        (Call::Abort, false, (RECEIVE_BUFFER, "Failed(Reset)")),
+    ] {
+        let mut sim = connected();
+        sim.request(CLIENT, Call::Write(has_unread.into()));
+        sim.request(SERVER, Call::Write(WINDOW));
+        wait(&mut sim, 100);
+
+        sim.request(SERVER, ending);
+        wait(&mut sim, 5_000);
+        sim.request(CLIENT, Call::Consume(WINDOW));
+        assert_eq!(summary(&events(&mut sim, CLIENT)), (expected.0, vec![expected.1]), "{ending:?}");
+    }
+}
+
+#[test]
+fn the_machine_of_a_killed_process_sends_its_queue() {
+    let mut sim = connected();
+    sim.request(SERVER, Call::Write(WINDOW));
+    inject(&mut sim, Fault::Kill { process: SERVER });
+    wait(&mut sim, 100);
+    assert!(sim.has_outstanding_segments(SERVER));
+
+    sim.request(CLIENT, Call::Consume(WINDOW));
+    assert_eq!(summary(&events(&mut sim, CLIENT)), (WINDOW, vec!["Ended"]));
+    assert!(!sim.has_outstanding_segments(SERVER));
+}
+
+#[test]
+fn a_reset_cuts_off_a_drawn_part_of_a_burst_but_never_its_first_ten_packets() {
+    let arrived = |seed, length| {
+        let mut sim = connected_with(&steady(1), seed);
+        sim.request(SERVER, Call::Write(length));
+        sim.request(SERVER, Call::Abort);
+        let events = events(&mut sim, CLIENT);
+        let (bytes, others) = summary(&events);
+        assert_eq!(others, ["Failed(Reset)"]);
+        assert!(
+            events.iter().all(|event| event.ends_with(" at 101")),
+            "the reset waits for a gap: {events:?}"
+        );
+        bytes
+    };
+
+    let lengths = Vec::from_iter((0..40).map(|seed| arrived(seed, 100_000)));
+    assert!(lengths.iter().all(|length| (14_480..=100_000).contains(length)), "{lengths:?}");
+    assert!(lengths.iter().any(|length| *length < 30_000) && lengths.iter().any(|length| *length > 85_000));
+    assert_eq!(arrived(0, 100_000), lengths[0]);
+    assert!((0..10).all(|seed| arrived(seed, 14_480) == 14_480));
+}
+
+#[test]
+fn a_socket_counts_the_bytes_that_have_not_arrived() {
+    let mut sim = connected();
+    cut(&mut sim);
+    sim.request(CLIENT, Call::Write(RECEIVE_BUFFER + 7));
+    sim.request(CLIENT, Call::Undelivered);
+
+    inject(&mut sim, Fault::Heal);
+    wait(&mut sim, 1_000);
+    sim.request(CLIENT, Call::Undelivered);
+
+    sim.request(SERVER, Call::Consume(WINDOW));
+    wait(&mut sim, 1_000);
+    sim.request(CLIENT, Call::Undelivered);
+    let expected = [
+        "Undelivered { queued: 7, sent: 131072 }",
+        "Undelivered { queued: 7, sent: 0 }",
+        "Room(131072) at 1101",
+        "Undelivered { queued: 0, sent: 0 }",
+    ];
+    assert_eq!(events(&mut sim, CLIENT), expected);
 }
 
 #[test]
@@ -171,8 +285,8 @@ fn a_paused_server_answers_until_its_backlog_is_full() {
     inject(&mut sim, Fault::Resume { process: SERVER });
     wait(&mut sim, 0);
     sim.request(SERVER, Call::Accept);
-    assert_eq!(events(&mut sim, CLIENT), ["Connected at 102", "Connected at 1107"]);
-    assert_eq!(events(&mut sim, SERVER), ["Incoming at 1000", "Incoming at 1106"]);
+    assert_eq!(events(&mut sim, CLIENT), ["Connected at 102", "Connected at 1505"]);
+    assert_eq!(events(&mut sim, SERVER), ["Incoming at 1000", "Incoming at 1504"]);
 }
 
 #[test]
@@ -217,7 +331,7 @@ fn a_reset_does_not_wait_for_bytes_that_are_lost_for_good() {
 fn a_half_open_connection_is_found_only_by_a_write_or_a_probe() {
     for (calls, restarts, expected) in [
         (&[][..], true, None),
-        (&[Call::Write(1)], true, Some("Failed(Reset) at 1103")),
+        (&[Call::Write(1)], true, Some("Failed(Reset) at 1503")),
         (&[Call::KeepAlive], true, Some("Failed(Reset) at 5003")),
         (&[Call::KeepAlive], false, Some("Failed(TimedOut) at 8002")),
         (&[Call::Patience(ms(6_000)), Call::KeepAlive], false, Some("Failed(TimedOut) at 6002")),
@@ -352,7 +466,7 @@ fn the_last_retransmission_is_known_from_the_end_of_a_cut_on() {
 #[test]
 fn traffic_on_one_connection_leaves_the_draws_of_another_alone() {
     let run = |earlier_writes: usize| {
-        let mut sim = connected_with(&Settings::default());
+        let mut sim = connected_with(&Settings::default(), 1);
         for _ in 0..earlier_writes {
             sim.request(CLIENT, Call::Write(1));
         }

@@ -43,6 +43,7 @@ struct User {
 #[derive(Clone, Debug)]
 enum Order {
     Random(u64),
+    ConsumeAll,
     CloseAll,
 }
 
@@ -160,6 +161,14 @@ impl Process for User {
     fn on_request(&mut self, order: Order, fx: &mut Effects<'_, Self>) {
         match order {
             Order::Random(seed) => self.act(&mut RandomStream::new(seed, "user", 0), fx),
+            Order::ConsumeAll => {
+                for socket in &self.sockets {
+                    let incoming = direction(socket.other_end(), fx);
+                    let count = incoming.arrived - incoming.consumed;
+                    incoming.consumed += count;
+                    fx.consume(*socket, count);
+                }
+            }
             Order::CloseAll => {
                 for socket in self.sockets.clone() {
                     fx.close(socket);
@@ -267,7 +276,14 @@ fn bytes_arrive_once_and_in_order_and_nothing_remains_after_the_last_close() {
         let mut sim = disturbed(seed);
         disturb(&mut sim, seed, 1);
         heal(&mut sim);
-        sim.run_until(sim.now().after(ms(10_000)));
+        sim.run_until(sim.now().after(sim.socket_recovery()).after(ms(10_000)));
+        // The send queues hold half a window, and a reader announces room in quarters of it.
+        for _ in 0..2 {
+            for process in ProcessId::all(PROCESSES) {
+                sim.request(process, Order::ConsumeAll);
+            }
+            sim.run_until(sim.now().after(ms(1_000)));
+        }
         survivors += check_open_sockets(&sim, seed);
 
         for process in ProcessId::all(PROCESSES) {

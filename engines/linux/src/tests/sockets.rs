@@ -4,7 +4,7 @@ use super::{FIRST, SECOND, World};
 use crate::{Errno, SocketAnswer, SocketCall, SocketEvent};
 use core::net::SocketAddrV4;
 use sim_core::ProcessId;
-use sim_core::tcp::{WINDOW, address_of};
+use sim_core::tcp::{RECEIVE_BUFFER, WINDOW, address_of};
 
 /// The numbers of the two ends of the first connection.
 pub(super) const CLIENT: u64 = 1;
@@ -63,8 +63,8 @@ fn a_full_window_takes_no_bytes_until_the_other_end_consumes_them() {
     let mut world = connected();
     assert_eq!(world.socket(FIRST, CLIENT, SocketCall::Send(&TOO_MANY)), Ok(SocketAnswer::Sent(WINDOW)));
     assert_eq!(world.socket(FIRST, CLIENT, SocketCall::Send(b"x")), Ok(SocketAnswer::Sent(0)));
-    world.socket(SECOND, SERVER, SocketCall::Consume(WINDOW)).unwrap();
-    assert_eq!(world.last_event(FIRST), SocketEvent::WindowUpdate(WINDOW));
+    world.socket(SECOND, SERVER, SocketCall::Consume(RECEIVE_BUFFER)).unwrap();
+    assert_eq!(world.last_event(FIRST), SocketEvent::WindowUpdate(RECEIVE_BUFFER));
 }
 
 #[test]

@@ -59,7 +59,8 @@ pub(super) fn is_without_faults(
     let sim = &driver.sim;
     up.extend(ProcessId::all(sim.count()).skip(driver.scenario.nodes.into()));
     let is_healthy = |from, to| {
-        sim.is_open(from, to) && !sim.is_held(from, to) && is_good_link(&sim.quality(from, to), server)
+        let has_recovered = sim.is_open(from, to) && !sim.is_held(from, to) && !sim.has_backed_off(from, to);
+        has_recovered && is_good_link(&sim.quality(from, to), server)
     };
     up.iter().all(|from| !sim.is_paused(*from) && up.iter().all(|to| from == to || is_healthy(*from, *to)))
 }

@@ -20,6 +20,44 @@ static void unsent_bytes(void) {
     join(reader);
 }
 
+// Closes the server with a full send queue, and shows whether the client still gets all of it.
+static void close_with_full_queue(const char *name) {
+    stop_blocking(server);
+    long missing = 0, count;
+    for (int round = 0; round < 3; round++, usleep(5000))
+        while ((count = send(server, buffer, sizeof buffer, 0)) > 0) missing += count;
+    close(server);
+
+    while ((count = read(client, buffer, sizeof buffer)) > 0) missing -= count;
+    show(name, count);
+    SHOW(missing > 0);
+}
+
+static void closes(void) {
+    connect_tcp();
+    close_with_full_queue("plain close");
+
+    connect_tcp();
+    MUST(write(client, "x", 1));
+    await(server, POLLIN);
+    close_with_full_queue("close with unread input");
+
+    connect_tcp();
+    MUST(setsockopt(server, SOL_SOCKET, SO_LINGER, &(struct linger){1, 0}, sizeof(struct linger)));
+    close_with_full_queue("close with a linger of 0");
+}
+
+static void unsent_bytes_after_shutdown(void) {
+    connect_tcp();
+    stop_blocking(client);
+    SHOW(fill(client));
+    MUST(shutdown(client, SHUT_WR));
+    SHOW(unsent(client) > 1);
+    drain(server);
+    for (int round = 0; round < 10000 && unsent(client); round++) usleep(1000);
+    SHOW(unsent(client));
+}
+
 static void write_to_shut_down_peer(void) {
     connect_tcp();
     MUST(shutdown(server, SHUT_RDWR));
@@ -87,6 +125,8 @@ int main(int count, char **arguments) {
     unsent_bytes();
     connect_pair(SOCK_STREAM);
     unsent_bytes();
+    unsent_bytes_after_shutdown();
+    closes();
     write_to_shut_down_peer();
     bind_beside_open_connection();
     options();

@@ -130,7 +130,7 @@ impl<P: Process> World<P> {
         socket.outstanding -= 1;
         socket.hear(self.now);
         if is_in_order {
-            socket.stuck_since = None;
+            socket.note_progress(self.now);
         }
         self.watch_socket(id);
         self.remove_if_done(observer, id);
@@ -176,11 +176,15 @@ impl<P: Process> World<P> {
     }
 
     fn take_in_order(&mut self, observer: DynObserver<'_, P>, id: SocketId, arrival: Arrival<P::Message>) {
-        if let Body::Data { .. } = arrival.segment.body
+        let is_closed = self.tcp.socket(id).is_some_and(|socket| socket.phase == Phase::Closed);
+        if let Body::Data { bytes, .. } = &arrival.segment.body
+            && !is_closed
             && let Some(sender) = self.tcp.socket_mut(id.other_end())
-            && sender.blocked_since.is_some()
         {
-            sender.blocked_since = Some(self.now);
+            sender.undelivered.sent -= bytes.len();
+            if sender.blocked_since.is_some() {
+                sender.blocked_since = Some(self.now);
+            }
         }
 
         let socket = self.tcp.socket_mut(id).expect("the segment was admitted");
@@ -192,7 +196,7 @@ impl<P: Process> World<P> {
                 socket.phase = Phase::Open;
                 Event::Connected
             }
-            Body::Data { .. } if socket.phase == Phase::Closed => {
+            Body::Data { .. } if is_closed => {
                 // It stays unacknowledged, in case the reset is lost.
                 if let Some(sender) = self.tcp.socket_mut(id.other_end()) {
                     sender.outstanding += 1;
@@ -221,6 +225,7 @@ impl<P: Process> World<P> {
         match event {
             Event::Failed(failure) => return self.fail_socket(observer, id, failure),
             Event::Incoming { .. } => self.send_next(observer, id, Body::Accept),
+            Event::Room(_) => self.send_queued(observer, id),
             _ => {}
         }
         self.report(id, event);

@@ -1,16 +1,9 @@
 //! What a process can do with sockets.
 
 use super::state::{Body, Phase, Socket};
-use crate::bits::multiply_high;
-use crate::tcp::{FIRST_ADDRESS, KeepAlive, SocketId};
+use crate::tcp::{FIRST_ADDRESS, KeepAlive, SocketId, Undelivered};
 use crate::{Effects, Process, ProcessId, Span};
 use core::net::SocketAddrV4;
-
-/// The bytes in a packet on Ethernet. A write is split only at multiples of it.
-const PACKET_BYTES: usize = 1_448;
-
-/// The most packets that arrive as one segment: 64 KiB.
-const PACKETS_MAX: usize = 45;
 
 /// # Sockets
 ///
@@ -61,39 +54,25 @@ impl<P: Process> Effects<'_, P> {
         Some(id)
     }
 
-    /// Sends as many bytes as the window has room for, and returns their number. `tag` says what they mean:
-    /// it goes to [`Process::segment`], and to the receiver with the first of them.
-    pub fn write(&mut self, id: SocketId, bytes: &[u8], mut tag: Option<P::Message>) -> usize {
-        let now = self.world.now;
-        let is_writable = |socket: &&mut Socket<_>| socket.phase == Phase::Open && !socket.has_sent_close;
+    /// Sends or queues as many bytes as the window has room for, and returns their number. `tag` says what
+    /// they mean: it goes to [`Process::segment`], and to the receiver with the first of them.
+    pub fn write(&mut self, id: SocketId, bytes: &[u8], tag: Option<P::Message>) -> usize {
+        let is_writable = |socket: &&mut Socket<_>| socket.phase == Phase::Open && !socket.is_shut_down;
         let Some(socket) = self.socket(id).filter(is_writable) else { return 0 };
-        let count = bytes.len().min(socket.room);
-        socket.room -= count;
-        if socket.room == 0 {
-            socket.blocked_since.get_or_insert(now);
-        }
 
-        let mut position = socket.sent;
-        let mut rest = &bytes[..count];
-        while !rest.is_empty() {
-            let (part, later) = rest.split_at(self.segment_length(id, position, rest.len()));
-            self.world.send_next(self.observer, id, Body::Data { bytes: part.to_vec(), tag: tag.take() });
-            position += 1;
-            rest = later;
+        let count = bytes.len().min(socket.window());
+        if count > 0 {
+            socket.queue.push_back((bytes[..count].to_vec(), tag));
+            socket.undelivered.queued += count;
+            self.world.send_queued(self.observer, id);
         }
-        self.world.watch_socket(id);
         count
     }
 
-    /// Draws how many of `length` bytes arrive together. Up to 32 KiB, that is all of them in half the draws.
-    fn segment_length(&self, id: SocketId, position: u64, length: usize) -> usize {
-        if length <= PACKET_BYTES || id.peer == id.owner {
-            return length;
-        }
-        let bits = self.world.chance.split(id.owner, id.peer, id.number, position);
-        let bound = (length / PACKET_BYTES * 2).min(PACKETS_MAX);
-        let packets = usize::try_from(multiply_high(bits, bound as u64)).expect("it is below the bound") + 1;
-        length.min(packets * PACKET_BYTES)
+    /// Returns how many of the bytes that the process has written to a socket have not arrived.
+    #[must_use]
+    pub fn undelivered(&self, id: SocketId) -> Undelivered {
+        self.world.tcp.socket(id).map(|socket| socket.undelivered).unwrap_or_default()
     }
 
     /// Notes that the process has read `count` more of the bytes that have arrived.
@@ -124,7 +103,7 @@ impl<P: Process> Effects<'_, P> {
         }
     }
 
-    /// Closes a socket, and resets its connection.
+    /// Closes a socket, and resets its connection. That can [cut off](crate::tcp) the end of its bytes.
     pub fn abort(&mut self, id: SocketId) {
         self.forget_events(id);
         if self.socket(id).is_some() {

@@ -7,7 +7,7 @@ use super::state::{Arrival, Body, Phase, Socket};
 use crate::order;
 use crate::queue::Key;
 use crate::simulation::world::{DynObserver, SLAB, Scheduled, TAG, World};
-use crate::tcp::{Failure, KeepAlive, RETRANSMISSION, SocketId};
+use crate::tcp::{Failure, KeepAlive, RETRANSMISSION, RETRANSMISSION_MAX, SocketId};
 use crate::{Observer, Process, ProcessId, Simulation, Span, VirtualTime};
 
 /// The seconds for which Linux tries to connect (`tcp_syn_retries`), and to send (`tcp_retries2`).
@@ -25,12 +25,41 @@ impl<M> Socket<M> {
         if self.phase == Phase::Connecting { CONNECT_SECONDS } else { SEND_SECONDS }
     }
 
+    /// Returns the time at which it stops sending again, unless a segment arrives in order before.
+    fn gives_up_at(&mut self, now: VirtualTime) -> VirtualTime {
+        let default = Span::from_secs(self.default_patience_seconds().into());
+        self.stuck_since.get_or_insert(now).after(self.patience.unwrap_or(default))
+    }
+
+    /// Sets the time of its next retransmission. The last wait ends when it gives up.
+    pub(super) fn plan_retransmission(&mut self, now: VirtualTime) {
+        let limit = self.gives_up_at(now).max(now.after(RETRANSMISSION));
+        self.retransmits_at = Some(now.after(self.back_off).min(limit));
+    }
+
+    /// Notes that one of its segments has arrived in order, which ends its back-off.
+    pub(super) fn note_progress(&mut self, now: VirtualTime) {
+        self.stuck_since = None;
+        self.back_off = RETRANSMISSION;
+        if let Some(due) = &mut self.retransmits_at {
+            *due = now.after(RETRANSMISSION).min(*due);
+        }
+    }
+
+    /// Returns how long it may take until it sends a segment again that is lost by now.
+    fn longest_wait(&self, now: VirtualTime) -> Span {
+        match self.retransmits_at {
+            Some(due) => due.since(now).max(RETRANSMISSION),
+            None => self.back_off,
+        }
+    }
+
     /// Returns how it probes. One that waits for the server or for room does so without keep-alive.
     fn probing(&self) -> Option<KeepAlive> {
         // The gap before a reset may never be filled.
         let is_reset =
             self.early.values().next_back().is_some_and(|last| matches!(last.segment.body, Body::Reset));
-        if self.phase == Phase::Connecting || self.room == 0 || is_reset {
+        if self.phase == Phase::Connecting || !self.queue.is_empty() || is_reset {
             return Some(KeepAlive {
                 idle: SECOND,
                 interval: SECOND,
@@ -93,10 +122,9 @@ impl<P: Process> World<P> {
     fn retransmit(&mut self, observer: DynObserver<'_, P>, id: SocketId) {
         let can_arrive = self.can_reach(id.owner, id.peer);
         let Some(socket) = self.tcp.socket_mut(id) else { return };
-        let default = Span::from_secs(socket.default_patience_seconds().into());
-        let stuck_for = self.now.since(*socket.stuck_since.get_or_insert(self.now));
+        socket.back_off = socket.back_off.times(2).min(RETRANSMISSION_MAX);
 
-        if stuck_for >= socket.patience.unwrap_or(default) {
+        if self.now >= socket.gives_up_at(self.now) {
             self.fail_socket(observer, id, Failure::TimedOut);
         } else if can_arrive {
             socket.retransmits_at = None;
@@ -106,7 +134,7 @@ impl<P: Process> World<P> {
             }
             self.tcp.retransmitted_to.insert(id.peer, self.now);
         } else {
-            socket.retransmits_at = Some(self.now.after(RETRANSMISSION));
+            socket.plan_retransmission(self.now);
         }
     }
 
@@ -132,15 +160,13 @@ impl<P: Process> World<P> {
     }
 
     fn stop_waiting_for_room(&mut self, observer: DynObserver<'_, P>, id: SocketId) {
-        // A reader announces no room to a writer that has ended its bytes.
-        let has_read = self.tcp.socket(id.other_end()).is_some_and(Socket::has_freed_window);
         // The machine of a paused process would have taken the room that waits for that process.
         let mut coming = self.tcp.in_flight.values().filter(|segment| segment.from == id.other_end());
         let is_room_waiting = self.status[id.owner.index()].paused
             && coming.any(|segment| matches!(segment.body, Body::Window(_)));
 
         match self.tcp.socket_mut(id) {
-            Some(socket) if has_read || is_room_waiting => socket.blocked_since = None,
+            Some(socket) if is_room_waiting => socket.blocked_since = None,
             _ => self.fail_socket(observer, id, Failure::TimedOut),
         }
     }
@@ -195,8 +221,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         let tcp = &self.world.tcp;
         let sockets = tcp.machines.iter().flat_map(|machine| &machine.sockets);
         let delays = sockets.map(|(id, socket)| {
-            let wait = self.half_open_probe(*id, socket).map(|due| due.since(self.world.now));
-            wait.unwrap_or_default().plus(RETRANSMISSION)
+            let probe = self.half_open_probe(*id, socket).map(|due| due.since(self.world.now));
+            probe.unwrap_or_default().plus(socket.longest_wait(self.world.now))
         });
         delays.max().unwrap_or_default()
     }
@@ -229,16 +255,24 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         !socket.has_received_close && self.world.tcp.socket(id.other_end()).is_none()
     }
 
+    /// Returns whether a socket of one process has backed off from another, so that its bytes can be late
+    /// although their link works again.
+    #[must_use]
+    pub fn has_backed_off(&self, from: ProcessId, to: ProcessId) -> bool {
+        let mut sockets = self.world.tcp.machines.get(from.index()).into_iter().flat_map(|it| &it.sockets);
+        sockets.any(|(id, socket)| id.peer == to && socket.back_off > RETRANSMISSION)
+    }
+
     /// Returns whether a process listens for connections.
     #[must_use]
     pub fn is_listening(&self, process: ProcessId) -> bool {
         self.world.tcp.machines.get(process.index()).is_some_and(|machine| !machine.listeners.is_empty())
     }
 
-    /// Returns whether the machine of a process has segments that have not arrived, on a link or lost.
+    /// Returns whether the machine of a process has segments that are queued, on a link or lost.
     #[must_use]
     pub fn has_outstanding_segments(&self, process: ProcessId) -> bool {
         let machine = self.world.tcp.machines.get(process.index());
-        machine.is_some_and(|machine| machine.sockets.values().any(|socket| socket.outstanding > 0))
+        machine.is_some_and(|machine| machine.sockets.values().any(Socket::is_sending))
     }
 }

@@ -3,6 +3,7 @@
 mod arrival;
 mod calls;
 mod deadlines;
+mod send_queue;
 mod sending;
 mod state;
 

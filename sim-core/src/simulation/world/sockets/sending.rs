@@ -2,7 +2,7 @@
 
 use super::state::{Body, Phase, Segment};
 use crate::simulation::world::{DynObserver, World};
-use crate::tcp::{Event, Failure, RETRANSMISSION, SocketId};
+use crate::tcp::{Event, Failure, SocketId};
 use crate::{DropReason, MessageId, Process, ProcessId, Span};
 
 /// The time that a segment takes within one machine.
@@ -65,17 +65,19 @@ impl<P: Process> World<P> {
         let id = segment.from;
         let Some(socket) = self.tcp.socket_mut(id) else { return };
         socket.lost.push(segment);
-        socket.stuck_since.get_or_insert(self.now);
-        socket.retransmits_at.get_or_insert_with(|| self.now.after(RETRANSMISSION));
+        if socket.retransmits_at.is_none() {
+            socket.plan_retransmission(self.now);
+        }
         self.watch_socket(id);
     }
 
+    /// Ends the bytes of a socket, at once or after its queue.
     pub(super) fn send_close(&mut self, observer: DynObserver<'_, P>, id: SocketId) {
         let is_alone = self.tcp.socket(id.other_end()).is_none();
         let Some(socket) = self.tcp.socket_mut(id) else { return };
-        let is_needless = socket.has_sent_close || (socket.has_received_close && is_alone);
-        socket.has_sent_close = true;
-        if !is_needless {
+        let is_needless = socket.is_shut_down || (socket.has_received_close && is_alone);
+        socket.is_shut_down = true;
+        if !is_needless && socket.queue.is_empty() {
             self.send_next(observer, id, Body::Close);
         }
     }
@@ -96,6 +98,7 @@ impl<P: Process> World<P> {
 
     pub(super) fn abort_socket(&mut self, observer: DynObserver<'_, P>, id: SocketId) {
         if self.tcp.socket(id).is_some_and(|socket| socket.phase != Phase::Connecting) {
+            self.cut_off_burst(id);
             self.send_next(observer, id, Body::Reset);
         }
         self.remove_socket(observer, id);
@@ -136,8 +139,7 @@ impl<P: Process> World<P> {
 
     /// Removes a closed socket whose segments have all arrived.
     pub(super) fn remove_if_done(&mut self, observer: DynObserver<'_, P>, id: SocketId) {
-        if self.tcp.socket(id).is_some_and(|socket| socket.phase == Phase::Closed && socket.outstanding == 0)
-        {
+        if self.tcp.socket(id).is_some_and(|socket| socket.phase == Phase::Closed && !socket.is_sending()) {
             self.remove_socket(observer, id);
         }
     }

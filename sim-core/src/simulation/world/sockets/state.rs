@@ -1,7 +1,9 @@
 //! The sockets of all machines, and the segments between them.
 
 use crate::small_map::{SmallMap, SmallSet};
-use crate::tcp::{Event, Header, KeepAlive, SegmentKind, SocketId, WINDOW};
+use crate::tcp::{
+    Event, Header, KeepAlive, RECEIVE_BUFFER, RETRANSMISSION, SegmentKind, SocketId, Undelivered, WINDOW,
+};
 use crate::{MessageId, ProcessId, Span, VirtualTime};
 use core::net::{Ipv4Addr, SocketAddrV4};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -116,11 +118,15 @@ pub(super) struct Socket<M> {
     pub(super) outstanding: usize,
     /// Those that it must send again.
     pub(super) lost: Vec<Segment<M>>,
-    /// The number of bytes that it may still write.
+    /// The number of bytes that it may still send before the other end must make room.
     pub(super) room: usize,
-    /// While it has no room, the time at which its bytes have last moved.
+    /// The writes that wait for room, each with its tag.
+    pub(super) queue: VecDeque<(Vec<u8>, Option<M>)>,
+    pub(super) undelivered: Undelivered,
+    /// While writes wait, the time at which its bytes have last moved.
     pub(super) blocked_since: Option<VirtualTime>,
-    pub(super) has_sent_close: bool,
+    /// Whether the process has ended its bytes. The segment that says so waits behind the queue.
+    pub(super) is_shut_down: bool,
 
     /// The number of segments that it has taken in order.
     pub(super) received: u64,
@@ -142,6 +148,8 @@ pub(super) struct Socket<M> {
     /// The time of the first loss since a segment of it was last taken in order.
     pub(super) stuck_since: Option<VirtualTime>,
     pub(super) retransmits_at: Option<VirtualTime>,
+    /// How long it waits before its next retransmission.
+    pub(super) back_off: Span,
     /// When it is looked at next. That may be earlier than needed.
     pub(super) deadline: Option<VirtualTime>,
 }
@@ -161,9 +169,11 @@ impl<M> Socket<M> {
             sent: 0,
             outstanding: 0,
             lost: Vec::new(),
-            room: WINDOW,
+            room: RECEIVE_BUFFER,
+            queue: VecDeque::new(),
+            undelivered: Undelivered { queued: 0, sent: 0 },
             blocked_since: None,
-            has_sent_close: false,
+            is_shut_down: false,
             received: 0,
             early: BTreeMap::new(),
             unread: 0,
@@ -175,8 +185,19 @@ impl<M> Socket<M> {
             probes: 0,
             stuck_since: None,
             retransmits_at: None,
+            back_off: RETRANSMISSION,
             deadline: None,
         }
+    }
+
+    /// Returns the number of bytes that the process may still write.
+    pub(super) const fn window(&self) -> usize {
+        self.room + (WINDOW - RECEIVE_BUFFER) - self.undelivered.queued
+    }
+
+    /// Returns whether it has bytes or segments that have not arrived.
+    pub(super) fn is_sending(&self) -> bool {
+        self.outstanding > 0 || !self.queue.is_empty()
     }
 
     /// Returns whether the process has consumed enough to open the window of the other end again.

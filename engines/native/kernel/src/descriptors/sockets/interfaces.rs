@@ -256,7 +256,8 @@ impl Current<'_> {
             libc::FIONREAD => socket.inbox.next_datagram().map_or(0, |packet| packet.bytes.len()),
             libc::TIOCOUTQ | libc::SIOCOUTQNSD if socket.protocol == Protocol::Tcp => {
                 fail_if(socket.phase == Phase::Listening, Errno::EINVAL)?;
-                socket.unsent_bytes()
+                let bytes = self.undelivered(id);
+                if request == libc::TIOCOUTQ { bytes.queued + bytes.sent } else { bytes.queued }
             }
             libc::TIOCOUTQ if socket.needs_connection() => {
                 let peer = socket.peer.and_then(|peer| self.kernel.descriptors.sockets.all.get(&peer));

@@ -9,22 +9,14 @@ use crate::descriptors::buffers::Source;
 use crate::descriptors::{ANY, DescriptionId, READABLE, WRITABLE};
 use crate::{Current, Kernel, World};
 use core::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
-use seaworthy_linux::{SocketCall, SocketEvent};
-use sim_core::tcp::WINDOW;
+use seaworthy_linux::{SocketAnswer, SocketCall, SocketEvent};
+use sim_core::tcp::{Undelivered, WINDOW};
 use syscalls::Errno;
 
 impl Socket {
     /// Returns whether bytes can still travel in one direction of its connection.
     pub(super) fn can_carry_bytes(&self) -> bool {
         self.phase == Phase::Connected && !(self.has_peer_ended && self.is_write_shut)
-    }
-
-    /// Returns the bytes in its send queue. Half of the window stands for the receive buffer of the peer,
-    /// and the other half for that queue.
-    pub(super) fn unsent_bytes(&self) -> usize {
-        // The peer does not update the window after the end of the bytes, so the number would never fall.
-        let is_sending = self.phase == Phase::Connected && !self.is_write_shut;
-        if is_sending { (WINDOW / 2).saturating_sub(self.send_window) } else { 0 }
     }
 
     /// Returns the addresses of IPv4 and of IPv6 at which the world must listen for it.
@@ -130,6 +122,15 @@ impl Current<'_> {
         if let Some(number) = self.socket(id).connection {
             // The world knows no connection to an address without a machine, and fails in no other way.
             self.world.socket(number, call).ok();
+        }
+    }
+
+    /// Returns the bytes of a socket that its peer has not received.
+    pub(super) fn undelivered(&mut self, id: DescriptionId) -> Undelivered {
+        let connection = self.socket(id).connection;
+        match connection.map(|number| self.world.socket(number, SocketCall::Undelivered)) {
+            Some(Ok(SocketAnswer::Undelivered(bytes))) => bytes,
+            _ => Undelivered::default(),
         }
     }
 
