@@ -13,7 +13,7 @@ pub trait Host {
     /// The process whose disk, TCP and clock a machine uses.
     type Process: Process;
 
-    /// Adds a record to the run, as a [note](Effects::note) of the process.
+    /// Adds a record to the run, usually as a [note](Effects::note) of the process.
     fn record(record: FileRecord, fx: &mut Effects<'_, Self::Process>);
 
     /// Returns the machines' part of the [notebook](Effects::notebook) of the run.
@@ -29,6 +29,9 @@ pub enum FileRecord {
     Failed(FileOperation),
     /// The last crash has lost or torn the first of these operations, and perhaps others.
     Unsynced(Vec<UnsyncedOperation>),
+    /// A limit has made unsynced changes durable: those of the file, or those within the directory, with this
+    /// path.
+    WrittenBack(String),
 }
 
 /// What the machines of a run share, and what outlasts their crashes besides their disks.

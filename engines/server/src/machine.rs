@@ -40,6 +40,7 @@ impl Host for MachineHost {
             FileRecord::Began(operation) => ProgramNote::File(operation),
             FileRecord::Failed(operation) => ProgramNote::FileFailed(operation),
             FileRecord::Unsynced(operations) => ProgramNote::Unsynced(operations),
+            FileRecord::WrittenBack(path) => return fx.notebook::<program::Notebook>().note_write_back(path),
         };
         fx.note(note.into());
     }

@@ -89,6 +89,9 @@ fn example(kind: CaveatKind) -> (Source, &'static str) {
         CaveatKind::ExcusedExit => {
             (Source::Constructed(CaveatFacts::ExcusedExit { what: "it panicked".into() }), "excused: it")
         }
+        CaveatKind::WrittenBack => {
+            (Source::Constructed(CaveatFacts::WrittenBack { path: "/log".into() }), "changes in /log durable")
+        }
         CaveatKind::RefusedCall => {
             let facts = CaveatFacts::RefusedCall { call: "io_uring_setup".into() };
             (Source::Constructed(facts), "does not offer: io_uring_setup")

@@ -182,6 +182,10 @@ kinds! {
         /// How it ended, as a sentence. The fault need not be the cause.
         what: String,
     },
+    WrittenBack "a limit made unsynced changes durable" {
+        /// The file, or the directory within which names have changed.
+        path: String,
+    },
     RefusedCall "a system call was refused" {
         /// The call, such as `io_uring_setup` or `socket(SOCK_RAW)`.
         call: String,
@@ -256,6 +260,7 @@ impl CaveatKind {
             | Self::Undecided
             | Self::Note
             | Self::OpaqueEntries
+            | Self::WrittenBack
             | Self::RefusedCall
             | Self::UnusedOption
             | Self::NotChecked => false,

@@ -129,6 +129,9 @@ impl fmt::Display for Caveat {
                 write!(f, "{call} had not returned on node {node} when the run ended")
             }
             CaveatFacts::ExcusedExit { what } => write!(f, "excused: {what}"),
+            CaveatFacts::WrittenBack { path } => {
+                write!(f, "a limit made unsynced changes in {path} durable, which can hide a missing sync")
+            }
             CaveatFacts::RefusedCall { call } => write!(f, "{REFUSED}: {call}"),
             CaveatFacts::NotChecked { because } => {
                 f.write_str(&Recognition::sentence(&self.properties, because))

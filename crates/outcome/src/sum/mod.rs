@@ -109,6 +109,7 @@ impl<'a> Key<'a> {
             | CaveatFacts::SkippedRequest { what: text }
             | CaveatFacts::ServerProblem { what: text }
             | CaveatFacts::ExcusedExit { what: text }
+            | CaveatFacts::WrittenBack { path: text }
             | CaveatFacts::RefusedCall { call: text }
             | CaveatFacts::UnusedOption { what: text }
             | CaveatFacts::NotChecked { because: text } => Some(Self { text, ..key }),

@@ -38,6 +38,9 @@ pub(crate) fn caveats(sim: &Cluster<'_>, cluster: &dyn ClusterKind) -> Vec<Cavea
     for what in cluster.untested(sim).into_iter().chain(notebook.warnings.iter().cloned()) {
         caveats.push(Caveat::new(CaveatFacts::ServerProblem { what }, &[]));
     }
+    for path in notebook.written_back.iter().cloned() {
+        caveats.push(Caveat::new(CaveatFacts::WrittenBack { path }, &[]));
+    }
     for call in notebook.refused_calls.iter().cloned() {
         caveats.push(Caveat::new(CaveatFacts::RefusedCall { call }, &[]));
     }

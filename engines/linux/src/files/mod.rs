@@ -228,7 +228,19 @@ impl<H: Host> Files<H> {
 
         let (action, path) = describe(self.view(fx.tree()), inode, &change);
         let operation = self.record(action, path, fx);
-        fx.change(inode, change).map_err(|error| self.fail(operation, error, fx))
+        let owner = change.owner(inode);
+        let before = fx.tree().write_backs();
+        fx.change(inode, change).map_err(|error| self.fail(operation, error, fx))?;
+        self.report_write_back(before, owner, fx);
+        Ok(())
+    }
+
+    /// Reports it if a limit has made changes of a file or directory durable, since the count was `before`.
+    fn report_write_back(&self, before: u64, owner: Inode, fx: Fx<'_, '_, H>) {
+        if fx.tree().write_backs() != before {
+            let path = paths::of_inode(self.view(fx.tree()), owner);
+            H::record(FileRecord::WrittenBack(path), fx);
+        }
     }
 
     /// Notes the time at which an inode gets or loses a name, if the engine has asked for that.

@@ -203,7 +203,9 @@ impl<H: Host> Files<H> {
         }
         if fitting > 0 && !fx.tree().can_hold(inode, start, count) {
             // A removed file takes memory until its removal is durable.
-            fx.write_back();
+            let before = fx.tree().write_backs();
+            fx.write_back_removals();
+            self.report_write_back(before, Inode::ROOT, fx);
             self.free(fx);
             Errno::BeyondLimit.when(!fx.tree().can_hold(inode, start, count))?;
         }

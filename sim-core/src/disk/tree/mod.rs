@@ -2,12 +2,14 @@
 //!
 //! Each has the contents that the process reads and those that are durable. The changes between the two are
 //! pending. `syncs.rs` decides which of them a sync makes durable, and `durability.rs` which a crash keeps.
+//! `limits.rs` bounds their number.
 
 mod cache;
 mod contents;
 mod durability;
 mod errors;
 mod journal;
+mod limits;
 mod syncs;
 #[cfg(test)]
 mod tests;
@@ -23,13 +25,6 @@ use crate::{FileId, Span, VirtualTime};
 use core::ops::Range;
 use journal::Commit;
 use std::collections::{BTreeMap, BTreeSet};
-
-/// The most bytes in the pending changes.
-const PENDING_BYTES_MAX: u64 = 64 << 20;
-
-/// The most pending changes. Older ones become durable by themselves, as an operating system writes them
-/// back.
-const PENDING_MAX: usize = 1_024;
 
 /// A change of one file or directory.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -209,6 +204,7 @@ pub struct Tree {
     pub(crate) limit: u64,
     /// Oldest first.
     pending: Vec<PendingChange>,
+    load: limits::Load,
     /// The age at which a change becomes durable by itself, if any.
     pub(crate) age_max: Option<Span>,
     /// The time at which the next change reaches that age.
@@ -245,6 +241,7 @@ impl Tree {
             last_inode: inodes().last().unwrap_or(Inode::ROOT),
             limit: Self::DEFAULT_LIMIT,
             pending: Vec::new(),
+            load: limits::Load::default(),
             age_max: None,
             next_due: None,
             syncs: SmallMap::new(),
@@ -385,13 +382,7 @@ impl Tree {
             landed,
             due: self.next_due,
         });
-
-        let bytes =
-            |all: &[PendingChange]| all.iter().map(|one| one.change.bytes().len() as u64).sum::<u64>();
-        while self.pending.len() > PENDING_MAX || bytes(&self.pending) > PENDING_BYTES_MAX {
-            let oldest = self.pending.remove(0);
-            self.store(&oldest);
-        }
+        self.keep_limits();
     }
 
     /// Creates a directory, and makes it durable together with all that is pending.
@@ -421,6 +412,7 @@ impl Tree {
         }
         self.attributes.retain(|inode, _| kept.contains(inode));
         self.errors.retain(|inode| kept.contains(inode));
+        self.load.retain(|inode| kept.contains(inode));
     }
 
     /// Returns the durable bytes of all files, from the oldest file to the newest.

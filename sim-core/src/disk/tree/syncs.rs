@@ -147,9 +147,9 @@ impl Tree {
     /// Sets the time, and makes the changes durable that are old enough.
     pub(crate) fn advance(&mut self, now: VirtualTime) {
         self.next_due = self.age_max.map(|age| now.after(age));
-        while self.pending.first().and_then(|oldest| oldest.due).is_some_and(|due| due <= now) {
-            let oldest = self.pending.remove(0);
-            self.store(&oldest);
+        let count = self.pending.iter().take_while(|one| one.due.is_some_and(|due| due <= now)).count();
+        for one in Vec::from_iter(self.pending.drain(..count)) {
+            self.store(&one);
         }
     }
 

@@ -10,6 +10,16 @@ use seaworthy_program::{PlannedStall, Stalls};
 use sim_core::ProcessId;
 use sim_core::small_map::SmallMap;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+/// Makes a run a second time, and shows it to no observer. It first lets the caller prepare the notebook.
+///
+/// An engine on the real processor cannot undo what a program has computed. With this, it can get an earlier
+/// state of that program in the middle of a run.
+pub type Repeater = Arc<dyn Fn(&dyn Fn(&mut Notebook)) + Send + Sync>;
+
+/// The most paths that get a caveat because a limit has made their changes durable.
+const WRITTEN_BACK_MAX: usize = 8;
 
 /// The [notebook](sim_core::Simulation::notebook) of a run of programs.
 #[derive(Clone, Default)]
@@ -22,6 +32,8 @@ pub struct Notebook {
     pub warnings: BTreeSet<String>,
     /// The system calls that have failed as on a Linux that lacks them.
     pub refused_calls: BTreeSet<String>,
+    /// The files and directories whose unsynced changes a limit has made durable.
+    pub(crate) written_back: BTreeSet<String>,
     /// The system calls of native programs.
     pub system_calls: CallLog,
     /// Their binaries.
@@ -83,6 +95,13 @@ impl Notebook {
             self.pages.push(Box::new(T::default()));
         }
         (&mut *self.pages[index] as &mut dyn Any).downcast_mut().expect("the page has this type")
+    }
+
+    /// Notes that a limit has made unsynced changes of a file or directory durable.
+    pub fn note_write_back(&mut self, path: String) {
+        if self.written_back.len() < WRITTEN_BACK_MAX {
+            self.written_back.insert(path);
+        }
     }
 
     /// Notes that a node has restored the snapshot at `index`.

@@ -1,6 +1,7 @@
 //! What syncs and crashes leave of a tree.
 
 mod journal;
+mod limits;
 mod syncs;
 mod truncations;
 

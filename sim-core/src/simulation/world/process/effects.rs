@@ -298,6 +298,14 @@ impl<P: Process> Effects<'_, P> {
         }
     }
 
+    /// Makes all renames and removals durable, so that removed files can be [freed](Self::keep_only_open).
+    /// The writes to other files stay pending.
+    pub fn write_back_removals(&mut self) {
+        if self.world.halted.is_none() {
+            self.tree_mut().store_removals();
+        }
+    }
+
     /// Lets each later change become durable by itself at this age, also after the process has ended.
     pub fn write_back_after(&mut self, age: Span) {
         self.tree_mut().age_max = Some(age);
