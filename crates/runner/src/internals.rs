@@ -13,4 +13,5 @@ pub use crate::executor::schedule::is_flow;
 pub use crate::executor::{BegunStep, Executor};
 pub use crate::kind::{Files, NodeKind, Recovered, RunningNode, running};
 pub use crate::observers::{all_nodes, state_of};
+pub use crate::run::allow_repetition;
 pub use crate::setup::keys::{Numbering, numbers as key_numbers};

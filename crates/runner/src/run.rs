@@ -1,11 +1,12 @@
 //! Configures and starts a run.
 
+use crate::adapter::program::Repeater;
 use crate::branch::KeptStart;
 use crate::build::{self, Purpose};
-use crate::driver::Driver;
 use crate::driver::advance::Reseed;
 use crate::driver::inspector::Inspector;
 use crate::driver::log::{Done, Log, Manner};
+use crate::driver::{Driver, Kinds};
 use crate::ending;
 use crate::executor::Executor;
 use crate::limits::Limits;
@@ -19,6 +20,7 @@ use seaworthy_scenario::{InvalidScenario, Scenario, Validator};
 use sim_core::Observer;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 /// A run of a scenario: set what differs from the defaults, then call [`run`](Self::run).
 ///
@@ -171,18 +173,39 @@ impl<'a> Run<'a> {
             return Err(Unavailable { name: self.scenario.name.clone(), message: error.to_string() });
         }
 
-        let Self {
-            scenario, seed, limits, implementations, observer, manner, steps, reseed, inspector, ..
-        } = self;
-        let kinds = build::kinds(scenario, &implementations)?;
+        let kinds = build::kinds(self.scenario, &self.implementations)?;
+        let repeater = self.repeater(&kinds);
+        self.play(&kinds, &|driver| driver.set_repeater(repeater.clone()))
+    }
+
+    /// Returns what makes this run again, if a node may need that.
+    fn repeater(&self, kinds: &Kinds) -> Option<Repeater> {
+        if !kinds.nodes.iter().any(|kind| kind.abilities().may_diverge) {
+            return None;
+        }
+
+        let Self { seed, limits, manner, reseed, .. } = *self;
+        let scenario = self.scenario.clone();
+        let kinds = kinds.clone();
+        Some(Arc::new(move |prepare| {
+            let run = Run { seed, limits, manner, reseed, ..Run::unchecked(&scenario) };
+            // The engine notices if the run has not given it what it needs.
+            run.play(&kinds, &|driver| prepare(driver.sim.notebook_mut())).ok();
+        }))
+    }
+
+    /// Makes the run on these nodes. `prepare` gets the cluster before its first event.
+    fn play(self, kinds: &Kinds, prepare: &dyn Fn(&mut Driver<'_>)) -> Result<Outcome, Unavailable> {
+        let Self { scenario, seed, limits, observer, manner, steps, reseed, inspector, .. } = self;
         let purpose = if inspector.is_some() { Purpose::Inspection } else { Purpose::Run };
-        let sim = build::cluster(scenario, &kinds, seed, observer, purpose)?;
+        let sim = build::cluster(scenario, kinds, seed, observer, purpose)?;
         let log = (steps.is_some() || manner != Manner::default()).then(|| Log::new(manner));
 
         let mut driver = Driver::new(Cow::Borrowed(scenario), seed, limits, kinds.clone(), sim);
         driver.log = log;
         driver.reseed = reseed;
         driver.inspector = inspector;
+        prepare(&mut driver);
 
         let mut executor = Executor::new(driver);
         let started = match self.kept_start {
@@ -204,6 +227,13 @@ impl<'a> Run<'a> {
         }
         Ok(outcome)
     }
+}
+
+/// Lets the nodes of a driver [repeat](Repeater) their run. `scenario` must give that run, up to the end of
+/// what the driver does next.
+pub fn allow_repetition(driver: &mut Driver<'_>, scenario: &Scenario) {
+    let repeater = Run::unchecked(scenario).repeater(&driver.kinds);
+    driver.set_repeater(repeater);
 }
 
 #[cfg(test)]

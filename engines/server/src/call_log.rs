@@ -21,6 +21,13 @@ pub fn record<T>(file: File, run: impl FnOnce() -> T) -> (T, Option<io::Error>) 
     (result, LOG.take().and_then(Result::err))
 }
 
+/// Calls `run`, and logs nothing meanwhile.
+pub fn suspend(run: impl FnOnce()) {
+    let log = LOG.take();
+    run();
+    LOG.set(log);
+}
+
 /// Returns whether an engine must [add] the calls of its nodes.
 #[must_use]
 pub fn is_open() -> bool {

@@ -93,3 +93,26 @@ fn a_wrong_command_line_is_refused_with_its_remedy() {
         project.ends(&format!("exec {arguments}"), code, &[message]);
     }
 }
+
+#[test]
+fn a_busy_wait_ends_and_neither_its_output_nor_its_calls_show_twice() {
+    let source = r#"
+        #include <stdio.h>
+        #include <unistd.h>
+        #include <signal.h>
+        static volatile long flag, attempts;
+        static void set(int number) { flag = 1; }
+        int main(void) {
+            puts("before"), fflush(stdout);
+            signal(SIGALRM, set), ualarm(1000, 0);
+            while (!flag) attempts++;
+            printf("%ld attempts\n", attempts);
+        }"#;
+    let project = Project::new("exec-busy", "");
+    project.compile(source, "-O1 -o busy");
+
+    let output = project.ends("exec -v --strace calls -- ./busy", 0, &["attempts"]);
+    assert_eq!(project.ends("exec -v -- ./busy", 0, &[]), output);
+    let calls = std::fs::read_to_string(project.path().join("calls")).unwrap();
+    assert_eq!([output.matches("before").count(), calls.matches("before").count()], [1, 1]);
+}

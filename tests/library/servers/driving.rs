@@ -43,6 +43,21 @@ fn a_test_drives_a_server_and_gets_the_same_run_twice() {
 }
 
 #[test]
+fn a_busy_wait_ends_in_the_same_way_in_a_driven_run_and_in_its_scenario() {
+    let mut cluster = store().start();
+    cluster.put("spin", "1").unwrap();
+    lose_power(&mut cluster);
+    assert_eq!(cluster.get("spin").unwrap().as_deref(), Some("1"));
+    cluster.put("spin", "2").unwrap();
+    let Finished { scenario, outcome, .. } = cluster.finish();
+    assert!(outcome.verdict.as_expected(), "{:?}", outcome.violation());
+
+    let mut records = Vec::new();
+    let again = seaworthy::Run::new(&scenario).observer(&mut records).run().unwrap();
+    assert_eq!((again.digest, records.len() as u64), (outcome.digest, outcome.records));
+}
+
+#[test]
 fn a_leader_in_a_minority_is_not_the_one_that_a_test_waits_for() {
     let message = failure(|| {
         let mut cluster = store().nodes(3).start();

@@ -1,13 +1,14 @@
 //! A server with keys and a queue, which the tests compile with `rustc`. Only node 0 serves.
 //!
 //! Its arguments are its index and a bug. It answers each line with a line. A write to the key `panic`,
-//! `exit` or `hang` makes it do that.
+//! `exit`, `hang` or `spin` makes it do that.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 struct Store {
     keys: BTreeMap<String, String>,
@@ -57,8 +58,25 @@ fn misbehave(request: &str, store: &Mutex<Store>) {
             let _held = store.lock();
             drop(store.lock());
         }
+        Some("spin") => spin(),
         _ => {}
     }
+}
+
+/// Waits busily for another thread, and prints the number of its attempts.
+fn spin() {
+    let is_done = AtomicBool::new(false);
+    let mut attempts: u64 = 0;
+    std::thread::scope(|scope| {
+        scope.spawn(|| {
+            std::thread::sleep(std::time::Duration::from_millis(1));
+            is_done.store(true, Ordering::Release);
+        });
+        while !is_done.load(Ordering::Acquire) {
+            attempts = attempts.wrapping_add(1);
+        }
+    });
+    drop(writeln!(io::stdout(), "{attempts} attempts"));
 }
 
 fn serve(mut connection: &TcpStream, leads: bool, store: &Mutex<Store>) -> io::Result<()> {

@@ -11,7 +11,7 @@ use past::Past;
 use seaworthy_checker::record;
 use seaworthy_node::ServerOffer;
 use seaworthy_runner::build::{self, Purpose};
-use seaworthy_runner::internals::{Driver, Executor, Halt, Numbering, SLEEP_MIN, finish};
+use seaworthy_runner::internals::{Driver, Executor, Halt, Numbering, SLEEP_MIN, allow_repetition, finish};
 use seaworthy_runner::{DynObserver, Evaluator, Limits, Outcome, Unavailable};
 use seaworthy_scenario::{Name, Predicate, Scenario, Sleep, Step};
 use serde_json::json;
@@ -66,6 +66,7 @@ impl Recorder {
         let mut numbering = Numbering::default();
         numbering.extend(&mut BTreeMap::new(), &scenario.steps);
 
+        allow_repetition(&mut driver, &scenario);
         let halt = driver.boot().err();
         let executor = Executor::new(driver);
         let mut recorder =
@@ -101,6 +102,7 @@ impl Recorder {
             self.halt = Some(halt);
             self.has_refused = true;
         }
+        allow_repetition(&mut self.executor.driver, &self.scenario);
         self.execute(index)
     }
 
@@ -246,6 +248,11 @@ impl Recorder {
             !matches!(answer, Ok(false))
         };
 
+        // A repetition of the run ends within this sleep, so it need not know that the sleep may end early.
+        self.scenario.steps.push(Step::Sleep(Sleep::For(within)));
+        allow_repetition(&mut self.executor.driver, &self.scenario);
+        self.scenario.steps.pop();
+
         let mut passed = within;
         let played = self.executor.as_step("steps".into(), self.scenario.steps.len(), |executor| {
             executor.driver.advance_by_instants(within, &mut passed, &mut stop)
@@ -305,7 +312,8 @@ impl Recorder {
     }
 
     /// Does the same as [`finish`](Self::finish), but returns why a run has no verdict.
-    pub fn try_finish(self) -> (Scenario, Result<Outcome, Unavailable>) {
+    pub fn try_finish(mut self) -> (Scenario, Result<Outcome, Unavailable>) {
+        allow_repetition(&mut self.executor.driver, &self.scenario);
         let played = self.halt.map_or(Ok(()), Err);
         let finished = finish(self.executor, &self.scenario, played);
         (self.scenario, finished.map(|(outcome, _)| outcome))

@@ -5,6 +5,7 @@
 
 use super::{BranchState, PartHashes};
 use crate::adapter::AnyProcess;
+use crate::adapter::program::Notebook;
 use crate::driver::damage::Damages;
 use crate::driver::operated::Operated;
 use crate::driver::{Driver, Kinds};
@@ -66,7 +67,9 @@ impl BranchPoint {
     /// Puts a run that has not begun into this state. It loses the caller's observer.
     pub(super) fn restore(&self, executor: &mut Executor<'_>) {
         let driver = &mut executor.driver;
+        let repeater = driver.sim.notebook::<Notebook>().and_then(|notebook| notebook.repeater.clone());
         driver.sim = self.cluster(core::mem::take(driver.idle()));
+        driver.set_repeater(repeater);
         driver.damages.clone_from(&self.damages);
         driver.operated.clone_from(&self.operated);
         driver.kinds.clone_from(&self.kinds);

@@ -1,7 +1,7 @@
 //! Reads and changes the [`Notebook`] of a run: the stalls of threads, and what inferred records have shown.
 
 use crate::adapter::Request;
-use crate::adapter::program::Notebook;
+use crate::adapter::program::{Notebook, Repeater};
 use crate::driver::Driver;
 use crate::driver::cluster_kind::ClusterKind;
 use crate::observers::{Cluster, all_nodes};
@@ -51,6 +51,13 @@ impl Driver<'_> {
     /// Adds a caveat about something that was excused or left out.
     pub fn warn(&mut self, warning: String) {
         self.sim.notebook_mut::<Notebook>().warnings.insert(warning);
+    }
+
+    /// Gives the nodes a way to repeat their run, if they need one.
+    pub(crate) fn set_repeater(&mut self, repeater: Option<Repeater>) {
+        if repeater.is_some() {
+            self.sim.notebook_mut::<Notebook>().repeater = repeater;
+        }
     }
 
     /// Sets how far the time of day on a node is off.

@@ -13,7 +13,7 @@
 //! waits. Another thread writes to the pipe, which is a change, and the read then succeeds.
 //!
 //! Computing and printing take no time, and any other call takes a microsecond. A call that we do not know is
-//! [refused](Report::Refused). A limit, or a loop without calls, is a death of the kind
+//! [refused](Report::Refused). A limit, or a loop that no thread ends, is a death of the kind
 //! [`Unsupported`](DeathKind::Unsupported): no verdict.
 //!
 //! This file has the state of a machine. Most modules below own a part of that state, and have the rows and
@@ -22,6 +22,7 @@
 //! | module | job |
 //! |---|---|
 //! | `scheduler` | which thread runs, how time passes, and what ends a loop without calls |
+//! | `busy_waits` | what a run has learnt about such loops |
 //! | `boot` | what outlasts a kill but no loss of power: process ids and the monotonic clock |
 //! | `calls` | the table of system calls, the types of their arguments, the dispatch and the log |
 //! | `call` | the result of a call, how it waits, and how it reads and writes memory |
@@ -52,6 +53,7 @@
 
 mod abi;
 mod boot;
+mod busy_waits;
 mod call;
 mod calls;
 mod descriptors;
@@ -70,6 +72,7 @@ mod time;
 mod world;
 
 pub use boot::Boot;
+pub use busy_waits::BusyWaits;
 pub use calls::signatures::Signature;
 pub use image::Image;
 pub use library::Library;
@@ -82,9 +85,9 @@ use descriptors::Descriptors;
 use files::Files;
 use identity::Limits;
 use memory::{SpaceId, Spaces};
-use scheduler::Scheduler;
+use scheduler::{BusyWait, Scheduler};
 use seaworthy_program::{Death, DeathKind};
-use seaworthy_trap::Context;
+use seaworthy_trap::{Context, SharedClock};
 use signals::{End, ProcessSignals, Signal, ThreadSignals};
 use sim_core::RandomStream;
 use sim_core::small_map::SmallMap;
@@ -139,6 +142,8 @@ struct Thread {
     paused_until: u64,
     /// How often it has yielded or spun since it last did anything else.
     idle_rounds: u32,
+    /// The loop in which it has paused, unless that is a cycle.
+    busy_wait: Option<BusyWait>,
     /// How often it has printed since its last other call.
     prints: u32,
     stall: ThreadStall,
@@ -164,6 +169,7 @@ impl Thread {
             signals,
             paused_until: 0,
             idle_rounds: 0,
+            busy_wait: None,
             prints: 0,
             stall: ThreadStall::default(),
             futex: None,
@@ -229,6 +235,14 @@ impl Process {
             end: None,
         }
     }
+}
+
+/// All that a thread can change without a system call.
+#[derive(Debug)]
+struct Snapshot {
+    spaces: Spaces,
+    context: Context,
+    clock: SharedClock,
 }
 
 /// What a machine learns each time that it runs.

@@ -1,5 +1,6 @@
 //! What a kernel needs from the simulation around it.
 
+use crate::BusyWaits;
 use seaworthy_linux::{Datagram, Errno, FileCall, FileResult, Handle, SocketAnswer, SocketCall};
 use seaworthy_program::{Death, Frame, Site, Stall, Stalls};
 
@@ -29,6 +30,16 @@ pub trait World {
 
     /// Returns the stalls that are still to come on this machine.
     fn stalls(&mut self) -> &mut Stalls;
+
+    /// Returns what all machines of the run have learnt about busy waits. Without it, a wait that changes
+    /// memory has no verdict.
+    fn busy_waits(&mut self) -> Option<&mut BusyWaits> {
+        None
+    }
+
+    /// Makes the whole run a second time, unseen, and with these [busy waits](Self::busy_waits). That run may
+    /// end with the first death of the kind `Unsupported`.
+    fn repeat(&mut self, _waits: BusyWaits) {}
 
     /// Takes note of something that has happened on the machine.
     fn report(&mut self, report: Report<'_>);

@@ -2,10 +2,11 @@
 //! the user wants to see what it does.
 
 use crate::running::{RunningKernel, State};
+use core::ops::ControlFlow;
 use seaworthy_checker::record::{Note, ProgramNote, Record};
 use seaworthy_kernel::Setup;
 use seaworthy_program::{Death, Thread};
-use seaworthy_runner::adapter::program::{ForeignConfig, ForeignProcess, Fx, Notebook, page};
+use seaworthy_runner::adapter::program::{ForeignConfig, ForeignProcess, Fx, Notebook, Repeater, page};
 use seaworthy_runner::adapter::{AnyProcess, Message, ProcessConfig, Request};
 use seaworthy_server::exec::{Ending, Finished, Print, Printed};
 use seaworthy_server::{Machine, Program};
@@ -53,11 +54,22 @@ impl Trial {
         Self::boot(setup, input, Conditions { seed: SEED, time_max: TIME_MAX, disk: None })
     }
 
-    fn boot(setup: Setup, input: Vec<u8>, Conditions { seed, time_max, disk }: Conditions) -> Self {
-        let config = ProcessConfig::Program(Arc::new(TrialConfig { setup: Arc::new(setup), input, disk }));
-        let mut sim = Simulation::new(&Settings::default(), vec![config], seed, Vec::new());
+    fn boot(setup: Setup, input: Vec<u8>, conditions: Conditions) -> Self {
+        let config = Arc::new(TrialConfig { setup: Arc::new(setup), input, disk: conditions.disk });
+        let repeated = config.clone();
+        let repeater: Repeater = Arc::new(move |prepare| {
+            Self::boot_with(repeated.clone(), conditions, prepare)
+                .run_to_end(&mut |_| ControlFlow::Continue(()));
+        });
+        Self::boot_with(config, conditions, &|notebook| notebook.repeater = Some(repeater.clone()))
+    }
+
+    fn boot_with(config: Arc<TrialConfig>, conditions: Conditions, prepare: &dyn Fn(&mut Notebook)) -> Self {
+        let configs = vec![ProcessConfig::Program(config)];
+        let mut sim = Simulation::new(&Settings::default(), configs, conditions.seed, Vec::new());
+        prepare(sim.notebook_mut());
         sim.boot_all();
-        Self { deadline: sim.now().after(time_max), sim }
+        Self { deadline: sim.now().after(conditions.time_max), sim }
     }
 
     /// Runs a command of the user to its end. It has no input, and no limit of events.

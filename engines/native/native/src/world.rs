@@ -6,10 +6,10 @@ use crate::log::Log;
 use crate::refusals::{Change, Refusals};
 use crate::udp;
 use seaworthy_checker::record::ProgramNote;
-use seaworthy_kernel::{Report, Stream, World};
+use seaworthy_kernel::{BusyWaits, Report, Stream, World};
 use seaworthy_linux::{Datagram, Errno, FileCall, FileResult, Handle, SocketAnswer, SocketCall};
 use seaworthy_program::{Death, Frame, Stalls};
-use seaworthy_runner::adapter::program::Fx;
+use seaworthy_runner::adapter::program::{Fx, Notebook, page};
 use seaworthy_server::exec::Printed;
 use seaworthy_server::{Machine, MachineHost, call_log, stalls};
 use sim_core::Span;
@@ -106,6 +106,16 @@ impl World for ProcessWorld<'_, '_> {
 
     fn stalls(&mut self) -> &mut Stalls {
         stalls(self.fx)
+    }
+
+    fn busy_waits(&mut self) -> Option<&mut BusyWaits> {
+        Some(page(self.fx))
+    }
+
+    fn repeat(&mut self, waits: BusyWaits) {
+        if let Some(repeater) = self.fx.notebook::<Notebook>().repeater.clone() {
+            call_log::suspend(|| repeater(&|notebook| *notebook.page_mut() = waits.clone()));
+        }
     }
 
     fn report(&mut self, report: Report<'_>) {

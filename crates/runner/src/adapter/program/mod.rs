@@ -12,7 +12,7 @@ pub use super::client::{ClientStatus, KeyedDraws, call, scripted_call};
 pub use super::notes::{answer, effect, process, read_kind};
 pub use super::service::{Reader, answer_to};
 pub use deaths::{beyond_limit, die, has_run_away, invalid, invalid_action, panic_report, withhold_verdict};
-pub use notebook::{Installs, Notebook, page};
+pub use notebook::{Installs, Notebook, Repeater, page};
 
 use super::{AnyProcess, Message, Request, RunningNode};
 use core::any::Any;

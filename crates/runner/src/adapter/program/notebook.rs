@@ -40,6 +40,8 @@ pub struct Notebook {
     pub files: LoadedFiles,
     /// The nanoseconds by which the time of day on each server is off.
     pub wall_clock_errors: BTreeMap<ProcessId, i64>,
+    /// Repeats this run, if its programs run on the real processor.
+    pub repeater: Option<Repeater>,
     /// The messages with which programs have died. Any other panic in their processes is a bug of ours.
     pub(crate) deaths: BTreeSet<String>,
     stalls: Vec<Stalls>,

@@ -4,25 +4,21 @@
 //! have the same states, they also store the same values, so all later rounds are equal too. The registers
 //! alone prove nothing: `addq $1, counter` leaves them as they are.
 //!
-//! A tick decides where in the cycle we begin. We always leave the thread at the same state, so a guest
-//! cannot see that.
+//! A tick decides where in the cycle we begin. The seed decides at which of its states we leave the thread,
+//! so a guest cannot see that.
 
+use super::steps::{OPERAND_MAX, value};
 use crate::Current;
 use crate::call::Result;
-use iced_x86::{Decoder, DecoderOptions, Register};
-use seaworthy_trap::{Context, Registers, SharedClock, Stop};
+use seaworthy_trap::{SharedClock, Stop};
 use sim_core::Digest;
 
 /// The most instructions of a cycle. That of the sweeper in Go 1.19 has 154.
 const CYCLE_MAX: usize = 512;
 
-/// The most bytes of an instruction, and of an operand in memory.
-const INSTRUCTION_MAX: usize = 15;
-const OPERAND_MAX: usize = 32;
-
 /// What single steps have found.
 pub(super) enum Finding {
-    /// The thread is in a cycle, at the start of its least round.
+    /// The thread is in a cycle.
     Spins,
     /// Nothing is proven.
     Works,
@@ -42,8 +38,8 @@ impl Current<'_> {
     pub(super) fn look_for_cycle(&mut self, clock: &mut SharedClock) -> Result<Finding> {
         let mut states = vec![self.state()];
         let length = loop {
-            if let Some(finding) = self.step(clock)? {
-                return Ok(finding);
+            if let Some(stop) = self.step(clock)? {
+                return Ok(Finding::Stops(stop));
             }
             states.push(self.state());
 
@@ -58,23 +54,14 @@ impl Current<'_> {
         };
 
         let least = (0..length).min_by_key(|start| &states[*start..][..length]).unwrap_or(0);
-        for _ in 0..least {
-            if let Some(finding) = self.step(clock)? {
-                return Ok(finding);
+        // At any fixed state, the thread could hold a lock that the others need.
+        let drawn = self.kernel.random.index(length);
+        for _ in 0..(least + drawn) % length {
+            if let Some(stop) = self.step(clock)? {
+                return Ok(Finding::Stops(stop));
             }
         }
         Ok(Finding::Spins)
-    }
-
-    /// Executes one instruction. Returns a finding if something else has stopped the thread.
-    fn step(&mut self, clock: &mut SharedClock) -> Result<Option<Finding>> {
-        self.thread().context.registers.flags |= Registers::SINGLE_STEP;
-        Ok(match self.resume(clock)? {
-            // It is unknown whether the instruction has run.
-            Stop::Tick => Some(Finding::Works),
-            stop if is_single_step(stop) => None,
-            stop => Some(Finding::Stops(stop)),
-        })
     }
 
     fn state(&mut self) -> State {
@@ -86,9 +73,7 @@ impl Current<'_> {
             digest.word(word);
         }
 
-        let mut code = [0; INSTRUCTION_MAX];
-        self.space().read(address, &mut code);
-        let instruction = Decoder::with_ip(64, &code, address, DecoderOptions::NONE).decode();
+        let instruction = self.next_instruction();
         for operand in 0..instruction.op_count() {
             let place = instruction.virtual_address(operand, 0, |register, _, _| value(&context, register));
             // An operand that is not in memory has the address 0.
@@ -100,36 +85,4 @@ impl Current<'_> {
         }
         State { address, hash: digest.value() }
     }
-}
-
-/// Returns what a register adds to an address. The decoder cuts an address of 32 bits to its size.
-const fn value(context: &Context, register: Register) -> Option<u64> {
-    use Register::*;
-    let registers = &context.registers;
-    Some(match register {
-        RAX | EAX => registers.rax,
-        RBX | EBX => registers.rbx,
-        RCX | ECX => registers.rcx,
-        RDX | EDX => registers.rdx,
-        RSI | ESI => registers.rsi,
-        RDI | EDI => registers.rdi,
-        RBP | EBP => registers.rbp,
-        RSP | ESP => registers.rsp,
-        R8 | R8D => registers.r8,
-        R9 | R9D => registers.r9,
-        R10 | R10D => registers.r10,
-        R11 | R11D => registers.r11,
-        R12 | R12D => registers.r12,
-        R13 | R13D => registers.r13,
-        R14 | R14D => registers.r14,
-        R15 | R15D => registers.r15,
-        FS => context.fs_base,
-        CS | DS | ES | GS | SS => 0,
-        // The other instructions only load, and the next state has what they have loaded.
-        _ => return Option::None,
-    })
-}
-
-pub(super) const fn is_single_step(stop: Stop) -> bool {
-    matches!(stop, Stop::Signal { number: libc::SIGTRAP, code: libc::TRAP_TRACE, .. })
 }

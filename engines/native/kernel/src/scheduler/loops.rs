@@ -1,26 +1,35 @@
 //! Runs the code of a thread, and deals with a loop that makes no call.
 //!
-//! The real machine interrupts a long computation with ticks, at instants that no seed decides. We then look
-//! for a [cycle](super::cycles). A thread in a cycle spins until another one changes something, so it pauses.
-//! For example, `while !flag.load() {}` pauses until the flag is set.
+//! The real machine interrupts a long computation with ticks, at instants that no seed decides. We then ask
+//! whether the thread spins until another one changes something. If so, it pauses.
 //!
-//! A loop that counts is no cycle. If it does not end in time, the run has no verdict.
+//! | the loop | example | is recognized |
+//! |---|---|---|
+//! | repeats its states | `while !flag {}` | as a [cycle](super::cycles), after 20 ms |
+//! | changes memory, but makes no progress | `while !flag { n += 1 }` | by a [survey](super::survey), after 0.3 s |
+//! | seems to make progress | `while !flag && n < u64::MAX { n += 1 }` | by the limit of 20 s |
+//!
+//! The last two kinds are then [run again](super::waits), so that the ticks leave no trace.
 
-use super::cycles::{Finding, is_single_step};
+use super::cycles::Finding;
+use super::steps::{SECONDS_MAX, is_single_step, is_too_long};
+use super::survey::{Activity, Loop};
+use super::waits::{Progress, SAMPLES};
 use crate::Current;
 use crate::call::{Incomplete, Result};
 use crate::stalls::AfterStop;
-use seaworthy_trap::{Process, SharedClock, Stop};
+use core::ops::ControlFlow;
+use seaworthy_trap::{SharedClock, Stop};
 
-/// The most processor time of one computation, in seconds.
-const SECONDS_MAX: u64 = 20;
+/// The ticks before the first survey, and before the first one with long samples.
+const SURVEY_TICKS: [u64; 2] = [32, 128];
 
 /// The first pause of a thread that spins, in nanoseconds, and how often it doubles.
 const PAUSE: u64 = 100_000;
 const DOUBLINGS_MAX: u32 = 12;
 
 /// The most pauses of a thread between two calls. They last 30 s, so the liveness check has not accused the
-/// server yet. Each costs two ticks of real time.
+/// server yet.
 const PAUSES_MAX: u32 = 84;
 
 /// The ticks, and the computations, after which we measure the memory of the machine. A program can fill its
@@ -30,6 +39,14 @@ const COMPUTATIONS_PER_MEASURE: u64 = 1_024;
 
 /// The fewest and the most reads of the clock before one lets other threads run.
 const CLOCK_READS: [u64; 2] = [16, 256];
+
+/// How a thread that runs at full speed has been stopped.
+enum End {
+    Stop(Stop),
+    Cycle,
+    /// It will never leave this loop by itself.
+    Endless(Loop),
+}
 
 impl Current<'_> {
     /// Runs the thread up to a fault, or a call that is no print. Returns `None` if it stalls or pauses.
@@ -42,16 +59,20 @@ impl Current<'_> {
         let reads_left = self.kernel.random.between(CLOCK_READS[0], CLOCK_READS[1]);
         let mut clock =
             SharedClock { now: self.kernel.now, wall_offset: self.kernel.wall_offset, reads_left };
+        let mut passes = 0;
 
         loop {
-            let stop = self.run_to_stop(&mut clock)?;
+            let progress = match self.thread().busy_wait.take() {
+                Some(wait) => self.follow_wait(wait, &mut clock)?,
+                None => self.run_stretch(&mut clock, &mut passes)?,
+            };
             self.kernel.now = clock.now;
-            let Some(stop) = stop else {
+
+            let Progress::Other(after) = progress else {
                 self.pause()?;
                 return Ok(None);
             };
-
-            match self.on_stop(stop, &mut clock)? {
+            match after {
                 AfterStop::Continues => {}
                 AfterStop::Stalls => return Ok(None),
                 AfterStop::Stops(Stop::Call) if self.is_print() => {
@@ -59,60 +80,93 @@ impl Current<'_> {
                     if pauses {
                         return Ok(None);
                     }
+                    passes = 0;
                 }
                 AfterStop::Stops(stop) => return Ok(Some(stop)),
             }
         }
     }
 
-    /// Runs the thread up to a call, a fault or a breakpoint. Returns `None` if it spins.
-    fn run_to_stop(&mut self, clock: &mut SharedClock) -> Result<Option<Stop>> {
+    /// Runs the thread up to a call, a fault or a breakpoint, unless it spins. `passes` counts the heads of
+    /// known loops that it has passed since its last call.
+    fn run_stretch(&mut self, clock: &mut SharedClock, passes: &mut u32) -> Result<Progress> {
+        let stretch = self.begin_stretch(clock);
+        if let Some(code) = self.planned_loop(stretch, *clock)? {
+            return self.enter_loop(&code, clock);
+        }
+
+        let start = self.thread().context.registers;
+        let stop = match self.run_freely(clock)? {
+            End::Stop(stop) => stop,
+            End::Cycle => return Ok(Progress::Spins),
+            End::Endless(code) => {
+                *clock = self.rewind(stretch, start, &code)?;
+                return self.enter_loop(&code, clock);
+            }
+        };
+
+        let head = self.head_at(stop);
+        match (self.on_stop(stop, clock)?, head) {
+            (AfterStop::Continues, Some(head)) => {
+                *passes += 1;
+                self.after_head(head, *passes, clock)
+            }
+            (after, _) => Ok(Progress::Other(after)),
+        }
+    }
+
+    fn run_freely(&mut self, clock: &mut SharedClock) -> Result<End> {
         let mut ticks: u64 = 0;
         loop {
             match self.resume(clock)? {
                 Stop::Tick => ticks += 1,
                 // The program has restored flags that it saved during our single steps.
                 stop if is_single_step(stop) => continue,
-                stop => return Ok(Some(stop)),
+                stop => return Ok(End::Stop(stop)),
             }
 
-            self.check_limits(ticks)?;
+            self.kernel.scheduler.ticks += 1;
+            if self.kernel.scheduler.ticks.is_multiple_of(TICKS_PER_MEASURE) {
+                self.kernel.check_memory()?;
+            }
+
             // The first tick can come at once.
-            if ticks > 1 && ticks.is_power_of_two() {
-                match self.look_for_cycle(clock)? {
-                    Finding::Spins => return Ok(None),
-                    Finding::Stops(stop) => return Ok(Some(stop)),
-                    Finding::Works => {}
-                }
+            let is_due = (ticks > 1 && ticks.is_power_of_two()) || is_too_long(ticks);
+            if is_due && let Some(end) = self.examine(ticks, clock)? {
+                return Ok(end);
             }
         }
     }
 
-    /// Runs the thread up to its next stop of any kind.
-    pub(crate) fn resume(&mut self, clock: &mut SharedClock) -> Result<Stop> {
-        let kernel = &mut *self.kernel;
-        let thread = kernel.threads.get_mut(&self.thread).expect("the current thread exists");
-        let space = kernel.spaces.get_mut(kernel.processes[&self.process].space);
-        space.run(&mut thread.context, clock)
-    }
-
-    fn check_limits(&mut self, ticks: u64) -> Result<()> {
-        if ticks * Process::TICK_MILLIS > SECONDS_MAX * 1_000 {
-            let why = format!("a thread has computed for {SECONDS_MAX} s without a system call");
-            return Err(Incomplete::Unsupported(format!("{why}; if it polls, let it sleep or yield")));
+    /// Watches a thread that has computed for some ticks. Returns `None` if it may run on.
+    fn examine(&mut self, ticks: u64, clock: &mut SharedClock) -> Result<Option<End>> {
+        match self.look_for_cycle(clock)? {
+            Finding::Spins => return Ok(Some(End::Cycle)),
+            Finding::Stops(stop) => return Ok(Some(End::Stop(stop))),
+            Finding::Works if ticks < SURVEY_TICKS[0] => return Ok(None),
+            Finding::Works => {}
         }
 
-        self.kernel.scheduler.ticks += 1;
-        if self.kernel.scheduler.ticks.is_multiple_of(TICKS_PER_MEASURE) {
-            self.kernel.check_memory()?;
+        let length = SAMPLES[usize::from(ticks >= SURVEY_TICKS[1])];
+        let activity = match self.survey(length, &mut |this| this.step(clock))? {
+            ControlFlow::Break(stop) => return Ok(Some(End::Stop(stop))),
+            ControlFlow::Continue(activity) => activity,
+        };
+        match activity {
+            Activity::Waits(code) => Ok(Some(End::Endless(code))),
+            Activity::Counts(_) | Activity::MovesOn if !is_too_long(ticks) => Ok(None),
+            Activity::Counts(code) => Ok(Some(End::Endless(code))),
+            Activity::MovesOn => Err(too_long()),
         }
-        Ok(())
     }
 
     fn pause(&mut self) -> Result<()> {
         let now = self.kernel.now;
         let thread = self.thread();
         if thread.idle_rounds >= PAUSES_MAX {
+            if thread.busy_wait.is_some_and(|wait| wait.is_doubtful) {
+                return Err(too_long());
+            }
             let why = "a thread spins in a loop without a system call, and no other thread ends it";
             return Err(Incomplete::Unsupported(why.into()));
         }
@@ -121,4 +175,8 @@ impl Current<'_> {
         thread.idle_rounds += 1;
         Ok(())
     }
+}
+
+fn too_long() -> Incomplete {
+    Incomplete::Unsupported(format!("a thread has computed for {SECONDS_MAX} s without a system call"))
 }

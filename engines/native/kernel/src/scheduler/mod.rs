@@ -11,6 +11,11 @@
 mod cycles;
 mod loops;
 mod prints;
+mod steps;
+mod survey;
+mod waits;
+
+pub(crate) use waits::BusyWait;
 
 use crate::call::{Attempt, Event, Incomplete, OnSignal, Result, Wait, int, word};
 use crate::calls::Call;
@@ -48,6 +53,8 @@ pub(crate) struct Scheduler {
     ticks: u64,
     /// The number of turns in which a thread has run its code.
     computations: u64,
+    /// The number of times that a thread has begun to run at full speed.
+    stretches: u64,
 }
 
 impl Scheduler {
@@ -60,6 +67,7 @@ impl Scheduler {
             change_times: BTreeSet::new(),
             ticks: 0,
             computations: 0,
+            stretches: 0,
         }
     }
 }

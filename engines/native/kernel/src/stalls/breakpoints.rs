@@ -1,4 +1,4 @@
-//! Sets breakpoints at the lines where a thread may stall.
+//! Sets breakpoints at the lines where a thread may stall, and at the heads of known busy waits.
 //!
 //! A breakpoint is the instruction `int3` in place of the first byte of a line. To pass it, we put the byte
 //! back for a single step. That costs about 100 µs of real time, so each line is watched for a limited number
@@ -6,6 +6,7 @@
 //! thread has stalled, which shrinking relies on.
 
 use super::code::Code;
+use crate::busy_waits::CodePosition;
 use crate::call::{Result, size};
 use crate::memory::{AddressSpace, Contents, SpaceId, Spaces};
 use core::ops::Range;
@@ -14,7 +15,7 @@ use seaworthy_program::{RandomLines, Stalls};
 use sim_core::RandomStream;
 use sim_core::small_map::{SmallMap, SmallSet};
 
-pub(super) const INT3: u8 = 0xcc;
+pub(crate) const INT3: u8 = 0xcc;
 
 /// The most lines of a binary of which a share is drawn. They are spread over all its lines.
 const CANDIDATES_MAX: u64 = 2_000;
@@ -44,6 +45,9 @@ pub(super) struct Breakpoints {
     drawn: Vec<Watch>,
     /// From what those were drawn.
     random: Option<RandomLines>,
+    /// The heads of the known busy waits, and their addresses in this space.
+    heads: Vec<CodePosition>,
+    head_addresses: Vec<u64>,
     /// The regions with code when the addresses were looked up, and the number of mappings at the last check.
     code: Vec<Range<u64>>,
     mappings: u64,
@@ -86,14 +90,25 @@ fn draw(space: &AddressSpace, random: &RandomLines) -> SmallSet<String> {
 }
 
 impl Breakpoints {
-    /// Sets those that the stalls need, and removes all others.
-    fn update(&mut self, space: &mut AddressSpace, stalls: &Stalls, mappings: u64) -> Result<()> {
+    /// Sets those that the stalls and the heads need, and removes all others.
+    fn update(
+        &mut self,
+        space: &mut AddressSpace,
+        stalls: &Stalls,
+        heads: Vec<CodePosition>,
+        mappings: u64,
+    ) -> Result<()> {
         let has_new_code = self.note_code(space, mappings);
+        let has_new_heads = heads != self.heads;
+        if has_new_code || has_new_heads {
+            self.find_heads(space, heads);
+        }
+
         let has_new_plans = !stalls.planned_lines().eq(self.planned.iter().map(|watch| &watch.name));
         let random = stalls.random_lines();
         let has_new_draws = random != self.random;
         if !has_new_code && !has_new_plans && !has_new_draws {
-            return Ok(());
+            return if has_new_heads { self.apply(space) } else { Ok(()) };
         }
 
         let watch =
@@ -110,9 +125,22 @@ impl Breakpoints {
             }
         }
         self.random = random;
+        self.apply(space)
+    }
 
+    fn find_heads(&mut self, space: &AddressSpace, heads: Vec<CodePosition>) {
+        self.head_addresses.clear();
+        for code in code_of(space) {
+            self.head_addresses.extend(heads.iter().filter_map(|head| code.address_of(head)));
+        }
+        self.heads = heads;
+    }
+
+    /// Changes the memory, so that it has the breakpoints of all heads and of all lines that are watched.
+    fn apply(&mut self, space: &mut AddressSpace) -> Result<()> {
         let live = self.planned.iter().chain(&self.drawn).filter(|watch| watch.visits_left > 0);
-        let wanted: SmallSet<u64> = live.flat_map(|watch| watch.addresses.iter().copied()).collect();
+        let lines = live.flat_map(|watch| &watch.addresses);
+        let wanted: SmallSet<u64> = lines.chain(&self.head_addresses).copied().collect();
         let unwanted: Vec<u64> = self.replaced.keys().copied().filter(|it| !wanted.contains(it)).collect();
         unwanted.into_iter().try_for_each(|address| self.remove(space, address))?;
         wanted.into_iter().try_for_each(|address| self.set(space, address))
@@ -155,6 +183,15 @@ impl Breakpoints {
         self.replaced.get(&address).copied()
     }
 
+    /// Returns whether a thread may stall at an address.
+    pub(super) fn is_watched(&self, address: u64) -> bool {
+        self.planned.iter().chain(&self.drawn).any(|watch| watch.has(address))
+    }
+
+    pub(super) fn is_head(&self, address: u64) -> bool {
+        self.head_addresses.contains(&address)
+    }
+
     /// Counts a visit of a breakpoint, and removes those that have had enough. Returns whether it was drawn.
     pub(super) fn visit(&mut self, space: &mut AddressSpace, address: u64) -> Result<bool> {
         let is_drawn = self.drawn.iter().any(|watch| watch.has(address));
@@ -167,7 +204,7 @@ impl Breakpoints {
             }
         }
 
-        ended.retain(|address| !self.planned.iter().chain(&self.drawn).any(|watch| watch.has(*address)));
+        ended.retain(|address| !self.is_watched(*address) && !self.is_head(*address));
         ended.into_iter().try_for_each(|address| self.remove(space, address))?;
         Ok(is_drawn)
     }
@@ -197,15 +234,22 @@ impl AllBreakpoints {
         }
     }
 
-    /// Gives an address space the breakpoints that the stalls need.
-    pub(super) fn update(&mut self, spaces: &mut Spaces, id: SpaceId, stalls: &Stalls) -> Result<()> {
-        if stalls.is_idle() && !self.by_space.contains_key(&id) {
+    /// Gives an address space the breakpoints that the stalls and the heads of busy waits need.
+    pub(super) fn update(
+        &mut self,
+        spaces: &mut Spaces,
+        id: SpaceId,
+        stalls: &Stalls,
+        heads: Vec<CodePosition>,
+    ) -> Result<()> {
+        let is_idle = stalls.is_idle() && heads.is_empty();
+        if is_idle && !self.by_space.contains_key(&id) {
             return Ok(());
         }
 
         self.by_space.retain(|id, _| spaces.get(*id).is_some());
-        self.by_space.get_or_default(id).update(spaces.get_mut(id), stalls, self.mappings)?;
-        if stalls.is_idle() {
+        self.by_space.get_or_default(id).update(spaces.get_mut(id), stalls, heads, self.mappings)?;
+        if is_idle {
             self.by_space.remove(&id);
         }
         Ok(())

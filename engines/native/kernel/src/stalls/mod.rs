@@ -3,19 +3,20 @@
 //! A thread can stall before and after a system call, and before a source line that has a breakpoint. Each
 //! time it gets there, it visits the [`Stalls`](seaworthy_program::Stalls) of its machine, which decide. A
 //! stall at a line can expose a data race, since threads otherwise switch only at calls. While no stall is to
-//! come, no stack is read and no breakpoint is set.
+//! come, no stack is read, and only the heads of busy waits have breakpoints.
 
 mod breakpoints;
 mod code;
 mod stack;
 
-pub(crate) use breakpoints::AllBreakpoints;
+pub(crate) use breakpoints::{AllBreakpoints, INT3};
 
+use crate::busy_waits::CodePosition;
 use crate::call::Result;
 use crate::calls::Call;
 use crate::world::Report;
 use crate::{Current, Kernel, State};
-use breakpoints::INT3;
+use code::Code;
 use seaworthy_program::{Frame, Site, Stall, StallKind, Thread};
 use seaworthy_trap::{Registers, SharedClock, Stop};
 use stack::{Position, Stack};
@@ -169,21 +170,42 @@ impl Current<'_> {
         // After the handler of a signal, the thread comes to the line again.
         let thread = self.thread();
         thread.stall.visited.take_if(|address| *address != thread.context.registers.rip);
+        self.update_breakpoints()
+    }
 
+    /// Sets the breakpoints that stalls and busy waits need, and removes all others.
+    pub(crate) fn update_breakpoints(&mut self) -> Result<()> {
         let space = self.process().space;
-        self.kernel.breakpoints.update(&mut self.kernel.spaces, space, self.world.stalls())
+        let heads = self.world.busy_waits().map(|waits| waits.heads()).unwrap_or_default();
+        self.kernel.breakpoints.update(&mut self.kernel.spaces, space, self.world.stalls(), heads)
+    }
+
+    /// Returns where an instruction is in its file, if that is a real one.
+    pub(crate) fn code_position(&mut self, address: u64) -> Option<CodePosition> {
+        Code::of(self.space().regions.at(address)?)?.position_of(address)
+    }
+
+    /// Returns the address of our breakpoint, if that has stopped the thread.
+    fn breakpoint_at(&mut self, stop: Stop) -> Option<u64> {
+        if !matches!(stop, Stop::Signal { number: libc::SIGTRAP, code: libc::SI_KERNEL, .. }) {
+            return None;
+        }
+        let address = self.thread().context.registers.rip.wrapping_sub(1);
+        self.replaced_byte(address).and(Some(address))
+    }
+
+    /// Returns the head of the known busy wait at which the thread has stopped, if it has.
+    pub(crate) fn head_at(&mut self, stop: Stop) -> Option<u64> {
+        let address = self.breakpoint_at(stop)?;
+        let space = self.process().space;
+        self.kernel.breakpoints.of(space)?.is_head(address).then_some(address)
     }
 
     /// Lets the thread stall or go on, if it has stopped at one of our breakpoints.
     pub(crate) fn on_stop(&mut self, stop: Stop, clock: &mut SharedClock) -> Result<AfterStop> {
-        if !matches!(stop, Stop::Signal { number: libc::SIGTRAP, code: libc::SI_KERNEL, .. }) {
-            return Ok(AfterStop::Stops(stop));
-        }
-        let address = self.thread().context.registers.rip.wrapping_sub(1);
-        if self.replaced_byte(address).is_none() {
-            return Ok(AfterStop::Stops(stop));
-        }
+        let Some(address) = self.breakpoint_at(stop) else { return Ok(AfterStop::Stops(stop)) };
 
+        self.kernel.now = clock.now;
         self.thread().context.registers.rip = address;
         if self.thread().stall.visited.take() != Some(address)
             && let Some(stall) = self.visit_line(address)?
@@ -204,6 +226,9 @@ impl Current<'_> {
     fn visit_line(&mut self, address: u64) -> Result<Option<Stall>> {
         let space = self.process().space;
         let breakpoints = self.kernel.breakpoints.of(space).expect("the thread is at a breakpoint");
+        if !breakpoints.is_watched(address) {
+            return Ok(None);
+        }
         let is_drawn = breakpoints.visit(self.kernel.spaces.get_mut(space), address)?;
 
         let site =

@@ -54,13 +54,11 @@ fn threads_processes_and_memory_work_as_on_linux() {
 
 #[test]
 fn the_cases_of_the_go_engine_work_as_on_linux() {
-    // A loop that counts while it waits never pauses, so its run has no verdict.
-    const DIFFERENT: &str = "polling: a counted atomic";
     const SLOW: &str = "random files,polling,runtime: sorts";
 
     let Some(program) = Program::of_go_engine() else { return skipped("there is no Go 1.26") };
     let (omitted, cases_min) = if std::env::var_os("SEAWORTHY_FULL_TESTS").is_some() {
-        (DIFFERENT, 3_200)
+        ("", 3_200)
     } else {
         skipped(&format!("only with SEAWORTHY_FULL_TESTS=1: {SLOW}"));
         (SLOW, 230)

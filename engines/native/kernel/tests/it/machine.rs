@@ -1,6 +1,6 @@
 //! The smallest process of a simulation that can contain a kernel.
 
-use seaworthy_kernel::{Boot, Kernel, Report, Setup, Step, World};
+use seaworthy_kernel::{Boot, BusyWaits, Kernel, Report, Setup, Step, World};
 use seaworthy_linux::{
     Clock, Datagram, Errno, FileCall, FileRecord, FileResult, Files, Handle, Host, Notebook, SocketAnswer,
     SocketCall, Sockets,
@@ -19,7 +19,10 @@ const RANDOM: u32 = 19;
 
 /// What outlasts the programs of a run.
 #[derive(Clone, Default)]
-struct Notes {
+pub(crate) struct Notes {
+    pub(crate) waits: BusyWaits,
+    /// Makes the run again, without the requests of the test.
+    pub(crate) repeat: Option<Arc<dyn Fn(BusyWaits) + Send + Sync>>,
     linux: Notebook,
     boots: BTreeMap<ProcessId, Boot>,
 }
@@ -64,6 +67,8 @@ pub(crate) struct Log {
     /// The instant of each of those.
     pub(crate) stalled_at: Vec<VirtualTime>,
     pub(crate) calls: u64,
+    /// How often it has had the run repeated.
+    pub(crate) repetitions: u32,
     /// The line of each call since [`Request::LogCalls`].
     pub(crate) call_lines: Vec<String>,
     /// A hash of all calls and lines.
@@ -115,6 +120,15 @@ impl World for TestWorld<'_, '_> {
 
     fn stalls(&mut self) -> &mut Stalls {
         &mut self.parts.stalls
+    }
+
+    fn busy_waits(&mut self) -> Option<&mut BusyWaits> {
+        Some(&mut self.fx.notebook::<Notes>().waits)
+    }
+
+    fn repeat(&mut self, waits: BusyWaits) {
+        self.parts.log.repetitions += 1;
+        self.fx.notebook::<Notes>().repeat.as_ref().expect("`start` has set it")(waits);
     }
 
     fn logs_calls(&self) -> bool {

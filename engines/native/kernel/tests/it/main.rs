@@ -3,6 +3,7 @@
 #![cfg(all(target_os = "linux", target_arch = "x86_64"))]
 
 mod boots;
+mod busy_waits;
 mod descriptors;
 mod edges;
 mod extremes;

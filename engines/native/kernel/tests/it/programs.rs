@@ -1,6 +1,6 @@
 //! Compiles the programs of `tests/programs/`, and runs them on simulated machines and on Linux.
 
-use crate::machine::{Log, Machine};
+use crate::machine::{Log, Machine, Notes};
 use seaworthy_kernel::{Library, Mount, Setup};
 use sim_core::{ProcessId, Settings, Simulation, Span};
 use std::io::Write;
@@ -93,8 +93,19 @@ pub(crate) fn command(words: &[&str]) -> Setup {
 pub(crate) fn start(setups: Vec<Setup>, seed: u64) -> Simulation<Machine> {
     let nodes = setups.len().try_into().expect("a test has few machines");
     let setups = (0..).zip(setups).map(|(machine, setup)| Arc::new(Setup { machine, nodes, ..setup }));
-    let mut sim = Simulation::new(&Settings::default(), setups.collect(), seed, ());
-    sim.boot_all();
+    let setups = Vec::from_iter(setups);
+    let boot = move || {
+        let mut sim = Simulation::<Machine>::new(&Settings::default(), setups.clone(), seed, ());
+        sim.boot_all();
+        sim
+    };
+
+    let mut sim = boot();
+    sim.notebook_mut::<Notes>().repeat = Some(Arc::new(move |waits| {
+        let mut sim = boot();
+        sim.notebook_mut::<Notes>().waits = waits;
+        sim.run_until(sim.now().after(TIME_MAX));
+    }));
     sim
 }
 

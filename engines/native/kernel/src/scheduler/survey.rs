@@ -1,0 +1,188 @@
+//! Tells a loop that waits from one that computes, although both change memory.
+//!
+//! A computation makes progress towards its end: it moves on to other code or other addresses, or it compares
+//! new values, such as a counter and its limit. A wait does none of that. It may count its attempts or draw
+//! random numbers, but those do not decide whether it ends.
+//!
+//! A survey takes two samples of single steps, one right after the other. For each instruction, it compares
+//! the addresses that it has used and the values that have decided its condition. Only a branch that has gone
+//! both ways in both samples may depend on new values, because it does not leave the loop.
+
+use super::steps::{OPERAND_MAX, value};
+use crate::Current;
+use crate::call::Result;
+use core::ops::ControlFlow;
+use iced_x86::{FlowControl, Instruction, InstructionInfoFactory, OpAccess, Register, RflagsBits};
+use seaworthy_trap::Context;
+use sim_core::{Digest, order};
+
+/// The flags on which a condition can depend.
+const FLAGS: [u32; 5] = [RflagsBits::CF, RflagsBits::OF, RflagsBits::PF, RflagsBits::SF, RflagsBits::ZF];
+
+/// The bytes of `xmm0`, and of each of the next 15 registers.
+const XMM_BYTES: usize = 16;
+
+/// What a thread does, by the result of a survey.
+pub(super) enum Activity {
+    /// It repeats this loop, which only another thread can end.
+    Waits(Loop),
+    /// It repeats this loop, but makes progress in it.
+    Counts(Loop),
+    /// It runs other code in the second sample than in the first.
+    MovesOn,
+}
+
+/// The addresses of the instructions in the outermost function of a loop.
+pub(super) type Loop = Vec<u64>;
+
+/// One execution of an instruction.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Visit {
+    address: u64,
+    /// A hash of the addresses that it has used, and of the values that have decided its condition.
+    inputs: u64,
+    /// For a conditional branch, the address of the next instruction.
+    successor: Option<u64>,
+    stack_pointer: u64,
+}
+
+/// Watches single steps.
+struct Observer {
+    factory: InstructionInfoFactory,
+    /// For each of the [`FLAGS`], a hash of the values from which it was last computed.
+    sources: [u64; FLAGS.len()],
+    steps: u64,
+}
+
+impl Current<'_> {
+    /// Takes two samples of `length` instructions. `step` executes one, and can end the survey.
+    pub(super) fn survey<T>(
+        &mut self,
+        length: usize,
+        step: &mut dyn FnMut(&mut Self) -> Result<Option<T>>,
+    ) -> Result<ControlFlow<T, Activity>> {
+        let mut observer = Observer { factory: InstructionInfoFactory::new(), sources: [0; _], steps: 0 };
+        let mut visits = Vec::new();
+        for _ in 0..2 * length {
+            let instruction = self.next_instruction();
+            let stack_pointer = self.thread().context.registers.rsp;
+            let inputs = observer.inputs(&instruction, self);
+            if let Some(end) = step(self)? {
+                return Ok(ControlFlow::Break(end));
+            }
+
+            let is_branch = instruction.flow_control() == FlowControl::ConditionalBranch;
+            let successor = is_branch.then(|| self.thread().context.registers.rip);
+            visits.push(Visit { address: instruction.ip(), inputs, successor, stack_pointer });
+        }
+
+        let (first, second) = visits.split_at_mut(length);
+        order::sort(first);
+        order::sort(second);
+        Ok(ControlFlow::Continue(compare(first, second)))
+    }
+}
+
+impl Observer {
+    /// Returns the [inputs](Visit::inputs) of the instruction that a thread is about to execute.
+    fn inputs(&mut self, instruction: &Instruction, current: &mut Current<'_>) -> u64 {
+        self.steps += 1;
+        let info = self.factory.info(instruction);
+        let context = &current.thread().context;
+
+        let mut operands = Digest::new();
+        for used in info.used_registers().iter().filter(|used| is_read(used.access())) {
+            // A value that we cannot read counts as a new one.
+            operands.word(contents(context, used.register()).unwrap_or(self.steps));
+        }
+
+        let mut inputs = Digest::new();
+        let mut loads = Vec::new();
+        for used in info.used_memory() {
+            let address = used.virtual_address(0, |register, _, _| value(context, register));
+            inputs.word(address.unwrap_or(self.steps));
+            if let Some(address) = address
+                && is_read(used.access())
+            {
+                loads.push((address, used.memory_size().size().min(OPERAND_MAX)));
+            }
+        }
+
+        for (flag, source) in FLAGS.iter().zip(&self.sources) {
+            if instruction.rflags_read() & flag != 0 {
+                inputs.word(*source);
+            }
+        }
+        // `loop` and `jrcxz` depend on a register instead.
+        if instruction.flow_control() == FlowControl::ConditionalBranch {
+            inputs.word(operands.value());
+        }
+
+        if instruction.rflags_modified() != 0 {
+            for (address, size) in loads {
+                let mut bytes = [0; OPERAND_MAX];
+                current.space().read(address, &mut bytes[..size]);
+                operands.bytes(&bytes);
+            }
+        }
+        for (flag, source) in FLAGS.iter().zip(&mut self.sources) {
+            if instruction.rflags_modified() & flag != 0 {
+                *source = operands.value();
+            }
+        }
+        inputs.value()
+    }
+}
+
+const fn is_read(access: OpAccess) -> bool {
+    matches!(access, OpAccess::Read | OpAccess::CondRead | OpAccess::ReadWrite | OpAccess::ReadCondWrite)
+}
+
+/// Returns the contents of a register, or a hash of them.
+fn contents(context: &Context, register: Register) -> Option<u64> {
+    if register.is_xmm() {
+        let mut digest = Digest::new();
+        digest.bytes(context.vectors.xmm().chunks(XMM_BYTES).nth(register.number())?);
+        return Some(digest.value());
+    }
+
+    let whole = value(context, register.full_register())?;
+    let is_second_byte = matches!(register, Register::AH | Register::BH | Register::CH | Register::DH);
+    let shifted = if is_second_byte { whole >> 8 } else { whole };
+    Some(shifted & u64::MAX >> (64 - 8 * register.size()))
+}
+
+/// Compares two sorted samples.
+fn compare(first: &[Visit], second: &[Visit]) -> Activity {
+    let addresses = |sample| by_instruction(sample).map(|visits| visits[0].address);
+    if !addresses(first).eq(addresses(second)) {
+        return Activity::MovesOn;
+    }
+
+    // The stack grows downwards.
+    let outermost = second.iter().map(|visit| visit.stack_pointer).max();
+    let is_outermost = |visits: &&[Visit]| visits.iter().any(|visit| Some(visit.stack_pointer) == outermost);
+    let code = by_instruction(second).filter(is_outermost).map(|visits| visits[0].address).collect();
+
+    let mut pairs = by_instruction(first).zip(by_instruction(second));
+    if pairs.any(|(earlier, later)| makes_progress(earlier, later)) {
+        Activity::Counts(code)
+    } else {
+        Activity::Waits(code)
+    }
+}
+
+fn by_instruction(sample: &[Visit]) -> impl Iterator<Item = &[Visit]> {
+    sample.chunk_by(|one, other| one.address == other.address)
+}
+
+/// Returns whether most of the later visits of an instruction have new inputs, which could end the loop.
+fn makes_progress(earlier: &[Visit], later: &[Visit]) -> bool {
+    let goes_both_ways = |visits: &[Visit]| visits.iter().any(|visit| visit.successor != visits[0].successor);
+    if goes_both_ways(earlier) && goes_both_ways(later) {
+        return false;
+    }
+
+    let is_new = |visit: &&Visit| earlier.binary_search_by_key(&visit.inputs, |it| it.inputs).is_err();
+    2 * later.iter().filter(is_new).count() > later.len()
+}

@@ -1,0 +1,139 @@
+// Loops without system calls. Each argument names one that waits for another thread, or one that computes.
+
+#define _GNU_SOURCE
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <time.h>
+#include <unistd.h>
+
+#define APART __attribute__((noinline)) static
+
+static volatile long flag, attempts, lock;
+
+static void take_lock(void) {
+    while (__atomic_exchange_n(&lock, 1, __ATOMIC_ACQUIRE)) {}
+}
+
+static void *set_flag_later(void *unused) {
+    usleep(1000);
+    take_lock();
+    flag = 1;
+    lock = 0;
+    return NULL;
+}
+
+// Starts the thread that ends a wait.
+static void begin(void) {
+    pthread_t thread;
+    flag = 0;
+    pthread_create(&thread, NULL, set_flag_later, NULL);
+}
+
+APART void count(void) {
+    while (!flag) attempts++;
+}
+
+APART unsigned draw(void) {
+    static unsigned long state = 1;
+    state = state * 6364136223846793005 + 1442695040888963407;
+    return state >> 33;
+}
+
+// Takes another path in each round, as a `select` of Go does.
+APART void choose(void) {
+    static volatile long chosen[3];
+    while (!flag) {
+        attempts++;
+        if (draw() % 2) chosen[draw() % 3]++;
+    }
+}
+
+// Holds the lock at the head of its loop.
+APART void hold_lock(long step) {
+    for (take_lock(); !flag; take_lock()) {
+        attempts += step;
+        lock = 0;
+    }
+    lock = 0;
+}
+
+APART void count_to_limit(void) {
+    while (!flag && attempts < 1L << 60) attempts++;
+}
+
+static void generate_code(void) {
+    // 1: incq (%rsi); cmpq $0, (%rdi); je 1b; ret
+    const unsigned char code[] = {0x48, 0xff, 0x06, 0x48, 0x83, 0x3f, 0x00, 0x74, 0xf7, 0xc3};
+    void *page = mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    memcpy(page, code, sizeof code);
+    mprotect(page, 4096, PROT_READ | PROT_EXEC);
+    ((void (*)(volatile long *, volatile long *))page)(&flag, &attempts);
+    if (memcmp(page, code, sizeof code)) abort();
+}
+
+// Waits if `step` is 0, and otherwise computes in the same loop.
+APART void count_down(long step) {
+    for (volatile long left = 50000; left && !flag; left -= step) attempts++;
+}
+
+APART void mix(volatile unsigned *block, int length) {
+    for (int index = 0; index < length; index++) block[index % 16] = block[(index + 1) % 16] * 33 + 7;
+}
+
+// Repeats an inner loop that is as long as a sample, as the derivation of a key does.
+static void derive(int length) {
+    static volatile unsigned block[16];
+    for (long round = 0; round < 600000000 / length; round++) mix(block, length);
+}
+
+// Has no counter: only the addresses change.
+static void walk(void) {
+    enum { LINKS = 1 << 22 };
+    void **links = malloc(LINKS * sizeof *links);
+    unsigned long index = 0;
+    for (long done = 1; done < LINKS; done++, index = (index * 1664525 + 1013904223) % LINKS)
+        links[index] = &links[(index * 1664525 + 1013904223) % LINKS];
+    links[index] = NULL;
+
+    for (int round = 0; round < 2; round++)
+        for (void *volatile *link = links; *link;) link = *link;
+}
+
+// Has no counter either, and its condition reaches the branch only as a 0 or a 1.
+static void search(void) {
+    for (volatile unsigned state = 1, is_found = 0; !is_found; is_found = state % (1 << 28) == 1)
+        state = state * 1664525 + 1013904223;
+}
+
+static long now(void) {
+    struct timespec time;
+    clock_gettime(CLOCK_MONOTONIC, &time);
+    return time.tv_sec * 1000000 + time.tv_nsec / 1000;
+}
+
+int main(int number, char **arguments) {
+    setlinebuf(stdout);
+    for (int index = 1; index < number; index++) {
+        const char *name = arguments[index];
+        if (strcmp(name, "alone")) begin();
+        long start = now();
+
+        if (!strcmp(name, "count") || !strcmp(name, "alone")) count();
+        if (!strcmp(name, "choose")) choose();
+        if (!strcmp(name, "hold lock")) hold_lock(1);
+        if (!strcmp(name, "hold lock in a cycle")) hold_lock(0);
+        if (!strcmp(name, "count to limit")) count_to_limit();
+        if (!strcmp(name, "generate code")) generate_code();
+        if (!strcmp(name, "wait in count_down")) count_down(0);
+        if (!strcmp(name, "compute in count_down")) count_down(1);
+        if (!strcmp(name, "derive")) derive(16), derive(600), derive(5000);
+        if (!strcmp(name, "walk")) walk();
+        if (!strcmp(name, "search")) search();
+
+        printf("%s: flag %ld, %ld attempts, %ld us\n", name, flag, attempts, now() - start);
+        while (!flag) usleep(100);
+    }
+}
