@@ -77,14 +77,12 @@ impl<P: Process> World<P> {
         // A request that is itself given up displaces nothing.
         self.tcp.socket(segment.from)?;
 
-        let is_stale = |old: SocketId, socket: &Socket<_>| {
-            let is_equal =
-                old.peer == segment.from.owner && socket.local == server && socket.remote == client;
+        let is_stale = |old: &SocketId| {
             let other_end = self.tcp.socket(old.other_end());
-            is_equal && old != segment.from && other_end.is_none_or(|other| other.phase == Phase::Closed)
+            let is_given_up = other_end.is_none_or(|other| other.phase == Phase::Closed);
+            old.peer == segment.from.owner && *old != segment.from && is_given_up
         };
-        let sockets = &self.tcp.machines.get(segment.from.peer.index())?.sockets;
-        sockets.iter().find(|(old, socket)| is_stale(**old, socket)).map(|(old, _)| *old)
+        self.tcp.machines.get(segment.from.peer.index())?.with_addresses([server, client]).find(is_stale)
     }
 
     /// Finds or creates the socket for a segment. Returns the segment if its turn has come.
@@ -104,7 +102,7 @@ impl<P: Process> World<P> {
                 self.reject(observer, arrival, DropReason::Overflow);
                 return None;
             }
-            machine.sockets.insert(id, Socket::new(Phase::Queued(listener), server, client, self.now));
+            machine.add(id, Socket::new(Phase::Queued(listener), server, client, self.now));
         }
 
         let Some(socket) = self.tcp.socket_mut(id) else {

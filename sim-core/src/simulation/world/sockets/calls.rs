@@ -27,8 +27,11 @@ impl<P: Process> Effects<'_, P> {
 
     /// Takes an [incoming](crate::tcp::Event::Incoming) socket out of the backlog.
     pub fn accept(&mut self, id: SocketId) {
-        if let Some(socket) = self.socket(id).filter(|socket| matches!(socket.phase, Phase::Queued(_))) {
+        if let Some(socket) = self.socket(id)
+            && let Phase::Queued(listener) = socket.phase
+        {
             socket.phase = Phase::Open;
+            self.world.tcp.machine(self.process).queued.remove(&(listener, id));
         }
     }
 
@@ -47,7 +50,7 @@ impl<P: Process> Effects<'_, P> {
         let opened = machine.opened.get_or_default(peer);
         let id = SocketId { owner: self.process, peer, number: *opened, is_client: true };
         *opened += 1;
-        machine.sockets.insert(id, Socket::new(Phase::Connecting, client, server, self.world.now));
+        machine.add(id, Socket::new(Phase::Connecting, client, server, self.world.now));
 
         self.world.send_next(self.observer, id, Body::Connect { client, server });
         self.world.watch_socket(id);

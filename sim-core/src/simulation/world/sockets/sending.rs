@@ -145,11 +145,7 @@ impl<P: Process> World<P> {
     }
 
     fn remove_socket(&mut self, observer: DynObserver<'_, P>, id: SocketId) {
-        let machine = self.tcp.machine(id.owner);
-        let Some(socket) = machine.sockets.remove(&id) else { return };
-        if let Some(deadline) = socket.deadline {
-            machine.deadlines.remove(&(deadline, id));
-        }
+        let Some(socket) = self.tcp.machine(id.owner).remove(id) else { return };
         for (message, _) in socket.early.into_values().filter_map(|arrival| arrival.carrier) {
             self.drop_message(observer, message, DropReason::NoSocket);
         }

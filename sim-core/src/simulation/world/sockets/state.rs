@@ -50,6 +50,10 @@ pub(super) struct Machine<M> {
     /// The addresses at which it listens, each with the size of its backlog.
     pub(super) listeners: SmallMap<SocketAddrV4, usize>,
     pub(super) sockets: BTreeMap<SocketId, Socket<M>>,
+    /// The sockets in the backlog of each listener.
+    pub(super) queued: SmallSet<(SocketAddrV4, SocketId)>,
+    /// All sockets, by their local and their remote address.
+    by_addresses: BTreeSet<([SocketAddrV4; 2], SocketId)>,
     /// The number of connections that it has opened to each process, in all of its lives.
     pub(super) opened: SmallMap<ProcessId, u64>,
     /// The events that its process has yet to get.
@@ -68,6 +72,8 @@ impl<M> Machine<M> {
             has_kept_power: false,
             listeners: SmallMap::new(),
             sockets: BTreeMap::new(),
+            queued: SmallSet::new(),
+            by_addresses: BTreeSet::new(),
             opened: SmallMap::new(),
             events: VecDeque::new(),
             loopback: VecDeque::new(),
@@ -84,8 +90,36 @@ impl<M> Machine<M> {
 
     /// Returns the sockets of a listener that the process has not accepted.
     pub(super) fn backlog(&self, listener: SocketAddrV4) -> impl Iterator<Item = SocketId> {
-        let queued = self.sockets.iter().filter(move |(_, socket)| socket.phase == Phase::Queued(listener));
-        queued.map(|(id, _)| *id)
+        self.queued.iter().filter(move |(address, _)| *address == listener).map(|(_, id)| *id)
+    }
+
+    /// Returns the sockets with this local and this remote address.
+    pub(super) fn with_addresses(&self, addresses: [SocketAddrV4; 2]) -> impl Iterator<Item = SocketId> {
+        const FIRST: SocketId =
+            SocketId { owner: ProcessId(0), peer: ProcessId(0), number: 0, is_client: false };
+
+        let later = self.by_addresses.range((addresses, FIRST)..);
+        later.take_while(move |(other, _)| *other == addresses).map(|(_, id)| *id)
+    }
+
+    pub(super) fn add(&mut self, id: SocketId, socket: Socket<M>) {
+        if let Phase::Queued(listener) = socket.phase {
+            self.queued.insert((listener, id));
+        }
+        self.by_addresses.insert(([socket.local, socket.remote], id));
+        self.sockets.insert(id, socket);
+    }
+
+    pub(super) fn remove(&mut self, id: SocketId) -> Option<Socket<M>> {
+        let socket = self.sockets.remove(&id)?;
+        if let Phase::Queued(listener) = socket.phase {
+            self.queued.remove(&(listener, id));
+        }
+        self.by_addresses.remove(&([socket.local, socket.remote], id));
+        if let Some(deadline) = socket.deadline {
+            self.deadlines.remove(&(deadline, id));
+        }
+        Some(socket)
     }
 
     pub(super) fn next_deadline(&self) -> Option<VirtualTime> {
