@@ -7,7 +7,6 @@
 use crate::errno::Errno;
 use core::ops::Range;
 use sim_core::disk::tree::{Attributes, Bytes, Change, Contents, Entry, Inode, Tree};
-use sim_core::small_map::{SmallMap, SmallSet};
 use std::collections::BTreeMap;
 
 /// The most bytes in the files that one machine keeps in memory.
@@ -94,7 +93,9 @@ impl MemoryNode {
 /// All files of a machine that are in memory.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct MemoryFiles {
-    nodes: SmallMap<Inode, MemoryNode>,
+    nodes: BTreeMap<Inode, MemoryNode>,
+    /// The bytes in the pages of all nodes.
+    used: u64,
     /// The number of nodes that have been added.
     added: u64,
 }
@@ -129,8 +130,8 @@ impl MemoryFiles {
         inode
     }
 
-    pub(crate) fn free_space(&self) -> u64 {
-        MEMORY_FILES_MAX - self.nodes.values().map(MemoryNode::bytes_used).sum::<u64>()
+    pub(crate) const fn free_space(&self) -> u64 {
+        MEMORY_FILES_MAX - self.used
     }
 
     pub(crate) fn apply(&mut self, inode: Inode, change: &Change) -> Result<(), Errno> {
@@ -140,10 +141,16 @@ impl MemoryFiles {
                 let new =
                     parts(*offset, bytes.len() as u64).filter(|(page, _)| !node.pages.contains_key(page));
                 let growth = new.count() as u64 * PAGE;
-                Errno::BeyondMemory.when(growth > 0 && growth > self.free_space())?;
+                Errno::BeyondMemory.when(growth > self.free_space())?;
                 self.node(inode).write(*offset, bytes);
+                self.used += growth;
             }
-            Change::Resize(size) => node.resize(*size),
+            Change::Resize(size) => {
+                let before = node.bytes_used();
+                node.resize(*size);
+                let freed = before - node.bytes_used();
+                self.used -= freed;
+            }
             Change::Allocate { keeps_size: true, .. } => {}
             Change::Allocate { end, .. } => node.size = node.size.max(*end),
             Change::Create { .. } | Change::Move { .. } => {
@@ -170,10 +177,19 @@ impl MemoryFiles {
         names
     }
 
-    /// Frees what has no name and is not open.
-    pub(crate) fn keep_only(&mut self, open: impl Iterator<Item = Inode>) {
-        let open = SmallSet::from_iter(open.filter(|inode| is_in_memory(*inode)));
-        self.nodes.retain(|inode, node| node.name_count > 0 || open.contains(inode));
+    /// Frees a file or a directory that is not open, unless it has a name.
+    pub(crate) fn free_if_unnamed(&mut self, inode: Inode) {
+        if self.node(inode).name_count == 0 {
+            self.used -= self.node(inode).bytes_used();
+            self.nodes.remove(&inode);
+        }
+    }
+
+    /// Frees all that has no name. Nothing may be open.
+    pub(crate) fn free_all_unnamed(&mut self) {
+        for inode in Vec::from_iter(self.nodes.keys().copied()) {
+            self.free_if_unnamed(inode);
+        }
     }
 }
 

@@ -16,9 +16,6 @@ impl Handle {
 pub enum FileCall<'a> {
     /// Closes the handle.
     Close,
-    /// Does the same, but frees removed files less often if many handles are open, because that looks at all
-    /// of them.
-    Release,
     /// Leaves the disk as it is.
     Query(Query<'a>),
     /// Can change something. The number is the time on the program's wall clock, which `stat` later shows.

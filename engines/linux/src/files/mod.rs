@@ -8,11 +8,13 @@
 //! | file | contents |
 //! |---|---|
 //! | `calls.rs`, `answers.rs` | the calls, and what they return |
+//! | `freeing.rs` | when a removed file is freed |
 //! | `paths.rs` | what a path names |
 //! | `queries.rs`, `updates.rs`, `syncs.rs` | the rules of the three kinds of call |
 
 mod answers;
 mod calls;
+mod freeing;
 mod paths;
 mod queries;
 mod syncs;
@@ -25,15 +27,13 @@ use crate::errno::Errno;
 use crate::host::{FileRecord, Fx, Host};
 use crate::memory::{MemoryFiles, View, is_in_memory};
 use core::marker::PhantomData;
+use freeing::Holders;
 use seaworthy_program::{FileAction, FileOperation, Frame};
 use sim_core::disk::tree::{Attributes, Change, ErrorCursor, Inode, Tree};
 use sim_core::small_map::SmallMap;
 use sim_core::{DiskError, FileId, WriteId};
 use std::collections::BTreeMap;
 use syncs::RunningSync;
-
-/// The most handles at which a [`FileCall::Release`] looks, on average.
-const HANDLES_PER_RELEASE: usize = 64;
 
 /// What a [`Handle`] stands for.
 #[derive(Clone, Debug)]
@@ -61,8 +61,7 @@ impl OpenFile {
 pub struct Files<H> {
     is_strict: bool,
     open: BTreeMap<Handle, OpenFile>,
-    /// The handles that have been released since removed files were last freed.
-    released: usize,
+    holders: Holders,
     stamps_names: bool,
     syncs: SmallMap<WriteId, RunningSync>,
     /// The time on the program's wall clock at its last update.
@@ -92,7 +91,7 @@ impl<H: Host> Files<H> {
         let files = Self {
             is_strict,
             open: BTreeMap::from([(Handle::ROOT, root)]),
-            released: 0,
+            holders: Holders::default(),
             stamps_names: false,
             syncs: SmallMap::new(),
             time: 0,
@@ -288,27 +287,11 @@ impl<H: Host> Files<H> {
             }
 
             FileCall::Close => {
-                self.open.remove(&handle);
-                self.free(fx);
-                Ok(FileAnswer::Done)
-            }
-            FileCall::Release => {
-                self.open.remove(&handle);
-                self.released += 1;
-                if self.released * HANDLES_PER_RELEASE >= self.open.len() {
-                    self.free(fx);
-                }
+                self.close(handle, fx);
                 Ok(FileAnswer::Done)
             }
             FileCall::Sync(_) => self.open_file(handle).and(Ok(FileAnswer::Done)),
         }
-    }
-
-    /// Frees the removed files that no handle keeps.
-    fn free(&mut self, fx: Fx<'_, '_, H>) {
-        self.released = 0;
-        self.memory.keep_only(self.open.values().map(|open| open.inode));
-        fx.keep_only_open(self.open.values().map(|open| open.inode));
     }
 }
 

@@ -71,7 +71,7 @@ impl<H: Host> Files<H> {
                 let FileAnswer::Written { offset, count: count @ 1.. } = *answer else { return None };
                 self.coverage_of_write(inode, sync, offset..offset + count)
             }
-            FileCall::Update(..) | FileCall::Query(_) | FileCall::Close | FileCall::Release => return None,
+            FileCall::Update(..) | FileCall::Query(_) | FileCall::Close => return None,
         };
         Some(SyncRequest { coverage, reporter: Some(handle) })
     }

@@ -93,11 +93,10 @@ impl<H: Host> Files<H> {
                 Errno::TooManyOpen.when(self.open.len() >= OPEN_MAX)?;
                 let inode = self.memory.add(false, Attributes::new(0o777, self.time));
                 self.memory.node(inode).label = Some(label.to_vec());
-                return Ok(self.add_handle(
-                    inode,
-                    Flags { access: Access::ReadWrite, ..Flags::default() },
-                    fx,
-                ));
+                let flags = Flags { access: Access::ReadWrite, ..Flags::default() };
+                let opened = self.add_handle(inode, flags, fx);
+                self.note_lost_name(inode, fx);
+                return Ok(opened);
             }
             Update::MakePipe { path, mode } => {
                 self.create(name(path)?, false, Attributes::new(mode | PIPE_MARK, self.time), fx)?;
@@ -148,6 +147,8 @@ impl<H: Host> Files<H> {
         }
 
         self.memory = kept.unwrap_or_else(|| MemoryFiles::new(self.time));
+        // The kill has closed all handles.
+        self.memory.free_all_unnamed();
         self.mount_point = Some(directory);
     }
 
@@ -198,15 +199,15 @@ impl<H: Host> Files<H> {
         }
         let bytes = if fitting == 0 { bytes } else { &bytes[..fitting] };
         let count = bytes.len() as u64;
-        if self.released > 0 && !fx.tree().can_hold(inode, start, count) {
-            self.free(fx);
+        if !fx.tree().can_hold(inode, start, count) {
+            self.free_on_disk(fx);
         }
         if fitting > 0 && !fx.tree().can_hold(inode, start, count) {
             // A removed file takes memory until its removal is durable.
             let before = fx.tree().write_backs();
             fx.write_back_removals();
             self.report_write_back(before, Inode::ROOT, fx);
-            self.free(fx);
+            self.free_on_disk(fx);
             Errno::BeyondLimit.when(!fx.tree().can_hold(inode, start, count))?;
         }
 
@@ -270,6 +271,7 @@ impl<H: Host> Files<H> {
         let is_directory = paths::is_directory(self.view(fx.tree()), inode);
         let handle = self.open.last_key_value().map_or(Handle::ROOT, |(last, _)| Handle(last.0 + 1));
         self.open.insert(handle, OpenFile::new(inode, flags, fx.tree()));
+        self.holders.add(inode);
         FileAnswer::Opened { handle, inode, is_directory }
     }
 
@@ -281,7 +283,7 @@ impl<H: Host> Files<H> {
         Errno::NotDirectory.when(found.has_slash && !is_directory)?;
 
         self.change(inode, Change::Move { from: Some(entry), to: None }, fx)?;
-        self.free(fx);
+        self.note_lost_name(inode, fx);
         Ok(())
     }
 
@@ -311,7 +313,11 @@ impl<H: Host> Files<H> {
             }
             None => Errno::NotFound.when(paths::is_removed(tree, new.directory))?,
         }
-        self.change(inode, Change::Move { from: Some(old), to: Some(new) }, fx)
+        self.change(inode, Change::Move { from: Some(old), to: Some(new) }, fx)?;
+        if let Some(replaced) = to.inode {
+            self.note_lost_name(replaced, fx);
+        }
+        Ok(())
     }
 }
 

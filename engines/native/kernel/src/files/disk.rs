@@ -86,7 +86,7 @@ impl Current<'_> {
                 Update::ProvideDirectory(_) | Update::KeepInMemory(_) | Update::StampNames,
                 _,
             ) => false,
-            FileCall::Query(_) | FileCall::Close | FileCall::Release => false,
+            FileCall::Query(_) | FileCall::Close => false,
             FileCall::Update(Update::MountMemory(_) | Update::OpenHidden | Update::OpenUnnamed(_), _) => {
                 false
             }
@@ -164,7 +164,7 @@ impl Current<'_> {
     pub(super) fn close_on_disk(&mut self, handle: Handle) {
         if handle != Handle::ROOT {
             // It fails only on a machine that has stopped.
-            let _ = self.call_disk(handle, FileCall::Release);
+            let _ = self.call_disk(handle, FileCall::Close);
         }
     }
 
