@@ -9,9 +9,9 @@ use super::open::Description;
 use crate::abi::{FileLock, Plain};
 use crate::call::{OnSignal, Result, fail_if};
 use crate::descriptors::FileId;
-use crate::{Current, State, TaskId};
+use crate::{Current, Kernel, State, TaskId};
 use sim_core::small_map::{SmallMap, SmallSet};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use syscalls::{Errno, Sysno};
 
 /// The end of a lock that covers all that a file will ever have.
@@ -70,6 +70,8 @@ impl Lock {
 pub(super) struct Locks {
     /// The locks on each file that has any.
     held: BTreeMap<Identity, Vec<Lock>>,
+    /// The files with a lock that only a mapping keeps.
+    kept_by_mappings: BTreeSet<Identity>,
     /// What each thread has last waited for. A signal may have ended that wait.
     wanted: SmallMap<TaskId, Lock>,
     /// Whether any thread has ever waited for a lock.
@@ -238,21 +240,26 @@ impl Current<'_> {
 
     /// Ends the locks that belong to open files which have neither a descriptor nor a mapping any more.
     pub(super) fn release_locks_of_closed_files(&mut self) {
-        for file in Vec::from_iter(self.kernel.files.locks.held.keys().copied()) {
+        for file in core::mem::take(&mut self.kernel.files.locks.kept_by_mappings) {
             self.release_orphaned_locks(file);
         }
     }
 
     /// Does the same for the locks on one file.
     pub(super) fn release_orphaned_locks(&mut self, file: Identity) {
-        let kernel = &*self.kernel;
-        let is_closed = |owner: &Owner| match *owner {
-            Owner::Process(_) => false,
-            Owner::Description(id) | Owner::Flock(id) => {
-                !kernel.files.open.contains_key(&id) && !kernel.spaces.has_mapped(|file| file.opened == id)
+        let Kernel { files, spaces, .. } = &mut *self.kernel;
+        let mut closed = Vec::new();
+        for owner in Vec::from_iter(files.locks.on(file).map(|held| held.owner)) {
+            let (Owner::Description(id) | Owner::Flock(id)) = owner else { continue };
+            if files.open.contains_key(&id) {
+                continue;
             }
-        };
-        let closed = Vec::from_iter(kernel.files.locks.on(file).map(|held| held.owner).filter(is_closed));
+            if spaces.has_mapped(|mapped| mapped.opened == id) {
+                files.locks.kept_by_mappings.insert(file);
+            } else {
+                closed.push(owner);
+            }
+        }
         self.release_locks(file, |held| closed.contains(&held.owner));
     }
 }
