@@ -2,19 +2,24 @@
 //!
 //! A wake of a description makes it a candidate of each epoll that watches it. A wait asks only the
 //! candidates what they are ready for. One that has answered stays a candidate, unless it is edge-triggered.
-//! The seed decides the order of the events.
+//! The seed decides the order of the events. If very many are ready, a wait asks only some of them, and the
+//! next wait continues after those.
 
 use super::{ANY, BROKEN, DescriptionId, Descriptors, Events, READABLE, Resource, events_if};
 use crate::Current;
 use crate::abi::{EpollEvent, Plain};
 use crate::call::{OnSignal, Result, fail_if, int};
 use crate::calls::system_calls;
+use core::ops::Bound;
 use sim_core::small_map::SmallSet;
 use std::collections::{BTreeMap, BTreeSet};
 use syscalls::Errno;
 
 /// The most epolls in a chain in which each watches the next.
 const CHAIN_MAX: usize = 5;
+
+/// The fewest ready targets among which the seed chooses, if a wait has no room for all.
+const CHOICES_MIN: usize = 16;
 
 /// The bits of an interest that are no events.
 const MODES: Events = libc::EPOLLET | libc::EPOLLONESHOT | libc::EPOLLEXCLUSIVE | libc::EPOLLWAKEUP;
@@ -38,9 +43,17 @@ pub(super) struct Epoll {
     interests: BTreeMap<Target, Interest>,
     /// The targets that may be ready.
     candidates: BTreeSet<Target>,
+    /// The target after which the next wait begins, if the last one may have left some out.
+    last_asked: Option<Target>,
 }
 
 impl Epoll {
+    /// Returns the candidate that follows a target. The first one follows the last.
+    fn candidate_after(&self, target: Option<Target>) -> Option<Target> {
+        let start = target.map_or(Bound::Unbounded, Bound::Excluded);
+        self.candidates.range((start, Bound::Unbounded)).next().or_else(|| self.candidates.first()).copied()
+    }
+
     fn remove(&mut self, target: Target) {
         self.interests.remove(&target);
         self.candidates.remove(&target);
@@ -193,11 +206,15 @@ impl Current<'_> {
         Ok(Interest { events: bits & !MODES | BROKEN, modes: bits & MODES, data })
     }
 
-    /// Returns the candidates that are ready, with their events, and drops the others.
-    fn ready_targets(&mut self, id: DescriptionId) -> Vec<(Target, Events)> {
+    /// Returns at most `limit` ready candidates with their events. Drops those that it finds not ready.
+    fn ready_targets(&mut self, id: DescriptionId, limit: usize) -> Vec<(Target, Events)> {
         self.notice_timers_and_signals();
         let mut ready = Vec::new();
-        for target in self.kernel.descriptors.epoll(id).candidates.clone() {
+        let mut last = self.kernel.descriptors.epoll(id).last_asked;
+
+        for _ in 0..self.kernel.descriptors.epoll(id).candidates.len() {
+            last = self.kernel.descriptors.epoll(id).candidate_after(last);
+            let Some(target) = last.filter(|_| ready.len() < limit) else { break };
             let events = self.readiness(target.id);
             let epoll = self.kernel.descriptors.epoll(id);
             let wanted = events & epoll.interests[&target].events;
@@ -211,7 +228,7 @@ impl Current<'_> {
     }
 
     pub(super) fn epoll_readiness(&mut self, id: DescriptionId) -> Events {
-        events_if(&[(!self.ready_targets(id).is_empty(), READABLE)])
+        events_if(&[(!self.ready_targets(id, 1).is_empty(), READABLE)])
     }
 
     fn wait_for_events(&mut self, epoll: i32, address: u64, capacity: i32, until: Option<u64>) -> Result {
@@ -219,12 +236,15 @@ impl Current<'_> {
         let id = self.held_description(epoll)?;
         fail_if(self.description(id).resource != Resource::Epoll, Errno::EINVAL)?;
 
-        let mut ready = self.ready_targets(id);
+        let capacity = capacity.cast_unsigned() as usize;
+        let limit = capacity.max(CHOICES_MIN);
+        let mut ready = self.ready_targets(id, limit);
         if ready.is_empty() && !self.is_due(until) {
             return Err(self.wait_on(id, READABLE, until, OnSignal::Fails));
         }
+        self.kernel.descriptors.epoll(id).last_asked = ready.get(limit - 1).map(|(target, _)| *target);
         self.kernel.random.shuffle(&mut ready);
-        ready.truncate(capacity.cast_unsigned() as usize);
+        ready.truncate(capacity);
 
         let interests = &self.kernel.descriptors.epoll(id).interests;
         let events: Vec<_> = ready

@@ -145,7 +145,7 @@ pub(crate) struct Descriptors {
     streams: Streams,
     pipes: BTreeMap<PipeId, Pipe>,
     notifiers: Notifiers,
-    epolls: SmallMap<DescriptionId, Epoll>,
+    epolls: BTreeMap<DescriptionId, Epoll>,
     sockets: Sockets,
 }
 

@@ -11,7 +11,6 @@ use crate::call::{Result, fail_if, int, size, word};
 use crate::calls::system_calls;
 use crate::signals::{Cause, Signal};
 use crate::time::Clock;
-use sim_core::small_map::SmallMap;
 use std::collections::{BTreeMap, BTreeSet};
 use syscalls::Errno;
 
@@ -47,12 +46,45 @@ impl Timer {
     }
 }
 
-#[derive(Clone, Copy, Debug, Default)]
-struct SignalReader {
-    /// The signals that it reads.
-    set: u64,
-    /// The pending ones that the epolls know of.
+#[derive(Clone, Debug, Default)]
+struct SignalReaders {
+    /// The signals that each reads.
+    sets: BTreeMap<DescriptionId, u64>,
+    /// Each bit of those sets, with its reader.
+    by_bit: BTreeSet<(u64, DescriptionId)>,
+    /// The pending signals that the epolls know of.
     noticed: u64,
+}
+
+impl SignalReaders {
+    fn insert(&mut self, id: DescriptionId, set: u64) {
+        self.remove(id);
+        self.sets.insert(id, set);
+        self.by_bit.extend(bits(set).map(|bit| (bit, id)));
+    }
+
+    fn remove(&mut self, id: DescriptionId) {
+        for bit in bits(self.sets.remove(&id).unwrap_or(0)) {
+            self.by_bit.remove(&(bit, id));
+        }
+    }
+
+    /// Returns the readers of the signals that have become pending since the last call.
+    fn notice(&mut self, pending: u64) -> impl Iterator<Item = DescriptionId> {
+        let new = pending & !core::mem::replace(&mut self.noticed, pending);
+        let by_bit = &self.by_bit;
+        let readers = move |bit| by_bit.range((bit, DescriptionId(0))..(bit + 1, DescriptionId(0)));
+        bits(new).flat_map(readers).map(|(_, id)| *id)
+    }
+}
+
+/// Returns the positions of the bits of a set.
+fn bits(mut set: u64) -> impl Iterator<Item = u64> {
+    core::iter::from_fn(move || {
+        let lowest = set.trailing_zeros();
+        set &= set.checked_sub(1)?;
+        Some(lowest.into())
+    })
 }
 
 #[derive(Clone, Debug, Default)]
@@ -61,7 +93,7 @@ pub(super) struct Notifiers {
     timers: BTreeMap<DescriptionId, Timer>,
     /// The expiry of each timer, until the epolls know that it has come.
     unnoticed: BTreeSet<(u64, DescriptionId)>,
-    signal_readers: SmallMap<DescriptionId, SignalReader>,
+    signal_readers: SignalReaders,
 }
 
 system_calls! {
@@ -93,7 +125,7 @@ impl Current<'_> {
 
     pub(super) fn close_notifier(&mut self, id: DescriptionId) {
         self.notifiers().counters.remove(&id);
-        self.notifiers().signal_readers.remove(&id);
+        self.notifiers().signal_readers.remove(id);
         if let Some(timer) = self.notifiers().timers.remove(&id) {
             self.forget_expiry(id, timer.due);
         }
@@ -111,12 +143,7 @@ impl Current<'_> {
             self.notifiers().unnoticed.remove(&(due, id));
             ready.push(id);
         }
-        for (id, reader) in &mut self.notifiers().signal_readers {
-            if pending & reader.set & !reader.noticed != 0 {
-                ready.push(*id);
-            }
-            reader.noticed = pending & reader.set;
-        }
+        ready.extend(self.notifiers().signal_readers.notice(pending));
 
         for id in ready {
             self.kernel.descriptors.tell_watchers(id, READABLE);
@@ -252,43 +279,46 @@ impl Current<'_> {
         self.scatter(buffers, &expiries.to_le_bytes())
     }
 
-    fn signal_reader(&mut self, id: DescriptionId) -> Result<&mut SignalReader> {
-        Ok(self.notifiers().signal_readers.get_mut(&id).ok_or(Errno::EINVAL)?)
+    fn signals_read_by(&mut self, id: DescriptionId) -> Result {
+        Ok(*self.notifiers().signal_readers.sets.get(&id).ok_or(Errno::EINVAL)?)
     }
 
     /// Opens a `signalfd`, or changes the set of the one that `descriptor` names.
     fn open_signal_reader(&mut self, descriptor: i32, address: u64, flags: i32) -> Result {
         let set: u64 = self.read(address)?;
         let unreadable = 1 << (libc::SIGKILL - 1) | 1 << (libc::SIGSTOP - 1);
-        let reader = SignalReader { set: set & !unreadable, noticed: 0 };
+        let set = set & !unreadable;
 
         if descriptor == -1 {
             let id = self.open_notifier(Resource::Signals, flags)?;
-            self.notifiers().signal_readers.insert(id, reader);
+            self.notifiers().signal_readers.insert(id, set);
             return self.install(id, flags);
         }
         let id = self.find_description(descriptor)?;
-        *self.signal_reader(id)? = reader;
+        self.signals_read_by(id)?;
+        self.notifiers().signal_readers.insert(id, set);
+        // A signal that is already pending is an edge for the new set.
+        self.notifiers().signal_readers.noticed &= !set;
         self.kernel.note_change();
         Ok(word(descriptor))
     }
 
     pub(super) fn signals_readiness(&mut self, id: DescriptionId) -> Events {
-        let set = self.notifiers().signal_readers[&id].set;
+        let set = self.notifiers().signal_readers.sets[&id];
         events_if(&[(self.pending_signals() & set != 0, READABLE)])
     }
 
     pub(super) fn read_signals(&mut self, id: DescriptionId, buffers: &Buffers) -> Result {
         let count = buffers.length() / SignalRecord::SIZE as u64;
         fail_if(count == 0, Errno::EINVAL)?;
-        let set = self.signal_reader(id)?.set;
+        let set = self.signals_read_by(id)?;
 
         let signals = core::iter::from_fn(|| self.take_signal(set)).take(size(count));
         let bytes = bytes_of(&Vec::from_iter(signals.map(|(signal, cause)| signal_record(signal, cause))));
         fail_if(bytes.is_empty(), Errno::EAGAIN)?;
 
         let pending = self.pending_signals();
-        self.signal_reader(id)?.noticed &= pending;
+        self.notifiers().signal_readers.noticed &= pending;
         self.scatter(buffers, &bytes)
     }
 }

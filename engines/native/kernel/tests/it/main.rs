@@ -4,6 +4,7 @@
 
 mod boots;
 mod busy_waits;
+mod crowds;
 mod descriptors;
 mod edges;
 mod extremes;
