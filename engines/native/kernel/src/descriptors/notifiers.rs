@@ -223,11 +223,7 @@ impl Current<'_> {
             self.write_timer_setting(id, old)?;
         }
 
-        let due = if flags & libc::TFD_TIMER_ABSTIME == 0 {
-            self.kernel.now.saturating_add(time)
-        } else {
-            self.monotonic_time(clock, time)
-        };
+        let due = self.expiry(clock, time, flags & libc::TFD_TIMER_ABSTIME != 0);
         self.timer_of(id)?.period = period;
         self.set_expiry(id, (time > 0).then_some(due))?;
         Ok(0)

@@ -174,6 +174,16 @@ impl Current<'_> {
         Ok(0)
     }
 
+    /// Returns when a timer expires. As on Linux, a span ends when the monotonic clock overflows, or before.
+    pub(crate) fn expiry(&self, clock: Clock, time: u64, is_absolute: bool) -> u64 {
+        let last = i64::MAX.cast_unsigned();
+        if is_absolute {
+            self.monotonic_time(clock, time.min(last))
+        } else {
+            self.kernel.now.saturating_add(time).min(self.monotonic_time(Clock::Monotonic, last))
+        }
+    }
+
     /// Replaces the setting of a timer. `new` and `old` may be the same address.
     fn set_timer(&mut self, id: TimerId, new: u64, old: u64, is_absolute: bool) -> Result {
         let setting: TimerSetting = self.read(new)?;
@@ -182,8 +192,7 @@ impl Current<'_> {
         self.get_timer(id, old)?;
 
         let clock = self.timer(id)?.clock;
-        let due =
-            if is_absolute { self.monotonic_time(clock, time) } else { self.kernel.now.saturating_add(time) };
+        let due = self.expiry(clock, time, is_absolute);
         let timer = self.timer(id)?;
         timer.due = (time > 0).then_some(due);
         timer.period = period;

@@ -7,6 +7,7 @@ mod busy_waits;
 mod crowds;
 mod descriptors;
 mod edges;
+mod endings;
 mod extremes;
 mod files;
 mod ipv6;
