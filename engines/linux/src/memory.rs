@@ -153,6 +153,7 @@ impl MemoryFiles {
             }
             Change::Allocate { keeps_size: true, .. } => {}
             Change::Allocate { end, .. } => node.size = node.size.max(*end),
+
             Change::Create { .. } | Change::Move { .. } => {
                 let [from, to] = change.entries();
                 if let Some(from) = from {

@@ -213,8 +213,12 @@ impl Current<'_> {
         let mut last = self.kernel.descriptors.epoll(id).last_asked;
 
         for _ in 0..self.kernel.descriptors.epoll(id).candidates.len() {
+            if ready.len() == limit {
+                break;
+            }
             last = self.kernel.descriptors.epoll(id).candidate_after(last);
-            let Some(target) = last.filter(|_| ready.len() < limit) else { break };
+            let Some(target) = last else { break };
+
             let events = self.readiness(target.id);
             let epoll = self.kernel.descriptors.epoll(id);
             let wanted = events & epoll.interests[&target].events;
