@@ -5,7 +5,7 @@
 //! ([`Process::segment`](crate::Process::segment)), so all faults, pins and records apply to it.
 //!
 //! There are no acknowledgements. The simulator knows which messages it drops, and sends their segments again
-//! after [`RETRANSMISSION`], or later if that has failed before. A request and its reply therefore take two
+//! after [`RETRANSMISSION`]. That wait doubles with each failed attempt. So a request and its reply take two
 //! events and no timer.
 //!
 //! Bytes that do not fit into the [buffer of the receiver](RECEIVE_BUFFER) wait in the *send queue* of their

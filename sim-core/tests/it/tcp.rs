@@ -218,6 +218,18 @@ fn the_machine_of_a_killed_process_sends_its_queue() {
 }
 
 #[test]
+fn a_closed_socket_gives_up_its_queue_if_the_other_end_does_not_read() {
+    let mut sim = connected();
+    sim.request(SERVER, Call::Write(WINDOW));
+    sim.request(SERVER, Call::Close);
+    wait(&mut sim, 301_000);
+    assert!(!sim.has_outstanding_segments(SERVER));
+
+    sim.request(CLIENT, Call::Consume(WINDOW));
+    assert_eq!(summary(&events(&mut sim, CLIENT)), (RECEIVE_BUFFER, vec!["Failed(Reset)"]));
+}
+
+#[test]
 fn a_reset_cuts_off_a_drawn_part_of_a_burst_but_never_its_first_ten_packets() {
     let arrived = |seed, length| {
         let mut sim = connected_with(&steady(1), seed);

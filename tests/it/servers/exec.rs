@@ -1,7 +1,7 @@
 //! `seaworthy exec` runs one command on a simulated machine.
 
 use super::Project;
-use crate::support::{program, text};
+use crate::support::{program, skips_until_night, text};
 use std::process::{Output, Stdio};
 
 /// Runs a script of the shell.
@@ -96,6 +96,10 @@ fn a_wrong_command_line_is_refused_with_its_remedy() {
 
 #[test]
 fn a_busy_wait_ends_and_neither_its_output_nor_its_calls_show_twice() {
+    if skips_until_night("a busy wait in `exec`, which computes for 40 s") {
+        return;
+    }
+
     let source = r#"
         #include <stdio.h>
         #include <unistd.h>

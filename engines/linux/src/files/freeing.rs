@@ -11,7 +11,7 @@ use crate::memory::is_in_memory;
 use sim_core::disk::tree::Inode;
 use std::collections::BTreeMap;
 
-/// The most open files at which the search of the disk looks for each removed file, on average.
+/// The disk is searched once there is one removal for this many open files.
 const OPEN_FILES_PER_REMOVAL: usize = 16;
 
 /// The handles of one file or directory.

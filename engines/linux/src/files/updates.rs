@@ -179,6 +179,21 @@ impl<H: Host> Files<H> {
         Ok(FileAnswer::Written { offset: start, count })
     }
 
+    /// Frees removed files, so that the disk can hold a write.
+    fn make_room(&mut self, inode: Inode, start: u64, count: u64, fx: Fx<'_, '_, H>) -> Result<(), Errno> {
+        self.free_on_disk(fx);
+        if fx.tree().can_hold(inode, start, count) {
+            return Ok(());
+        }
+
+        // A removed file takes memory until its removal is durable.
+        let before = fx.tree().write_backs();
+        fx.write_back_removals();
+        self.report_write_back(before, Inode::ROOT, fx);
+        self.free_on_disk(fx);
+        Errno::BeyondLimit.when(!fx.tree().can_hold(inode, start, count))
+    }
+
     /// Prepares the disk for a write, and returns the bytes to offer it.
     fn prepare_write<'a>(
         &mut self,
@@ -199,16 +214,8 @@ impl<H: Host> Files<H> {
         }
         let bytes = if fitting == 0 { bytes } else { &bytes[..fitting] };
         let count = bytes.len() as u64;
-        if !fx.tree().can_hold(inode, start, count) {
-            self.free_on_disk(fx);
-        }
         if fitting > 0 && !fx.tree().can_hold(inode, start, count) {
-            // A removed file takes memory until its removal is durable.
-            let before = fx.tree().write_backs();
-            fx.write_back_removals();
-            self.report_write_back(before, Inode::ROOT, fx);
-            self.free_on_disk(fx);
-            Errno::BeyondLimit.when(!fx.tree().can_hold(inode, start, count))?;
+            self.make_room(inode, start, count, fx)?;
         }
 
         if let Some(sync) = flags.sync {

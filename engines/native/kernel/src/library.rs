@@ -1,6 +1,7 @@
 //! Reads the real machine, and remembers what it has found. Only regular files, directories and symbolic
 //! links exist for it, and it never follows a link at the end of a path.
 
+use crate::busy_waits::CodePosition;
 use crate::image::Image;
 use sim_core::Digest;
 use std::collections::{BTreeMap, BinaryHeap};
@@ -9,7 +10,7 @@ use std::io::{self, ErrorKind, Read};
 use std::os::unix::ffi::OsStringExt;
 use std::os::unix::fs::{FileExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// The most paths whose status or hash is kept, and the most directories whose names are.
 const STATUSES_MAX: usize = 50_000;
@@ -106,6 +107,8 @@ pub struct Library {
     hashes: Cache<u64>,
     statuses: Cache<Option<RealStatus>>,
     listings: Cache<Arc<[Vec<u8>]>>,
+    /// The heads of the loops in those files that have turned out to be busy waits.
+    waits: Mutex<Vec<CodePosition>>,
 }
 
 impl Library {
@@ -126,6 +129,19 @@ impl Library {
     /// If it cannot be read.
     pub fn hash(&self, path: &Path) -> io::Result<u64> {
         self.hashes.get(path, STATUSES_MAX, hash_of)
+    }
+
+    /// Notes that the loop with this head is a busy wait.
+    pub(crate) fn add_wait(&self, head: &CodePosition) {
+        let mut waits = self.waits();
+        if !waits.contains(head) {
+            waits.push(head.clone());
+        }
+    }
+
+    /// Returns the heads of those loops.
+    pub(crate) fn waits(&self) -> MutexGuard<'_, Vec<CodePosition>> {
+        self.waits.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Returns the status of a path, if it exists.

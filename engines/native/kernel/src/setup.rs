@@ -1,6 +1,7 @@
 //! What a machine starts with.
 
 use crate::library::Library;
+use sim_core::Span;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -27,6 +28,9 @@ pub struct Setup {
     pub has_input: bool,
     /// The most bytes of memory that its processes may write.
     pub memory_max: u64,
+    /// The most real processor time that a thread may take between two system calls. A loop that takes longer
+    /// counts as a busy wait.
+    pub computation_max: Span,
     /// Whether `cpuid` is trapped if the processor can do that. Otherwise it is patched in all files.
     pub traps_cpuid: bool,
     /// The real files that earlier machines have read.
@@ -36,6 +40,9 @@ pub struct Setup {
 impl Setup {
     /// The default of [`Self::memory_max`].
     pub const MEMORY_MAX: u64 = 2 << 30;
+
+    /// The default of [`Self::computation_max`].
+    pub const COMPUTATION_MAX: Span = Span::from_secs(20);
 
     /// Returns the only machine of a network, which runs a command without any environment.
     #[must_use]
@@ -50,6 +57,7 @@ impl Setup {
             nodes: 1,
             has_input: false,
             memory_max: Self::MEMORY_MAX,
+            computation_max: Self::COMPUTATION_MAX,
             traps_cpuid: true,
             library,
         }

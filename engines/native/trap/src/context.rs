@@ -79,6 +79,18 @@ impl Vectors {
     pub fn xmm(&self) -> &[u8] {
         self.0.get(160..416).unwrap_or_default()
     }
+
+    /// Returns the upper halves of `ymm0` to `ymm15` in the same way.
+    #[must_use]
+    pub fn ymm_upper(&self) -> &[u8] {
+        self.0.get(576..832).unwrap_or_default()
+    }
+
+    /// Returns the eight registers of the x87 in the same way.
+    #[must_use]
+    pub fn x87(&self) -> &[u8] {
+        self.0.get(32..160).unwrap_or_default()
+    }
 }
 
 /// All that the processor holds of a thread.

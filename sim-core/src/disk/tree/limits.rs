@@ -11,7 +11,7 @@ use crate::small_map::SmallMap;
 /// The most that can be pending for one file or directory.
 const OWN_MAX: Amount = Amount { changes: 1_024, bytes: 64 << 20 };
 
-/// The most that can be pending in a whole tree.
+/// The most that can be pending in a whole tree, besides the newest change of each file or directory.
 const TOTAL_MAX: Amount = Amount { changes: 16_384, bytes: 256 << 20 };
 
 /// A number of changes, and of the bytes that they write.
@@ -96,7 +96,9 @@ impl Tree {
         }
 
         let mut chosen = vec![false; self.pending.len()];
-        for (index, one) in self.pending.iter().enumerate().filter(|(_, one)| one.owner() == owner) {
+        // The newest change always stays, so that busy files cannot make the only change of another durable.
+        let older = &self.pending[..self.pending.len() - 1];
+        for (index, one) in older.iter().enumerate().filter(|(_, one)| one.owner() == owner) {
             if !own.exceeds(OWN_MAX) && !total.exceeds(TOTAL_MAX) {
                 break;
             }
@@ -125,7 +127,7 @@ impl Tree {
         }
         self.load.write_backs += 1;
 
-        // Only an overwrite reaches the disk without an ordered journal storing all that came before it.
+        // Storing any change but an overwrite commits an ordered journal up to that change.
         let in_journal = all().rfind(|one| one.takes_room || !one.change.is_write());
         let commit_point = in_journal.map_or(0, |one| one.number);
         if all().any(|one| one.owner() != one.inode) {

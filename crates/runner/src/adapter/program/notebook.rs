@@ -18,7 +18,7 @@ use std::sync::Arc;
 /// state of that program in the middle of a run.
 pub type Repeater = Arc<dyn Fn(&dyn Fn(&mut Notebook)) + Send + Sync>;
 
-/// The most paths that get a caveat because a limit has made their changes durable.
+/// The most paths that get a caveat of their own because a limit has made their changes durable.
 const WRITTEN_BACK_MAX: usize = 8;
 
 /// The [notebook](sim_core::Simulation::notebook) of a run of programs.
@@ -101,9 +101,8 @@ impl Notebook {
 
     /// Notes that a limit has made unsynced changes of a file or directory durable.
     pub fn note_write_back(&mut self, path: String) {
-        if self.written_back.len() < WRITTEN_BACK_MAX {
-            self.written_back.insert(path);
-        }
+        let fits = self.written_back.len() < WRITTEN_BACK_MAX || self.written_back.contains(&path);
+        self.written_back.insert(if fits { path } else { "further files".into() });
     }
 
     /// Notes that a node has restored the snapshot at `index`.

@@ -68,7 +68,9 @@ impl Current<'_> {
         let context = self.thread().context.clone();
         let address = context.registers.rip;
         let mut digest = Digest::new();
-        digest.bytes(context.vectors.xmm());
+        for part in [context.vectors.xmm(), context.vectors.ymm_upper(), context.vectors.x87()] {
+            digest.bytes(part);
+        }
         for word in context.registers.to_words() {
             digest.word(word);
         }

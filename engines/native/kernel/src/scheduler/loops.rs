@@ -3,16 +3,13 @@
 //! The real machine interrupts a long computation with ticks, at instants that no seed decides. We then ask
 //! whether the thread spins until another one changes something. If so, it pauses.
 //!
-//! | the loop | example | is recognized |
-//! |---|---|---|
-//! | repeats its states | `while !flag {}` | as a [cycle](super::cycles), after 20 ms |
-//! | changes memory, but makes no progress | `while !flag { n += 1 }` | by a [survey](super::survey), after 0.3 s |
-//! | seems to make progress | `while !flag && n < u64::MAX { n += 1 }` | by the limit of 20 s |
-//!
-//! The last two kinds are then [run again](super::waits), so that the ticks leave no trace.
+//! A [cycle](super::cycles), such as `while !flag {}`, is proven at once. For a loop that changes memory
+//! there is no proof, so it counts as a [wait](super::waits) only when it has used up the time that a
+//! computation may take. The machines of a campaign pay that once for each loop: later, a
+//! [survey](super::survey) that finds no progress in the same loop is enough.
 
 use super::cycles::Finding;
-use super::steps::{SECONDS_MAX, is_single_step, is_too_long};
+use super::steps::is_single_step;
 use super::survey::{Activity, Loop};
 use super::waits::{Progress, SAMPLES};
 use crate::Current;
@@ -22,7 +19,7 @@ use core::ops::ControlFlow;
 use seaworthy_trap::{SharedClock, Stop};
 
 /// The ticks before the first survey, and before the first one with long samples.
-const SURVEY_TICKS: [u64; 2] = [32, 128];
+const SURVEY_TICKS: [u64; 2] = [8, 64];
 
 /// The first pause of a thread that spins, in nanoseconds, and how often it doubles.
 const PAUSE: u64 = 100_000;
@@ -62,7 +59,7 @@ impl Current<'_> {
         let mut passes = 0;
 
         loop {
-            let progress = match self.thread().busy_wait.take() {
+            let progress = match self.take_wait() {
                 Some(wait) => self.follow_wait(wait, &mut clock)?,
                 None => self.run_stretch(&mut clock, &mut passes)?,
             };
@@ -106,10 +103,11 @@ impl Current<'_> {
         };
 
         let head = self.head_at(stop);
+        let frame = self.thread().context.registers.rsp;
         match (self.on_stop(stop, clock)?, head) {
             (AfterStop::Continues, Some(head)) => {
                 *passes += 1;
-                self.after_head(head, *passes, clock)
+                self.after_head(head, frame, *passes, clock)
             }
             (after, _) => Ok(Progress::Other(after)),
         }
@@ -131,7 +129,7 @@ impl Current<'_> {
             }
 
             // The first tick can come at once.
-            let is_due = (ticks > 1 && ticks.is_power_of_two()) || is_too_long(ticks);
+            let is_due = (ticks > 1 && ticks.is_power_of_two()) || self.is_too_long(ticks);
             if is_due && let Some(end) = self.examine(ticks, clock)? {
                 return Ok(end);
             }
@@ -143,21 +141,31 @@ impl Current<'_> {
         match self.look_for_cycle(clock)? {
             Finding::Spins => return Ok(Some(End::Cycle)),
             Finding::Stops(stop) => return Ok(Some(End::Stop(stop))),
-            Finding::Works if ticks < SURVEY_TICKS[0] => return Ok(None),
             Finding::Works => {}
         }
 
-        let length = SAMPLES[usize::from(ticks >= SURVEY_TICKS[1])];
+        let is_too_long = self.is_too_long(ticks);
+        let may_be_known = ticks >= SURVEY_TICKS[0] && !self.kernel.setup.library.waits().is_empty();
+        if !is_too_long && !may_be_known {
+            return Ok(None);
+        }
+
+        let length = SAMPLES[usize::from(is_too_long || ticks >= SURVEY_TICKS[1])];
         let activity = match self.survey(length, &mut |this| this.step(clock))? {
             ControlFlow::Break(stop) => return Ok(Some(End::Stop(stop))),
             ControlFlow::Continue(activity) => activity,
         };
         match activity {
-            Activity::Waits(code) => Ok(Some(End::Endless(code))),
-            Activity::Counts(_) | Activity::MovesOn if !is_too_long(ticks) => Ok(None),
-            Activity::Counts(code) => Ok(Some(End::Endless(code))),
-            Activity::MovesOn => Err(too_long()),
+            Activity::Waits(code) | Activity::Counts(code) if is_too_long => Ok(Some(End::Endless(code))),
+            Activity::Waits(code) if self.has_been_endless(&code) => Ok(Some(End::Endless(code))),
+            Activity::MovesOn if is_too_long => Err(self.too_long()),
+            Activity::Waits(_) | Activity::Counts(_) | Activity::MovesOn => Ok(None),
         }
+    }
+
+    fn too_long(&self) -> Incomplete {
+        let seconds = self.kernel.setup.computation_max.nanos() / 1_000_000_000;
+        Incomplete::Unsupported(format!("a thread has computed for {seconds} s without a system call"))
     }
 
     fn pause(&mut self) -> Result<()> {
@@ -165,7 +173,7 @@ impl Current<'_> {
         let thread = self.thread();
         if thread.idle_rounds >= PAUSES_MAX {
             if thread.busy_wait.is_some_and(|wait| wait.is_doubtful) {
-                return Err(too_long());
+                return Err(self.too_long());
             }
             let why = "a thread spins in a loop without a system call, and no other thread ends it";
             return Err(Incomplete::Unsupported(why.into()));
@@ -175,8 +183,4 @@ impl Current<'_> {
         thread.idle_rounds += 1;
         Ok(())
     }
-}
-
-fn too_long() -> Incomplete {
-    Incomplete::Unsupported(format!("a thread has computed for {SECONDS_MAX} s without a system call"))
 }

@@ -55,6 +55,8 @@ pub(crate) struct Scheduler {
     computations: u64,
     /// The number of times that a thread has begun to run at full speed.
     stretches: u64,
+    /// The busy waits that signals have interrupted, each with the time until which it may go on.
+    interrupted_waits: Vec<(BusyWait, u64)>,
 }
 
 impl Scheduler {
@@ -68,6 +70,7 @@ impl Scheduler {
             ticks: 0,
             computations: 0,
             stretches: 0,
+            interrupted_waits: Vec::new(),
         }
     }
 }

@@ -4,9 +4,7 @@ use crate::Current;
 use crate::call::Result;
 use iced_x86::{Decoder, DecoderOptions, Instruction, Register};
 use seaworthy_trap::{Context, Process, Registers, SharedClock, Stop};
-
-/// The most processor time of one computation, in seconds.
-pub(super) const SECONDS_MAX: u64 = 20;
+use sim_core::Span;
 
 /// The most bytes of an instruction.
 const INSTRUCTION_MAX: usize = 15;
@@ -14,12 +12,12 @@ const INSTRUCTION_MAX: usize = 15;
 /// The most bytes of an operand in memory.
 pub(super) const OPERAND_MAX: usize = 32;
 
-/// Returns whether a computation of this many ticks has used up its time.
-pub(super) const fn is_too_long(ticks: u64) -> bool {
-    ticks * Process::TICK_MILLIS > SECONDS_MAX * 1_000
-}
-
 impl Current<'_> {
+    /// Returns whether a computation of this many ticks has used up its time.
+    pub(super) fn is_too_long(&self, ticks: u64) -> bool {
+        Span::from_millis(ticks * Process::TICK_MILLIS) > self.kernel.setup.computation_max
+    }
+
     /// Runs the thread up to its next stop of any kind.
     pub(crate) fn resume(&mut self, clock: &mut SharedClock) -> Result<Stop> {
         let kernel = &mut *self.kernel;

@@ -1,12 +1,13 @@
-//! Tells a loop that waits from one that computes, although both change memory.
+//! Guesses whether a loop waits or computes, although both change memory.
 //!
 //! A computation makes progress towards its end: it moves on to other code or other addresses, or it compares
 //! new values, such as a counter and its limit. A wait does none of that. It may count its attempts or draw
 //! random numbers, but those do not decide whether it ends.
 //!
 //! A survey takes two samples of single steps, one right after the other. For each instruction, it compares
-//! the addresses that it has used and the values that have decided its condition. Only a branch that has gone
-//! both ways in both samples may depend on new values, because it does not leave the loop.
+//! the addresses that it has used and the values that have decided its condition. The guess is wrong for a
+//! computation whose condition sees only a value that hardly ever changes, such as the upper half of a
+//! counter. So it is used only for a loop that has been endless before.
 
 use super::steps::{OPERAND_MAX, value};
 use crate::Current;
@@ -18,6 +19,9 @@ use sim_core::{Digest, order};
 
 /// The flags on which a condition can depend.
 const FLAGS: [u32; 5] = [RflagsBits::CF, RflagsBits::OF, RflagsBits::PF, RflagsBits::SF, RflagsBits::ZF];
+
+/// The most values that a random choice among a few may show only in the second sample.
+const NEW_BY_CHANCE: usize = 2;
 
 /// The bytes of `xmm0`, and of each of the next 15 registers.
 const XMM_BYTES: usize = 16;
@@ -41,8 +45,6 @@ struct Visit {
     address: u64,
     /// A hash of the addresses that it has used, and of the values that have decided its condition.
     inputs: u64,
-    /// For a conditional branch, the address of the next instruction.
-    successor: Option<u64>,
     stack_pointer: u64,
 }
 
@@ -70,10 +72,7 @@ impl Current<'_> {
             if let Some(end) = step(self)? {
                 return Ok(ControlFlow::Break(end));
             }
-
-            let is_branch = instruction.flow_control() == FlowControl::ConditionalBranch;
-            let successor = is_branch.then(|| self.thread().context.registers.rip);
-            visits.push(Visit { address: instruction.ip(), inputs, successor, stack_pointer });
+            visits.push(Visit { address: instruction.ip(), inputs, stack_pointer });
         }
 
         let (first, second) = visits.split_at_mut(length);
@@ -176,13 +175,9 @@ fn by_instruction(sample: &[Visit]) -> impl Iterator<Item = &[Visit]> {
     sample.chunk_by(|one, other| one.address == other.address)
 }
 
-/// Returns whether most of the later visits of an instruction have new inputs, which could end the loop.
+/// Returns whether an instruction keeps getting new inputs, which could end the loop.
 fn makes_progress(earlier: &[Visit], later: &[Visit]) -> bool {
-    let goes_both_ways = |visits: &[Visit]| visits.iter().any(|visit| visit.successor != visits[0].successor);
-    if goes_both_ways(earlier) && goes_both_ways(later) {
-        return false;
-    }
-
-    let is_new = |visit: &&Visit| earlier.binary_search_by_key(&visit.inputs, |it| it.inputs).is_err();
-    2 * later.iter().filter(is_new).count() > later.len()
+    let values = || later.chunk_by(|one, other| one.inputs == other.inputs).map(|equal| equal[0].inputs);
+    let new = values().filter(|value| earlier.binary_search_by_key(value, |it| it.inputs).is_err()).count();
+    new > NEW_BY_CHANCE || new == values().count()
 }

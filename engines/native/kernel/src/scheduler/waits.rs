@@ -11,12 +11,11 @@
 //! 3. The head gets a breakpoint on all machines, so that later waits in this loop need no repetition.
 //!
 //! For example, `while !flag.load() { attempts += 1 }` ends after the same number of attempts in every run of
-//! a seed. A computation that ends by itself is never paused, because a [survey](super::survey) sees its
-//! progress.
+//! a seed. If a thread later stays in that loop, a [survey](super::survey) tells whether it waits again or
+//! computes.
 
-use super::steps::is_too_long;
 use super::survey::{Activity, Loop};
-use crate::busy_waits::{CodePosition, Handover, Plan, Stretch};
+use crate::busy_waits::{BusyWaits, CodePosition, Handover, Plan, Stretch};
 use crate::call::{Incomplete, Result};
 use crate::stalls::{AfterStop, INT3};
 use crate::{Current, Snapshot};
@@ -32,17 +31,30 @@ const PASSES_BEFORE_SURVEY: u32 = 16;
 /// The passes of the head after which a thread that waits pauses again.
 const PASSES_PER_TURN: u32 = 3;
 
-/// The most repetitions of a run, and the most for loops that look like computations. Each of the latter has
-/// first used up all the time that a computation may take.
+/// The nanoseconds within which a wait that a signal has interrupted goes on without a new survey.
+const INTERRUPTION_MAX: u64 = 50_000_000;
+
+/// The most repetitions of a run, and the most for loops that look like computations. Each of the latter
+/// uses up all the time that a computation may take.
 const REPETITIONS_MAX: usize = 32;
 const DOUBTFUL_MAX: usize = 4;
 
-/// The loop in which a thread has paused.
+/// A loop in which a thread waits.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct BusyWait {
     head: u64,
     /// Whether the loop looks like a computation.
     pub(super) is_doubtful: bool,
+    /// The stack pointer at the head, which tells this call of its function from others.
+    frame: u64,
+    /// The instruction at which the thread has paused.
+    paused_at: u64,
+}
+
+impl BusyWait {
+    const fn new(head: u64, is_doubtful: bool) -> Self {
+        Self { head, is_doubtful, frame: 0, paused_at: 0 }
+    }
 }
 
 /// How far a thread has come.
@@ -72,6 +84,38 @@ impl Current<'_> {
                 Err(Incomplete::Unsupported("the repetition has reached its busy wait".into()))
             }
         }
+    }
+
+    /// Returns whether a thread of any run has waited in this loop.
+    pub(super) fn has_been_endless(&mut self, code: &Loop) -> bool {
+        let positions = Vec::from_iter(code.iter().filter_map(|address| self.code_position(*address)));
+        self.kernel.setup.library.waits().iter().any(|head| positions.contains(head))
+    }
+
+    /// Returns the wait in which the thread has paused, unless it now runs the handler of a signal.
+    pub(super) fn take_wait(&mut self) -> Option<BusyWait> {
+        let wait = self.thread().busy_wait.take()?;
+        if wait.paused_at == self.thread().context.registers.rip {
+            return Some(wait);
+        }
+
+        // Go interrupts a goroutine every 10 ms, and may continue it on another thread.
+        let now = self.kernel.now;
+        let interrupted = &mut self.kernel.scheduler.interrupted_waits;
+        interrupted.retain(|(_, until)| *until >= now);
+        interrupted.push((wait, now + INTERRUPTION_MAX));
+        None
+    }
+
+    /// Returns the interrupted wait to which the thread has come back, if it has. `frame` is its stack
+    /// pointer at `head`.
+    fn resumed_wait(&mut self, head: u64, frame: u64) -> Option<BusyWait> {
+        let now = self.kernel.now;
+        let interrupted = &mut self.kernel.scheduler.interrupted_waits;
+        let is_it =
+            |(wait, until): &(BusyWait, u64)| wait.head == head && wait.frame == frame && *until >= now;
+        let index = interrupted.iter().position(is_it)?;
+        Some(interrupted.remove(index).0)
     }
 
     /// Undoes a stretch that has led into an endless loop. `start` has the registers with which it began.
@@ -106,15 +150,17 @@ impl Current<'_> {
             ControlFlow::Continue(is_waiting) => !is_waiting,
         };
 
-        let position = self.code_position(head);
-        if let Some(waits) = self.world.busy_waits() {
-            if is_doubtful {
-                waits.doubtful += 1;
-            } else if let Some(position) = position {
-                waits.remember(position);
-            }
+        if is_doubtful {
+            self.known_waits().doubtful += 1;
+        } else if let Some(position) = self.code_position(head) {
+            self.kernel.setup.library.add_wait(&position);
+            self.known_waits().remember(position);
         }
-        self.follow_wait(BusyWait { head, is_doubtful }, clock)
+        self.follow_wait(BusyWait::new(head, is_doubtful), clock)
+    }
+
+    fn known_waits(&mut self) -> &mut BusyWaits {
+        self.world.busy_waits().expect("only a world with busy waits can repeat its run")
     }
 
     /// Runs the thread until it is about to execute one of these instructions. Returns its address.
@@ -126,7 +172,7 @@ impl Current<'_> {
         }
 
         let mut ticks = 0;
-        while self.resume(clock)? == Stop::Tick && !is_too_long(ticks) {
+        while self.resume(clock)? == Stop::Tick && !self.is_too_long(ticks) {
             ticks += 1;
         }
 
@@ -189,21 +235,34 @@ impl Current<'_> {
             }
         }
 
+        let frame = self.thread().context.registers.rsp;
+
         // At any fixed instruction, the thread could hold a lock that the others need.
         for _ in 0..self.kernel.random.index(length) {
             if let Some(after) = self.step_on(clock)? {
                 return Ok(Progress::Other(after));
             }
         }
-        self.thread().busy_wait = Some(wait);
+        let thread = self.thread();
+        thread.busy_wait = Some(BusyWait { frame, paused_at: thread.context.registers.rip, ..wait });
         Ok(Progress::Spins)
     }
 
-    /// Takes note that the thread has passed the head of a known loop, for the `passes`th time in its turn.
-    pub(super) fn after_head(&mut self, head: u64, passes: u32, clock: &mut SharedClock) -> Result<Progress> {
+    /// Takes note that the thread has passed the head of a known loop, for the `passes`th time since its last
+    /// call. `frame` was its stack pointer there.
+    pub(super) fn after_head(
+        &mut self,
+        head: u64,
+        frame: u64,
+        passes: u32,
+        clock: &mut SharedClock,
+    ) -> Result<Progress> {
+        if let Some(wait) = self.resumed_wait(head, frame) {
+            return self.follow_wait(wait, clock);
+        }
+
         let position = self.code_position(head).expect("only a loop in a real file is remembered");
-        let is_watched = self.world.busy_waits().is_some_and(|waits| waits.count_pass(&position));
-        if !is_watched {
+        if !self.known_waits().count_pass(&position) {
             return self.forget_loop(&position);
         }
         if !passes.is_multiple_of(PASSES_BEFORE_SURVEY) {
@@ -214,19 +273,15 @@ impl Current<'_> {
             ControlFlow::Break(after) => Ok(Progress::Other(after)),
             ControlFlow::Continue(false) => self.forget_loop(&position),
             ControlFlow::Continue(true) => {
-                if let Some(waits) = self.world.busy_waits() {
-                    waits.remember(position);
-                }
-                self.follow_wait(BusyWait { head, is_doubtful: false }, clock)
+                self.known_waits().remember(position);
+                self.follow_wait(BusyWait::new(head, false), clock)
             }
         }
     }
 
     /// Lets the thread run on at full speed. If it does wait after all, a tick finds that.
     fn forget_loop(&mut self, head: &CodePosition) -> Result<Progress> {
-        if let Some(waits) = self.world.busy_waits() {
-            waits.forget(head);
-        }
+        self.known_waits().forget(head);
         self.update_breakpoints()?;
         Ok(Progress::Other(AfterStop::Continues))
     }

@@ -1,16 +1,27 @@
 //! A loop that waits for another thread ends, and a computation is left alone, whatever the real clock says.
 
 use crate::machine::Log;
-use crate::programs::{Program, finish, run, skipped, start};
+use crate::programs::{Program, finish, run, start};
+use seaworthy_kernel::{Library, Setup};
 use seaworthy_program::DeathKind;
 use sim_core::{ProcessId, Span};
-use std::sync::LazyLock;
+use std::sync::{Arc, LazyLock};
 
 static PROGRAM: LazyLock<Program> = LazyLock::new(|| Program::compile("busy_waits", &[]));
 
-/// Runs some waits twice, and checks that they end in the same way.
+/// Returns a machine of a new campaign, on which a loop counts as a wait after this much real time.
+fn impatient(names: &[&str], millis: u64) -> Setup {
+    Setup { computation_max: Span::from_millis(millis), library: Arc::default(), ..PROGRAM.setup(names) }
+}
+
+/// Returns a machine of a campaign that has already seen some waits.
+fn later(names: &[&str], library: Arc<Library>) -> Setup {
+    Setup { library, ..PROGRAM.setup(names) }
+}
+
+/// Runs some waits twice, with different limits of real time, and checks that they end in the same way.
 fn run_twice(names: &[&str]) -> Log {
-    let [first, second] = [1, 1].map(|seed| run(PROGRAM.setup(names), seed));
+    let [first, second] = [100, 170].map(|millis| run(impatient(names, millis), 1));
     assert_eq!(first.output().len(), names.len());
     assert!(first.output().iter().all(|line| line.contains("flag 1")), "{:?}", first.output());
     assert_eq!(first.output(), second.output());
@@ -20,8 +31,8 @@ fn run_twice(names: &[&str]) -> Log {
 
 #[test]
 fn a_wait_that_changes_memory_ends_after_the_same_number_of_attempts_twice() {
-    let log = run_twice(&["count", "choose", "generate code"]);
-    assert_eq!(log.repetitions, 3);
+    let log = run_twice(&["count", "choose", "generate code", "count to limit"]);
+    assert_eq!(log.repetitions, 4);
 }
 
 #[test]
@@ -31,7 +42,7 @@ fn a_wait_lets_go_of_a_lock_that_it_holds_at_its_head() {
 
 #[test]
 fn a_later_wait_in_the_same_loop_needs_no_repetition_on_any_machine() {
-    let mut sim = start(vec![PROGRAM.setup(&["count", "count", "count"]); 2], 1);
+    let mut sim = start(vec![impatient(&["count", "signals", "count"], 100); 2], 1);
     sim.run_until(sim.now().after(Span::from_secs(1)));
 
     let logs = [0, 1].map(|machine| sim.process(ProcessId(machine)).unwrap().log());
@@ -40,34 +51,36 @@ fn a_later_wait_in_the_same_loop_needs_no_repetition_on_any_machine() {
 }
 
 #[test]
-fn a_long_computation_takes_no_time_and_lets_no_other_thread_run() {
-    let log = run(PROGRAM.setup(&["derive", "walk", "search"]), 1);
-    assert_eq!(log.repetitions, 0);
-    assert_eq!(log.output().len(), 3);
+fn a_later_run_finds_the_same_wait_without_the_limit_and_has_the_same_digest() {
+    let first = impatient(&["choose"], 100);
+    let second = Setup { computation_max: Span::from_secs(1 << 20), ..first.clone() };
+    assert_eq!(run(first, 1).digest, run(second, 1).digest);
+}
+
+#[test]
+fn a_long_computation_lets_no_other_thread_run_whatever_earlier_runs_have_found() {
+    let first = impatient(&["wait in count_far"], 100);
+    let library = first.library.clone();
+    assert_eq!(run(first, 1).repetitions, 1);
+
+    let log = run(later(&["compute in count_far", "divide", "x87"], library), 1);
+    assert_eq!((log.output().len(), log.repetitions), (3, 0));
     assert!(log.output().iter().all(|line| line.contains("flag 0")), "{:?}", log.output());
 }
 
 #[test]
 fn a_computation_is_not_paused_in_a_loop_in_which_a_thread_has_waited() {
-    let log = run(PROGRAM.setup(&["wait in count_down", "compute in count_down", "wait in count_down"]), 1);
+    let log = run(impatient(&["wait in count_down", "compute in count_down", "wait in count_down"], 100), 1);
     let flags = Vec::from_iter(log.output().iter().map(|line| line.contains("flag 1")));
     assert_eq!(flags, [true, false, true], "{:?}", log.output());
 }
 
 #[test]
 fn a_wait_that_no_thread_ends_gives_no_verdict_before_a_liveness_check_would_give_up() {
-    let mut sim = start(vec![PROGRAM.setup(&["alone"])], 1);
+    let mut sim = start(vec![impatient(&["alone"], 100)], 1);
     let death = finish(&mut sim).death.unwrap();
 
     assert_eq!(death.kind, DeathKind::Unsupported, "{death:?}");
     assert!(death.message.contains("no other thread ends it"), "{death:?}");
     assert!(sim.now().nanos() < Span::from_secs(40).nanos(), "{}", sim.now());
-}
-
-#[test]
-fn a_wait_that_looks_like_a_computation_ends_at_the_limit_of_computations() {
-    if std::env::var_os("SEAWORTHY_FULL_TESTS").is_none() {
-        return skipped("only with SEAWORTHY_FULL_TESTS=1: it computes for 40 s");
-    }
-    run_twice(&["count to limit"]);
 }

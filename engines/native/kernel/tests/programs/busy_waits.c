@@ -2,6 +2,7 @@
 
 #define _GNU_SOURCE
 #include <pthread.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -36,10 +37,10 @@ APART void count(void) {
     while (!flag) attempts++;
 }
 
-APART unsigned draw(void) {
+APART unsigned draw(unsigned long bound) {
     static unsigned long state = 1;
     state = state * 6364136223846793005 + 1442695040888963407;
-    return state >> 33;
+    return (state >> 32) * bound >> 32;
 }
 
 // Takes another path in each round, as a `select` of Go does.
@@ -47,7 +48,7 @@ APART void choose(void) {
     static volatile long chosen[3];
     while (!flag) {
         attempts++;
-        if (draw() % 2) chosen[draw() % 3]++;
+        if (draw(2)) chosen[draw(3)]++;
     }
 }
 
@@ -79,33 +80,37 @@ APART void count_down(long step) {
     for (volatile long left = 50000; left && !flag; left -= step) attempts++;
 }
 
-APART void mix(volatile unsigned *block, int length) {
-    for (int index = 0; index < length; index++) block[index % 16] = block[(index + 1) % 16] * 33 + 7;
+// Does the same for a long time, if `step` is 1.
+APART void count_far(long step) {
+    for (volatile long left = 100000000; left && !flag; left -= step) attempts++;
 }
 
-// Repeats an inner loop that is as long as a sample, as the derivation of a key does.
-static void derive(int length) {
-    static volatile unsigned block[16];
-    for (long round = 0; round < 600000000 / length; round++) mix(block, length);
+// Looks like a wait, because its condition sees the same value until the end.
+APART void divide(void) {
+    static volatile double limit = 1e8;
+    for (volatile double done = 0; !flag && (long)(done / limit) < 1;) done += 1;
 }
 
-// Has no counter: only the addresses change.
-static void walk(void) {
-    enum { LINKS = 1 << 22 };
-    void **links = malloc(LINKS * sizeof *links);
-    unsigned long index = 0;
-    for (long done = 1; done < LINKS; done++, index = (index * 1664525 + 1013904223) % LINKS)
-        links[index] = &links[(index * 1664525 + 1013904223) % LINKS];
-    links[index] = NULL;
-
-    for (int round = 0; round < 2; round++)
-        for (void *volatile *link = links; *link;) link = *link;
+// Changes only a register of the x87.
+APART void count_in_x87(void) {
+    for (long double done = 0; done < 1e8; done++) __asm__ volatile("");
 }
 
-// Has no counter either, and its condition reaches the branch only as a 0 or a 1.
-static void search(void) {
-    for (volatile unsigned state = 1, is_found = 0; !is_found; is_found = state % (1 << 28) == 1)
-        state = state * 1664525 + 1013904223;
+static void *interrupt(void *thread) {
+    for (int round = 0; round < 20; round++) usleep(1000), pthread_kill((pthread_t)thread, SIGUSR1);
+    flag = 1;
+    return NULL;
+}
+
+static void ignore(int number) {}
+
+static void count_with_signals(void) {
+    pthread_t thread;
+    while (!flag) usleep(100);
+    flag = 0;
+    signal(SIGUSR1, ignore);
+    pthread_create(&thread, NULL, interrupt, (void *)pthread_self());
+    count();
 }
 
 static long now(void) {
@@ -129,9 +134,11 @@ int main(int number, char **arguments) {
         if (!strcmp(name, "generate code")) generate_code();
         if (!strcmp(name, "wait in count_down")) count_down(0);
         if (!strcmp(name, "compute in count_down")) count_down(1);
-        if (!strcmp(name, "derive")) derive(16), derive(600), derive(5000);
-        if (!strcmp(name, "walk")) walk();
-        if (!strcmp(name, "search")) search();
+        if (!strcmp(name, "wait in count_far")) count_far(0);
+        if (!strcmp(name, "compute in count_far")) count_far(1);
+        if (!strcmp(name, "divide")) divide();
+        if (!strcmp(name, "x87")) count_in_x87();
+        if (!strcmp(name, "signals")) count_with_signals();
 
         printf("%s: flag %ld, %ld attempts, %ld us\n", name, flag, attempts, now() - start);
         while (!flag) usleep(100);

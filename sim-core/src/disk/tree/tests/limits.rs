@@ -69,8 +69,8 @@ fn beyond_the_limit_of_the_whole_tree_each_file_pays_for_its_own_changes() {
     }
     append(&mut fixture, log, 2);
 
-    assert_eq!(fixture.0.pending.len(), 16_384);
-    assert!(fixture.durable().ends_with(" 9= log=xx vote="), "{}", fixture.durable());
+    assert_eq!(fixture.0.pending.len(), 16_385);
+    assert!(fixture.durable().ends_with(" 9= log=x vote="), "{}", fixture.durable());
 }
 
 #[test]

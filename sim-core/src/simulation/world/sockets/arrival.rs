@@ -127,7 +127,7 @@ impl<P: Process> World<P> {
         let Some(socket) = self.tcp.socket_mut(id) else { return };
         socket.outstanding -= 1;
         socket.hear(self.now);
-        if is_in_order {
+        if is_in_order || socket.outstanding == 0 {
             socket.note_progress(self.now);
         }
         self.watch_socket(id);

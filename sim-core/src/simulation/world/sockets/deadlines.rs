@@ -14,6 +14,9 @@ use crate::{Observer, Process, ProcessId, Simulation, Span, VirtualTime};
 const CONNECT_SECONDS: u32 = 127;
 const SEND_SECONDS: u32 = 925;
 
+/// How long a closed socket waits for room. Linux gives up once its probes are two minutes apart.
+const CLOSED_PATIENCE: Span = Span::from_secs(300);
+
 /// The shortest time between two probes.
 const SECOND: Span = Span::from_secs(1);
 
@@ -70,9 +73,10 @@ impl<M> Socket<M> {
         Some(KeepAlive { idle: idle.max(SECOND), interval: interval.max(SECOND), probes })
     }
 
-    /// Returns the time at which it stops waiting for room. Only a socket with a patience ever does.
+    /// Returns the time at which it stops waiting for room. An open socket does so only with a patience.
     fn window_deadline(&self) -> Option<VirtualTime> {
-        Some(self.blocked_since?.after(self.patience?))
+        let after_close = (self.phase == Phase::Closed).then_some(CLOSED_PATIENCE);
+        Some(self.blocked_since?.after(self.patience.or(after_close)?))
     }
 
     fn next_probe(&self) -> Option<VirtualTime> {

@@ -89,6 +89,7 @@ impl<P: Process> World<P> {
             Phase::Open if socket.unread == 0 && !has_data => {
                 socket.phase = Phase::Closed;
                 self.send_close(observer, id);
+                self.watch_socket(id);
                 self.remove_if_done(observer, id);
             }
             Phase::Open | Phase::Connecting | Phase::Queued(_) => self.abort_socket(observer, id),
