@@ -161,7 +161,7 @@ fn a_refused_call_excuses_a_death_unless_the_cluster_has_served_without_it() {
     const RESTART: &str = r#"{ "kill": 0 }, { "restart": 0 }, { "sleep": "2s" }"#;
     let get = |key| format!(r#"{{ "call": {{ "get": "{key}" }} }}"#);
     let put = |key| format!(r#"{{ "call": {{ "put": {{ "key": "{key}", "value": "1" }} }} }}"#);
-    let refused = "had refused `inotify_init1`";
+    let refused = "had refused `fanotify_init`";
 
     let project = Project::new("refusals", "arguments = ['serve', '/data', 'abort']");
     for (steps, code, text) in [
@@ -184,7 +184,7 @@ fn a_refused_call_excuses_an_outage_unless_the_cluster_has_served_without_it() {
     project.ends(
         "run story.json --seed 1",
         3,
-        &["refused it `inotify_init1`, and the cluster does not serve"],
+        &["refused it `fanotify_init`, and the cluster does not serve"],
     );
 
     project.set("arguments = ['raw']");

@@ -19,7 +19,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/inotify.h>
+#include <sys/fanotify.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -100,7 +100,7 @@ static void answer(int connection, int log, const char *sync) {
     }
     assert(strcmp(sync, "abort") || strcmp(key, "bug"));
     if (strcmp(sync, "abort") == 0 && strcmp(key, "gap") == 0) {
-        inotify_init1(0);
+        fanotify_init(0, 0);
     }
     if (strcmp(sync, "abort") == 0 && strcmp(key, "detour") == 0 && open("/tmp", O_TMPFILE | O_RDWR, 0600) < 0) {
         close(open("/tmp/detour", O_CREAT | O_RDWR, 0600));
@@ -140,7 +140,7 @@ static void serve(const char *directory, const char *sync) {
         const char *last = count == 0 ? "" : records[count - 1].key;
         close(socket(AF_INET, SOCK_RAW, 0));
         assert(strcmp(last, "poison"));
-        if (strcmp(last, "gap") == 0 && inotify_init1(0) < 0) {
+        if (strcmp(last, "gap") == 0 && fanotify_init(0, 0) < 0) {
             fail("cannot watch");
         }
     }

@@ -55,6 +55,15 @@ pub enum FileAnswer {
         /// The number of bytes that have fitted on the disk.
         count: u64,
     },
+    /// The answer to `Find`.
+    Found {
+        /// The file or directory.
+        inode: Inode,
+        /// Its type.
+        kind: FileKind,
+        /// Its permissions.
+        permissions: u16,
+    },
     /// The answer to `Seek`: the new position.
     Position(u64),
     /// The answer to `Status`.

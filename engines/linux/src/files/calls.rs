@@ -77,6 +77,9 @@ pub enum Query<'a> {
     Space(&'a [u8]),
     /// `getdents64` with a buffer of this many bytes.
     List(u64),
+    /// Finds a path, without following a link at its end. Unlike `Status`, it does not search the whole disk
+    /// to count names.
+    Find(&'a [u8]),
     /// Returns the path of the handle, as `getcwd` needs it.
     Path,
     /// `readlinkat`.
@@ -229,6 +232,8 @@ pub enum Update<'a> {
         accessed: Option<i64>,
         /// The time of its last change.
         modified: Option<i64>,
+        /// Whether a symbolic link at the end of the path is followed.
+        follows: bool,
     },
 }
 

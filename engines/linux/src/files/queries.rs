@@ -73,6 +73,11 @@ impl OpenFile {
             }
 
             Query::Status { path, follows } => FileAnswer::Status(status(tree, find(path, follows)?)),
+            Query::Find(path) => {
+                let inode = find(path, false)?;
+                let permissions = tree.attributes(inode).mode & !PIPE_MARK;
+                FileAnswer::Found { inode, kind: kind(tree, inode), permissions }
+            }
             Query::ReadLink(path) => {
                 let target = tree.attributes(find(path, false)?).target.clone();
                 FileAnswer::Bytes(target.ok_or(Errno::Invalid)?)

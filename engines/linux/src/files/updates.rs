@@ -125,10 +125,12 @@ impl<H: Host> Files<H> {
             Update::SetMode { path, mode } => {
                 self.touch(find(path, true)?, fx, |it| it.mode = it.mode & PIPE_MARK | mode);
             }
-            Update::SetTimes { path, accessed, modified } => self.touch(find(path, true)?, fx, |it| {
-                it.accessed = accessed.unwrap_or(it.accessed);
-                it.modified = modified.unwrap_or(it.modified);
-            }),
+            Update::SetTimes { path, accessed, modified, follows } => {
+                self.touch(find(path, follows)?, fx, |it| {
+                    it.accessed = accessed.unwrap_or(it.accessed);
+                    it.modified = modified.unwrap_or(it.modified);
+                })
+            }
         }
         Ok(FileAnswer::Done)
     }

@@ -1,11 +1,10 @@
 //! What a machine says about itself and its user, its randomness, and the calls that it accepts without any
 //! effect. Every answer is the same on all real machines.
 
-use crate::Current;
 use crate::abi::{Limit, Plain, SystemInfo, SystemNames};
 use crate::call::{PAGE, Result, TRANSFER_MAX, fail_if, int, size, word};
 use crate::calls::system_calls;
-use crate::processor::CORES;
+use crate::{Current, TaskId};
 use syscalls::Errno;
 
 /// The id of the only user, and of its group.
@@ -13,6 +12,9 @@ pub(crate) const USER: u64 = 1_000;
 
 /// The memory that a machine claims to have.
 pub(crate) const MEMORY: u64 = 8 << 30;
+
+/// The part of it that it claims to be free. The rest is what an idle Linux uses.
+pub(crate) const FREE_MEMORY: u64 = MEMORY - (256 << 20);
 
 /// The version of Linux that it claims to be.
 pub(crate) const RELEASE: &str = "6.1.0";
@@ -49,7 +51,7 @@ const RESOURCE_NAMES: [(&str, &str); RESOURCES] = [
 /// The highest number of a capability.
 pub(crate) const LAST_CAPABILITY: u64 = 40;
 
-/// The soft and the hard limit of each resource of a process. None of them is enforced.
+/// The soft and the hard limit of each resource of a process. Only that for descriptors is enforced.
 #[derive(Clone, Debug)]
 pub(crate) struct Limits([Limit; RESOURCES]);
 
@@ -76,6 +78,11 @@ impl Limits {
             text += &row(&format!("Max {name}"), &shown(limit.soft), &shown(limit.hard), unit);
         }
         text
+    }
+
+    /// Returns the number that all new descriptors must stay below.
+    pub(crate) const fn descriptors(&self) -> i32 {
+        int(self.0[libc::RLIMIT_NOFILE as usize].soft)
     }
 
     /// Returns whether the program has allowed its first thread a larger stack than it gets.
@@ -109,6 +116,7 @@ system_calls! {
     setresgid(real: Int, effective: Int, saved: Int) => stay_user(&[real, effective, saved]);
 
     // The user has no privileges.
+    capget(header: Address, data: Address) => this.get_capabilities(header, data);
     setgroups(count: Int, groups: Address) => this.refuse_call(Errno::EPERM);
     capset(header: Address, data: Address) => this.refuse_call(Errno::EPERM);
     chroot(path: Text) => this.refuse_call(Errno::EPERM);
@@ -121,28 +129,6 @@ system_calls! {
     settimeofday(time: In<Time>, zone: In<TimeZone>) => this.refuse_call(Errno::EPERM);
     clock_settime(clock: Int, time: In<Time>) => this.refuse_call(Errno::EPERM);
 
-    sched_getaffinity(thread: Int, length: Size, mask: Address) => this.get_affinity(length, mask);
-    sched_setaffinity(thread: Int, length: Size, mask: Address) => Ok(0);
-    getcpu(core: Address, node: Address) => {
-        this.offer::<i32>(core, 0)?;
-        this.offer::<i32>(node, 0)?;
-        Ok(0)
-    };
-    sched_getparam(thread: Int, parameters: Address) => {
-        this.write::<i32>(parameters, 0)?;
-        Ok(0)
-    };
-    sched_setparam(thread: Int, parameters: Address) => Ok(0);
-    sched_get_priority_max(policy: Int) => Ok(if is_real_time(policy) { 99 } else { 0 });
-    sched_get_priority_min(policy: Int) => Ok(is_real_time(policy).into());
-    sched_getscheduler(thread: Int) => Ok(0);
-    sched_setscheduler(thread: Int, policy: Int, parameters: Address) => {
-        fail_if(is_real_time(policy), Errno::EPERM)?;
-        Ok(0)
-    };
-    // The call returns 20 less the niceness.
-    getpriority(kind: Int, id: Int) => Ok(20);
-    setpriority(kind: Int, id: Int, priority: Int) => Ok(0);
     ioprio_set(kind: Int, id: Int, priority: Int) => Ok(0);
     ioprio_get(kind: Int, id: Int) => Ok(0);
     personality(flags: Flags) => Ok(0);
@@ -155,8 +141,6 @@ system_calls! {
     userfaultfd(flags: Flags) => this.refuse_call(Errno::ENOSYS);
     seccomp(operation: Int, flags: Flags, parameters: Address) => this.refuse_call(Errno::ENOSYS);
     landlock_create_ruleset(attributes: Address, size: Size, flags: Flags) => this.refuse_call(Errno::ENOSYS);
-    capget(header: Address, data: Address) => this.refuse_call(Errno::ENOSYS);
-    pidfd_open(process: Int, flags: Flags) => this.refuse_call(Errno::ENOSYS);
     get_mempolicy(policy: Address, nodes: Address, count: Size, address: Address, flags: Flags) =>
         this.refuse_call(Errno::ENOSYS);
     set_mempolicy(policy: Int, nodes: Address, count: Size) => this.refuse_call(Errno::ENOSYS);
@@ -206,6 +190,26 @@ impl Current<'_> {
         Ok(0)
     }
 
+    /// Writes three empty sets. Their size depends on the version in the header.
+    fn get_capabilities(&mut self, header: u64, data: u64) -> Result {
+        const VERSIONS: [i32; 3] = [0x1998_0330, 0x2007_1026, 0x2008_0522];
+        let [version, thread] = self.read::<[i32; 2]>(header)?;
+        if !VERSIONS.contains(&version) {
+            // That is how a program asks for the latest version.
+            self.write::<i32>(header, VERSIONS[2])?;
+            fail_if(data != 0, Errno::EINVAL)?;
+        }
+        if data == 0 {
+            return Ok(0);
+        }
+
+        fail_if(thread < 0, Errno::EINVAL)?;
+        fail_if(thread != 0 && !self.kernel.threads.contains_key(&TaskId(thread)), Errno::ESRCH)?;
+        let words = if version == VERSIONS[0] { 3 } else { 6 };
+        self.write_array::<i32>(data, &[0; 6][..words])?;
+        Ok(0)
+    }
+
     fn name_machine(&mut self, address: u64) -> Result {
         let padded =
             |text: &str| core::array::from_fn(|index| text.as_bytes().get(index).copied().unwrap_or(0));
@@ -225,7 +229,7 @@ impl Current<'_> {
         let info = SystemInfo {
             uptime: self.uptime_seconds(),
             total_memory: MEMORY,
-            free_memory: MEMORY,
+            free_memory: FREE_MEMORY,
             tasks: self.kernel.threads.len() as u64,
             memory_unit: 1,
             ..SystemInfo::ZERO
@@ -246,21 +250,10 @@ impl Current<'_> {
         self.offer(old, before)?;
         Ok(0)
     }
-
-    fn get_affinity(&mut self, length: u64, address: u64) -> Result {
-        const MASK_SIZE: u64 = 8;
-        fail_if(length == 0 || !length.is_multiple_of(MASK_SIZE), Errno::EINVAL)?;
-        self.write::<u64>(address, (1 << CORES) - 1)?;
-        Ok(MASK_SIZE)
-    }
 }
 
 /// Accepts a change of the user or the group that changes nothing.
 fn stay_user(ids: &[i32]) -> Result {
     fail_if(ids.iter().any(|id| ![-1, int(USER)].contains(id)), Errno::EPERM)?;
     Ok(0)
-}
-
-const fn is_real_time(policy: i32) -> bool {
-    matches!(policy, libc::SCHED_FIFO | libc::SCHED_RR)
 }

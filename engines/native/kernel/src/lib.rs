@@ -27,7 +27,7 @@
 //! | `calls` | the table of system calls, the types of their arguments, the dispatch and the log |
 //! | `call` | the result of a call, how it waits, and how it reads and writes memory |
 //! | `abi` | the structures of Linux |
-//! | `tasks` | threads, processes, `execve` and futexes |
+//! | `tasks` | threads, processes, `execve`, futexes and priorities |
 //! | `signals`, `time` | signals and their frames; clocks, sleeps and timers |
 //! | `memory` | address spaces, the loader and the vDSO |
 //! | `descriptors` | the table of descriptors, pipes, polling and sockets |
@@ -93,7 +93,7 @@ use sim_core::RandomStream;
 use sim_core::small_map::SmallMap;
 use stalls::{AllBreakpoints, ThreadStall};
 use std::sync::Arc;
-use tasks::{Controls, FutexWait};
+use tasks::{Controls, FutexWait, Priorities};
 use time::Timers;
 
 system_calls! {
@@ -152,6 +152,7 @@ struct Thread {
     exit_futex: u64,
     /// The head of the list of its robust mutexes, or 0.
     robust_list: u64,
+    priorities: Priorities,
 }
 
 impl Thread {
@@ -175,6 +176,7 @@ impl Thread {
             futex: None,
             exit_futex: 0,
             robust_list: 0,
+            priorities: Priorities::default(),
         }
     }
 

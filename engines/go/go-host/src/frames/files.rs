@@ -80,7 +80,7 @@ fn read_update<'a>(kind: u64, signed: [i64; 2], path: &'a [u8], other: &'a [u8])
         16 => Update::Link { from: path, base: Handle(first), to: other, follows: second != 0 },
         17 => Update::SymbolicLink { path, target: other },
         18 => Update::SetMode { path, mode: mode(first) },
-        19 => Update::SetTimes { path, accessed, modified },
+        19 => Update::SetTimes { path, accessed, modified, follows: true },
         _ => return None,
     })
 }
@@ -125,6 +125,7 @@ fn number_and_bytes(answer: FileAnswer) -> (u64, Vec<u8>) {
         FileAnswer::Bytes(bytes) => (0, bytes),
         FileAnswer::Loaded { size, bytes, .. } => (size, bytes),
         FileAnswer::Written { offset, count } => (count, words([offset])),
+        FileAnswer::Found { inode, .. } => (inode.0, Vec::new()),
         FileAnswer::Position(position) => (position, Vec::new()),
         FileAnswer::Space { size, free } => (0, words([size, free])),
 

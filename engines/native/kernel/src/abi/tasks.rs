@@ -6,7 +6,7 @@ structures! {
     /// The first version of a `clone_args`.
     struct CloneArguments: 64 bytes {
         flags: u64,
-        _pidfd: u64,
+        descriptor: u64,
         child_id: u64,
         parent_id: u64,
         exit_signal: u64,

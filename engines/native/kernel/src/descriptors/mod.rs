@@ -10,10 +10,11 @@
 //! | module | job |
 //! |---|---|
 //! | `table`, `numbers` | the numbers of a process, `dup`, `close`, `fcntl` and `ioctl` |
-//! | `transfers`, `buffers` | `read` and `write`; the memory that they use |
+//! | `transfers`, `buffers`, `splice` | `read` and `write`; the memory that they use; `splice` |
 //! | `waiting`, `poll`, `epoll` | readiness and blocking; the calls that wait for several descriptors |
 //! | `pipes`, `streams` | pipes; standard input, output and error |
 //! | `notifiers` | `eventfd`, `timerfd` and `signalfd` |
+//! | `watches`, `processes` | `inotify`; the descriptors that name a process |
 //! | `sockets` | TCP, UDP, Unix sockets and netlink |
 
 mod buffers;
@@ -22,13 +23,17 @@ mod notifiers;
 mod numbers;
 mod pipes;
 mod poll;
+mod processes;
 mod sockets;
+mod splice;
 mod streams;
 mod table;
 mod transfers;
 mod waiting;
+mod watches;
 
 pub(crate) use buffers::{Buffers, Source};
+pub(crate) use watches::{EVENTS_MAX, FileEvent, INSTANCES_MAX, WATCHES_MAX};
 
 use crate::call::{Result, fail_if};
 use crate::calls::system_calls;
@@ -39,11 +44,12 @@ use notifiers::Notifiers;
 use pipes::{Pipe, PipeId};
 use sim_core::small_map::{SmallMap, SmallSet};
 use sockets::Sockets;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use streams::Streams;
 use syscalls::Errno;
 use table::Table;
 use waiting::Waiter;
+use watches::Watches;
 
 /// What a description is ready for. `poll` and `epoll` use the same bits.
 type Events = i32;
@@ -104,6 +110,8 @@ enum Resource {
     Signals,
     Epoll,
     Socket,
+    Watches,
+    Process(TaskId),
 }
 
 /// An open description.
@@ -147,6 +155,9 @@ pub(crate) struct Descriptors {
     notifiers: Notifiers,
     epolls: BTreeMap<DescriptionId, Epoll>,
     sockets: Sockets,
+    watches: Watches,
+    /// Each process that has a description, with that description.
+    of_processes: BTreeSet<(TaskId, DescriptionId)>,
 }
 
 impl Descriptors {
@@ -182,7 +193,7 @@ impl Kernel {
 }
 
 system_calls! {
-    include epoll, notifiers, pipes, poll, sockets, table, transfers;
+    include epoll, notifiers, pipes, poll, processes, sockets, splice, table, transfers, watches;
 }
 
 impl Current<'_> {
@@ -208,6 +219,8 @@ impl Current<'_> {
             Resource::Timer => anonymous("timerfd"),
             Resource::Signals => anonymous("signalfd"),
             Resource::Epoll => anonymous("eventpoll"),
+            Resource::Watches => Pseudo { name: "anon_inode:inotify".into(), ..anonymous("") },
+            Resource::Process(_) => anonymous("pidfd"),
             Resource::Socket => {
                 Pseudo { mode: libc::S_IFSOCK | 0o777, inode: id.0, name: format!("socket:[{}]", id.0) }
             }
@@ -243,13 +256,21 @@ impl Current<'_> {
                 continue;
             }
 
-            match description.resource {
-                Resource::File(file) => self.release_file(file),
+            let Description { resource, flags, .. } = *description;
+            match resource {
+                Resource::File(file) => {
+                    self.announce_closing(file, flags);
+                    self.release_file(file);
+                }
                 Resource::Output(_) => {}
                 Resource::Pipe(pipe) => self.close_pipe_end(pipe, id),
                 Resource::Counter | Resource::Timer | Resource::Signals => self.close_notifier(id),
                 Resource::Epoll => self.kernel.descriptors.close_epoll(id),
                 Resource::Socket => released.extend(self.close_socket(id)),
+                Resource::Watches => self.kernel.descriptors.watches.close(id),
+                Resource::Process(process) => {
+                    self.kernel.descriptors.of_processes.remove(&(process, id));
+                }
             }
             self.kernel.descriptors.stop_watching(id);
             self.kernel.descriptors.descriptions.remove(&id);

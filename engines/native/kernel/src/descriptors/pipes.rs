@@ -218,19 +218,45 @@ impl Current<'_> {
     }
 
     pub(super) fn read_pipe(&mut self, id: PipeId, buffers: &Buffers) -> Result {
-        let pipe = self.pipe(id);
-        fail_if(pipe.bytes.is_empty() && !pipe.has_ended() && buffers.length() > 0, Errno::EAGAIN)?;
-        let was_writable = pipe.is_writable();
-        let count = pipe.bytes.len().min(size(buffers.length()));
-        let bytes = pipe.bytes.make_contiguous()[..count].to_vec();
-
+        let bytes = self.look_at_pipe(id, size(buffers.length()))?;
         // The bytes stay in the pipe if a buffer has a bad address.
         self.scatter(buffers, &bytes)?;
-        self.pipe(id).bytes.drain(..count);
+        self.consume_pipe(id, bytes.len());
+        Ok(bytes.len() as u64)
+    }
+
+    /// Returns the next bytes of a pipe, at most `count_max`, without removing them.
+    pub(super) fn look_at_pipe(&mut self, id: PipeId, count_max: usize) -> Result<Vec<u8>> {
+        let pipe = self.pipe(id);
+        fail_if(pipe.bytes.is_empty() && !pipe.has_ended() && count_max > 0, Errno::EAGAIN)?;
+        let count = pipe.bytes.len().min(count_max);
+        Ok(pipe.bytes.make_contiguous()[..count].to_vec())
+    }
+
+    /// Removes the next bytes of a pipe.
+    pub(super) fn consume_pipe(&mut self, id: PipeId, count: usize) {
+        let pipe = self.pipe(id);
+        let was_writable = pipe.is_writable();
+        pipe.bytes.drain(..count);
         if !was_writable {
             self.wake_writers(id);
         }
-        Ok(count as u64)
+    }
+
+    /// Returns the bytes that `splice` may add to a pipe.
+    pub(super) fn room_in_pipe(&mut self, id: PipeId) -> Result<usize> {
+        self.check_readers(id)?;
+        let pipe = self.pipe(id);
+        fail_if(!pipe.is_writable(), Errno::EAGAIN)?;
+        Ok(pipe.free_space())
+    }
+
+    fn check_readers(&mut self, id: PipeId) -> Result<()> {
+        if self.pipe(id).readers.is_empty() {
+            self.raise(Signal::PIPE);
+            return Err(Errno::EPIPE.into());
+        }
+        Ok(())
     }
 
     fn wake_writers(&mut self, id: PipeId) {
@@ -246,10 +272,7 @@ impl Current<'_> {
         if source.length() == 0 {
             return Ok(0);
         }
-        if self.pipe(id).readers.is_empty() {
-            self.raise(Signal::PIPE);
-            return Err(Errno::EPIPE.into());
-        }
+        self.check_readers(id)?;
 
         let free_space = self.pipe(id).free_space();
         fail_if(free_space < source.length().min(libc::PIPE_BUF), Errno::EAGAIN)?;

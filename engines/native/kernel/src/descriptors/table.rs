@@ -4,14 +4,9 @@ use super::numbers::TakenNumbers;
 use super::{Description, DescriptionId, FileId, Resource};
 use crate::call::{Incomplete, Result, fail_if, int, word};
 use crate::calls::{names, system_calls};
-use crate::identity::DESCRIPTORS_MAX;
 use crate::{Current, TaskId};
-use core::ops::RangeInclusive;
 use std::collections::BTreeMap;
 use syscalls::Errno;
-
-/// The numbers that a descriptor can have.
-const NUMBERS: RangeInclusive<i32> = 0..=int(DESCRIPTORS_MAX) - 1;
 
 /// The flags that `F_SETFL` changes.
 const CHANGEABLE_FLAGS: i32 = libc::O_APPEND | libc::O_NONBLOCK | libc::O_DIRECT | libc::O_NOATIME;
@@ -44,12 +39,6 @@ impl Table {
     fn remove(&mut self, number: i32) -> Option<Slot> {
         self.taken.remove(number);
         self.slots.remove(&number)
-    }
-
-    fn lowest_free(&self, least: i32) -> Result<i32> {
-        let free = self.taken.lowest_free(least);
-        fail_if(!NUMBERS.contains(&free), Errno::EMFILE)?;
-        Ok(free)
     }
 }
 
@@ -88,7 +77,18 @@ impl Current<'_> {
 
     /// Returns the number that the next descriptor gets.
     pub(crate) fn free_descriptor(&mut self) -> Result<i32> {
-        self.table().lowest_free(0)
+        self.lowest_free(0)
+    }
+
+    fn lowest_free(&mut self, least: i32) -> Result<i32> {
+        let free = self.table().taken.lowest_free(least);
+        fail_if(!self.is_within_limit(free), Errno::EMFILE)?;
+        Ok(free)
+    }
+
+    /// Returns whether a new descriptor may have a number.
+    fn is_within_limit(&mut self, number: i32) -> bool {
+        (0..self.process().limits.descriptors()).contains(&number)
     }
 
     /// Returns the number of descriptors for which Linux would have made room in this process.
@@ -203,8 +203,8 @@ impl Current<'_> {
 
     fn duplicate(&mut self, descriptor: i32, least: i32, closes_on_exec: bool) -> Result {
         let id = self.find_description(descriptor)?;
-        fail_if(!NUMBERS.contains(&least), Errno::EINVAL)?;
-        let number = self.table().lowest_free(least)?;
+        fail_if(least != 0 && !self.is_within_limit(least), Errno::EINVAL)?;
+        let number = self.lowest_free(least)?;
 
         self.kernel.descriptors.share(id);
         self.table().insert(number, Slot { id, closes_on_exec });
@@ -213,7 +213,7 @@ impl Current<'_> {
 
     fn duplicate_to(&mut self, descriptor: i32, number: i32, flags: i32) -> Result {
         fail_if(descriptor == number || flags & !libc::O_CLOEXEC != 0, Errno::EINVAL)?;
-        fail_if(!NUMBERS.contains(&number), Errno::EBADF)?;
+        fail_if(!self.is_within_limit(number), Errno::EBADF)?;
         self.slot(descriptor)?;
 
         self.close_if_open(number);
@@ -300,6 +300,11 @@ impl Current<'_> {
             }
             (libc::FIONREAD, Resource::Pipe(pipe)) => {
                 let count = self.kernel.descriptors.pipes[&pipe].length();
+                self.write::<i32>(argument, int(count))?;
+                Ok(0)
+            }
+            (libc::FIONREAD, Resource::Watches) => {
+                let count = self.kernel.descriptors.watches.unread(id);
                 self.write::<i32>(argument, int(count))?;
                 Ok(0)
             }

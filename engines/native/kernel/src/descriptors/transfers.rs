@@ -21,18 +21,6 @@ system_calls! {
         let buffers = this.read_vectors(vectors, count)?;
         this.write_descriptor(descriptor, &buffers)
     };
-
-    // Go and Rust then copy the bytes themselves, as for a file system without these calls.
-    splice(
-        source: Descriptor,
-        source_offset: Address,
-        target: Descriptor,
-        target_offset: Address,
-        length: Size,
-        flags: Flags,
-    ) => this.refuse_call(Errno::EINVAL);
-    tee(source: Descriptor, target: Descriptor, length: Size, flags: Flags) =>
-        this.refuse_call(Errno::EINVAL);
 }
 
 impl Current<'_> {
@@ -50,7 +38,8 @@ impl Current<'_> {
             Resource::Counter => self.read_counter(id, buffers),
             Resource::Timer => self.read_timer(id, buffers),
             Resource::Signals => self.read_signals(id, buffers),
-            Resource::Epoll => Err(Errno::EINVAL.into()),
+            Resource::Watches => self.read_events(id, buffers),
+            Resource::Epoll | Resource::Process(_) => Err(Errno::EINVAL.into()),
         };
         self.or_wait(result, id, READABLE)
     }
@@ -87,7 +76,11 @@ impl Current<'_> {
             Resource::Pipe(pipe) => self.write_pipe(pipe, source),
             Resource::Counter => self.write_counter(id, source),
             Resource::Socket => self.send_plain(id, source),
-            Resource::Timer | Resource::Signals | Resource::Epoll => Err(Errno::EINVAL.into()),
+            Resource::Timer
+            | Resource::Signals
+            | Resource::Epoll
+            | Resource::Watches
+            | Resource::Process(_) => Err(Errno::EINVAL.into()),
         };
         self.or_wait(result, id, WRITABLE)
     }

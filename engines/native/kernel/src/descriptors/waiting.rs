@@ -35,6 +35,8 @@ impl Current<'_> {
             Resource::Signals => self.signals_readiness(id),
             Resource::Epoll => self.epoll_readiness(id),
             Resource::Socket => self.kernel.descriptors.sockets.readiness(id),
+            Resource::Watches => self.kernel.descriptors.watches.readiness(id),
+            Resource::Process(process) => self.process_readiness(process),
         }
     }
 

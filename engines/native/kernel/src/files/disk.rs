@@ -168,6 +168,15 @@ impl Current<'_> {
         }
     }
 
+    /// Returns the node at a path, and its permissions.
+    pub(super) fn find_on_disk(&mut self, at: &DiskPath) -> Result<(DiskNode, u16)> {
+        let FileAnswer::Found { inode, kind, permissions } = self.query(at.base, Query::Find(&at.path))?
+        else {
+            unreachable!("`Find` returns a node")
+        };
+        Ok((DiskNode { at: at.clone(), inode, kind }, permissions))
+    }
+
     pub(super) fn status_on_disk(&mut self, at: &DiskPath) -> Result<Status> {
         let query = Query::Status { path: &at.path, follows: false };
         let FileAnswer::Status(status) = self.query(at.base, query)? else {

@@ -26,11 +26,13 @@
 //! | `disk.rs` | the calls to `seaworthy-linux`, and the wait for a sync |
 //! | `open.rs`, `status.rs`, `names.rs` | opening; `stat` and listings; changes of names and attributes |
 //! | `transfers.rs`, `reads.rs`, `aio.rs` | reads, writes and syncs; the same with Linux AIO |
+//! | `permissions.rs`, `events.rs`, `splice.rs` | the checks of modes; events for `inotify`; `splice` |
 //! | `locks.rs`, `mappings.rs` | `flock` and `fcntl`; `mmap` |
 //! | `special.rs`, `system_v/` | `mknod` and `memfd_create`; shared memory and semaphores of System V |
 
 mod aio;
 mod disk;
+mod events;
 mod generated;
 mod live;
 mod locks;
@@ -41,9 +43,11 @@ mod names;
 mod node;
 mod open;
 mod paths;
+mod permissions;
 mod processes;
 mod reads;
 mod special;
+mod splice;
 mod status;
 mod system_v;
 mod transfers;
@@ -123,8 +127,6 @@ system_calls! {
 
     name_to_handle_at(directory: Descriptor, path: Text, handle: Address, mount: Address, flags: Flags) =>
         this.refuse_call(Errno::EOPNOTSUPP);
-    inotify_init() => this.refuse_call(Errno::ENOSYS);
-    inotify_init1(flags: Flags) => this.refuse_call(Errno::ENOSYS);
     fanotify_init(flags: Flags, open_flags: Flags) => this.refuse_call(Errno::ENOSYS);
     openat2(directory: Descriptor, path: Text, how: Address, size: Size) => this.refuse_call(Errno::ENOSYS);
     fchmodat2(directory: Descriptor, path: Text, mode: Mode, flags: Flags) => this.refuse_call(Errno::ENOSYS);

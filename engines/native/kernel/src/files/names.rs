@@ -62,16 +62,24 @@ system_calls! {
 }
 
 impl Current<'_> {
+    /// Makes an update that creates the last name of a path.
+    pub(super) fn create_name(&mut self, at: &DiskPath, update: Update<'_>) -> Result {
+        self.check_parent(at)?;
+        self.update(at.base, update)?;
+        self.announce_creation(at);
+        Ok(0)
+    }
+
     fn make_directory(&mut self, argument: PathArgument, mode: i32) -> Result {
         let at = self.find_name(argument)?.vacant()?;
         let mode = self.masked(mode & 0o1777);
-        self.update(at.base, Update::MakeDirectory { path: &at.path, mode })
+        self.create_name(&at, Update::MakeDirectory { path: &at.path, mode })
     }
 
     fn make_link(&mut self, target: u64, argument: PathArgument) -> Result {
         let target = self.read_path(target)?;
         let at = self.find_name(argument)?.vacant()?;
-        self.update(at.base, Update::SymbolicLink { path: &at.path, target: &target })
+        self.create_name(&at, Update::SymbolicLink { path: &at.path, target: &target })
     }
 
     fn is_above_mount(&self, node: &DiskNode) -> bool {
@@ -83,7 +91,14 @@ impl Current<'_> {
         let is_directory = flags != 0;
         let node = self.find_name(argument)?.existing()?.writable()?;
         fail_if(is_directory && self.is_above_mount(&node), Errno::ENOTEMPTY)?;
-        self.update(node.at.base, Update::Remove { path: &node.at.path, is_directory })
+        self.check_parent(&node.at)?;
+
+        let before = self.status_for_events(&node.at);
+        self.update(node.at.base, Update::Remove { path: &node.at.path, is_directory })?;
+        if let Some(before) = before {
+            self.announce_removal(&node.at, &before);
+        }
+        Ok(0)
     }
 
     fn move_name(&mut self, from: PathArgument, to: PathArgument, flags: u32) -> Result {
@@ -98,7 +113,7 @@ impl Current<'_> {
             return Err(self.refuse("renameat2(RENAME_EXCHANGE)", Errno::EINVAL));
         }
 
-        let DiskPath { base, path } = match to {
+        let to = match to {
             Found::Node(node) => {
                 let replaced = node.writable()?;
                 fail_if(
@@ -109,30 +124,41 @@ impl Current<'_> {
             }
             free => free.vacant()?,
         };
-        self.update(
-            from.at.base,
-            Update::Rename { from: &from.at.path, base, to: &path, replaces: flags == 0 },
-        )
+        self.check_move(&from, &to)?;
+
+        let moved = self.status_for_events(&from.at);
+        let replaced = self.status_for_events(&to);
+        let rename =
+            Update::Rename { from: &from.at.path, base: to.base, to: &to.path, replaces: flags == 0 };
+        self.update(from.at.base, rename)?;
+        if let Some(moved) = moved {
+            self.announce_move([&from.at, &to], &moved, replaced.as_ref());
+        }
+        Ok(0)
     }
 
     fn add_name(&mut self, from: PathArgument, to: PathArgument, flags: i32) -> Result {
         fail_if(flags & !(libc::AT_SYMLINK_FOLLOW | libc::AT_EMPTY_PATH) != 0, Errno::EINVAL)?;
         let unfollowed = if flags & libc::AT_SYMLINK_FOLLOW == 0 { libc::AT_SYMLINK_NOFOLLOW } else { 0 };
         let from = self.find_subject(Subject::Path(from, flags | unfollowed))?;
-        let DiskPath { base, path } = self.find_name(to)?.vacant()?;
+        let to = self.find_name(to)?.vacant()?;
 
-        let Node::Disk(DiskNode { at, .. }) = from else { return Err(Errno::EXDEV.into()) };
+        let Node::Disk(DiskNode { at, inode, .. }) = from else { return Err(Errno::EXDEV.into()) };
         // A descriptor can name a file that has been removed.
         fail_if(self.status_on_disk(&at)?.links == 0, Errno::ENOENT)?;
-        self.update(at.base, Update::Link { from: &at.path, base, to: &path, follows: false })
+        self.check_parent(&to)?;
+
+        self.update(at.base, Update::Link { from: &at.path, base: to.base, to: &to.path, follows: false })?;
+        self.announce_itself(inode, libc::IN_ATTRIB);
+        self.announce_creation(&to);
+        Ok(0)
     }
 
     /// Finds the file whose attributes a call sets. Returns `None` if the call succeeds without effect.
     fn find_changeable(&mut self, subject: Subject) -> Result<Option<DiskPath>> {
         subject.check_flags(0)?;
         match self.find_subject(subject)? {
-            Node::Disk(DiskNode { kind: FileKind::SymbolicLink, .. })
-            | Node::Fixed(Fixed { source: Source::Stream { .. } | Source::Device(_), .. }) => Ok(None),
+            Node::Fixed(Fixed { source: Source::Stream { .. } | Source::Device(_), .. }) => Ok(None),
             other => Ok(Some(other.writable()?.at)),
         }
     }
@@ -140,12 +166,19 @@ impl Current<'_> {
     fn set_mode(&mut self, subject: Subject, mode: i32) -> Result {
         let Some(at) = self.find_changeable(subject)? else { return Ok(0) };
         let mode = permissions(mode) | self.status_on_disk(&at)?.permissions & SOCKET_MARK;
-        self.update(at.base, Update::SetMode { path: &at.path, mode })
+        self.update(at.base, Update::SetMode { path: &at.path, mode })?;
+        self.announce(&at, libc::IN_ATTRIB);
+        Ok(0)
     }
 
     fn set_owner(&mut self, subject: Subject, user: i32, group: i32) -> Result {
-        self.find_changeable(subject)?;
+        let at = self.find_changeable(subject)?;
         fail_if([user, group].iter().any(|id| ![-1, int(USER)].contains(id)), Errno::EPERM)?;
+        if let Some(at) = at
+            && [user, group] != [-1; 2]
+        {
+            self.announce(&at, libc::IN_ATTRIB);
+        }
         Ok(0)
     }
 
@@ -163,7 +196,15 @@ impl Current<'_> {
         let modified = self.file_time(times[1])?;
 
         let Some(at) = self.find_changeable(subject)? else { return Ok(0) };
-        self.update(at.base, Update::SetTimes { path: &at.path, accessed, modified })
+        let kind = match (accessed, modified) {
+            (None, None) => return Ok(0),
+            (Some(_), None) => libc::IN_ACCESS,
+            (None, Some(_)) => libc::IN_MODIFY,
+            (Some(_), Some(_)) => libc::IN_ATTRIB,
+        };
+        self.update(at.base, Update::SetTimes { path: &at.path, accessed, modified, follows: false })?;
+        self.announce(&at, kind);
+        Ok(0)
     }
 
     /// Returns the time that a `timespec` of `utimensat` sets, if any.

@@ -52,6 +52,15 @@ impl DiskPath {
             path: if self.path.is_empty() { name.to_vec() } else { join(&self.path, name) },
         }
     }
+
+    /// Returns its directory and its last name, unless that is missing, `.` or `..`.
+    pub(super) fn split(&self) -> Option<(Self, &[u8])> {
+        let path = self.path.strip_suffix(b"/").unwrap_or(&self.path);
+        let start = path.iter().rposition(|byte| *byte == b'/').map_or(0, |slash| slash + 1);
+        let directory = Self { base: self.base, path: path[..start.saturating_sub(1)].to_vec() };
+        let name = &path[start..];
+        (!matches!(name, b"" | b"." | b"..")).then_some((directory, name))
+    }
 }
 
 /// A node that is not on the disk, and cannot change.

@@ -1,7 +1,8 @@
 //! Opens and closes files, and keeps the working directory and the umask of each process.
 
-use super::node::{Device, DiskNode, Fixed, Node, Source};
+use super::node::{Device, DiskNode, DiskPath, Fixed, Node, Source};
 use super::paths::{Found, PathArgument, Subject};
+use super::permissions::needed_to_open;
 use crate::call::{Incomplete, Result, fail_if, short, size};
 use crate::calls::system_calls;
 use crate::descriptors::FileId;
@@ -139,6 +140,9 @@ impl Current<'_> {
 
     fn enter_directory(&mut self, node: Node) -> Result {
         fail_if(!node.is_directory(), Errno::ENOTDIR)?;
+        if let Node::Disk(node) = &node {
+            self.check_permissions(&node.at, libc::X_OK)?;
+        }
         let new = self.hold(node)?;
         let old = core::mem::replace(&mut self.own_files().directory, new);
         self.let_go(&old);
@@ -175,7 +179,9 @@ impl Current<'_> {
 
         let node = if must_create || (creates && !matches!(found, Found::Node(_))) {
             let mode = self.masked(mode);
-            Node::Disk(self.open_on_disk(&found.vacant()?, flags, mode)?)
+            let created = self.create_file(&found.vacant()?, flags, mode)?;
+            self.announce(&created.at, libc::IN_OPEN);
+            Node::Disk(created)
         } else {
             match found.existing()? {
                 Node::Disk(node) => Node::Disk(self.open_existing(&node, flags)?),
@@ -194,14 +200,36 @@ impl Current<'_> {
         self.install_file(file, flags)
     }
 
+    /// Creates a file, and opens it whatever its permissions are.
+    pub(super) fn create_file(&mut self, at: &DiskPath, flags: i32, mode: u16) -> Result<DiskNode> {
+        self.check_parent(at)?;
+        let created = self.open_on_disk(at, flags, mode)?;
+        self.announce_creation(at);
+        Ok(created)
+    }
+
     fn open_existing(&mut self, node: &DiskNode, flags: i32) -> Result<DiskNode> {
         if node.kind == FileKind::SymbolicLink && flags & (libc::O_PATH | libc::O_DIRECTORY) == libc::O_PATH {
             return Err(self.refuse("open(O_PATH) of a symbolic link", Errno::ELOOP));
         }
 
+        // The disk has its own error for a file of the wrong kind.
+        let wanted = needed_to_open(flags);
+        let is_wrong_kind = match node.kind {
+            FileKind::Directory => wanted & libc::W_OK != 0,
+            _ => flags & libc::O_DIRECTORY != 0,
+        };
+        if !is_wrong_kind {
+            self.check_permissions(&node.at, wanted)?;
+        }
+
         let opened = self.open_on_disk(&node.at, flags, 0)?;
+        if flags & libc::O_PATH == 0 {
+            self.announce(&node.at, libc::IN_OPEN);
+        }
         if flags & libc::O_TRUNC != 0 {
             self.show_in_mappings(opened.inode, 0..0)?;
+            self.announce(&node.at, libc::IN_MODIFY);
         }
         Ok(DiskNode { kind: node.kind, ..opened })
     }
@@ -251,6 +279,11 @@ impl Current<'_> {
     /// Closes a file whose last descriptor is gone.
     pub(crate) fn release_file(&mut self, file: FileId) {
         if let Some(open) = self.kernel.files.open.remove(&file) {
+            if let Node::Disk(node) = &open.node
+                && self.status_for_events(&node.at).is_some_and(|status| status.links == 0)
+            {
+                self.announce_last_use(node.inode);
+            }
             self.let_go(&open.node);
             self.release_orphaned_locks(open.node.identity());
         }
@@ -260,7 +293,7 @@ impl Current<'_> {
     pub(crate) fn create_socket_file(&mut self, path: &[u8]) -> Result {
         let at = self.find(libc::AT_FDCWD, path, false)?.vacant()?;
         let mode = self.masked(0o777) | SOCKET_MARK;
-        let created = self.open_on_disk(&at, libc::O_CREAT | libc::O_EXCL, mode)?;
+        let created = self.create_file(&at, libc::O_CREAT | libc::O_EXCL, mode)?;
         self.close_on_disk(created.at.base);
         Ok(created.inode.0)
     }
@@ -268,7 +301,7 @@ impl Current<'_> {
     /// Returns the number that [`Self::create_socket_file`] gave the socket at a path.
     pub(crate) fn find_socket_file(&mut self, path: &[u8]) -> Result {
         match self.find(libc::AT_FDCWD, path, true)?.existing()? {
-            Node::Disk(node) => Ok(node.inode.0),
+            Node::Disk(node) => self.check_permissions(&node.at, libc::W_OK).map(|()| node.inode.0),
             Node::Fixed(_) => Err(Incomplete::Failed(Errno::ECONNREFUSED)),
         }
     }

@@ -200,15 +200,14 @@ impl Current<'_> {
     }
 
     fn step_on_disk(&mut self, directory: &DiskNode, name: &[u8]) -> Result<Found> {
+        self.check_permissions(&directory.at, libc::X_OK)?;
         if let Some(mount) = self.kernel.files.mounts.on_disk(directory.inode, name) {
             return Ok(Found::Node(Node::Fixed(mount)));
         }
 
         let at = directory.at.join(name);
-        match self.status_on_disk(&at) {
-            Ok(status) => {
-                Ok(Found::Node(Node::Disk(DiskNode { at, inode: status.inode, kind: status.kind })))
-            }
+        match self.find_on_disk(&at) {
+            Ok((node, _)) => Ok(Found::Node(Node::Disk(node))),
             Err(Incomplete::Failed(Errno::ENOENT)) => {
                 if let Some(b"/dev") = self.kernel.files.mounts.parent(directory.inode) {
                     self.report_miss(b"/dev", name);

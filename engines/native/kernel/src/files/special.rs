@@ -57,11 +57,11 @@ impl Current<'_> {
         fail_if(at.path.ends_with(b"/"), Errno::ENOENT)?;
         let mode = self.masked(mode);
         if kind == libc::S_IFIFO {
-            return self.update(at.base, Update::MakePipe { path: &at.path, mode });
+            return self.create_name(&at, Update::MakePipe { path: &at.path, mode });
         }
 
         let mark = if kind == libc::S_IFSOCK { SOCKET_MARK } else { 0 };
-        let created = self.open_on_disk(&at, libc::O_CREAT | libc::O_EXCL, mode | mark)?;
+        let created = self.create_file(&at, libc::O_CREAT | libc::O_EXCL, mode | mark)?;
         self.close_on_disk(created.at.base);
         Ok(0)
     }

@@ -256,7 +256,6 @@ impl Current<'_> {
         Ok(0)
     }
 
-    /// Answers as for the user root, because the disk checks no permissions.
     fn check_access(&mut self, subject: Subject, wanted: i32) -> Result {
         subject.check_flags(libc::AT_EACCESS)?;
         fail_if(wanted & !(libc::R_OK | libc::W_OK | libc::X_OK) != 0, Errno::EINVAL)?;
@@ -264,7 +263,9 @@ impl Current<'_> {
         let is_read_only = matches!(node, Node::Fixed(_)) && node.kind() != FileKind::Device;
         fail_if(wanted & libc::W_OK != 0 && is_read_only, Errno::EROFS)?;
 
-        if wanted & libc::X_OK != 0 && !node.is_directory() {
+        if let Node::Disk(node) = &node {
+            self.check_permissions(&node.at, wanted)?;
+        } else if wanted & libc::X_OK != 0 && !node.is_directory() {
             fail_if(!self.metadata(&node)?.is_executable(), Errno::EACCES)?;
         }
         Ok(0)
@@ -317,6 +318,7 @@ impl Current<'_> {
         } else {
             bytes = self.list_with_mounts(file, capacity)?;
         }
+        self.announce_use(file, libc::IN_ACCESS);
         self.write_bytes(address, &bytes)?;
         Ok(bytes.len() as u64)
     }

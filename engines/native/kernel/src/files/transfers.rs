@@ -228,7 +228,13 @@ impl Current<'_> {
         let open = self.open_file(from.file);
         let position = open.position;
         match open.node.clone() {
-            Node::Disk(node) => self.query_bytes(node.at.base, Query::Read { offset, count }),
+            Node::Disk(node) => {
+                let bytes = self.query_bytes(node.at.base, Query::Read { offset, count })?;
+                if !bytes.is_empty() {
+                    self.announce(&node.at, libc::IN_ACCESS);
+                }
+                Ok(bytes)
+            }
             Node::Fixed(fixed) => {
                 let start = offset.unwrap_or(position);
                 let live = self.read_live(from.file, start, count);
@@ -309,11 +315,14 @@ impl Current<'_> {
         let write = self.stamped(Update::Write { offset, flags: disk_flags(to.flags), bytes });
         let answer = self.begin_on_disk(waiter, node.at.base, write)?;
         self.show_in_mappings(node.inode, written)?;
+        if count > 0 {
+            self.announce(&node.at, libc::IN_MODIFY);
+        }
         Ok(answer.as_ref().map(count_of))
     }
 
     /// Returns the offset at an address, or the position of the file if the address is null.
-    fn start_of_copy(&mut self, file: FileId, address: u64) -> Result {
+    pub(super) fn start_of_copy(&mut self, file: FileId, address: u64) -> Result {
         if address == 0 {
             return self.position(file);
         }
@@ -321,7 +330,7 @@ impl Current<'_> {
     }
 
     /// Sets the offset at an address, or the position of the file if the address is null.
-    fn advance_copy(&mut self, file: FileId, address: u64, to: u64) -> Result<()> {
+    pub(super) fn advance_copy(&mut self, file: FileId, address: u64, to: u64) -> Result<()> {
         if address == 0 {
             self.seek(file, to.cast_signed(), Some(Whence::Start)).map(drop)
         } else {
@@ -438,12 +447,14 @@ impl Current<'_> {
     fn resize(&mut self, node: &DiskNode, update: Update<'_>) -> Result {
         self.update(node.at.base, update)?;
         self.show_in_mappings(node.inode, 0..0)?;
+        self.announce(&node.at, libc::IN_MODIFY);
         Ok(0)
     }
 
     fn truncate_path(&mut self, subject: Subject, length: i64) -> Result {
         offset_of(length)?;
         let node = self.find_subject(subject)?.writable()?;
+        self.check_permissions(&node.at, libc::W_OK)?;
         let opened = self.open_on_disk(&node.at, libc::O_WRONLY, 0)?;
         let result = self.resize(&opened, Update::Resize(length));
         self.close_on_disk(opened.at.base);

@@ -38,6 +38,12 @@ system_calls! {
         let cause = this.read_cause(info)?;
         this.kill(process, signal, cause)
     };
+    pidfd_send_signal(descriptor: Descriptor, signal: Int, info: In<SignalHead>, flags: Flags) => {
+        fail_if(flags != 0, Errno::EINVAL)?;
+        let process = this.named_process(descriptor)?;
+        let cause = if info == 0 { this.sent(libc::SI_USER, 0) } else { this.read_cause(info)? };
+        this.kill(process.0, signal, cause)
+    };
     rt_tgsigqueueinfo(process: Int, thread: Int, signal: Int, info: In<SignalHead>) => {
         let cause = this.read_cause(info)?;
         this.kill_thread(Some(process), thread, signal, cause)

@@ -28,6 +28,9 @@ const OPTIONS: i32 = libc::CLONE_SETTLS
     | libc::CLONE_DETACHED
     | libc::CSIGNAL;
 
+/// The flags that only a process may have.
+const PROCESS_OPTIONS: i32 = libc::CLONE_VM | libc::CLONE_VFORK | libc::CLONE_PIDFD;
+
 /// The flags that give a child a namespace of its own.
 const NAMESPACES: i32 = libc::CLONE_NEWNS
     | libc::CLONE_NEWCGROUP
@@ -37,8 +40,14 @@ const NAMESPACES: i32 = libc::CLONE_NEWNS
     | libc::CLONE_NEWPID
     | libc::CLONE_NEWNET;
 
+/// The flag of `clone3` for a namespace of clocks. In `clone`, that bit is a part of the signal.
+const NEW_CLOCKS: u64 = 0x80;
+
 /// The flag of `clone3` with which a child forgets its handlers.
 const CLEAR_HANDLERS: u64 = 1 << 32;
+
+/// The flag of `clone3` that moves a child into a cgroup.
+const INTO_CGROUP: u64 = 1 << 33;
 
 /// The arguments of any call that starts a task.
 #[derive(Clone, Copy, Default)]
@@ -49,6 +58,8 @@ struct CloneRequest {
     /// Where the parent and the child get its id.
     parent_id: u64,
     child_id: u64,
+    /// Where the parent gets a descriptor for it.
+    descriptor: u64,
     storage: u64,
 }
 
@@ -67,7 +78,7 @@ system_calls! {
     };
     clone(flags: Flags, stack: Address, parent_id: Address, child_id: Address, storage: Address) => {
         let flags = flags.cast_unsigned().into();
-        this.clone_task(CloneRequest { flags, stack, parent_id, child_id, storage })
+        this.clone_task(CloneRequest { flags, stack, parent_id, child_id, descriptor: parent_id, storage })
     };
     clone3(arguments: In<CloneArguments>, length: Size) => this.clone_with_arguments(arguments, length);
 }
@@ -93,10 +104,7 @@ impl Current<'_> {
         }
         let process = match int(request.flags) & !OPTIONS {
             THREAD => self.process,
-            kind if kind & !(libc::CLONE_VM | libc::CLONE_VFORK) == 0 => self.add_process(id, request)?,
-            kind if kind & libc::CLONE_PIDFD != 0 => {
-                return Err(self.refuse("clone(CLONE_PIDFD)", Errno::EINVAL));
-            }
+            kind if kind & !PROCESS_OPTIONS == 0 => self.add_process(id, request)?,
             kind if kind & NAMESPACES != 0 => {
                 return Err(self.refuse("clone with a new namespace", Errno::EPERM));
             }
@@ -119,10 +127,16 @@ impl Current<'_> {
         }
 
         fail_if(size(length) < CloneArguments::SIZE, Errno::EINVAL)?;
-        let CloneArguments { flags, child_id, parent_id, stack, stack_size, storage, .. } =
+        let CloneArguments { flags, child_id, parent_id, stack, stack_size, storage, descriptor, .. } =
             self.read(address)?;
+        if flags & NEW_CLOCKS != 0 {
+            return Err(self.refuse("clone with a new namespace", Errno::EPERM));
+        }
+        if flags & INTO_CGROUP != 0 {
+            return Err(self.refuse("clone3(CLONE_INTO_CGROUP)", Errno::EINVAL));
+        }
         let stack = stack.wrapping_add(stack_size);
-        self.clone_task(CloneRequest { flags, stack, parent_id, child_id, storage })
+        self.clone_task(CloneRequest { flags, stack, parent_id, child_id, descriptor, storage })
     }
 
     fn check_task_limits(&self) -> Result<()> {
@@ -137,6 +151,12 @@ impl Current<'_> {
     }
 
     fn add_process(&mut self, id: TaskId, request: CloneRequest) -> Result<TaskId> {
+        if request.has(libc::CLONE_PIDFD) {
+            // Neither step may fail after the child exists.
+            let number = self.free_descriptor()?;
+            self.write::<i32>(request.descriptor, number)?;
+        }
+
         let space = if request.has(libc::CLONE_VM) { self.process().space } else { self.fork_space()? };
         let parent_space = self.process().space;
         self.kernel.breakpoints.pass_on(parent_space, space);
@@ -162,6 +182,9 @@ impl Current<'_> {
         self.kernel.processes.insert(id, child);
         self.pass_on_descriptors(id);
         self.pass_on_files(id)?;
+        if request.has(libc::CLONE_PIDFD) {
+            self.open_process(id, 0)?;
+        }
         Ok(id)
     }
 
@@ -169,6 +192,10 @@ impl Current<'_> {
         let parent = self.thread();
         let signals = parent.signals.for_child(process == id);
         let mut thread = Thread::new(process, parent.name.clone(), parent.context.clone(), signals);
+        thread.priorities = parent.priorities;
+        if request.has(libc::CLONE_VM) {
+            thread.priorities.core_address = 0;
+        }
 
         thread.context.registers.rax = 0;
         if request.stack != 0 {

@@ -170,6 +170,7 @@ impl Current<'_> {
         thread.context = context;
         thread.name = name.iter().copied().take(NAME_MAX).collect();
         thread.exit_futex = 0;
+        thread.priorities.core_address = 0;
         thread.signals.forget_handlers();
 
         let process = self.process();

@@ -118,6 +118,7 @@ impl Current<'_> {
         process.end = Some(end);
         process.holds_parent = false;
         process.timers = Default::default();
+        self.wake_process_descriptors();
         self.announce_end(self.process, end);
     }
 
@@ -159,16 +160,31 @@ impl Current<'_> {
         Ok(child.word())
     }
 
-    pub(super) fn wait_for_info(&mut self, kind: i32, id: i32, info: u64, options: i32) -> Result {
+    pub(super) fn wait_for_info(
+        &mut self,
+        kind: i32,
+        id: i32,
+        info: u64,
+        options: i32,
+        usage: u64,
+    ) -> Result {
         let selector = match kind.cast_unsigned() {
             libc::P_ALL => -1,
             libc::P_PID if id > 0 => id,
             libc::P_PGID if id >= 0 => -id,
+            libc::P_PIDFD if id >= 0 => self.named_process(id)?.0,
             _ => return Err(Errno::EINVAL.into()),
         };
         fail_if(options & libc::WEXITED == 0, Errno::EINVAL)?;
 
-        let found = self.wait_for_child(selector, options)?;
+        let is_impatient =
+            kind.cast_unsigned() == libc::P_PIDFD && self.entry(id)?.flags & libc::O_NONBLOCK != 0;
+        let found =
+            self.wait_for_child(selector, if is_impatient { options | libc::WNOHANG } else { options })?;
+        fail_if(found.is_none() && options & libc::WNOHANG == 0, Errno::EAGAIN)?;
+        if found.is_some() && usage != 0 {
+            self.write_usage(usage)?;
+        }
         let answer =
             found.map_or(SignalInfo::ZERO, |(child, end)| Cause::Child { child, end }.info(Signal::CHILD));
         self.offer(info, answer.head)?;

@@ -8,10 +8,12 @@ mod control;
 mod exec;
 mod exit;
 mod futex;
+mod priorities;
 mod robust;
 
 pub(crate) use control::{Controls, NAME_SIZE};
 pub(crate) use futex::FutexWait;
+pub(crate) use priorities::Priorities;
 
 use crate::call::{Result, fail_if};
 use crate::calls::system_calls;
@@ -24,7 +26,7 @@ const ARCH_SET_FS: i32 = 0x1002;
 const ARCH_GET_FS: i32 = 0x1003;
 
 system_calls! {
-    include clone, control, futex;
+    include clone, control, futex, priorities;
     |this|
     execve(path: Text, arguments: Texts, environment: Address) => this.execute(path, arguments, environment);
     exit(status: Int) => Err(this.end_thread(status.to_le_bytes()[0]));
@@ -32,7 +34,7 @@ system_calls! {
     wait4(process: Int, status: Address, options: Flags, usage: Address) =>
         this.wait_for_status(process, status, options, usage);
     waitid(kind: Int, id: Int, info: Out<SignalHead>, options: Flags, usage: Address) =>
-        this.wait_for_info(kind, id, info, options);
+        this.wait_for_info(kind, id, info, options, usage);
 
     getpid() => Ok(this.process.word());
     gettid() => Ok(this.thread.word());
@@ -50,11 +52,6 @@ system_calls! {
     arch_prctl(code: Flags, address: Address) => this.thread_storage(code, address);
     set_robust_list(address: Address, length: Size) => {
         this.thread().robust_list = address;
-        Ok(0)
-    };
-    // Every thread is on core 0, and is never moved within a computation.
-    rseq(address: Address, length: Unsigned, flags: Flags, signature: Flags) => {
-        this.write::<u64>(address, 0)?;
         Ok(0)
     };
     // Only one thread runs at a time, so every barrier holds. The command 0 asks which there are.

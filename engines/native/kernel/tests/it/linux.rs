@@ -53,6 +53,21 @@ fn threads_processes_and_memory_work_as_on_linux() {
 }
 
 #[test]
+fn permissions_limits_and_priorities_work_as_on_linux() {
+    compare("permissions", 70);
+}
+
+#[test]
+fn inotify_works_as_on_linux() {
+    compare("watches", 50);
+}
+
+#[test]
+fn splice_descriptors_of_processes_and_returned_datagrams_work_as_on_linux() {
+    compare("relays", 60);
+}
+
+#[test]
 fn the_cases_of_the_go_engine_work_as_on_linux() {
     const SLOW: &str = "random files,polling,runtime: sorts";
 

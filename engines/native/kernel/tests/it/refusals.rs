@@ -21,6 +21,7 @@ fn each_refusal_has_the_error_of_linux_and_is_reported_by_its_name() {
         ("fcntl(F_SETOWN)", ": Invalid argument"),
         ("O_ASYNC or O_DIRECT for a pipe or a socket", ": Invalid argument"),
         ("pipe2(O_DIRECT)", ": Invalid argument"),
+        ("splice", ": Invalid argument"),
         ("futex(FUTEX_LOCK_PI)", ": Function not implemented"),
     ];
     assert_eq!(log.output(), expected.map(|(name, result)| format!("{name}{result}")));

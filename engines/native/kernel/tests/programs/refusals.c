@@ -26,5 +26,6 @@ int main(void) {
     show("fcntl(F_SETOWN)", fcntl(client, F_SETOWN, getpid()));
     show("O_ASYNC or O_DIRECT for a pipe or a socket", fcntl(client, F_SETFL, O_ASYNC));
     show("pipe2(O_DIRECT)", pipe2((int[2]){0}, O_DIRECT));
+    show("splice", splice(open("/dev/zero", O_RDONLY | O_DIRECT), NULL, 1, NULL, 1, 0));
     show("futex(FUTEX_LOCK_PI)", syscall(SYS_futex, &(int){0}, FUTEX_LOCK_PI, 0, NULL));
 }

@@ -76,6 +76,8 @@ struct Socket {
     inbox: Inbox,
     /// The error that the next call returns, once.
     error: Option<Errno>,
+    /// The datagrams that have met a closed port, each with its destination, for `MSG_ERRQUEUE`.
+    returned: Inbox,
     is_read_shut: bool,
     is_write_shut: bool,
     /// The connections that wait for `accept`. It has a reference to each.
@@ -119,6 +121,7 @@ impl Socket {
             options: Options::new(protocol),
             inbox: Inbox::default(),
             error: None,
+            returned: Inbox::default(),
             is_read_shut: false,
             is_write_shut: false,
             backlog: VecDeque::new(),
@@ -235,7 +238,7 @@ impl Sockets {
             (socket.has_input_ended(), READABLE | libc::EPOLLRDHUP),
             (is_writable, WRITABLE),
             (is_unconnected || (socket.has_input_ended() && socket.has_output_ended()), libc::EPOLLHUP),
-            (socket.error.is_some(), libc::EPOLLERR),
+            (socket.error.is_some() || !socket.returned.is_empty(), libc::EPOLLERR),
         ])
     }
 

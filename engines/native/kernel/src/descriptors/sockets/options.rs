@@ -3,6 +3,7 @@
 //! An option has an effect, or is only remembered because it tunes what the world does not model, or can
 //! only keep its default. Any other option or value is refused, as by a Linux that lacks the option.
 
+use super::inbox::Inbox;
 use super::{Phase, Protocol, Socket, ints};
 use crate::Current;
 use crate::abi::{Credentials, Linger, Plain, Time};
@@ -142,6 +143,7 @@ const ALWAYS_OFF: &[Name] = &[
     Name(SOL_SOCKET, libc::SO_TIMESTAMP),
     Name(SOL_SOCKET, libc::SO_TIMESTAMPNS),
     Name(SOL_SOCKET, libc::SO_TIMESTAMPING),
+    Name(IPPROTO_IP, libc::IP_MULTICAST_IF),
     Name(IPPROTO_IP, libc::IP_RECVTOS),
     Name(IPPROTO_IP, libc::IP_RECVTTL),
     Name(IPPROTO_IP, libc::IP_TRANSPARENT),
@@ -347,6 +349,9 @@ impl Current<'_> {
             _ if socket.options.value(name).is_some() => {
                 let value = self.read_value(name, address, length)?;
                 self.socket(id).options.set_value(name, value)?;
+                if matches!(name, RECEIVE_ERRORS | RECEIVE_IPV6_ERRORS) && value == 0 {
+                    self.socket(id).returned = Inbox::default();
+                }
             }
             _ => return Err(self.refuse_option("setsockopt", name)),
         }

@@ -5,6 +5,7 @@ use super::headers::{Control, Header};
 use super::inbox::Packet;
 use super::interfaces::{ipv6_packet_info, packet_info};
 use super::options::{IPV6_PACKET_INFO, PACKET_INFO};
+use super::udp::closed_port_error;
 use super::{Phase, Protocol};
 use crate::Current;
 use crate::abi::{ControlHeader, Plain};
@@ -25,6 +26,8 @@ struct Received {
     flags: i32,
     from: Option<Address>,
     to: Option<IpAddr>,
+    /// The address that has returned the datagram with an error.
+    reporter: Option<IpAddr>,
     /// The caller has a reference to each.
     rights: Vec<DescriptionId>,
 }
@@ -164,6 +167,15 @@ impl Current<'_> {
         {
             add(libc::IPPROTO_IP, libc::IP_PKTINFO, &packet_info(to));
         }
+        if let Some(reporter) = received.reporter {
+            let socket = self.socket(id);
+            let error = closed_port_error(socket, reporter);
+            if socket.is_ipv6() {
+                add(libc::IPPROTO_IPV6, libc::IPV6_RECVERR, &error);
+            } else {
+                add(libc::IPPROTO_IP, libc::IP_RECVERR, &error);
+            }
+        }
         bytes.truncate(capacity);
         bytes
     }
@@ -172,10 +184,7 @@ impl Current<'_> {
         fail_if(flags & libc::MSG_OOB != 0, Errno::EINVAL)?;
         let socket = self.socket(id);
         if flags & libc::MSG_ERRQUEUE != 0 {
-            fail_if(socket.protocol != Protocol::Udp || socket.error.is_none(), Errno::EAGAIN)?;
-            // Linux clears the error too. Otherwise `poll` would report it for ever.
-            socket.error = None;
-            return Err(self.refuse("MSG_ERRQUEUE", Errno::EAGAIN));
+            return self.receive_returned(id, buffers);
         }
 
         if flags & libc::MSG_WAITALL == 0 || !socket.is_stream() {
@@ -191,6 +200,19 @@ impl Current<'_> {
             Err(wait @ Incomplete::Waits(_)) => Err(wait),
             _ => self.receive_some(id, buffers, flags | libc::MSG_DONTWAIT),
         }
+    }
+
+    /// Receives a datagram that has met a closed port. It never waits.
+    fn receive_returned(&mut self, id: DescriptionId, buffers: &Buffers) -> Result<Received> {
+        let socket = self.socket(id);
+        let packet = socket.returned.next_datagram().cloned().ok_or(Errno::EAGAIN)?;
+        socket.returned.remove_datagram();
+        socket.error = (!socket.returned.is_empty()).then_some(Errno::ECONNREFUSED);
+
+        let count = self.scatter(buffers, &packet.bytes)?;
+        let cut = if size(count) < packet.bytes.len() { libc::MSG_TRUNC } else { 0 };
+        let flags = libc::MSG_ERRQUEUE | cut;
+        Ok(Received { count, flags, from: packet.from, reporter: packet.to, ..Received::default() })
     }
 
     /// Receives from a stream until the buffers are full. Its end, an error or rights end the call earlier.
@@ -231,7 +253,8 @@ impl Current<'_> {
         self.or_wait_with(received, id, READABLE, flags)
     }
 
-    fn receive_bytes(&mut self, id: DescriptionId, buffers: &Buffers, flags: i32) -> Result<Received> {
+    /// Returns the next bytes of a stream without removing them. At its end, there are none.
+    fn next_in_stream(&mut self, id: DescriptionId, count_max: usize) -> Result<Packet> {
         let socket = self.socket(id);
         let is_tcp = socket.protocol == Protocol::Tcp;
         let is_unconnected = matches!(socket.phase, Phase::Unconnected | Phase::Listening);
@@ -241,21 +264,60 @@ impl Current<'_> {
             if !socket.has_peer_ended {
                 socket.take_error()?;
             }
-            fail_if(!socket.has_input_ended() && buffers.length() > 0, Errno::EAGAIN)?;
+            fail_if(!socket.has_input_ended() && count_max > 0, Errno::EAGAIN)?;
+        }
+        Ok(socket.inbox.next_bytes(count_max))
+    }
+
+    fn receive_bytes(&mut self, id: DescriptionId, buffers: &Buffers, flags: i32) -> Result<Received> {
+        let packet = self.next_in_stream(id, size(buffers.length()))?;
+        if self.socket(id).inbox.is_empty() {
             return Ok(Received::default());
         }
 
-        let packet = socket.inbox.next_bytes(size(buffers.length()));
         let count = packet.bytes.len();
         // TCP discards the bytes with that flag.
-        if !is_tcp || flags & libc::MSG_TRUNC == 0 {
+        if self.socket(id).protocol != Protocol::Tcp || flags & libc::MSG_TRUNC == 0 {
             self.scatter(buffers, &packet.bytes)?;
         }
         if flags & libc::MSG_PEEK == 0 {
-            self.socket(id).inbox.remove_bytes(count);
-            self.tell_connection(id, SocketCall::Consume(count));
+            self.remove_from_stream(id, count);
         }
         Ok(self.hand_over(packet, count as u64, flags))
+    }
+
+    fn remove_from_stream(&mut self, id: DescriptionId, count: usize) {
+        self.socket(id).inbox.remove_bytes(count);
+        self.tell_connection(id, SocketCall::Consume(count));
+    }
+
+    pub(in crate::descriptors) fn is_stream_socket(&mut self, id: DescriptionId) -> bool {
+        self.socket(id).is_stream()
+    }
+
+    /// Returns the next bytes of a stream for `splice`, which then [consumes](Self::consume_socket) them.
+    pub(in crate::descriptors) fn look_at_socket(
+        &mut self,
+        id: DescriptionId,
+        count_max: usize,
+    ) -> Result<Vec<u8>> {
+        Ok(self.next_in_stream(id, count_max)?.bytes)
+    }
+
+    /// Removes the next bytes of a stream, and drops the rights that come with them.
+    pub(in crate::descriptors) fn consume_socket(&mut self, id: DescriptionId, count: usize) {
+        let socket = self.socket(id);
+        let is_unix = socket.protocol == Protocol::Unix;
+        let has_blocked_senders = is_unix && socket.is_full();
+        let rights = if is_unix { socket.inbox.next_bytes(count).rights } else { Vec::new() };
+
+        self.remove_from_stream(id, count);
+        if has_blocked_senders {
+            self.wake_senders(id);
+        }
+        for right in rights {
+            self.release(right);
+        }
     }
 
     fn receive_datagram(&mut self, id: DescriptionId, buffers: &Buffers, flags: i32) -> Result<Received> {
@@ -287,6 +349,6 @@ impl Current<'_> {
                 self.kernel.descriptors.share(*right);
             }
         }
-        Received { count, flags: 0, from: packet.from, to: packet.to, rights: packet.rights }
+        Received { count, flags: 0, from: packet.from, to: packet.to, reporter: None, rights: packet.rights }
     }
 }

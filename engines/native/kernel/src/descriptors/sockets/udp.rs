@@ -6,17 +6,33 @@
 use super::address::{Address, family_of, is_broadcast};
 use super::inbox::Packet;
 use super::options::{BROADCAST, RECEIVE_ERRORS, RECEIVE_IPV6_ERRORS};
-use super::{Envelope, Protocol};
+use super::{Envelope, Protocol, Socket, ints};
 use crate::call::{Result, fail_if};
 use crate::descriptors::buffers::Source;
 use crate::descriptors::{DescriptionId, READABLE};
 use crate::{Current, Kernel};
-use core::net::SocketAddr;
+use core::net::{IpAddr, SocketAddr};
 use seaworthy_linux::Datagram;
 use syscalls::Errno;
 
 /// The most bytes in a datagram of IPv6.
 const IPV6_BYTES_MAX: usize = 65_527;
+
+/// The most bytes of a datagram that come back with an error of ICMP, for IPv4 and for IPv6.
+const RETURNED_MAX: usize = 520;
+const IPV6_RETURNED_MAX: usize = 1_184;
+
+/// Returns the `sock_extended_err` for a closed port, followed by the address that has reported it.
+pub(super) fn closed_port_error(socket: &Socket, reporter: IpAddr) -> Vec<u8> {
+    // These are the origin, the type and the code of "port unreachable".
+    let icmp = if reporter.is_ipv6() {
+        [libc::SO_EE_ORIGIN_ICMP6, 1, 4, 0]
+    } else {
+        [libc::SO_EE_ORIGIN_ICMP, 3, 3, 0]
+    };
+    let address = socket.for_program(&Address::Internet(SocketAddr::new(reporter, 0)));
+    [ints(&[libc::ECONNREFUSED, i32::from_le_bytes(icmp), 0, 0]), address.to_bytes()].concat()
+}
 
 impl Kernel {
     /// Takes a datagram from another machine.
@@ -24,9 +40,9 @@ impl Kernel {
         self.deliver_datagram(datagram.from.into(), datagram.to.into(), datagram.bytes.clone());
     }
 
-    /// Gives a datagram to its socket, unless that is full. Returns whether a socket has its port.
-    fn deliver_datagram(&mut self, from: SocketAddr, to: SocketAddr, bytes: Vec<u8>) -> bool {
-        let Some(id) = self.descriptors.sockets.receiver(Protocol::Udp, from, to) else { return false };
+    /// Gives a datagram to its socket, unless that is full.
+    fn deliver_datagram(&mut self, from: SocketAddr, to: SocketAddr, bytes: Vec<u8>) {
+        let Some(id) = self.descriptors.sockets.receiver(Protocol::Udp, from, to) else { return };
 
         let socket = self.descriptors.sockets.get(id);
         if !socket.is_full() {
@@ -34,7 +50,6 @@ impl Kernel {
             socket.inbox.push(Packet { bytes, from, to: Some(to.ip()), rights: Vec::new() });
             self.wake(id, READABLE);
         }
-        true
     }
 }
 
@@ -79,8 +94,10 @@ impl Current<'_> {
             && let (SocketAddr::V4(from), SocketAddr::V4(to)) = (from, to)
         {
             self.world.send_datagram(Datagram { from, to, bytes }).or(Err(Errno::EHOSTUNREACH))?;
-        } else if !self.kernel.deliver_datagram(from, to, bytes) {
-            self.report_closed_port(id, to);
+        } else if self.sockets().receiver(Protocol::Udp, from, to).is_some() {
+            self.kernel.deliver_datagram(from, to, bytes);
+        } else {
+            self.report_closed_port(id, to, bytes);
         }
         Ok(source.length() as u64)
     }
@@ -103,9 +120,14 @@ impl Current<'_> {
         Ok(to)
     }
 
-    fn report_closed_port(&mut self, id: DescriptionId, to: SocketAddr) {
+    fn report_closed_port(&mut self, id: DescriptionId, to: SocketAddr, mut bytes: Vec<u8>) {
         let socket = self.socket(id);
         let option = if to.is_ipv6() { RECEIVE_IPV6_ERRORS } else { RECEIVE_ERRORS };
+        if socket.options.is_on(option) && socket.returned.datagram_load() < socket.capacity() {
+            bytes.truncate(if to.is_ipv6() { IPV6_RETURNED_MAX } else { RETURNED_MAX });
+            let from = Some(socket.for_program(&Address::Internet(to)));
+            socket.returned.push(Packet { bytes, from, to: Some(to.ip()), rights: Vec::new() });
+        }
         if socket.remote == Some(Address::Internet(to)) || socket.options.is_on(option) {
             socket.error = Some(Errno::ECONNREFUSED);
             self.kernel.wake(id, libc::EPOLLERR);

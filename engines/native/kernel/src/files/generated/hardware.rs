@@ -3,7 +3,7 @@
 use super::{Directories, line, lines};
 use crate::call::PAGE;
 use crate::files::node::Source;
-use crate::identity::MEMORY;
+use crate::identity::{FREE_MEMORY, MEMORY};
 use crate::processor::CORES;
 
 /// The names for the features that `cpuid` shows.
@@ -70,13 +70,14 @@ fn add_memory(directories: &mut Directories) {
     let mut amounts = String::new();
     for name in AMOUNTS.split(' ') {
         let bytes = match name {
-            "MemTotal" | "MemFree" | "MemAvailable" => MEMORY,
+            "MemTotal" => MEMORY,
+            "MemFree" | "MemAvailable" => FREE_MEMORY,
             "CommitLimit" => MEMORY / 2,
             _ => 0,
         };
         amounts += &format!("{:16}{:8} kB\n", format!("{name}:"), bytes >> 10);
     }
-    let pages = format!("nr_free_pages {}\n{} 0", MEMORY / PAGE, PAGE_COUNTERS.replace(' ', " 0\n"));
+    let pages = format!("nr_free_pages {}\n{} 0", FREE_MEMORY / PAGE, PAGE_COUNTERS.replace(' ', " 0\n"));
     let swaps = line("Filename\t\t\t\tType\t\tSize\t\tUsed\t\tPriority");
     directories
         .add("/proc", vec![("meminfo", Source::text(amounts)), ("vmstat", line(pages)), ("swaps", swaps)]);

@@ -1,6 +1,6 @@
 //! The files of `/etc`, `/dev`, `/proc` and `/sys` that every machine has from its start.
 //!
-//! There is no `/etc/localtime`, so the time zone is UTC. Names are looked up only in `/etc/hosts`.
+//! There is no `/etc/localtime`, so the time zone is UTC. Only `/etc/hosts` knows any names.
 
 mod hardware;
 mod network;
@@ -8,6 +8,7 @@ mod network;
 use super::live;
 use super::node::{Device, Source};
 use crate::TaskId;
+use crate::descriptors::{EVENTS_MAX, INSTANCES_MAX, WATCHES_MAX};
 use crate::identity::{DESCRIPTORS_MAX, LAST_CAPABILITY, RELEASE, USER};
 use crate::setup::Setup;
 use sim_core::tcp::address_of;
@@ -70,8 +71,9 @@ fn settings(setup: &Setup, host: &str) -> Sources {
     vec![
         ("hosts", Source::text(format!("127.0.0.1 localhost\n{nodes}"))),
         ("hostname", line(host)),
-        ("nsswitch.conf", line("passwd: files\ngroup: files\nhosts: files")),
-        // A resolver that ignores `nsswitch.conf` asks this server over TCP, and is refused.
+        // The C library stops after the file. Go goes on, and so uses a resolver that a program has set up.
+        ("nsswitch.conf", line("passwd: files\ngroup: files\nhosts: files [NOTFOUND=return] dns")),
+        // Any other resolver asks this server over TCP, and is refused.
         ("resolv.conf", line("nameserver 127.0.0.1\noptions use-vc attempts:1")),
         ("passwd", line(format!("root:x:0:0::/:/bin/sh\nuser:x:{USER}:{USER}::/:/bin/sh"))),
         ("group", line(format!("root:x:0:\nuser:x:{USER}:"))),
@@ -126,6 +128,11 @@ fn add_kernel(directories: &mut Directories, host: &str) {
         ("aio-nr", "0"),
         ("pipe-max-size", "1048576"),
     ]);
+    let watches = vec![
+        ("max_queued_events", line(EVENTS_MAX)),
+        ("max_user_instances", line(INSTANCES_MAX)),
+        ("max_user_watches", line(WATCHES_MAX)),
+    ];
     let memory = lines(&[
         ("overcommit_memory zone_reclaim_mode", "0"),
         ("overcommit_ratio", "50"),
@@ -140,5 +147,6 @@ fn add_kernel(directories: &mut Directories, host: &str) {
     directories.add("/proc/sys/kernel", kernel);
     directories.add("/proc/sys/kernel/random", lines(&[("entropy_avail poolsize", "256")]));
     directories.add("/proc/sys/fs", files);
+    directories.add("/proc/sys/fs/inotify", watches);
     directories.add("/proc/sys/vm", memory);
 }
