@@ -1,11 +1,10 @@
 //! What `/proc` says about processes and threads. Only the current process shows `fd` and `mem`.
 
 use super::node::{Fixed, Source, TaskPart, Writer};
-use crate::call::{PAGE, Result, fail_if, size};
+use crate::call::{PAGE, Result, fail_if, size, word};
 use crate::identity::{DESCRIPTORS_MAX, STACK_SIZE, USER};
 use crate::memory::{Contents, Region, SpaceId};
-use crate::processor::CORES;
-use crate::tasks::NAME_SIZE;
+use crate::tasks::{NAME_SIZE, Priorities};
 use crate::time::TICK;
 use crate::world::Report;
 use crate::{Current, Process, State, TaskId, Thread};
@@ -89,6 +88,10 @@ impl Task<'_> {
 
     fn size(&self) -> u64 {
         self.regions.iter().map(|region| region.range.end - region.range.start).sum()
+    }
+
+    fn priorities(&self) -> Priorities {
+        self.thread.map(|thread| thread.priorities).unwrap_or_default()
     }
 
     fn resident(&self) -> u64 {
@@ -286,12 +289,12 @@ fn status(task: &Task<'_>) -> Vec<u8> {
     text += &task.process.signals.status_lines(task.thread.map(|thread| &thread.signals));
     text.extend(["Inh", "Prm", "Eff", "Bnd", "Amb"].map(|set| format!("Cap{set}:\t0000000000000000\n")));
     text += &format!(
-        "NoNewPrivs:\t{}\nSeccomp:\t0\nCpus_allowed:\t{:x}\nCpus_allowed_list:\t0-{}\n\
+        "NoNewPrivs:\t{}\nSeccomp:\t0\nCpus_allowed:\t{:x}\nCpus_allowed_list:\t{}\n\
          Mems_allowed:\t00000001\nMems_allowed_list:\t0\nvoluntary_ctxt_switches:\t0\n\
          nonvoluntary_ctxt_switches:\t0\n",
         u8::from(task.process.controls.forbids_privileges),
-        (1 << CORES) - 1,
-        CORES - 1,
+        task.priorities().cores,
+        task.priorities().core_list(),
     );
     text.into()
 }
@@ -304,13 +307,15 @@ fn numbers(task: &Task<'_>) -> Vec<u8> {
         5 => task.process.group.word(),
         6 => task.process.session.word(),
         14 => task.processor_time / TICK,
-        18 => 20,
+        18 => word(20 + task.priorities().niceness),
+        19 => word(task.priorities().niceness),
         20 => task.threads,
         22 => task.process.started_at / TICK,
         23 => task.size(),
         24 => task.resident() / PAGE,
         25 => u64::MAX,
         28 => stack.map_or(0, |stack| stack.range.end - PAGE),
+        39 => word(task.priorities().core()),
         _ => 0,
     };
     let fields: String = (4..=52).map(|number| format!(" {}", field(number))).collect();

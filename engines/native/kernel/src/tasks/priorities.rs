@@ -22,10 +22,11 @@ const UNREGISTERS: i32 = 1;
 /// The settings of a thread, which its children inherit.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Priorities {
-    niceness: i32,
+    /// It is never negative, because that needs a privilege.
+    pub(crate) niceness: i32,
     policy: i32,
     /// The set of cores on which it may run. It always runs on the first of them.
-    cores: u64,
+    pub(crate) cores: u64,
     /// The address of its `rseq`, which shows that core, or 0.
     pub(super) core_address: u64,
 }
@@ -37,8 +38,16 @@ impl Default for Priorities {
 }
 
 impl Priorities {
-    const fn core(self) -> i32 {
+    pub(crate) const fn core(self) -> i32 {
         self.cores.trailing_zeros().cast_signed()
+    }
+
+    /// Returns its cores as `/proc` lists them. With two cores, no set has a gap.
+    pub(crate) fn core_list(self) -> String {
+        match self.cores.count_ones() {
+            1 => self.core().to_string(),
+            _ => format!("{}-{}", self.core(), self.cores.ilog2()),
+        }
     }
 }
 

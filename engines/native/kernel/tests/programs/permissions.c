@@ -102,6 +102,11 @@ static void descriptors(void) {
     SHOW(dup(1));
 }
 
+static int has_text(const char *path, const char *text) {
+    buffer[MUST(read(MUST(open(path, O_RDONLY)), buffer, 10000))] = 0;
+    return strstr(buffer, text) != NULL;
+}
+
 static void *niceness(void *change) { return (void *)(long)nice((long)change); }
 
 static void priorities(void) {
@@ -132,6 +137,11 @@ static void priorities(void) {
     SHOW(sched_getaffinity(0, sizeof cores, &cores) ?: CPU_COUNT(&cores));
     SHOW(sched_getcpu() == last);
     SHOW(sched_getaffinity(1 << 23, sizeof cores, &cores));
+
+    char line[64];
+    sprintf(line, "Cpus_allowed_list:\t%d\n", last);
+    SHOW(has_text("/proc/self/status", line));
+    SHOW(has_text("/proc/self/stat", " 38 18 "));
 }
 
 static void capabilities(void) {
