@@ -13,7 +13,7 @@ Options:
   --seeds N        the most seeds with which `figures` runs each example scenario,
                    or the seeds of each server of `native` and `stores`
   --output PATH    the file of `playground`, or the directory of `dist`
-  --only NODE      a node of `figures`, or a server of `native` or `stores`;
+  --only NODE      a node of `figures`, a server of `native` or `stores`, or a package of `go-tests`;
                    repeatable [default: all]
   --built DIR      take the programs for the examples, the scorecard and the browser from this directory
   --again          let `nightly` also run the tasks that have passed on this tree

@@ -74,6 +74,7 @@ static TASKS: &[Task] = &[
     task("openraft-store", When::Night, native::openraft_store, "that example's lints, tests and bugs"),
     task("rust-client", When::Night, native::rust_client, "what `init --server` writes in Rust"),
     task("stores", When::Night, native::stores, "SQLite, RocksDB and redb keep what they commit"),
+    task("go-tests", When::Night, native::go_tests, "Go's own tests pass in `exec` as they do on Linux"),
     task("search", When::Night, search::run, "every injected bug is found, shrunk and replayed"),
     task("campaign", When::Night, campaign::correct_node, "the correct node passes a long campaign"),
     task("scenarios", When::Night, scenarios::many_seeds, "the example scenarios pass with many seeds"),

@@ -1,5 +1,6 @@
 //! Runs unchanged Linux programs in the simulator: the servers of `examples/native` and `examples/stores`.
 
+mod go_tests;
 mod packages;
 mod repeat;
 mod rust_client;
@@ -16,6 +17,7 @@ use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
+pub(crate) use go_tests::run as go_tests;
 pub(crate) use repeat::run as servers;
 pub(crate) use rust_client::run as rust_client;
 pub(crate) use stores::run as stores;
