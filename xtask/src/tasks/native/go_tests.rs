@@ -25,7 +25,7 @@ const LEFT_OUT: [&str; 4] =
 const KNOWN: [(&str, &str); 9] = [
     ("net.TestMultiPathTCP", "Multipath TCP is refused"),
     ("os/exec.TestWaitid", "SIGSTOP is refused"),
-    ("syscall.TestAmbientCapsUserns", "there is no user `nobody`, and new namespaces are refused"),
+    ("syscall.TestAmbientCapsUserns", "a system user is missing, and new namespaces are refused"),
     ("syscall.TestCloneNEWUSERAndRemap", "new namespaces are refused"),
     ("syscall.TestEmptyCredGroupsDisableSetgroups", "new namespaces are refused"),
     ("syscall.TestExecPtrace", "`ptrace` is refused"),
@@ -113,8 +113,9 @@ impl<'a> Sides<'a> {
         let original = PathBuf::from(output(&mut job.command(go, "env GOROOT"))?.trim());
         let go_root = job.temporary("go");
         std::fs::create_dir(&go_root)?;
-        let sources = "--recursive --dereference --parents lib/time src/net src/os src/syscall src/time";
-        output(job.command("cp", sources).arg(&go_root).current_dir(original))?;
+        let mut copy = job.command("cp", "--recursive --dereference --parents");
+        copy.args(["lib/time", "src/net", "src/os", "src/syscall", "src/testdata", "src/time"]);
+        output(copy.arg(&go_root).current_dir(original))?;
 
         let ip = tools::program(job, "ip", "iproute2")?;
         let mut sides = Self { job, seaworthy: builds::seaworthy(job)?, go_root, ip, user: USERS[0] };
