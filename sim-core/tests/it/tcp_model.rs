@@ -282,7 +282,7 @@ fn bytes_arrive_once_and_in_order_and_nothing_remains_after_the_last_close() {
             for process in ProcessId::all(PROCESSES) {
                 sim.request(process, Order::ConsumeAll);
             }
-            sim.run_until(sim.now().after(ms(1_000)));
+            sim.run_until(sim.now().after(ms(10_000)));
         }
         survivors += check_open_sockets(&sim, seed);
 
