@@ -23,7 +23,6 @@ fn replacements(refused: &str) -> &'static [&'static str] {
     match refused {
         "socket(IPPROTO_MPTCP)" => &["socket"],
         "MSG_FASTOPEN" => &["connect"],
-        "clone(CLONE_PIDFD)" | "pidfd_open" => &["clone", "clone3", "vfork", "wait4", "waitid"],
         "open(O_TMPFILE)" | "openat2" => OPENS,
         "memfd_create(MFD_HUGETLB)" => &["memfd_create"],
         "renameat2(RENAME_EXCHANGE)" => &["rename", "renameat", "renameat2"],
@@ -39,7 +38,7 @@ fn replacements(refused: &str) -> &'static [&'static str] {
 /// Returns whether a call only tunes or inspects something. A program has done without it once it talks to
 /// its peers or clients again.
 fn is_optional(refused: &str) -> bool {
-    const STARTS: [&str; 13] = [
+    const STARTS: [&str; 12] = [
         "setsockopt",
         "getsockopt",
         "adjtimex",
@@ -50,7 +49,6 @@ fn is_optional(refused: &str) -> bool {
         "get_mempolicy",
         "set_mempolicy",
         "mbind",
-        "capget",
         "perf_event",
         "RWF_NOWAIT",
     ];
@@ -133,12 +131,10 @@ mod tests {
     use super::*;
 
     /// Each refusal with all calls that replace it.
-    const ROWS: [(&str, &str); 14] = [
+    const ROWS: [(&str, &str); 12] = [
         ("socket(IPPROTO_MPTCP)", "socket"),
         ("renameat2(RENAME_EXCHANGE)", "rename renameat renameat2"),
         ("MSG_FASTOPEN", "connect"),
-        ("clone(CLONE_PIDFD)", "clone clone3 vfork wait4 waitid"),
-        ("pidfd_open", "clone clone3 vfork wait4 waitid"),
         ("open(O_TMPFILE)", "open openat"),
         ("openat2", "open openat"),
         ("memfd_create(MFD_HUGETLB)", "memfd_create"),
@@ -219,7 +215,6 @@ mod tests {
             "get_mempolicy",
             "set_mempolicy",
             "mbind",
-            "capget",
             "perf_event_open",
             "RWF_NOWAIT",
         ];

@@ -17,8 +17,8 @@ pub(crate) const MICROSECOND: u64 = 1_000;
 pub(crate) const MILLISECOND: u64 = 1_000_000;
 pub(crate) const SECOND: u64 = 1_000_000_000;
 
-/// The wall time at which every run's day begins: 1 January 2025.
-pub(crate) const FIRST_DAY: u64 = 1_735_689_600 * SECOND;
+/// The wall time at which every run's day begins: 1 January 2026.
+pub(crate) const FIRST_DAY: u64 = 1_767_225_600 * SECOND;
 
 /// The unit of `times`.
 pub(crate) const TICK: u64 = 10 * MILLISECOND;
