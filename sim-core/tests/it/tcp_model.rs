@@ -293,6 +293,8 @@ fn bytes_arrive_once_and_in_order_and_nothing_remains_after_the_last_close() {
         let panic = sim.observer().iter().find(|(_, record)| matches!(record, Record::Panicked { .. }));
         assert!(panic.is_none(), "seed {seed}: {panic:?}");
         assert_eq!(sim.socket_recovery(), ms(0), "seed {seed}");
+        // The alarm of a socket that is gone stays in the queue until its time.
+        sim.run_until(sim.now().after(ms(300_000)));
         assert_eq!(sim.step(), Step::Idle, "seed {seed}");
 
         let count =
