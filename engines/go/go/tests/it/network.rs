@@ -68,10 +68,11 @@ fn each_fault_reaches_a_connection() {
         ["isolate", "pause", "kill", "crash", "restart"].map(|step| format!(r#"{{ "{step}": 1 }}"#));
     let bad_link = r#"{ "set_link": { "from": "all", "to": "all", "loss": "30%", "duplicate": "30%",
         "reorder": "30%", "reorder_by": "50ms" } }"#;
+    // A retransmission that backs off during this time comes after 51 s.
     let wait = r#"{ "sleep": "40s" }"#;
 
     let cases: &[(&[&str], &str)] = &[
-        (&[&isolate, "0 say a", "0 hear", wait, r#""heal""#], "hear [[a <nil>]] 40s"),
+        (&[&isolate, "0 say a", "0 hear", wait, r#""heal""#], "hear [[a <nil>]] 50s"),
         (&[&isolate, "0 hear"], "read: connection timed out, timeout true]] 2m29s"),
         (&[bad_link, "0 echo"], "echo [[true <nil>]]"),
         (&[&pause, DIAL, "0 say a", "0 hear", wait, r#"{ "resume": 1 }"#], "hear [[a <nil>]] 40s"),
@@ -82,7 +83,7 @@ fn each_fault_reaches_a_connection() {
         (&[&kill, &restart, SERVE, DIAL, "0 echo"], "echo [[true <nil>]] 0s"),
         (&[&crash, DIAL], "connection timed out, timeout true] 2m7s"),
         (&[&crash, &restart, "0 hear"], "connection reset by peer, timeout false]] 14s"),
-        (&[&crash, "0 say a", "0 hear", wait, &restart], "connection reset by peer, timeout false]] 40s"),
+        (&[&crash, "0 say a", "0 hear", wait, &restart], "connection reset by peer, timeout false]] 50s"),
     ];
     for (steps, expected) in cases {
         let lines = results(&[&[SERVE, DIAL], *steps].concat());
