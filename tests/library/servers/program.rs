@@ -64,6 +64,7 @@ fn misbehave(request: &str, store: &Mutex<Store>) {
 }
 
 /// Waits busily for another thread, and prints the number of its attempts.
+#[expect(clippy::disallowed_methods, reason = "the simulator runs this program, so the time is virtual")]
 fn spin() {
     let is_done = AtomicBool::new(false);
     let mut attempts: u64 = 0;
