@@ -23,6 +23,9 @@ const FLAGS: [u32; 5] = [RflagsBits::CF, RflagsBits::OF, RflagsBits::PF, RflagsB
 /// The most values that a random choice among a few may show only in the second sample.
 const NEW_BY_CHANCE: usize = 2;
 
+/// In a loop, at most one of this many steps executes an instruction that only one of the samples has.
+const RARE_ONE_IN: usize = 16;
+
 /// The bytes of `xmm0`, and of each of the next 15 registers.
 const XMM_BYTES: usize = 16;
 
@@ -30,7 +33,7 @@ const XMM_BYTES: usize = 16;
 pub(super) enum Activity {
     /// It repeats this loop, which only another thread can end.
     Waits(Loop),
-    /// It repeats this loop, but makes progress in it.
+    /// It repeats this loop, but may make progress in it.
     Counts(Loop),
     /// It runs other code in the second sample than in the first.
     MovesOn,
@@ -153,18 +156,30 @@ fn contents(context: &Context, register: Register) -> Option<u64> {
 
 /// Compares two sorted samples.
 fn compare(first: &[Visit], second: &[Visit]) -> Activity {
-    let addresses = |sample| by_instruction(sample).map(|visits| visits[0].address);
-    if !addresses(first).eq(addresses(second)) {
+    let mut pairs = Vec::new();
+    for later in by_instruction(second) {
+        let address = later[0].address;
+        let start = first.partition_point(|visit| visit.address < address);
+        let end = first.partition_point(|visit| visit.address <= address);
+        if start < end {
+            pairs.push((&first[start..end], later));
+        }
+    }
+
+    let all = first.len() + second.len();
+    let rare = all - pairs.iter().map(|(earlier, later)| earlier.len() + later.len()).sum::<usize>();
+    if rare * RARE_ONE_IN > all {
         return Activity::MovesOn;
     }
 
     // The stack grows downwards.
-    let outermost = second.iter().map(|visit| visit.stack_pointer).max();
-    let is_outermost = |visits: &&[Visit]| visits.iter().any(|visit| Some(visit.stack_pointer) == outermost);
-    let code = by_instruction(second).filter(is_outermost).map(|visits| visits[0].address).collect();
+    let height = |visits: &[Visit]| visits.iter().map(|visit| visit.stack_pointer).max();
+    let outermost = pairs.iter().filter_map(|(_, later)| height(later)).max();
+    let own = pairs.iter().filter(|(_, later)| height(later) == outermost);
+    let code = own.map(|(_, later)| later[0].address).collect();
 
-    let mut pairs = by_instruction(first).zip(by_instruction(second));
-    if pairs.any(|(earlier, later)| makes_progress(earlier, later)) {
+    // A rare path may be the one that counts.
+    if rare > 0 || pairs.iter().any(|(earlier, later)| makes_progress(earlier, later)) {
         Activity::Counts(code)
     } else {
         Activity::Waits(code)

@@ -36,6 +36,11 @@ fn a_wait_that_changes_memory_ends_after_the_same_number_of_attempts_twice() {
 }
 
 #[test]
+fn a_wait_with_a_rare_path_ends_in_the_same_way_twice() {
+    run_twice(&["rare path"]);
+}
+
+#[test]
 fn a_wait_lets_go_of_a_lock_that_it_holds_at_its_head() {
     run_twice(&["hold lock in a cycle", "hold lock"]);
 }

@@ -52,6 +52,12 @@ APART void choose(void) {
     }
 }
 
+// Has a path so rare that many samples lack it.
+APART void count_with_rare_path(void) {
+    while (!flag)
+        if (++attempts % 4096 == 0) draw(2);
+}
+
 // Holds the lock at the head of its loop.
 APART void hold_lock(long step) {
     for (take_lock(); !flag; take_lock()) {
@@ -128,6 +134,7 @@ int main(int number, char **arguments) {
 
         if (!strcmp(name, "count") || !strcmp(name, "alone")) count();
         if (!strcmp(name, "choose")) choose();
+        if (!strcmp(name, "rare path")) count_with_rare_path();
         if (!strcmp(name, "hold lock")) hold_lock(1);
         if (!strcmp(name, "hold lock in a cycle")) hold_lock(0);
         if (!strcmp(name, "count to limit")) count_to_limit();
