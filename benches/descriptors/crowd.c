@@ -11,6 +11,7 @@
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/file.h>
+#include <sys/inotify.h>
 #include <sys/mman.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
@@ -151,6 +152,15 @@ static void remove_file(void) {
     sync();
 }
 
+static void remove_watched_file(void) {
+    int watches = MUST(inotify_init1(0));
+    MUST(close(MUST(creat("watched", 0600))));
+    MUST(inotify_add_watch(watches, "watched", IN_DELETE_SELF));
+    MUST(unlink("watched"));
+    MUST(close(watches));
+    sync();
+}
+
 static void lock_file(void) {
     MUST(fcntl(file, F_SETLK, &(struct flock){F_WRLCK}));
     MUST(fcntl(file, F_SETLK, &(struct flock){F_UNLCK}));
@@ -176,6 +186,7 @@ static const struct {
     {"UDP: sendto, read", use_udp},
     {"file: pwrite, fsync, pread", use_file},
     {"creat, close, unlink, sync", remove_file},
+    {"inotify: watch, unlink", remove_watched_file},
     {"fcntl: lock, unlock", lock_file},
     {"mmap, munmap", map_file},
     {"dup, close", duplicate},

@@ -210,8 +210,12 @@ impl Current<'_> {
 
     fn push_event(&mut self, id: DescriptionId, watch: i32, event: &FileEvent) {
         let queue = &mut self.watches().instance(id).queue;
-        let overflow = FileEvent::unnamed(libc::IN_Q_OVERFLOW).to_bytes(-1);
-        let bytes = if queue.len() < EVENTS_MAX { event.to_bytes(watch) } else { overflow };
+        let is_full = queue.len() >= EVENTS_MAX;
+        let bytes = if is_full {
+            FileEvent::unnamed(libc::IN_Q_OVERFLOW).to_bytes(-1)
+        } else {
+            event.to_bytes(watch)
+        };
 
         // Linux merges an event with the last one if they are equal. A full queue ends with one overflow.
         if queue.back() != Some(&bytes) && queue.len() <= EVENTS_MAX {

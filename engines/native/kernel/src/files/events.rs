@@ -105,8 +105,7 @@ impl Current<'_> {
 
     /// Ends the watches of a file without a name, unless it is still open.
     pub(super) fn announce_last_use(&mut self, inode: Inode) {
-        let is_this = |node: &Node| matches!(node, Node::Disk(node) if node.inode == inode);
-        if self.is_watched(inode) && !self.kernel.files.open.values().any(|open| is_this(&open.node)) {
+        if self.is_watched(inode) && !self.kernel.files.openings.contains_key(&inode) {
             self.announce_itself(inode, libc::IN_DELETE_SELF);
             self.end_watches(inode);
         }

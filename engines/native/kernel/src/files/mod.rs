@@ -74,6 +74,8 @@ pub(crate) struct Files {
     /// The mounts, which never change after the start.
     mounts: Arc<Mounts>,
     open: BTreeMap<FileId, OpenFile>,
+    /// How often each file of the disk is among those.
+    openings: BTreeMap<Inode, usize>,
     /// The number of files that have been opened.
     opened: u64,
     processes: SmallMap<TaskId, ProcessFiles>,

@@ -8,6 +8,7 @@ use crate::calls::system_calls;
 use crate::descriptors::FileId;
 use crate::{Current, TaskId};
 use seaworthy_linux::{DirectoryEntry, FileKind, Handle, Update};
+use sim_core::disk::tree::Inode;
 use syscalls::Errno;
 
 /// The flags that count next to `O_PATH`.
@@ -253,6 +254,9 @@ impl Current<'_> {
     pub(super) fn add_file(&mut self, node: Node) -> FileId {
         let files = &mut self.kernel.files;
         files.opened += 1;
+        if let Node::Disk(node) = &node {
+            *files.openings.entry(node.inode).or_default() += 1;
+        }
         files.open.insert(
             FileId(files.opened),
             OpenFile { node, position: 0, listing: Vec::new(), text: Vec::new() },
@@ -279,13 +283,23 @@ impl Current<'_> {
     /// Closes a file whose last descriptor is gone.
     pub(crate) fn release_file(&mut self, file: FileId) {
         if let Some(open) = self.kernel.files.open.remove(&file) {
-            if let Node::Disk(node) = &open.node
-                && self.status_for_events(&node.at).is_some_and(|status| status.links == 0)
-            {
-                self.announce_last_use(node.inode);
+            if let Node::Disk(node) = &open.node {
+                self.forget_opening(node.inode);
+                if self.status_for_events(&node.at).is_some_and(|status| status.links == 0) {
+                    self.announce_last_use(node.inode);
+                }
             }
             self.let_go(&open.node);
             self.release_orphaned_locks(open.node.identity());
+        }
+    }
+
+    fn forget_opening(&mut self, inode: Inode) {
+        let openings = &mut self.kernel.files.openings;
+        let count = openings.get_mut(&inode).expect("each open file is counted");
+        *count -= 1;
+        if *count == 0 {
+            openings.remove(&inode);
         }
     }
 
