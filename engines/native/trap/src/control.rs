@@ -46,6 +46,7 @@ pub(crate) mod offset {
     pub(crate) const NOW: usize = 112;
     pub(crate) const WALL_OFFSET: usize = 120;
     pub(crate) const READS_LEFT: usize = 128;
+    pub(crate) const CORE: usize = 136;
     /// What the arguments of a call point to, such as a path.
     pub(crate) const BUFFER: usize = 0x100;
     /// The signal frame from which a thread resumes, and its vector registers.
@@ -64,6 +65,8 @@ pub struct SharedClock {
     pub wall_offset: u64,
     /// The number of reads before one becomes a system call.
     pub reads_left: u64,
+    /// The core on which the thread runs, for `getcpu`.
+    pub core: u32,
 }
 
 impl SharedClock {

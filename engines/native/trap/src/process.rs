@@ -126,7 +126,7 @@ impl Process {
     /// If the real process has ended.
     pub fn run(&mut self, context: &mut Context, clock: &mut SharedClock) -> Result<Stop, HostError> {
         let area = &mut self.0.area;
-        area.set_words(offset::NOW, &[clock.now, clock.wall_offset, clock.reads_left]);
+        area.set_words(offset::NOW, &[clock.now, clock.wall_offset, clock.reads_left, clock.core.into()]);
         context.write_frame(area);
 
         self.0.command(command::RESUME)?;

@@ -146,7 +146,7 @@ global_asm!(
 /// Where the functions after the first begin in the code of the vDSO.
 const GETTIMEOFDAY: usize = 0x100;
 const TIME: usize = 0x180;
-const GETCPU: usize = 0x1e0;
+const GETCPU: usize = 0x1d0;
 
 /// A bit for each clock up to `CLOCK_BOOTTIME`: those that show the wall time, and those that are monotonic.
 const WALL_CLOCKS: u32 = 1 << libc::CLOCK_REALTIME | 1 << libc::CLOCK_REALTIME_COARSE;
@@ -234,13 +234,15 @@ global_asm!(
     "   mov eax, {time}",
     "   syscall",
     "   ret",
-    // `getcpu`: every thread is on the first core of the first node.
+    // `getcpu`: every core is on the first node.
     ".org seaworthy_trap_clock + {fourth}",
-    "   xor eax, eax",
     "   test rdi, rdi",
     "   jz .Lclock_store_node",
+    "   movabs r8, {control}",
+    "   mov eax, [r8 + {core}]",
     "   mov [rdi], eax",
     ".Lclock_store_node:",
+    "   xor eax, eax",
     "   test rsi, rsi",
     "   jz .Lclock_getcpu_done",
     "   mov [rsi], eax",
@@ -256,6 +258,7 @@ global_asm!(
     now = const offset::NOW,
     wall_offset = const offset::WALL_OFFSET,
     reads_left = const offset::READS_LEFT,
+    core = const offset::CORE,
     read_nanos = const SharedClock::READ_NANOS,
     last_clock = const libc::CLOCK_BOOTTIME,
     shared_clocks = const WALL_CLOCKS | MONOTONIC_CLOCKS,

@@ -159,7 +159,7 @@ fn the_shared_clock_answers_until_its_reads_are_used_up() {
     assert_eq!(process.write(exit, &SYSCALL), 2);
     assert_eq!(process.write(DATA + PAGE - 8, &exit.to_le_bytes()), 8);
 
-    let mut clock = SharedClock { now: 3_000_000_000, wall_offset: 7_000_005_000, reads_left: 4 };
+    let mut clock = SharedClock { now: 3_000_000_000, wall_offset: 7_000_005_000, reads_left: 4, core: 1 };
     let mut call = |function: usize, rdi, rsi| {
         let rip = CODE + clock_code().functions[function].1 as u64;
         let registers = Registers { rip, rdi, rsi, rsp: DATA + PAGE - 8, ..start.registers };
@@ -176,8 +176,8 @@ fn the_shared_clock_answers_until_its_reads_are_used_up() {
     assert_eq!(call(0, libc::CLOCK_MONOTONIC as u64, DATA), None);
 
     // `getcpu` reads no clock.
-    assert_eq!(call(3, DATA, 0), Some([0, 10]));
-    assert_eq!(call(3, 0, DATA + 8), Some([0, 0]));
+    assert_eq!(call(3, DATA, 0), Some([1, 10]));
+    assert_eq!(call(3, 0, DATA + 8), Some([1, 0]));
 }
 
 #[test]

@@ -6,7 +6,8 @@
 //! A [cycle](super::cycles), such as `while !flag {}`, is proven at once. For a loop that changes memory
 //! there is no proof, so it counts as a [wait](super::waits) only when it has used up the time that a
 //! computation may take. The machines of a campaign pay that once for each loop: later, a
-//! [survey](super::survey) that finds no progress in the same loop is enough.
+//! [survey](super::survey) that finds no progress in the same loop is enough. A long loop that ends by itself
+//! is a computation, unless it [ends in a crash](super::foresight).
 
 use super::cycles::Finding;
 use super::steps::is_single_step;
@@ -20,6 +21,9 @@ use seaworthy_trap::{SharedClock, Stop};
 
 /// The ticks before the first survey, and before the first one with long samples.
 const SURVEY_TICKS: [u64; 2] = [8, 64];
+
+/// The length of the samples that only tell whether a thread stays in a small loop.
+const SHORT_SAMPLE: usize = 512;
 
 /// The first pause of a thread that spins, in nanoseconds, and how often it doubles.
 const PAUSE: u64 = 100_000;
@@ -41,7 +45,7 @@ const CLOCK_READS: [u64; 2] = [16, 256];
 enum End {
     Stop(Stop),
     Cycle,
-    /// It will never leave this loop by itself.
+    /// It will never leave this loop by itself, or only to crash.
     Endless(Loop),
 }
 
@@ -54,8 +58,9 @@ impl Current<'_> {
         }
 
         let reads_left = self.kernel.random.between(CLOCK_READS[0], CLOCK_READS[1]);
+        let core = self.thread().priorities.core().cast_unsigned();
         let mut clock =
-            SharedClock { now: self.kernel.now, wall_offset: self.kernel.wall_offset, reads_left };
+            SharedClock { now: self.kernel.now, wall_offset: self.kernel.wall_offset, reads_left, core };
         let mut passes = 0;
 
         loop {
@@ -114,6 +119,16 @@ impl Current<'_> {
     }
 
     fn run_freely(&mut self, clock: &mut SharedClock) -> Result<End> {
+        let mut suspect = None;
+        let end = self.run_with_ticks(clock, &mut suspect)?;
+        Ok(match (end, suspect) {
+            (End::Stop(stop), Some(code)) if self.is_about_to_crash(stop, *clock) => End::Endless(code),
+            (end, _) => end,
+        })
+    }
+
+    /// Runs the thread at full speed. `suspect` gets the loop in which it has last stayed in place.
+    fn run_with_ticks(&mut self, clock: &mut SharedClock, suspect: &mut Option<Loop>) -> Result<End> {
         let mut ticks: u64 = 0;
         loop {
             match self.resume(clock)? {
@@ -130,14 +145,19 @@ impl Current<'_> {
 
             // The first tick can come at once.
             let is_due = (ticks > 1 && ticks.is_power_of_two()) || self.is_too_long(ticks);
-            if is_due && let Some(end) = self.examine(ticks, clock)? {
+            if is_due && let Some(end) = self.examine(ticks, clock, suspect)? {
                 return Ok(end);
             }
         }
     }
 
     /// Watches a thread that has computed for some ticks. Returns `None` if it may run on.
-    fn examine(&mut self, ticks: u64, clock: &mut SharedClock) -> Result<Option<End>> {
+    fn examine(
+        &mut self,
+        ticks: u64,
+        clock: &mut SharedClock,
+        suspect: &mut Option<Loop>,
+    ) -> Result<Option<End>> {
         match self.look_for_cycle(clock)? {
             Finding::Spins => return Ok(Some(End::Cycle)),
             Finding::Stops(stop) => return Ok(Some(End::Stop(stop))),
@@ -145,27 +165,35 @@ impl Current<'_> {
         }
 
         let is_too_long = self.is_too_long(ticks);
-        let may_be_known = ticks >= SURVEY_TICKS[0] && !self.kernel.setup.library.waits().is_empty();
-        if !is_too_long && !may_be_known {
+        if !is_too_long && ticks < SURVEY_TICKS[0] {
             return Ok(None);
         }
 
-        let length = SAMPLES[usize::from(is_too_long || ticks >= SURVEY_TICKS[1])];
+        let may_be_known = !self.kernel.setup.library.waits().is_empty();
+        let may_be_endless = is_too_long || may_be_known;
+        let is_long = is_too_long || ticks >= SURVEY_TICKS[1];
+        let length = if may_be_endless { SAMPLES[usize::from(is_long)] } else { SHORT_SAMPLE };
         let activity = match self.survey(length, &mut |this| this.step(clock))? {
             ControlFlow::Break(stop) => return Ok(Some(End::Stop(stop))),
             ControlFlow::Continue(activity) => activity,
         };
-        match activity {
-            Activity::Waits(code) | Activity::Counts(code) if is_too_long => Ok(Some(End::Endless(code))),
-            Activity::Waits(code) if self.has_been_endless(&code) => Ok(Some(End::Endless(code))),
-            Activity::MovesOn if is_too_long => Err(self.too_long()),
-            Activity::Waits(_) | Activity::Counts(_) | Activity::MovesOn => Ok(None),
-        }
+        *suspect = match activity {
+            Activity::Waits(code) | Activity::Counts(code) | Activity::Walks(code) if is_too_long => {
+                return Ok(Some(End::Endless(code)));
+            }
+            Activity::Waits(code) if self.has_been_endless(&code) => return Ok(Some(End::Endless(code))),
+            Activity::MovesOn if is_too_long => {
+                let why = format!("a thread has computed for {} s without a system call", self.seconds_max());
+                return Err(Incomplete::Unsupported(why));
+            }
+            Activity::Waits(code) | Activity::Counts(code) => Some(code),
+            Activity::Walks(_) | Activity::MovesOn => None,
+        };
+        Ok(None)
     }
 
-    fn too_long(&self) -> Incomplete {
-        let seconds = self.kernel.setup.computation_max.nanos() / 1_000_000_000;
-        Incomplete::Unsupported(format!("a thread has computed for {seconds} s without a system call"))
+    fn seconds_max(&self) -> u64 {
+        self.kernel.setup.computation_max.nanos() / 1_000_000_000
     }
 
     fn pause(&mut self) -> Result<()> {
@@ -173,7 +201,10 @@ impl Current<'_> {
         let thread = self.thread();
         if thread.idle_rounds >= PAUSES_MAX {
             if thread.busy_wait.is_some_and(|wait| wait.is_doubtful) {
-                return Err(self.too_long());
+                return Err(Incomplete::Unsupported(format!(
+                    "a thread has computed for {} s without a system call, or for long before a crash",
+                    self.seconds_max()
+                )));
             }
             let why = "a thread spins in a loop without a system call, and no other thread ends it";
             return Err(Incomplete::Unsupported(why.into()));

@@ -9,6 +9,7 @@
 //! machine needs no event for each short sleep. [Prints](prints) are the exception: they take no turn.
 
 mod cycles;
+mod foresight;
 mod loops;
 mod prints;
 mod steps;
@@ -195,8 +196,11 @@ impl Current<'_> {
         self.before_compute()?;
         let stop = self.run_code()?;
         self.write_stores()?;
-        let Some(stop) = stop else { return Ok(()) };
+        stop.map_or(Ok(()), |stop| self.take_stop(stop))
+    }
 
+    /// Prepares the call at which the thread has stopped, or acts on its fault.
+    fn take_stop(&mut self, stop: Stop) -> Result<()> {
         self.kernel.now += CALL_NANOS;
         match stop {
             Stop::Call => {

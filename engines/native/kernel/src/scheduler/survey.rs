@@ -7,7 +7,7 @@
 //! A survey takes two samples of single steps, one right after the other. For each instruction, it compares
 //! the addresses that it has used and the values that have decided its condition. The guess is wrong for a
 //! computation whose condition sees only a value that hardly ever changes, such as the upper half of a
-//! counter. So it is used only for a loop that has been endless before.
+//! counter. So it is used only for a loop that has been endless before, or that ends in a crash.
 
 use super::steps::{OPERAND_MAX, value};
 use crate::Current;
@@ -15,6 +15,7 @@ use crate::call::Result;
 use core::ops::ControlFlow;
 use iced_x86::{FlowControl, Instruction, InstructionInfoFactory, OpAccess, Register, RflagsBits};
 use seaworthy_trap::Context;
+use sim_core::small_map::SmallSet;
 use sim_core::{Digest, order};
 
 /// The flags on which a condition can depend.
@@ -33,8 +34,10 @@ const XMM_BYTES: usize = 16;
 pub(super) enum Activity {
     /// It repeats this loop, which only another thread can end.
     Waits(Loop),
-    /// It repeats this loop, but may make progress in it.
+    /// It repeats this loop on the same memory, but may make progress in it.
     Counts(Loop),
+    /// It repeats this loop on ever new memory.
+    Walks(Loop),
     /// It runs other code in the second sample than in the first.
     MovesOn,
 }
@@ -48,6 +51,8 @@ struct Visit {
     address: u64,
     /// A hash of the addresses that it has used, and of the values that have decided its condition.
     inputs: u64,
+    /// A hash of only those addresses.
+    places: u64,
     stack_pointer: u64,
 }
 
@@ -69,13 +74,11 @@ impl Current<'_> {
         let mut observer = Observer { factory: InstructionInfoFactory::new(), sources: [0; _], steps: 0 };
         let mut visits = Vec::new();
         for _ in 0..2 * length {
-            let instruction = self.next_instruction();
-            let stack_pointer = self.thread().context.registers.rsp;
-            let inputs = observer.inputs(&instruction, self);
+            let visit = observer.visit(&self.next_instruction(), self);
             if let Some(end) = step(self)? {
                 return Ok(ControlFlow::Break(end));
             }
-            visits.push(Visit { address: instruction.ip(), inputs, stack_pointer });
+            visits.push(visit);
         }
 
         let (first, second) = visits.split_at_mut(length);
@@ -86,11 +89,12 @@ impl Current<'_> {
 }
 
 impl Observer {
-    /// Returns the [inputs](Visit::inputs) of the instruction that a thread is about to execute.
-    fn inputs(&mut self, instruction: &Instruction, current: &mut Current<'_>) -> u64 {
+    /// Describes the instruction that a thread is about to execute.
+    fn visit(&mut self, instruction: &Instruction, current: &mut Current<'_>) -> Visit {
         self.steps += 1;
         let info = self.factory.info(instruction);
         let context = &current.thread().context;
+        let stack_pointer = context.registers.rsp;
 
         let mut operands = Digest::new();
         for used in info.used_registers().iter().filter(|used| is_read(used.access())) {
@@ -110,6 +114,7 @@ impl Observer {
             }
         }
 
+        let places = inputs.value();
         for (flag, source) in FLAGS.iter().zip(&self.sources) {
             if instruction.rflags_read() & flag != 0 {
                 inputs.word(*source);
@@ -132,7 +137,7 @@ impl Observer {
                 *source = operands.value();
             }
         }
-        inputs.value()
+        Visit { address: instruction.ip(), inputs: inputs.value(), places, stack_pointer }
     }
 }
 
@@ -179,7 +184,10 @@ fn compare(first: &[Visit], second: &[Visit]) -> Activity {
     let code = own.map(|(_, later)| later[0].address).collect();
 
     // A rare path may be the one that counts.
-    if rare > 0 || pairs.iter().any(|(earlier, later)| makes_progress(earlier, later)) {
+    let counts = rare > 0 || pairs.iter().any(|(earlier, later)| makes_progress(earlier, later));
+    if counts && pairs.iter().any(|(earlier, later)| uses_new_memory(earlier, later)) {
+        Activity::Walks(code)
+    } else if counts {
         Activity::Counts(code)
     } else {
         Activity::Waits(code)
@@ -195,4 +203,11 @@ fn makes_progress(earlier: &[Visit], later: &[Visit]) -> bool {
     let values = || later.chunk_by(|one, other| one.inputs == other.inputs).map(|equal| equal[0].inputs);
     let new = values().filter(|value| earlier.binary_search_by_key(value, |it| it.inputs).is_err()).count();
     new > NEW_BY_CHANCE || new == values().count()
+}
+
+/// Returns whether an instruction keeps using new addresses.
+fn uses_new_memory(earlier: &[Visit], later: &[Visit]) -> bool {
+    let places = |visits: &[Visit]| SmallSet::from_iter(visits.iter().map(|visit| visit.places));
+    let known = places(earlier);
+    places(later).iter().filter(|place| !known.contains(place)).count() > NEW_BY_CHANCE
 }

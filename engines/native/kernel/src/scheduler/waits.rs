@@ -35,7 +35,7 @@ const PASSES_PER_TURN: u32 = 3;
 const INTERRUPTION_MAX: u64 = 50_000_000;
 
 /// The most repetitions of a run, and the most for loops that look like computations. Each of the latter
-/// uses up all the time that a computation may take.
+/// can use up all the time that a computation may take.
 const REPETITIONS_MAX: usize = 32;
 const DOUBTFUL_MAX: usize = 4;
 
@@ -213,7 +213,7 @@ impl Current<'_> {
             match self.survey(length, &mut |this| this.step_on(clock))? {
                 ControlFlow::Break(after) => return Ok(ControlFlow::Break(after)),
                 ControlFlow::Continue(Activity::Waits(_)) => return Ok(ControlFlow::Continue(true)),
-                ControlFlow::Continue(Activity::Counts(_) | Activity::MovesOn) => {}
+                ControlFlow::Continue(Activity::Counts(_) | Activity::Walks(_) | Activity::MovesOn) => {}
             }
         }
         Ok(ControlFlow::Continue(false))

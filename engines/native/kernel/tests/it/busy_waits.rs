@@ -36,6 +36,21 @@ fn a_wait_that_changes_memory_ends_after_the_same_number_of_attempts_twice() {
 }
 
 #[test]
+fn a_wait_that_would_end_in_a_crash_lets_the_other_thread_run_in_the_same_way_twice() {
+    let [first, second] = [(); 2].map(|()| run(later(&["overflow", "give up"], Arc::default()), 1));
+
+    assert_eq!(first.output().len(), 2, "{:?}", first.death);
+    assert!(first.output().iter().all(|line| line.contains("flag 1")), "{:?}", first.output());
+    assert_eq!(first.digest, second.digest);
+}
+
+#[test]
+fn a_crash_after_a_long_computation_keeps_its_verdict() {
+    let log = finish(&mut start(vec![later(&["checksum"], Arc::default())], 1));
+    assert_eq!((log.death.unwrap().kind, log.repetitions), (DeathKind::Panic, 0));
+}
+
+#[test]
 fn a_wait_with_a_rare_path_ends_in_the_same_way_twice() {
     run_twice(&["rare path"]);
 }

@@ -71,6 +71,28 @@ APART void count_to_limit(void) {
     while (!flag && attempts < 1L << 60) attempts++;
 }
 
+// Crashes when its counter overflows, as a debug build of Rust does.
+APART void count_in_32_bits(void) {
+    for (int count = 0; !flag; attempts++)
+        if (__builtin_add_overflow(count, 1, &count)) abort();
+}
+
+APART void give_up(void) {
+    for (long count = 0; !flag; attempts++)
+        if (++count == 1L << 30) {
+            puts("the other thread does not answer");
+            exit(1);
+        }
+}
+
+// Crashes after a long computation that no other thread could have ended.
+APART void reject_checksum(void) {
+    static volatile long data[1 << 16];
+    long sum = 0;
+    for (long index = 0; index < 1L << 29; index++) sum += data[index & 0xffff];
+    if (sum == 0) abort();
+}
+
 static void generate_code(void) {
     // 1: incq (%rsi); cmpq $0, (%rdi); je 1b; ret
     const unsigned char code[] = {0x48, 0xff, 0x06, 0x48, 0x83, 0x3f, 0x00, 0x74, 0xf7, 0xc3};
@@ -138,6 +160,9 @@ int main(int number, char **arguments) {
         if (!strcmp(name, "hold lock")) hold_lock(1);
         if (!strcmp(name, "hold lock in a cycle")) hold_lock(0);
         if (!strcmp(name, "count to limit")) count_to_limit();
+        if (!strcmp(name, "overflow")) count_in_32_bits();
+        if (!strcmp(name, "give up")) give_up();
+        if (!strcmp(name, "checksum")) reject_checksum();
         if (!strcmp(name, "generate code")) generate_code();
         if (!strcmp(name, "wait in count_down")) count_down(0);
         if (!strcmp(name, "compute in count_down")) count_down(1);

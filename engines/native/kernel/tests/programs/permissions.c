@@ -136,6 +136,9 @@ static void priorities(void) {
     SHOW(sched_setaffinity(0, sizeof cores, &cores));
     SHOW(sched_getaffinity(0, sizeof cores, &cores) ?: CPU_COUNT(&cores));
     SHOW(sched_getcpu() == last);
+    // This one asks the vDSO.
+    unsigned core, node;
+    SHOW(getcpu(&core, &node) ?: core == last);
     SHOW(sched_getaffinity(1 << 23, sizeof cores, &cores));
 
     char line[64];
