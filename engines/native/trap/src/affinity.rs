@@ -103,4 +103,10 @@ impl Affinity {
             bind(process, self.0);
         }
     }
+
+    /// Returns whether the calling thread is bound to the core of the process.
+    #[must_use]
+    pub fn shares_core(&self) -> bool {
+        self.0.is_some() && self.0 == BOUND.get()
+    }
 }

@@ -2,7 +2,10 @@
 
 use crate::affinity::{self, Affinity};
 use crate::control::{self, ControlArea, command, offset};
+use crate::cpuid;
 use crate::error::HostError;
+use crate::transfers::{self, Transfers};
+use crate::turns::{self, Yielding};
 use core::ptr;
 use core::time::Duration;
 use libc::{c_long, iovec, pid_t};
@@ -24,14 +27,24 @@ pub(crate) struct Child {
     /// How it has ended. Its id may then belong to a stranger.
     end: Option<ExitStatus>,
     affinity: Affinity,
+    yielding: Yielding,
+    transfers: Transfers,
     pub(crate) area: ControlArea,
 }
 
 impl Child {
     /// Takes charge of a child of this process whose stub is about to map `area`.
     pub(crate) fn adopt(id: pid_t, area: ControlArea) -> Result<Self, HostError> {
-        let mut child = Self { id, end: None, affinity: Affinity::default(), area };
+        let mut child = Self {
+            id,
+            end: None,
+            affinity: Affinity::default(),
+            yielding: Yielding::default(),
+            transfers: Transfers::default(),
+            area,
+        };
         child.await_turn()?;
+        transfers::close_windows(&mut child.area);
         Ok(child)
     }
 
@@ -43,13 +56,19 @@ impl Child {
     pub(crate) fn command(&mut self, command: u64) -> Result<(), HostError> {
         self.check_alive()?;
         self.affinity.before_turn(self.id);
+        let yields = turns::yields(self.affinity.shares_core());
+
         self.area.set_word(offset::COMMAND, command);
-        self.area.pass_turn();
+        self.area.set_word(offset::YIELDS, yields.into());
+        self.transfers.before_command(&mut self.area);
+
+        turns::pass(&mut self.area);
+        self.yielding.wait(&self.area, self.id, yields);
         self.await_turn()
     }
 
     fn await_turn(&mut self) -> Result<(), HostError> {
-        while !self.area.await_turn(PATIENCE) {
+        while !turns::sleep(&self.area, PATIENCE) {
             self.reap(libc::WNOHANG);
             self.check_alive()?;
         }
@@ -147,15 +166,38 @@ impl Child {
         let local = iovec { iov_base: bytes.as_mut_ptr().cast(), iov_len: bytes.len() };
         let remote = self.remote(address, bytes.len())?;
         // SAFETY: Linux writes at most the bytes of the slice, and checks the addresses of the other process.
-        transferred(unsafe { libc::process_vm_readv(self.id, &raw const local, 1, &raw const remote, 1, 0) })
+        let result = unsafe { libc::process_vm_readv(self.id, &raw const local, 1, &raw const remote, 1, 0) };
+
+        let count = transferred(result)?;
+        self.transfers.show_writes(&self.area, address, &mut bytes[..count]);
+        Ok(count)
     }
 
-    /// Writes memory of the process in the same way.
+    /// Reads memory as it was at the last stop, with our own later writes. Returns false unless a window has it.
+    pub(crate) fn read_window(&self, address: u64, bytes: &mut [u8]) -> bool {
+        let is_shown = transfers::read_window(&self.area, address, bytes);
+        if is_shown {
+            self.transfers.show_writes(&self.area, address, bytes);
+        }
+        is_shown
+    }
+
+    /// Lets the stub write memory before its next command. Returns false if that is too much.
+    pub(crate) fn write_later(&mut self, address: u64, bytes: &[u8]) -> bool {
+        self.transfers.add_write(&mut self.area, address, bytes)
+    }
+
+    /// Writes memory of the process, up to the first page that forbids it. Returns the number of bytes.
     pub(crate) fn write(&mut self, address: u64, bytes: &[u8]) -> io::Result<usize> {
         let local = iovec { iov_base: bytes.as_ptr().cast_mut().cast(), iov_len: bytes.len() };
         let remote = self.remote(address, bytes.len())?;
         // SAFETY: Linux only reads the slice, and checks the addresses of the other process.
-        transferred(unsafe { libc::process_vm_writev(self.id, &raw const local, 1, &raw const remote, 1, 0) })
+        let result =
+            unsafe { libc::process_vm_writev(self.id, &raw const local, 1, &raw const remote, 1, 0) };
+
+        let count = transferred(result)?;
+        self.transfers.note_direct_write(&mut self.area, address, &bytes[..count]);
+        Ok(count)
     }
 
     fn remote(&self, address: u64, length: usize) -> io::Result<iovec> {
@@ -182,5 +224,6 @@ impl Drop for Child {
         self.reap(0);
         // Every run ends by dropping its processes, so its thread is free afterwards.
         affinity::release_thread();
+        cpuid::release_thread();
     }
 }

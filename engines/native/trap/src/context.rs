@@ -1,19 +1,42 @@
-//! The registers of a thread, and the signal frame in which Linux saves and restores them.
+//! The registers of a thread, and the frames in which the stub saves and restores them.
 
 use crate::control::{self, ControlArea, offset};
 
 /// The positions in a `ucontext_t`.
-const SIGNAL_STACK: usize = 16;
-const GENERAL: usize = 40;
-const SEGMENTS: usize = 184;
-const VECTOR_POINTER: usize = 224;
-const SIGNAL_MASK: usize = 296;
+pub(crate) const GENERAL: usize = 40;
+pub(crate) const VECTOR_POINTER: usize = 224;
 
-/// The code segment and the stack segment of a 64-bit program, as a frame has them.
-const USER_SEGMENTS: u64 = 0x33 | 0x2b << 48;
+/// The positions among the general registers.
+pub(crate) const RAX: usize = 13 * 8;
+pub(crate) const RSP: usize = 15 * 8;
+pub(crate) const RIP: usize = 16 * 8;
 
-/// The position at which the saved vector registers state their own size.
-const VECTOR_SIZE: usize = 468;
+/// The positions of the first four arguments of a call among them.
+pub(crate) const ARGUMENTS: [u8; 4] = [8 * 8, 9 * 8, 12 * 8, 2 * 8];
+
+/// The code segment and the stack segment of a 64-bit program.
+const CODE_SEGMENT: u64 = 0x33;
+const STACK_SEGMENT: u64 = 0x2b;
+
+/// The flags that a thread keeps when it resumes.
+const KEPT_FLAGS: u64 = 0x25_0dd5;
+
+/// The parts of the vector registers that a thread keeps, as `xsave` numbers them: those up to AVX, and those
+/// of AVX-512.
+const SHORT_PARTS: u64 = 0x07;
+pub(crate) const VECTOR_PARTS: u64 = SHORT_PARTS | 0xe0;
+
+/// The most bytes that `xsave` needs for these two sets of parts.
+const SHORT_SIZE: usize = 832;
+const FULL_SIZE: usize = 2_688;
+
+/// The positions of `mxcsr` and of the parts that are in use, and the end of the header with those.
+const CONTROL: usize = 24;
+const USED_PARTS: usize = 512;
+const HEADER_END: usize = 576;
+
+/// The value of `mxcsr` at the start of a program.
+const FIRST_CONTROL: u64 = 0x1f80;
 
 /// The `stack_t` of the stub's signal handler.
 pub(crate) const HANDLER_STACK: [u64; 3] =
@@ -105,40 +128,40 @@ pub struct Context {
 }
 
 impl Context {
-    /// Writes the frame from which the stub resumes this thread.
+    /// Writes the frame from which the stub resumes this thread. It ends with the operands of `iretq`.
     pub(crate) fn write_frame(&self, area: &mut ControlArea) {
+        let [others @ .., rsp, rip, flags] = self.registers.to_words();
         area.set_word(offset::FS_BASE, self.fs_base);
-        area.set_words(offset::FRAME + SIGNAL_STACK, &HANDLER_STACK);
-        area.set_words(offset::FRAME + GENERAL, &self.registers.to_words());
-        area.set_word(offset::FRAME + SEGMENTS, USER_SEGMENTS);
-        area.set_word(offset::FRAME + SIGNAL_MASK, 0);
+        area.set_words(offset::FRAME, &others);
+        area.set_words(offset::FRAME + RSP, &[rip, CODE_SEGMENT, flags & KEPT_FLAGS, rsp, STACK_SEGMENT]);
 
-        // For a null pointer, Linux resets the vector registers.
-        let vectors = if self.vectors.0.is_empty() { 0 } else { control::ADDRESS + offset::VECTORS as u64 };
-        area.set_word(offset::FRAME + VECTOR_POINTER, vectors);
-        area.write(offset::VECTORS, &self.vectors.0);
+        if self.vectors.0.is_empty() {
+            // No part is in use, so the processor resets all of them.
+            area.write(offset::VECTORS, &[0; HEADER_END]);
+            area.set_word(offset::VECTORS + CONTROL, FIRST_CONTROL);
+        } else {
+            area.write(offset::VECTORS, &self.vectors.0);
+        }
     }
 
-    /// Reads the frame of the last signal. Returns `None` if the guest has overwritten it.
+    /// Reads the frame of the last stop. Returns `None` if the guest has overwritten it.
     pub(crate) fn read_frame(&mut self, area: &ControlArea) -> Option<()> {
-        let frame = on_stack(area.word(offset::SIGNAL_CONTEXT), SIGNAL_MASK)?;
-        let words = core::array::from_fn(|index| area.word(frame + GENERAL + 8 * index));
-        self.registers = Registers::from_words(words);
+        let frame = in_area(area.word(offset::SAVED_REGISTERS), 8 * Registers::COUNT)?;
+        self.registers = Registers::from_words(core::array::from_fn(|index| area.word(frame + 8 * index)));
         self.fs_base = area.word(offset::FS_BASE);
 
-        let address = area.word(frame + VECTOR_POINTER);
-        let size = area.word(on_stack(address, VECTOR_SIZE + 8)? + VECTOR_SIZE) as u32 as usize;
-        if size > offset::STACK - offset::VECTORS {
-            return None;
-        }
+        let vectors = in_area(area.word(offset::SAVED_VECTORS), SHORT_SIZE)?;
+        let is_short = area.word(vectors + USED_PARTS) & VECTOR_PARTS & !SHORT_PARTS == 0;
+        // Some processors need less, and a signal frame then ends sooner.
+        let size = if is_short { SHORT_SIZE } else { FULL_SIZE.min(control::SIZE - vectors) };
         self.vectors.0.resize(size, 0);
-        area.read(on_stack(address, size)?, &mut self.vectors.0);
+        area.read(vectors, &mut self.vectors.0);
         Some(())
     }
 }
 
-/// Returns the position in the control area of `length` bytes on the handler's stack.
-pub(crate) fn on_stack(address: u64, length: usize) -> Option<usize> {
+/// Returns the position in the control area of `length` bytes that the stub or Linux has saved there.
+pub(crate) fn in_area(address: u64, length: usize) -> Option<usize> {
     let position = usize::try_from(address.checked_sub(control::ADDRESS)?).ok()?;
-    (position >= offset::STACK && position.checked_add(length)? <= control::SIZE).then_some(position)
+    (position >= offset::VECTORS && position.checked_add(length)? <= control::SIZE).then_some(position)
 }

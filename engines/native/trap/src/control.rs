@@ -7,7 +7,6 @@ use crate::error::HostError;
 use core::ffi::CStr;
 use core::ptr;
 use core::sync::atomic::{AtomicU32, Ordering};
-use core::time::Duration;
 use std::fs::File;
 use std::os::fd::{AsRawFd, FromRawFd};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
@@ -19,9 +18,8 @@ pub const GUEST_END: u64 = 0x6000_0000_0000;
 pub(crate) const ADDRESS: u64 = GUEST_END + 0x1_0000;
 pub(crate) const SIZE: usize = 0x1_0000;
 
-/// The values of the first word.
-pub(crate) const STUB_TURN: u32 = 0;
-pub(crate) const OWNER_TURN: u32 = 1;
+/// The number of system calls in the table at [`offset::POINTERS`].
+pub(crate) const CALLS: usize = 0x200;
 
 /// The values at [`offset::COMMAND`].
 pub(crate) mod command {
@@ -36,9 +34,10 @@ pub(crate) mod offset {
     /// The number of a call, and then its six arguments. For a fork, the position of the copy's area.
     pub(crate) const CALL: usize = 16;
     pub(crate) const RESULT: usize = 72;
-    /// The addresses of the `siginfo_t` and the `ucontext_t` of the last signal.
+    /// The address of the `siginfo_t` of the last stop, or 0 after a shortcut.
     pub(crate) const SIGNAL_INFO: usize = 80;
-    pub(crate) const SIGNAL_CONTEXT: usize = 88;
+    /// The address of the general registers of the thread that has stopped.
+    pub(crate) const SAVED_REGISTERS: usize = 88;
     pub(crate) const FS_BASE: usize = 96;
     /// The id of the owner's process.
     pub(crate) const OWNER: usize = 104;
@@ -47,12 +46,22 @@ pub(crate) mod offset {
     pub(crate) const WALL_OFFSET: usize = 120;
     pub(crate) const READS_LEFT: usize = 128;
     pub(crate) const CORE: usize = 136;
+    /// The address of the vector registers of the thread that has stopped.
+    pub(crate) const SAVED_VECTORS: usize = 144;
+    /// How often the stub yields before it sleeps.
+    pub(crate) const YIELDS: usize = 152;
+    /// The general registers from which a thread resumes.
+    pub(crate) const FRAME: usize = 0xa0;
+    /// For each call, the position of the register from which the stub fills a window, or 0.
+    pub(crate) const POINTERS: usize = 0x140;
+    /// The vector registers from which a thread resumes, and to which a shortcut saves them.
+    pub(crate) const VECTORS: usize = 0x340;
+    /// The [windows and the writes](crate::transfers).
+    pub(crate) const WINDOWS: usize = 0x1000;
+    pub(crate) const WRITES: usize = 0x1440;
     /// What the arguments of a call point to, such as a path.
-    pub(crate) const BUFFER: usize = 0x100;
-    /// The signal frame from which a thread resumes, and its vector registers.
-    pub(crate) const FRAME: usize = 0x2000;
-    pub(crate) const VECTORS: usize = 0x2400;
-    /// The stack of the signal handler, up to the end.
+    pub(crate) const BUFFER: usize = 0x6000;
+    /// The stack of the stub, up to the end.
     pub(crate) const STACK: usize = 0x8000;
 }
 
@@ -134,7 +143,7 @@ impl Slots {
 pub(crate) struct ControlArea(Slot);
 
 impl ControlArea {
-    /// Returns an area in which it is the turn of a stub that is about to start.
+    /// Returns an area in which it is the turn of a stub that is about to start. That is the turn 0.
     pub(crate) fn new() -> Result<Self, HostError> {
         let mut slots = slots();
         let slot = match slots.free.pop() {
@@ -144,7 +153,9 @@ impl ControlArea {
 
         let mut area = Self(slot);
         area.set_word(offset::OWNER, std::process::id().into());
-        area.turn().store(STUB_TURN, Ordering::Release);
+        area.set_word(offset::YIELDS, 0);
+        area.write(offset::POINTERS, &[0; CALLS]);
+        area.turn().store(0, Ordering::Release);
         Ok(area)
     }
 
@@ -185,32 +196,10 @@ impl ControlArea {
         }
     }
 
-    fn turn(&self) -> &AtomicU32 {
+    /// Returns the word that says whose [turn](crate::turns) it is.
+    pub(crate) fn turn(&self) -> &AtomicU32 {
         // SAFETY: the word begins a page that stays mapped, and both sides access it only as a whole.
         unsafe { AtomicU32::from_ptr(ptr::with_exposed_provenance_mut(self.0.address)) }
-    }
-
-    /// Gives the turn to the stub.
-    pub(crate) fn pass_turn(&mut self) {
-        self.turn().store(STUB_TURN, Ordering::Release);
-        // SAFETY: the word is mapped, and a wake-up changes no memory.
-        unsafe { libc::syscall(libc::SYS_futex, self.turn().as_ptr(), libc::FUTEX_WAKE, 1) };
-    }
-
-    /// Waits for the turn, but not longer than `patience` or until a signal. Returns whether it has come.
-    pub(crate) fn await_turn(&self, patience: Duration) -> bool {
-        let has_turn = || self.turn().load(Ordering::Acquire) == OWNER_TURN;
-        if has_turn() {
-            return true;
-        }
-
-        let limit = libc::timespec {
-            tv_sec: patience.as_secs().cast_signed(),
-            tv_nsec: patience.subsec_nanos().into(),
-        };
-        // SAFETY: Linux only reads the word and the limit, which both outlast the call.
-        unsafe { libc::syscall(libc::SYS_futex, self.turn().as_ptr(), libc::FUTEX_WAIT, STUB_TURN, &limit) };
-        has_turn()
     }
 }
 

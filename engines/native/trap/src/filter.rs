@@ -10,10 +10,11 @@ use libc::{BPF_ABS, BPF_JEQ, BPF_JMP, BPF_K, BPF_LD, BPF_RET, BPF_W, c_long};
 pub(crate) const OPEN_FLAGS: u32 = (libc::O_RDONLY | libc::O_NONBLOCK | libc::O_NOCTTY).cast_unsigned();
 
 /// The calls of every turn. Linux decides these without running the filter, as only their numbers count.
-const FREQUENT: [c_long; 2] = [libc::SYS_futex, libc::SYS_rt_sigreturn];
+const FREQUENT: [c_long; 2] = [libc::SYS_futex, libc::SYS_sched_yield];
 
 /// The other calls of the stub, besides `open`.
-const RARE: [c_long; 12] = [
+const RARE: [c_long; 13] = [
+    libc::SYS_rt_sigreturn,
     libc::SYS_mmap,
     libc::SYS_munmap,
     libc::SYS_mprotect,

@@ -10,7 +10,8 @@
 //!
 //! The process contains no runtime and no library, only the *stub*: a page of assembly above [`GUEST_END`].
 //! Linux turns each call into a signal (*syscall user dispatch*, since 5.11), and the stub's handler hands
-//! over the turn. The stub also makes the few real calls that the owner needs, such as `mmap`.
+//! over the turn. A frequent call can get a shortcut, which needs no signal. The stub also makes the few
+//! real calls that the owner needs, such as `mmap`.
 //!
 //! # What keeps a guest from the real machine
 //!
@@ -27,9 +28,11 @@
 //! | `shared` | memory that several mappings show |
 //! | `origin` | the first process, of which all others are copies |
 //! | `child` | the turns with one real process, its memory and its end |
-//! | `context` | registers, and the signal frame that carries them |
+//! | `context` | registers, and the frames that carry them |
 //! | `control`, `stub`, `filter` | the memory that both sides share; the assembly; the seccomp filter |
-//! | `affinity` | keeps both sides on one core |
+//! | `clock` | the code of the vDSO |
+//! | `affinity`, `turns`, `cpuid` | make a turn cheap: one core, a yield, and equal traps on both sides |
+//! | `shortcuts`, `transfers` | avoid the signal of a frequent call, and the system calls for its arguments |
 
 #![cfg(target_os = "linux")]
 
@@ -37,9 +40,13 @@ pub mod affinity;
 #[cfg(target_arch = "x86_64")]
 mod child;
 #[cfg(target_arch = "x86_64")]
+mod clock;
+#[cfg(target_arch = "x86_64")]
 mod context;
 #[cfg(target_arch = "x86_64")]
 mod control;
+#[cfg(target_arch = "x86_64")]
+mod cpuid;
 #[cfg(target_arch = "x86_64")]
 mod error;
 #[cfg(target_arch = "x86_64")]
@@ -51,11 +58,19 @@ mod process;
 #[cfg(target_arch = "x86_64")]
 mod shared;
 #[cfg(target_arch = "x86_64")]
+mod shortcuts;
+#[cfg(target_arch = "x86_64")]
 mod stub;
 #[cfg(test)]
 #[cfg(target_arch = "x86_64")]
 mod tests;
+#[cfg(target_arch = "x86_64")]
+mod transfers;
+#[cfg(target_arch = "x86_64")]
+mod turns;
 
+#[cfg(target_arch = "x86_64")]
+pub use clock::{ClockCode, clock_code};
 #[cfg(target_arch = "x86_64")]
 pub use context::{Context, Registers, Vectors};
 #[cfg(target_arch = "x86_64")]
@@ -66,5 +81,3 @@ pub use error::HostError;
 pub use process::{Backing, Process, Stop};
 #[cfg(target_arch = "x86_64")]
 pub use shared::SharedMemory;
-#[cfg(target_arch = "x86_64")]
-pub use stub::{ClockCode, clock_code};

@@ -21,7 +21,7 @@ const SIGNALS: [i32; 7] =
     [libc::SIGSYS, libc::SIGSEGV, libc::SIGBUS, libc::SIGILL, libc::SIGFPE, libc::SIGTRAP, libc::SIGVTALRM];
 
 const SA_RESTORER: u64 = 0x0400_0000;
-const ALL_SIGNALS: u64 = u64::MAX;
+const NO_SIGNALS: u64 = 0;
 const SIGNAL_SET_SIZE: u64 = 8;
 
 /// The bit of `AT_HWCAP2` which says that a program may set the address of its thread-local storage.
@@ -113,11 +113,11 @@ fn check_access(origin: &mut Child) -> Result<(), HostError> {
     Ok(())
 }
 
-/// Leads every stop of a guest to the stub. The stub itself runs with all signals blocked.
+/// Leads every stop of a guest to the stub. Its handler never returns, so it must block no signal.
 fn catch_signals(origin: &mut Child) -> Result<(), HostError> {
     const PURPOSE: &str = "catch the signals of a guest";
 
-    origin.area.set_word(offset::BUFFER, ALL_SIGNALS);
+    origin.area.set_word(offset::BUFFER, NO_SIGNALS);
     origin.call(
         PURPOSE,
         libc::SYS_rt_sigprocmask,
@@ -126,11 +126,10 @@ fn catch_signals(origin: &mut Child) -> Result<(), HostError> {
     origin.area.set_words(offset::BUFFER, &HANDLER_STACK);
     origin.call(PURPOSE, libc::SYS_sigaltstack, &[BUFFER, 0])?;
 
-    // Linux demands an address to return to, although the handler never returns.
-    let flags = (libc::SA_SIGINFO | libc::SA_ONSTACK) as u64 | SA_RESTORER;
-    origin
-        .area
-        .set_words(offset::BUFFER, &[stub::HANDLER_ADDRESS, flags, stub::HANDLER_ADDRESS, ALL_SIGNALS]);
+    // Linux demands an address to return to, although the handler does not use it.
+    let flags =
+        (libc::SA_SIGINFO | libc::SA_ONSTACK | libc::SA_NODEFER | libc::SA_RESTART) as u64 | SA_RESTORER;
+    origin.area.set_words(offset::BUFFER, &[stub::HANDLER_ADDRESS, flags, stub::HANDLER_ADDRESS, NO_SIGNALS]);
     for signal in SIGNALS {
         origin.call(PURPOSE, libc::SYS_rt_sigaction, &[signal as u64, BUFFER, 0, SIGNAL_SET_SIZE])?;
     }

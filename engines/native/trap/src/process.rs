@@ -1,18 +1,18 @@
 //! The process of a guest: runs its threads, changes its memory, and copies it.
 
 use crate::child::{BUFFER, Child};
-use crate::context::{Context, Registers, on_stack};
-use crate::control::{GUEST_END, SharedClock, command, offset};
+use crate::context::{ARGUMENTS, Context, Registers, in_area};
+use crate::control::{CALLS, GUEST_END, SharedClock, command, offset};
 use crate::error::HostError;
 use crate::shared::{self, SharedMemory};
-use crate::{filter, origin, stub};
+use crate::shortcuts::Shortcuts;
+use crate::{cpuid, filter, origin, stub};
 use core::ops::Range;
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 
 const PR_SET_SYSCALL_USER_DISPATCH: u64 = 59;
 const PR_SYS_DISPATCH_ON: u64 = 1;
-const ARCH_SET_CPUID: u64 = 0x1012;
 const PAGE: u64 = 4_096;
 
 /// The flag that the processor sets at a fault, to continue the instruction.
@@ -78,7 +78,11 @@ pub enum Backing<'a> {
 ///
 /// All ranges are whole pages below [`GUEST_END`]. A protection has the bits of `mmap`.
 #[derive(Debug)]
-pub struct Process(pub(crate) Child);
+pub struct Process {
+    pub(crate) child: Child,
+    traps_cpuid: bool,
+    shortcuts: Shortcuts,
+}
 
 impl Process {
     /// The processor time between two [ticks](Stop::Tick).
@@ -99,7 +103,14 @@ impl Process {
     ///
     /// If this machine has no room for another process.
     pub fn fork(&mut self) -> Result<Self, HostError> {
-        Self::intercept(self.0.fork()?)
+        let mut copy = Self::intercept(self.child.fork()?)?;
+        copy.traps_cpuid = self.traps_cpuid;
+        copy.shortcuts = self.shortcuts.clone();
+
+        let mut pointers = [0; CALLS];
+        self.child.area.read(offset::POINTERS, &mut pointers);
+        copy.child.area.write(offset::POINTERS, &pointers);
+        Ok(copy)
     }
 
     /// Switches on what a copy does not inherit.
@@ -111,12 +122,48 @@ impl Process {
         let micros = Self::TICK_MILLIS * 1_000;
         child.area.set_words(offset::BUFFER, &[0, micros, 0, micros]);
         child.call("set a timer", libc::SYS_setitimer, &[libc::ITIMER_VIRTUAL as u64, BUFFER])?;
-        Ok(Self(child))
+        Ok(Self { child, traps_cpuid: false, shortcuts: Shortcuts::default() })
     }
 
     /// Makes `cpuid` fault in this process and its copies. Returns false if the processor cannot do that.
     pub fn trap_cpuid(&mut self) -> bool {
-        self.0.call("trap `cpuid`", libc::SYS_arch_prctl, &[ARCH_SET_CPUID, 0]).is_ok()
+        let trapped = self.child.call("trap `cpuid`", libc::SYS_arch_prctl, &[cpuid::ARCH_SET_CPUID, 0]);
+        self.traps_cpuid = trapped.is_ok();
+        self.traps_cpuid
+    }
+
+    /// Says that one of the first four arguments of a call points to bytes that the owner will read. The
+    /// process and its copies then have the first of them ready for [`Self::read_own`].
+    ///
+    /// # Panics
+    ///
+    /// If there is no such call or argument.
+    pub fn expect_pointer(&mut self, call: usize, argument: usize) {
+        assert!(call < CALLS, "Linux has the call");
+        self.child.area.write(offset::POINTERS + call, &[ARGUMENTS[argument]]);
+    }
+
+    /// Returns whether the `syscall` at an address has a [shortcut](Self::add_shortcut).
+    #[must_use]
+    pub fn has_shortcut(&self, call: u64) -> bool {
+        self.shortcuts.has(call)
+    }
+
+    /// Lets a `syscall` stop its thread much faster, if it is reached through the instructions right before it.
+    ///
+    /// `original` has those instructions, which begin at `start`. They must work at any address, and nothing may
+    /// jump between them. Their private pages must be only readable and executable. `page` is a free page
+    /// within 2 GiB, which we give up as soon as it is needed. Otherwise, or if it is full, nothing happens.
+    ///
+    /// # Errors
+    ///
+    /// If this machine refuses the memory.
+    ///
+    /// # Panics
+    ///
+    /// Unless `original` has 5 to 32 bytes.
+    pub fn add_shortcut(&mut self, start: u64, original: &[u8], page: u64) -> Result<(), HostError> {
+        self.shortcuts.add(&mut self.child, start, original, page)
     }
 
     /// Runs a thread until it stops, and updates its registers and the clock that it may have read.
@@ -125,25 +172,59 @@ impl Process {
     ///
     /// If the real process has ended.
     pub fn run(&mut self, context: &mut Context, clock: &mut SharedClock) -> Result<Stop, HostError> {
-        let area = &mut self.0.area;
+        let Registers { rip, flags, .. } = context.registers;
+        // The processor would report this fault in the stub.
+        if !is_canonical(rip) {
+            return Ok(Stop::Signal { number: libc::SIGSEGV, code: libc::SI_KERNEL, address: 0 });
+        }
+        if self.shortcuts.is_in_the_way(rip, flags & Registers::SINGLE_STEP != 0) {
+            self.shortcuts.clear(&mut self.child, &(rip..rip + 1))?;
+        }
+        if self.traps_cpuid {
+            cpuid::trap_in_this_thread();
+        }
+
+        loop {
+            let stop = self.resume(context, clock)?;
+            if stop == Stop::Call {
+                return Ok(stop);
+            }
+
+            let Some(origin) = self.shortcuts.origin_of(context.registers.rip) else { return Ok(stop) };
+            if stop != Stop::Tick {
+                context.registers.rip = origin;
+                return Ok(stop);
+            }
+        }
+    }
+
+    fn resume(&mut self, context: &mut Context, clock: &mut SharedClock) -> Result<Stop, HostError> {
+        let area = &mut self.child.area;
         area.set_words(offset::NOW, &[clock.now, clock.wall_offset, clock.reads_left, clock.core.into()]);
         context.write_frame(area);
 
-        self.0.command(command::RESUME)?;
+        self.child.command(command::RESUME)?;
 
-        clock.now = self.0.area.word(offset::NOW);
-        clock.reads_left = self.0.area.word(offset::READS_LEFT);
+        clock.now = self.child.area.word(offset::NOW);
+        clock.reads_left = self.child.area.word(offset::READS_LEFT);
         self.read_stop(context)
             .ok_or_else(|| HostError("a guest has overwritten the simulator's memory".into()))
     }
 
     fn read_stop(&self, context: &mut Context) -> Option<Stop> {
-        let area = &self.0.area;
+        let area = &self.child.area;
         context.read_frame(area)?;
         let registers = &mut context.registers;
         registers.flags &= !(RESUME_FLAG | Registers::SINGLE_STEP);
 
-        let info = on_stack(area.word(offset::SIGNAL_INFO), SIGNAL_INFO_END)?;
+        let info = area.word(offset::SIGNAL_INFO);
+        if info == 0 {
+            // Linux ignores the upper half of the number.
+            registers.rax &= u64::from(u32::MAX);
+            return Some(Stop::Call);
+        }
+
+        let info = in_area(info, SIGNAL_INFO_END)?;
         let integer = |position| area.word(info + position) as i32;
         Some(match integer(0) {
             libc::SIGVTALRM => Stop::Tick,
@@ -167,7 +248,7 @@ impl Process {
     ///
     /// If it has ended.
     pub fn check(&mut self) -> Result<(), HostError> {
-        self.0.call("reach a guest", libc::SYS_getppid, &[]).map(drop)
+        self.child.call("reach a guest", libc::SYS_getppid, &[]).map(drop)
     }
 
     /// Reads memory up to the first page that the guest may not read. Returns the number of bytes.
@@ -175,13 +256,45 @@ impl Process {
     pub fn read(&self, address: u64, bytes: &mut [u8]) -> usize {
         let length = within_guest(address, bytes.len());
         // If the process has ended, its next run says so.
-        self.0.read(address, &mut bytes[..length]).unwrap_or(0)
+        let count = self.child.read(address, &mut bytes[..length]).unwrap_or(0);
+        if count > 0 {
+            self.shortcuts.hide(address, &mut bytes[..count]);
+        }
+        count
+    }
+
+    /// Does the same for data that only this process can change. That often needs no system call.
+    #[must_use]
+    pub fn read_own(&self, address: u64, bytes: &mut [u8]) -> usize {
+        let length = bytes.len();
+        if within_guest(address, length) == length && self.child.read_window(address, bytes) {
+            return length;
+        }
+        self.read(address, bytes)
     }
 
     /// Writes memory up to the first page that the guest may not write. Returns the number of bytes.
     #[must_use]
     pub fn write(&mut self, address: u64, bytes: &[u8]) -> usize {
-        self.0.write(address, &bytes[..within_guest(address, bytes.len())]).unwrap_or(0)
+        self.child.write(address, &bytes[..within_guest(address, bytes.len())]).unwrap_or(0)
+    }
+
+    /// Does the same for memory that no other process sees, and that the guest may write to its end. A few
+    /// bytes need no system call.
+    #[must_use]
+    pub fn write_own(&mut self, address: u64, bytes: &[u8]) -> usize {
+        let length = bytes.len();
+        if within_guest(address, length) == length && self.child.write_later(address, bytes) {
+            return length;
+        }
+        self.write(address, bytes)
+    }
+
+    /// Returns the start and the length of a range that is about to change.
+    fn prepare(&mut self, range: &Range<u64>) -> Result<[u64; 2], HostError> {
+        assert!(range.start < range.end && range.end <= GUEST_END, "the range belongs to the guest");
+        self.shortcuts.clear(&mut self.child, range)?;
+        Ok([range.start, range.end - range.start])
     }
 
     /// Puts new memory in place of what a range had.
@@ -191,7 +304,7 @@ impl Process {
     /// If this machine refuses the memory, or cannot read the file.
     pub fn map(&mut self, range: Range<u64>, protection: i32, backing: Backing<'_>) -> Result<(), HostError> {
         const NO_FILE: u64 = u64::MAX;
-        let [start, length] = start_and_length(&range);
+        let [start, length] = self.prepare(&range)?;
         let mmap = |child: &mut Child, flags: i32, file, offset| {
             let flags = flags | libc::MAP_FIXED | libc::MAP_NORESERVE;
             let arguments = [start, length, protection as u64, flags as u64, file, offset];
@@ -199,16 +312,16 @@ impl Process {
         };
 
         match backing {
-            Backing::Zeros => mmap(&mut self.0, libc::MAP_PRIVATE | libc::MAP_ANONYMOUS, NO_FILE, 0),
-            Backing::SharedZeros => mmap(&mut self.0, libc::MAP_SHARED | libc::MAP_ANONYMOUS, NO_FILE, 0),
+            Backing::Zeros => mmap(&mut self.child, libc::MAP_PRIVATE | libc::MAP_ANONYMOUS, NO_FILE, 0),
+            Backing::SharedZeros => mmap(&mut self.child, libc::MAP_SHARED | libc::MAP_ANONYMOUS, NO_FILE, 0),
             Backing::Memory { memory, offset, is_shared } => {
                 let flags = if is_shared { libc::MAP_SHARED } else { libc::MAP_PRIVATE };
-                mmap(&mut self.0, flags, shared::DESCRIPTOR, memory.position(offset, length))
+                mmap(&mut self.child, flags, shared::DESCRIPTOR, memory.position(offset, length))
             }
             Backing::File { path, offset } => {
                 let file = self.open(path)?;
-                let mapped = mmap(&mut self.0, libc::MAP_PRIVATE, file, offset);
-                self.0.call("close a file", libc::SYS_close, &[file])?;
+                let mapped = mmap(&mut self.child, libc::MAP_PRIVATE, file, offset);
+                self.child.call("close a file", libc::SYS_close, &[file])?;
                 mapped
             }
         }
@@ -218,8 +331,12 @@ impl Process {
         // Linux refuses a path that is this long, so the rest makes no difference.
         let mut bytes: Vec<u8> = path.as_os_str().as_bytes().iter().copied().take(PAGE as usize).collect();
         bytes.push(0);
-        self.0.area.write(offset::BUFFER, &bytes);
-        self.0.call(&format!("open {}", path.display()), libc::SYS_open, &[BUFFER, filter::OPEN_FLAGS.into()])
+        self.child.area.write(offset::BUFFER, &bytes);
+        self.child.call(
+            &format!("open {}", path.display()),
+            libc::SYS_open,
+            &[BUFFER, filter::OPEN_FLAGS.into()],
+        )
     }
 
     /// Removes the memory of a range.
@@ -228,7 +345,8 @@ impl Process {
     ///
     /// If that splits a mapping, and this machine allows no more of them.
     pub fn unmap(&mut self, range: Range<u64>) -> Result<(), HostError> {
-        self.0.call("unmap memory of a guest", libc::SYS_munmap, &start_and_length(&range)).map(drop)
+        let arguments = self.prepare(&range)?;
+        self.child.call("unmap memory of a guest", libc::SYS_munmap, &arguments).map(drop)
     }
 
     /// Changes what the guest may do with a range that is mapped.
@@ -237,8 +355,8 @@ impl Process {
     ///
     /// If this machine refuses.
     pub fn protect(&mut self, range: Range<u64>, protection: i32) -> Result<(), HostError> {
-        let [start, length] = start_and_length(&range);
-        self.0
+        let [start, length] = self.prepare(&range)?;
+        self.child
             .call("protect memory of a guest", libc::SYS_mprotect, &[start, length, protection as u64])
             .map(drop)
     }
@@ -249,9 +367,9 @@ impl Process {
     ///
     /// If this machine refuses.
     pub fn discard(&mut self, range: Range<u64>) -> Result<(), HostError> {
-        let [start, length] = start_and_length(&range);
+        let [start, length] = self.prepare(&range)?;
         let arguments = [start, length, libc::MADV_DONTNEED as u64];
-        self.0.call("discard memory of a guest", libc::SYS_madvise, &arguments).map(drop)
+        self.child.call("discard memory of a guest", libc::SYS_madvise, &arguments).map(drop)
     }
 
     /// Moves the memory of a range to another one of the same size. It must be all or a part of what one call
@@ -261,10 +379,10 @@ impl Process {
     ///
     /// If this machine refuses.
     pub fn move_to(&mut self, range: Range<u64>, target: u64) -> Result<(), HostError> {
-        let [start, length] = start_and_length(&range);
-        let [target, _] = start_and_length(&(target..target + length));
+        let [start, length] = self.prepare(&range)?;
+        let [target, _] = self.prepare(&(target..target + length))?;
         let flags = (libc::MREMAP_MAYMOVE | libc::MREMAP_FIXED) as u64;
-        self.0
+        self.child
             .call("move memory of a guest", libc::SYS_mremap, &[start, length, length, flags, target])
             .map(drop)
     }
@@ -272,7 +390,7 @@ impl Process {
     /// Returns the bytes of real memory that the process has written. The real machine decides that number.
     #[must_use]
     pub fn resident_bytes(&self) -> Option<u64> {
-        let line = std::fs::read_to_string(format!("/proc/{}/statm", self.0.id())).ok()?;
+        let line = std::fs::read_to_string(format!("/proc/{}/statm", self.child.id())).ok()?;
         let mut pages = line.split_whitespace().skip(1).map(str::parse::<u64>);
         let resident = pages.next()?.ok()?;
         let of_files = pages.next()?.ok()?;
@@ -285,7 +403,7 @@ fn within_guest(address: u64, length: usize) -> usize {
     length.min(GUEST_END.saturating_sub(address) as usize)
 }
 
-fn start_and_length(range: &Range<u64>) -> [u64; 2] {
-    assert!(range.start < range.end && range.end <= GUEST_END, "the range belongs to the guest");
-    [range.start, range.end - range.start]
+/// Returns whether an address has the form that the processor demands: its upper 17 bits are equal.
+const fn is_canonical(address: u64) -> bool {
+    matches!(address.cast_signed() >> 47, 0 | -1)
 }

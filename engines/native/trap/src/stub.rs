@@ -1,23 +1,35 @@
 //! The only code of ours in a guest's process, and the executable file that contains it.
 //!
-//! The stub waits for its turn, executes one command, and hands the turn back. It uses no stack, because a
-//! copy of a process replaces the control area, and the stack with it.
+//! The stub waits for its turn, executes one command, and hands the turn back. A thread enters it through a
+//! signal or through a [shortcut](crate::shortcuts). The stub never returns from that signal, which would be
+//! another system call: it loads the next thread's registers itself. So no signal is ever blocked, and a tick
+//! can interrupt the stub, which ignores it.
+//!
+//! While it waits, the stub keeps nothing on its stack, because a copy of a process replaces the control area,
+//! and the stack with it.
 
-use crate::control::{self, GUEST_END, SharedClock, command, offset};
+use crate::context::{self, GENERAL, VECTOR_POINTER};
+use crate::control::{self, GUEST_END, command, offset};
+use crate::transfers::{WINDOW, window};
+use crate::turns;
 use core::arch::global_asm;
 
 /// The size of the executable, and of the addresses from which system calls reach Linux.
 pub(crate) const SIZE: usize = 0x1000;
 
-/// The size of each piece of code below.
-const PIECE: usize = 0x200;
-
-/// Where the stub begins in the executable, and where its signal handler begins in the stub.
+/// Where the stub begins in the executable, and its size.
 const CODE: usize = 0x100;
+const CODE_SIZE: usize = 0x400;
+
+/// Where its two entries begin in the stub.
 const HANDLER: usize = 0x80;
+const SHORTCUT: usize = 0x100;
 
 /// The address of the signal handler.
 pub(crate) const HANDLER_ADDRESS: u64 = GUEST_END + (CODE + HANDLER) as u64;
+
+/// The address to which a shortcut jumps, with the address after its `syscall` in `rcx`.
+pub(crate) const SHORTCUT_ADDRESS: u64 = GUEST_END + (CODE + SHORTCUT) as u64;
 
 global_asm!(
     ".pushsection .rodata.seaworthy_trap_stub, \"a\"",
@@ -37,7 +49,7 @@ global_asm!(
     "   syscall",
     // Without its own area, a copy would answer the commands of the original.
     "   cmp rax, rbx",
-    "   jne .Lstub_exit",
+    "   jne .Lstub_fail",
     // Die with the owner, also if that has ended just now.
     "   mov edi, {set_death_signal}",
     "   mov esi, {kill}",
@@ -47,44 +59,128 @@ global_asm!(
     "   syscall",
     "   cmp rax, [rbx + {owner}]",
     "   je .Lstub_hand_over",
-    ".Lstub_exit:",
+    ".Lstub_fail:",
     "   mov edi, 1",
+    ".Lstub_exit:",
     "   mov eax, {exit_group}",
     "   syscall",
-    // The handler of all signals.
+    // The handler of all signals. Linux has saved the registers.
     ".org seaworthy_trap_stub + {handler}",
     "   movabs rbx, {control}",
+    "   mov rax, [rdx + {general} + {rip}]",
+    "   movabs rcx, {guest_end}",
+    "   sub rax, rcx",
+    "   cmp rax, {size}",
+    "   jb .Lstub_own_signal",
     "   mov [rbx + {signal_info}], rsi",
-    "   mov [rbx + {signal_context}], rdx",
+    "   mov rax, [rdx + {vector_pointer}]",
+    "   mov [rbx + {saved_vectors}], rax",
+    "   lea r12, [rdx + {general}]",
+    "   jmp .Lstub_stopped",
+    // A signal has interrupted the stub. A window that cannot be read stays empty, and any other fault ends
+    // the process, with the signal as its status.
+    ".Lstub_own_signal:",
+    "   cmp edi, {tick}",
+    "   je .Lstub_ignore",
+    "   lea rax, [rip + .Lstub_copy_bytes]",
+    "   cmp rax, [rdx + {general} + {rip}]",
+    "   je .Lstub_hand_over",
+    "   jmp .Lstub_exit",
+    ".Lstub_ignore:",
+    "   mov rsp, rdx",
+    "   mov eax, {rt_sigreturn}",
+    "   syscall",
+    // The entry of a shortcut. It saves the registers as a signal would after `syscall`.
+    ".org seaworthy_trap_stub + {shortcut}",
+    "   mov r11, rsp",
+    "   movabs rsp, {control} + {control_size}",
+    "   pushfq",
+    "   push rcx; push r11; push rcx; push rax; push rdx; push rbx; push rbp; push rsi; push rdi",
+    "   push r15; push r14; push r13; push r12",
+    "   push qword ptr [rsp + 13 * 8]",
+    "   push r10; push r9; push r8",
+    "   mov r12, rsp",
+    "   movabs rbx, {control}",
+    "   mov qword ptr [rbx + {signal_info}], 0",
+    "   lea rcx, [rbx + {vectors}]",
+    "   mov [rbx + {saved_vectors}], rcx",
+    "   mov eax, {vector_parts}",
+    "   xor edx, edx",
+    "   xsave64 [rcx]",
+    // A thread has stopped, and `r12` points to its general registers. Its flags must not affect the stub.
+    ".Lstub_stopped:",
+    "   push 0",
+    "   popfq",
+    "   mov [rbx + {saved_registers}], r12",
     "   rdfsbase rax",
     "   mov [rbx + {fs_base}], rax",
-    // Hand over the turn, and wait for the next one.
+    // Fill one window from its stack, and one from the argument that the table names for its call.
+    "   mov rsi, [r12 + {rsp}]",
+    "   lea r13, [rbx + {windows}]",
+    "   call .Lstub_copy",
+    "   mov rax, [r12 + {rax}]",
+    "   cmp rax, {calls}",
+    "   jae .Lstub_hand_over",
+    "   movzx eax, byte ptr [rbx + rax + {pointers}]",
+    "   test eax, eax",
+    "   jz .Lstub_hand_over",
+    "   mov rsi, [r12 + rax]",
+    "   add r13, {window_size}",
+    "   call .Lstub_copy",
+    // Hand over the turn, and wait for the next one. `turns.rs` has the other side.
     ".Lstub_hand_over:",
-    "   mov dword ptr [rbx], {owner_turn}",
+    "   mov r14d, [rbx + {yields}]",
+    "   mov eax, {owner_turn}",
+    "   xchg eax, [rbx]",
+    "   test eax, {other_sleeps}",
+    "   jz .Lstub_wait",
     "   mov rdi, rbx",
     "   mov esi, {futex_wake}",
     "   mov edx, 1",
     "   mov eax, {futex}",
     "   syscall",
     ".Lstub_wait:",
-    "   cmp dword ptr [rbx], {owner_turn}",
-    "   jne .Lstub_resume",
+    "   test dword ptr [rbx], {owner_turn}",
+    "   jz .Lstub_write",
+    "   test r14d, r14d",
+    "   jz .Lstub_sleep",
+    "   dec r14d",
+    "   mov eax, {sched_yield}",
+    "   syscall",
+    "   jmp .Lstub_wait",
+    ".Lstub_sleep:",
+    "   mov eax, {owner_turn}",
+    "   mov edx, {owner_turn} | {other_sleeps}",
+    "   lock cmpxchg [rbx], edx",
+    "   mov rdi, rbx",
     "   mov esi, {futex_wait}",
-    "   mov edx, {owner_turn}",
     "   xor r10d, r10d",
     "   mov eax, {futex}",
     "   syscall",
     "   jmp .Lstub_wait",
-    // Resume a thread of the guest, by returning from the signal through the frame that the owner has
-    // written.
+    // Make the writes that the owner has left. Each has a length, an address and its bytes.
+    ".Lstub_write:",
+    "   lea rsi, [rbx + {writes}]",
+    ".Lstub_write_next:",
+    "   mov rcx, [rsi]",
+    "   jrcxz .Lstub_resume",
+    "   mov rdi, [rsi + 8]",
+    "   add rsi, 16",
+    "   rep movsb",
+    "   jmp .Lstub_write_next",
+    // Resume a thread of the guest, from the frame that the owner has written.
     ".Lstub_resume:",
     "   cmp qword ptr [rbx + {command}], {resume}",
     "   jne .Lstub_fork",
     "   mov rax, [rbx + {fs_base}]",
     "   wrfsbase rax",
+    "   mov eax, {vector_parts}",
+    "   xor edx, edx",
+    "   xrstor64 [rbx + {vectors}]",
     "   lea rsp, [rbx + {frame}]",
-    "   mov eax, {rt_sigreturn}",
-    "   syscall",
+    "   pop r8; pop r9; pop r10; pop r11; pop r12; pop r13; pop r14; pop r15",
+    "   pop rdi; pop rsi; pop rbp; pop rbx; pop rdx; pop rax; pop rcx",
+    "   iretq",
     // Copy the process, as another child of the owner.
     ".Lstub_fork:",
     "   cmp qword ptr [rbx + {command}], {fork}",
@@ -110,23 +206,61 @@ global_asm!(
     ".Lstub_store_result:",
     "   mov [rbx + {result}], rax",
     "   jmp .Lstub_hand_over",
-    ".org seaworthy_trap_stub + {piece}",
+    // Fills the window at `r13` from the address in `rsi`, at most up to the end of its page.
+    ".Lstub_copy:",
+    "   mov [r13 + {window_address}], rsi",
+    "   mov edx, esi",
+    "   or edx, -4096",
+    "   neg edx",
+    "   mov ecx, {window}",
+    "   cmp edx, ecx",
+    "   cmova edx, ecx",
+    "   mov ecx, edx",
+    "   lea rdi, [r13 + {window_bytes}]",
+    ".Lstub_copy_bytes:",
+    "   rep movsb",
+    "   mov [r13 + {window_length}], rdx",
+    "   ret",
+    ".org seaworthy_trap_stub + {code_size}",
     ".popsection",
-    piece = const PIECE,
+    size = const SIZE,
+    code_size = const CODE_SIZE,
     handler = const HANDLER,
+    shortcut = const SHORTCUT,
+    guest_end = const GUEST_END,
     control = const control::ADDRESS,
     control_size = const control::SIZE,
-    owner_turn = const control::OWNER_TURN,
+    owner_turn = const turns::OWNER_TURN,
+    other_sleeps = const turns::OTHER_SLEEPS,
     resume = const command::RESUME,
     fork = const command::FORK,
     command = const offset::COMMAND,
     call = const offset::CALL,
     result = const offset::RESULT,
     signal_info = const offset::SIGNAL_INFO,
-    signal_context = const offset::SIGNAL_CONTEXT,
+    saved_registers = const offset::SAVED_REGISTERS,
+    saved_vectors = const offset::SAVED_VECTORS,
     fs_base = const offset::FS_BASE,
     owner = const offset::OWNER,
+    yields = const offset::YIELDS,
     frame = const offset::FRAME,
+    vectors = const offset::VECTORS,
+    pointers = const offset::POINTERS,
+    calls = const control::CALLS,
+    windows = const offset::WINDOWS,
+    writes = const offset::WRITES,
+    window = const WINDOW,
+    window_size = const window::SIZE,
+    window_address = const window::ADDRESS,
+    window_length = const window::LENGTH,
+    window_bytes = const window::BYTES,
+    general = const GENERAL,
+    vector_pointer = const VECTOR_POINTER,
+    vector_parts = const context::VECTOR_PARTS,
+    rax = const context::RAX,
+    rsp = const context::RSP,
+    rip = const context::RIP,
+    tick = const libc::SIGVTALRM,
     read_write = const libc::PROT_READ | libc::PROT_WRITE,
     shared_fixed = const libc::MAP_SHARED | libc::MAP_FIXED,
     set_death_signal = const libc::PR_SET_PDEATHSIG,
@@ -139,163 +273,15 @@ global_asm!(
     getppid = const libc::SYS_getppid,
     exit_group = const libc::SYS_exit_group,
     futex = const libc::SYS_futex,
+    sched_yield = const libc::SYS_sched_yield,
     rt_sigreturn = const libc::SYS_rt_sigreturn,
     clone = const libc::SYS_clone,
 );
 
-/// Where the functions after the first begin in the code of the vDSO.
-const GETTIMEOFDAY: usize = 0x100;
-const TIME: usize = 0x180;
-const GETCPU: usize = 0x1d0;
-
-/// A bit for each clock up to `CLOCK_BOOTTIME`: those that show the wall time, and those that are monotonic.
-const WALL_CLOCKS: u32 = 1 << libc::CLOCK_REALTIME | 1 << libc::CLOCK_REALTIME_COARSE;
-const MONOTONIC_CLOCKS: u32 = 1 << libc::CLOCK_MONOTONIC
-    | 1 << libc::CLOCK_MONOTONIC_RAW
-    | 1 << libc::CLOCK_MONOTONIC_COARSE
-    | 1 << libc::CLOCK_BOOTTIME;
-
-global_asm!(
-    ".pushsection .rodata.seaworthy_trap_clock, \"a\"",
-    ".globl seaworthy_trap_clock",
-    ".hidden seaworthy_trap_clock",
-    "seaworthy_trap_clock:",
-    // `clock_gettime`
-    "   cmp edi, {last_clock}",
-    "   ja .Lclock_gettime_call",
-    "   mov eax, {shared_clocks}",
-    "   bt eax, edi",
-    "   jnc .Lclock_gettime_call",
-    "   call .Lclock_read",
-    "   jc .Lclock_gettime_call",
-    "   mov ecx, {wall_clocks}",
-    "   bt ecx, edi",
-    "   jnc .Lclock_store_timespec",
-    "   add rax, [r8 + {wall_offset}]",
-    ".Lclock_store_timespec:",
-    "   xor edx, edx",
-    "   mov ecx, 1000000000",
-    "   div rcx",
-    "   mov [rsi], rax",
-    "   mov [rsi + 8], rdx",
-    "   xor eax, eax",
-    "   ret",
-    ".Lclock_gettime_call:",
-    "   mov eax, {clock_gettime}",
-    "   syscall",
-    "   ret",
-    // Returns the monotonic time in `rax`, or sets the carry if this read must be a system call.
-    ".Lclock_read:",
-    "   movabs r8, {control}",
-    "   cmp qword ptr [r8 + {reads_left}], 1",
-    "   jc .Lclock_read_done",
-    "   sub qword ptr [r8 + {reads_left}], 1",
-    "   add qword ptr [r8 + {now}], {read_nanos}",
-    "   mov rax, [r8 + {now}]",
-    ".Lclock_read_done:",
-    "   ret",
-    // `gettimeofday`
-    ".org seaworthy_trap_clock + {second}",
-    "   test rdi, rdi",
-    "   jz .Lclock_gettimeofday_call",
-    "   test rsi, rsi",
-    "   jnz .Lclock_gettimeofday_call",
-    "   call .Lclock_read",
-    "   jc .Lclock_gettimeofday_call",
-    "   add rax, [r8 + {wall_offset}]",
-    "   xor edx, edx",
-    "   mov ecx, 1000",
-    "   div rcx",
-    "   xor edx, edx",
-    "   mov ecx, 1000000",
-    "   div rcx",
-    "   mov [rdi], rax",
-    "   mov [rdi + 8], rdx",
-    "   xor eax, eax",
-    "   ret",
-    ".Lclock_gettimeofday_call:",
-    "   mov eax, {gettimeofday}",
-    "   syscall",
-    "   ret",
-    // `time`
-    ".org seaworthy_trap_clock + {third}",
-    "   call .Lclock_read",
-    "   jc .Lclock_time_call",
-    "   add rax, [r8 + {wall_offset}]",
-    "   xor edx, edx",
-    "   mov ecx, 1000000000",
-    "   div rcx",
-    "   test rdi, rdi",
-    "   jz .Lclock_time_done",
-    "   mov [rdi], rax",
-    ".Lclock_time_done:",
-    "   ret",
-    ".Lclock_time_call:",
-    "   mov eax, {time}",
-    "   syscall",
-    "   ret",
-    // `getcpu`: every core is on the first node.
-    ".org seaworthy_trap_clock + {fourth}",
-    "   test rdi, rdi",
-    "   jz .Lclock_store_node",
-    "   movabs r8, {control}",
-    "   mov eax, [r8 + {core}]",
-    "   mov [rdi], eax",
-    ".Lclock_store_node:",
-    "   xor eax, eax",
-    "   test rsi, rsi",
-    "   jz .Lclock_getcpu_done",
-    "   mov [rsi], eax",
-    ".Lclock_getcpu_done:",
-    "   ret",
-    ".org seaworthy_trap_clock + {piece}",
-    ".popsection",
-    piece = const PIECE,
-    second = const GETTIMEOFDAY,
-    third = const TIME,
-    fourth = const GETCPU,
-    control = const control::ADDRESS,
-    now = const offset::NOW,
-    wall_offset = const offset::WALL_OFFSET,
-    reads_left = const offset::READS_LEFT,
-    core = const offset::CORE,
-    read_nanos = const SharedClock::READ_NANOS,
-    last_clock = const libc::CLOCK_BOOTTIME,
-    shared_clocks = const WALL_CLOCKS | MONOTONIC_CLOCKS,
-    wall_clocks = const WALL_CLOCKS,
-    clock_gettime = const libc::SYS_clock_gettime,
-    gettimeofday = const libc::SYS_gettimeofday,
-    time = const libc::SYS_time,
-);
-
-// SAFETY: the assembly above defines both as read-only data, and `.org` pads each to this size.
+// SAFETY: the assembly above defines it as read-only data, and `.org` pads it to this size.
 unsafe extern "C" {
     #[link_name = "seaworthy_trap_stub"]
-    safe static STUB: [u8; PIECE];
-    #[link_name = "seaworthy_trap_clock"]
-    safe static CLOCK: [u8; PIECE];
-}
-
-/// The functions of a vDSO: those that read the [`SharedClock`], and `getcpu`. They run at any address below
-/// [`GUEST_END`].
-#[derive(Clone, Copy, Debug)]
-pub struct ClockCode {
-    /// The machine code.
-    pub bytes: &'static [u8],
-    /// The name of each function, and its position in the code.
-    pub functions: [(&'static str, usize); 4],
-}
-
-/// Returns the code with which a guest reads its clock.
-#[must_use]
-pub fn clock_code() -> ClockCode {
-    let functions = [
-        ("__vdso_clock_gettime", 0),
-        ("__vdso_gettimeofday", GETTIMEOFDAY),
-        ("__vdso_time", TIME),
-        ("__vdso_getcpu", GETCPU),
-    ];
-    ClockCode { bytes: &CLOCK, functions }
+    safe static STUB: [u8; CODE_SIZE];
 }
 
 /// Returns an ELF file that has the stub at [`GUEST_END`].

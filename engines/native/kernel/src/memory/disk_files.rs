@@ -144,6 +144,9 @@ impl AddressSpace {
         let single_step = context.registers.flags & Registers::SINGLE_STEP;
         loop {
             let stop = self.real()?.run(context, clock)?;
+            if stop == Stop::Call {
+                self.note_call(context.registers.rip)?;
+            }
             let Stop::Signal { number: libc::SIGSEGV, code: FORBIDDEN, address } = stop else {
                 return Ok(stop);
             };

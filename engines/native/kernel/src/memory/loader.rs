@@ -14,7 +14,7 @@ use seaworthy_trap::{Context, Registers};
 use std::sync::Arc;
 
 /// The address of a program that can be loaded anywhere. Its heap follows it.
-const PROGRAM_BASE: u64 = 0x5555_0000_0000;
+pub(super) const PROGRAM_BASE: u64 = 0x5555_0000_0000;
 
 /// The flags of a thread that starts: only interrupts are on.
 const FIRST_FLAGS: u64 = 0x202;

@@ -4,6 +4,7 @@
 //! mapping takes the highest free range below the stack. Memory is only reserved: a page costs nothing until
 //! it is written. A machine that has written more than its limit ends the run without a verdict.
 
+mod call_sites;
 mod calls;
 mod disk_files;
 mod loader;
@@ -52,7 +53,7 @@ impl SpaceId {
 }
 
 /// A place in memory, which is the same for all processes that share it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Location {
     /// An address as an operation with `FUTEX_PRIVATE_FLAG` names it, whatever is mapped there.
     Address(SpaceId, u64),

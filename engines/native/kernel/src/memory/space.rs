@@ -1,5 +1,6 @@
 //! An address space: a real process, and the map of its memory.
 
+use super::call_sites::{CallSites, expect_pointers};
 use super::regions::{Contents, Region, Regions, Sharing};
 use crate::call::{Incomplete, PAGE, Result, fail_if, size};
 use crate::image::Image;
@@ -40,6 +41,7 @@ pub(crate) struct AddressSpace {
     real: Mutex<Result<Process>>,
     pub(crate) regions: Regions,
     pub(super) stores: Stores,
+    pub(super) call_sites: CallSites,
     /// The addresses that `brk` has given out. The end need not be that of a page.
     pub(super) heap: Range<u64>,
     /// Whether the real processor lets `cpuid` run, so that it must be patched.
@@ -50,10 +52,12 @@ impl AddressSpace {
     pub(super) fn new(traps_cpuid: bool) -> Result<Self> {
         let mut real = Process::new()?;
         let patches_cpuid = !(traps_cpuid && real.trap_cpuid());
+        expect_pointers(&mut real);
         Ok(Self {
             real: Mutex::new(Ok(real)),
             regions: Regions::default(),
             stores: Stores::default(),
+            call_sites: CallSites::default(),
             heap: 0..0,
             patches_cpuid,
         })
@@ -70,6 +74,7 @@ impl AddressSpace {
             real: Mutex::new(real),
             regions: self.regions.clone(),
             stores: self.stores.clone(),
+            call_sites: self.call_sites.clone(),
             heap: self.heap.clone(),
             ..*self
         }
@@ -92,11 +97,28 @@ impl AddressSpace {
     /// Reads up to the first page that the program may not read. Returns the number of bytes.
     pub(crate) fn read(&self, address: u64, bytes: &mut [u8]) -> usize {
         let real = self.real.lock().unwrap_or_else(PoisonError::into_inner);
-        real.as_ref().map_or(0, |real| real.read(address, bytes))
+        let Ok(real) = &*real else { return 0 };
+        if self.is_own_data(address, bytes.len()) {
+            real.read_own(address, bytes)
+        } else {
+            real.read(address, bytes)
+        }
+    }
+
+    /// Returns whether some bytes can be read and written without a fault, and only in this address space.
+    fn is_own_data(&self, address: u64, length: usize) -> bool {
+        self.regions.at(address).is_some_and(|region| {
+            let is_own = matches!(region.contents, Contents::Private | Contents::Heap | Contents::Stack);
+            is_own && region.protection == READ_WRITE && length as u64 <= region.range.end - address
+        })
     }
 
     /// Writes up to the first page that the program may not write. Returns the number of bytes.
     pub(crate) fn write(&mut self, address: u64, bytes: &[u8]) -> usize {
+        if self.is_own_data(address, bytes.len()) {
+            return self.real().map_or(0, |real| real.write_own(address, bytes));
+        }
+
         let mut count = 0;
         loop {
             count += self.real().map_or(0, |real| real.write(address + count as u64, &bytes[count..]));

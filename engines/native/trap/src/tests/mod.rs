@@ -1,5 +1,7 @@
 //! Runs a few instructions in real processes.
 
+mod fast_paths;
+
 use crate::child::{BUFFER, Child};
 use crate::control::{ControlArea, command, offset};
 use crate::{Backing, Context, GUEST_END, Process, Registers, SharedClock, SharedMemory, Stop, clock_code};
@@ -192,10 +194,10 @@ fn not_even_the_stub_can_create_a_socket_or_write_a_file() {
     ];
 
     for (number, arguments) in calls {
-        let Process(mut child) = Process::new().unwrap();
+        let mut child = Process::new().unwrap().child;
         child.area.write(offset::BUFFER, format!("{}\0", path.display()).as_bytes());
         let error = child.call("do that", number, &arguments).unwrap_err();
-        assert!(error.to_string().contains("SIGSYS"), "{error}");
+        assert!(error.to_string().contains(&format!("exit status: {}", libc::SIGSYS)), "{error}");
     }
     assert!(!path.exists());
 }
@@ -205,10 +207,10 @@ fn a_copy_that_cannot_map_its_control_area_ends() {
     let mut original = Process::new().unwrap();
     let area = ControlArea::new().unwrap();
     // Linux maps only from the start of a page.
-    original.0.area.set_word(offset::CALL, area.position() + 1);
-    original.0.command(command::FORK).unwrap();
+    original.child.area.set_word(offset::CALL, area.position() + 1);
+    original.child.command(command::FORK).unwrap();
 
-    let error = Child::adopt(original.0.area.word(offset::RESULT) as i32, area).unwrap_err();
+    let error = Child::adopt(original.child.area.word(offset::RESULT) as i32, area).unwrap_err();
     assert!(error.to_string().contains("exit status: 1"), "{error}");
     assert_eq!(original.check(), Ok(()));
 }
@@ -219,7 +221,7 @@ const IS_OWNER: &str = "SEAWORTHY_TEST_IS_OWNER";
 /// Runs a guest that never stops.
 fn own_an_endless_loop() {
     let (mut process, mut context) = load(&ENDLESS_LOOP);
-    println!("\nguest {}", process.0.id());
+    println!("\nguest {}", process.child.id());
     for _ in 0..1_000 {
         process.run(&mut context, &mut SharedClock::default()).unwrap();
     }
