@@ -4,7 +4,7 @@
 //! over, perhaps for nothing. So a call must change nothing before it waits, or note it in its [`Attempt`].
 
 use crate::Current;
-use crate::abi::{Plain, bytes_of};
+use crate::abi::Plain;
 use crate::world::Report;
 use core::fmt;
 use seaworthy_linux::FileResult;
@@ -103,7 +103,7 @@ pub(crate) struct Wait {
 /// What ends a [`Wait`], besides its time and a signal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Event {
-    /// Only [`Thread::wake`](crate::Thread::wake).
+    /// Only [`Kernel::wake_thread`](crate::Kernel::wake_thread).
     Wake,
     /// Any [change](crate::Kernel::note_change) after this many.
     Change(u64),
@@ -172,7 +172,20 @@ impl Current<'_> {
 
     /// Reads a number or a whole structure.
     pub(crate) fn read<T: Plain>(&mut self, address: u64) -> Result<T> {
-        Ok(T::decode(&self.read_bytes(address, T::SIZE as u64)?))
+        self.with_buffer(|this, bytes| {
+            bytes.resize(T::SIZE, 0);
+            fail_if(this.space().read(address, bytes) < T::SIZE, Errno::EFAULT)?;
+            Ok(T::decode(bytes))
+        })
+    }
+
+    /// Lends an empty buffer, which needs no allocation for a few bytes.
+    fn with_buffer<T>(&mut self, work: impl FnOnce(&mut Self, &mut Vec<u8>) -> T) -> T {
+        let mut buffer = core::mem::take(&mut self.kernel.buffer);
+        let result = work(self, &mut buffer);
+        buffer.clear();
+        self.kernel.buffer = buffer;
+        result
     }
 
     pub(crate) fn read_array<T: Plain>(&mut self, address: u64, count: u64) -> Result<Vec<T>> {
@@ -209,7 +222,10 @@ impl Current<'_> {
     }
 
     pub(crate) fn write_array<T: Plain>(&mut self, address: u64, values: &[T]) -> Result<()> {
-        self.write_bytes(address, &bytes_of(values))
+        self.with_buffer(|this, bytes| {
+            values.iter().for_each(|value| value.encode(bytes));
+            this.write_bytes(address, bytes)
+        })
     }
 
     /// Writes a result that the program may have declined with a null pointer.

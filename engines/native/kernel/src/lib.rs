@@ -93,7 +93,7 @@ use sim_core::RandomStream;
 use sim_core::small_map::SmallMap;
 use stalls::{AllBreakpoints, ThreadStall};
 use std::sync::Arc;
-use tasks::{Controls, FutexWait, Priorities};
+use tasks::{Controls, FutexWait, Futexes, Priorities};
 use time::Timers;
 
 system_calls! {
@@ -140,6 +140,8 @@ struct Thread {
     signals: ThreadSignals,
     /// It takes no turn before this time, because it yields, spins or stalls.
     paused_until: u64,
+    /// The time under which the scheduler has parked it.
+    parked_until: Option<u64>,
     /// How often it has yielded or spun since it last did anything else.
     idle_rounds: u32,
     /// The loop in which it has paused, unless that is a cycle.
@@ -169,6 +171,7 @@ impl Thread {
             attempt: Attempt::default(),
             signals,
             paused_until: 0,
+            parked_until: None,
             idle_rounds: 0,
             busy_wait: None,
             prints: 0,
@@ -177,13 +180,6 @@ impl Thread {
             exit_futex: 0,
             robust_list: 0,
             priorities: Priorities::default(),
-        }
-    }
-
-    /// Lets the thread make its call again, if it waits.
-    const fn wake(&mut self) {
-        if let State::Waits(_) = self.state {
-            self.state = State::Calls;
         }
     }
 }
@@ -278,7 +274,10 @@ pub struct Kernel {
     spaces: Spaces,
     descriptors: Descriptors,
     files: Files,
+    futexes: Futexes,
     breakpoints: AllBreakpoints,
+    /// Room for the bytes of a structure. It is empty between calls, and only saves allocations.
+    buffer: Vec<u8>,
     /// How the machine has ended.
     death: Option<Death>,
     /// How its first program has ended, if that is the reason.
@@ -331,7 +330,9 @@ impl Kernel {
             spaces: Spaces::default(),
             descriptors: Descriptors::default(),
             files: Files::default(),
+            futexes: Futexes::default(),
             breakpoints: AllBreakpoints::default(),
+            buffer: Vec::new(),
             death: None,
             end: None,
         };

@@ -15,12 +15,30 @@ use syscalls::Errno;
 #[derive(Clone, Debug)]
 pub(super) struct Waiter {
     process: TaskId,
-    /// The description to which it has a reference.
-    held: Option<DescriptionId>,
-    /// The events that can end its wait.
-    watched: Vec<(DescriptionId, Events)>,
+    watched: Watched,
     until: Option<u64>,
     on_signal: OnSignal,
+}
+
+/// The events that can end a wait.
+#[derive(Clone, Debug)]
+enum Watched {
+    /// Those of one description, to which the call has a reference.
+    Held(DescriptionId, Events),
+    Any(Vec<(DescriptionId, Events)>),
+}
+
+impl Waiter {
+    const fn held(&self) -> Option<DescriptionId> {
+        if let Watched::Held(id, _) = self.watched { Some(id) } else { None }
+    }
+
+    fn watched(&self, index: usize) -> Option<(DescriptionId, Events)> {
+        match &self.watched {
+            Watched::Held(id, events) => (index == 0).then_some((*id, *events)),
+            Watched::Any(all) => all.get(index).copied(),
+        }
+    }
 }
 
 impl Current<'_> {
@@ -42,7 +60,7 @@ impl Current<'_> {
 
     /// Returns the description of a call that may block: the one that it has waited on, if it has.
     pub(super) fn held_description(&mut self, descriptor: i32) -> Result<DescriptionId> {
-        let held = self.kernel.descriptors.waiters.get(&self.thread).and_then(|waiter| waiter.held);
+        let held = self.kernel.descriptors.waiters.get(&self.thread).and_then(Waiter::held);
         held.map_or_else(|| self.find_description(descriptor), Ok)
     }
 
@@ -70,8 +88,8 @@ impl Current<'_> {
         on_signal: OnSignal,
     ) -> Incomplete {
         self.kernel.descriptors.share(id);
-        let watched = vec![(id, events | BROKEN)];
-        self.begin_wait(Waiter { process: self.process, held: Some(id), watched, until, on_signal })
+        let watched = Watched::Held(id, events | BROKEN);
+        self.begin_wait(Waiter { process: self.process, watched, until, on_signal })
     }
 
     /// Waits until any of several descriptions has one of its events.
@@ -81,7 +99,7 @@ impl Current<'_> {
         until: Option<u64>,
     ) -> Incomplete {
         let on_signal = OnSignal::Fails;
-        self.begin_wait(Waiter { process: self.process, held: None, watched, until, on_signal })
+        self.begin_wait(Waiter { process: self.process, watched: Watched::Any(watched), until, on_signal })
     }
 
     fn begin_wait(&mut self, waiter: Waiter) -> Incomplete {
@@ -93,12 +111,14 @@ impl Current<'_> {
 
     /// Returns the wait of a call that is made again, if nothing has happened that could end it.
     pub(crate) fn unchanged_wait(&mut self) -> Option<Incomplete> {
-        let Waiter { watched, until, on_signal, .. } =
-            self.kernel.descriptors.waiters.get(&self.thread)?.clone();
+        let Waiter { until, on_signal, .. } = *self.kernel.descriptors.waiters.get(&self.thread)?;
         if self.is_due(until) || self.has_signal() {
             return None;
         }
-        for (id, events) in watched {
+        for index in 0.. {
+            let Some((id, events)) = self.kernel.descriptors.waiters[&self.thread].watched(index) else {
+                break;
+            };
             if self.kernel.descriptors.descriptions.contains_key(&id) && self.readiness(id) & events != 0 {
                 return None;
             }
@@ -117,7 +137,7 @@ impl Current<'_> {
 
     /// Forgets the wait of a thread whose call has ended.
     pub(crate) fn end_wait(&mut self, thread: TaskId) {
-        if let Some(Waiter { held: Some(id), .. }) = self.kernel.descriptors.waiters.remove(&thread) {
+        if let Some(id) = self.kernel.descriptors.waiters.remove(&thread).and_then(|waiter| waiter.held()) {
             self.release(id);
         }
     }

@@ -101,7 +101,7 @@ impl Kernel {
             && matches!(thread.state, State::Waits(wait) if wait.on_signal == OnSignal::Continues)
         {
             thread.attempt.synced = Some(result);
-            thread.wake();
+            self.wake_thread(TaskId(int(waiter)));
         }
     }
 }

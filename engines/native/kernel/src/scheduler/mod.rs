@@ -12,16 +12,18 @@ mod cycles;
 mod foresight;
 mod loops;
 mod prints;
+mod queue;
 mod steps;
 mod survey;
 mod waits;
 
 pub(crate) use waits::BusyWait;
 
-use crate::call::{Attempt, Event, Incomplete, OnSignal, Result, Wait, int, word};
+use crate::call::{Attempt, Incomplete, OnSignal, Result, Wait, int, word};
 use crate::calls::Call;
 use crate::world::{CallRecord, Report, World};
-use crate::{Current, Kernel, State, Step, TaskId, Thread};
+use crate::{Current, Kernel, State, Step, TaskId};
+use queue::Queue;
 use seaworthy_program::{Death, DeathKind};
 use seaworthy_trap::Stop;
 use sim_core::RandomStream;
@@ -42,6 +44,7 @@ const CALL_LENGTH: u64 = 2;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Scheduler {
+    queue: Queue,
     /// The thread of the last turn.
     last: TaskId,
     /// Before one of this many turns, any thread that can run may be chosen.
@@ -64,6 +67,7 @@ impl Scheduler {
     pub(crate) fn new(first: TaskId, random: &mut RandomStream) -> Self {
         let switch_one_in = 1 << random.between(1, STAY_DOUBLINGS_MAX);
         Self {
+            queue: Queue::new(first),
             last: first,
             switch_one_in,
             changes: 0,
@@ -137,40 +141,8 @@ impl Kernel {
 
     /// Returns the next time at which a thread may be able to run.
     fn next_time(&self) -> Option<u64> {
-        let of_thread = |thread: &Thread| match thread.state {
-            _ if thread.paused_until > self.now => Some(thread.paused_until),
-            State::Waits(wait) => wait.until,
-            State::Computes | State::Calls => None,
-        };
         let of_changes = self.scheduler.change_times.first().copied();
-        self.threads.values().filter_map(of_thread).chain(of_changes).chain(self.next_signal_timer()).min()
-    }
-
-    fn can_run(&self, thread: &Thread) -> bool {
-        if thread.paused_until > self.now {
-            return false;
-        }
-        let State::Waits(Wait { event, until, on_signal }) = thread.state else { return true };
-
-        matches!(event, Event::Change(seen) if seen != self.scheduler.changes)
-            || until.is_some_and(|until| until <= self.now)
-            || (on_signal != OnSignal::Continues && self.next_signal(thread).is_some())
-    }
-
-    fn choose(&mut self) -> Option<TaskId> {
-        let last = self.scheduler.last;
-        let can_stay = self.threads.get(&last).is_some_and(|thread| self.can_run(thread));
-        if can_stay && !self.random.one_in(self.scheduler.switch_one_in) {
-            return Some(last);
-        }
-
-        let ready = self.threads.iter().filter(|(_, thread)| self.can_run(thread));
-        let ready: Vec<TaskId> = ready.map(|(id, _)| *id).collect();
-        if ready.is_empty() {
-            return None;
-        }
-        self.scheduler.last = *self.random.pick(&ready);
-        Some(self.scheduler.last)
+        [self.next_time_of_threads(), of_changes, self.next_signal_timer()].into_iter().flatten().min()
     }
 }
 
@@ -292,11 +264,11 @@ impl Current<'_> {
 
     fn end_call(&mut self, call: Sysno, result: Option<u64>) {
         self.end_wait(self.thread);
+        self.leave_futex();
         let is_interrupted = result == Some(word(-Errno::EINTR.into_raw()));
         let thread = self.thread();
         thread.state = State::Computes;
         thread.attempt = Attempt::default();
-        thread.futex = None;
         if !is_interrupted {
             thread.signals.restore_mask();
         }

@@ -235,7 +235,17 @@ impl Kernel {
             let why = format!("the program has more than {PENDING_MAX} pending signals");
             self.death.get_or_insert_with(|| unsupported(why));
         }
+
+        match target {
+            Target::Process(_) => self.rouse_all(),
+            Target::Thread(id) => self.rouse(id),
+        }
         self.note_change();
+    }
+
+    /// Returns whether any signal waits for a thread or for its process, also one that it blocks.
+    pub(crate) fn has_pending_signals(&self, thread: &Thread) -> bool {
+        !thread.signals.pending.is_empty() || !self.processes[&thread.process].signals.pending.is_empty()
     }
 
     /// Returns the signal on which a thread would act next.

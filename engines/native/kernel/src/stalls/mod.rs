@@ -86,6 +86,7 @@ impl Kernel {
                 are_any = true;
             }
         }
+        self.rouse_all();
         are_any
     }
 

@@ -208,6 +208,7 @@ impl Current<'_> {
             thread.exit_futex = request.child_id;
         }
         self.kernel.threads.insert(id, thread);
+        self.kernel.rouse(id);
 
         // Linux ignores a bad address here.
         if request.has(libc::CLONE_PARENT_SETTID) {

@@ -72,6 +72,7 @@ impl Current<'_> {
 
         // It must not begin another sync before we look again.
         first.paused_until = until + MILLISECOND;
+        self.kernel.rouse(self.process);
         Err(Incomplete::Waits(Wait { until: Some(until), ..wait }))
     }
 
@@ -162,6 +163,7 @@ impl Current<'_> {
         let thread = self.kernel.threads.remove(&self.thread).expect("the current thread exists");
         self.kernel.threads.insert(self.process, thread);
         self.thread = self.process;
+        self.kernel.rouse(self.thread);
 
         let context = self.load(&start)?;
         let auxiliary = self.read_auxiliary(context.registers.rsp, &start)?;

@@ -6,7 +6,8 @@ use crate::call::{Event, Incomplete, OnSignal, Result, Wait, fail_if, int, size,
 use crate::calls::{names, system_calls};
 use crate::memory::Location;
 use crate::time::Clock;
-use crate::{Current, TaskId, Thread};
+use crate::{Current, TaskId};
+use sim_core::small_map::SmallSet;
 use syscalls::Errno;
 
 const ALL_BITS: i32 = -1;
@@ -17,6 +18,15 @@ pub(crate) struct FutexWait {
     location: Location,
     bits: i32,
     is_woken: bool,
+}
+
+/// The threads that wait on each futex, and have not been woken.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Futexes {
+    /// It may still have threads that have ended.
+    waiters: SmallSet<(Location, TaskId)>,
+    /// The threads of the last operation. It only saves an allocation.
+    chosen: Vec<TaskId>,
 }
 
 system_calls! {
@@ -95,6 +105,7 @@ impl Current<'_> {
                 fail_if(bits == 0, Errno::EINVAL)?;
                 fail_if(self.read::<i32>(address)? != expected, Errno::EAGAIN)?;
                 self.thread().futex = Some(FutexWait { location, bits, is_woken: false });
+                self.kernel.futexes.waiters.insert((location, self.thread));
             }
         }
 
@@ -110,38 +121,51 @@ impl Current<'_> {
         self.wake(location, 1, ALL_BITS);
     }
 
+    /// Ends the wait of this thread on a futex, if its call had one.
+    pub(crate) fn leave_futex(&mut self) {
+        if let Some(FutexWait { location, is_woken: false, .. }) = self.thread().futex.take() {
+            self.kernel.futexes.waiters.remove(&(location, self.thread));
+        }
+    }
+
     fn wake(&mut self, location: Location, count: i32, bits: i32) -> u64 {
-        self.change_waiters(location, count, bits, &|thread, wait| {
-            thread.futex = Some(FutexWait { is_woken: true, ..wait });
-            thread.wake();
-        })
+        self.take_waiters(location, count, bits, None)
     }
 
     fn requeue(&mut self, from: Location, woken: i32, to: Location, moved: i32) -> Result {
         fail_if(woken < 0 || moved < 0, Errno::EINVAL)?;
         let woken = self.wake(from, woken, ALL_BITS);
-        let move_wait = |thread: &mut Thread, wait| thread.futex = Some(FutexWait { location: to, ..wait });
-        Ok(woken + self.change_waiters(from, moved, ALL_BITS, &move_wait))
+        Ok(woken + self.take_waiters(from, moved, ALL_BITS, Some(to)))
     }
 
-    /// Changes at most `count` threads that wait at a location. Returns their number.
-    fn change_waiters(
-        &mut self,
-        location: Location,
-        count: i32,
-        bits: i32,
-        change: &dyn Fn(&mut Thread, FutexWait),
-    ) -> u64 {
-        let matches = |wait: &FutexWait| wait.location == location && wait.bits & bits != 0 && !wait.is_woken;
-        let waits = self.kernel.threads.iter().filter_map(|(id, thread)| Some((*id, thread.futex?)));
-        let mut waiters: Vec<(TaskId, FutexWait)> = waits.filter(|(_, wait)| matches(wait)).collect();
+    /// Moves at most `count` threads that wait at a location to a target, or wakes them. Returns their number.
+    fn take_waiters(&mut self, location: Location, count: i32, bits: i32, target: Option<Location>) -> u64 {
+        let kernel = &mut *self.kernel;
+        let mut chosen = core::mem::take(&mut kernel.futexes.chosen);
+        chosen.clear();
 
-        self.kernel.random.shuffle(&mut waiters);
-        waiters.truncate(size(word(count)));
-        for (id, wait) in &waiters {
-            change(self.kernel.threads.get_mut(id).expect("it was found above"), *wait);
+        let matches = |wait: FutexWait| wait.location == location && wait.bits & bits != 0 && !wait.is_woken;
+        let waits = |id: &TaskId| kernel.threads.get(id).and_then(|thread| thread.futex).is_some_and(matches);
+        let here = kernel.futexes.waiters.range((location, TaskId::INIT)..=(location, TaskId::END));
+        chosen.extend(here.map(|(_, id)| *id).filter(waits));
+        kernel.random.shuffle(&mut chosen);
+        chosen.truncate(size(word(count)));
+
+        for id in chosen.iter().copied() {
+            let wait = kernel.threads.get_mut(&id).and_then(|it| it.futex.as_mut()).expect("it waits");
+            kernel.futexes.waiters.remove(&(location, id));
+            if let Some(target) = target {
+                wait.location = target;
+                kernel.futexes.waiters.insert((target, id));
+            } else {
+                wait.is_woken = true;
+                kernel.wake_thread(id);
+            }
         }
-        waiters.len() as u64
+
+        let count = chosen.len() as u64;
+        kernel.futexes.chosen = chosen;
+        count
     }
 
     /// Changes a futex as the last argument of `FUTEX_WAKE_OP` says, and returns the result of its

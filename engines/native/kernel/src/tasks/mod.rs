@@ -12,7 +12,7 @@ mod priorities;
 mod robust;
 
 pub(crate) use control::{Controls, NAME_SIZE};
-pub(crate) use futex::FutexWait;
+pub(crate) use futex::{FutexWait, Futexes};
 pub(crate) use priorities::Priorities;
 
 use crate::call::{Result, fail_if};

@@ -203,7 +203,7 @@ impl Current<'_> {
                 call.progress = self.try_operations(id, &call.operations, call.thread);
             }
             if !is_blocked(call) {
-                self.kernel.threads.get_mut(&call.thread).expect("it has the ticket").wake();
+                self.kernel.wake_thread(call.thread);
                 return true;
             }
         }
