@@ -1,6 +1,8 @@
 //! The end of a run proves that the cluster serves again.
 
-use super::Project;
+use super::{Project, has_python};
+use crate::support::program;
+use serde_json::Value;
 
 const ONLY_ERRORS: &str = "has served before, but after healing it gives only errors";
 
@@ -100,4 +102,48 @@ fn a_node_that_only_refuses_gets_a_line_unless_followers_never_serve() {
 fn a_client_that_was_paused_at_its_start_does_not_write_during_the_final_reads() {
     let project = Project::raft_store("late-start", "reads_lag", "stale_reads");
     project.ends("run late_start.json", 0, &["PASS"]);
+}
+
+/// A client that keeps the values itself. Its second write gets no answer, and each later one takes the
+/// seconds in its argument.
+const DROPPING_CLIENT: &str = r#"
+import json, sys, time
+
+sys.stdin.readline()
+print(json.dumps({"protocol": 1, "operations": ["put", "get"]}), flush=True)
+values, writes = {}, 0
+for task in map(json.loads, sys.stdin):
+    answer = {"result": "ok", "value": values.get(task["key"])}
+    if task["operation"] == "put":
+        writes += 1
+        needed, limit = {1: 0, 2: 999}.get(writes, int(sys.argv[1])), task["timeout_ms"] / 1000
+        time.sleep(min(needed, limit))
+        answer = {"result": "unknown", "error": "no answer"}
+        if needed < limit:
+            values[task["key"]], answer = task["value"], {"result": "ok"}
+    print(json.dumps({"task": task["task"], **answer}), flush=True)
+"#;
+
+#[test]
+fn a_write_that_is_dropped_after_the_healing_is_soon_tried_again() {
+    if !has_python() {
+        return;
+    }
+    let project = Project::new("dropped-write", "");
+    project.write("client.py", DROPPING_CLIENT);
+    project.write_scenario(r#""steps": [{ "sleep": "10ms" }]"#);
+    let seconds_with = |delay: u32| {
+        project.set(&format!(
+            "client = ['python3', '-S', 'client.py', '{delay}']\nelection_timeout = ['4s', '9s']"
+        ));
+        let output =
+            program().current_dir(project.path()).args(["run", "story.json", "--format", "json"]).output();
+        let report: Value = serde_json::from_slice(&output.unwrap().stdout).unwrap();
+        assert_eq!(report["runs"][0]["violations"], serde_json::json!([]), "{report}");
+        report["runs"][0]["ended_ns"].as_u64().unwrap() / 1_000_000_000
+    };
+
+    assert!(seconds_with(0) < 4);
+    // A slow server still gets the usual time.
+    assert!(seconds_with(6) >= 9 + 6);
 }

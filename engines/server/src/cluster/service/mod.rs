@@ -28,7 +28,7 @@ use seaworthy_checker::record::{Action, Bytes, Call, ReadKind};
 use seaworthy_node::ClientOperation;
 use seaworthy_runner::adapter::program::Notebook;
 use seaworthy_runner::internals::{Driver, Halt};
-use sim_core::{Fault, ProcessId, Span};
+use sim_core::{Fault, ProcessId, Span, VirtualTime};
 
 /// The key that the operator writes, and its name. No scenario can name it.
 const PROBE_KEY: u64 = Call::PROBE_KEY;
@@ -40,6 +40,9 @@ const PAUSE_MAX: Span = Span::from_secs(2);
 
 /// The least time limit of a first task, for servers with short election timeouts.
 const FIRST_LIMIT_MIN: Span = Span::from_millis(500);
+
+/// A task in a [hurry](Service::hurry) gets one of this many parts of the shortest election timeout.
+const HURRIED_PARTS: u64 = 4;
 
 /// The time limit of a task grows only while the patience lasts for more than this many tasks.
 const TASKS_MIN: u64 = 8;
@@ -97,6 +100,8 @@ pub(super) struct Service<'r, 's> {
     patience: Span,
     /// The time limit of the next task.
     limit: Span,
+    /// Until when tasks get a shorter limit.
+    hurries_until: VirtualTime,
     /// The operation of the last task.
     pub(super) last_operation: Option<String>,
     /// Whether the last task has ended with neither an answer nor a refusal, late in its time.
@@ -114,7 +119,27 @@ impl<'r, 's> Service<'r, 's> {
         let others = reachable(driver).into_iter().filter(|node| !nodes.contains(node));
         let candidates = nodes.iter().copied().chain(others).collect();
         let limit = server.election_timeout_max().max(FIRST_LIMIT_MIN);
-        Self { driver, server, nodes, candidates, patience, limit, last_operation: None, has_hung: false }
+        Self {
+            driver,
+            server,
+            nodes,
+            candidates,
+            patience,
+            limit,
+            hurries_until: VirtualTime::ZERO,
+            last_operation: None,
+            has_hung: false,
+        }
+    }
+
+    /// Gives tasks short time limits, up to the first write and at most for the time of one usual task.
+    ///
+    /// A server without a leader may drop a write in silence, and have a leader a moment later. No verdict
+    /// rests on such a task, because most of the patience remains for usual ones.
+    pub(super) fn hurry(&mut self) {
+        if self.limit.times(TASKS_MIN) < self.patience {
+            self.hurries_until = self.driver.sim.now().after(self.limit);
+        }
     }
 
     /// Waits until the cluster is set up and takes a write.
@@ -125,6 +150,7 @@ impl<'r, 's> Service<'r, 's> {
         knowledge(self.driver).is_set_up = true;
 
         let probe = self.write()?;
+        self.hurries_until = VirtualTime::ZERO;
         knowledge(self.driver).false_start = None;
         Ok(probe)
     }
@@ -199,12 +225,14 @@ impl<'r, 's> Service<'r, 's> {
         }
         self.last_operation = Some(job.name().into());
         let began = self.driver.sim.now();
-        let reply = operate(self.driver, Task::new(job, node, self.limit))?;
+        let is_hurried = began < self.hurries_until;
+        let short = Span::from_nanos(self.server.election_timeout_min().nanos() / HURRIED_PARTS);
+        let limit = if is_hurried { short.max(FIRST_LIMIT_MIN) } else { self.limit };
+        let reply = operate(self.driver, Task::new(job, node, limit))?;
 
         // The operation may need more time than it got.
-        let has_timed_out =
-            reply.error().is_some() && self.driver.sim.now().since(began).times(2) > self.limit;
-        if has_timed_out && self.limit.times(TASKS_MIN) < self.patience {
+        let has_timed_out = reply.error().is_some() && self.driver.sim.now().since(began).times(2) > limit;
+        if has_timed_out && !is_hurried && self.limit.times(TASKS_MIN) < self.patience {
             self.limit = half_as_long_again(self.limit);
         }
         self.has_hung = has_timed_out && !matches!(reply, Reply::NoEffect(_));
